@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { assert } from "#base/assert.ts";
 import { openSplitTable } from "#testing/split-table.ts";
 
 const rowCount = 3_000;
@@ -76,10 +77,15 @@ describe("a schema change that reads all rows", () => {
   test("has all rows or fails, when a leaseholder dies that kept its locks", async () => {
     for (const level of ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"]) {
       const { cluster, time, connect } = await open(9);
-      const [changer, writer] = [await connect(2), await connect(3)];
+      // The second range begins with the table, and has the row that is written below.
+      const keeper = cluster.leaseholder(2);
+      const [changer, writer] = await Promise.all(
+        [1, 2, 3].filter((id) => id !== keeper).map(connect),
+      );
+      assert(keeper !== undefined && changer !== undefined && writer !== undefined, "no lease");
       const begin = `BEGIN ISOLATION LEVEL ${level}; CREATE INDEX late ON t (v)`;
       expect(await time.run(changer(begin))).toBe("BEGIN\nCREATE INDEX");
-      cluster.crash(1);
+      cluster.crash(keeper);
       expect(await time.run(writer("UPDATE t SET v = v + 1 WHERE id = 2"))).toBe("UPDATE 1");
       expect(await time.run(changer("COMMIT"))).toContain("40001");
     }
