@@ -170,6 +170,24 @@ export function indexPrefix(tableId: number, indexId: number): Uint8Array {
   return new KeyWriter().u8(tableByte).id(tableId).id(indexId).finish();
 }
 
+/**
+ * Indexes that a transaction has filled before its commit have ids from here on, which one counter of the cluster gives out
+ * (catalog/staging.ts). Other ids come from a counter of their table, which begins at 1 and never gets this far.
+ */
+export const firstStagedIndexId = 2 ** 31;
+
+/** Whether a whole key lies in an index with such an id. */
+export function hasStagedIndexId(key: Uint8Array): boolean {
+  if (key[0] !== tableByte) return false;
+  try {
+    const reader = new KeyReader(key, 1);
+    reader.id();
+    return reader.id() >= firstStagedIndexId;
+  } catch {
+    return false;
+  }
+}
+
 export function tableSpan(tableId: number): Span {
   return prefixSpan(tablePrefix(tableId));
 }

@@ -301,6 +301,12 @@ export interface KvTransaction {
    */
   lockTable(tableId: number, timeoutMs: number, strength?: TableLockStrength): Promise<boolean>;
 
+  /**
+   * Moves the snapshot to the present, so that it shows what this node has written outside of the transaction. 40001 if
+   * something that was read has changed by now.
+   */
+  catchUp(): Promise<void>;
+
   /** Later writes belong to another statement, as conflicts report it. */
   nameNextWriter(): void;
 

@@ -153,6 +153,11 @@ export class TransactionSnapshot {
     }
   }
 
+  /** The node's clock is above every timestamp that it was told of, so the snapshot shows all of those writes. */
+  catchUp(): Promise<void> {
+    return this.#moveSnapshot(this.#hlc.now());
+  }
+
   /** The values, if this node can read them at once. */
   getNow(
     keys: readonly Uint8Array[],

@@ -235,6 +235,11 @@ export class Transaction implements KvTransaction {
     return !(await this.lock(keys, options)).isStale;
   }
 
+  async catchUp(): Promise<void> {
+    this.#expectOpen();
+    await this.#snapshot.catchUp();
+  }
+
   nameNextWriter(): void {
     this.#writers.next();
   }

@@ -1,5 +1,6 @@
 import { equalBytes } from "#base/bytes.ts";
 import { isBefore } from "#base/hlc.ts";
+import { hasStagedIndexId } from "#base/keys.ts";
 import type { Cancellation } from "#runtime/calls.ts";
 import type { Store } from "#storage/store.ts";
 import { encodeWriteBatch, type KeyWrite } from "#storage/write-batch.ts";
@@ -74,7 +75,9 @@ export class ServingFills {
     if (refusal !== undefined) return refusal;
     if (isBefore(notAfter, timestamp)) return { kind: "tooLate", timestamp };
     if (missing.length === 0) return { kind: "committed", timestamp };
-    const blocked = range.blocked(tag, writes);
+    // Whoever stages an index has locked its table, and nobody else knows these keys.
+    const isStaged = writes.every(({ key }) => hasStagedIndexId(key));
+    const blocked = isStaged ? undefined : range.blocked(tag, writes);
     if (blocked !== undefined) return blocked;
     store.ensureSpace(missing);
     latch.evaluatedAt(timestamp);

@@ -300,7 +300,17 @@ class MemoryTransaction implements KvTransaction, LockOwner {
   /** Makes the newest versions of the keys visible. False when what was read does not allow it. */
   #moveSnapshotFor(keys: readonly string[]): boolean {
     const snapshot = this.#snapshot();
-    if (!keys.some((key) => this.#hasChanged(key, snapshot))) return true;
+    return !keys.some((key) => this.#hasChanged(key, snapshot)) || this.#moveSnapshot();
+  }
+
+  catchUp(): Promise<void> {
+    return this.#async(() => {
+      if (!this.#moveSnapshot()) throw this.#conflict("");
+    });
+  }
+
+  #moveSnapshot(): boolean {
+    const snapshot = this.#snapshot();
     const reads = [...this.#spans, ...this.#untrackedReads];
     const mayMove =
       !reads.some(({ start, end }) => this.#changedWithin(start, end, snapshot) !== undefined) &&
