@@ -89,6 +89,11 @@ const clusterFeatures: readonly ClusterFeature[] = [
   },
   {
     clusterVersion: 3,
+    name: "Migrations of large tables",
+    sentence: "Schema changes inside a transaction block work on tables of any size.",
+  },
+  {
+    clusterVersion: 3,
     name: "Several databases",
     sentence: "CREATE DATABASE makes databases with schemas and tables of their own.",
   },

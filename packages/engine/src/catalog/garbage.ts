@@ -4,6 +4,7 @@ import { indexSpan, tableSpan } from "#base/keys.ts";
 import type { KvClient } from "#kv/api.ts";
 import { garbageKey, garbageSpan, readGarbageKey } from "./record.ts";
 import type { GarbageRecord } from "./record.ts";
+import { collectStagings } from "./staging.ts";
 
 /** Keys removed by one transaction. */
 const keysPerTransaction = 2_000;
@@ -27,6 +28,7 @@ export async function collectGarbage(
   signal: AbortSignal,
   rest: DroppedRest,
 ): Promise<number> {
+  await collectStagings(kv, signal);
   let removed = 0;
   for (;;) {
     const record = await firstRecord(kv, signal);

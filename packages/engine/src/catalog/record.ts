@@ -23,6 +23,8 @@ import type { ViewDescriptor } from "./view.ts";
  *                     index 0 stands for the whole table
  *   'y'        how far the metadata is migrated
  *   'z' version step table   a table's record as a migration found it
+ *   '{'        the next id of a staged index
+ *   '|' index  indexes that a transaction stages, by the first one's id
  *
  * Values are JSON behind one byte that names the format.
  */
@@ -40,6 +42,8 @@ const kinds = {
   garbage: 0x78,
   metadata: 0x79,
   before: 0x7a,
+  nextStagedId: 0x7b,
+  staging: 0x7c,
 } as const;
 
 export const versionKey: Uint8Array = catalogKey(Uint8Array.of(kinds.version));
@@ -83,6 +87,14 @@ export function recordBeforeKey(version: number, step: number, tableId: number):
 export function recordsBeforeSpan(version: number, step: number): Span {
   return prefixSpan(catalogKey(new KeyWriter().u8(kinds.before).id(version).id(step).finish()));
 }
+
+export const nextStagedIdKey: Uint8Array = catalogKey(Uint8Array.of(kinds.nextStagedId));
+
+export function stagingKey(firstIndexId: number): Uint8Array {
+  return recordKey(kinds.staging, firstIndexId);
+}
+
+export const stagingSpan: Span = prefixSpan(catalogKey(Uint8Array.of(kinds.staging)));
 
 export const garbageSpan: Span = prefixSpan(catalogKey(Uint8Array.of(kinds.garbage)));
 

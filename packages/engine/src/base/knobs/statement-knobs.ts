@@ -54,7 +54,7 @@ export const statementKnobs = {
     maximum: 100_000_000,
     unit: "rows",
     isLive: true,
-    help: "Rows that one CREATE INDEX or ALTER TABLE may rewrite in its transaction; more gets 54000.",
+    help: "Until an upgrade to cluster version 3 is finalised: rows that one schema change may rewrite; more gets 54000.",
   }),
   schemaChangeJobRows: integerKnob({
     variable: "HOLO_FUSION_SCHEMA_CHANGE_JOB_ROWS",
@@ -63,7 +63,7 @@ export const statementKnobs = {
     maximum: 100_000_000,
     unit: "rows",
     isLive: true,
-    help: "A table with more rows gets indexes, constraints and changed columns by jobs, for which no writer waits.",
+    help: "A table with more rows gets indexes, constraints and changed columns by jobs, or in a block by staged indexes.",
   }),
   schemaChangeSortBytesMax: integerKnob({
     variable: "HOLO_FUSION_SCHEMA_CHANGE_SORT_BYTES_MAX",
@@ -72,7 +72,7 @@ export const statementKnobs = {
     maximum: 1024 * 1024 * 1024,
     unit: "bytes",
     isLive: true,
-    help: "Entries of a new index that its job sorts in memory at a time: with more, it reads and writes less in all.",
+    help: "Entries of new indexes that a schema change sorts in memory at a time: with more, it reads and writes less in all.",
   }),
   schemaChangesEnabled: booleanKnob({
     variable: "HOLO_FUSION_SCHEMA_CHANGES_ENABLED",

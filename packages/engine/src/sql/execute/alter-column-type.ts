@@ -55,14 +55,11 @@ export async function alterColumnType(
   const slot = before.columns.findIndex(({ id }) => id === columnId);
   const compiled = compileScalar(value);
   const frame = new Frame(run, undefined, []);
-  const table = run.catalog.putTable(rewritten);
-  await options.spread(table);
-  await rewriteTable(
+  const table = await rewriteTable(
     before,
-    table,
+    rewritten,
     async (row) => row.with(slot, await evaluateOne(compiled, row, frame)),
-    run,
-    options.rewriteRowsMax,
+    options,
   );
   await requireConstraints(table, columnId, options);
   return table;

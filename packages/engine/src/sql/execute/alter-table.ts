@@ -54,7 +54,8 @@ import { lostColumn, lostViews } from "./views/lost-views.ts";
 import { refuseRowHolders } from "./user-types/change-composites.ts";
 import { keepFields } from "./user-types/composite-values.ts";
 import { requireDomain } from "./user-types/domain-rules.ts";
-import { containsNulls, hasRows, rewriteTable } from "./table-rewrite.ts";
+import { containsNulls, rewriteTable } from "./table-rewrite.ts";
+import { hasRows } from "./table-rows.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
 
 export interface AlterTableOptions extends SchemaChangeOptions {
@@ -180,7 +181,7 @@ async function apply(
       const keyed = withPrimaryKey(table, action.key, await takeOids(options.run, 2));
       return (
         (await rewriteByJob(table, withNewKey(keyed), options)) ??
-        rewrite(table, keyed, dropLast, options)
+        rewriteTable(table, keyed, dropLast, options)
       );
     }
     case "distributeKey": {
@@ -190,7 +191,7 @@ async function apply(
       const planned = { table: spread, conversions: [], newKeyOids: [] };
       return (
         (await rewriteByJob(table, planned, options)) ??
-        rewrite(table, spread, (row) => row, options)
+        rewriteTable(table, spread, (row) => row, options)
       );
     }
     case "addCheck": {
@@ -275,18 +276,6 @@ function dropLast(row: Row): Row {
   return row.slice(0, -1);
 }
 
-async function rewrite(
-  from: TableDescriptor,
-  to: TableDescriptor,
-  convert: (row: Row) => Row | Promise<Row>,
-  options: SchemaChangeOptions,
-): Promise<TableDescriptor> {
-  const table = options.run.catalog.putTable(to);
-  await options.spread(table);
-  await rewriteTable(from, table, convert, options.run, options.rewriteRowsMax);
-  return table;
-}
-
 async function addColumn(
   before: TableDescriptor,
   action: AlterTableAction & { readonly kind: "addColumn" },
@@ -318,7 +307,7 @@ async function addColumn(
     const planned = { table: filled, conversions: [], newKeyOids: [], defaultedColumnIds };
     const copied = domain === undefined ? await rewriteByJob(before, planned, options) : undefined;
     if (copied !== undefined) return copied;
-    table = await rewrite(
+    table = await rewriteTable(
       before,
       filled,
       async (row) => {
@@ -352,7 +341,7 @@ async function addColumn(
         `multiple primary keys for table "${table.name}" are not allowed`,
       );
     }
-    table = await rewrite(
+    table = await rewriteTable(
       table,
       withPrimaryKey(table, action.primaryKey, nextOid),
       dropLast,
@@ -388,7 +377,7 @@ async function addGenerated(
     generated?.fill(filled, run);
     return filled;
   };
-  const table = await rewrite(before, changed, fill, options);
+  const table = await rewriteTable(before, changed, fill, options);
   if (lastVisible(table).notNull) await requireNoNulls(table, lastVisible(table), run);
   return table;
 }
@@ -480,7 +469,7 @@ async function dropPrimaryKey(
   options: SchemaChangeOptions,
 ): Promise<TableDescriptor> {
   const nextOid = await takeOids(options.run, 2);
-  return rewrite(
+  return rewriteTable(
     table,
     withPrimaryKey(table, undefined, nextOid),
     (row) => [...row, options.run.rowIds.next()],

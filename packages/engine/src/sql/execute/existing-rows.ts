@@ -6,7 +6,8 @@ import { compileScalar } from "./compile-plan.ts";
 import { Frame } from "./frame.ts";
 import { evaluateOne } from "./operator.ts";
 import type { StatementRun } from "./statement-run.ts";
-import { containsNulls, tableRows } from "./table-rewrite.ts";
+import { containsNulls } from "./table-rewrite.ts";
+import { tableRows } from "./table-rows.ts";
 
 /** Throws when one of these rows, which are older than a constraint, does not satisfy it. */
 export type RowCheck = (rows: readonly { readonly row: Row }[]) => Promise<void> | void;

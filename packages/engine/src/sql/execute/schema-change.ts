@@ -3,6 +3,7 @@ import { SqlError } from "#base/errors.ts";
 import { changeColumn, withoutIndex } from "#catalog/changed-table.ts";
 import type { TableDescriptor, TableSuccessor } from "#catalog/descriptor.ts";
 import { roleName } from "#catalog/builtin-objects.ts";
+import type { Staging } from "#catalog/staging.ts";
 import { copiedIndexes } from "#catalog/successor.ts";
 import type {
   CommentStatement,
@@ -22,14 +23,18 @@ import type { StatementRun } from "./statement-run.ts";
 import { numberColumns, removeSequences, restartSequence } from "./sequences/change-sequences.ts";
 import { newTable, oidsNeeded, truncated, withPlainIndex } from "./table-descriptors.ts";
 import type { OidSource, TableDefinition } from "./table-descriptors.ts";
-import { fillIndex, hasRows } from "./table-rewrite.ts";
+import { fillLastIndex } from "./table-rewrite.ts";
+import { hasRows } from "./table-rows.ts";
 import { storedBytes, TableWriter, writeOverheadBytes } from "./table-writer.ts";
 import type { EncodedRow } from "./table-writer.ts";
 
 /** What a schema change may do, and whom it tells of what it left out. */
 export interface SchemaChangeOptions {
   readonly run: StatementRun;
+  /** Without a stage, one change may write no more rows. */
   readonly rewriteRowsMax: number;
+  /** Absent: all that the change writes has to wait in memory for the commit. */
+  readonly stage?: Stage | undefined;
   /** Spreads a table that has no rows over the cluster, when its primary key is USING HASH. */
   readonly spread: (table: TableDescriptor) => Promise<void>;
   /** Absent: the statement has to do everything itself, because it is not all of its transaction. */
@@ -40,6 +45,16 @@ export interface SchemaChangeOptions {
       "duplicate_table" | "duplicate_schema" | "duplicate_object" | "successful_completion",
     detail?: string,
   ) => void;
+}
+
+/** Where a transaction puts the rows and entries that are too many for its commit. */
+export interface Stage {
+  /** Those of a table with no more rows wait for the commit, unless they are large. */
+  readonly keptRowsMax: number;
+  /** How much is sorted and written at a time. */
+  readonly sortBytesMax: number;
+  /** Takes ids for so many indexes of the table. */
+  begin(tableId: number, count: number): Promise<Staging>;
 }
 
 /** A constraint that rows from before it may not satisfy. */
@@ -192,11 +207,7 @@ export async function putWithNewIndex(
     await options.jobs.fillIndex(changed);
     return changed;
   }
-  const table = options.run.catalog.putTable(changed);
-  const index = table.secondaryIndexes.at(-1);
-  assert(index !== undefined, "an index was added");
-  await fillIndex(table, index, options.run, options.rewriteRowsMax);
-  return table;
+  return fillLastIndex(changed, options);
 }
 
 export function dropIndexes(statement: DropIndexStatement, options: SchemaChangeOptions): void {

@@ -1,174 +1,158 @@
+import { assert } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
-import { indexSpan } from "#base/keys.ts";
-import type { Span } from "#base/ids.ts";
+import { indexesOf } from "#catalog/descriptor.ts";
 import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
-import type { Datum, Row } from "#sql/types/datum.ts";
+import type { Row } from "#sql/types/datum.ts";
 import type { Steps } from "#sql/types/steps.ts";
-import { duplicatedKey } from "./build-index.ts";
-import { indexPlace } from "./index-place.ts";
-import { keyText } from "./constraint-errors.ts";
-import { inSteps } from "./pacer.ts";
-import { keyName, tableCodec } from "./row-codec.ts";
-import type { IndexCodec, StoredEntry } from "./row-codec.ts";
-import type { StatementRun } from "./statement-run.ts";
 import { termsPerStep } from "./index-entries.ts";
+import { inSteps } from "./pacer.ts";
+import { KeptEntries } from "./rewrite/kept-entries.ts";
+import type { NewEntries } from "./rewrite/new-entries.ts";
+import { StagedEntries } from "./rewrite/staged-entries.ts";
+import { tableCodec } from "./row-codec.ts";
+import type { IndexCodec, StoredEntry } from "./row-codec.ts";
+import type { SchemaChangeOptions } from "./schema-change.ts";
+import type { StatementRun } from "./statement-run.ts";
+import { holdOffSchemaChanges, isLarger, tableRows } from "./table-rows.ts";
 
-/**
- * Returns the rows of a table as the transaction sees them, in batches. The result must cover all rows, so
- * transactions that want to change any of them wait. If the lock is lost and the rows have changed, the
- * commit fails at every isolation level.
- */
-export async function* tableRows(
-  table: TableDescriptor,
-  run: StatementRun,
-): AsyncGenerator<{ readonly key: Uint8Array; readonly row: Datum[] }[]> {
-  const decoder = tableCodec(table).rowDecoder;
-  const all = indexSpan(table.id, table.primaryIndex.id);
-  await run.lockTable(table);
-  let span: Span | undefined = all;
-  while (span !== undefined) {
-    const chunk = await run.scan(span, { rowsMax: 1_024 });
-    if (span === all) run.transaction.watch(all);
-    span = chunk.rest;
-    const rows = chunk.rows.map(({ key, value }) => ({ key, row: decoder.decode(key, value) }));
-    if (rows.length > 0) yield rows;
-    const pause = run.pacer.pace();
-    if (pause !== undefined) await pause;
-  }
-}
+/** What all schema changes of a transaction together should leave for its commit to carry. */
+const keptBytesMax = 16 * 1024 * 1024;
+/** Less is not worth staging, however much the transaction has written. */
+const stagedBytesMin = 64 * 1024;
 
-export async function hasRows(table: TableDescriptor, run: StatementRun): Promise<boolean> {
-  const span = indexSpan(table.id, table.primaryIndex.id);
-  const { rows } = await run.scan(span, { rowsMax: 1 });
-  run.transaction.watch(span);
-  return rows.length > 0;
-}
-
-/** Counts rows that one transaction may rewrite. 54000 beyond the bound. */
-class RewriteBudget {
-  readonly #rowsMax: number;
-  readonly #table: TableDescriptor;
-  #rows = 0;
-
-  constructor(table: TableDescriptor, rowsMax: number) {
-    this.#table = table;
-    this.#rowsMax = rowsMax;
-  }
-
-  spend(rows: number): void {
-    this.#rows += rows;
-    if (this.#rows <= this.#rowsMax) return;
-    throw new SqlError(
-      "program_limit_exceeded",
-      `table "${this.#table.name}" has more than ${this.#rowsMax} rows, the most that one schema change may rewrite`,
-      { hint: "Raise HOLO_FUSION_SCHEMA_CHANGE_ROWS_MAX." },
-    );
-  }
-}
-
-/** Writes the entries of an index that the table has just got. 23505 when a unique one cannot be. */
-export async function fillIndex(
-  table: TableDescriptor,
-  index: IndexDescriptor,
-  run: StatementRun,
-  rowsMax: number,
-): Promise<void> {
-  const indexCodec = tableCodec(table).indexCodec(index.id);
-  const budget = new RewriteBudget(table, rowsMax);
-  const seen = new Set<string>();
+/** Stores a version whose last index is new, with that index's entries. 23505 when a unique one cannot be. */
+export async function fillLastIndex(
+  changed: TableDescriptor,
+  options: SchemaChangeOptions,
+): Promise<TableDescriptor> {
+  const { run } = options;
+  const fresh = changed.secondaryIndexes.slice(-1);
+  const { table, entries } = await putWithPlace(changed, { source: changed, fresh }, options);
+  const indexCodec = tableCodec(table).secondary.at(-1);
+  assert(indexCodec !== undefined, "an index was added");
   for await (const rows of tableRows(table, run)) {
-    budget.spend(rows.length);
     for (const row of rows) {
-      const writing = putEntries(row, { table, indexCodec, seen, run });
+      const writing = putEntries(row, { table, indexCodec, entries, run });
       if (writing !== undefined) await writing;
+      const sending = entries.endRow();
+      if (sending !== undefined) await sending;
     }
   }
+  await entries.finish();
+  return table;
+}
+
+/**
+ * Stores a version of a table whose indexes all have new ids, and copies every row to it. The garbage collector removes the
+ * old keys.
+ */
+export async function rewriteTable(
+  from: TableDescriptor,
+  to: TableDescriptor,
+  convert: (row: Row) => Row | Promise<Row>,
+  options: SchemaChangeOptions,
+): Promise<TableDescriptor> {
+  const { run } = options;
+  const { table, entries } = await putWithPlace(
+    to,
+    { source: from, fresh: indexesOf(to) },
+    options,
+  );
+  await options.spread(table);
+  const codec = tableCodec(table);
+  for await (const rows of tableRows(from, run)) {
+    for (const { row: old } of rows) {
+      const result = convert(old);
+      const row = result instanceof Promise ? await result : result;
+      requireKeyValues(table, row);
+      const key = codec.primaryKey(row);
+      entries.add(codec.primary, { key, value: codec.value(row), isUnique: true }, row);
+      for (const indexCodec of codec.secondary) {
+        const writing = putEntries({ key, row }, { table, indexCodec, entries, run });
+        if (writing !== undefined) await writing;
+      }
+      const sending = entries.endRow();
+      if (sending !== undefined) await sending;
+    }
+  }
+  await entries.finish();
+  for (const { id } of indexesOf(from)) run.catalog.addGarbage(from.id, id);
+  return table;
+}
+
+/**
+ * Stores the table, and chooses where the entries of its `fresh` indexes go, which follow from the rows of `source`. Staged
+ * indexes get other ids.
+ */
+async function putWithPlace(
+  changed: TableDescriptor,
+  {
+    source,
+    fresh,
+  }: { readonly source: TableDescriptor; readonly fresh: readonly IndexDescriptor[] },
+  { run, stage, rewriteRowsMax }: SchemaChangeOptions,
+): Promise<{ readonly table: TableDescriptor; readonly entries: NewEntries }> {
+  const kept = run.catalog.putTable(changed);
+  if (stage === undefined) {
+    return { table: kept, entries: new KeptEntries(kept, run, rewriteRowsMax) };
+  }
+  const room = Math.max(stagedBytesMin, keptBytesMax - run.transaction.writeBytes);
+  const limit = { rows: stage.keptRowsMax, bytes: room / fresh.reduce(addWeight, 0) };
+  if (!(await isLarger(source, limit, run))) {
+    return { table: kept, entries: new KeptEntries(kept, run, Infinity) };
+  }
+  await holdOffSchemaChanges(kept, run);
+  const staging = await stage.begin(kept.id, fresh.length);
+  const staged = (index: IndexDescriptor): IndexDescriptor => {
+    const id = staging.indexIds[fresh.findIndex((one) => one.id === index.id)];
+    return id === undefined ? index : { ...index, id };
+  };
+  const table = run.catalog.putTable({
+    ...kept,
+    primaryIndex: staged(kept.primaryIndex),
+    secondaryIndexes: kept.secondaryIndexes.map(staged),
+  });
+  const { sortBytesMax } = stage;
+  return { table, entries: new StagedEntries(table, { staging, run, sortBytesMax }) };
+}
+
+/** About how many times the bytes of its rows an index may take. Each part of a value has a key in a GIN index. */
+function addWeight(sum: number, { method }: IndexDescriptor): number {
+  return sum + (method === "gin" ? 16 : 1);
 }
 
 interface EntryPlace {
   readonly table: TableDescriptor;
   readonly indexCodec: IndexCodec;
-  /** Keys that no other row may have. */
-  readonly seen: Set<string>;
+  readonly entries: NewEntries;
   readonly run: StatementRun;
 }
 
 /** Writes a row's entries in one index. Returns a promise only for those of a GIN index, which may be very many. */
 function putEntries(
   { key, row }: { readonly key: Uint8Array; readonly row: Row },
-  { table, indexCodec, seen, run }: EntryPlace,
+  { table, indexCodec, entries, run }: EntryPlace,
 ): Promise<void> | undefined {
   const values = indexCodec.valuesOf(row, run);
   if (values === undefined) return undefined;
   const codec = tableCodec(table);
+  const add = (entry: StoredEntry): void => entries.add(indexCodec, entry, row);
   if (indexCodec.terms !== undefined) {
-    return inSteps(putTerms(codec.termEntries(indexCodec, values, key), run), run.pacer);
+    return inSteps(putTerms(codec.termEntries(indexCodec, values, key), add), run.pacer);
   }
-  const { index } = indexCodec;
-  const entry = codec.indexEntry(indexCodec, values, key);
-  const claimed = entry.isUnique ? entry.key : placeOfDeferrable(table, index, row);
-  if (claimed !== undefined) claim(seen, claimed, { table, index, row, run });
-  run.transaction.put(entry.key, entry.value);
+  add(codec.indexEntry(indexCodec, values, key));
   return undefined;
 }
 
 function* putTerms(
   entries: Iterable<StoredEntry | undefined>,
-  { transaction }: StatementRun,
+  add: (entry: StoredEntry) => void,
 ): Steps<void> {
   let count = 0;
   for (const entry of entries) {
     if (count++ % termsPerStep === 0) yield;
-    if (entry !== undefined) transaction.put(entry.key, entry.value);
+    if (entry !== undefined) add(entry);
   }
-}
-
-/** Where a UNIQUE constraint that is looked at later has the entries that may not repeat; undefined: it lets the row be. */
-function placeOfDeferrable(
-  table: TableDescriptor,
-  index: IndexDescriptor,
-  row: Row,
-): Uint8Array | undefined {
-  if (index.deferrable === undefined) return undefined;
-  const values = index.columnIds.map(
-    (id) => row[table.columns.findIndex((column) => column.id === id)] ?? null,
-  );
-  const isFree = values.includes(null) && index.nullsNotDistinct !== true;
-  return isFree ? undefined : indexPlace(table, index, values);
-}
-
-/**
- * Copies every row from one version of a table to another, whose indexes all have new ids. The garbage
- * collector removes the old keys.
- */
-export async function rewriteTable(
-  from: TableDescriptor,
-  to: TableDescriptor,
-  convert: (row: Row) => Row | Promise<Row>,
-  run: StatementRun,
-  rowsMax: number,
-): Promise<void> {
-  const codec = tableCodec(to);
-  const budget = new RewriteBudget(from, rowsMax);
-  const seen = new Set<string>();
-  for await (const rows of tableRows(from, run)) {
-    budget.spend(rows.length);
-    for (const { row } of rows) {
-      const result = convert(row);
-      const converted = result instanceof Promise ? await result : result;
-      requireKeyValues(to, converted);
-      const key = codec.primaryKey(converted);
-      claim(seen, key, { table: to, index: to.primaryIndex, row: converted, run });
-      run.transaction.put(key, codec.value(converted));
-      for (const indexCodec of codec.secondary) {
-        const place = { table: to, indexCodec, seen, run };
-        const writing = putEntries({ key, row: converted }, place);
-        if (writing !== undefined) await writing;
-      }
-    }
-  }
-  run.catalog.addGarbage(from.id, from.primaryIndex.id);
-  for (const index of from.secondaryIndexes) run.catalog.addGarbage(from.id, index.id);
 }
 
 function requireKeyValues(table: TableDescriptor, row: Row): void {
@@ -187,24 +171,4 @@ export function containsNulls(table: TableDescriptor, column: string): SqlError 
     `column "${column}" of relation "${table.name}" contains null values`,
     { schema: table.schemaName, table: table.name, column },
   );
-}
-
-function claim(
-  seen: Set<string>,
-  key: Uint8Array,
-  where: {
-    readonly table: TableDescriptor;
-    readonly index: IndexDescriptor;
-    readonly row: Row;
-    readonly run: StatementRun;
-  },
-): void {
-  const name = keyName(key);
-  if (!seen.has(name)) {
-    seen.add(name);
-    where.run.memory.grow(64 + key.length);
-    return;
-  }
-  const { table, index, row, run } = where;
-  throw duplicatedKey(table, index, keyText(table, index, row, run));
 }

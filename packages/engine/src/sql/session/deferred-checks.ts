@@ -29,6 +29,7 @@ export async function commitChecked(
   }
   if (state.temporaries.isUsed) await emptyTemporaries(state);
   if (state.settings.timeouts.lockMs > 0) await lockChangedSchema(state);
+  if (state.transaction?.staged !== undefined) await publishStaged(state);
   const notifications = state.transaction?.notifications;
   const committing = state.commit();
   if (notifications === undefined) return committing;
@@ -40,6 +41,15 @@ async function lockChangedSchema(state: SessionState): Promise<void> {
   if (state.transaction?.catalog.isChanged !== true) return;
   try {
     await lockSchema(state);
+  } catch (error) {
+    await state.rollback();
+    throw error;
+  }
+}
+
+async function publishStaged(state: SessionState): Promise<void> {
+  try {
+    await state.transaction?.staged?.publish();
   } catch (error) {
     await state.rollback();
     throw error;

@@ -17,7 +17,7 @@ import {
   dropIndexes,
   truncate,
 } from "#sql/execute/schema-change.ts";
-import type { SchemaChangeOptions } from "#sql/execute/schema-change.ts";
+import type { SchemaChangeOptions, Stage } from "#sql/execute/schema-change.ts";
 import {
   alterSequence,
   createSequence,
@@ -40,6 +40,7 @@ import { schemaJobsOf } from "./schema-jobs/run-as-job.ts";
 import { requireVersionFor } from "./schema-version-needs.ts";
 import type { SessionState } from "./session-state.ts";
 import { spreadBuckets } from "./spread-buckets.ts";
+import { StagedIndexes } from "./staged-indexes.ts";
 
 /** Runs a schema change as writes of the session's transaction. Returns its tag where that is not its command. */
 export async function runSchemaStatement(
@@ -77,6 +78,7 @@ async function change(
   const options: SchemaChangeOptions = {
     run,
     rewriteRowsMax: knobs.schemaChangeRowsMax,
+    stage: stageOf(state),
     async spread(table) {
       const problem = await spreadBuckets(state, table);
       if (problem === undefined) return;
@@ -195,6 +197,22 @@ async function change(
     default:
   }
   return undefined;
+}
+
+/** Undefined: releases that would not clear up what is staged may serve the cluster. */
+function stageOf(state: SessionState): Stage | undefined {
+  const { engine } = state;
+  const { clusterVersion, schemaChangeJobRows, schemaChangeSortBytesMax } = engine.knobs;
+  if (clusterVersion < 3) return undefined;
+  return {
+    keptRowsMax: schemaChangeJobRows,
+    sortBytesMax: schemaChangeSortBytesMax,
+    begin(tableId, count) {
+      const transaction = state.requireTransaction();
+      transaction.staged ??= new StagedIndexes(engine, transaction);
+      return transaction.staged.begin(tableId, count, state.signal);
+    },
+  };
 }
 
 function optimised(state: SessionState, plan: QueryPlan): QueryPlan {

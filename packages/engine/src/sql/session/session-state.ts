@@ -273,6 +273,7 @@ export class SessionState {
   async #moveOn(transaction: SqlTransaction): Promise<void> {
     for (const { execution } of this.portals.values()) await execution?.hold();
     transaction.beginStatement();
+    if (transaction.staged !== undefined) await transaction.staged.requireKept();
   }
 
   /** `isRepeatable`: the session runs all of it again after a conflict. */
@@ -381,8 +382,9 @@ export class SessionState {
     this.#countEnd(transaction, false);
   }
 
-  #end({ protection, memory }: SqlTransaction, isMemoryHeld = false): void {
+  #end({ protection, memory, staged }: SqlTransaction, isMemoryHeld = false): void {
     this.transaction = undefined;
+    void staged?.end();
     this.advisoryLocks.endTransaction();
     if (isMemoryHeld) memory.keepWrites(0);
     else memory.close();

@@ -20,6 +20,7 @@ import type { InputContext } from "#sql/types/format-settings.ts";
 import { KvOptions } from "./kv-options.ts";
 import type { TransactionNotifications } from "./notifications/transaction-notifications.ts";
 import type { SettingsMark } from "./settings.ts";
+import type { StagedIndexes } from "./staged-indexes.ts";
 
 export interface Savepoint {
   readonly name: string;
@@ -107,6 +108,8 @@ export class SqlTransaction {
   readonly deferredKeys = new DeferredKeys();
   /** Undefined until LISTEN, UNLISTEN or NOTIFY. */
   notifications: TransactionNotifications | undefined;
+  /** Undefined until a schema change writes more than the commit should carry. */
+  staged: StagedIndexes | undefined;
   readonly memory: TransactionMemory;
   isReadOnly: boolean;
   isDeferrable: boolean;

@@ -7,7 +7,7 @@ import type { Row } from "#sql/types/datum.ts";
 import type { RowCheck } from "#sql/execute/existing-rows.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { OidSource } from "#sql/execute/table-descriptors.ts";
-import { tableRows } from "#sql/execute/table-rewrite.ts";
+import { tableRows } from "#sql/execute/table-rows.ts";
 import { missingParent, mixedNulls } from "./key-violation.ts";
 import { Reference } from "./reference.ts";
 

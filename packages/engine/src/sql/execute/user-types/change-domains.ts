@@ -8,7 +8,7 @@ import type { AlterDomainStatement, CreateDomainStatement } from "#sql/bind/doma
 import { Frame } from "#sql/execute/frame.ts";
 import type { SchemaChangeOptions } from "#sql/execute/schema-change.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
-import { tableRows } from "#sql/execute/table-rewrite.ts";
+import { tableRows } from "#sql/execute/table-rows.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { userTypeOf } from "#sql/types/user-type.ts";
 import { columnsHolding } from "./composite-values.ts";

@@ -49,22 +49,19 @@ export async function keepFields(
   kept: readonly number[],
   options: SchemaChangeOptions,
 ): Promise<void> {
-  const { run, rewriteRowsMax, spread } = options;
+  const { run } = options;
   const convert = valuesWith(rowTypeOid(relationId), kept);
   const columns = columnsHolding(run.catalog.snapshot, relationId);
   for (const before of new Set(columns.map(({ table }) => table))) {
     const ids = columns.filter(({ table }) => table === before).map(({ column }) => column.id);
     const slots = ids.map((id) => before.columns.findIndex((column) => column.id === id));
-    const after = run.catalog.putTable(
-      ids.reduce(
-        (table, id) => changeColumn(table, id, { missingValue: undefined }),
-        withNewIndexIds(before),
-      ),
+    const after = ids.reduce(
+      (table, id) => changeColumn(table, id, { missingValue: undefined }),
+      withNewIndexIds(before),
     );
-    await spread(after);
     const change = (row: readonly Datum[]): readonly Datum[] =>
       row.map((value, slot) => (slots.includes(slot) ? convert(value) : value));
-    await rewriteTable(before, after, change, run, rewriteRowsMax);
+    await rewriteTable(before, after, change, options);
   }
 }
 

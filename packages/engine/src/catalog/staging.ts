@@ -1,0 +1,195 @@
+import { assert } from "#base/assert.ts";
+import { keyAfter } from "#base/bytes.ts";
+import { SqlError } from "#base/errors.ts";
+import type { Timestamp } from "#base/hlc.ts";
+import { firstStagedIndexId } from "#base/keys.ts";
+import type { Span } from "#base/ids.ts";
+import type { FilledEntry, KvClient, KvTransaction } from "#kv/api.ts";
+import { retryTransaction } from "#kv/retry-transaction.ts";
+import type { Runtime } from "#runtime/ports.ts";
+import { indexesOf } from "./descriptor.ts";
+import {
+  decodeNumber,
+  decodeRecord,
+  encodeRecord,
+  garbageKey,
+  nextStagedIdKey,
+  stagingKey,
+  stagingSpan,
+} from "./record.ts";
+import type { CatalogSnapshot } from "./snapshot.ts";
+
+const label = "staged indexes";
+
+interface StagingRecord {
+  readonly tableId: number;
+  readonly indexIds: readonly number[];
+}
+
+export interface StagingOptions {
+  readonly runtime: Runtime;
+  readonly kv: KvClient;
+  /** Of the statement that stages. */
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Indexes of one table that a transaction fills before it commits the descriptor that names them (decision 14). Their keys
+ * are ordinary versions, which nobody else reads because nobody else knows their ids.
+ *
+ *   ids taken ── locked ── record written ── filled ──┬── the commit removes the record: they are the table's
+ *                                                     └── anybody turns the record into garbage
+ *
+ * - No id is given out twice, whatever becomes of the transaction.
+ * - Keys are written only while the record is there. It is removed once, so the indexes are published or collected, never both.
+ * - The lock says that the transaction is alive. It is advice: if it is lost and the record is collected, the transaction
+ *   gets 40001.
+ */
+export class Staging {
+  readonly indexIds: readonly number[];
+  readonly #tableId: number;
+  readonly #key: Uint8Array;
+  readonly #options: StagingOptions;
+  /** Has the lock. The staging transaction would lose it with ROLLBACK TO, and go on relying on the record. */
+  readonly #holder: KvTransaction;
+  /** When the record was there for the last time that somebody looked. */
+  #seenAt: Timestamp;
+
+  private constructor(record: StagingRecord, options: StagingOptions) {
+    this.indexIds = record.indexIds;
+    this.#tableId = record.tableId;
+    this.#key = keyOf(record);
+    this.#options = options;
+    this.#holder = options.kv.begin({ label, isolation: "readCommitted" });
+    this.#seenAt = options.kv.now();
+  }
+
+  /** Call `end` when the transaction is over, whatever became of it. */
+  static async begin(tableId: number, count: number, options: StagingOptions): Promise<Staging> {
+    const { runtime, kv, signal } = options;
+    const transact = <Result>(body: (transaction: KvTransaction) => Promise<Result>) =>
+      retryTransaction(runtime, kv, body, { label, signal });
+    const { result: first } = await transact(async (transaction) => {
+      const next = decodeNumber(await transaction.get(nextStagedIdKey), firstStagedIndexId);
+      transaction.put(nextStagedIdKey, encodeRecord(next + count));
+      return next;
+    });
+    const record = { tableId, indexIds: Array.from({ length: count }, (_, at) => first + at) };
+    const staging = new Staging(record, options);
+    try {
+      const isLocked = await tryLock(staging.#holder, staging.#key);
+      assert(isLocked, "somebody else knows a new id");
+      await transact((transaction) =>
+        Promise.resolve(transaction.put(staging.#key, encodeRecord(record))),
+      );
+    } catch (error) {
+      staging.#holder.rollback();
+      throw error;
+    }
+    staging.#seenAt = kv.now();
+    return staging;
+  }
+
+  /** Writes keys that were not written before. Returns the key of a unique entry that has another value. */
+  async fill(entries: readonly FilledEntry[]): Promise<Uint8Array | undefined> {
+    const { kv, signal } = this.#options;
+    for (;;) {
+      const unchanged = { span: stagingSpan, at: this.#seenAt };
+      const outcome = await kv.fill(entries, { since: kv.now(), unchanged, label, signal });
+      if (outcome.kind !== "changed") return outcome.kind === "filled" ? undefined : outcome.key;
+      await this.#reading(async (transaction) => {
+        await this.requireKept(transaction);
+        this.#seenAt = transaction.readTimestamp ?? this.#seenAt;
+      });
+    }
+  }
+
+  /** The first of these keys that was filled. */
+  findFilled(keys: readonly Uint8Array[]): Promise<Uint8Array | undefined> {
+    return this.#reading(async (transaction) => {
+      const values = await transaction.getMany(keys);
+      return keys.find((_, at) => values[at] !== undefined);
+    });
+  }
+
+  /** 40001 unless the transaction's snapshot has the record, and with it all keys that were filled before. */
+  async requireKept(transaction: KvTransaction): Promise<void> {
+    if ((await transaction.get(this.#key)) !== undefined) return;
+    throw new SqlError(
+      "serialization_failure",
+      "could not serialize access: what a schema change of this transaction had written was removed",
+      { detail: "Its lock was lost, as when a node dies, so the transaction seemed to be over." },
+    );
+  }
+
+  /** False after a rollback to a savepoint from before them, and when all were dropped again. */
+  isNamedBy(snapshot: CatalogSnapshot): boolean {
+    const table = snapshot.findTableById(this.#tableId);
+    return table !== undefined && indexesOf(table).some(({ id }) => this.indexIds.includes(id));
+  }
+
+  /** The indexes are the table's if this transaction commits. */
+  async publish(transaction: KvTransaction): Promise<void> {
+    await this.requireKept(transaction);
+    transaction.remove(this.#key);
+  }
+
+  /** Makes garbage of what was not published. That is also right when nobody can tell whether the commit took place. */
+  async end(): Promise<void> {
+    const { runtime, kv } = this.#options;
+    try {
+      await retryTransaction(runtime, kv, (one) => giveUp(one, this.#key), { label });
+    } finally {
+      this.#holder.rollback();
+    }
+  }
+
+  async #reading<Result>(read: (transaction: KvTransaction) => Promise<Result>): Promise<Result> {
+    const { kv, signal } = this.#options;
+    const transaction = kv.begin({ label, readOnly: true, signal });
+    try {
+      await transaction.catchUp();
+      return await read(transaction);
+    } finally {
+      transaction.rollback();
+    }
+  }
+}
+
+/** Makes garbage of what transactions have staged whose nodes have died. */
+export async function collectStagings(kv: KvClient, signal: AbortSignal): Promise<void> {
+  for (let span: Span | undefined = stagingSpan; span !== undefined;) {
+    const reader = kv.begin({ label, readOnly: true, signal });
+    const chunk = await reader.scan(span);
+    reader.rollback();
+    for (const { key } of chunk.rows) {
+      const transaction = kv.begin({ label, signal });
+      try {
+        if (await tryLock(transaction, key)) await giveUp(transaction, key);
+        await transaction.commit();
+      } finally {
+        transaction.rollback();
+      }
+    }
+    span = chunk.rest;
+  }
+}
+
+function keyOf({ indexIds: [first = 0] }: StagingRecord): Uint8Array {
+  return stagingKey(first);
+}
+
+/** The lock is beside the record, so that it is not in the way of the commit that removes it. */
+async function tryLock(transaction: KvTransaction, key: Uint8Array): Promise<boolean> {
+  const options = { strength: "update", conflict: "skip", timeoutMs: 0 } as const;
+  const { skipped } = await transaction.lock([keyAfter(key)], options);
+  return skipped.size === 0;
+}
+
+async function giveUp(transaction: KvTransaction, key: Uint8Array): Promise<void> {
+  const bytes = await transaction.get(key);
+  if (bytes === undefined) return;
+  const { tableId, indexIds } = decodeRecord(bytes) as StagingRecord;
+  for (const id of indexIds) transaction.put(garbageKey(tableId, id), new Uint8Array(0));
+  transaction.remove(key);
+}

@@ -1,0 +1,67 @@
+import { SqlError } from "#base/errors.ts";
+import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
+import { duplicatedKey } from "#sql/execute/build-index.ts";
+import { keyText } from "#sql/execute/constraint-errors.ts";
+import { indexPlace } from "#sql/execute/index-place.ts";
+import { keyName, type IndexCodec, type StoredEntry } from "#sql/execute/row-codec.ts";
+import type { StatementRun } from "#sql/execute/statement-run.ts";
+import type { Row } from "#sql/types/datum.ts";
+import type { NewEntries } from "./new-entries.ts";
+
+/** Entries as writes of the transaction, which wait in memory for its commit. 54000 beyond `rowsMax`. */
+export class KeptEntries implements NewEntries {
+  readonly #table: TableDescriptor;
+  readonly #run: StatementRun;
+  readonly #rowsMax: number;
+  /** Keys that no other row may have. */
+  readonly #claimed = new Set<string>();
+  #rows = 0;
+
+  constructor(table: TableDescriptor, run: StatementRun, rowsMax: number) {
+    this.#table = table;
+    this.#run = run;
+    this.#rowsMax = rowsMax;
+  }
+
+  add({ index }: IndexCodec, { key, value, isUnique }: StoredEntry, row: Row): void {
+    const table = this.#table;
+    const run = this.#run;
+    const claim = isUnique ? key : placeOfDeferrable(table, index, row);
+    if (claim !== undefined) {
+      const name = keyName(claim);
+      if (this.#claimed.has(name)) {
+        throw duplicatedKey(table, index, keyText(table, index, row, run));
+      }
+      this.#claimed.add(name);
+      run.memory.grow(64 + claim.length);
+    }
+    run.transaction.put(key, value);
+  }
+
+  endRow(): undefined {
+    if (++this.#rows <= this.#rowsMax) return undefined;
+    throw new SqlError(
+      "program_limit_exceeded",
+      `table "${this.#table.name}" has more than ${this.#rowsMax} rows, the most that one schema change may rewrite`,
+      { hint: "Finalise the cluster's upgrade, or raise HOLO_FUSION_SCHEMA_CHANGE_ROWS_MAX." },
+    );
+  }
+
+  finish(): Promise<void> {
+    return Promise.resolve();
+  }
+}
+
+/** Where a UNIQUE constraint that is looked at later has the entries that may not repeat; undefined: it lets the row be. */
+export function placeOfDeferrable(
+  table: TableDescriptor,
+  index: IndexDescriptor,
+  row: Row,
+): Uint8Array | undefined {
+  if (index.deferrable === undefined) return undefined;
+  const values = index.columnIds.map(
+    (id) => row[table.columns.findIndex((column) => column.id === id)] ?? null,
+  );
+  const isFree = values.includes(null) && index.nullsNotDistinct !== true;
+  return isFree ? undefined : indexPlace(table, index, values);
+}
