@@ -1,17 +1,29 @@
 import { SqlError, notSupported } from "#base/errors.ts";
+import { indexesOf, isNamedIndex, isPrimaryKey } from "#catalog/descriptor.ts";
 import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { Constraint } from "#sql/parse/ast.ts";
 import type { Environment } from "./environment.ts";
 import type { AlterTableAction } from "./alter-table-statement.ts";
+import type { ConstraintNames } from "./constraint-name.ts";
+import { uniqueOptions } from "./table-definition.ts";
 
-/** ADD CONSTRAINT … UNIQUE USING INDEX: an index that is there becomes the constraint's, and takes its name. */
+/**
+ * ADD CONSTRAINT … USING INDEX: an index that is there becomes the constraint's, and takes its name. Rows lie in the order of
+ * their primary key, and a deferrable constraint has other entries, so these two are made anew in the index's place.
+ */
 export function bindAdoptIndex(
   environment: Environment,
   constraint: Constraint,
-  { table, notices }: { readonly table: TableDescriptor; readonly notices: string[] },
-): AlterTableAction {
-  if (constraint.contype === "CONSTR_PRIMARY") throw notSupported("a primary key USING INDEX");
-  if (constraint.deferrable === true) throw notSupported("a deferrable constraint");
+  {
+    table,
+    notices,
+    names,
+  }: {
+    readonly table: TableDescriptor;
+    readonly notices: string[];
+    readonly names: ConstraintNames;
+  },
+): readonly AlterTableAction[] {
   const from = constraint.indexname ?? "";
   const position = environment.position(constraint.location);
   const { snapshot } = environment.catalog;
@@ -47,14 +59,39 @@ export function bindAdoptIndex(
   }
   const name = constraint.conname ?? from;
   if (name !== from) {
-    if (snapshot.findRelation(table.schemaName, name) !== undefined) {
+    if (names.freed?.has(name) !== true && snapshot.findRelation(table.schemaName, name)) {
       throw new SqlError("duplicate_table", `relation "${name}" already exists`);
     }
     notices.push(
       `ALTER TABLE / ADD CONSTRAINT USING INDEX will rename index "${from}" to "${name}"`,
     );
   }
-  return { kind: "adoptIndex", indexId: index.id, name };
+  const isPrimary = constraint.contype === "CONSTR_PRIMARY";
+  const { deferrable } = uniqueOptions(constraint);
+  if (isPrimary) refuseSecondKey(table);
+  else if (deferrable === undefined) return [{ kind: "adoptIndex", indexOid: index.oid, name }];
+  const namesOf = (ids: readonly number[]): readonly string[] =>
+    ids.map((id) => table.columns.find((column) => column.id === id)?.name ?? "");
+  const { oid: replacesOid, columnIds, includedColumnIds, nullsNotDistinct } = index;
+  const included = includedColumnIds && namesOf(includedColumnIds);
+  if (isPrimary && included !== undefined) throw notSupported("INCLUDE of a primary key");
+  const key = { name, columns: namesOf(columnIds), replacesOid };
+  if (deferrable === undefined) return [{ kind: "addPrimaryKey", key }];
+  if (snapshot.referrersOf(table.id).some((one) => one.key.parentIndexOid === replacesOid)) {
+    throw notSupported("a deferrable constraint USING INDEX that a foreign key refers to");
+  }
+  return [
+    ...(isPrimary ? columnIds : []).map((columnId) => ({ kind: "setNotNull" as const, columnId })),
+    { kind: "addUnique", key: { ...key, deferrable, included, nullsNotDistinct } },
+  ];
+}
+
+export function refuseSecondKey(table: TableDescriptor): void {
+  if (!indexesOf(table).some((one) => isNamedIndex(table, one) && isPrimaryKey(one))) return;
+  throw new SqlError(
+    "invalid_table_definition",
+    `multiple primary keys for table "${table.name}" are not allowed`,
+  );
 }
 
 function unfitness({

@@ -110,7 +110,9 @@ export function tableAfter(table: TableDescriptor, action: AlterTableAction): Ta
       return {
         ...table,
         secondaryIndexes: table.secondaryIndexes.map((index) =>
-          index.id === action.indexId ? { ...index, name: action.name, isConstraint: true } : index,
+          index.oid === action.indexOid
+            ? { ...index, name: action.name, isConstraint: true }
+            : index,
         ),
       };
     case "addPrimaryKey": {

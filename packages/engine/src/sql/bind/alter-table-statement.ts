@@ -77,7 +77,7 @@ export type AlterTableAction =
   | { readonly kind: "dropNotNull"; readonly columnId: number }
   | { readonly kind: "addUnique"; readonly key: KeyDefinition }
   /** A unique index becomes a constraint of this name. */
-  | { readonly kind: "adoptIndex"; readonly indexId: number; readonly name: string }
+  | { readonly kind: "adoptIndex"; readonly indexOid: number; readonly name: string }
   | { readonly kind: "addPrimaryKey"; readonly key: KeyDefinition }
   /** The same primary key in so many buckets; undefined: in one order. */
   | { readonly kind: "distributeKey"; readonly hashBuckets: number | undefined }

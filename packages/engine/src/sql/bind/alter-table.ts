@@ -1,5 +1,5 @@
 import { SqlError, notSupported } from "#base/errors.ts";
-import { isPrimaryKey, hasHiddenKey, indexesOf, isNamedIndex } from "#catalog/descriptor.ts";
+import { isPrimaryKey, hasHiddenKey, indexesOf } from "#catalog/descriptor.ts";
 import type { ColumnDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { AlterTableCmd, AlterTableStmt } from "#sql/parse/ast.ts";
 import type { KeyClause } from "#sql/parse/key-clause.ts";
@@ -8,7 +8,7 @@ import { bindAlterConstraint, bindValidate } from "./alter-foreign-key.ts";
 import { bindAlterIndex } from "./alter-index.ts";
 import { bindAlterType } from "./alter-column-type.ts";
 import { tableAfter, turnOf } from "./alter-order.ts";
-import { bindAdoptIndex } from "./adopt-index.ts";
+import { bindAdoptIndex, refuseSecondKey } from "./adopt-index.ts";
 import type { ConstraintNames } from "./constraint-name.ts";
 import type { Environment } from "./environment.ts";
 import { bindForeignKey, keyedTable } from "./foreign-key.ts";
@@ -37,6 +37,7 @@ import { declaredType } from "./type-ref.ts";
 import { bindAlterView, isAboutView, refuseAction } from "./views/alter-view.ts";
 import type { AlterViewStatement } from "./views/view-statement.ts";
 import { findAlterTarget } from "./alter-target.ts";
+import { objectKindName, tableActionName } from "./statement-name.ts";
 
 /** ALTER TABLE with its actions in the order they happen, each checked against what those before it leave. */
 export function bindAlterTable(
@@ -57,7 +58,7 @@ export function bindAlterTable(
   if (node.objtype === "OBJECT_INDEX") return bindAlterIndex(environment, node);
   const isMaterialized = node.objtype === "OBJECT_MATVIEW";
   if (node.objtype !== undefined && node.objtype !== "OBJECT_TABLE" && !isMaterialized) {
-    throw notSupported(`ALTER ${node.objtype.replace("OBJECT_", "").replaceAll("_", " ")}`);
+    throw notSupported(`ALTER ${objectKindName(node.objtype)}`);
   }
   const found = findAlterTarget(
     environment,
@@ -255,6 +256,8 @@ function bindCommand(
     case "AT_SetStatistics":
     case "AT_SetStorage":
     case "AT_SetCompression":
+    case "AT_SetOptions":
+    case "AT_ResetOptions":
       findColumn(table, name);
       return [];
     case "AT_DisableTrigAll":
@@ -272,7 +275,7 @@ function bindCommand(
       );
     default:
       if (isAboutStorage(table, command)) return [];
-      throw notSupported(`ALTER TABLE ${actionName(command.subtype)}`);
+      throw notSupported(`ALTER TABLE ${tableActionName(command.subtype)}`);
   }
 }
 
@@ -294,13 +297,6 @@ function distributeKey(
 ): readonly AlterTableAction[] {
   const isThere = table.primaryIndex.hashBuckets === hashBuckets;
   return isThere ? [] : [{ kind: "distributeKey", hashBuckets }];
-}
-
-function actionName(subtype: string | undefined): string {
-  return (subtype ?? "")
-    .replace("AT_", "")
-    .replace(/([a-z])([A-Z])/g, "$1 $2")
-    .toUpperCase();
 }
 
 function bindAddColumn(
@@ -398,7 +394,7 @@ function bindAddConstraint(
     case "CONSTR_UNIQUE":
     case "CONSTR_PRIMARY": {
       if (constraint.indexname !== undefined) {
-        return [bindAdoptIndex(environment, constraint, context)];
+        return bindAdoptIndex(environment, constraint, context);
       }
       const isPrimary = constraint.contype === "CONSTR_PRIMARY";
       const hashBuckets = isPrimary ? keyBuckets(keyClause, constraint.options) : undefined;
@@ -407,15 +403,7 @@ function bindAddConstraint(
         requireSameColumns(table, keyColumns(constraint));
         return distributeKey(table, hashBuckets);
       }
-      if (
-        isPrimary &&
-        indexesOf(table).some((one) => isNamedIndex(table, one) && isPrimaryKey(one))
-      ) {
-        throw new SqlError(
-          "invalid_table_definition",
-          `multiple primary keys for table "${table.name}" are not allowed`,
-        );
-      }
+      if (isPrimary) refuseSecondKey(table);
       const key = bindKey(environment, {
         kind: isPrimary ? "primary" : "unique",
         name: constraint.conname,

@@ -8,7 +8,7 @@ import { invalidFromReference, missingColumn } from "./missing-name.ts";
 import { valueWherePresent } from "./row-presence.ts";
 import type { Scope, ScopeColumn, ScopeRelation } from "./scope.ts";
 import type { BindContext } from "./bind-context.ts";
-import { systemColumn } from "./system-column.ts";
+import { hasSystemColumn, refuseInDefinition, systemColumn } from "./system-column.ts";
 import { attributesOf } from "./row-attributes.ts";
 import { recordRef, typeRef } from "./type-ref.ts";
 
@@ -40,6 +40,7 @@ export function bindColumnReference(context: BindContext, node: ColumnRef): Expr
       : invalidFromReference(context.scope, alias, position);
   }
   const name = splitName(parts, position, context.environment.catalog.snapshot.database.name);
+  refuseInDefinition(context.clause, name.column);
   return name.relation === undefined
     ? bindUnqualified(context, name.column, position)
     : bindQualified(context, { ...name, relation: name.relation }, position);
@@ -79,11 +80,12 @@ function bindUnqualified(
   for (let scope: Scope | undefined = context.scope; scope !== undefined; scope = scope.parent) {
     const found = findColumn(scope.columns, name, position);
     if (found !== undefined) return columnFromScope(context, scope, depth, found, position);
-    for (const relation of scope.relations) {
+    const { snapshot } = context.environment.catalog;
+    const [relation, other] = scope.relations.filter((one) => hasSystemColumn(snapshot, one, name));
+    if (other !== undefined) throw ambiguousColumn(name, position);
+    if (relation !== undefined) {
       const column = systemColumn(relation, name, position);
-      if (column === undefined) continue;
-      if (scope.relations.length > 1) throw ambiguousColumn(name, position);
-      return systemColumnFromScope(context, scope, depth, name, column);
+      return systemColumnFromScope(context, scope, depth, relation, { name, column });
     }
     depth++;
   }
@@ -97,13 +99,16 @@ function systemColumnFromScope(
   context: BindContext,
   scope: Scope,
   depth: number,
-  name: string,
-  expression: Expression,
+  relation: ScopeRelation,
+  { name, column: expression }: { readonly name: string; readonly column: Expression },
 ): Expression {
-  if (expression.kind === "constant") return expression;
+  if (name === "tableoid") return wherePresent(context, scope, depth, relation, expression);
   const { position } = expression;
   if (context.environment.notes !== undefined) {
     throw notSupported(`system column ${name} in a view`, { position });
+  }
+  if (expression.kind === "constant") {
+    return wherePresent(context, scope, depth, relation, expression);
   }
   const column = { name, expression, tableId: 0, attributeNumber: 0, hidden: false };
   return columnFromScope(context, scope, depth, column, position);
@@ -136,11 +141,10 @@ function bindQualified(
     if (relation !== undefined) {
       const column = findColumn(relation.columns, name.column, position);
       if (column !== undefined) return columnFromScope(context, scope, depth, column, position);
-      const system = systemColumn(relation, name.column, position);
-      if (system !== undefined && system.kind !== "constant") {
-        return systemColumnFromScope(context, scope, depth, name.column, system);
+      if (hasSystemColumn(context.environment.catalog.snapshot, relation, name.column)) {
+        const system = { name: name.column, column: systemColumn(relation, name.column, position) };
+        return systemColumnFromScope(context, scope, depth, relation, system);
       }
-      if (system !== undefined) return wherePresent(context, scope, depth, relation, system);
       throw missingColumn(context.scope, name.relation, name.column, position);
     }
     depth++;

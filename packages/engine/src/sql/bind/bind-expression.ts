@@ -33,6 +33,7 @@ import { boolType, int4Type, int8Type, itemOf, typeRef, unknownType } from "./ty
 import { fieldsOf, knownField } from "./record-field.ts";
 import { startOf } from "./start-of.ts";
 import { requireSubscripts } from "./subscript-count.ts";
+import { constructName } from "./statement-name.ts";
 
 /** What each kind of expression is bound by; others reach it through their environment. */
 export function bindAnyExpression(context: BindContext, node: Node): Expression {
@@ -65,7 +66,7 @@ export function bindAnyExpression(context: BindContext, node: Node): Expression 
       position: context.environment.position(node.NamedArgExpr.location),
     });
   }
-  throw notSupported(`expression ${Object.keys(node)[0] ?? ""}`);
+  throw notSupported(constructName(node));
 }
 
 const int4Min = -(2 ** 31);

@@ -13,6 +13,7 @@ import { findSequence } from "./sequence.ts";
 import type { CommentStatement } from "./statement.ts";
 import { commentedColumn, commentedView } from "./views/alter-view.ts";
 import { requireMaterialized, requireTable } from "./views/materialized-view.ts";
+import { objectKindName } from "./statement-name.ts";
 
 /** COMMENT ON TABLE | COLUMN | INDEX | CONSTRAINT | SEQUENCE | TYPE | DOMAIN | SCHEMA | EXTENSION. */
 export function bindComment(environment: Environment, node: CommentStmt): CommentStatement {
@@ -108,7 +109,7 @@ export function bindComment(environment: Environment, node: CommentStmt): Commen
       return { kind: "comment", target: { kind: "schema", name }, text };
     }
     default: {
-      const word = (objtype ?? "").replace("OBJECT_", "").replaceAll("_", " ");
+      const word = objectKindName(objtype);
       throw notSupported(`COMMENT ON ${word}`);
     }
   }

@@ -131,7 +131,8 @@ function readOptions(
   for (const [name, element] of elements) {
     const text = textOf(element);
     if (name === "owner") {
-      bindRole(environment, { rolename: text ?? "", roletype: "ROLESPEC_CSTRING" });
+      if (text === undefined) continue;
+      bindRole(environment, { rolename: text, roletype: "ROLESPEC_CSTRING" });
     } else if (name === "connection_limit") {
       const limit = Number(text ?? -1);
       if (!Number.isInteger(limit) || limit < -1) {

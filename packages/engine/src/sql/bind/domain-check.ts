@@ -4,7 +4,7 @@ import type { Node } from "#sql/parse/ast.ts";
 import { itemTypeOf } from "#sql/types/type.ts";
 import { isComposite } from "#sql/types/user-type.ts";
 import { clauses } from "./bind-context.ts";
-import { deparse, storedStyle } from "./deparse.ts";
+import { deparse, prettyStyle, storedStyle } from "./deparse.ts";
 import type { Environment } from "./environment.ts";
 import type { Expression, TypeRef } from "./expression.ts";
 import { bindCondition } from "./expression-binding.ts";
@@ -26,6 +26,11 @@ export function bindDomainCheck(environment: Environment, type: TypeRef, node: N
     },
   ];
   return bindCondition({ environment, scope, clause: clauses.check }, node, "CHECK");
+}
+
+/** As `\dD` shows it. */
+export function prettyDomainCheckText(condition: Expression): string {
+  return deparse(condition, { ...prettyStyle, column: () => "VALUE" });
 }
 
 /** As it is stored. */

@@ -17,6 +17,7 @@ import type {
   DropTypeStatement,
 } from "./statement.ts";
 import type { DropViewStatement } from "./views/view-statement.ts";
+import { objectKindName } from "./statement-name.ts";
 
 type DropStatement =
   | DropSequenceStatement
@@ -54,7 +55,7 @@ export function bindDrop(environment: Environment, node: DropStmt): DropStatemen
     default: {
       const absent = absentRelations[node.removeType ?? ""];
       if (absent !== undefined) return bindDropAbsent(environment, node, absent);
-      const word = (node.removeType ?? "").replace("OBJECT_", "").replaceAll("_", " ");
+      const word = objectKindName(node.removeType);
       throw notSupported(`DROP ${word}`);
     }
   }

@@ -1,7 +1,12 @@
 import { SqlError, notSupported } from "#base/errors.ts";
 import { createdExtensions, type CreatedExtension } from "#catalog/extension.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
-import type { AlterObjectSchemaStmt, CreateExtensionStmt, DropStmt } from "#sql/parse/ast.ts";
+import type {
+  AlterExtensionStmt,
+  AlterObjectSchemaStmt,
+  CreateExtensionStmt,
+  DropStmt,
+} from "#sql/parse/ast.ts";
 import { findExtension, plpgsql, withExtensions } from "#sql/types/extensions.ts";
 import type { FunctionRegistry } from "#sql/types/registry.ts";
 import { constantText } from "./constant-text.ts";
@@ -14,6 +19,7 @@ import type {
   DropExtensionStatement,
   MoveExtensionStatement,
 } from "./statement.ts";
+import type { IdleStatement } from "./statement.ts";
 
 /** The functions that there are under a catalog. Those of extensions are found whatever the search path is. */
 export function functionsUnder(
@@ -150,4 +156,27 @@ export function commentedExtension(
   const created = findCreated(environment, name);
   if (created !== undefined) return { kind: "extension", created };
   throw new SqlError("undefined_object", `extension "${name}" does not exist`);
+}
+
+/** ALTER EXTENSION … UPDATE. Each extension has one version. */
+export function bindExtensionUpdate(
+  environment: Environment,
+  { extname: name = "", options = [] }: AlterExtensionStmt,
+): IdleStatement {
+  const isPlpgsql = name === plpgsql.name;
+  const version = isPlpgsql ? plpgsql.version : findCreated(environment, name)?.extension.version;
+  if (version === undefined) {
+    throw new SqlError("undefined_object", `extension "${name}" does not exist`);
+  }
+  const [option] = options;
+  const asked = option !== undefined && "DefElem" in option ? option.DefElem.arg : undefined;
+  const [wanted = version] = asked === undefined ? [] : nameParts([asked]);
+  if (wanted !== version) {
+    throw new SqlError(
+      "invalid_parameter_value",
+      `extension "${name}" has no update path from version "${version}" to version "${wanted}"`,
+    );
+  }
+  const notice = `version "${version}" of extension "${name}" is already installed`;
+  return { kind: "idle", command: "ALTER EXTENSION", outsideBlocks: "nothing", notice };
 }

@@ -6,6 +6,7 @@ import type { Cte } from "./cte-frame.ts";
 import type { Environment } from "./environment.ts";
 import { bindBeside, nameInQuery, relationItem, tableItem } from "./from-item.ts";
 import type { FromItem, FromLevel } from "./from-item.ts";
+import { viewOfFunction } from "./catalog-view-functions.ts";
 import { bindFromFunction } from "./from-function.ts";
 import { bindJoin, crossJoin } from "./from-join.ts";
 import { lockingWithin } from "./locking.ts";
@@ -15,6 +16,7 @@ import type { QueryPlan } from "./query-plan.ts";
 import { Scope } from "./scope.ts";
 import { typeRef } from "./type-ref.ts";
 import { viewItem } from "./views/view-item.ts";
+import { constructName } from "./statement-name.ts";
 
 /** Binds a FROM list into the scope; without items there is one row without columns. */
 export function bindFrom(
@@ -61,9 +63,14 @@ function bindItem(level: FromLevel, node: Node): FromItem {
   if ("RangeVar" in node) return bindRangeVar(level, node.RangeVar);
   if ("JoinExpr" in node) return bindJoin(level, node.JoinExpr);
   if ("RangeSubselect" in node) return bindRangeSubselect(level, node.RangeSubselect);
-  if ("RangeFunction" in node) return bindFromFunction(level, node.RangeFunction);
+  if ("RangeFunction" in node) {
+    const view = viewOfFunction(node.RangeFunction);
+    return view === undefined
+      ? bindFromFunction(level, node.RangeFunction)
+      : bindRangeVar(level, view);
+  }
   if ("RangeTableSample" in node) throw notSupported("TABLESAMPLE");
-  throw notSupported(`${Object.keys(node)[0] ?? "item"} in FROM`);
+  throw notSupported(constructName(node));
 }
 
 function bindRangeVar(level: FromLevel, node: RangeVar): FromItem {

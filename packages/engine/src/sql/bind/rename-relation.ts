@@ -10,6 +10,7 @@ import type { AlterSequenceStatement } from "./statement.ts";
 import { bindViewRename, bindViewSchema, isAboutView } from "./views/alter-view.ts";
 import type { AlterViewStatement } from "./views/view-statement.ts";
 import { findAlterTarget } from "./alter-target.ts";
+import { objectKindName } from "./statement-name.ts";
 
 /** ALTER TABLE … RENAME [COLUMN | CONSTRAINT] … TO …. */
 export function bindRename(
@@ -32,7 +33,7 @@ export function bindRename(
   const isRenameable =
     isMaterialized || relationType === "OBJECT_TABLE" || node.renameType === "OBJECT_TABCONSTRAINT";
   if (!isRenameable || node.relation === undefined) {
-    const word = (node.renameType ?? "").replace("OBJECT_", "").replaceAll("_", " ");
+    const word = objectKindName(node.renameType);
     throw notSupported(`ALTER ${word} RENAME`);
   }
   const found = findAlterTarget(
@@ -121,7 +122,7 @@ export function bindSetSchema(
   }
   const isMaterialized = node.objectType === "OBJECT_MATVIEW";
   if ((node.objectType !== "OBJECT_TABLE" && !isMaterialized) || node.relation === undefined) {
-    const object = (node.objectType ?? "").replace("OBJECT_", "").replaceAll("_", " ");
+    const object = objectKindName(node.objectType);
     throw notSupported(`ALTER ${object} SET SCHEMA`);
   }
   const found = findAlterTarget(

@@ -164,6 +164,9 @@ export function bindSequenceOwner(
   const [command, ...others] = node.cmds ?? [];
   const action =
     command !== undefined && "AlterTableCmd" in command ? command.AlterTableCmd : undefined;
+  // Every sequence survives a crash.
+  const isAboutLog = action?.subtype === "AT_SetLogged" || action?.subtype === "AT_SetUnLogged";
+  if (isAboutLog && others.length === 0) return { kind: "alterSequence", ...found, change: {} };
   if (action?.subtype !== "AT_ChangeOwner" || others.length > 0) {
     throw new SqlError(
       "wrong_object_type",

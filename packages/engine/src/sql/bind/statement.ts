@@ -202,6 +202,8 @@ export interface IdleStatement {
   readonly command: string;
   /** What happens outside a transaction block. */
   readonly outsideBlocks: "nothing" | "warning" | "error";
+  /** Tells the client why there was nothing to do. */
+  readonly notice?: string;
 }
 
 /** What PostgreSQL's modes come to here. The first is EXCLUSIVE and its neighbours. */

@@ -24,9 +24,14 @@ export function isAboutStorage(
   { name: tableName, primaryIndex, secondaryIndexes }: TableDescriptor,
   { subtype, name = "" }: AlterTableCmd,
 ): boolean {
+  if (subtype === "AT_SetAccessMethod") return name === "heap";
   if (subtype !== "AT_ClusterOn") return tableActions.has(subtype ?? "");
   if ([primaryIndex, ...secondaryIndexes].some((index) => index.name === name)) return true;
   throw new SqlError("undefined_object", `index "${name}" for table "${tableName}" does not exist`);
 }
 
-const tableActions: ReadonlySet<string> = new Set(["AT_DropCluster", "AT_ReplicaIdentity"]);
+const tableActions: ReadonlySet<string> = new Set([
+  "AT_DropCluster",
+  "AT_DropOids",
+  "AT_ReplicaIdentity",
+]);

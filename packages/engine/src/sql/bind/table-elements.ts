@@ -53,6 +53,8 @@ export interface KeyDefinition extends UniqueOptions {
   readonly columns: readonly string[];
   /** As IndexDescriptor.hashBuckets. */
   readonly hashBuckets?: number | undefined;
+  /** USING INDEX: the key takes this index's place, and its oid. */
+  readonly replacesOid?: number | undefined;
 }
 
 export interface CheckDefinition {

@@ -39,7 +39,7 @@ import { bindLock } from "./lock-table.ts";
 import { constantText } from "./constant-text.ts";
 import { nameParts } from "./environment.ts";
 import type { Environment } from "./environment.ts";
-import { bindCreateExtension, bindExtensionSchema } from "./extension.ts";
+import { bindCreateExtension, bindExtensionSchema, bindExtensionUpdate } from "./extension.ts";
 import { asTable, lookupRelation, lookupTable, withoutPosition } from "./lookup-relation.ts";
 import type { QueryPlan } from "./query-plan.ts";
 import { bindQueryStatement, isQueryNode } from "./query-statement.ts";
@@ -56,7 +56,7 @@ import type {
   PrepareStatement,
   Statement,
 } from "./statement.ts";
-import { statementName } from "./statement-name.ts";
+import { objectKindName, statementName } from "./statement-name.ts";
 import { bindTransaction } from "./transaction.ts";
 import { bindTypeName } from "./type-name.ts";
 import { bindCreateView } from "./views/create-view.ts";
@@ -111,6 +111,8 @@ export function bindUtility(environment: Environment, statement: ParsedStatement
   if ("CreateExtensionStmt" in node) {
     return bindCreateExtension(environment, node.CreateExtensionStmt);
   }
+  if ("AlterExtensionStmt" in node)
+    return bindExtensionUpdate(environment, node.AlterExtensionStmt);
   if ("DropStmt" in node) return bindDrop(environment, node.DropStmt);
   if ("AlterTableStmt" in node) {
     if (node.AlterTableStmt.objtype === "OBJECT_TYPE") {
@@ -256,7 +258,7 @@ function bindOwner(environment: Environment, node: AlterOwnerStmt): IdleStatemen
     return { kind: "idle", command: "ALTER DATABASE", outsideBlocks: "nothing" };
   }
   if (objectType !== "OBJECT_SCHEMA" || object === undefined) {
-    throw notSupported(`ALTER ${objectType.replace("OBJECT_", "").replaceAll("_", " ")} OWNER TO`);
+    throw notSupported(`ALTER ${objectKindName(objectType)} OWNER TO`);
   }
   const name = nameParts([object])[0] ?? "";
   if (environment.catalog.snapshot.findSchema(name) === undefined) {

@@ -165,13 +165,15 @@ async function apply(
     }
     case "addUnique": {
       const nextOid = await takeOids(options.run, 2);
+      const replaced = table.secondaryIndexes.find(({ oid }) => oid === action.key.replacesOid);
+      if (replaced !== undefined) catalog.addGarbage(table.id, replaced.id);
       return putWithNewIndex(withUnique(table, action.key, nextOid), options);
     }
     case "adoptIndex": {
       const nextOid = await takeOids(options.run, 1);
-      const { indexId, name } = action;
+      const { indexOid, name } = action;
       const secondaryIndexes = table.secondaryIndexes.map((index) =>
-        index.id === indexId
+        index.oid === indexOid
           ? { ...index, name, isConstraint: true, constraintOid: nextOid() }
           : index,
       );

@@ -138,8 +138,8 @@ export function withUnique(
   key: KeyDefinition,
   nextOid: OidSource,
 ): TableDescriptor {
-  return withIndex(table, {
-    oid: nextOid(),
+  return withIndex(withoutReplaced(table, key), {
+    oid: key.replacesOid ?? nextOid(),
     constraintOid: nextOid(),
     name: key.name,
     unique: key.deferrable === undefined,
@@ -150,6 +150,11 @@ export function withUnique(
     isConstraint: true,
     isPrimary: false,
   });
+}
+
+function withoutReplaced(table: TableDescriptor, key: KeyDefinition | undefined): TableDescriptor {
+  const secondaryIndexes = table.secondaryIndexes.filter(({ oid }) => oid !== key?.replacesOid);
+  return { ...table, secondaryIndexes };
 }
 
 /** One that is no constraint. */
@@ -231,11 +236,11 @@ export function withPrimaryKey(
       : column,
   );
   const renewed = withNewIndexIds({
-    ...table,
+    ...withoutReplaced(table, key),
     columns: key === undefined ? [...visible, hiddenRowId] : keyed,
     primaryIndex: {
       ...table.primaryIndex,
-      oid: nextOid(),
+      oid: key?.replacesOid ?? nextOid(),
       constraintOid: nextOid(),
       name: key?.name ?? hiddenRowId.name,
       columnIds,

@@ -15,6 +15,7 @@ import { hashPassword } from "./password-hash.ts";
 import { databaseBytes, relationBytes } from "./relation-size.ts";
 import { statementContext } from "./statement-context.ts";
 import type { StatementRun } from "./statement-run.ts";
+import { usageFunctions } from "./usage/usage-functions.ts";
 
 /** None of the arguments is null. It may have its result at once. */
 export type WaitingFunction = (args: Row, run: StatementRun) => Datum | Promise<Datum>;
@@ -60,6 +61,7 @@ export const waitingFunctions: ReadonlyMap<string, WaitingFunction> = new Map<
   ["pg_database_size", ([database], run) => sizeOfDatabase(database ?? null, run)],
   ...sequenceFunctions,
   ...advisoryFunctions,
+  ...usageFunctions,
 ]);
 
 /** For SET TRANSACTION SNAPSHOT, which reads at the same time: parallel pg_dump has one such transaction a table. */

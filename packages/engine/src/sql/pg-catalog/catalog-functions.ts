@@ -12,7 +12,6 @@ import { SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import {
   bool,
-  charType,
   int2,
   int4,
   int8,
@@ -35,6 +34,7 @@ import {
   getType,
 } from "#sql/types/type.ts";
 import { userTypeOf } from "#sql/types/user-type.ts";
+import { accessListFunctions } from "./access-lists.ts";
 import {
   constraintDefinition,
   findConstraint,
@@ -51,6 +51,7 @@ import { schemaFunctions, sessionFunctions } from "./session-functions.ts";
 import { functionResultOid } from "./type-rows.ts";
 import { sequenceFunctions } from "./sequence-functions.ts";
 import { splitName } from "./split-name.ts";
+import { toolFunctions } from "./tool-functions.ts";
 import { isColumnUpdatable, relationChanges } from "./view-information.ts";
 import { viewFunctions } from "./view-functions.ts";
 import { byExecutor } from "#sql/types/waiting-function.ts";
@@ -531,16 +532,6 @@ const miscellaneousFunctions: readonly SqlFunction[] = [
       { name: "option_value", typeOid: oids.text },
     ],
   }),
-  setReturning("aclexplode", [typeOf(oids.aclitemArray)], text, () => [], {
-    ...stable,
-    columns: [
-      { name: "grantor", typeOid: oids.oid },
-      { name: "grantee", typeOid: oids.oid },
-      { name: "privilege_type", typeOid: oids.text },
-      { name: "is_grantable", typeOid: oids.bool },
-    ],
-  }),
-  nullableScalar("acldefault", [charType, oid], typeOf(oids.aclitemArray), () => null, stable),
 ];
 
 /** Items with their places from 1: how JDBC reads the columns of an index. */
@@ -561,6 +552,8 @@ export const catalogFunctions: readonly SqlFunction[] = [
     ...sequenceFunctions,
     ...viewFunctions,
     ...privilegeFunctions,
+    ...accessListFunctions,
+    ...toolFunctions,
     ...miscellaneousFunctions,
   ].map((fn) => ({ ...fn, readsCatalog: true })),
 ];

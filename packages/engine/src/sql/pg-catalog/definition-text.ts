@@ -20,7 +20,10 @@ import { nameTypesInSql } from "#sql/types/type-names.ts";
 
 /** A stored expression with the names of relations and types, which it has by their oids. */
 export function withNames(sql: string, context: InputContext): string {
-  return nameTypesInSql(sql, context).replace(/'(\d+)'::regclass/g, (stored, oid: string) => {
+  const qualified = sql.replace(quotedOrCall, (part, name?: string) =>
+    name === undefined ? part : context.catalog.functionPrefix(name) + part,
+  );
+  return nameTypesInSql(qualified, context).replace(/'(\d+)'::regclass/g, (stored, oid: string) => {
     const name = context.catalog.relationName(Number(oid));
     return name === undefined ? stored : `'${name.replaceAll("'", "''")}'::regclass`;
   });
@@ -178,3 +181,6 @@ export function constraintDefinition(
       return foreignKeyDefinition(constraint.table, constraint.foreignKey, context);
   }
 }
+
+/** A constant, a quoted name, or a word with the parenthesis of a call, which the first two may seem to have in them. */
+const quotedOrCall = /'[^']*'|"[^"]*"|(?<![\w.$])([a-z_]\w*)\(/g;

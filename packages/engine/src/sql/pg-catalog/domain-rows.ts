@@ -4,6 +4,7 @@ import type { DomainCheck, DomainDescriptor } from "#catalog/user-type.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
 import { findType, formatType, getType } from "#sql/types/type.ts";
 import { userArrayOid, userTypeOf, userTypeOid } from "#sql/types/user-type.ts";
+import { bindStoredCheck, prettyDomainCheckText } from "#sql/bind/domain-check.ts";
 import { checkText, withNames } from "./definition-text.ts";
 import { arrayNameOf, typeRow } from "./type-row.ts";
 import type { NamedRow, RelationRows, RowSource } from "./virtual-relation.ts";
@@ -96,9 +97,12 @@ export function domainCheckDefinition(
   isPretty: boolean,
   context: InputContext,
 ): string | undefined {
-  for (const [, check] of checksOf({ snapshot })) {
+  for (const [domain, check] of checksOf({ snapshot })) {
     if (check.oid !== oid) continue;
-    return checkText(check, isPretty, context) + (check.validated ? "" : " NOT VALID");
+    const conditionSql = isPretty
+      ? prettyDomainCheckText(bindStoredCheck(domain, check.conditionSql, snapshot))
+      : check.conditionSql;
+    return checkText({ conditionSql }, isPretty, context) + (check.validated ? "" : " NOT VALID");
   }
   return undefined;
 }

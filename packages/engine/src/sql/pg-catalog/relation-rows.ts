@@ -39,6 +39,7 @@ import {
 } from "./view-rows.ts";
 import { arrayValue, vector } from "./virtual-relation.ts";
 import type { NamedRow, RelationRows, RowSource } from "./virtual-relation.ts";
+import { keyOperators } from "./key-operators.ts";
 
 export function visibleColumns(table: TableDescriptor): readonly ColumnDescriptor[] {
   return table.columns.filter((column) => !column.hidden);
@@ -334,6 +335,7 @@ function* constraintRows(source: RowSource): Generator<NamedRow> {
       conislocal: true,
       connoinherit: kind !== "check",
       ...kindFacts(constraint),
+      ...(kind === "foreignKey" && keyOperators(source.snapshot, table, constraint.foreignKey)),
     };
   }
 }

@@ -6,6 +6,7 @@ import { builtinOids, roleName } from "#catalog/builtin-objects.ts";
 import { functionOid, findFunctionByOid } from "#sql/execute/function-oids.ts";
 import { findUserType } from "#sql/bind/find-type.ts";
 import type { Attribute, CatalogLookup, EnumValues } from "#sql/types/format-settings.ts";
+import { findExtension, isOfExtension } from "#sql/types/extensions.ts";
 import { ioFunctionByOid, ioFunctions } from "#sql/types/io-functions.ts";
 import type { NamedFunction } from "#sql/types/io-functions.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
@@ -109,6 +110,15 @@ export class CatalogNames implements CatalogLookup {
     const { name } = created.schema;
     const prefix = this.#searchPath.includes(name) ? "" : `${quoteIdentifier(name)}.`;
     return `${prefix}${type.displayName}`;
+  }
+
+  functionPrefix(name: string): string {
+    const created = createdExtensions(this.#snapshot).find(({ extension }) =>
+      findExtension(extension.name)?.functions.some((fn) => fn.name === name),
+    );
+    if (created === undefined || this.#searchPath.includes(created.schema.name)) return "";
+    const isBuiltIn = this.#functions.functions(name).some((fn) => !isOfExtension(fn));
+    return isBuiltIn ? "" : `${quoteIdentifier(created.schema.name)}.`;
   }
 
   findFunctions(name: string): readonly NamedFunction[] {

@@ -83,6 +83,10 @@ export async function runUtility(
         if (statement.outsideBlocks === "error") throw error;
         notify(state, sink, { severity: "WARNING", error });
       }
+      if (statement.notice !== undefined) {
+        const error = new SqlError("successful_completion", statement.notice);
+        notify(state, sink, { severity: "NOTICE", error });
+      }
       return statement.command;
     case "listen":
     case "unlisten":

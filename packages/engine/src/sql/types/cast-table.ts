@@ -272,6 +272,8 @@ const xid8: ArgType<bigint> = { oid: oids.xid8 };
 const objectOids = [
   oids.regproc,
   oids.regprocedure,
+  oids.regoper,
+  oids.regoperator,
   oids.regclass,
   oids.regtype,
   oids.regnamespace,
@@ -312,6 +314,8 @@ function objectCasts(): CastRow[] {
   rows.push(
     relabel(oids.regproc, oids.regprocedure, "implicit"),
     relabel(oids.regprocedure, oids.regproc, "implicit"),
+    relabel(oids.regoper, oids.regoperator, "implicit"),
+    relabel(oids.regoperator, oids.regoper, "implicit"),
   );
   const toRegclass = (value: string, context: EvalContext): number => {
     const parts = splitQualifiedName(value);

@@ -43,6 +43,8 @@ export interface CatalogLookup {
   enumValues(typeOid: number): EnumValues | undefined;
   /** The attributes of a composite type, in order. Undefined: there is no such type. */
   attributes(typeOid: number): readonly Attribute[] | undefined;
+  /** What to write before a function that only an extension has, if the search path does not lead to it: `public.`. */
+  functionPrefix(name: string): string;
   /** Every function of the name. */
   findFunctions(name: string): readonly NamedFunction[];
   functionByOid(oid: number): NamedFunction | undefined;
@@ -91,6 +93,7 @@ export const emptyCatalogLookup: CatalogLookup = {
   typeName: () => undefined,
   enumValues: () => undefined,
   attributes: () => undefined,
+  functionPrefix: () => "",
   findFunctions: () => [],
   functionByOid: () => undefined,
 };

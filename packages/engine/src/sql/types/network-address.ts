@@ -137,3 +137,14 @@ export function isWithin(inner: NetworkAddress, outer: NetworkAddress): boolean 
     ) === 0
   );
 }
+
+/** The smallest network that has both. */
+export function commonNetwork(left: NetworkAddress, right: NetworkAddress): NetworkAddress {
+  if (left.bytes.length !== right.bytes.length) {
+    throw new SqlError("invalid_parameter_value", "cannot merge addresses from different families");
+  }
+  for (let bits = Math.min(left.bits, right.bits); ; bits--) {
+    const network = { bytes: withHostBits(left.bytes, bits, false), bits };
+    if (bits === 0 || isWithin(right, network)) return network;
+  }
+}

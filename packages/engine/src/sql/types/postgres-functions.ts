@@ -305,6 +305,11 @@ varbitne 1667(1562,1562) varcharin 1046(2275,26,23) varcharout 1047(1043) varcha
 5036(5069,5069) xid8lt 5034(5069,5069) xid8ne 5085(5069,5069) xid8out 5081(5069) xid8recv 5082(2281) xid8send
 5083(5069) xideq 68(28,28) xideqint4 1319(28,23) xidin 50(2275) xidneq 3308(28,28) xidneqint4 3309(28,23) xidout
 51(28) xidrecv 2440(2281) xidsend 2441(28)
+age 1181(28) inet_merge 4063(869,869) mxid_age 3939(28) oidvectortypes 1349(30) pg_available_extensions 3082()
+pg_size_bytes 3334(25) pg_stat_clear_snapshot 2230() pg_stat_get_numscans 1928(26) pg_stat_get_tuples_deleted 1933(26)
+pg_stat_get_tuples_inserted 1931(26) pg_stat_get_tuples_returned 1929(26) pg_stat_get_tuples_updated 1932(26)
+pg_trigger_depth 3163() regoperatorin 2216(2275) regoperatorout 2217(2204) regoperatorrecv 2450(2281) regoperatorsend
+2451(2204) regoperin 2214(2275) regoperout 2215(2203) regoperrecv 2448(2281) regopersend 2449(2203)
 `;
 
 /** The entries of a list in which every word that begins with a digit belongs to the last word that does not. */

@@ -171,6 +171,8 @@ const operators = `
 
 export interface PostgresOperator {
   readonly oid: number;
+  readonly name: string;
+  readonly argTypes: readonly number[];
   /** The name of the function that does the operator's work. Clients can call it like any other. */
   readonly functionName: string;
   /** The operator that gives the same for swapped operands, by oid. */
@@ -187,6 +189,8 @@ const bySignature: ReadonlyMap<string, PostgresOperator> = new Map(
       `${symbol}(${args})`,
       {
         oid: Number(oid),
+        name: symbol,
+        argTypes: args.split(",").map(Number),
         functionName,
         commutator: Number(commutator),
         negator: Number(negator),
@@ -194,6 +198,8 @@ const bySignature: ReadonlyMap<string, PostgresOperator> = new Map(
     ] as const;
   }),
 );
+
+export const postgresOperators: readonly PostgresOperator[] = [...bySignature.values()];
 
 /** Undefined for an operator that an extension brings. */
 export function postgresOperator({

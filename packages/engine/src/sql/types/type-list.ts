@@ -24,6 +24,8 @@ import { numeric } from "./builtin/numeric.ts";
 import {
   regclass,
   regnamespace,
+  regoper,
+  regoperator,
   regproc,
   regprocedure,
   regrole,
@@ -82,6 +84,8 @@ export function typeList(types: TypeDirectory): readonly SqlType[] {
     interval,
     numeric,
     regprocedure(types),
+    regoper,
+    regoperator(types),
     regclass,
     regtype(types),
     regnamespace,

@@ -5,6 +5,7 @@ import type { ArgType } from "#sql/types/define.ts";
 import type { ScalarFunction, SqlFunction } from "#sql/types/function.ts";
 import {
   bitsMaxOf,
+  commonNetwork,
   compareAddresses,
   formatAddress,
   isWithin,
@@ -220,6 +221,9 @@ export const inetType = defineAddress(inet, "inet", {
       const { bytes, bits } = addressOf(datum);
       return datumOf({ bytes: withHostBits(bytes, bits, true), bits });
     }),
+    scalar("inet_merge", [inet, inet], cidr, (left, right) =>
+      datumOf(commonNetwork(addressOf(left), addressOf(right))),
+    ),
     scalar("inet_same_family", [inet, inet], bool, (left, right) => {
       return addressOf(left).bytes.length === addressOf(right).bytes.length;
     }),

@@ -4,6 +4,7 @@ import { oids } from "#sql/types/builtin-types.ts";
 import type { CatalogLookup } from "#sql/types/format-settings.ts";
 import type { NamedFunction } from "#sql/types/io-functions.ts";
 import { quoteIdentifier, splitQualifiedName } from "#sql/types/object-names.ts";
+import { postgresOperators, type PostgresOperator } from "#sql/types/postgres-operators.ts";
 import { parseOid } from "#sql/types/scalar-text.ts";
 import { defineType } from "#sql/types/sql-type.ts";
 import type { SqlType, TextForm, TypeDirectory } from "#sql/types/sql-type.ts";
@@ -17,6 +18,8 @@ interface ObjectType {
   readonly oid: number;
   readonly arrayOid: number;
   readonly dependsOn: TextForm<number>["dependsOn"];
+  /** How oid 0 is written. Absent: as a dash. */
+  readonly none?: string;
   /** 42P01, 42704, 42883 … when there is no such object. Text of digits has been read by then. */
   find(text: string, catalog: CatalogLookup): number;
   /** Undefined: its number is shown. */
@@ -24,7 +27,7 @@ interface ObjectType {
 }
 
 function objectType(definition: ObjectType): SqlType {
-  const { name } = definition;
+  const { name, none = "-" } = definition;
   return defineType<number>({
     oid: definition.oid,
     arrayOid: definition.arrayOid,
@@ -37,12 +40,12 @@ function objectType(definition: ObjectType): SqlType {
     ioPrefix: name,
     text: {
       parse: (text, { catalog }) => {
-        if (text === "-") return 0;
+        if (text === none) return 0;
         return /^\d+$/.test(text) ? parseOid(text) : definition.find(text, catalog);
       },
       // Prepared statements keep how their columns are written, while names change.
       formatter: (context) => (datum) =>
-        datum === 0 ? "-" : (definition.nameOf(datum, context.catalog) ?? String(datum)),
+        datum === 0 ? none : (definition.nameOf(datum, context.catalog) ?? String(datum)),
       dependsOn: definition.dependsOn,
     },
     binary: oidBinary,
@@ -151,6 +154,57 @@ export function regprocedure(types: TypeDirectory): SqlType {
   });
 }
 
+export const regoper = objectType({
+  name: "regoper",
+  oid: oids.regoper,
+  arrayOid: oids.regoperArray,
+  none: "0",
+  dependsOn: "catalog",
+  find: (text) => {
+    const [only, other] = operatorsNamed(text);
+    if (only === undefined) throw noOperator(text);
+    if (other === undefined) return only.oid;
+    throw new SqlError("ambiguous_function", `more than one operator named ${text}`);
+  },
+  nameOf: (oid) => {
+    const name = postgresOperators.find((one) => one.oid === oid)?.name;
+    return name !== undefined && operatorsNamed(name).length > 1 ? `pg_catalog.${name}` : name;
+  },
+});
+
+export function regoperator(types: TypeDirectory): SqlType {
+  return objectType({
+    name: "regoperator",
+    oid: oids.regoperator,
+    arrayOid: oids.regoperatorArray,
+    none: "0",
+    dependsOn: "catalog",
+    find: (text, catalog) => {
+      const { name, list } = splitSignature(text);
+      const argTypes = list
+        .filter((one) => one.trim().toLowerCase() !== "none")
+        .map((one) => requireType(one, catalog, types));
+      const found = operatorsNamed(name).find((one) => one.argTypes.join() === argTypes.join());
+      if (found === undefined) throw noOperator(text);
+      return found.oid;
+    },
+    nameOf: (oid) => {
+      const found = postgresOperators.find((one) => one.oid === oid);
+      const operands = ["NONE", ...(found?.argTypes.map((one) => types.nameOf(one)) ?? [])];
+      return found && `${found.name}(${operands.slice(-2).join(",")})`;
+    },
+  });
+}
+
+function operatorsNamed(text: string): readonly PostgresOperator[] {
+  const name = text.trim().replace(/^pg_catalog\./, "");
+  return postgresOperators.filter((one) => one.name === name);
+}
+
+function noOperator(text: string): SqlError {
+  return new SqlError("undefined_function", `operator does not exist: ${text}`);
+}
+
 function requireType(text: string, catalog: CatalogLookup, types: TypeDirectory): number {
   const oid = types.findByText(text, catalog);
   if (oid !== undefined) return oid;
@@ -168,16 +222,20 @@ function functionsNamed(text: string, catalog: CatalogLookup): readonly NamedFun
   return isBuiltIn ? catalog.findFunctions(parts.at(-1) ?? "") : [];
 }
 
-/** `array_in(cstring,oid,integer)`: the very function with these types. */
-function findSignature(text: string, catalog: CatalogLookup, types: TypeDirectory): number {
+function splitSignature(text: string): { readonly name: string; readonly list: readonly string[] } {
   const match = /^([^(]*)\((.*)\)\s*$/s.exec(text);
   if (match === null) {
     const missing = text.includes("(") ? "right" : "left";
     throw new SqlError("invalid_text_representation", `expected a ${missing} parenthesis`);
   }
   const [, name = "", list = ""] = match;
-  const argTypes =
-    list.trim() === "" ? [] : splitTypes(list).map((one) => requireType(one, catalog, types));
+  return { name, list: list.trim() === "" ? [] : splitTypes(list) };
+}
+
+/** `array_in(cstring,oid,integer)`: the very function with these types. */
+function findSignature(text: string, catalog: CatalogLookup, types: TypeDirectory): number {
+  const { name, list } = splitSignature(text);
+  const argTypes = list.map((one) => requireType(one, catalog, types));
   const found = functionsNamed(name, catalog).find(
     (one) =>
       one.argTypes.length === argTypes.length &&

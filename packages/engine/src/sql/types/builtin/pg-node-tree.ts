@@ -1,7 +1,7 @@
 import { SqlError, notSupported } from "#base/errors.ts";
 import { defineType } from "#sql/types/sql-type.ts";
 import { oids } from "#sql/types/builtin-types.ts";
-import { textBinary, textCodec } from "./string-forms.ts";
+import { textBinary, textCodec, textHash, textOrder } from "./string-forms.ts";
 
 /** Expressions in the system catalog. */
 export const pgNodeTree = defineType<string>({
@@ -26,8 +26,8 @@ export const pgNodeTree = defineType<string>({
       throw notSupported("binary input of type pg_node_tree");
     },
   },
-  order: undefined,
-  hash: undefined,
+  order: { ...textOrder, operators: "none", hasExtremes: false },
+  hash: textHash,
   key: undefined,
   value: textCodec,
   column: "nested",

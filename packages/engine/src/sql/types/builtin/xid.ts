@@ -2,7 +2,7 @@ import { oids } from "#sql/types/builtin-types.ts";
 import { parseUnsigned64 } from "#sql/types/scalar-text.ts";
 import { defineType } from "#sql/types/sql-type.ts";
 import type { SqlType } from "#sql/types/sql-type.ts";
-import { integerCodec, numberHash, oidBinary } from "./number-forms.ts";
+import { integerCodec, numberHash, numberOrder, oidBinary } from "./number-forms.ts";
 
 /** Numbers that wrap around, so that they have no order. */
 function wrappingId(name: string, oid: number, arrayOid: number): SqlType {
@@ -22,7 +22,8 @@ function wrappingId(name: string, oid: number, arrayOid: number): SqlType {
       dependsOn: "nothing",
     },
     binary: oidBinary,
-    order: undefined,
+    // Only so that they can be grouped: there are no operators for it.
+    order: { ...numberOrder, operators: "none", hasExtremes: false },
     hash: numberHash,
     key: undefined,
     value: integerCodec,

@@ -1,0 +1,89 @@
+import { SqlError } from "#base/errors.ts";
+import { statementContext } from "#sql/execute/statement-context.ts";
+import { usageFunctions } from "#sql/execute/usage/usage-functions.ts";
+import { oids } from "#sql/types/builtin-types.ts";
+import { SqlArray } from "#sql/types/datum.ts";
+import {
+  int4,
+  int8,
+  oid,
+  record,
+  scalar,
+  setReturning,
+  text,
+  typeOf,
+  voidType,
+} from "#sql/types/define.ts";
+import { extensions } from "#sql/types/extensions.ts";
+import type { SqlFunction } from "#sql/types/function.ts";
+import { formatType } from "#sql/types/type.ts";
+import { byExecutor } from "#sql/types/waiting-function.ts";
+import { typeFacts } from "./information-schema-rows.ts";
+
+const stable = { volatility: "stable" } as const;
+
+/** The functions behind columns of information_schema.columns. */
+const typeFactColumns: Readonly<Record<string, string>> = {
+  _pg_char_max_length: "character_maximum_length",
+  _pg_char_octet_length: "character_octet_length",
+  _pg_numeric_precision: "numeric_precision",
+  _pg_numeric_precision_radix: "numeric_precision_radix",
+  _pg_numeric_scale: "numeric_scale",
+  _pg_datetime_precision: "datetime_precision",
+};
+
+const byteUnits = ["bytes", "kb", "mb", "gb", "tb", "pb"];
+
+function sizeInBytes(size: string): bigint {
+  const [, number = "", unit = ""] = /^\s*([-+\d.]*(?:e[-+]?\d+)?)(.*)$/is.exec(size) ?? [];
+  const power = unit.trim() === "" ? 0 : byteUnits.indexOf(unit.trim().toLowerCase());
+  if (number === "" || Number.isNaN(Number(number)) || power === -1) {
+    throw new SqlError("invalid_parameter_value", `invalid size: "${size}"`);
+  }
+  const bytes = Number(number) * 1_024 ** power;
+  if (Math.abs(bytes) >= 2 ** 63) {
+    throw new SqlError("numeric_value_out_of_range", "bigint out of range");
+  }
+  return BigInt(Math.sign(bytes) * Math.round(Math.abs(bytes)));
+}
+
+/** What database browsers and monitoring call beside the catalogs. */
+export const toolFunctions: readonly SqlFunction[] = [
+  // Tools that look for rows which are no older than their last look find all of them, and so miss no change.
+  scalar("age", [typeOf(oids.xid)], int4, () => 0, stable),
+  scalar("mxid_age", [typeOf(oids.xid)], int4, () => 0, stable),
+  scalar("pg_trigger_depth", [], int4, () => 0, stable),
+  // Each statement reads the counts anew.
+  scalar("pg_stat_clear_snapshot", [], voidType, () => "", { volatility: "volatile" }),
+  ...usageFunctions.map(([name]) => byExecutor(name, [oid], int8)),
+  scalar("pg_size_bytes", [text], int8, sizeInBytes),
+  scalar("oidvectortypes", [typeOf(oids.oidvector)], text, (list) =>
+    list instanceof SqlArray ? list.items.map((one) => formatType(Number(one))).join(", ") : null,
+  ),
+  setReturning(
+    "pg_available_extensions",
+    [],
+    record,
+    () => extensions.map(({ name, version, comment }) => [name, version, comment]),
+    {
+      ...stable,
+      columns: [
+        { name: "name", typeOid: oids.name },
+        { name: "default_version", typeOid: oids.text },
+        { name: "comment", typeOid: oids.text },
+      ],
+    },
+  ),
+  ...Object.entries(typeFactColumns).map(([name, column]) =>
+    scalar(
+      name,
+      [oid, int4],
+      int4,
+      (type, typmod, context) => {
+        const fact = typeFacts(statementContext(context).snapshot, type, typmod)[column];
+        return typeof fact === "number" ? fact : null;
+      },
+      stable,
+    ),
+  ),
+];

@@ -1,0 +1,28 @@
+CREATE TABLE parents (a int, b text, PRIMARY KEY (a, b));
+CREATE TABLE children (a bigint, b varchar(5) DEFAULT 'x', n numeric(7, 2), at timestamp(3), FOREIGN KEY (a, b) REFERENCES parents);
+SELECT conpfeqop, conppeqop, conffeqop FROM pg_constraint WHERE conrelid = 'children'::regclass;
+SELECT DISTINCT adnum FROM (SELECT DISTINCT adnum, adbin FROM pg_attrdef WHERE adrelid = 'children'::regclass) d;
+SELECT 96::regoper, 96::regoperator, 0::regoper, '||/'::regoper::oid, '-(NONE,int4)'::regoperator, '=(text, text)'::regoperator::oid;
+SELECT '='::regoper;
+SELECT '=(int4,text)'::regoperator;
+SELECT oprcom::regoper::varchar FROM pg_operator WHERE oid = 97;
+SELECT name, setting FROM pg_show_all_settings() WHERE name = 'bytea_output';
+SELECT s.name FROM pg_catalog.pg_show_all_settings() s WHERE s.name = 'search_path';
+SELECT n, v FROM pg_available_extensions() e (n, v, c) WHERE n = 'citext';
+SELECT kind, privilege_type, grantee = 0, grantor, is_grantable
+  FROM unnest('{c,r,s,d,f,n,T}'::"char"[]) kind, aclexplode(acldefault(kind, 10)) ORDER BY 1, 2, 3;
+SELECT attname, information_schema._pg_char_max_length(atttypid, atttypmod),
+    information_schema._pg_char_octet_length(atttypid, atttypmod),
+    information_schema._pg_numeric_precision(atttypid, atttypmod),
+    information_schema._pg_numeric_precision_radix(atttypid, atttypmod),
+    information_schema._pg_numeric_scale(atttypid, atttypmod),
+    information_schema._pg_datetime_precision(atttypid, atttypmod)
+  FROM pg_attribute WHERE attrelid = 'children'::regclass AND attnum > 0 ORDER BY attnum;
+SELECT pg_stat_get_numscans(indexrelid) >= 0, pg_stat_get_tuples_inserted(indrelid) FROM pg_index WHERE indrelid = 'parents'::regclass;
+SELECT pg_size_bytes(size) FROM unnest('{1, -1.5 kB, 2GB, 1e3 bytes, 0.5}'::text[]) size;
+SELECT pg_size_bytes('1 mile');
+SELECT oidvectortypes('23 25'), pg_trigger_depth();
+SELECT inet_merge('192.168.1.5/24', '192.168.2.5/24'), inet_merge('10.0.0.1', '10.0.0.1'), inet_merge('::1', 'ff00::'), inet_merge('10.1.0.0/16', '10.0.0.0/8');
+SELECT inet_merge('::1', '10.0.0.1');
+CREATE DOMAIN code AS varchar(5) CHECK (VALUE <> '');
+SELECT pg_get_constraintdef(oid, true), pg_get_constraintdef(oid) FROM pg_constraint WHERE contypid = 'code'::regtype;
