@@ -146,6 +146,7 @@ export const sqlStates = {
   idle_session_timeout: { code: "57P05", retry: "never" },
   io_error: { code: "58030", retry: "never" },
   snapshot_too_old: { code: "72000", retry: "never" },
+  raise_exception: { code: "P0001", retry: "never" },
   internal_error: { code: "XX000", retry: "never" },
   data_corrupted: { code: "XX001", retry: "never" },
 } as const satisfies Record<string, { code: string; retry: "never" | "statement" | "transaction" }>;

@@ -34,6 +34,7 @@ import type {
   ForeignKeyDefinition,
   KeyDefinition,
 } from "./table-elements.ts";
+import type { DoStatement } from "./do-block.ts";
 
 /**
  * A statement with all names and types decided.
@@ -115,6 +116,7 @@ export type Statement =
   | ShowZoneStatement
   | ShowRangesStatement
   | KnobStatement
+  | DoStatement
   | JobStatement;
 
 export interface QueryStatement {

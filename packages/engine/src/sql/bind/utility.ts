@@ -26,6 +26,7 @@ import {
   bindRenameDatabase,
   findDatabase,
 } from "./database.ts";
+import { bindDo } from "./do-block.ts";
 import { bindDrop } from "./drop.ts";
 import { bindAlterDomain, bindCreateDomain, bindRenameDomainCheck } from "./domain.ts";
 import {
@@ -189,6 +190,7 @@ export function bindUtility(environment: Environment, statement: ParsedStatement
     const { conditionname = "", payload = "" } = node.NotifyStmt;
     return { kind: "notify", channel: conditionname, payload };
   }
+  if ("DoStmt" in node) return bindDo(node.DoStmt);
   if ("LockStmt" in node) return bindLock(environment, node.LockStmt);
   if ("ConstraintsSetStmt" in node) return bindSetConstraints(environment, node.ConstraintsSetStmt);
   if ("CommentStmt" in node) return bindComment(environment, node.CommentStmt);

@@ -9,6 +9,7 @@ import type {
 import { commitChecked } from "./deferred-checks.ts";
 import { warn } from "./notices.ts";
 import type { ResultSink } from "./protocol.ts";
+import { rollBackTo, takeSavepoint } from "./savepoints.ts";
 import type { SessionState } from "./session-state.ts";
 import type { SqlTransaction } from "./sql-transaction.ts";
 
@@ -110,16 +111,7 @@ export function runSavepointStatement(state: SessionState, statement: SavepointS
     );
   }
   if (statement.kind === "savepoint") {
-    transaction.savepoints.push({
-      name: statement.name,
-      kv: transaction.kv.savepoint(),
-      catalog: transaction.catalog.savepoint(),
-      settings: state.settings.mark(),
-      stagedRows: transaction.stagedRows,
-      deferredKeys: transaction.deferredKeys.mark(),
-      advisoryLocks: state.advisoryLocks.savepoint(),
-      notifications: transaction.notifications?.mark() ?? 0,
-    });
+    transaction.savepoints.push(takeSavepoint(state, statement.name));
     return "SAVEPOINT";
   }
   const at = transaction.savepoints.findLastIndex(({ name }) => name === statement.name);
@@ -136,13 +128,7 @@ export function runSavepointStatement(state: SessionState, statement: SavepointS
   }
   transaction.savepoints.length = at + 1;
   state.forgetAbort();
-  transaction.kv.rollbackTo(savepoint.kv);
-  transaction.catalog.rollbackTo(savepoint.catalog);
-  state.settings.rollbackTo(savepoint.settings);
-  transaction.stagedRows = savepoint.stagedRows;
-  transaction.deferredKeys.rollbackTo(savepoint.deferredKeys);
-  state.advisoryLocks.rollbackTo(savepoint.advisoryLocks);
-  transaction.notifications?.rollbackTo(savepoint.notifications);
+  rollBackTo(state, savepoint);
   transaction.isFailed = false;
   return "ROLLBACK";
 }

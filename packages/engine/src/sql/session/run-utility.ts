@@ -18,6 +18,7 @@ import { evaluateOne } from "#sql/execute/operator.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { runCopyFrom, runCopyTo } from "./run-copy.ts";
 import { runSetConstraints } from "./deferred-checks.ts";
+import { runDo } from "./run-do.ts";
 import { runExplain } from "./run-explain.ts";
 import { sendRows } from "./invocation.ts";
 import type { Invocation } from "./invocation.ts";
@@ -74,6 +75,11 @@ export async function runUtility(
         if (state.transaction === undefined) return "SET";
       }
       return runSet(state, statement);
+    case "do":
+      return runDo(state, statement.block, {
+        sink,
+        runUtility: (inner, innerInvocation) => runUtility(state, inner, innerInvocation),
+      });
     case "lockTable":
       if (state.transaction?.isInBlock !== true) throw onlyInBlocks("LOCK TABLE");
       return runLockTable(state, statement, invocation);

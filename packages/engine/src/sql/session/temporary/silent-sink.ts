@@ -1,11 +1,12 @@
 import { notSupported } from "#base/errors.ts";
-import type { CopyPieces, ResultSink } from "#sql/session/protocol.ts";
+import type { CopyPieces, Notice, ResultSink } from "#sql/session/protocol.ts";
+import type { Row } from "#sql/types/datum.ts";
 
 /** For statements that a node runs for itself. */
 export class SilentSink implements ResultSink {
   readonly hasFlushed = false;
 
-  row(): boolean {
+  row(_row: Row): boolean {
     return true;
   }
 
@@ -30,7 +31,7 @@ export class SilentSink implements ResultSink {
   copyDone(): void {}
   complete(): void {}
   empty(): void {}
-  notice(): void {}
+  notice(_notice: Notice): void {}
   parameterStatus(): void {}
   restart(): void {}
   takeBackBind(): void {}

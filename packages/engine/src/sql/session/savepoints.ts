@@ -1,0 +1,28 @@
+import type { SessionState } from "./session-state.ts";
+import type { Savepoint } from "./sql-transaction.ts";
+
+/** Marks all that a rollback takes back in the session's transaction. */
+export function takeSavepoint(state: SessionState, name: string): Savepoint {
+  const transaction = state.requireTransaction();
+  return {
+    name,
+    kv: transaction.kv.savepoint(),
+    catalog: transaction.catalog.savepoint(),
+    settings: state.settings.mark(),
+    stagedRows: transaction.stagedRows,
+    deferredKeys: transaction.deferredKeys.mark(),
+    advisoryLocks: state.advisoryLocks.savepoint(),
+    notifications: transaction.notifications?.mark() ?? 0,
+  };
+}
+
+export function rollBackTo(state: SessionState, savepoint: Savepoint): void {
+  const transaction = state.requireTransaction();
+  transaction.kv.rollbackTo(savepoint.kv);
+  transaction.catalog.rollbackTo(savepoint.catalog);
+  state.settings.rollbackTo(savepoint.settings);
+  transaction.stagedRows = savepoint.stagedRows;
+  transaction.deferredKeys.rollbackTo(savepoint.deferredKeys);
+  state.advisoryLocks.rollbackTo(savepoint.advisoryLocks);
+  transaction.notifications?.rollbackTo(savepoint.notifications);
+}
