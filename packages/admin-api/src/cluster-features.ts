@@ -64,7 +64,7 @@ const clusterFeatures: readonly ClusterFeature[] = [
     clusterVersion: 3,
     name: "More types of columns",
     sentence:
-      "Tables can have columns of money, network addresses, times with a zone, points, bit strings and JSON paths.",
+      "Tables can have columns of money, network addresses, times with a zone, points, bit strings, JSON paths and words for text search.",
   },
   {
     clusterVersion: 3,

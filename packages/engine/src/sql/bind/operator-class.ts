@@ -44,7 +44,7 @@ const ginClasses = new Map<string, (typeOid: number) => boolean>([
   ["array_ops", (typeOid) => findType(typeOid)?.category === "A"],
   ["jsonb_ops", (typeOid) => typeOid === oids.jsonb],
   ["jsonb_path_ops", (typeOid) => typeOid === oids.jsonb],
-  ["tsvector_ops", () => false],
+  ["tsvector_ops", (typeOid) => typeOid === oids.tsvector],
 ]);
 
 /** As bindOperatorClass, for a GIN index. 42883 for arrays of what cannot be compared. */
@@ -53,8 +53,7 @@ export function bindGinClass(name: string | undefined, typeOid: number): string 
   const accepts = name === undefined ? undefined : ginClasses.get(name);
   if (name !== undefined && accepts === undefined) throw unknownClass(name, "gin");
   if (name !== undefined && accepts?.(typeOid) !== true) throw wrongClass(name, typeOid);
-  const type = findType(typeOid);
-  if (typeOid !== oids.jsonb && type?.category !== "A") {
+  if (![...ginClasses.values()].some((takes) => takes(typeOid))) {
     throw noOperatorClass(formatType(typeOid), "gin");
   }
   termClass(typeOid, name);

@@ -15,6 +15,7 @@ const commuted: Readonly<Partial<Record<string, TermOperator>>> = {
   "<@": "@>",
   "&&": "&&",
   "=": "=",
+  "@@": "@@",
 };
 
 /** Reads the scan through the GIN index that answers most of its conditions; undefined: none answers any. */
@@ -77,7 +78,7 @@ function isAnswered(operator: string, { operators }: TermClass): operator is Ter
 
 /** Whether equal elements of both arrays are one term. What is asked of jsonb has types of its own. */
 function hasSameTerms(indexedOid: number, valueOid: number): boolean {
-  if (indexedOid === oids.jsonb) return true;
+  if (indexedOid === oids.jsonb || indexedOid === oids.tsvector) return true;
   const elementOf = (typeOid: number): number => {
     const { elementOid } = getType(typeOid);
     return elementOid === oids.varchar ? oids.text : elementOid;

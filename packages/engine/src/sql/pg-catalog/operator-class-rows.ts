@@ -102,11 +102,19 @@ const ginClasses: readonly (OperatorClass & { readonly keyTypeOid: number })[] =
     familyOid: 4037,
     keyTypeOid: oids.int4,
   },
+  {
+    oid: 10073,
+    name: "tsvector_ops",
+    typeOid: oids.tsvector,
+    familyOid: 3659,
+    keyTypeOid: oids.text,
+  },
 ].map(({ familyOid, ...one }) => ({ ...one, family: { oid: familyOid, name: one.name } }));
 
 /** The class that a GIN index takes the values of a column apart with. */
 export function ginClassOid(typeOid: number, named = "jsonb_ops"): number {
-  const name = typeOid === oids.jsonb ? named : "array_ops";
+  const name =
+    typeOid === oids.jsonb ? named : typeOid === oids.tsvector ? "tsvector_ops" : "array_ops";
   return ginClasses.find((one) => one.name === name)?.oid ?? 0;
 }
 

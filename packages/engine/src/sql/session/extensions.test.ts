@@ -29,7 +29,7 @@ test("a schema keeps its extensions when it gets a comment", async () => {
 test("what is missing of pgcrypto is named", async () => {
   const run = await connect();
   await run("CREATE EXTENSION pgcrypto");
-  expect(await run("SELECT pgp_sym_encrypt('secret', 'key')")).toContain("is not supported");
+  expect(await run("SELECT pgp_pub_encrypt('secret', 'key')")).toContain("is not supported");
   expect(await run("SELECT gen_salt('md5')")).toContain("gen_salt('md5') is not supported");
   expect(await run("SELECT crypt('secret', '$1$ab$')")).toContain("is not supported");
 });
@@ -59,4 +59,18 @@ test("plpgsql is always there", async () => {
   const run = await connect();
   expect(await run("CREATE EXTENSION IF NOT EXISTS plpgsql")).toContain("CREATE EXTENSION");
   expect(await run("DROP EXTENSION plpgsql")).toContain("required by the database system");
+});
+
+test.each([
+  "c30d0407030255364191d466da7c6ad23a01abad7c442bad95bb483a52c28b208cb26ad785905c8ace69d1c1d5ebe0ef105b930d3db63236c4e154231473f6131e989c26c61aabf054b199",
+  // With AES-256, a key of the message's own, and a password that is only salted.
+  "c32d0409010265173e46ae787b36a3aafbfebac49985bfb2ff20fd74914f9e1155d71e7846c94f6d8bc7a5016f8b8cd23a01d2519d7f3471f586e106e15e4e88b1dc3bf86d72a34ea075113a6e64f1bab4c1e77385408801ce9a9d73079958f674204dd4fe42139d0b676d",
+])("what PostgreSQL has encrypted is read, and no part of it", async (message) => {
+  const run = await connect();
+  await run("CREATE EXTENSION pgcrypto");
+  const decrypt = (hex: string) => run(`SELECT pgp_sym_decrypt('\\x${hex}', 'key')`);
+  expect(await decrypt(message)).toContain("é secret");
+  for (let end = 0; end < message.length; end += 2) {
+    expect(await decrypt(message.slice(0, end))).toContain("39000 Wrong key or corrupt data");
+  }
 });

@@ -166,12 +166,12 @@ timestamp_hash_extended timestamp_in timestamp_larger timestamp_out timestamp_se
 timestamptz_cmp timestamptz_cmp_date timestamptz_cmp_timestamp timestamptz_in timestamptz_larger timestamptz_out
 timestamptz_send timestamptz_smaller timetz timetz_cmp timetz_hash timetz_hash_extended timetz_in timetz_larger
 timetz_out timetz_send timetz_smaller to_ascii to_regcollation to_regoper to_regoperator to_tsquery to_tsvector
-trigger_out ts_debug ts_delete ts_filter ts_headline ts_lexize ts_match_qv ts_match_tq ts_match_tt ts_match_vq
+trigger_out ts_debug ts_delete ts_filter ts_headline ts_lexize ts_match_tq ts_match_tt
 ts_parse ts_rank ts_rank_cd ts_rewrite ts_stat ts_token_type tsm_handler_out tsmultirange tsq_mcontained
-tsq_mcontains tsquery_and tsquery_cmp tsquery_eq tsquery_ge tsquery_gt tsquery_le tsquery_lt tsquery_ne tsquery_not
+tsq_mcontains tsquery_and tsquery_cmp tsquery_ge tsquery_gt tsquery_le tsquery_lt tsquery_not
 tsquery_or tsquery_phrase tsqueryin tsqueryout tsquerysend tsrange tsrange_subdiff tstzmultirange tstzrange
-tstzrange_subdiff tsvector_cmp tsvector_concat tsvector_eq tsvector_ge tsvector_gt tsvector_le tsvector_lt
-tsvector_ne tsvector_to_array tsvectorin tsvectorout tsvectorsend txid_current_if_assigned txid_current_snapshot
+tstzrange_subdiff tsvector_cmp tsvector_concat tsvector_ge tsvector_gt tsvector_le tsvector_lt
+tsvector_to_array tsvectorin tsvectorout tsvectorsend txid_current_if_assigned txid_current_snapshot
 txid_snapshot_in txid_snapshot_out txid_snapshot_send txid_snapshot_xip txid_snapshot_xmax txid_snapshot_xmin
 txid_status txid_visible_in_snapshot unknownin unknownout unknownsend upper_inc upper_inf uuid_cmp uuid_in uuid_out
 uuid_send varbit varbit_in varbit_out varbit_send varbitcmp varchar varcharin varcharout varcharsend void_in
@@ -182,9 +182,7 @@ xmlagg xmlcomment xmlconcat2 xmlexists xmlvalidate xpath xpath_exists
 
 /** With its extension pgcrypto. */
 const cryptoFunctions = words(`
-armor dearmor decrypt decrypt_iv encrypt encrypt_iv pgp_armor_headers pgp_key_id pgp_pub_decrypt
-pgp_pub_decrypt_bytea pgp_pub_encrypt pgp_pub_encrypt_bytea pgp_sym_decrypt pgp_sym_decrypt_bytea pgp_sym_encrypt
-pgp_sym_encrypt_bytea
+pgp_armor_headers pgp_key_id pgp_pub_decrypt pgp_pub_decrypt_bytea pgp_pub_encrypt pgp_pub_encrypt_bytea
 `);
 
 const operators = words(`
@@ -197,8 +195,8 @@ const types = words(`
 box circle datemultirange daterange gtsvector int4multirange int4range int8multirange int8range
 line lseg nummultirange numrange path pg_brin_bloom_summary
 pg_brin_minmax_multi_summary pg_dependencies pg_mcv_list pg_ndistinct pg_snapshot polygon refcursor
-regcollation regconfig regdictionary tsmultirange tsquery tsrange tstzmultirange
-tstzrange tsvector txid_snapshot xml
+regcollation regconfig regdictionary tsmultirange tsrange tstzmultirange
+tstzrange txid_snapshot xml
 `);
 
 export type NamedKind = "function" | "operator" | "type";

@@ -57,6 +57,8 @@ export const oids = {
   pgLsn: 3220,
   jsonb: 3802,
   jsonpath: 4072,
+  tsvector: 3614,
+  tsquery: 3615,
   xid8: 5069,
   anycompatible: 5077,
   anycompatiblearray: 5078,

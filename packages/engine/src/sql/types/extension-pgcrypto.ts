@@ -5,6 +5,7 @@ import { bytea, int4, scalar, text } from "./define.ts";
 import type { Extension } from "./extensions.ts";
 import type { EvalContext } from "./function.ts";
 import { byteFunctions } from "./functions-bytes.ts";
+import { cipherFunctions } from "./pgcrypto/cipher-functions.ts";
 import { byExecutor } from "./waiting-function.ts";
 
 const randomBytesMax = 1_024;
@@ -50,7 +51,7 @@ function genSalt(type: string, rounds: number, context: EvalContext): string {
   return `$2a$${String(count).padStart(2, "0")}$${encodeBase64(context.randomBytes(16), 16)}`;
 }
 
-/** Without ciphers, which `absent-names.ts` lists. */
+/** Without public keys, whose functions `absent-names.ts` lists. */
 export const pgcrypto: Extension = {
   name: "pgcrypto",
   version: "1.3",
@@ -77,6 +78,7 @@ export const pgcrypto: Extension = {
     }),
     scalar("gen_salt", [text, int4], text, genSalt, { volatility: "volatile" }),
     byExecutor("crypt", [text, text], text),
+    ...cipherFunctions,
     // PostgreSQL has had it without the extension since version 13.
     ...byteFunctions.filter(({ name }) => name === "gen_random_uuid"),
   ],

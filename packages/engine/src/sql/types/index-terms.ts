@@ -9,6 +9,9 @@ import { compiledPath } from "./jsonpath/compiled.ts";
 import { requirementsOf, type Requirement } from "./jsonpath/requirements.ts";
 import { keyColumnEncoder, type KeyColumnEncoder } from "./key-codec.ts";
 import { findType, formatType } from "./type.ts";
+import { parseLexemes } from "./text-search/lexemes.ts";
+import { neededWords } from "./text-search/match.ts";
+import { parseQuery } from "./text-search/query.ts";
 
 /** Operators that a GIN index answers, with the indexed value on the left. */
 export type TermOperator = "@>" | "<@" | "&&" | "=" | "?" | "?|" | "?&" | "@?" | "@@";
@@ -230,9 +233,26 @@ function hashOf(writer: KeyWriter, seed: number): number {
   return xxh32(bytes, 0, bytes.length, seed);
 }
 
+/** tsvector_ops: each word is a term. */
+const wordTerms: TermClass = {
+  operators: ["@@"],
+  termsOf(value) {
+    return new Set(this.termsIn(value));
+  },
+  termsIn: (value) =>
+    typeof value === "string" ? [...parseLexemes(value).keys()].map(termOfName) : [],
+  wantedBy(_operator, value) {
+    const query = typeof value === "string" ? parseQuery(value) : undefined;
+    if (query === undefined) return noRow;
+    const { mode, words } = neededWords(query);
+    return { mode, terms: new Set(words.map(termOfName)) };
+  },
+};
+
 /** By the type of the indexed values and the operator class; undefined: that of the type. */
 export function termClass(typeOid: number, operatorClass: string | undefined): TermClass {
   if (typeOid === oids.jsonb) return operatorClass === "jsonb_path_ops" ? jsonPathTerms : jsonTerms;
+  if (typeOid === oids.tsvector) return wordTerms;
   const { elementOid = 0 } = findType(typeOid) ?? {};
   if (findType(elementOid)?.key === undefined) {
     throw new SqlError(

@@ -310,6 +310,10 @@ pg_size_bytes 3334(25) pg_stat_clear_snapshot 2230() pg_stat_get_numscans 1928(2
 pg_stat_get_tuples_inserted 1931(26) pg_stat_get_tuples_returned 1929(26) pg_stat_get_tuples_updated 1932(26)
 pg_trigger_depth 3163() regoperatorin 2216(2275) regoperatorout 2217(2204) regoperatorrecv 2450(2281) regoperatorsend
 2451(2204) regoperin 2214(2275) regoperout 2215(2203) regoperrecv 2448(2281) regopersend 2449(2203)
+length 3711(3614) tsqueryin 3612(2275) tsqueryout 3613(3615) tsqueryrecv 3641(2281) tsquerysend 3640(3615) tsvectorin
+3610(2275) tsvectorout 3611(3614) tsvectorrecv 3639(2281) tsvectorsend 3638(3614)
+ts_match_qv 3635(3615,3614) ts_match_vq 3634(3614,3615) tsquery_eq 3664(3615,3615) tsquery_ne 3665(3615,3615)
+tsvector_eq 3618(3614,3614) tsvector_ne 3619(3614,3614)
 `;
 
 /** The entries of a list in which every word that begins with a digit belongs to the last word that does not. */

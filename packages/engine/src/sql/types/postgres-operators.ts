@@ -167,6 +167,8 @@ const operators = `
 1234(1042,25)bpcharicregexeq:0:1235 ~= 510(600,600)point_eq:510:713 ~~ 1207(19,25)namelike:0:1208
 1209(25,25)textlike:0:1210 1211(1042,25)bpcharlike:0:1212 2016(17,17)bytealike:0:2017 ~~* 1625(19,25)nameiclike:0:1626
 1627(25,25)texticlike:0:1628 1629(1042,25)bpchariclike:0:1630
+<> 3630(3614,3614)tsvector_ne:3630:3629 <> 3677(3615,3615)tsquery_ne:3677:3676 = 3629(3614,3614)tsvector_eq:3629:3630 =
+3676(3615,3615)tsquery_eq:3676:3677 @@ 3636(3614,3615)ts_match_vq:3637:0 @@ 3637(3615,3614)ts_match_qv:3636:0
 `;
 
 export interface PostgresOperator {

@@ -16,6 +16,7 @@ import { int8 } from "./builtin/int8.ts";
 import { interval } from "./builtin/interval.ts";
 import { json } from "./builtin/json.ts";
 import { jsonb } from "./builtin/jsonb.ts";
+import { tsqueryType, tsvectorType } from "./builtin/text-search.ts";
 import { jsonpathType } from "./builtin/jsonpath.ts";
 import { macaddr8Type, macaddrType } from "./builtin/macaddr.ts";
 import { moneyType } from "./builtin/money.ts";
@@ -115,6 +116,8 @@ export function typeList(types: TypeDirectory): readonly SqlType[] {
     macaddrType,
     macaddr8Type,
     jsonpathType,
+    tsvectorType,
+    tsqueryType,
     pointType,
     citextType,
     timetzType,

@@ -1,0 +1,105 @@
+import { weightLetters, type Lexemes, type Occurrences } from "./lexemes.ts";
+import type { TextQuery, WordQuery } from "./query.ts";
+
+/** tsvector @@ tsquery. A phrase does not match words whose positions are not known. */
+export function matches(lexemes: Lexemes, query: TextQuery): boolean {
+  switch (query.kind) {
+    case "word":
+      return candidates(lexemes, query).some(
+        (all) => all.length === 0 || positionsOf(all, query).length > 0,
+      );
+    case "!":
+      return !matches(lexemes, query.of);
+    case "&":
+      return matches(lexemes, query.left) && matches(lexemes, query.right);
+    case "|":
+      return matches(lexemes, query.left) || matches(lexemes, query.right);
+    case "<->": {
+      const places = placesOf(lexemes, query);
+      return places !== undefined && !isNowhere(places);
+    }
+  }
+}
+
+function candidates(lexemes: Lexemes, { word, isPrefix }: WordQuery): readonly Occurrences[] {
+  if (isPrefix) return [...lexemes].flatMap(([one, all]) => (one.startsWith(word) ? [all] : []));
+  const found = lexemes.get(word);
+  return found === undefined ? [] : [found];
+}
+
+function positionsOf(occurrences: Occurrences, { weights }: WordQuery): readonly number[] {
+  return occurrences
+    .filter(({ weight }) => weights === "" || weights.includes(weightLetters.charAt(weight)))
+    .map(({ position }) => position);
+}
+
+/** Where a part of a phrase ends. */
+interface Places {
+  readonly ends: ReadonlySet<number>;
+  /** It matches everywhere but there. */
+  readonly isNegated: boolean;
+  /** From its first word to its last. */
+  readonly width: number;
+}
+
+const nowhere: Places = { ends: new Set(), isNegated: false, width: 0 };
+
+function isNowhere({ ends, isNegated }: Places): boolean {
+  return ends.size === 0 && !isNegated;
+}
+
+/** Undefined: it depends on positions that are not known. */
+function placesOf(lexemes: Lexemes, query: TextQuery): Places | undefined {
+  if (query.kind === "word") {
+    const found = candidates(lexemes, query);
+    if (found.some((all) => all.length === 0)) return undefined;
+    return { ...nowhere, ends: new Set(found.flatMap((all) => positionsOf(all, query))) };
+  }
+  if (query.kind === "!") {
+    const inner = placesOf(lexemes, query.of);
+    return inner && { ...inner, isNegated: !inner.isNegated };
+  }
+  const sides = [placesOf(lexemes, query.left), placesOf(lexemes, query.right)];
+  const lacking = sides.filter((side) => side !== undefined && isNowhere(side)).length;
+  if (lacking >= (query.kind === "|" ? 2 : 1)) return nowhere;
+  const [left, right] = sides.map((side) => (side && isNowhere(side) ? nowhere : side));
+  if (left === undefined || right === undefined) return undefined;
+  const isPhrase = query.kind === "<->";
+  const width = isPhrase
+    ? left.width + query.distance + right.width
+    : Math.max(left.width, right.width);
+  const first = moved(left, width - left.width);
+  const second = moved(right, isPhrase ? 0 : width - right.width);
+  const join = (one: boolean, other: boolean) => (query.kind === "|" ? one || other : one && other);
+  const isNegated = join(left.isNegated, right.isNegated);
+  const holdsAt = (end: number): boolean =>
+    join(first.has(end) !== left.isNegated, second.has(end) !== right.isNegated);
+  const ends = new Set([...first, ...second].filter((end) => holdsAt(end) !== isNegated));
+  return { ends, isNegated, width };
+}
+
+function moved({ ends }: Places, by: number): ReadonlySet<number> {
+  return new Set(Array.from(ends, (end) => end + by));
+}
+
+/** Words of which a matching document has all, or any. All of none: nothing is known. */
+export interface NeededWords {
+  readonly mode: "all" | "any";
+  readonly words: readonly string[];
+}
+
+const unknown: NeededWords = { mode: "all", words: [] };
+
+export function neededWords(query: TextQuery): NeededWords {
+  if (query.kind === "!") return unknown;
+  if (query.kind === "word") return query.isPrefix ? unknown : { mode: "all", words: [query.word] };
+  const sides = [neededWords(query.left), neededWords(query.right)];
+  if (query.kind === "|") {
+    if (sides.some(({ words }) => words.length === 0)) return unknown;
+    const some = sides.flatMap(({ mode, words }) => (mode === "any" ? words : words.slice(0, 1)));
+    return { mode: "any", words: some };
+  }
+  const all = sides.flatMap(({ mode, words }) => (mode === "all" ? words : []));
+  if (all.length > 0) return { mode: "all", words: all };
+  return sides.find(({ mode }) => mode === "any") ?? unknown;
+}
