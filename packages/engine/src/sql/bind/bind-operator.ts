@@ -17,11 +17,12 @@ import { isRowValue } from "./row-attributes.ts";
 import { checkSameLength, compareRows } from "./row-comparison.ts";
 import type { BindContext } from "./bind-context.ts";
 import { boolType, typeRef } from "./type-ref.ts";
+import { isSchemaOfCitext } from "./extension.ts";
 
 /** Operators and the special forms that the grammar writes as operators: IN, BETWEEN, LIKE, ANY … */
 export function bindOperatorExpression(context: BindContext, node: A_Expr): Expression {
   const position = context.environment.position(node.location);
-  const symbol = operatorSymbol(node, position);
+  const symbol = operatorSymbol(context, node, position);
   switch (node.kind) {
     case "AEXPR_OP":
     case "AEXPR_LIKE":
@@ -48,10 +49,14 @@ export function bindOperatorExpression(context: BindContext, node: A_Expr): Expr
   }
 }
 
-function operatorSymbol(node: A_Expr, position: number | undefined): string {
+function operatorSymbol(
+  { environment }: BindContext,
+  node: A_Expr,
+  position: number | undefined,
+): string {
   const parts = nameParts(node.name);
   const schema = parts.length > 1 ? parts.at(-2) : undefined;
-  if (schema !== undefined && schema !== "pg_catalog") {
+  if (schema !== undefined && schema !== "pg_catalog" && !isSchemaOfCitext(environment, schema)) {
     throw new SqlError("undefined_function", `operator does not exist: ${parts.join(".")}`, {
       position,
     });
@@ -80,7 +85,7 @@ function bindOperator(context: BindContext, outermost: A_Expr): Expression {
   for (const next of outer.toReversed()) {
     const position = context.environment.position(next.location);
     bound = operatorCall(context.environment, {
-      symbol: operatorSymbol(next, position),
+      symbol: operatorSymbol(context, next, position),
       left: bound,
       right: bindExpression(context, required(next.rexpr)),
       position,
@@ -90,7 +95,7 @@ function bindOperator(context: BindContext, outermost: A_Expr): Expression {
 }
 
 function bindInnermost(context: BindContext, node: A_Expr): Expression {
-  const symbol = operatorSymbol(node, context.environment.position(node.location));
+  const symbol = operatorSymbol(context, node, context.environment.position(node.location));
   const position = context.environment.position(node.location);
   if (node.lexpr !== undefined && "RowExpr" in node.lexpr && node.rexpr !== undefined) {
     if ("RowExpr" in node.rexpr) {

@@ -22,6 +22,7 @@ import type {
   Subscript,
   TypeRef,
 } from "./expression.ts";
+import { functionReference, operatorReference } from "#sql/types/citext-references.ts";
 
 /** How the parts that SQL text cannot say by themselves are shown. */
 export interface DeparseStyle {
@@ -120,7 +121,11 @@ export function deparse(expression: Expression, style: DeparseStyle = nameStyle)
         return others.reduce((left, test) => enclosed(`${left} ${word} ${test}`), first);
       }
       const items = deparseItems(expression.items, style);
-      const test = expression.negated ? "<> ALL" : "= ANY";
+      const sign = operatorReference(
+        expression.negated ? "<>" : "=",
+        expression.arg.result.type.oid,
+      );
+      const test = `${sign} ${expression.negated ? "ALL" : "ANY"}`;
       return enclosed(`${operand(expression.arg)} ${test} (${items})`);
     }
     case "arrayComparison": {
@@ -130,7 +135,7 @@ export function deparse(expression: Expression, style: DeparseStyle = nameStyle)
           ? deparseItems(array.items, style)
           : show(array);
       return enclosed(
-        `${operand(expression.left)} ${operator.name} ${quantifier.toUpperCase()} (${items})`,
+        `${operand(expression.left)} ${operatorText(operator)} ${quantifier.toUpperCase()} (${items})`,
       );
     }
     case "array": {
@@ -255,7 +260,7 @@ function deparseCall(call: Call, style: DeparseStyle): string {
       const text =
         second === undefined
           ? `${call.fn.name} ${first}`
-          : spaced(`${first} ${call.fn.name}`, second);
+          : spaced(`${first} ${operatorText(call.fn)}`, second);
       return style.isPretty === true ? text : `(${text})`;
     }
     case "cast":
@@ -272,6 +277,10 @@ function deparseCall(call: Call, style: DeparseStyle): string {
     default:
       return unreachable(call.syntax);
   }
+}
+
+function operatorText({ name, argTypes }: ScalarFunction): string {
+  return operatorReference(name, argTypes[0]);
 }
 
 function isAnyRow(oid: number): boolean {
@@ -314,7 +323,7 @@ function deparseFunction(call: Call, args: readonly string[], style: DeparseStyl
     });
     if (text !== undefined) return text;
   }
-  return `${quoteIdentifier(name)}(${listed(call.named === undefined ? args : namedArguments(call, style))})`;
+  return `${functionReference(call.fn)}(${listed(call.named === undefined ? args : namedArguments(call, style))})`;
 }
 
 /** Those without a name come first. */

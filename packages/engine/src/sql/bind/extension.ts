@@ -20,6 +20,7 @@ import type {
   MoveExtensionStatement,
 } from "./statement.ts";
 import type { IdleStatement } from "./statement.ts";
+import { citextSchema } from "#sql/types/citext-references.ts";
 
 /** The functions that there are under a catalog. Those of extensions are found whatever the search path is. */
 export function functionsUnder(
@@ -34,11 +35,14 @@ export function functionsUnder(
 
 /** Whether an extension has brought such a function into the schema. */
 export function isExtensionFunction(
-  { catalog: { snapshot } }: Environment,
+  environment: Environment,
   schemaName: string,
   functionName: string,
 ): boolean {
-  return createdExtensions(snapshot).some(
+  // The aggregates of citext follow from its order, and are not among the extension's functions.
+  const mayBeOfCitext = schemaName === citextSchema || ["min", "max"].includes(functionName);
+  if (mayBeOfCitext && isSchemaOfCitext(environment, schemaName)) return true;
+  return createdExtensions(environment.catalog.snapshot).some(
     ({ schema, extension }) =>
       schema.name === schemaName &&
       findExtension(extension.name)?.functions.some(({ name }) => name === functionName),
@@ -179,4 +183,11 @@ export function bindExtensionUpdate(
   }
   const notice = `version "${version}" of extension "${name}" is already installed`;
   return { kind: "idle", command: "ALTER EXTENSION", outsideBlocks: "nothing", notice };
+}
+
+/** The only extension with operators. */
+export function isSchemaOfCitext(environment: Environment, schemaName: string): boolean {
+  return (
+    schemaName === citextSchema || findCreated(environment, "citext")?.schema.name === schemaName
+  );
 }

@@ -5,7 +5,7 @@ import { bindExpression } from "./expression-binding.ts";
 import { resolveUnknown } from "./coerce.ts";
 import { nameParts } from "./environment.ts";
 import type { Expression } from "./expression.ts";
-import { sameExpression, someExpression } from "./expression-walk.ts";
+import { mapColumns, sameExpression } from "./expression-walk.ts";
 import { findNamedTarget } from "./order-by.ts";
 import { isOrderable } from "./orderable.ts";
 import type { BindContext } from "./bind-context.ts";
@@ -105,19 +105,18 @@ function addGroup(
   const expression = bindGroup(context, node, targets);
   context.environment.notes?.groups.set(node, expression);
   const position = startOf(expression);
-  const isPending =
-    (kind: "aggregate" | "grouping" | "window") =>
-    (one: Expression): boolean =>
-      one.kind === "column" && context.scope.pendingOf(one.slot)?.kind === kind;
-  const isAggregated = (["aggregate", "grouping"] as const).some((kind) =>
-    someExpression(expression, isPending(kind)),
-  );
-  if (isAggregated) {
+  // An aggregate of this query may stand in a subquery.
+  const pendingKinds = new Set<string | undefined>();
+  mapColumns(expression, ({ slot }) => {
+    pendingKinds.add(context.scope.pendingOf(slot)?.kind);
+    return undefined;
+  });
+  if (pendingKinds.has("aggregate") || pendingKinds.has("grouping")) {
     throw new SqlError("grouping_error", "aggregate functions are not allowed in GROUP BY", {
       position,
     });
   }
-  if (someExpression(expression, isPending("window"))) {
+  if (pendingKinds.has("window")) {
     throw new SqlError("windowing_error", "window functions are not allowed in GROUP BY", {
       position,
     });

@@ -7,6 +7,7 @@ import {
   findTypeByName,
   isArrayType,
   typmodFromArguments,
+  findTypeOfExtension,
 } from "#sql/types/type.ts";
 import type { SqlType } from "#sql/types/type.ts";
 import { referredType, userArrayOid, userTypeOf } from "#sql/types/user-type.ts";
@@ -29,7 +30,10 @@ export function bindTypeName(environment: Environment, typeName: TypeName): Type
   }
   const domain = findDomain(environment, parts);
   if (domain !== undefined) return domainRef(environment, domain, typeName, position);
-  const type = findNamedType(environment, parts);
+  // Expressions of indexes are bound without a catalog. The extension is there for as long as they are.
+  const isStored = environment.literals.isStored === true && schema === undefined;
+  const type =
+    findNamedType(environment, parts) ?? (isStored ? findTypeOfExtension(name) : undefined);
   if (type === undefined) {
     const isBuiltIn = schema === undefined || schema === "pg_catalog";
     const missing = isBuiltIn ? absent("type", name.replace(/^_/, ""), position) : undefined;

@@ -1,4 +1,4 @@
-import { builtinOids } from "#catalog/builtin-objects.ts";
+import { builtinOids, roleName } from "#catalog/builtin-objects.ts";
 import type {
   ColumnDescriptor,
   ForeignKeyAction,
@@ -494,7 +494,10 @@ function* sequenceDependRows({ snapshot }: RowSource): Generator<NamedRow> {
 
 function* namespaceRows(source: RowSource): Generator<NamedRow> {
   for (const schema of source.snapshot.schemas) {
-    yield { oid: schema.id, nspname: schema.name, nspowner: builtinOids.role };
+    // pg_dump writes a REVOKE unless a schema of this name has the list that PostgreSQL gives it.
+    const items = [`${roleName}=UC/${roleName}`, `=U/${roleName}`];
+    const nspacl = schema.name === "public" ? arrayValue(oids.aclitem, items) : null;
+    yield { oid: schema.id, nspname: schema.name, nspowner: builtinOids.role, nspacl };
   }
 }
 

@@ -74,3 +74,23 @@ test.each([
     expect(await decrypt(message.slice(0, end))).toContain("39000 Wrong key or corrupt data");
   }
 });
+
+test("definitions name the extension's schema where the search path lacks it, as a dump needs", async () => {
+  const run = await connect();
+  await run(`CREATE SCHEMA x; CREATE EXTENSION citext SCHEMA x; CREATE EXTENSION pgcrypto SCHEMA x;
+    CREATE TABLE t (e x.citext, h bytea DEFAULT x.digest('digest(', 'md5'));
+    CREATE INDEX some_rows ON t (h) WHERE e OPERATOR(x.<>) '::citext' AND x.strpos(e, 'a') = 0;
+    CREATE VIEW v AS SELECT x.max(e) FROM t WHERE e IN ('a', 'b')`);
+  const definitions = `SELECT pg_get_indexdef('public.some_rows'::regclass), pg_get_viewdef('public.v'::regclass),
+    pg_get_expr(adbin, adrelid) FROM pg_attrdef`;
+  const dumped = await run(`SET search_path = ''; ${definitions}`);
+  for (const part of [
+    "(e OPERATOR(x.<>) '::citext'::x.citext) AND (x.strpos(e, 'a'::x.citext) = 0)",
+    "x.max(t.e)",
+    "t.e OPERATOR(x.=) ANY",
+    "x.digest('digest('::text, 'md5'::text)",
+  ]) {
+    expect(dumped).toContain(part);
+  }
+  expect(await run(`SET search_path = x; ${definitions}`)).not.toMatch(/OPERATOR|\bx\.|pg_citext/);
+});

@@ -1,6 +1,7 @@
 import type { InputContext } from "./format-settings.ts";
 import { quoteLiteral } from "./object-names.ts";
 import { formatText, parseText } from "./text-format.ts";
+import { nameCitextParts } from "./citext-references.ts";
 
 /* Names in place of the references of `user-type.ts`. */
 
@@ -18,7 +19,8 @@ export function nameTypes(message: string, context: InputContext): string {
 const sqlPart = /'((?:[^']|'')*)'(?:::pg_type\."(\d+)")?|pg_type\."(\d+)"/g;
 
 /** A stored expression as users read it: with the names of types, and with values as they are called now. */
-export function nameTypesInSql(sql: string, context: InputContext): string {
+export function nameTypesInSql(stored: string, context: InputContext): string {
+  const sql = nameCitextParts(stored, context);
   if (!sql.includes('pg_type."')) return sql;
   return sql.replace(sqlPart, (part, value: string, typeOfValue?: string, type?: string) => {
     if (type !== undefined) return nameOf(type, context);

@@ -24,6 +24,7 @@ import type { Scope } from "#sql/bind/scope.ts";
 import type { SelectNote } from "./query-notes.ts";
 import type { QueryPlace, QueryText } from "./query-text.ts";
 import { windowCallText } from "./window-text.ts";
+import { functionReference } from "#sql/types/citext-references.ts";
 
 /** The expressions of one SELECT as text. */
 export class ExpressionText {
@@ -135,13 +136,13 @@ export class ExpressionText {
   #pending(pending: Pending): string {
     switch (pending.kind) {
       case "aggregate": {
-        const name = quoteIdentifier(pending.call.fn.name);
+        const name = functionReference(pending.call.fn);
         return deparseAggregate(name, pending.call, this.#style);
       }
       case "grouping":
         return `GROUPING(${pending.args.map((arg) => this.show(arg)).join(", ")})`;
       case "set":
-        return `${quoteIdentifier(pending.fn.name)}(${writtenArguments(pending.args)
+        return `${functionReference(pending.fn)}(${writtenArguments(pending.args)
           .map((arg) => this.show(arg))
           .join(", ")})`;
       case "window": {

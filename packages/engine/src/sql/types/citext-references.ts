@@ -1,0 +1,38 @@
+import { citext } from "./builtin/citext.ts";
+import type { InputContext } from "./format-settings.ts";
+import type { SqlFunction } from "./function.ts";
+import { quoteIdentifier } from "./object-names.ts";
+
+/*
+ * The operators and functions of citext have the names of those of text. PostgreSQL takes the latter, without a word, when the
+ * extension's schema is not in the search path, as it never is while a dump is restored. So stored expressions say which are
+ * meant, by a schema that nobody can make. Users see the extension's own schema in its place, or none if they need none.
+ */
+export const citextSchema = "pg_citext";
+
+const operators = /^(?:[<>]=?|=|<>|!?~~?\*?)$/;
+const functions = /^(?:min|max|regexp_\w+|replace|split_part|strpos|translate)$/;
+
+export function operatorReference(name: string, operandOid: number | undefined): string {
+  const isOwn = operandOid === citext.oid && operators.test(name);
+  return isOwn ? `OPERATOR(${citextSchema}.${name})` : name;
+}
+
+export function functionReference({ name, argTypes }: SqlFunction): string {
+  const isOwn = argTypes[0] === citext.oid && functions.test(name);
+  return isOwn ? `${citextSchema}.${name}` : quoteIdentifier(name);
+}
+
+/** Constants and quoted names come first, so that nothing in them is taken for a reference. */
+const references =
+  /'[^']*'|"[^"]*"|OPERATOR\(pg_citext\.([^)]+)\)|\bpg_citext\.(?=\w+\()|::citext\b/g;
+
+export function nameCitextParts(sql: string, { catalog }: InputContext): string {
+  if (!sql.includes("citext")) return sql;
+  const prefix = catalog.typeName(citext.oid)?.slice(0, -"citext".length) ?? "";
+  return sql.replace(references, (part, operator?: string) => {
+    if (operator !== undefined) return prefix === "" ? operator : `OPERATOR(${prefix}${operator})`;
+    if (part === "::citext") return `::${prefix}citext`;
+    return part === `${citextSchema}.` ? prefix : part;
+  });
+}
