@@ -27,7 +27,6 @@ export function bindAlterType(
   const definition =
     command.def !== undefined && "ColumnDef" in command.def ? command.def.ColumnDef : undefined;
   if (definition?.typeName === undefined) throw notSupported("ALTER COLUMN TYPE without a type");
-  if (definition.collClause !== undefined) throw notSupported("COLLATE of a column");
   const type = bindTypeName(environment, definition.typeName);
   if (type.type.kind === "pseudo") {
     throw new SqlError(

@@ -504,8 +504,22 @@ function prettySize(bytes: bigint): string {
 /** Functions whose answer is about the type of their argument's catalog entry. */
 const miscellaneousFunctions: readonly SqlFunction[] = [
   ...indexPropertyFunctions,
-  scalar("pg_my_temp_schema", [], oid, () => 0, stable),
-  scalar("pg_is_other_temp_schema", [oid], bool, () => false, stable),
+  scalar(
+    "pg_my_temp_schema",
+    [],
+    oid,
+    ({ catalog }) => catalog.findNamespace("pg_temp") ?? 0,
+    stable,
+  ),
+  scalar(
+    "pg_is_other_temp_schema",
+    [oid],
+    bool,
+    (id, context) =>
+      statementContext(context).snapshot.findSchemaById(id)?.temporaryOn !== undefined &&
+      id !== context.catalog.findNamespace("pg_temp"),
+    stable,
+  ),
   ...(
     [
       [oids.int2vector, oids.int2],

@@ -7,7 +7,7 @@ import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import { constraintsOf, type Constraint } from "#catalog/table-constraints.ts";
 import { functionsWithOids } from "#sql/execute/function-oids.ts";
 import { oids } from "#sql/types/builtin-types.ts";
-import { findType, formatType, type SqlType } from "#sql/types/type.ts";
+import { findType, formatType, type SqlType, itemTypeOf } from "#sql/types/type.ts";
 import { intervalTypmod, lengthOfTypmod, numericTypmod } from "#sql/types/typmod-packing.ts";
 import { userTypeOf } from "#sql/types/user-type.ts";
 import { compositeRelationRows } from "./composite-rows.ts";
@@ -400,7 +400,15 @@ function* routineRows(source: RowSource): Generator<NamedRow> {
 function* privilegeRows(source: RowSource): Generator<NamedRow> {
   const tables = source.tables.filter(({ materialized }) => materialized === undefined);
   for (const table of [...tables, ...source.snapshot.views]) {
-    for (const privilege of ["INSERT", "SELECT", "UPDATE", "DELETE", "TRUNCATE"]) {
+    for (const privilege of [
+      "INSERT",
+      "SELECT",
+      "UPDATE",
+      "DELETE",
+      "TRUNCATE",
+      "REFERENCES",
+      "TRIGGER",
+    ]) {
       yield {
         grantor: roleName,
         grantee: roleName,
@@ -410,6 +418,64 @@ function* privilegeRows(source: RowSource): Generator<NamedRow> {
         with_hierarchy: yesNo(privilege === "SELECT"),
       };
     }
+  }
+}
+
+function* columnPrivilegeRows(source: RowSource): Generator<NamedRow> {
+  for (const column of columnRows(source)) {
+    for (const privilege of ["INSERT", "SELECT", "UPDATE", "REFERENCES"]) {
+      const grant = { grantor: roleName, grantee: roleName, is_grantable: "YES" };
+      yield { ...column, ...grant, privilege_type: privilege };
+    }
+  }
+}
+
+/** Of keys, their own table; of foreign keys, the one that they refer to. */
+function* constraintTableRows(source: RowSource): Generator<NamedRow> {
+  for (const constraint of source.tables.flatMap(constraintsOf)) {
+    if (constraint.kind === "check") continue;
+    const [table] = columnsUsed(source, constraint);
+    yield { ...constraintName(constraint.table, constraint.name), ...tableName(table) };
+  }
+}
+
+/** What the arrays in columns are of. Tools join it to `columns` by the identifier. */
+function* elementTypeRows({ snapshot, tables }: RowSource): Generator<NamedRow> {
+  for (const { schemaName, name, columns } of [...tables, ...snapshot.views]) {
+    for (const { id, type } of columns) {
+      const itemOid = itemTypeOf(type.oid);
+      if (itemOid === undefined) continue;
+      yield {
+        ...typeFacts(snapshot, itemOid, -1),
+        character_octet_length: null,
+        numeric_precision: null,
+        numeric_precision_radix: null,
+        numeric_scale: null,
+        datetime_precision: null,
+        object_catalog: databaseName,
+        object_schema: schemaName,
+        object_name: name,
+        object_type: "TABLE",
+        collection_type_identifier: String(id),
+        dtd_identifier: `a${id}`,
+      };
+    }
+  }
+}
+
+function* characterSetRows(): Generator<NamedRow> {
+  yield {
+    character_set_name: "UTF8",
+    character_repertoire: "UCS",
+    form_of_use: "UTF8",
+    default_collate_catalog: databaseName,
+  };
+}
+
+function* collationRows(): Generator<NamedRow> {
+  for (const name of ["default", "C", "POSIX"]) {
+    const place = { collation_catalog: databaseName, collation_schema: "pg_catalog" };
+    yield { ...place, collation_name: name, pad_attribute: "NO PAD" };
   }
 }
 
@@ -438,6 +504,13 @@ export const informationSchemaRows: RelationRows = {
   routines: routineRows,
   table_privileges: privilegeRows,
   role_table_grants: privilegeRows,
+  column_privileges: columnPrivilegeRows,
+  role_column_grants: columnPrivilegeRows,
+  column_udt_usage: columnRows,
+  constraint_table_usage: constraintTableRows,
+  element_types: elementTypeRows,
+  character_sets: characterSetRows,
+  collations: collationRows,
   enabled_roles: enabledRoleRows,
   information_schema_catalog_name: catalogNameRows,
 };

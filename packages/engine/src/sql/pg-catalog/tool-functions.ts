@@ -2,7 +2,7 @@ import { SqlError } from "#base/errors.ts";
 import { statementContext } from "#sql/execute/statement-context.ts";
 import { usageFunctions } from "#sql/execute/usage/usage-functions.ts";
 import { oids } from "#sql/types/builtin-types.ts";
-import { SqlArray } from "#sql/types/datum.ts";
+import { SqlArray, type SqlRecord } from "#sql/types/datum.ts";
 import {
   int4,
   int8,
@@ -13,12 +13,14 @@ import {
   text,
   typeOf,
   voidType,
+  type ArgType,
 } from "#sql/types/define.ts";
 import { extensions } from "#sql/types/extensions.ts";
 import type { SqlFunction } from "#sql/types/function.ts";
 import { formatType } from "#sql/types/type.ts";
 import { byExecutor } from "#sql/types/waiting-function.ts";
 import { typeFacts } from "./information-schema-rows.ts";
+import { describeObject } from "./object-description.ts";
 
 const stable = { volatility: "stable" } as const;
 
@@ -47,6 +49,26 @@ function sizeInBytes(size: string): bigint {
   return BigInt(Math.sign(bytes) * Math.round(Math.abs(bytes)));
 }
 
+/** Takes a row of pg_attribute and that of its type, and gives a field of the one or, for a domain, of the other. */
+function trueTypeFunction(
+  name: string,
+  result: ArgType<number>,
+  { own, ofDomain }: { readonly own: string; readonly ofDomain: string },
+): SqlFunction {
+  return scalar(
+    name,
+    [record, record],
+    result,
+    (attribute, type, { catalog }) => {
+      const field = ({ typeOid, fields }: SqlRecord, wanted: string) =>
+        fields[catalog.attributes(typeOid ?? 0)?.findIndex((one) => one.name === wanted) ?? -1];
+      const value = field(type, "typtype") === "d" ? field(type, ofDomain) : field(attribute, own);
+      return typeof value === "number" ? value : null;
+    },
+    stable,
+  );
+}
+
 /** What database browsers and monitoring call beside the catalogs. */
 export const toolFunctions: readonly SqlFunction[] = [
   // Tools that look for rows which are no older than their last look find all of them, and so miss no change.
@@ -56,6 +78,15 @@ export const toolFunctions: readonly SqlFunction[] = [
   // Each statement reads the counts anew.
   scalar("pg_stat_clear_snapshot", [], voidType, () => "", { volatility: "volatile" }),
   ...usageFunctions.map(([name]) => byExecutor(name, [oid], int8)),
+  scalar(
+    "pg_describe_object",
+    [oid, oid, int4],
+    text,
+    (classOid, id, part, context) => describeObject({ classOid, oid: id, part }, context) ?? null,
+    stable,
+  ),
+  trueTypeFunction("_pg_truetypid", oid, { own: "atttypid", ofDomain: "typbasetype" }),
+  trueTypeFunction("_pg_truetypmod", int4, { own: "atttypmod", ofDomain: "typtypmod" }),
   scalar("pg_size_bytes", [text], int8, sizeInBytes),
   scalar("oidvectortypes", [typeOf(oids.oidvector)], text, (list) =>
     list instanceof SqlArray ? list.items.map((one) => formatType(Number(one))).join(", ") : null,

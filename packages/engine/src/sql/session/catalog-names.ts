@@ -31,13 +31,15 @@ export class CatalogNames implements CatalogLookup {
     this.#functions = functions;
   }
 
+  get #temporarySchema(): string | undefined {
+    return this.#searchPath.find((one) => one.startsWith("pg_temp_"));
+  }
+
   findRelation(nameParts: readonly string[]): number | undefined {
     const name = nameParts.at(-1);
     if (name === undefined) return undefined;
     const isTemporary = nameParts.at(-2) === "pg_temp";
-    const schema = isTemporary
-      ? this.#searchPath.find((one) => one.startsWith("pg_temp_"))
-      : nameParts.at(-2);
+    const schema = isTemporary ? this.#temporarySchema : nameParts.at(-2);
     if (isTemporary && schema === undefined) return undefined;
     const relation =
       schema === undefined
@@ -57,7 +59,8 @@ export class CatalogNames implements CatalogLookup {
   }
 
   findNamespace(name: string): number | undefined {
-    return this.#snapshot.findSchema(name)?.id;
+    const own = name === "pg_temp" ? this.#temporarySchema : name;
+    return own === undefined ? undefined : this.#snapshot.findSchema(own)?.id;
   }
 
   namespaceName(oid: number): string | undefined {

@@ -84,7 +84,8 @@ function findAnyCast(sourceOid: number, targetOid: number): Cast | undefined {
     if (!isRow || item?.kind !== "composite") return undefined;
     return { sourceOid, targetOid, context: "implicit", convert: undefined };
   }
-  if (isTrueArrayType(sourceOid) && isTrueArrayType(targetOid)) {
+  const isVector = sourceOid === oids.oidvector || sourceOid === oids.int2vector;
+  if ((isVector || isTrueArrayType(sourceOid)) && isTrueArrayType(targetOid)) {
     return findArrayCast(sourceOid, targetOid);
   }
   if (target.category === "S") {

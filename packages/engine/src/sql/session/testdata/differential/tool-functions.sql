@@ -26,3 +26,20 @@ SELECT inet_merge('192.168.1.5/24', '192.168.2.5/24'), inet_merge('10.0.0.1', '1
 SELECT inet_merge('::1', '10.0.0.1');
 CREATE DOMAIN code AS varchar(5) CHECK (VALUE <> '');
 SELECT pg_get_constraintdef(oid, true), pg_get_constraintdef(oid) FROM pg_constraint WHERE contypid = 'code'::regtype;
+SELECT '23 25'::oidvector::int[], indkey::int[], indclass::bigint[] IS NULL FROM pg_index WHERE indrelid = 'parents'::regclass;
+ALTER TABLE children ADD c code, ADD tags int[], ALTER n TYPE text COLLATE "C";
+SELECT attname, information_schema._pg_truetypid(a.*, t.*), information_schema._pg_truetypmod(a.*, t.*)
+  FROM pg_attribute a JOIN pg_type t ON t.oid = atttypid WHERE attrelid = 'children'::regclass AND attnum > 0 ORDER BY attnum;
+SELECT column_name, e.data_type, e.udt_name, e.numeric_precision, e.dtd_identifier
+  FROM information_schema.columns c JOIN information_schema.element_types e
+    ON (table_schema, table_name, 'TABLE', c.dtd_identifier) = (object_schema, object_name, object_type, collection_type_identifier)
+  WHERE table_schema = current_schema;
+SELECT table_name, constraint_name FROM information_schema.constraint_table_usage WHERE table_schema = current_schema ORDER BY 2;
+SELECT column_name, udt_name FROM information_schema.column_udt_usage WHERE table_schema = current_schema AND table_name = 'children' ORDER BY 1;
+SELECT column_name, privilege_type FROM information_schema.column_privileges WHERE table_schema = current_schema AND table_name = 'parents' ORDER BY 1, 2;
+SELECT privilege_type FROM information_schema.table_privileges WHERE table_schema = current_schema AND table_name = 'parents' ORDER BY 1;
+SELECT pg_describe_object('pg_class'::regclass, 'parents'::regclass, 2), pg_describe_object('pg_class'::regclass, 'parents_pkey'::regclass, 0),
+  pg_describe_object('pg_type'::regclass, 'code'::regtype, 0), pg_describe_object('pg_proc'::regclass, 1397, 0), pg_describe_object('pg_class'::regclass, 1, 0);
+SELECT pg_describe_object(tableoid, oid, 0) FROM pg_constraint WHERE conrelid = 'children'::regclass;
+CREATE TEMP TABLE scratch ();
+SELECT relnamespace = pg_my_temp_schema(), pg_is_other_temp_schema(relnamespace) FROM pg_class WHERE oid = 'scratch'::regclass;
