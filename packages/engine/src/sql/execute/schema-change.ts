@@ -23,7 +23,7 @@ import type { StatementRun } from "./statement-run.ts";
 import { numberColumns, removeSequences, restartSequence } from "./sequences/change-sequences.ts";
 import { newTable, oidsNeeded, truncated, withPlainIndex } from "./table-descriptors.ts";
 import type { OidSource, TableDefinition } from "./table-descriptors.ts";
-import { fillLastIndex } from "./table-rewrite.ts";
+import { fillFromQuery, fillLastIndex } from "./table-rewrite.ts";
 import { hasRows } from "./table-rows.ts";
 import { storedBytes, TableWriter, writeOverheadBytes } from "./table-writer.ts";
 import type { EncodedRow } from "./table-writer.ts";
@@ -51,6 +51,8 @@ export interface SchemaChangeOptions {
 export interface Stage {
   /** Those of a table with no more rows wait for the commit, unless they are large. */
   readonly keptRowsMax: number;
+  /** What all schema changes of a transaction together leave for its commit to carry. */
+  readonly keptBytesMax: number;
   /** How much is sorted and written at a time. */
   readonly sortBytesMax: number;
   /** Takes ids for so many indexes of the table. */
@@ -126,12 +128,16 @@ export async function createTableAs(
   const table = await createTable(statement, options);
   if (table === undefined || !statement.withData) return 0;
   const { run } = options;
+  const batches = compilePlan(statement.plan).run(new Frame(run, undefined, []));
+  if (run.bulk === undefined && options.stage !== undefined) {
+    return fillFromQuery(table, batches, options);
+  }
   const writer = new TableWriter(table, [], (expression) => {
     throw new Error(`a new table has no ${expression.kind} to check`);
   });
   let count = 0;
   const { bulk } = run;
-  for await (const found of compilePlan(statement.plan).run(new Frame(run, undefined, []))) {
+  for await (const found of batches) {
     for (let from = 0; from < found.length;) {
       const sending = bulk?.makeRoom(run, writer);
       if (sending !== undefined) await sending;

@@ -1,10 +1,10 @@
-import { assert } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
 import { indexesOf } from "#catalog/descriptor.ts";
 import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { termsPerStep } from "./index-entries.ts";
+import { rowBytes } from "./memory-account.ts";
 import { inSteps } from "./pacer.ts";
 import { KeptEntries } from "./rewrite/kept-entries.ts";
 import type { NewEntries } from "./rewrite/new-entries.ts";
@@ -13,10 +13,8 @@ import { tableCodec } from "./row-codec.ts";
 import type { IndexCodec, StoredEntry } from "./row-codec.ts";
 import type { SchemaChangeOptions } from "./schema-change.ts";
 import type { StatementRun } from "./statement-run.ts";
-import { holdOffSchemaChanges, isLarger, tableRows } from "./table-rows.ts";
+import { holdOffSchemaChanges, isLarger, tableRows, type Size } from "./table-rows.ts";
 
-/** What all schema changes of a transaction together should leave for its commit to carry. */
-const keptBytesMax = 16 * 1024 * 1024;
 /** Less is not worth staging, however much the transaction has written. */
 const stagedBytesMin = 64 * 1024;
 
@@ -27,19 +25,17 @@ export async function fillLastIndex(
 ): Promise<TableDescriptor> {
   const { run } = options;
   const fresh = changed.secondaryIndexes.slice(-1);
-  const { table, entries } = await putWithPlace(changed, { source: changed, fresh }, options);
-  const indexCodec = tableCodec(table).secondary.at(-1);
-  assert(indexCodec !== undefined, "an index was added");
-  for await (const rows of tableRows(table, run)) {
+  const isLarge = (limit: Size) => isLarger(changed, limit, run);
+  const place = await putWithPlace(changed, { fresh, isLarge }, options);
+  const last = tableCodec(place.table).secondary.slice(-1);
+  for await (const rows of tableRows(place.table, run)) {
     for (const row of rows) {
-      const writing = putEntries(row, { table, indexCodec, entries, run });
+      const writing = putEntries(row, last, place);
       if (writing !== undefined) await writing;
-      const sending = entries.endRow();
-      if (sending !== undefined) await sending;
     }
   }
-  await entries.finish();
-  return table;
+  await place.entries.finish();
+  return place.table;
 }
 
 /**
@@ -53,54 +49,88 @@ export async function rewriteTable(
   options: SchemaChangeOptions,
 ): Promise<TableDescriptor> {
   const { run } = options;
-  const { table, entries } = await putWithPlace(
-    to,
-    { source: from, fresh: indexesOf(to) },
-    options,
-  );
-  await options.spread(table);
-  const codec = tableCodec(table);
+  const isLarge = (limit: Size) => isLarger(from, limit, run);
+  const place = await putWithPlace(to, { fresh: indexesOf(to), isLarge }, options);
+  await options.spread(place.table);
   for await (const rows of tableRows(from, run)) {
-    for (const { row: old } of rows) {
-      const result = convert(old);
-      const row = result instanceof Promise ? await result : result;
-      requireKeyValues(table, row);
-      const key = codec.primaryKey(row);
-      entries.add(codec.primary, { key, value: codec.value(row), isUnique: true }, row);
-      for (const indexCodec of codec.secondary) {
-        const writing = putEntries({ key, row }, { table, indexCodec, entries, run });
-        if (writing !== undefined) await writing;
-      }
-      const sending = entries.endRow();
-      if (sending !== undefined) await sending;
+    for (const { row } of rows) {
+      const result = convert(row);
+      const writing = putRow(result instanceof Promise ? await result : result, place);
+      if (writing !== undefined) await writing;
     }
   }
-  await entries.finish();
+  await place.entries.finish();
   for (const { id } of indexesOf(from)) run.catalog.addGarbage(from.id, id);
-  return table;
+  return place.table;
 }
 
 /**
- * Stores the table, and chooses where the entries of its `fresh` indexes go, which follow from the rows of `source`. Staged
- * indexes get other ids.
+ * Gives a query's rows to a table without a primary key, whose indexes are all new. For a statement that cannot write ahead
+ * because it is not all of its transaction. Returns how many there were.
  */
+export async function fillFromQuery(
+  empty: TableDescriptor,
+  query: AsyncIterable<readonly Row[]>,
+  options: SchemaChangeOptions,
+): Promise<number> {
+  const { run } = options;
+  const batches = query[Symbol.asyncIterator]();
+  const first: (readonly Row[])[] = [];
+  let firstBytes = 0;
+  // Their number does not count: other schema changes would have to wait for each temporary table of some size.
+  const isLarge = async (limit: Size): Promise<boolean> => {
+    while (firstBytes <= limit.bytes) {
+      const next = await batches.next();
+      if (next.done === true) return false;
+      first.push([...next.value]);
+      const bytes = next.value.reduce((sum, row) => sum + rowBytes(row), 0);
+      firstBytes += bytes;
+      run.memory.grow(bytes);
+    }
+    return true;
+  };
+  let count = 0;
+  try {
+    const place = await putWithPlace(empty, { fresh: indexesOf(empty), isLarge }, options);
+    const putAll = async (rows: readonly Row[]): Promise<void> => {
+      for (const row of rows) {
+        const writing = putRow([...row, run.rowIds.next()], place) ?? run.pacer.pace();
+        if (writing !== undefined) await writing;
+      }
+      count += rows.length;
+    };
+    for (const rows of first.splice(0)) await putAll(rows);
+    run.memory.shrink(firstBytes);
+    for await (const rows of { [Symbol.asyncIterator]: () => batches }) await putAll(rows);
+    await place.entries.finish();
+  } finally {
+    await batches.return?.();
+  }
+  run.usage.table(empty.id).inserted += count;
+  return count;
+}
+
+interface Place {
+  readonly table: TableDescriptor;
+  readonly entries: NewEntries;
+  readonly run: StatementRun;
+}
+
+/** Stores the table, and chooses where the entries of its `fresh` indexes go. Staged indexes get other ids. */
 async function putWithPlace(
   changed: TableDescriptor,
-  {
-    source,
-    fresh,
-  }: { readonly source: TableDescriptor; readonly fresh: readonly IndexDescriptor[] },
+  source: { readonly fresh: readonly IndexDescriptor[]; isLarge(limit: Size): Promise<boolean> },
   { run, stage, rewriteRowsMax }: SchemaChangeOptions,
-): Promise<{ readonly table: TableDescriptor; readonly entries: NewEntries }> {
+): Promise<Place> {
+  const { fresh } = source;
   const kept = run.catalog.putTable(changed);
-  if (stage === undefined) {
-    return { table: kept, entries: new KeptEntries(kept, run, rewriteRowsMax) };
-  }
-  const room = Math.max(stagedBytesMin, keptBytesMax - run.transaction.writeBytes);
+  const keep = (rowsMax: number): Place => {
+    return { table: kept, entries: new KeptEntries(kept, run, rowsMax), run };
+  };
+  if (stage === undefined) return keep(rewriteRowsMax);
+  const room = Math.max(stagedBytesMin, stage.keptBytesMax - run.transaction.writeBytes);
   const limit = { rows: stage.keptRowsMax, bytes: room / fresh.reduce(addWeight, 0) };
-  if (!(await isLarger(source, limit, run))) {
-    return { table: kept, entries: new KeptEntries(kept, run, Infinity) };
-  }
+  if (!(await source.isLarge(limit))) return keep(Infinity);
   await holdOffSchemaChanges(kept, run);
   const staging = await stage.begin(kept.id, fresh.length);
   const staged = (index: IndexDescriptor): IndexDescriptor => {
@@ -113,7 +143,7 @@ async function putWithPlace(
     secondaryIndexes: kept.secondaryIndexes.map(staged),
   });
   const { sortBytesMax } = stage;
-  return { table, entries: new StagedEntries(table, { staging, run, sortBytesMax }) };
+  return { table, entries: new StagedEntries(table, { staging, run, sortBytesMax }), run };
 }
 
 /** About how many times the bytes of its rows an index may take. Each part of a value has a key in a GIN index. */
@@ -121,27 +151,38 @@ function addWeight(sum: number, { method }: IndexDescriptor): number {
   return sum + (method === "gin" ? 16 : 1);
 }
 
-interface EntryPlace {
-  readonly table: TableDescriptor;
-  readonly indexCodec: IndexCodec;
-  readonly entries: NewEntries;
-  readonly run: StatementRun;
+/** Writes a row with all of its entries. Returns undefined if there is no need to wait. */
+function putRow(row: Row, place: Place): Promise<void> | undefined {
+  const { table, entries } = place;
+  const codec = tableCodec(table);
+  requireKeyValues(table, row);
+  const key = codec.primaryKey(row);
+  entries.add(codec.primary, { key, value: codec.value(row), isUnique: true }, row);
+  return putEntries({ key, row }, codec.secondary, place);
 }
 
-/** Writes a row's entries in one index. Returns a promise only for those of a GIN index, which may be very many. */
+/** Writes a row's entries in these indexes, which ends the row. Returns undefined if there is no need to wait. */
 function putEntries(
-  { key, row }: { readonly key: Uint8Array; readonly row: Row },
-  { table, indexCodec, entries, run }: EntryPlace,
+  stored: { readonly key: Uint8Array; readonly row: Row },
+  indexCodecs: readonly IndexCodec[],
+  place: Place,
 ): Promise<void> | undefined {
-  const values = indexCodec.valuesOf(row, run);
-  if (values === undefined) return undefined;
+  const { table, entries, run } = place;
+  const { key, row } = stored;
   const codec = tableCodec(table);
-  const add = (entry: StoredEntry): void => entries.add(indexCodec, entry, row);
-  if (indexCodec.terms !== undefined) {
-    return inSteps(putTerms(codec.termEntries(indexCodec, values, key), add), run.pacer);
+  for (const [at, indexCodec] of indexCodecs.entries()) {
+    const values = indexCodec.valuesOf(row, run);
+    if (values === undefined) continue;
+    const add = (entry: StoredEntry): void => entries.add(indexCodec, entry, row);
+    if (indexCodec.terms === undefined) {
+      add(codec.indexEntry(indexCodec, values, key));
+      continue;
+    }
+    // Those of a GIN index may be very many.
+    const terms = inSteps(putTerms(codec.termEntries(indexCodec, values, key), add), run.pacer);
+    return terms.then(() => putEntries(stored, indexCodecs.slice(at + 1), place));
   }
-  add(codec.indexEntry(indexCodec, values, key));
-  return undefined;
+  return entries.endRow();
 }
 
 function* putTerms(

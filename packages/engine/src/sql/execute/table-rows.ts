@@ -57,10 +57,15 @@ export async function hasRows(table: TableDescriptor, run: StatementRun): Promis
   return rows.length > 0;
 }
 
+export interface Size {
+  readonly rows: number;
+  readonly bytes: number;
+}
+
 /** Whether the table has more rows or bytes than that. Locks it, as `tableRows` does. */
 export async function isLarger(
   table: TableDescriptor,
-  limit: { readonly rows: number; readonly bytes: number },
+  limit: Size,
   run: StatementRun,
 ): Promise<boolean> {
   let { rows, bytes } = limit;

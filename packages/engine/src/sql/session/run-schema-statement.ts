@@ -42,6 +42,9 @@ import type { SessionState } from "./session-state.ts";
 import { spreadBuckets } from "./spread-buckets.ts";
 import { StagedIndexes } from "./staged-indexes.ts";
 
+/** A third of what a commit may carry: the block has other writes, too. */
+const keptBytesMax = 16 * 1024 * 1024;
+
 /** Runs a schema change as writes of the session's transaction. Returns its tag where that is not its command. */
 export async function runSchemaStatement(
   state: SessionState,
@@ -206,6 +209,7 @@ function stageOf(state: SessionState): Stage | undefined {
   if (clusterVersion < 3) return undefined;
   return {
     keptRowsMax: schemaChangeJobRows,
+    keptBytesMax: Math.min(keptBytesMax, schemaChangeSortBytesMax),
     sortBytesMax: schemaChangeSortBytesMax,
     begin(tableId, count) {
       const transaction = state.requireTransaction();

@@ -95,6 +95,25 @@ test("two rows with one key are found wherever they are, and nothing is left", a
   await checkClean();
 });
 
+test("a block stages the rows of a query, too, while others change what it reads", async () => {
+  const { time, run, read, session, keepWriting } = await open(5);
+  const writers = keepWriting([3], 15, (number) => `UPDATE t SET x = '' WHERE id = ${number}`);
+  const rows = "SELECT id, repeat('x', 200) AS long FROM t";
+  const migrate = await session(2);
+  const answer = await migrate(`BEGIN ISOLATION LEVEL READ COMMITTED;
+    CREATE TABLE copy AS ${rows}; DELETE FROM copy WHERE id > 2;
+    CREATE MATERIALIZED VIEW m AS ${rows} WITH NO DATA; CREATE UNIQUE INDEX ON m (id);
+    REFRESH MATERIALIZED VIEW m`);
+  expect(answer).not.toContain("ERROR");
+  expect(await read(stagingSpan)).toHaveLength(2);
+  expect(await migrate("COMMIT")).toBe("COMMIT");
+  await time.runFor(500);
+  expect(await writers.stop()).toEqual([]);
+  const counts = "SELECT count(*), (SELECT count(*) FROM copy) FROM m WHERE id > 0";
+  expect(await run(counts)).toContain(`\n${rowCount} | 2\n`);
+  expect(await read(stagingSpan)).toEqual([]);
+});
+
 test("other schema changes wait for the block, and the collector leaves its indexes alone", async () => {
   const { cluster, time, connect, session, checkClean } = await open(2);
   const migrate = await session(2);

@@ -81,6 +81,8 @@ export class StagedEntries implements NewEntries {
 
   async #reveal(): Promise<void> {
     const { transaction } = this.#run;
+    // Under READ COMMITTED, what the statement has read may change, unless it is watched.
+    transaction.beginStatement();
     await transaction.catchUp();
     await this.#staging.requireKept(transaction);
   }

@@ -6,12 +6,14 @@ import { compilePlan } from "#sql/execute/compile-plan.ts";
 import { Frame } from "#sql/execute/frame.ts";
 import type { SchemaChangeOptions } from "#sql/execute/schema-change.ts";
 import { withNewIndexIds } from "#sql/execute/table-descriptors.ts";
+import { fillFromQuery } from "#sql/execute/table-rewrite.ts";
 
 /** The new rows lie beside the old ones, which whoever began to read before goes on reading. */
 export async function refreshView(
   { table, plan, withData }: RefreshViewStatement,
-  { run }: SchemaChangeOptions,
+  options: SchemaChangeOptions,
 ): Promise<void> {
+  const { run } = options;
   const { catalog } = run;
   const { materialized } = table;
   const renewed = catalog.putTable(
@@ -23,6 +25,10 @@ export async function refreshView(
   catalog.addGarbage(table.id, table.primaryIndex.id);
   for (const { id } of table.secondaryIndexes) catalog.addGarbage(table.id, id);
   if (!withData) return;
+  if (run.bulk === undefined && options.stage !== undefined) {
+    await fillFromQuery(renewed, compilePlan(plan).run(new Frame(run, undefined, [])), options);
+    return;
+  }
   const insert = compilePlan(insertInto(renewed, plan));
   try {
     for await (const rows of insert.run(new Frame(run, undefined, []))) void rows;
