@@ -13,9 +13,9 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { compatReport, withSection } from "./lib/compat-report.mjs";
-import { dim, root, run } from "./lib/run.mjs";
+import { dim, red, root, run } from "./lib/run.mjs";
 
-const usage = `Usage: npm run compat -- [--suites FOLDER] [--only SUITE]... [--write]
+const usage = `Usage: npm run compat -- [--suites FOLDER] [--only SUITE]... [--write] [--enforce] [--port N]
 
 Runs suites of SQL statements on a node of its own and prints how many get PostgreSQL's answer. Suites are other
 projects' tests and not part of this repository. Their folder has a runner (runner/run.mjs), the list of their files
@@ -24,11 +24,11 @@ projects' tests and not part of this repository. Their folder has a runner (runn
   --suites FOLDER  default: HOLO_SQL_SUITES, or ../shared/suites
   --only SUITE     crdb, crdb-rec, duckdb, duckdb-rec, datafusion or pgregress; several times for several
   --write          puts the result into docs/sql/compatibility.md
+  --enforce        exit code 1 if a suite has less than 85 % of its answers right; pgregress: 55 %
+  --port N         the node listens on N, N + 10 and N + 20 (default 28801)
 `;
 
 const suites = ["pgregress", "crdb", "crdb-rec", "duckdb", "duckdb-rec", "datafusion"];
-const ports = { pg: 28_801, health: 28_811, grpc: 28_821 };
-const url = `postgresql://datafusion@127.0.0.1:${ports.pg}/datafusion`;
 const readyMsMax = 30_000;
 
 const { values } = parseArgs({
@@ -36,20 +36,27 @@ const { values } = parseArgs({
     suites: { type: "string", default: process.env.HOLO_SQL_SUITES ?? "../shared/suites" },
     only: { type: "string", multiple: true, default: suites },
     write: { type: "boolean", default: false },
+    enforce: { type: "boolean", default: false },
+    port: { type: "string", default: "28801" },
     help: { type: "boolean", default: false },
   },
 });
+const port = Number(values.port);
+const ports = { pg: port, health: port + 10, grpc: port + 20 };
+const url = `postgresql://datafusion@127.0.0.1:${ports.pg}/datafusion`;
 const folder = resolve(root, values.suites);
 const program = join(root, "apps/node/dist/holo-fusion.mjs");
 const unknown = values.only.find((name) => !suites.includes(name));
 const problem =
   unknown !== undefined
     ? `there is no suite ${unknown}`
-    : !existsSync(join(folder, "runner/run.mjs"))
-      ? `${folder} has no runner/run.mjs`
-      : existsSync(program)
-        ? undefined
-        : "the node is not built: npm run build";
+    : !(Number.isInteger(port) && port > 0 && port < 65_516)
+      ? `--port must be a port's number, not "${values.port}"`
+      : !existsSync(join(folder, "runner/run.mjs"))
+        ? `${folder} has no runner/run.mjs`
+        : existsSync(program)
+          ? undefined
+          : "the node is not built: npm run build";
 if (values.help || problem !== undefined) {
   const text = values.help ? usage : `npm run compat: ${problem}\n\n${usage}`;
   process[values.help ? "stdout" : "stderr"].write(text);
@@ -110,6 +117,12 @@ try {
   }
   const { suites: shares, missing } = compatReport(results);
   console.log(`\n${shares}\n\n${missing}`);
+  for (const { suite, passed, failed } of values.enforce ? results : []) {
+    const shareMin = suite === "pgregress" ? 0.55 : 0.85;
+    if (passed > 0 && passed >= shareMin * (passed + failed)) continue;
+    console.log(red(`${suite} is below ${Math.round(shareMin * 100)} %`));
+    process.exitCode = 1;
+  }
   if (values.write) {
     const path = join(root, "docs/sql/compatibility.md");
     const page = withSection(readFileSync(path, "utf8"), "suites", shares);

@@ -1,13 +1,13 @@
 // npm test: everything, on a fresh clone, with nothing done by hand before.
-import { mkdirSync, readFileSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
+import { join, resolve } from "node:path";
 import { findChromium } from "./lib/debian.mjs";
 import { startOracle } from "./lib/postgres.mjs";
 import { bold, dim, green, installPackages, red, root, run, seconds, tool } from "./lib/run.mjs";
 
 const usage = `Usage: npm test [-- STEP ...]
 
-Runs every step, or those named: check unit simulation build process nemesis browser.
+Runs every step, or those named: check unit simulation build compat process nemesis browser.
   --seeds N     simulated runs in the step "simulation" (default 20)
   --minutes N   how long the step "nemesis" hurts real nodes (default 1.5)
   --help        this text
@@ -25,7 +25,8 @@ while (words.length > 0) {
     process.exit(0);
   } else if (word === "--seeds") seeds = words.shift() ?? "";
   else if (word === "--minutes") minutes = words.shift() ?? "";
-  else if (/^(check|unit|simulation|build|process|nemesis|browser)$/.test(word)) named.push(word);
+  else if (/^(check|unit|simulation|build|compat|process|nemesis|browser)$/.test(word))
+    named.push(word);
   else {
     process.stderr.write(`npm test: no such step or option: ${word}\n${usage}`);
     process.exit(2);
@@ -76,6 +77,18 @@ function nemesis(tally) {
   return counted(tally, run(tool("tsx"), words));
 }
 
+/** A sample of other projects' suites, which are not part of this repository. */
+function compat(tally) {
+  const folder = resolve(root, process.env.HOLO_SQL_SUITES ?? "../shared/suites");
+  if (!existsSync(folder)) {
+    console.log("SQL suites skipped: HOLO_SQL_SUITES names no folder of them.");
+    tally.skipped++;
+    return undefined;
+  }
+  const words = ["scripts/compat.mjs", "--enforce", "--only", "crdb-rec", "--only", "datafusion"];
+  return counted(tally, run(process.execPath, words, { quiet: true }));
+}
+
 async function browser(tally) {
   const chromium = findChromium();
   if (chromium === undefined) {
@@ -122,13 +135,22 @@ const steps = {
     counted(tally, run(tool("tsx"), ["packages/engine/sim/main.ts", "--seeds", seeds])),
   build: (tally) =>
     counted(tally, run(tool("turbo"), ["run", "build", "--output-logs=errors-only"])),
+  compat,
   process: (tally) => vitest(tally, "process", ["process"], {}),
   nemesis,
   browser,
 };
 
 /** The simulation uses one processor and simulated time, so that a build beside it changes nothing for it. */
-const order = [["check"], ["unit"], ["simulation", "build"], ["process"], ["nemesis"], ["browser"]];
+const order = [
+  ["check"],
+  ["unit"],
+  ["simulation", "build"],
+  ["compat"],
+  ["process"],
+  ["nemesis"],
+  ["browser"],
+];
 
 const totals = { passed: 0, failed: 0, skipped: 0 };
 
