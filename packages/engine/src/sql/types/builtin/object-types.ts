@@ -18,6 +18,7 @@ interface ObjectType {
   readonly oid: number;
   readonly arrayOid: number;
   readonly dependsOn: TextForm<number>["dependsOn"];
+  readonly sinceClusterVersion?: number;
   /** How oid 0 is written. Absent: as a dash. */
   readonly none?: string;
   /** 42P01, 42704, 42883 … when there is no such object. Text of digits has been read by then. */
@@ -31,6 +32,7 @@ function objectType(definition: ObjectType): SqlType {
   return defineType<number>({
     oid: definition.oid,
     arrayOid: definition.arrayOid,
+    sinceClusterVersion: definition.sinceClusterVersion,
     name,
     length: 4,
     byValue: true,
@@ -158,6 +160,7 @@ export const regoper = objectType({
   name: "regoper",
   oid: oids.regoper,
   arrayOid: oids.regoperArray,
+  sinceClusterVersion: 3,
   none: "0",
   dependsOn: "catalog",
   find: (text) => {
@@ -177,6 +180,7 @@ export function regoperator(types: TypeDirectory): SqlType {
     name: "regoperator",
     oid: oids.regoperator,
     arrayOid: oids.regoperatorArray,
+    sinceClusterVersion: 3,
     none: "0",
     dependsOn: "catalog",
     find: (text, catalog) => {

@@ -1,3 +1,4 @@
+import { SqlError } from "#base/errors.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { bool, int4, scalar } from "#sql/types/define.ts";
 import type { ArgType } from "#sql/types/define.ts";
@@ -12,6 +13,17 @@ import { textCodec, textHash, textKey, textOrder } from "./string-forms.ts";
 
 const vector: ArgType<string> = { oid: oids.tsvector };
 const query: ArgType<string> = { oid: oids.tsquery };
+
+/** PostgreSQL's limit, for the text as it comes and as it is shown. Each match reads all of it without a pause. */
+const vectorLengthMax = 1_048_575;
+
+function bounded(text: string): string {
+  if (text.length <= vectorLengthMax) return text;
+  throw new SqlError(
+    "program_limit_exceeded",
+    `string is too long for tsvector (${text.length} bytes, max ${vectorLengthMax} bytes)`,
+  );
+}
 
 function isMatch(vectorText: string, queryText: string): boolean {
   const parsed = parseQuery(queryText);
@@ -52,7 +64,7 @@ function searchType(
 
 export const tsvectorType = searchType(
   { name: "tsvector", oid: oids.tsvector, arrayOid: 3643 },
-  (text) => formatLexemes(parseLexemes(text)),
+  (text) => bounded(formatLexemes(parseLexemes(bounded(text)))),
   {
     operators: [scalar("@@", [vector, query], bool, isMatch)],
     functions: [scalar("length", [vector], int4, (text) => parseLexemes(text).size)],

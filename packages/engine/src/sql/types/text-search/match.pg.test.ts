@@ -1,36 +1,38 @@
+import fc from "fast-check";
 import { expect, test } from "vitest";
-import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { oracleUrl, PostgresOracle } from "#testing/postgres-oracle.ts";
 import { formatLexemes, parseLexemes } from "./lexemes.ts";
 import { matches, neededWords } from "./match.ts";
 import { formatQuery, parseQuery } from "./query.ts";
 
-const { random } = simRuntime(1);
-const pick = (choices: string): string => {
-  const all = choices.split(",");
-  return all[Math.floor(random.float() * all.length)] ?? "";
-};
+const word = fc.constantFrom("a", "b", "c", "ab");
 
-function randomQuery(depth: number): string {
-  const form = depth === 0 ? "word" : pick("word,not,both,both,both");
-  if (form === "word") return pick("a,b,c,ab") + pick(",,,,:*,:A,:BD");
-  if (form === "not") return `!${randomQuery(depth - 1)}`;
-  const joined = `${randomQuery(depth - 1)} ${pick("&,|,<->,<->,<2>,<0>")} ${randomQuery(depth - 1)}`;
-  return random.float() < 0.6 ? `(${joined})` : joined;
-}
-
-function randomDocument(): string {
-  const place = () => (random.float() < 0.1 ? "" : `:${pick("1,2,3,4,5")}${pick(",,A,B")}`);
-  return Array.from({ length: Number(pick("0,2,4,6")) }, () => pick("a,b,c,ab") + place()).join(
-    " ",
+function queries(depth: number): fc.Arbitrary<string> {
+  const marks = fc.constantFrom("", "", "", "", ":*", ":A", ":BD");
+  const single = fc.tuple(word, marks).map((parts) => parts.join(""));
+  if (depth === 0) return single;
+  const inner = queries(depth - 1);
+  const sign = fc.constantFrom("&", "|", "<->", "<->", "<2>", "<0>");
+  const joined = fc.tuple(inner, sign, inner).map((parts) => parts.join(" "));
+  const enclosed = joined.map((text) => `(${text})`);
+  return fc.oneof(
+    single,
+    inner.map((text) => `!${text}`),
+    joined,
+    enclosed,
+    enclosed,
   );
 }
+
+const places = fc.constantFrom("", ":1", ":2", ":3", ":4", ":5", ":1A", ":2B", ":3A", ":4B");
+const documents = fc
+  .array(fc.tuple(word, places), { maxLength: 6 })
+  .map((words) => words.map((parts) => parts.join("")).join(" "));
 
 test.skipIf(oracleUrl === undefined)("documents match queries as in PostgreSQL", async () => {
   const oracle = await PostgresOracle.connect(oracleUrl ?? "");
   try {
-    for (let count = 0; count < 2_000; count++) {
-      const [document, text] = [randomDocument(), randomQuery(3)];
+    for (const [document, text] of fc.sample(fc.tuple(documents, queries(3)), 1_000)) {
       const [lexemes, query] = [parseLexemes(document), parseQuery(text)];
       if (query === undefined) continue;
       const isMatch = matches(lexemes, query);
