@@ -8,7 +8,7 @@ import { formatText } from "#sql/types/text-format.ts";
 import { formatType, formatUnambiguousType, isArrayType } from "#sql/types/type.ts";
 import { typeReference } from "#sql/types/user-type.ts";
 import { needsParentheses } from "./needs-parentheses.ts";
-import { callInWords } from "./sql-syntax.ts";
+import { callInWords, spaced } from "./sql-syntax.ts";
 import { typeRef } from "./type-ref.ts";
 import type {
   AggregateCall,
@@ -210,11 +210,6 @@ function operandOf({ isSimple, branches }: Case): Expression | undefined {
   const [first] = branches;
   if (isSimple !== true || first?.when.kind !== "call") return undefined;
   return first.when.args.length === 2 ? first.when.args[0] : undefined;
-}
-
-/** Side by side; what begins a line of its own leaves no space at the end of the one before. */
-function spaced(left: string, right: string): string {
-  return right.startsWith("\n") ? left + right : `${left} ${right}`;
 }
 
 function joinedBy(word: string, operands: readonly string[]): string {

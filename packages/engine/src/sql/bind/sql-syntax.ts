@@ -12,9 +12,9 @@ export function callInWords(
 ): string | undefined {
   const [first, second, third, fourth] = args.map(show.argument);
   const after = (word: string, arg: string | undefined): string =>
-    arg === undefined ? "" : ` ${word} ${arg}`;
+    arg === undefined ? "" : spaced(` ${word}`, arg);
   const trimmed = (side: string): string =>
-    `TRIM(${side}${second === undefined ? "" : ` ${second}`} FROM ${first ?? ""})`;
+    `TRIM(${second === undefined ? side : spaced(side, second)}${after("FROM", first)})`;
   const operand = (at: number): string => {
     const arg = args[at];
     return arg === undefined ? "" : show.operand(arg);
@@ -22,7 +22,7 @@ export function callInWords(
   switch (fn.name) {
     case "substring": {
       if (third !== undefined && fn.argTypes[1] === oids.text) {
-        return `SUBSTRING(${first ?? ""} SIMILAR ${second ?? ""} ESCAPE ${third})`;
+        return `SUBSTRING(${first ?? ""}${after("SIMILAR", second)}${after("ESCAPE", third)})`;
       }
       // The form with a regular expression has no words of its own.
       return fn.argTypes[1] === oids.text
@@ -40,18 +40,27 @@ export function callInWords(
     case "rtrim":
       return trimmed("TRAILING");
     case "extract":
-      return `EXTRACT(${wordOf(args[0])} FROM ${second ?? ""})`;
+      return `EXTRACT(${wordOf(args[0])}${after("FROM", second)})`;
     case "normalize":
       return `NORMALIZE(${first ?? ""}${second === undefined ? "" : `, ${wordOf(args[1])}`})`;
     case "is_normalized":
       return `(${operand(0)} IS${second === undefined ? "" : ` ${wordOf(args[1])}`} NORMALIZED)`;
     case "overlaps":
-      return `((${first ?? ""}, ${second ?? ""}) OVERLAPS (${third ?? ""}, ${fourth ?? ""}))`;
+      return `((${pair(first, second)}) OVERLAPS (${pair(third, fourth)}))`;
     case "timezone":
-      return `(${operand(1)} AT TIME ZONE ${operand(0)})`;
+      return `(${operand(1)}${after("AT TIME ZONE", operand(0))})`;
     default:
       return undefined;
   }
+}
+
+/** CASE begins a line of its own, and no line ends with a blank. */
+export function spaced(left: string, right: string): string {
+  return right.startsWith("\n") ? left + right : `${left} ${right}`;
+}
+
+function pair(first = "", second = ""): string {
+  return spaced(`${first},`, second);
 }
 
 /** What the grammar has as a word and the function as a text. */

@@ -212,6 +212,11 @@ async function apply(
     }
     case "validateCheck": {
       const { name } = action;
+      const oid = table.checks.find((one) => one.name === name)?.oid ?? 0;
+      if (options.jobs !== undefined && (await options.jobs.suit(table))) {
+        await options.jobs.checkRows(table, { kind: "check", oid });
+        return table;
+      }
       const known = options.bindChecks(table).find((one) => one.name === name);
       assert(known !== undefined, `table ${table.name} has no check ${name}`);
       await requireCheck(table, name, known.condition, options.run);

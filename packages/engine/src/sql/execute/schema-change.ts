@@ -62,6 +62,7 @@ export interface Stage {
 /** A constraint that rows from before it may not satisfy. */
 export type NewConstraint =
   | { readonly kind: "notNull"; readonly columnId: number }
+  /** One that was NOT VALID stays so if a row does not satisfy it. */
   | { readonly kind: "check"; readonly oid: number }
   /** Not new: it was NOT VALID, and stays so if a row does not satisfy it. */
   | { readonly kind: "foreignKey"; readonly oid: number; readonly isNew: boolean };

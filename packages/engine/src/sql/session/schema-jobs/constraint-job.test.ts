@@ -76,6 +76,20 @@ test("a constraint that is not valid stays so when a row does not satisfy it", a
   expect(await run(constraints)).toContain("known | t");
 });
 
+test("a check that is NOT VALID is validated by a job, and stays if that fails", async () => {
+  const { run } = await open(24);
+  const validate = "ALTER TABLE notes VALIDATE CONSTRAINT positive";
+  const state = "SELECT conname, convalidated FROM pg_constraint WHERE conname = 'positive'";
+  await run("CREATE TABLE notes AS SELECT g AS n FROM generate_series(0, 200) g");
+  await run("ALTER TABLE notes ADD CONSTRAINT positive CHECK (n > 0) NOT VALID");
+  expect(await run(validate)).toContain("ERROR: 23514");
+  expect(await run(state)).toContain("positive | f");
+  await run("DELETE FROM notes WHERE n = 0");
+  expect(await run(validate)).toBe("ALTER TABLE");
+  expect(await run(state)).toContain("positive | t");
+  expect(await run("SHOW JOBS")).toContain("VALIDATE CONSTRAINT positive OF notes | succeeded");
+});
+
 test("a primary key has no nulls, though a job that looked for them was cancelled", async () => {
   const { time, run, connect } = await open(23);
   const client = await connect(2);

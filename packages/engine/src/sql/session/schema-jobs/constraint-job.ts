@@ -162,7 +162,9 @@ function withChecked(table: TableDescriptor, constraint: NewConstraint): TableDe
       return {
         ...table,
         checks: table.checks.map((check) =>
-          check.oid === constraint.oid ? { ...check, isChecking: undefined } : check,
+          check.oid === constraint.oid
+            ? { ...check, isChecking: undefined, validated: undefined }
+            : check,
         ),
       };
     case "foreignKey":

@@ -76,6 +76,7 @@ function commandOf(statement: Statement): string | undefined {
       return `ADD CONSTRAINT ${action.check.name} CHECK TO`;
     case "addForeignKey":
       return `ADD CONSTRAINT ${action.foreignKey.name} FOREIGN KEY TO`;
+    case "validateCheck":
     case "validateForeignKey":
       return `VALIDATE CONSTRAINT ${action.name} OF`;
     case "setNotNull":

@@ -57,3 +57,12 @@ ALTER TABLE r ADD t49 varchar(3) DEFAULT '1'::varchar(4);
 ALTER TABLE r ADD t50 varchar DEFAULT '1'::text;
 ALTER TABLE r ADD t51 char(3) DEFAULT NULL::text;
 SELECT column_name, column_default FROM information_schema.columns WHERE table_name = 'r' AND table_schema = current_schema() ORDER BY ordinal_position;
+-- CASE begins a line, also behind the words of a function.
+CREATE TABLE cased (
+  a int DEFAULT EXTRACT(month FROM CASE WHEN true THEN date '2020-02-29' END),
+  b text DEFAULT TRIM(BOTH CASE WHEN true THEN 'a' END FROM CASE WHEN true THEN 'b' END),
+  c text DEFAULT SUBSTRING('abc' FROM CASE WHEN true THEN 1 END FOR CASE WHEN true THEN 2 END),
+  d timestamp DEFAULT now() AT TIME ZONE CASE WHEN true THEN 'UTC' END,
+  e bool DEFAULT (now(), CASE WHEN true THEN now() END) OVERLAPS (now(), now())
+);
+SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = 'cased'::regclass ORDER BY adnum;
