@@ -4,7 +4,7 @@ import { addMs, isBefore, laterTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { NodeId } from "#base/ids.ts";
 import { clockOffsetMsMax, type HlcClock } from "#range/hlc-clock.ts";
 import type { ReceivedSupport, StoreLiveness } from "#range/store-liveness.ts";
-import type { Coordinator } from "#range/transaction-id.ts";
+import type { Coordinator, CoordinatorFate } from "#range/transaction-id.ts";
 import type { Cancel, Network, Runtime } from "#runtime/ports.ts";
 import { Pulse } from "#runtime/pulse.ts";
 import type { LivenessState } from "./cluster-view.ts";
@@ -223,13 +223,13 @@ export class LivenessTable implements StoreLiveness {
     return peer !== undefined && this.#stateOf(peer) === "live";
   }
 
-  isGone({ nodeId, incarnation }: Coordinator): boolean {
-    if (nodeId === this.#network.self) return incarnation < this.#incarnation;
+  fateOf({ nodeId, incarnation }: Coordinator): CoordinatorFate {
+    if (nodeId === this.#network.self) return incarnation < this.#incarnation ? "ended" : "present";
     const peer = this.#peers.get(nodeId);
-    if (peer === undefined) return false;
+    if (peer === undefined) return "present";
     const latest = Math.max(peer.incarnation, peer.incarnationHeard);
-    if (incarnation !== latest) return incarnation < latest;
-    return this.silentMs(nodeId) > goneSilenceMsMin;
+    if (incarnation !== latest) return incarnation < latest ? "ended" : "present";
+    return this.silentMs(nodeId) > goneSilenceMsMin ? "silent" : "present";
   }
 
   get peers(): Iterable<NodeId> {

@@ -361,6 +361,23 @@ describe("what is written ahead", () => {
     expect(time.nowMs - diedAtMs).toBeLessThan(waitsMs);
   });
 
+  /** Seed 24000311: a writer waited 15 s, until the expiration that the other intents name. */
+  test("holds nobody up when its node has started again and its anchor is removed already", async () => {
+    const cluster = await twoRanges(73);
+    const { time } = cluster;
+    await writtenAhead(cluster, 3, names);
+    const diedAtMs = time.nowMs;
+    cluster.crash(3);
+    await time.run(cluster.startUp(3));
+    expect(await put(cluster, 1, "b", "2")).toMatchObject({ kind: "committed" });
+    // The leaseholders forget what became of it.
+    for (const node of [1, 2, 3]) cluster.crash(node);
+    await time.run(Promise.all([1, 2, 3].map((node) => cluster.startUp(node))));
+    expect(await put(cluster, 1, "r", "2")).toMatchObject({ kind: "committed" });
+    expect(time.nowMs - diedAtMs).toBeLessThan(12_000);
+    expect(await time.run(rows(cluster.kv(1).begin()))).toEqual(["b", "r"]);
+  });
+
   test("cannot be committed when others have ended it because its node was cut off", async () => {
     const { cluster, time, transaction } = await slowlyRenewed(72);
     cluster.network.partition([[1, 2], [3]]);

@@ -62,7 +62,7 @@ export interface ServingNode {
   readonly store: Store;
   readonly memory: ServingMemory;
   readonly knobs: Pick<KnobValues, "proposalEntriesMax" | "proposalBytesMax" | "clusterVersion">;
-  readonly liveness: Pick<StoreLiveness, "isLive" | "isGone">;
+  readonly liveness: Pick<StoreLiveness, "isLive" | "fateOf">;
 }
 
 /**

@@ -119,7 +119,7 @@ export class ServingLocks {
     const { knobs, liveness } = this.#range.node;
     // The ids of earlier releases do not say in which life of the node the transaction began.
     if (knobs.clusterVersion < 3) return !liveness.isLive(nodeId);
-    return liveness.isGone(coordinatorOf(transactionId));
+    return liveness.fateOf(coordinatorOf(transactionId)) !== "present";
   }
 
   #wait(

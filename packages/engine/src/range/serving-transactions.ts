@@ -23,7 +23,7 @@ import { spanOfKeys, type ServedRange, type ServingNode } from "./served-range.t
 import { refuseWriter } from "./serving-commits.ts";
 import type { QuietSpans } from "./quiet-spans.ts";
 import { intentsPerCommand, writeTransactionCommand } from "./transaction-command.ts";
-import { coordinatorOf } from "./transaction-id.ts";
+import { coordinatorOf, type CoordinatorFate } from "./transaction-id.ts";
 import { findRecord } from "./transaction-record.ts";
 import { underLatch } from "./under-latch.ts";
 
@@ -442,7 +442,12 @@ export class ServingTransactions {
       const anchor = ownIntent(range.node.store, transaction.anchorKey, transaction.id);
       const expiration = this.#expirationOf(transaction);
       if (!isBefore(now, expiration)) return { kind: "pushed", state: { kind: "aborted" } };
-      if (anchor !== undefined && this.#isOrphaned(transaction)) {
+      const fate = this.#fateOf(transaction);
+      // An `end` is only sent when the anchor is there. A coordinator that is merely silent may still lay it.
+      if (anchor === undefined && fate === "ended") {
+        return { kind: "pushed", state: { kind: "aborted" } };
+      }
+      if (anchor !== undefined && fate !== "present") {
         const answer = await this.#layAnchorAnew(transaction, ({ timestamp, ...laid }, at) => ({
           timestamp,
           transaction: { ...laid.transaction, expiration: at },
@@ -463,9 +468,9 @@ export class ServingTransactions {
   }
 
   /** Leaseholders of earlier releases would still commit what was ended early. */
-  #isOrphaned({ id }: TransactionMeta): boolean {
+  #fateOf({ id }: TransactionMeta): CoordinatorFate {
     const { knobs, liveness } = this.#range.node;
-    return knobs.clusterVersion >= 3 && liveness.isGone(coordinatorOf(id));
+    return knobs.clusterVersion >= 3 ? liveness.fateOf(coordinatorOf(id)) : "present";
   }
 
   /** Pushes a bulk insert's commit timestamp above the snapshot, unless it is already committing. */

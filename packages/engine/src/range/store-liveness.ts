@@ -1,7 +1,7 @@
 import type { Timestamp } from "#base/hlc.ts";
 import type { NodeId } from "#base/ids.ts";
 import type { Cancel } from "#runtime/ports.ts";
-import type { Coordinator } from "./transaction-id.ts";
+import type { Coordinator, CoordinatorFate } from "./transaction-id.ts";
 
 /** Support that this store receives from another one: its end, and the number of its unbroken stretch. */
 export interface ReceivedSupport {
@@ -34,8 +34,7 @@ export interface StoreLiveness {
   readonly peers: Iterable<NodeId>;
   /** Whether the node was heard from recently enough to wait for it. */
   isLive(node: NodeId): boolean;
-  /** Whether the node has started again since, or was silent for so long that its transactions are given up. */
-  isGone(coordinator: Coordinator): boolean;
+  fateOf(coordinator: Coordinator): CoordinatorFate;
   /** Called when this store no longer supports the peer's store. */
   onSupportWithdrawn(handler: (node: NodeId) => void): Cancel;
   /** Called when a peer appeared, went silent or changed its health. */

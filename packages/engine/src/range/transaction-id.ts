@@ -11,6 +11,12 @@ export interface Coordinator {
   readonly incarnation: number;
 }
 
+/**
+ * `silent`: for so long that its transactions are given up, but it may only be cut off. `ended`: the node has started
+ * again, so that life sends nothing more.
+ */
+export type CoordinatorFate = "present" | "silent" | "ended";
+
 const nodeAt = transactionTagBytes;
 const incarnationAt = nodeAt + 2;
 const attemptAt = incarnationAt + 4;

@@ -42,6 +42,8 @@ export class SimFaults {
   readonly #trace: SimTrace;
   readonly #options: FaultsOptions;
   #isOver = false;
+  /** The node that takes the place of a lost one. */
+  #replacement = replacementId;
   /** Nodes whose sync was made to fail: they may stop themselves. */
   readonly #expectedToStop = new Set<number>();
   readonly #shuttingDown = new Set<SimNode>();
@@ -235,8 +237,8 @@ export class SimFaults {
   #replace(node: SimNode): void {
     this.#crash(node);
     this.#cluster.nodes.delete(node.nodeId);
-    this.#note(`node ${node.nodeId} is replaced by ${replacementId}`);
-    this.#startSoon(this.#cluster.node(replacementId), 100);
+    this.#note(`node ${node.nodeId} is replaced by ${this.#replacement}`);
+    this.#startSoon(this.#cluster.node(this.#replacement), 100);
     this.#takeOut(node.nodeId);
   }
 
@@ -250,6 +252,7 @@ export class SimFaults {
       const [asked] = this.#cluster.upNodes;
       if (asked === undefined) return;
       if (this.#isOver) this.#undrainAll(asked);
+      this.#renewReplacement(asked);
       asked.running.cluster.nodeOperations.decommission(nodeId).then(
         (outcome) => {
           isOut ||= outcome.kind === "done" && outcome.value.state === "removed";
@@ -258,6 +261,16 @@ export class SimFaults {
       );
     };
     ask();
+  }
+
+  /** Another operator may have taken the new node out, and the replicas of the lost one would have nowhere to go. */
+  #renewReplacement({ running }: SimNode): void {
+    const isRemoved = running.cluster.view
+      .nodes()
+      .some(({ record }) => record.nodeId === this.#replacement && record.membership === "removed");
+    if (!isRemoved) return;
+    this.#note(`node ${this.#replacement} is replaced by ${++this.#replacement}`);
+    this.#startSoon(this.#cluster.node(this.#replacement), 100);
   }
 
   /**
