@@ -98,6 +98,11 @@ const clusterFeatures: readonly ClusterFeature[] = [
     sentence:
       "A long scan reads the replica on its client's node, so that its rows need not come from another.",
   },
+  {
+    clusterVersion: 4,
+    name: "Faster loads",
+    sentence: "Replicas take the rows of COPY and other large inserts in by the hundred.",
+  },
 ];
 
 /** What comes with raising a cluster from one version to another. */

@@ -11,11 +11,12 @@ import { version, type Release } from "./version.ts";
  *   foreign keys, deferrable constraints, generated columns and columns of new types, and can be temporary. Indexes have
  *   expressions, predicates, included columns, equal nulls, an order of their own and parts of values. There are jobs, and a
  *   request to ranges that only they send. Readers can have a range closed up to their snapshot.
+ * - 4: intents that are laid together are stored together, and resolved by their span.
  *
  * For a change of a format or message, add a version here, write the new form only where the cluster has reached it, tell
  * operators of it in admin-api's cluster-features.ts, and write its golden file (testing/golden/README.md).
  */
-export const clusterVersionNewest = 3;
+export const clusterVersionNewest = 4;
 
 /** Of the descriptions of tables, in a new cluster. Clusters of before are migrated to it (sql/session/metadata-migrations.ts). */
 export const metadataVersionNewest = 2;

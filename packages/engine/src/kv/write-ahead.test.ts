@@ -237,7 +237,7 @@ describe("what is written ahead", () => {
     await time.run(earlier.commit());
     const load = async () => {
       const transaction = cluster.kv(3).begin({ label: "load" });
-      for (let at = 0; at < 4_000; at++) transaction.put(key(`q${at}`), Buffer.from("new"));
+      for (let at = 0; at < 10_000; at++) transaction.put(key(`q${at}`), Buffer.from("new"));
       transaction.put(key("b"), Buffer.from("new"));
       expect(await time.run(transaction.writeAhead(all))).toEqual(laid);
       expect((await time.run(transaction.commit())).kind).toBe("committed");

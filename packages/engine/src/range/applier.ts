@@ -175,7 +175,7 @@ export class Applier {
       return undefined;
     }
     const batch = this.#options.proposals.batchOf(entry);
-    const command = decodeCommand(entry.command, batch);
+    const command = decodeCommand(entry.command, batch, this.#options.store.runWritesMin);
     if (command.kind === "lease") {
       this.#applyLease(entry, command);
       return undefined;
@@ -190,6 +190,15 @@ export class Applier {
     switch (command.kind) {
       case "write":
         return this.#applyWrites(entry, command);
+      case "writeRun":
+        this.#toStore({
+          rangeId: this.#options.rangeId,
+          appliedIndex: entry.index,
+          runBatches: [command.batch],
+          state: leaseAppliedIndexWrites(command.leaseAppliedIndex),
+        });
+        this.#wrote(entry, command.batch);
+        return undefined;
       case "split":
         this.#applySplit(entry, command);
         return undefined;
@@ -283,7 +292,7 @@ export class Applier {
     this.#options.proposals.applied(entry, true);
   }
 
-  #wrote(entry: Entry, batch: WriteBatch): void {
+  #wrote(entry: Entry, batch: Pick<WriteBatch, "timestamp">): void {
     this.#options.onApplied({ kind: "writes", timestamp: batch.timestamp });
     this.#options.proposals.applied(entry, true);
   }
@@ -303,6 +312,7 @@ export class Applier {
     this.#toStore({
       rangeId,
       appliedIndex: entry.index,
+      splitKey: split.right.span.start,
       state: [
         ...descriptorWrites(split.left, configuration),
         ...leaseAppliedIndexWrites(leaseAppliedIndex),

@@ -5,7 +5,9 @@ import type { Clock } from "#runtime/ports.ts";
 import {
   appendInSlices,
   beginWriteBatch,
+  decodeRunBatch,
   decodeWriteBatch,
+  type RunBatch,
   type WriteBatch,
 } from "#storage/write-batch.ts";
 import { decodeLease, encodeLease, type Lease } from "./lease.ts";
@@ -21,6 +23,7 @@ import {
 export type Command =
   | LeaseCommand
   | WriteCommand
+  | WriteRunCommand
   | SplitCommand
   | TransactionCommand
   | RunCommand
@@ -41,6 +44,12 @@ export interface LeaseCommand {
 export interface WriteCommand extends CommandPlace {
   readonly kind: "write";
   readonly batch: WriteBatch;
+}
+
+/** A write of many keys as it is read: its versions stay in the entry's bytes. */
+export interface WriteRunCommand extends CommandPlace {
+  readonly kind: "writeRun";
+  readonly batch: RunBatch;
 }
 
 /**
@@ -150,9 +159,13 @@ function encodeTimed(kind: number, place: CommandPlace, timestamp: Timestamp): U
 
 /**
  * Keys and values are views into the bytes, unless the caller passes the decoded batch. Throws
- * MalformedBytes.
+ * MalformedBytes. So many writes in key order are read as a run.
  */
-export function decodeCommand(bytes: Uint8Array, knownBatch?: WriteBatch): Command {
+export function decodeCommand(
+  bytes: Uint8Array,
+  knownBatch?: WriteBatch,
+  runWritesMin = Infinity,
+): Command {
   const reader = new ByteReader(bytes);
   const format = reader.u8();
   if (format !== formatVersion) throw new MalformedBytes(`command format ${format}`);
@@ -160,8 +173,13 @@ export function decodeCommand(bytes: Uint8Array, knownBatch?: WriteBatch): Comma
   if (kind === 0) return { kind: "lease", lease: decodeLease(reader.raw(reader.remaining)) };
   const place = { leaseSequence: reader.varint(), leaseAppliedIndex: reader.varint() };
   if (kind === 1) {
-    const batch = knownBatch ?? decodeWriteBatch(reader.raw(reader.remaining));
-    return { kind: "write", ...place, batch };
+    if (knownBatch !== undefined && knownBatch.writes.length < runWritesMin) {
+      return { kind: "write", ...place, batch: knownBatch };
+    }
+    const encoded = reader.raw(reader.remaining);
+    const run = decodeRunBatch(encoded, runWritesMin);
+    if (run !== undefined) return { kind: "writeRun", ...place, batch: run };
+    return { kind: "write", ...place, batch: knownBatch ?? decodeWriteBatch(encoded) };
   }
   if (kind === splitKind) {
     // Copied, because descriptors outlive the entry.

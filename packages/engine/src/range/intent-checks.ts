@@ -1,7 +1,7 @@
 import { compareBytes, equalBytes, keyAfter } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
-import type { Intent, TransactionId } from "#storage/intent.ts";
+import { isAmong, type Intent, type TransactionId } from "#storage/intent.ts";
 import type { Store } from "#storage/store.ts";
 import { intentsMax, type FoundIntent, type IntentsResponse } from "./range-requests.ts";
 import type { FinishedTransactions } from "./finished-transactions.ts";
@@ -100,10 +100,6 @@ export function intentsOnKeys(
     if (found.length >= intentsMax) break;
   }
   return answer(found);
-}
-
-export function isAmong(ids: readonly TransactionId[], id: TransactionId): boolean {
-  return ids.some((each) => equalBytes(each, id));
 }
 
 /** Whether an intent is in the way. `never`: no intent of this transaction is. */

@@ -1,7 +1,7 @@
 import { compareTimestamps, isBefore, laterTimestamp, type Timestamp } from "#base/hlc.ts";
 import { keyAfter } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
-import type { Intent, TransactionId } from "#storage/intent.ts";
+import { isAmong, type Intent, type TransactionId } from "#storage/intent.ts";
 import type { Store } from "#storage/store.ts";
 import {
   intentsMax,
@@ -12,7 +12,7 @@ import {
   type SnapshotRead,
 } from "./range-requests.ts";
 import { answerBytesMax, evaluateGet, evaluateScan } from "./evaluate.ts";
-import { answer, isAmong, type KnownOutcomes } from "./intent-checks.ts";
+import { answer, type KnownOutcomes } from "./intent-checks.ts";
 import { containsKey } from "./range-descriptor.ts";
 import { coveredSpan, overlay } from "./row-overlay.ts";
 

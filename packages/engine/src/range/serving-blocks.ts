@@ -2,9 +2,8 @@ import { compareBytes } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { RowExtractor } from "#storage/block-columns.ts";
 import type { BlockResult } from "#storage/block-scan.ts";
-import type { TransactionId } from "#storage/intent.ts";
+import { isAmong, type TransactionId } from "#storage/intent.ts";
 import type { Store } from "#storage/store.ts";
-import { isAmong } from "./intent-checks.ts";
 import type { RangeResponse, ScanRequest } from "./range-requests.ts";
 import type { ReadsAmongIntents } from "./reads-among-intents.ts";
 

@@ -4,6 +4,7 @@ import type { Cancellation } from "#runtime/calls.ts";
 import type { Store } from "#storage/store.ts";
 import { encodeWriteBatch, type KeyWrite } from "#storage/write-batch.ts";
 import { encodeWriteCommand } from "./command.ts";
+import { hasIntentsAmong } from "./evaluate.ts";
 import { intentsOnKeys } from "./intent-checks.ts";
 import type { Latch } from "./latches.ts";
 import type { CommitWrite, FillRequest, RangeResponse } from "./range-requests.ts";
@@ -58,11 +59,14 @@ export class ServingFills {
     const range = this.#range;
     const { store, hlc } = range.node;
     const { tag, label, writes, notAfter } = request;
-    const intents = store.intentCount === 0 ? undefined : intentsOnKeys(store, writes, undefined);
+    const intents = hasIntentsAmong(store, writes)
+      ? intentsOnKeys(store, writes, undefined)
+      : undefined;
     if (intents !== undefined) return intents;
     const missing: KeyWrite[] = [];
-    for (const write of writes) {
-      const state = stateOf(write, request, store);
+    const mayHaveVersions = store.mayHaveVersions(latch.writeKeys);
+    for (const [at, write] of writes.entries()) {
+      const state = mayHaveVersions[at] === 0 ? "missing" : stateOf(write, request, store);
       if (state === "taken") {
         return range.refuse({ kind: "keyExists", key: write.key }, { id: tag, label });
       }

@@ -1,10 +1,8 @@
 import { assert } from "#base/assert.ts";
-import { equalBytes, hex, keyAfter } from "#base/bytes.ts";
+import { hex } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
-import type { Span } from "#base/ids.ts";
 import { onAbandoned, type Cancellation } from "#runtime/calls.ts";
 import type { Intent, TransactionId, TransactionMeta } from "#storage/intent.ts";
-import { transactionTagBytes } from "#storage/write-batch.ts";
 import type {
   CommitWrite,
   EndRequest,
@@ -14,7 +12,6 @@ import type {
   RenewRequest,
   RangeRefusal,
   RangeResponse,
-  ResolveRequest,
   TransactionOutcome,
 } from "./range-requests.ts";
 import { checkManyWrites, checkWrites, hasIntentsAmong, ownIntent } from "./evaluate.ts";
@@ -27,12 +24,8 @@ import { coordinatorOf, type CoordinatorFate } from "./transaction-id.ts";
 import { findRecord } from "./transaction-record.ts";
 import { underLatch } from "./under-latch.ts";
 
-/** Intents that are read in one go while those of one command are looked for. */
-const intentsPerLook = 50;
 /** How often a push looks whether the coordinator is still there. */
 const lookAgainMs = 500;
-/** A command that resolves them takes about so many of their bytes. */
-const bytesPerCommand = 1024 * 1024;
 
 /**
  * One range's part in transactions across ranges.
@@ -115,8 +108,10 @@ export class ServingTransactions {
         break;
       }
       const write = { transaction, timestamp, writes: part };
+      const isRun = part.length >= store.runWritesMin && range.node.knobs.clusterVersion >= 4;
+      const kind = isRun ? "prewriteRun" : "prewrite";
       underWay.push(
-        range.propose((place) => writeTransactionCommand({ kind: "prewrite", ...place, ...write })),
+        range.propose((place) => writeTransactionCommand({ kind, ...place, ...write })),
       );
     }
     const failures = await Promise.all(underWay);
@@ -260,146 +255,6 @@ export class ServingTransactions {
       : range.mismatch(spanOfKeys([transaction.anchorKey]));
   }
 
-  /** Resolves in slices. Each is one log entry and waits for requests on its keys. Stops after some time. */
-  async resolve(request: ResolveRequest, signal: Cancellation | undefined): Promise<RangeResponse> {
-    const range = this.#range;
-    const { transactionId, outcome, spans } = request;
-    const { hlc } = range.node;
-    if (outcome.kind === "committed" && !hlc.receive(outcome.timestamp)) {
-      return { kind: "busy", reason: "clock" };
-    }
-    const refuse = (): RangeRefusal | undefined => {
-      const refusal = range.refusal(hlc.now());
-      if (refusal !== undefined) return refusal;
-      return spans.every((span) => range.holdsSpan(span)) ? undefined : range.mismatch(spans);
-    };
-    const early = refuse();
-    if (early !== undefined) return early;
-    range.finished.finished(transactionId, outcome);
-    if (spans.length === 0) return { kind: "finished" };
-    const { clearing } = range.node.memory;
-    const answer = await clearing.shared(() => this.#resolveSpans(request, refuse, signal));
-    // An aborted transaction may be about to retry, with another id and the same locks.
-    if (answer.kind === "resolved" && answer.rest.length === 0 && outcome.kind === "committed") {
-      range.unlock(transactionId, range.replica.descriptor?.span);
-    }
-    return answer;
-  }
-
-  async #resolveSpans(
-    { transactionId, outcome, spans }: ResolveRequest,
-    refuse: () => RangeRefusal | undefined,
-    signal: Cancellation | undefined,
-  ): Promise<RangeResponse> {
-    const range = this.#range;
-    const { store } = range.node;
-    const { clock } = range.node.runtime;
-    const untilMs = clock.monotonicMs() + resolveMsMax;
-    for (const [at, span] of spans.entries()) {
-      let left: Span | undefined = span;
-      while (left !== undefined) {
-        const entryStartMs = clock.monotonicMs();
-        if (entryStartMs > untilMs) {
-          return { kind: "resolved", rest: [left, ...spans.slice(at + 1)] };
-        }
-        const found: FoundIntents = this.#ownIntents(left, transactionId);
-        left = found.rest;
-        const { intents } = found;
-        if (intents.length === 0) {
-          // There may be many intents of other transactions in between.
-          await clock.yield();
-          continue;
-        }
-        const keys = { writeKeys: intents.map(({ key }) => key) };
-        const answer = await underLatch(range, { keys, refuse, signal }, (_, hasWaited) => {
-          // Another request may have resolved them during the wait.
-          const present = hasWaited
-            ? intents.flatMap(({ key }) => ownIntent(store, key, transactionId) ?? [])
-            : intents;
-          return this.#resolveUnderLatch(present, transactionId, outcome);
-        });
-        if (answer.kind !== "resolved") return answer;
-        // A request that waits to write one of a few intents' keys is served by the first entry.
-        if (left !== undefined) await this.#pause(clock.monotonicMs() - entryStartMs);
-      }
-    }
-    return { kind: "resolved", rest: [] };
-  }
-
-  async #resolveUnderLatch(
-    intents: readonly Intent[],
-    transactionId: TransactionId,
-    outcome: TransactionOutcome,
-  ): Promise<RangeResponse> {
-    if (intents.length > 0) {
-      if (outcome.kind === "committed") this.#expectAbove(intents, outcome.timestamp);
-      this.#noteWritten(intents, transactionId, outcome);
-      const keys = intents.map(({ key }) => key);
-      const command = { kind: "resolve", transactionId, outcome, keys } as const;
-      const failure = await this.#range.propose((place) =>
-        writeTransactionCommand({ ...command, ...place }),
-      );
-      if (failure !== undefined) return failure;
-    }
-    return { kind: "resolved", rest: [] };
-  }
-
-  async #pause(workedMs: number): Promise<void> {
-    const { memory, runtime } = this.#range.node;
-    const { clock } = runtime;
-    const pauseMs = memory.clearing.pauseMs(workedMs, clock.monotonicMs());
-    if (pauseMs > 0) await clock.sleep(pauseMs);
-  }
-
-  /**
-   * The transaction's intents in the span, as many as one command may carry, or as can be searched in one go.
-   */
-  #ownIntents(span: Span, id: TransactionId): FoundIntents {
-    const { store } = this.#range.node;
-    const intents: Intent[] = [];
-    let rest: Span | undefined = span;
-    let bytes = 0;
-    for (let seen = 0; rest !== undefined && seen < intentsPerCommand && bytes < bytesPerCommand;) {
-      const some: readonly Intent[] = store.intentsIn(rest, intentsPerLook);
-      for (const intent of some) {
-        bytes += intent.value?.length ?? 0;
-        if (equalBytes(intent.transaction.id, id)) intents.push(intent);
-      }
-      seen += some.length;
-      const last = some.at(-1);
-      const isAll = some.length < intentsPerLook || last === undefined;
-      rest = isAll ? undefined : { start: keyAfter(last.key), end: rest.end };
-    }
-    return { intents, rest };
-  }
-
-  /**
-   * Every replica would detect this when it writes the version. It is better to stop before the command is in
-   * the log.
-   */
-  #expectAbove(intents: readonly Intent[], timestamp: Timestamp): void {
-    const { store } = this.#range.node;
-    for (const { key, timestamp: laidAt } of intents) {
-      if (isBefore(timestamp, laidAt)) continue;
-      assert(
-        !store.changes.hasNewer(key, timestamp),
-        "an intent would become a version below another",
-      );
-    }
-  }
-
-  #noteWritten(intents: readonly Intent[], id: TransactionId, outcome: TransactionOutcome): void {
-    if (outcome.kind === "aborted") return;
-    const range = this.#range;
-    const { timestamp } = outcome;
-    this.#promises.written(intents, timestamp);
-    const label = intents[0]?.transaction.label;
-    const tag = id.subarray(0, transactionTagBytes);
-    range.recent.remember(tag, { kind: "committed", timestamp }, label ?? "");
-    range.count("writes");
-    range.count("rowsWritten", intents.length);
-  }
-
   async forget({ transactionId, anchorKey }: ForgetRequest): Promise<RangeResponse> {
     const range = this.#range;
     const refuse = (): RangeRefusal | undefined => {
@@ -520,11 +375,6 @@ export class ServingTransactions {
   }
 }
 
-interface FoundIntents {
-  readonly intents: readonly Intent[];
-  readonly rest: Span | undefined;
-}
-
 /**
  * A record exists for at least this long after its transaction's expiration, whatever happened to the
  * coordinator. During half that time, `end` can tell a transaction that never committed from one whose record
@@ -532,9 +382,6 @@ interface FoundIntents {
  */
 export const staleRecordMs = 60_000;
 const outcomeKnownMs = staleRecordMs / 2;
-
-/** How long one request resolves intents. The caller asks again for the rest, at its own pace. */
-const resolveMsMax = 100;
 
 /** Divides the writes into parts of about the size of one log entry. */
 function* partsOf(

@@ -14,6 +14,7 @@ import { ServingCommits } from "./serving-commits.ts";
 import { ServingFills } from "./serving-fills.ts";
 import { ServingLocks } from "./serving-locks.ts";
 import { ServingReads } from "./serving-reads.ts";
+import { ServingResolves } from "./serving-resolves.ts";
 import { ServingTransactions } from "./serving-transactions.ts";
 import { QuietSpans } from "./quiet-spans.ts";
 
@@ -31,6 +32,7 @@ export class Serving {
   readonly #commits: ServingCommits;
   readonly #fills: ServingFills;
   readonly #transactions: ServingTransactions;
+  readonly #resolves: ServingResolves;
   readonly #promises: QuietSpans;
   readonly #locks: ServingLocks;
 
@@ -42,6 +44,7 @@ export class Serving {
     this.#commits = new ServingCommits(range, this.#promises);
     this.#fills = new ServingFills(range);
     this.#locks = new ServingLocks(range);
+    this.#resolves = new ServingResolves(range, this.#promises);
     this.#transactions = new ServingTransactions(range, this.#promises);
   }
 
@@ -85,7 +88,7 @@ export class Serving {
       case "end":
         return this.#transactions.end(request, signal);
       case "resolve":
-        return this.#transactions.resolve(request, signal);
+        return this.#resolves.resolve(request, signal);
       case "forget":
         return this.#transactions.forget(request);
       case "push":

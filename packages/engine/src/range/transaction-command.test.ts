@@ -54,6 +54,13 @@ const command = fc.oneof(
     ),
     keys: fc.array(bytes),
   }),
+  fc.record({
+    kind: fc.constant("resolveSpan" as const),
+    ...place,
+    transactionId: id,
+    outcome: fc.record({ kind: fc.constant("committed" as const), timestamp }),
+    span: fc.record({ start: bytes, end: bytes }),
+  }),
   fc.record({ kind: fc.constant("forget" as const), ...place, transactionId: id }),
 );
 
@@ -126,9 +133,7 @@ test("a resolve takes the transaction's intents on its keys, whatever lies betwe
         store,
       );
       const own = keys.filter((name) => laid[names.indexOf(name)] === "own");
-      expect(
-        (effect.removed ?? effect.intents)?.map(({ key }) => Buffer.from(key).toString()),
-      ).toEqual(own);
+      expect(effect.intents?.map(({ key }) => Buffer.from(key).toString())).toEqual(own);
       expect(
         (effect.batch?.writes ?? []).map(({ value }) => Buffer.from(value ?? "").toString()),
       ).toEqual(own);

@@ -2,6 +2,7 @@ import { ByteReader, MalformedBytes } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
 import { compareBytes, equalBytes, keyAfter } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
+import type { Span } from "#base/ids.ts";
 import {
   readTransactionMeta,
   transactionIdBytes,
@@ -10,9 +11,10 @@ import {
   type TransactionId,
   type TransactionMeta,
 } from "#storage/intent.ts";
-import { IntentRun } from "#storage/intent-run.ts";
+import type { IntentRun } from "#storage/intent-runs.ts";
 import type { Apply, IntentWrite, Store } from "#storage/store.ts";
-import { transactionTagBytes, type KeyWrite } from "#storage/write-batch.ts";
+import { appendWrites, transactionTagBytes, type KeyWrite } from "#storage/write-batch.ts";
+import { WriteRun } from "#storage/write-run.ts";
 import type { TransactionOutcome } from "./range-requests.ts";
 import type { CommandPlace } from "./command.ts";
 import {
@@ -30,7 +32,8 @@ import {
 export type TransactionCommand = CommandPlace &
   (
     | {
-        readonly kind: "prewrite";
+        /** `prewriteRun`, from cluster version 4 on: replicas may keep the intents together. */
+        readonly kind: "prewrite" | "prewriteRun";
         readonly transaction: TransactionMeta;
         readonly timestamp: Timestamp;
         readonly writes: readonly KeyWrite[];
@@ -43,22 +46,34 @@ export type TransactionCommand = CommandPlace &
         /** Keys without an intent of this transaction are left alone. */
         readonly keys: readonly Uint8Array[];
       }
+    | {
+        /** From cluster version 4 on. */
+        readonly kind: "resolveSpan";
+        readonly transactionId: TransactionId;
+        readonly outcome: TransactionOutcome;
+        /** It has no more intents than are applied in one go, whoever's they are. */
+        readonly span: Span & { readonly end: Uint8Array };
+      }
     | { readonly kind: "forget"; readonly transactionId: TransactionId }
   );
 
 /** A prewrite of many keys as it is read: its intents stay in the entry's bytes. */
 export interface RunCommand extends CommandPlace {
-  readonly kind: "prewriteRun";
+  readonly kind: "run";
   readonly run: IntentRun;
 }
-
-/** Of fewer writes, the intents are mostly resolved before they are flushed, and looked up one by one. */
-const runWritesMin = 64;
 
 /** Most intents that one entry lays or resolves, because it is applied in one go. */
 export const intentsPerCommand = 1_000;
 
-const kinds = { prewrite: 2, end: 3, resolve: 4, forget: 5 } as const;
+const kinds = {
+  prewrite: 2,
+  end: 3,
+  resolve: 4,
+  forget: 5,
+  prewriteRun: 6,
+  resolveSpan: 7,
+} as const;
 
 /** Written after the command's format number. */
 export function writeTransactionCommand(command: TransactionCommand): Uint8Array {
@@ -66,30 +81,44 @@ export function writeTransactionCommand(command: TransactionCommand): Uint8Array
   writer.varint(command.leaseSequence).varint(command.leaseAppliedIndex);
   switch (command.kind) {
     case "prewrite":
+    case "prewriteRun":
       writeTransactionMeta(writer, command.transaction);
       writer.timestamp(command.timestamp).varint(command.writes.length);
-      for (const { key, value } of command.writes) {
-        writer.bytes(key);
-        if (value === undefined) writer.varint(0);
-        else writer.varint(value.length + 1).raw(value);
-      }
+      appendWrites(writer, command.writes);
       break;
     case "end":
       writer.raw(encodeTransactionRecord(command.record));
       break;
-    case "resolve": {
-      const { outcome, keys } = command;
-      writer.raw(command.transactionId).boolean(outcome.kind === "committed");
-      if (outcome.kind === "committed") writer.timestamp(outcome.timestamp);
-      writer.varint(keys.length);
-      for (const key of keys) writer.bytes(key);
+    case "resolve":
+      writeOutcome(writer, command).varint(command.keys.length);
+      for (const key of command.keys) writer.bytes(key);
       break;
-    }
+    case "resolveSpan":
+      writeOutcome(writer, command).bytes(command.span.start).bytes(command.span.end);
+      break;
     case "forget":
       writer.raw(command.transactionId);
       break;
   }
   return writer.view();
+}
+
+interface Decided {
+  readonly transactionId: TransactionId;
+  readonly outcome: TransactionOutcome;
+}
+
+function writeOutcome(writer: ByteWriter, { transactionId, outcome }: Decided): ByteWriter {
+  writer.raw(transactionId).boolean(outcome.kind === "committed");
+  return outcome.kind === "committed" ? writer.timestamp(outcome.timestamp) : writer;
+}
+
+function readOutcome(reader: ByteReader): Decided {
+  const transactionId = reader.raw(transactionIdBytes);
+  const outcome: TransactionOutcome = reader.boolean()
+    ? { kind: "committed", timestamp: reader.timestamp() }
+    : { kind: "aborted" };
+  return { transactionId, outcome };
 }
 
 /** Returns undefined for commands of other kinds. Byte strings are views into the input. */
@@ -99,16 +128,16 @@ export function readTransactionCommand(
   reader: ByteReader,
 ): TransactionCommand | RunCommand | undefined {
   switch (kind) {
-    case kinds.prewrite: {
+    case kinds.prewrite:
+    case kinds.prewriteRun: {
       const transaction = readTransactionMeta(reader);
       const timestamp = reader.timestamp();
       const count = reader.varint();
       const rest = reader.raw(reader.remaining);
-      const run =
-        count < runWritesMin || count > rest.length
-          ? undefined
-          : IntentRun.read({ timestamp, transaction }, rest, count);
-      if (run !== undefined) return { kind: "prewriteRun", ...place, run };
+      const run = kind === kinds.prewriteRun ? WriteRun.read(rest, count) : undefined;
+      if (run !== undefined) {
+        return { kind: "run", ...place, run: { timestamp, transaction, writes: run } };
+      }
       const writes = readWrites(new ByteReader(rest), count);
       return { kind: "prewrite", ...place, transaction, timestamp, writes };
     }
@@ -119,14 +148,16 @@ export function readTransactionCommand(
         record: decodeTransactionRecord(reader.raw(reader.remaining)),
       };
     case kinds.resolve: {
-      const transactionId = reader.raw(transactionIdBytes);
-      const outcome: TransactionOutcome = reader.boolean()
-        ? { kind: "committed", timestamp: reader.timestamp() }
-        : { kind: "aborted" };
+      const decided = readOutcome(reader);
       const keys: Uint8Array[] = [];
       for (let count = reader.varint(); count > 0; count--) keys.push(reader.bytes());
       if (keys.length > intentsPerCommand) throw new MalformedBytes("too many keys to resolve");
-      return { kind: "resolve", ...place, transactionId, outcome, keys };
+      return { kind: "resolve", ...place, ...decided, keys };
+    }
+    case kinds.resolveSpan: {
+      const decided = readOutcome(reader);
+      const span = { start: reader.bytes(), end: reader.bytes() };
+      return { kind: "resolveSpan", ...place, ...decided, span };
     }
     case kinds.forget:
       return { kind: "forget", ...place, transactionId: reader.raw(transactionIdBytes) };
@@ -146,7 +177,10 @@ function readWrites(reader: ByteReader, count: number): readonly KeyWrite[] {
 }
 
 /** The changes that the command makes, and their latest timestamp. */
-export interface TransactionEffect extends Pick<Apply, "batch" | "intents" | "run" | "removed"> {
+export interface TransactionEffect extends Pick<
+  Apply,
+  "batch" | "runBatches" | "intents" | "run" | "removedRuns"
+> {
   readonly records: NonNullable<Apply["state"]>;
   readonly timestamp: Timestamp | undefined;
 }
@@ -164,9 +198,10 @@ export function effectOf(
   store: Store,
 ): TransactionEffect {
   switch (command.kind) {
-    case "prewriteRun":
+    case "run":
       return { run: command.run, records: [], timestamp: command.run.timestamp };
-    case "prewrite": {
+    case "prewrite":
+    case "prewriteRun": {
       const { transaction, timestamp, writes } = command;
       const intents = writes.map(({ key, value }) => ({
         key,
@@ -178,52 +213,53 @@ export function effectOf(
       const { record } = command;
       return { records: [recordWrite(record)], timestamp: record.commitTimestamp };
     }
-    case "resolve": {
-      const { transactionId, outcome, keys } = command;
-      const { intents, areAll } = intentsOn(store, keys);
-      const own = intents.filter(({ transaction }) => equalBytes(transaction.id, transactionId));
-      const changes =
-        areAll && own.length === intents.length
-          ? { removed: own }
-          : { intents: own.map(removalOf) };
-      const writes =
-        outcome.kind === "aborted"
-          ? []
-          : own.filter(({ timestamp }) => !isBefore(outcome.timestamp, timestamp));
-      if (outcome.kind === "aborted" || writes.length === 0) {
-        return { ...changes, records: [], timestamp: undefined };
-      }
-      const { timestamp } = outcome;
-      const tag = transactionId.subarray(0, transactionTagBytes);
-      return { ...changes, batch: { timestamp, tag, writes }, records: [], timestamp };
+    case "resolve":
+      return resolved(command, intentsOn(store, command.keys), []);
+    case "resolveSpan": {
+      const { span } = command;
+      const singles = store.singleIntentsIn(span, Infinity);
+      return resolved(command, singles, [...store.intentRunsIn(span)]);
     }
     case "forget":
       return { records: [recordRemoval(command.transactionId)], timestamp: undefined };
   }
 }
 
+/** Of these intents, those of the transaction are resolved. */
+function resolved(
+  { transactionId, outcome }: Decided,
+  singles: readonly Intent[],
+  runs: readonly IntentRun[],
+): TransactionEffect {
+  const isOwn = ({ transaction }: Intent | IntentRun) => equalBytes(transaction.id, transactionId);
+  const [own, ownRuns] = [singles.filter(isOwn), runs.filter(isOwn)];
+  const intents = own.map(removalOf);
+  const removedRuns = ownRuns.map(({ writes }) => writes);
+  const removal = { intents, removedRuns, records: [], timestamp: undefined };
+  if (outcome.kind === "aborted") return removal;
+  const { timestamp } = outcome;
+  const tag = transactionId.subarray(0, transactionTagBytes);
+  const counts = (laid: Intent | IntentRun) => !isBefore(timestamp, laid.timestamp);
+  const writes = own.filter(counts);
+  const runBatches = ownRuns.filter(counts).map((run) => ({ timestamp, tag, writes: run.writes }));
+  if (writes.length === 0 && runBatches.length === 0) return removal;
+  const batch = { timestamp, tag, writes };
+  return { intents, removedRuns, batch, runBatches, records: [], timestamp };
+}
+
 function removalOf(intent: Intent): IntentWrite {
   return { key: intent.key, intent: undefined, before: intent };
 }
 
-/**
- * The intents that there are on the keys, and whether no other key between them has one. That is mostly so, and then one
- * walk finds them in half the time that it takes to look for each.
- */
-function intentsOn(
-  store: Store,
-  keys: readonly Uint8Array[],
-): { readonly intents: readonly Intent[]; readonly areAll: boolean } {
+/** The intents that there are on the keys. Mostly one walk finds them, in half the time that it takes to look for each. */
+function intentsOn(store: Store, keys: readonly Uint8Array[]): readonly Intent[] {
   const [start] = keys;
   const end = keys.at(-1);
-  if (start === undefined || end === undefined) return { intents: [], areAll: false };
+  if (start === undefined || end === undefined) return [];
   const met =
     keys.length < walkedKeysMin
       ? []
       : store.intentsIn({ start, end: keyAfter(end) }, keys.length + 1);
-  if (met.length === keys.length && met.every(({ key }, at) => equalBytes(key, keys[at] ?? key))) {
-    return { intents: met, areAll: true };
-  }
   const found: Intent[] = [];
   let at = 0;
   for (const key of keys) {
@@ -233,7 +269,7 @@ function intentsOn(
     const intent = next !== undefined && equalBytes(next.key, key) ? next : store.intentAt(key);
     if (intent !== undefined) found.push(intent);
   }
-  return { intents: found, areAll: false };
+  return found;
 }
 
 /** For fewer keys a walk is not worth its start. */
@@ -241,7 +277,7 @@ const walkedKeysMin = 8;
 
 function bytesExpected(command: TransactionCommand): number {
   let bytes = 512;
-  if (command.kind === "prewrite") {
+  if (command.kind === "prewrite" || command.kind === "prewriteRun") {
     for (const { key, value } of command.writes) bytes += key.length + (value?.length ?? 0) + 10;
   } else if (command.kind === "resolve") {
     for (const key of command.keys) bytes += key.length + 3;

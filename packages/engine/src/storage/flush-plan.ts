@@ -6,9 +6,12 @@ import type { Integrity } from "./integrity.ts";
 import type { OrderedBatch, OrderedReader } from "./ordered-store.ts";
 import type { OverlayVersion } from "./overlay.ts";
 import type { RangeStatistics } from "./store.ts";
+import { mayBeStored } from "./stored-keys.ts";
+import { versionOf, type VersionRun } from "./version-runs.ts";
 import {
   encodeHistory,
   encodeNewest,
+  NewestRows,
   historyEnd,
   historyKey,
   historyTimestamp,
@@ -112,6 +115,28 @@ export class FlushPlan {
     const value = Buffer.from((summed ?? stored).subarray(timestampBytes));
     this.#rows.push({ table: "history", key: historyKey(key, timestamp), value });
     this.#addVersions(newest, timestamp, row);
+  }
+
+  /** Adds the versions of a run, wherever its keys lie. */
+  addRun(run: VersionRun): void {
+    const { batch, writes } = run;
+    const keys: Uint8Array[] = [];
+    for (let at = 0; at < writes.count; at++) keys.push(writes.keyAt(at));
+    const marks = mayBeStored(this.#reader, keys);
+    const rows = new NewestRows(batch, writes, this.#integrity.format);
+    const change = this.#changeOf(batch.rangeId);
+    this.#nextStored = undefined;
+    for (const [at, key] of keys.entries()) {
+      if (marks[at] === 1) {
+        this.add(versionOf(run, at));
+        continue;
+      }
+      const value = writes.valueAt(at);
+      this.#rows.push({ table: "newest", key, value: rows.encode(key, value) });
+      if (value === undefined) continue;
+      change.liveKeys++;
+      change.liveBytes += key.length + value.length;
+    }
   }
 
   put(batch: OrderedBatch): void {

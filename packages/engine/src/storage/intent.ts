@@ -1,5 +1,6 @@
 import { ByteReader, MalformedBytes } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
+import { equalBytes } from "#base/bytes.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import { viewOf } from "#base/xxh32.ts";
 import { roomFor } from "./row-blocks.ts";
@@ -8,6 +9,10 @@ import { roomFor } from "./row-blocks.ts";
 export type TransactionId = Uint8Array;
 
 export const transactionIdBytes = 16;
+
+export function isAmong(ids: readonly TransactionId[], id: TransactionId): boolean {
+  return ids.some((each) => equalBytes(each, id));
+}
 
 /**
  * What every intent says about its transaction. It is enough to find out, without the coordinator, what
@@ -179,7 +184,7 @@ function beginsWith(row: Buffer, { bytes, words }: IntentHead): boolean {
 /** Up to this many bytes a loop beats the call out of JavaScript. */
 const shortBytes = 64;
 
-export function copyBytes(
+function copyBytes(
   source: Uint8Array,
   from: number,
   target: Buffer,
@@ -195,9 +200,12 @@ function readHead(
   row: Uint8Array,
 ): Pick<IntentHead, "timestamp" | "transaction"> & { readonly headBytes: number } {
   const reader = new ByteReader(row);
+  return { ...readIntentHead(reader), headBytes: reader.offset };
+}
+
+/** Reads what encodeIntentHead makes. The transaction is a view into the input. */
+export function readIntentHead(reader: ByteReader): Pick<Intent, "timestamp" | "transaction"> {
   const format = reader.u8();
   if (format !== formatVersion) throw new MalformedBytes(`intent of format ${format}`);
-  const timestamp = reader.timestamp();
-  const transaction = readTransactionMeta(reader);
-  return { timestamp, transaction, headBytes: reader.offset };
+  return { timestamp: reader.timestamp(), transaction: readTransactionMeta(reader) };
 }

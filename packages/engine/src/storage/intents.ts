@@ -1,12 +1,19 @@
-import { compareBytes, equalBytes, keyAfter, keyString } from "#base/bytes.ts";
+import { compareBytes, keyAfter, keyString } from "#base/bytes.ts";
 import { OrderedMap } from "#base/ordered-map.ts";
 import type { Span } from "#base/ids.ts";
 import type { Clock } from "#runtime/ports.ts";
-import { IntentDecoder, transactionOfRow, type Intent, type TransactionId } from "./intent.ts";
-import type { IntentRun } from "./intent-run.ts";
+import {
+  IntentDecoder,
+  isAmong,
+  transactionOfRow,
+  type Intent,
+  type TransactionId,
+} from "./intent.ts";
+import { IntentHulls } from "./intent-hulls.ts";
+import { intentOf, IntentRuns } from "./intent-runs.ts";
 import { MemoryWalk } from "./intent-walk.ts";
 import type { OrderedReader } from "./ordered-store.ts";
-import type { IntentChange, OverlayLayer } from "./overlay.ts";
+import type { IntentChange } from "./overlay.ts";
 
 /** What an intent costs in memory beside its bytes. */
 const overheadBytes = 300;
@@ -18,24 +25,15 @@ const sliceRows = 1_000;
 /** For fewer keys a look at what lies between them is not worth it. */
 const manyKeysMin = 16;
 
-/** Intents of one transaction that only the table has. */
-interface StoredIntents {
-  readonly id: TransactionId;
-  count: number;
-  /** Names of keys; none of its intents lies outside of them. */
-  first: string;
-  last: string;
-}
-
-/** All intents that the table has between two keys are removed, and it does not show that yet. */
-interface RemovedSpan {
-  readonly removed: readonly Intent[];
-  readonly first: string;
-  readonly last: string;
+export interface IntentLimits {
+  /** Of those in memory. */
+  readonly bytesMax: number;
+  /** Intents in one run. */
+  readonly runCountMax: number;
 }
 
 /**
- * All intents of a store: what the `lock` table and the unflushed changes to it add up to.
+ * All intents of a store: those in runs, and what the `lock` table and the unflushed changes to it add up to.
  *
  * Most live for milliseconds, and every read and write must know at once that there are none: those are in
  * memory. A transaction that writes ahead has any number of them for as long as it runs. Beyond a bound, what
@@ -43,7 +41,7 @@ interface RemovedSpan {
  * between which keys.
  *
  * - What is in memory goes before the table: each unflushed change is there, as an intent or as a removal.
- * - Runs are in memory only until they are flushed. One of which an intent changes before that is taken apart.
+ * - A key has its intent either in a run or by itself.
  */
 export class Intents {
   readonly #reader: OrderedReader;
@@ -51,33 +49,26 @@ export class Intents {
   readonly #clock: Clock;
   readonly #bytesMax: number;
   #byKey = new OrderedMap<Intent>();
-  /** Not flushed; their keys have no other intents, here or in the table. */
-  #runs: IntentRun[] = [];
-  #runCount = 0;
-  /** Runs that were taken apart while they were flushed. */
-  readonly #apart = new Map<IntentRun, ReadonlyMap<string, IntentChange>>();
+  readonly runs: IntentRuns;
   /** Removals that the table does not show yet, by key. */
   readonly #removals = new Map<string, IntentChange>();
   /** While there are removals, none lies outside of these. */
   #removedFirst = "";
   #removedLast = "";
-  #removedSpans: RemovedSpan[] = [];
-  /** By the transaction's id. */
-  readonly #stored = new Map<string, StoredIntents>();
-  /** The one of them that was asked for last. */
-  #lastStored: StoredIntents | undefined;
-  #storedCount = 0;
+  /** Those that only the table has. */
+  readonly #stored = new IntentHulls();
   #bytes = 0;
   #removed = 0;
 
-  constructor(reader: OrderedReader, clock: Clock, bytesMax: number) {
+  constructor(reader: OrderedReader, clock: Clock, { bytesMax, runCountMax }: IntentLimits) {
     this.#reader = reader;
     this.#clock = clock;
     this.#bytesMax = bytesMax;
+    this.runs = new IntentRuns(reader, runCountMax);
   }
 
   get count(): number {
-    return this.#byKey.size + this.#runCount + this.#storedCount;
+    return this.#byKey.size + this.#stored.count + this.runs.count;
   }
 
   /** About what they take in memory. */
@@ -88,14 +79,9 @@ export class Intents {
   at(key: Uint8Array): Intent | undefined {
     if (this.count === 0) return undefined;
     const name = keyString(key);
-    const known = this.#byKey.get(name);
+    const known = this.#byKey.get(name) ?? this.runs.at(name);
     if (known !== undefined) return known;
-    const inRun = this.#runs.length === 0 ? undefined : this.#runWith(key, name)?.find(key);
-    if (inRun !== undefined) return inRun;
-    if (!this.#mayBeStored(name) || this.#removals.has(name)) return undefined;
-    if (this.#removedSpans.some(({ first, last }) => name >= first && name <= last)) {
-      return undefined;
-    }
+    if (!this.#stored.mayHave(name) || this.#removals.has(name)) return undefined;
     const row = this.#reader.get("lock", key);
     return row === undefined ? undefined : this.#decoder.decode(key, row);
   }
@@ -107,13 +93,40 @@ export class Intents {
     passedOver: readonly TransactionId[] = [],
     reverse = false,
   ): readonly Intent[] {
+    const single = this.singlesWithin(span, max, passedOver, reverse);
+    if (this.runs.count === 0) return single;
+    const direction = reverse ? -1 : 1;
     const found: Intent[] = [];
-    const memory = new MemoryWalk(this.#byKey, this.#runsIn(span, passedOver), span, reverse);
+    let taken = 0;
+    for (const run of this.runs.within(span, passedOver, reverse)) {
+      const { count } = run.writes;
+      for (let step = 0; step < count && found.length < max; step++) {
+        const intent = intentOf(run, reverse ? count - 1 - step : step);
+        for (let next = single[taken]; next !== undefined; next = single[++taken]) {
+          if (compareBytes(next.key, intent.key) * direction > 0) break;
+          found.push(next);
+        }
+        found.push(intent);
+      }
+      if (found.length >= max) break;
+    }
+    return found.concat(single.slice(taken)).slice(0, max);
+  }
+
+  /** Like `within`, without those in runs. */
+  singlesWithin(
+    span: Span,
+    max: number,
+    passedOver: readonly TransactionId[] = [],
+    reverse = false,
+  ): readonly Intent[] {
+    const found: Intent[] = [];
+    const memory = new MemoryWalk(this.#byKey, span, reverse);
     const takeFromMemory = ({ intent }: MemoryWalk) => {
       if (intent !== undefined && !isAmong(passedOver, intent.transaction.id)) found.push(intent);
       memory.next();
     };
-    const place = this.#placeInTable(span, passedOver);
+    const place = this.#stored.placeIn(span, passedOver);
     if (place !== undefined) {
       const direction = reverse ? -1 : 1;
       const isRemoved = this.#removalsAlong();
@@ -138,7 +151,8 @@ export class Intents {
 
   /** False when the span surely has none. */
   mayHaveSome(span: Span): boolean {
-    return this.#placeInTable(span, []) !== undefined || this.within(span, 1).length > 0;
+    if (this.runs.mayHaveSome(span) || this.#stored.placeIn(span, []) !== undefined) return true;
+    return this.singlesWithin(span, 1).length > 0;
   }
 
   /**
@@ -156,107 +170,6 @@ export class Intents {
     return this.within({ start, end: keyAfter(end) }, 1).length === 0 ? names : undefined;
   }
 
-  /**
-   * Takes a run in as it is; false if its intents have to be set one by one: some of the keys, or some near them, may have
-   * intents or unflushed removals.
-   */
-  addRun(run: IntentRun): boolean {
-    const { first, last, bytes, count } = run;
-    if (this.#isNearRemovals(first, last)) return false;
-    const span = { start: run.keyAt(0), end: keyAfter(run.keyAt(count - 1)) };
-    if (this.within(span, 1).length > 0) return false;
-    this.#runs.push(run);
-    this.#runCount += count;
-    this.#bytes += bytes;
-    return true;
-  }
-
-  /**
-   * Removes all intents that there are between two of them; false if they have to be removed one by one, because some are
-   * in memory.
-   */
-  removeStored(removed: readonly Intent[]): boolean {
-    const [start] = removed;
-    const end = removed.at(-1);
-    if (start === undefined || end === undefined) return false;
-    const first = keyString(start.key);
-    const last = keyString(end.key);
-    const known = this.#byKey.from(first);
-    const isInMemory =
-      (known.next() && known.key <= last) ||
-      this.#runs.some((run) => run.last >= first && run.first <= last);
-    if (isInMemory || this.#isNearRemovals(first, last)) return false;
-    this.#removedSpans.push({ removed, first, last });
-    for (const { transaction } of removed) this.#leaveStored(transaction.id);
-    return true;
-  }
-
-  /** The table has none of them any more. */
-  flushedRemoval(removed: readonly Intent[]): void {
-    this.#removedSpans = this.#removedSpans.filter((span) => span.removed !== removed);
-  }
-
-  #isNearRemovals(first: string, last: string): boolean {
-    return this.#removals.size > 0 && last >= this.#removedFirst && first <= this.#removedLast;
-  }
-
-  /**
-   * Call it before intents with these keys are set in the layer: runs that have some of them are taken apart, there too if
-   * it has them.
-   */
-  leaveRuns(keys: readonly { readonly key: Uint8Array }[], layer: OverlayLayer): void {
-    for (const { key } of this.#runs.length === 0 ? [] : keys) {
-      const run = this.#runWith(key, keyString(key));
-      if (run === undefined) continue;
-      this.#dropRun(run);
-      const changes = new Map<string, IntentChange>();
-      for (let index = 0; index < run.count; index++) {
-        const intent = run.at(index);
-        const own = keyString(intent.key);
-        changes.set(own, { key: intent.key, intent, hadOne: false });
-        this.#byKey.set(own, intent);
-        this.#bytes += bytesOf(intent);
-      }
-      if (!layer.takeApart(run, changes)) this.#apart.set(run, changes);
-      if (this.#runs.length === 0) return;
-    }
-  }
-
-  /** The table has all intents of the run now. */
-  async flushedRun(run: IntentRun): Promise<void> {
-    const changes = this.#apart.get(run);
-    if (changes !== undefined) {
-      this.#apart.delete(run);
-      await this.flushed(changes);
-      return;
-    }
-    this.#dropRun(run);
-    this.#enterStored(run.transaction.id, run);
-  }
-
-  /** Most requests that ask have nothing to do with a load. */
-  #runsIn({ start, end }: Span, passedOver: readonly TransactionId[]): readonly IntentRun[] {
-    if (this.#runs.length === 0) return this.#runs;
-    const from = keyString(start);
-    const to = end === undefined ? undefined : keyString(end);
-    return this.#runs.filter(
-      ({ first, last, transaction }) =>
-        last >= from && (to === undefined || first < to) && !isAmong(passedOver, transaction.id),
-    );
-  }
-
-  #runWith(key: Uint8Array, name: string): IntentRun | undefined {
-    return this.#runs.find(
-      (run) => name >= run.first && name <= run.last && run.find(key) !== undefined,
-    );
-  }
-
-  #dropRun(run: IntentRun): void {
-    this.#runs = this.#runs.filter((other) => other !== run);
-    this.#runCount -= run.count;
-    this.#bytes -= run.bytes;
-  }
-
   /** `before` is what `at` says of the key, `change` what the overlay keeps of this, if anything. */
   set(
     name: string,
@@ -268,7 +181,7 @@ export class Intents {
   ): void {
     const known = intent === undefined ? this.#byKey.get(name) : this.#byKey.replace(name, intent);
     if (known !== undefined) this.#bytes -= bytesOf(known);
-    else if (before !== undefined) this.#leaveStored(before.transaction.id);
+    else if (before !== undefined) this.#stored.leave(before.transaction.id, 1);
     if (intent !== undefined) {
       this.#bytes += bytesOf(intent);
       return;
@@ -293,30 +206,33 @@ export class Intents {
       if (this.#bytes <= this.#bytesMax) continue;
       this.#bytes -= bytesOf(intent);
       this.#drop(name);
-      this.#enterStored(intent.transaction.id, { count: 1, first: name, last: name });
+      this.#stored.enter(intent.transaction.id, { count: 1, first: name, last: name });
     }
   }
 
   /** Takes in what the table holds in the span. Nothing of the span is known yet, and nobody changes it. */
   async load(span: Span): Promise<void> {
-    await this.#walk(span, (key, row) => {
+    this.runs.forgetRecent();
+    await this.#walk("run", span, (_key, row) => this.runs.load(row));
+    await this.#walk("lock", span, (key, row) => {
       if (this.#bytes < this.#bytesMax) {
         this.set(keyString(key), this.#decoder.decode(key, row), {
           before: undefined,
         });
       } else {
         const name = keyString(key);
-        this.#enterStored(transactionOfRow(row), { count: 1, first: name, last: name });
+        this.#stored.enter(transactionOfRow(row), { count: 1, first: name, last: name });
       }
     });
   }
 
   /** Forgets the span, before its rows go from the table. All of it is flushed, and nobody changes it. */
   async forget(span: Span): Promise<void> {
-    await this.#walk(span, (key, row) => {
+    await this.#walk("run", span, (_key, row) => this.runs.forget(row, span));
+    await this.#walk("lock", span, (key, row) => {
       const name = keyString(key);
       const known = this.#byKey.get(name);
-      if (known === undefined) this.#leaveStored(transactionOfRow(row));
+      if (known === undefined) this.#stored.leave(transactionOfRow(row), 1);
       else {
         this.#bytes -= bytesOf(known);
         this.#drop(name);
@@ -324,12 +240,16 @@ export class Intents {
     });
   }
 
-  async #walk(span: Span, visit: (key: Buffer, row: Buffer) => void): Promise<void> {
+  async #walk(
+    table: "lock" | "run",
+    span: Span,
+    visit: (key: Buffer, row: Buffer) => void,
+  ): Promise<void> {
     let left: Span | undefined = span;
     while (left !== undefined) {
       let looked = 0;
       let last: Buffer | undefined;
-      this.#reader.scan("lock", left, (key, row) => {
+      this.#reader.scan(table, left, (key, row) => {
         // Both are lent.
         last = Buffer.from(key);
         visit(last, row);
@@ -343,28 +263,15 @@ export class Intents {
     }
   }
 
-  #mayBeStored(name: string): boolean {
-    if (this.#storedCount === 0) return false;
-    for (const { first, last } of this.#stored.values()) {
-      if (name >= first && name <= last) return true;
-    }
-    return false;
-  }
-
   /** Says of rows of the table whether they are removed: mostly without a search, since removals keep together. */
   #removalsAlong(): (key: Uint8Array) => boolean {
-    if (this.#removals.size === 0 && this.#removedSpans.length === 0) return () => false;
-    const first = bytesOfName(this.#removedFirst);
-    const last = bytesOfName(this.#removedLast);
-    const spans = this.#removedSpans.map((span) => ({
-      first: bytesOfName(span.first),
-      last: bytesOfName(span.last),
-    }));
+    if (this.#removals.size === 0) return () => false;
+    const first = Buffer.from(this.#removedFirst, "latin1");
+    const last = Buffer.from(this.#removedLast, "latin1");
     return (key) =>
-      spans.some((span) => isWithin(key, span)) ||
-      (this.#removals.size > 0 &&
-        isWithin(key, { first, last }) &&
-        this.#removals.has(keyString(key)));
+      compareBytes(key, first) >= 0 &&
+      compareBytes(key, last) <= 0 &&
+      this.#removals.has(keyString(key));
   }
 
   #remove(name: string, change: IntentChange): void {
@@ -372,60 +279,6 @@ export class Intents {
     if (isFirst || name < this.#removedFirst) this.#removedFirst = name;
     if (isFirst || name > this.#removedLast) this.#removedLast = name;
     this.#removals.set(name, change);
-  }
-
-  /** Where in the span the table may have intents that memory has not; undefined: nowhere. */
-  #placeInTable(span: Span, passedOver: readonly TransactionId[]): Span | undefined {
-    if (this.#storedCount === 0) return undefined;
-    const start = keyString(span.start);
-    const end = span.end === undefined ? undefined : keyString(span.end);
-    let first: string | undefined;
-    let last: string | undefined;
-    for (const stored of this.#stored.values()) {
-      if (stored.last < start || (end !== undefined && stored.first >= end)) continue;
-      if (isAmong(passedOver, stored.id)) continue;
-      if (first === undefined || stored.first < first) first = stored.first;
-      if (last === undefined || stored.last > last) last = stored.last;
-    }
-    if (first === undefined || last === undefined) return undefined;
-    return {
-      start: first > start ? bytesOfName(first) : span.start,
-      end: end === undefined || last < end ? keyAfter(bytesOfName(last)) : span.end,
-    };
-  }
-
-  #enterStored(
-    id: TransactionId,
-    { count, first, last }: Pick<StoredIntents, "count" | "first" | "last">,
-  ): void {
-    const stored = this.#storedOf(id);
-    this.#storedCount += count;
-    if (stored === undefined) {
-      const entered = { id: Buffer.from(id), count, first, last };
-      this.#stored.set(keyString(id), entered);
-      this.#lastStored = entered;
-      return;
-    }
-    stored.count += count;
-    if (first < stored.first) stored.first = first;
-    if (last > stored.last) stored.last = last;
-  }
-
-  #leaveStored(id: TransactionId): void {
-    const stored = this.#storedOf(id);
-    if (stored === undefined) return;
-    this.#storedCount--;
-    if (--stored.count > 0) return;
-    this.#stored.delete(keyString(id));
-    this.#lastStored = undefined;
-  }
-
-  /** One transaction's intents mostly come and go together. */
-  #storedOf(id: TransactionId): StoredIntents | undefined {
-    const last = this.#lastStored;
-    if (last !== undefined && equalBytes(last.id, id)) return last;
-    this.#lastStored = this.#stored.get(keyString(id));
-    return this.#lastStored;
   }
 
   #drop(name: string): void {
@@ -444,21 +297,6 @@ export class Intents {
   }
 }
 
-function isWithin(
-  key: Uint8Array,
-  { first, last }: { readonly first: Uint8Array; readonly last: Uint8Array },
-): boolean {
-  return compareBytes(key, first) >= 0 && compareBytes(key, last) <= 0;
-}
-
 function bytesOf({ key, value }: Intent): number {
   return key.length + (value?.length ?? 0) + overheadBytes;
-}
-
-function bytesOfName(name: string): Uint8Array {
-  return Buffer.from(name, "latin1");
-}
-
-function isAmong(ids: readonly TransactionId[], id: TransactionId): boolean {
-  return ids.some((each) => equalBytes(each, id));
 }

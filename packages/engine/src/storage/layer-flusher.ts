@@ -6,6 +6,7 @@ import type { FlushedLayers } from "./flushed-layers.ts";
 import { putFlushedTimestamp } from "./flushed-timestamp.ts";
 import { FlushPlan } from "./flush-plan.ts";
 import { IntentEncoder } from "./intent.ts";
+import { encodeIntentRun } from "./intent-runs.ts";
 import type { Integrity } from "./integrity.ts";
 import type { OrderedStore } from "./ordered-store.ts";
 import type { OverlayLayer, OverlayVersion } from "./overlay.ts";
@@ -23,12 +24,16 @@ export interface LayerFlusherParts {
 }
 
 interface LockRow {
+  readonly table: "lock" | "run";
   readonly key: Uint8Array;
   readonly value: Uint8Array | undefined;
 }
 
 /** How long planning a flush holds the event loop. */
 const sliceMs = 3;
+/** Of a run, so much is planned in one go. */
+const sliceRows = 500;
+const sliceBytes = 256 * 1024;
 
 /** Makes layers of the overlay durable, and notes in the ranges' records how far they are. One layer at a time. */
 export class LayerFlusher {
@@ -47,18 +52,29 @@ export class LayerFlusher {
     const { clock, rowsMax } = this.#parts;
     let plan = this.#newPlan();
     this.#sliceStartMs = clock.monotonicMs();
-    for (const cursor = layer.from(""); cursor.next();) {
+    for (const cursor = layer.singles(); cursor.next();) {
       const { value: version } = cursor;
       const length = version.value?.length ?? 0;
       plan.add(version, length > wholeValueBytesMax ? await this.#encodeLong(version) : undefined);
-      if (plan.rowCount >= rowsMax) {
-        await this.#writePart(layer, plan, undefined);
-        plan = this.#newPlan();
-        this.#sliceStartMs = clock.monotonicMs();
-      } else if (this.#isSliceOver) await this.#yield();
+      if (plan.rowCount >= rowsMax) plan = await this.#writeEarly(layer, plan);
+      else if (this.#isSliceOver) await this.#yield();
+    }
+    for (const { batch, writes: all } of layer.runs()) {
+      for (const writes of all.parts(Math.min(rowsMax, sliceRows), sliceBytes)) {
+        plan.addRun({ batch, writes });
+        if (plan.rowCount >= rowsMax) plan = await this.#writeEarly(layer, plan);
+        else if (this.#isSliceOver) await this.#yield();
+      }
     }
     const locks = await this.#encodeIntents(layer);
     await this.#writePart(layer, plan, locks);
+  }
+
+  /** Writes a part that is not the last one, and begins the next. */
+  async #writeEarly(layer: OverlayLayer, plan: FlushPlan): Promise<FlushPlan> {
+    await this.#writePart(layer, plan, undefined);
+    this.#sliceStartMs = this.#parts.clock.monotonicMs();
+    return this.#newPlan();
   }
 
   /** Asked after each row, since one may be as long as thousands of others. */
@@ -92,26 +108,24 @@ export class LayerFlusher {
     });
   }
 
-  /** Encodes the layer's rows for the `lock` table before the write, which must store all of them at once. */
+  /** Encodes the layer's intents before the write, which must store all of them at once. */
   async #encodeIntents(layer: OverlayLayer): Promise<readonly LockRow[]> {
     const rows: LockRow[] = [];
-    for (const removed of layer.removals) {
-      for (const { key } of removed) rows.push({ key, value: undefined });
-      if (this.#isSliceOver) await this.#yield();
-    }
-    for (const run of layer.runs) {
-      rows.push(...run.rows());
+    for (const { name, run } of layer.intentRuns) {
+      const key = Buffer.from(name, "latin1");
+      rows.push({ table: "run", key, value: run === undefined ? undefined : encodeIntentRun(run) });
       if (this.#isSliceOver) await this.#yield();
     }
     const encoder = new IntentEncoder();
     for (const { key, intent } of layer.intents.values()) {
-      rows.push({ key, value: intent === undefined ? undefined : encoder.encode(intent) });
+      const value = intent === undefined ? undefined : encoder.encode(intent);
+      rows.push({ table: "lock", key, value });
       if (this.#isSliceOver) await this.#yield();
     }
     return rows;
   }
 
-  /** The last part is given the rows of the `lock` table, which move together with the applied index. */
+  /** The last part is given the intents, which move together with the applied index. */
   async #writePart(
     layer: OverlayLayer,
     plan: FlushPlan,
@@ -135,9 +149,9 @@ export class LayerFlusher {
       plan.put(batch);
       for (const change of changed) putApplied(batch, change.rangeId, change);
       if (isLast) {
-        for (const { key, value } of locks) {
-          if (value === undefined) batch.remove("lock", key);
-          else batch.put("lock", key, value);
+        for (const { table, key, value } of locks) {
+          if (value === undefined) batch.remove(table, key);
+          else batch.put(table, key, value);
         }
         for (const [rangeId, writes] of layer.state) {
           for (const [name, value] of writes) putState(batch, rangeId, { name, value });

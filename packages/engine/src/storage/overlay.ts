@@ -3,11 +3,13 @@ import { keyString } from "#base/bytes.ts";
 import { isBefore, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { RangeId } from "#base/ids.ts";
 import { keyBytesMax } from "#base/keys.ts";
-import { OrderedMap, type OrderedCursor } from "#base/ordered-map.ts";
+import { OrderedMap } from "#base/ordered-map.ts";
 import type { Intent } from "./intent.ts";
-import type { IntentRun } from "./intent-run.ts";
+import type { RunChange, RunChanges } from "./intent-runs.ts";
 import type { RangeStateWrite } from "./store.ts";
-import type { TransactionTag, WriteBatch } from "./write-batch.ts";
+import { MergedCursor, ReverseCursor, type VersionCursor } from "./version-cursor.ts";
+import { VersionRuns, type VersionRun } from "./version-runs.ts";
+import type { KeyWrite, RunBatch, TransactionTag, WriteBatch } from "./write-batch.ts";
 
 /** Shared by all versions of one batch. */
 export interface OverlayBatch {
@@ -40,16 +42,15 @@ const versionOverheadBytes = 160;
  * One transaction flushes a whole layer, together with the applied indexes of its ranges.
  *
  * - Of two layers, the newer one has the newer versions of every key.
+ * - A key is either in a run, with one version, or by itself.
  */
-export class OverlayLayer {
+export class OverlayLayer implements RunChanges {
   readonly #versions = new OrderedMap<OverlayVersion>();
+  readonly #runs = new VersionRuns();
   readonly #applied = new Map<RangeId, number>();
   readonly #state = new Map<RangeId, Map<string, Uint8Array | undefined>>();
   readonly #intents = new Map<string, IntentChange>();
-  readonly #runs: IntentRun[] = [];
-  readonly #removals: (readonly Intent[])[] = [];
-  /** Intents of runs and removals. */
-  #manyCount = 0;
+  readonly #intentRuns = new Map<string, RunChange>();
   #bytes = 0;
   #maxTimestamp: Timestamp = zeroTimestamp;
 
@@ -59,7 +60,7 @@ export class OverlayLayer {
   }
 
   get keyCount(): number {
-    return this.#versions.size;
+    return this.#versions.size + this.#runs.count;
   }
 
   get isEmpty(): boolean {
@@ -84,24 +85,17 @@ export class OverlayLayer {
     this.#applied.clear();
     this.#state.clear();
     this.#intents.clear();
-    this.#runs.length = 0;
-    this.#removals.length = 0;
-    this.#manyCount = 0;
+    this.#intentRuns.clear();
   }
 
-  /** Intents that were laid together. They are older than the changes to their keys in `intents`. */
-  get runs(): readonly IntentRun[] {
-    return this.#runs;
+  /** Changes of the `run` table. */
+  get intentRuns(): Iterable<RunChange> {
+    return this.#intentRuns.values();
   }
 
-  /** Intents that were removed together. They are older than what is in `runs` and `intents`. */
-  get removals(): readonly (readonly Intent[])[] {
-    return this.#removals;
-  }
-
-  /** Rows of the `lock` table that a flush changes. */
+  /** Rows of the tables `lock` and `run` that a flush changes. */
   get intentCount(): number {
-    return this.#intents.size + this.#manyCount;
+    return this.#intents.size + this.#intentRuns.size;
   }
 
   /** By key, in no particular order. Leaves out intents that were laid and removed within the layer. */
@@ -110,39 +104,90 @@ export class OverlayLayer {
   }
 
   newest(key: string): OverlayVersion | undefined {
-    return this.#versions.get(key);
+    return this.#versions.get(key) ?? this.#runs.find(key);
   }
 
-  from(key: string): OrderedCursor<OverlayVersion> {
-    return this.#versions.from(key);
+  /** Walks upwards from the key on. */
+  from(key: string): VersionCursor {
+    const single = this.#versions.from(key);
+    return this.#runs.count === 0 ? single : new MergedCursor(single, this.#runs.from(key), false);
   }
 
-  before(key: string | undefined): OrderedCursor<OverlayVersion> {
-    return this.#versions.before(key);
+  /** Walks downwards from the last key below this one, or from the last of all. */
+  before(key: string | undefined): VersionCursor {
+    const single = new ReverseCursor(this.#versions.before(key));
+    return this.#runs.count === 0 ? single : new MergedCursor(single, this.#runs.before(key), true);
+  }
+
+  /** The keys that are in no run. */
+  singles(): VersionCursor {
+    return this.#versions.from("");
+  }
+
+  runs(): Iterable<VersionRun> {
+    return this.#runs.all();
   }
 
   /** Adds writes [from, to) of the batch. */
   add(rangeId: RangeId, batch: WriteBatch, from: number, to: number): void {
-    const { timestamp, tag } = batch;
-    const shared: OverlayBatch = { rangeId, timestamp, tag };
-    if (isBefore(this.#maxTimestamp, timestamp)) this.#maxTimestamp = timestamp;
+    const shared = this.#begin(rangeId, batch);
     for (let at = from; at < to; at++) {
       const write = batch.writes[at];
       assert(write !== undefined, "write batch has a hole");
-      const { key, value } = write;
-      assert(
-        key.length > 0 && key.length <= keyBytesMax,
-        `a key of ${key.length} bytes was applied`,
-      );
-      this.#bytes += key.length + (value?.length ?? 0) + versionOverheadBytes;
-      this.#versions.update(keyString(key), (older) => {
-        assert(
-          older === undefined || isBefore(older.batch.timestamp, timestamp),
-          "a version was applied out of the order of timestamps",
-        );
-        return { key, value, batch: shared, older };
-      });
+      this.#addOne(shared, write);
     }
+  }
+
+  /** Whether `addRun` would have to look at many writes one by one. */
+  isCrowded({ writes }: RunBatch, countMax: number): boolean {
+    if (writes.count <= countMax) return false;
+    if (this.#runs.overlaps(writes)) return true;
+    const cursor = this.#versions.from(writes.first);
+    let count = 0;
+    while (count <= countMax && cursor.next() && cursor.key <= writes.last) count++;
+    return count > countMax;
+  }
+
+  addRun(rangeId: RangeId, batch: RunBatch): void {
+    const { writes } = batch;
+    const shared = this.#begin(rangeId, batch);
+    if (this.#runs.overlaps(writes) || this.isCrowded(batch, writes.count - 1)) {
+      for (let at = 0; at < writes.count; at++) this.#addOne(shared, writes.at(at));
+      return;
+    }
+    const known: number[] = [];
+    const cursor = this.#versions.from(writes.first);
+    while (cursor.next() && cursor.key <= writes.last) {
+      const index = writes.indexOf(cursor.key);
+      if (index !== -1) known.push(index);
+    }
+    let from = 0;
+    for (const index of known) {
+      this.#runs.add(shared, writes.slice(from, index));
+      this.#addOne(shared, writes.at(index));
+      from = index + 1;
+    }
+    this.#runs.add(shared, writes.slice(from));
+    this.#bytes += writes.bytes;
+  }
+
+  #begin(rangeId: RangeId, { timestamp, tag }: WriteBatch | RunBatch): OverlayBatch {
+    if (isBefore(this.#maxTimestamp, timestamp)) this.#maxTimestamp = timestamp;
+    return { rangeId, timestamp, tag };
+  }
+
+  #addOne(batch: OverlayBatch, { key, value }: KeyWrite): void {
+    assert(key.length > 0 && key.length <= keyBytesMax, "a key of an impossible length is applied");
+    this.#bytes += key.length + (value?.length ?? 0) + versionOverheadBytes;
+    const name = keyString(key);
+    this.#versions.update(name, (single) => {
+      const older = single ?? this.#runs.take(name);
+      assert(
+        older === undefined || isBefore(older.batch.timestamp, batch.timestamp),
+        "a version was applied out of the order of timestamps",
+      );
+      return { key, value, batch, older };
+    });
   }
 
   /**
@@ -166,27 +211,9 @@ export class OverlayLayer {
     return kept;
   }
 
-  addRun(run: IntentRun): void {
-    this.#runs.push(run);
-    this.#manyCount += run.count;
-    this.#bytes += run.bytes;
-  }
-
-  /** From now on, the intents of the run are changes of their own: one that is removed is never stored. */
-  takeApart(run: IntentRun, changes: ReadonlyMap<string, IntentChange>): boolean {
-    const at = this.#runs.indexOf(run);
-    if (at === -1) return false;
-    this.#runs.splice(at, 1);
-    this.#manyCount -= run.count;
-    this.#bytes += run.count * versionOverheadBytes;
-    for (const [name, change] of changes) this.#intents.set(name, change);
-    return true;
-  }
-
-  addRemoval(removed: readonly Intent[]): void {
-    this.#removals.push(removed);
-    this.#manyCount += removed.length;
-    for (const { key } of removed) this.#bytes += key.length + versionOverheadBytes;
+  setRun(change: RunChange): void {
+    this.#intentRuns.set(change.name, change);
+    this.#bytes += (change.run?.writes.bytes ?? 0) + versionOverheadBytes;
   }
 
   setApplied(rangeId: RangeId, appliedIndex: number): void {
@@ -216,7 +243,7 @@ export function versionAt(
 }
 
 interface LayerPlace {
-  readonly cursor: OrderedCursor<OverlayVersion>;
+  readonly cursor: VersionCursor;
   /** Undefined past the last key. */
   key: string | undefined;
 }
@@ -268,8 +295,7 @@ export class OverlayMerge {
   }
 
   #step(place: LayerPlace): void {
-    const moved = this.#isReverse ? place.cursor.previous() : place.cursor.next();
-    place.key = moved ? place.cursor.key : undefined;
+    place.key = place.cursor.next() ? place.cursor.key : undefined;
     if (place.key === undefined || this.#bound === undefined) return;
     if (this.#isReverse ? place.key < this.#bound : place.key >= this.#bound) {
       place.key = undefined;

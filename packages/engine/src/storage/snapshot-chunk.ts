@@ -37,7 +37,7 @@ export function startChunk(
 }
 
 /** Where the span's rows lie in a table. */
-export function tableRange(table: SnapshotTable, span: Span): OrderedRange {
+export function tableRange(table: TableName, span: Span): OrderedRange {
   if (table !== "history") return span;
   return {
     start: span.start.length === 0 ? span.start : groupKey(cutBound(span.start)),

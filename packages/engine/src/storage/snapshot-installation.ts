@@ -76,7 +76,7 @@ export async function runInstallation(
   installation: Installation,
 ): Promise<{ readonly record: RangeRecord; readonly maxTimestamp: Timestamp }> {
   const { rangeId, span, appliedIndex, state, chunkCount } = installation;
-  for (const table of snapshotTables) {
+  for (const table of [...snapshotTables, "run"] as const) {
     let range = tableRange(table, span);
     for (;;) {
       const keys: Uint8Array[] = [];

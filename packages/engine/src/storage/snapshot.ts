@@ -7,6 +7,8 @@ import { MalformedBytes } from "#base/byte-reader.ts";
 import type { ByteWriter } from "#base/byte-writer.ts";
 import type { StorageFormat } from "#base/storage-format.ts";
 import type { Integrity } from "./integrity.ts";
+import { IntentEncoder } from "./intent.ts";
+import { decodeIntentRun, intentOf } from "./intent-runs.ts";
 import type { OrderedRange, OrderedReader } from "./ordered-store.ts";
 import { readRangeRecords, rangeRecordSpan } from "./range-records.ts";
 import {
@@ -66,7 +68,7 @@ export class StoreSnapshot {
   readonly #view: OrderedReader & { close(): void };
   readonly #chunkBytes: number;
   /** What is left to read, for each table. */
-  readonly #rest: { readonly table: SnapshotTable; range: OrderedRange }[];
+  readonly #rest: { readonly table: SnapshotTable | "run"; range: OrderedRange }[];
 
   /** Closes the view when it is done. */
   constructor(
@@ -82,7 +84,10 @@ export class StoreSnapshot {
     const state = record?.state.all() ?? new Map<string, Uint8Array>();
     const { span } = options;
     this.span = typeof span === "function" ? span(state) : span;
-    this.#rest = snapshotTables.map((table) => ({ table, range: tableRange(table, this.span) }));
+    this.#rest = ([...snapshotTables, "run"] as const).map((table) => ({
+      table,
+      range: tableRange(table, this.span),
+    }));
     this.appliedIndex = record?.appliedIndex ?? 0;
     assert(
       this.appliedIndex >= (record?.partialIndex ?? 0),
@@ -97,24 +102,39 @@ export class StoreSnapshot {
     await this.#clock.yield();
     const part = this.#rest[0];
     if (part === undefined) return undefined;
-    const writer = startChunk(part.table, this.#chunkBytes, this.#integrity.format);
+    const table = part.table === "run" ? "lock" : part.table;
+    const writer = startChunk(table, this.#chunkBytes, this.#integrity.format);
+    const emptyBytes = writer.length;
     let lastKey: Uint8Array | undefined;
     this.#view.scan(part.table, part.range, (key, value) => {
-      const damaged = damagedKey(part.table, key, value);
+      const damaged = damagedKey(table, key, value);
       if (damaged !== undefined) this.#integrity.refuse(damaged);
-      writer.bytes(key).bytes(value);
+      if (part.table === "run") appendRun(writer, value);
+      else writer.bytes(key).bytes(value);
       if (writer.length < this.#chunkBytes) return true;
       lastKey = Buffer.from(key);
       return false;
     });
     if (lastKey === undefined) this.#rest.shift();
     else part.range = { start: keyAfter(lastKey), end: part.range.end };
+    // Most ranges have no runs.
+    if (part.table === "run" && writer.length === emptyBytes) return undefined;
     return writer.view();
   }
 
   close(): void {
     this.#rest.length = 0;
     this.#view.close();
+  }
+}
+
+/** A snapshot has each intent by itself, so that it says nothing of how its sender keeps them. */
+function appendRun(writer: ByteWriter, row: Uint8Array): void {
+  const run = decodeIntentRun(row);
+  const encoder = new IntentEncoder();
+  for (let index = 0; index < run.writes.count; index++) {
+    const intent = intentOf(run, index);
+    writer.bytes(intent.key).bytes(encoder.encode(intent));
   }
 }
 

@@ -10,6 +10,7 @@ import { OverlayMerge, versionAt, type OverlayLayer, type OverlayVersion } from 
 import { copyRow, RowCollector, type Collector } from "./row-collector.ts";
 import { roomFor } from "./row-blocks.ts";
 import type { Stretch } from "./stretches.ts";
+import { mayBeStored } from "./stored-keys.ts";
 import {
   cutBound,
   decodeHistory,
@@ -216,6 +217,25 @@ export class StoreReader {
       return false;
     });
     return isFound;
+  }
+
+  /** For keys in their order, 0 for each that surely has no version. */
+  mayHaveVersions(keys: readonly Uint8Array[]): Uint8Array {
+    const marks = mayBeStored(this.#backend, keys);
+    const [first, last] = [keys[0], keys.at(-1)];
+    if (first === undefined || last === undefined) return marks;
+    const end = keyString(last);
+    for (const layer of this.#layers) {
+      let at = 0;
+      let met = 0;
+      for (const cursor = layer.from(keyString(first)); cursor.next() && cursor.key <= end;) {
+        if (++met > keys.length) return marks.fill(1);
+        const { key } = cursor.value;
+        while (compareBytes(keys[at] ?? last, key) < 0) at++;
+        marks[at] = 1;
+      }
+    }
+    return marks;
   }
 
   newestIn(span: Span): Timestamp {

@@ -17,10 +17,12 @@ import { textExtractor, textsOf } from "#testing/text-extractor.ts";
 import type { BlockRequest, BlockResult } from "./block-scan.ts";
 import { DataFolderError } from "./data-folder-error.ts";
 import type { Intent } from "./intent.ts";
-import { IntentRun } from "./intent-run.ts";
+import type { IntentRun } from "./intent-runs.ts";
 import { LmdbStore } from "./lmdb-store.ts";
 import { MemoryStore, MemoryTables } from "./memory-store.ts";
 import { Store, type Apply } from "./store.ts";
+import { appendWrites, type KeyWrite } from "./write-batch.ts";
+import { WriteRun } from "./write-run.ts";
 
 const folders: string[] = [];
 afterAll(() => {
@@ -51,11 +53,13 @@ class NaiveStore {
       .sort(([a], [b]) => (a < b ? -1 : 1));
   }
 
-  takeIntents({ intents = [], run, removed = [] }: Apply): void {
-    for (const { key } of removed) this.intents.delete(text(key) ?? "");
-    for (let index = 0; run !== undefined && index < run.count; index++) {
-      const { key, value } = run.at(index);
-      this.intents.set(text(key) ?? "", text(value) ?? "");
+  takeIntents({ intents = [], run, removedRuns = [] }: Apply): void {
+    for (const removed of removedRuns) {
+      for (let index = 0; index < removed.count; index++)
+        this.intents.delete(removed.nameAt(index));
+    }
+    for (let index = 0; run !== undefined && index < run.writes.count; index++) {
+      this.intents.set(run.writes.nameAt(index), text(run.writes.valueAt(index)) ?? "");
     }
     for (const { key, intent } of intents) {
       const name = text(key) ?? "";
@@ -131,23 +135,27 @@ function applyRandom(world: World): Apply {
     const value = random.chance(0.25) ? undefined : `${key}@${world.ts}`.slice(random.integer(3));
     return [key, { timestamp, value, index: appliedIndex }];
   });
-  const intents = [...keys, randomKey(random)]
+  const intents = [...new Set([...keys, randomKey(random), someIntentKey(world)])]
     .filter(() => random.chance(0.4))
     .map((key) => ({ key: bytes(key), intent: randomIntent(world, key) }));
   const run = world.leavesIntents === true && random.chance(0.5) ? runOf(world) : undefined;
   const removed = world.leavesIntents === true && random.chance(0.2) ? removalOf(world) : undefined;
+  const batch = {
+    timestamp,
+    tag: tagOf(appliedIndex),
+    writes: writes.map(([key, { value }]) => ({
+      key: bytes(key),
+      value: value === undefined ? undefined : bytes(value),
+    })),
+  };
   const apply: Apply = {
     rangeId: 1,
     appliedIndex,
     ...(run === undefined ? (removed ?? { intents }) : { run }),
-    batch: {
-      timestamp,
-      tag: tagOf(appliedIndex),
-      writes: writes.map(([key, { value }]) => ({
-        key: bytes(key),
-        value: value === undefined ? undefined : bytes(value),
-      })),
-    },
+    ...(random.chance(0.5)
+      ? { batch }
+      : { runBatches: [{ ...batch, writes: asRun(batch.writes) }] }),
+    ...(random.chance(0.1) ? { splitKey: bytes(randomKey(random)) } : {}),
     state: [{ name: "index", value: bytes(String(appliedIndex)) }],
   };
   world.store.apply(apply);
@@ -156,29 +164,40 @@ function applyRandom(world: World): Apply {
   return apply;
 }
 
+function someIntentKey({ naive, random }: World): string {
+  return naive.intents.size === 0 ? "a" : random.pick([...naive.intents.keys()]);
+}
+
 /** New intents of one transaction; undefined if the keys drawn have some already. */
 function runOf(world: World): IntentRun | undefined {
   const { naive, random } = world;
-  const names = new Set(Array.from({ length: 1 + random.integer(8) }, () => randomKey(random)));
+  // Keys with a common beginning seldom have other intents between them.
+  const prefix = random.chance(0.7) ? randomKey(random).slice(0, 3) : "";
+  const names = new Set(
+    Array.from({ length: 1 + random.integer(8) }, () => prefix + randomKey(random).slice(0, 2)),
+  );
   const keys = [...names].filter((name) => !naive.intents.has(name)).map(bytes);
   const [first, ...others] = keys.sort(compareBytes);
   const shared = first === undefined ? undefined : randomIntent(world, text(first) ?? "");
   if (first === undefined || shared === undefined) return undefined;
-  const writer = new ByteWriter();
-  for (const key of [first, ...others]) {
-    writer
-      .bytes(key)
-      .varint(1 + key.length)
-      .raw(key);
-  }
-  return IntentRun.read(shared, writer.finish(), keys.length);
+  const writes = asRun([first, ...others].map((key) => ({ key, value: key })));
+  return { timestamp: shared.timestamp, transaction: shared.transaction, writes };
 }
 
-/** All intents between two keys. */
-function removalOf({ random, store }: World): Pick<Apply, "removed"> {
+function asRun(writes: readonly KeyWrite[]): WriteRun {
+  const writer = new ByteWriter();
+  appendWrites(
+    writer,
+    writes.toSorted((a, b) => compareBytes(a.key, b.key)),
+  );
+  return WriteRun.read(writer.finish(), writes.length)!;
+}
+
+/** What runs have between two keys. */
+function removalOf({ random, store }: World): Pick<Apply, "removedRuns"> {
   const [start = "", end] = [randomKey(random), randomKey(random)].sort((a, b) => (a < b ? -1 : 1));
   const span = { start: bytes(start), end: end === undefined ? undefined : bytes(end) };
-  return { removed: store.intentsIn(span, Infinity) };
+  return { removedRuns: [...store.intentRunsIn(span)].map(({ writes }) => writes) };
 }
 
 const tagOf = (index: number) => bytes(String(index).padStart(8));
@@ -255,7 +274,9 @@ function checkReads(world: World): void {
   expect(lastIntents).toEqual(namesHeld.toReversed().slice(0, 2));
   const firstIntents = store.intentsIn(span, 2).map((intent) => text(intent.key));
   expect(firstIntents).toEqual(namesHeld.slice(0, 2));
-  expect(text(store.intentAt(bytes(key))?.value)).toBe(naive.intents.get(key));
+  for (const each of [key, someIntentKey(world)]) {
+    expect(text(store.intentAt(bytes(each))?.value)).toBe(naive.intents.get(each));
+  }
   expect(store.intentCount).toBe(naive.intents.size);
   if (world.leavesIntents !== true) expect(store.intentBytes > 0).toBe(naive.intents.size > 0);
   const [passedOver] = store.intentsIn(span, 1);
@@ -265,7 +286,13 @@ function checkReads(world: World): void {
       .intentsIn(span, Infinity)
       .filter(({ transaction }) => !equalBytes(transaction.id, id));
     expect(store.intentsIn(span, Infinity, [id])).toEqual(others);
+    expect(store.intentsIn(span, Infinity, [id], true)).toEqual(others.toReversed());
     expect(store.mayHaveIntents(span)).toBe(true);
+  }
+
+  const asked = [...new Set([key, ...bounds])].sort((a, b) => (a < b ? -1 : 1));
+  for (const [place, mark] of store.mayHaveVersions(asked.map(bytes)).entries()) {
+    if (mark === 0) expect(naive.versions.has(asked[place] ?? "")).toBe(false);
   }
 
   const reverse = random.chance(0.5);
@@ -342,6 +369,7 @@ test.each([undefined, 0, 1_500])(
         const options = {
           flushIntervalMs: 20,
           blockRowsMax: 1 + random.integer(6),
+          runWritesMin: 1 + random.integer(3),
           ...(intentBytesMax === undefined ? {} : { intentBytesMax }),
         };
         const store = await clock.run(Store.open(runtime, disk, backend, options));
@@ -369,7 +397,7 @@ test.each([undefined, 0, 1_500])(
           expect(found !== undefined).toBe(world.naive.newer("", undefined, at(wallMs)));
         }
       }),
-      { numRuns: intentBytesMax === undefined ? 40 : 15 },
+      { numRuns: intentBytesMax === undefined ? 30 : 25 },
     );
   },
   60_000,
@@ -397,6 +425,7 @@ test("after a crash, replaying the log from the durable applied index gives back
           flushIntervalMs: 5,
           flushRowsMax: 1 + random.integer(10),
           intentBytesMax: 1_000,
+          runWritesMin: 1 + random.integer(3),
         };
         const store = await clock.run(Store.open(runtime, disk.attach(), backend, options));
         const applied = store.appliedIndex(1);

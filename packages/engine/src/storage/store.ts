@@ -11,7 +11,7 @@ import { DiskReserve, type HeldLog } from "./disk-reserve.ts";
 import { FlushedLayers } from "./flushed-layers.ts";
 import { readFlushedTimestamp } from "./flushed-timestamp.ts";
 import type { Intent, TransactionId } from "./intent.ts";
-import type { IntentRun } from "./intent-run.ts";
+import { intentOf, type IntentRun } from "./intent-runs.ts";
 import { Intents } from "./intents.ts";
 import type { StorageFormat } from "#base/storage-format.ts";
 import { Integrity } from "./integrity.ts";
@@ -29,7 +29,8 @@ import {
   type ScanResult,
   type Version,
 } from "./store-reader.ts";
-import type { TransactionTag, WriteBatch } from "./write-batch.ts";
+import type { RunBatch, TransactionTag, WriteBatch } from "./write-batch.ts";
+import type { WriteRun } from "./write-run.ts";
 
 export interface StoreOptions {
   /** Longest time an applied batch waits for its flush. Default 500 ms. */
@@ -44,6 +45,8 @@ export interface StoreOptions {
    * Approximate memory limit for intents. Beyond it, flushed intents are only in the table. Default 8 MiB.
    */
   readonly intentBytesMax?: number;
+  /** So many writes in key order are kept together, see WriteRun. Default 64; tests use few. */
+  readonly runWritesMin?: number;
   /** Absent: the defaults. */
   readonly knobs?: Pick<KnobValues, "diskReserveBytes"> &
     Partial<Pick<KnobValues, "columnBytesMax">>;
@@ -75,11 +78,15 @@ export interface Apply {
   /** Index of the entry; greater than any applied before. */
   readonly appliedIndex: number;
   readonly batch?: WriteBatch | undefined;
-  /** These are removed: all intents that there are from the first one's key to the last one's. */
-  readonly removed?: readonly Intent[] | undefined;
+  /** More versions. No key is in two batches. */
+  readonly runBatches?: readonly RunBatch[] | undefined;
+  /** The intents that runs have from the first to the last key of each of these are removed. */
+  readonly removedRuns?: readonly WriteRun[] | undefined;
+  /** The range is split at this key. */
+  readonly splitKey?: Uint8Array | undefined;
   /** Changed in the same step as the versions; no reader sees one without the other. A few thousand at most. */
   readonly intents?: readonly IntentWrite[] | undefined;
-  /** Intents that are laid together, instead of `intents`. Not with a large batch. */
+  /** Intents that are laid together, and stay so on the disk: only from cluster version 4 on. */
   readonly run?: IntentRun | undefined;
   /** Lease, descriptor and the like: changed in the same step and found again together. */
   readonly state?: readonly RangeStateWrite[] | undefined;
@@ -118,6 +125,9 @@ export class Store {
   readonly #overlayBytesMax: number;
   /** How full the disk is, and what that means for writes. */
   readonly reserve: DiskReserve;
+
+  /** Of fewer writes, it is not worth it to make a run. */
+  readonly runWritesMin: number;
 
   readonly #ranges: Map<RangeId, RangeRecord>;
   readonly #intents: Intents;
@@ -173,7 +183,11 @@ export class Store {
       layers: () => this.#layers,
       flushed: this.#flushed,
     });
-    this.#intents = new Intents(backend, runtime.clock, options.intentBytesMax ?? 8 * 2 ** 20);
+    this.runWritesMin = options.runWritesMin ?? 64;
+    this.#intents = new Intents(backend, runtime.clock, {
+      bytesMax: options.intentBytesMax ?? 8 * 2 ** 20,
+      runCountMax: 2 * this.runWritesMin,
+    });
     this.blocks = new BlockScans(this.#reader, kept, this.#intents, this.changes);
   }
 
@@ -197,13 +211,21 @@ export class Store {
 
   /** For small batches; use `applySliced` for large ones. */
   apply(apply: Apply): void {
-    const { rangeId, appliedIndex, batch, intents, run, removed, state } = apply;
+    const { rangeId, appliedIndex, batch, runBatches, intents, run, removedRuns } = apply;
+    const { splitKey, state } = apply;
     this.#advance(rangeId, appliedIndex);
+    // In a layer of its own, a long run meets nothing.
+    if (runBatches?.some((each) => this.#activeLayer().isCrowded(each, sliceWrites)) === true) {
+      this.#setLayers([new OverlayLayer(), ...this.#layers]);
+    }
     const layer = this.#activeLayer();
     if (batch !== undefined) layer.add(rangeId, batch, 0, batch.writes.length);
+    if (runBatches !== undefined) for (const each of runBatches) layer.addRun(rangeId, each);
+    const { runs } = this.#intents;
+    if (removedRuns !== undefined) for (const each of removedRuns) runs.remove(each, layer);
     if (intents !== undefined) this.#applyIntents(layer, intents);
     if (run !== undefined) this.#applyRun(layer, run);
-    if (removed !== undefined) this.#applyRemoval(layer, removed);
+    if (splitKey !== undefined) runs.divideAt(keyString(splitKey), layer);
     if (state !== undefined) this.#applyState(layer, rangeId, state);
     layer.setApplied(rangeId, appliedIndex);
     this.#scheduleFlush(layer);
@@ -287,6 +309,16 @@ export class Store {
     reverse?: boolean,
   ): readonly Intent[] {
     return this.#intents.within(span, max, passedOver, reverse);
+  }
+
+  /** The intents of the span that are in runs, in key order. Nothing may be applied while they are walked. */
+  intentRunsIn(span: Span): Iterable<IntentRun> {
+    return this.#intents.runs.within(span);
+  }
+
+  /** The first of the other intents of the span. */
+  singleIntentsIn(span: Span, max: number): readonly Intent[] {
+    return this.#intents.singlesWithin(span, max);
   }
 
   /** False if the span certainly has no intents. */
@@ -377,6 +409,11 @@ export class Store {
     return this.#reader.hasVersionsIn(span);
   }
 
+  /** For keys in their order, 0 for each that surely has no version. */
+  mayHaveVersions(keys: readonly Uint8Array[]): Uint8Array {
+    return this.#reader.mayHaveVersions(keys);
+  }
+
   /** The time of the latest version in the span; zero when there is none. Looks at all of the span's keys. */
   newestIn(span: Span): Timestamp {
     return this.#reader.newestIn(span);
@@ -457,27 +494,20 @@ export class Store {
   }
 
   #applyRun(layer: OverlayLayer, run: IntentRun): void {
-    if (this.#intents.addRun(run)) {
-      layer.addRun(run);
+    const { span, count } = run.writes;
+    if (this.#intents.within(span, 1).length === 0) {
+      this.#intents.runs.add(run, layer);
       return;
     }
-    const writes = Array.from({ length: run.count }, (_, index): IntentWrite => {
-      const intent = run.at(index);
+    const writes = Array.from({ length: count }, (_, index): IntentWrite => {
+      const intent = intentOf(run, index);
       return { key: intent.key, intent };
     });
     this.#applyIntents(layer, writes);
   }
 
-  #applyRemoval(layer: OverlayLayer, removed: readonly Intent[]): void {
-    if (this.#intents.removeStored(removed)) layer.addRemoval(removed);
-    else {
-      const writes = removed.map((before) => ({ key: before.key, intent: undefined, before }));
-      this.#applyIntents(layer, writes);
-    }
-  }
-
   #applyIntents(layer: OverlayLayer, writes: readonly IntentWrite[]): void {
-    this.#intents.leaveRuns(writes, layer);
+    const { runs } = this.#intents;
     const free = this.#intents.freeNames(writes);
     for (const write of writes) {
       const name = keyString(write.key);
@@ -489,8 +519,12 @@ export class Store {
           equalBytes(before.transaction.id, write.intent.transaction.id),
         "a key has an intent of another transaction",
       );
-      const change = layer.setIntent(name, write, before);
-      this.#intents.set(name, write.intent, { before, change });
+      const isInRun = before !== undefined && runs.at(name) !== undefined;
+      if (isInRun) runs.remove({ first: name, last: name }, layer);
+      if (isInRun && write.intent === undefined) continue;
+      const single = isInRun ? undefined : before;
+      const change = layer.setIntent(name, write, single);
+      this.#intents.set(name, write.intent, { before: single, change });
     }
   }
 
@@ -555,8 +589,7 @@ export class Store {
 
   async #flushLayer(layer: OverlayLayer): Promise<void> {
     await this.#flusher.write(layer);
-    for (const removed of layer.removals) this.#intents.flushedRemoval(removed);
-    for (const run of layer.runs) await this.#intents.flushedRun(run);
+    this.#intents.runs.flushed(layer.intentRuns);
     await this.#intents.flushed(layer.intents);
     this.#setLayers(this.#layers.filter((other) => other !== layer));
     for (const handler of this.#flushHandlers) handler([...layer.applied.keys()]);

@@ -79,6 +79,60 @@ export function encodeNewest(
   return bytes;
 }
 
+/** Makes rows of `newest` for versions with one timestamp and tag, all in one piece of memory. */
+export class NewestRows {
+  readonly #bytes: Buffer;
+  readonly #view: DataView<ArrayBufferLike>;
+  readonly #high: number;
+  readonly #low: number;
+  /** The tag, in two halves. */
+  readonly #tag: readonly [number, number];
+  readonly #hasChecksums: boolean;
+  #end = 0;
+
+  /** There is room for so many versions whose values have so many bytes together. */
+  constructor(
+    { timestamp, tag }: Omit<StoredVersion, "value">,
+    { count, encodedBytes }: { readonly count: number; readonly encodedBytes: number },
+    format: StorageFormat,
+  ) {
+    this.#bytes = Buffer.allocUnsafeSlow(
+      encodedBytes + count * (newestHeaderBytes + checksumBytes),
+    );
+    this.#view = new DataView(this.#bytes.buffer);
+    this.#high = timestampHigh(timestamp);
+    this.#low = timestampLow(timestamp);
+    const halves = Buffer.from(tag);
+    this.#tag = [halves.readInt32BE(0), halves.readInt32BE(4)];
+    this.#hasChecksums = format > 1;
+  }
+
+  /** Like encodeNewest. */
+  encode(key: Uint8Array, value: Uint8Array | undefined): Uint8Array {
+    const bytes = this.#bytes;
+    const view = this.#view;
+    const start = this.#end;
+    view.setUint32(start, this.#high);
+    view.setUint32(start + 4, this.#low);
+    view.setInt32(start + timestampBytes, this.#tag[0]);
+    view.setInt32(start + timestampBytes + 4, this.#tag[1]);
+    let end = start + newestHeaderBytes;
+    bytes[end - 1] =
+      (value === undefined ? tombstoneFlag : 0) | (this.#hasChecksums ? checksumFlags : 0);
+    if (value !== undefined) {
+      bytes.set(value, end);
+      end += value.length;
+    }
+    if (this.#hasChecksums) {
+      const seed = seedOf(key, this.#high) ^ this.#low;
+      view.setUint32(end, xxh32(bytes, start + timestampBytes, end, seed), true);
+      end += checksumBytes;
+    }
+    this.#end = end;
+    return new Uint8Array(view.buffer, start, end - start);
+  }
+}
+
 /** Copied, or summed up, in one go. */
 const sliceBytes = 256 * 1024;
 

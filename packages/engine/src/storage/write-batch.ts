@@ -1,6 +1,7 @@
 import { ByteReader } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
 import type { Timestamp } from "#base/hlc.ts";
+import { WriteRun } from "./write-run.ts";
 
 /** Names the transaction that wrote a version: 8 bytes, so that a commit that is tried again finds itself. */
 export type TransactionTag = Uint8Array;
@@ -21,6 +22,11 @@ export interface WriteBatch {
   readonly timestamp: Timestamp;
   readonly tag: TransactionTag;
   readonly writes: readonly KeyWrite[];
+}
+
+/** A batch whose writes are still in the bytes of their log entry. */
+export interface RunBatch extends Omit<WriteBatch, "writes"> {
+  readonly writes: WriteRun;
 }
 
 const formatVersion = 1;
@@ -51,7 +57,7 @@ export function beginWriteBatch(batch: WriteBatch, roomBefore = 0): ByteWriter {
     .varint(batch.writes.length);
 }
 
-function appendWrites(writer: ByteWriter, writes: readonly KeyWrite[]): void {
+export function appendWrites(writer: ByteWriter, writes: readonly KeyWrite[]): void {
   for (const { key, value } of writes) {
     writer.bytes(key);
     if (value === undefined) writer.varint(0);
@@ -81,6 +87,16 @@ export function* appendInSlices(
     }
     if (++count % sliceWrites === 0) yield;
   }
+}
+
+/** Undefined if the batch has fewer writes, or they make no run. Throws MalformedBytes. */
+export function decodeRunBatch(bytes: Uint8Array, writesMin: number): RunBatch | undefined {
+  const reader = new ByteReader(bytes, 1 + 8 + transactionTagBytes);
+  const count = reader.varint();
+  const writes = count < writesMin ? undefined : WriteRun.read(reader.raw(reader.remaining), count);
+  if (writes === undefined) return undefined;
+  const head = new ByteReader(bytes, 1);
+  return { timestamp: head.timestamp(), tag: head.raw(transactionTagBytes), writes };
 }
 
 /** Keys and values are views into the input. Throws MalformedBytes. */

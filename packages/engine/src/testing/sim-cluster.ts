@@ -327,6 +327,8 @@ export class SimCluster {
       log,
       // So few that some are in the table only.
       intentBytesMax: 1_000,
+      // Small transactions make runs, too, and replicas differ in how they keep the same intents.
+      runWritesMin: [64, 1, 2, 1][nodeId % 4] ?? 64,
     });
     const hlc = await HlcClock.open(runtime, state);
     const calls = new Calls(runtime, endpoint);

@@ -7,6 +7,16 @@ const blockBytes = 1024 * 1024;
 const headBytes = 7;
 /** As many bytes as a number compares exactly. */
 const prefixBytes = 6;
+/** Four such digits make a prefix, and the places that one pass writes to stay in the processor's cache. */
+const digitValues = 4_096;
+/** Entries that one step of such a pass moves. */
+const digitStepLength = 50_000;
+
+/** Numbers of entries, each with its prefix. */
+interface Prefixed {
+  readonly prefixes: Float64Array;
+  readonly numbers: Uint32Array;
+}
 
 /**
  * Takes index entries in the order of their rows, and gives them in their own. They lie in a few large buffers, since as
@@ -52,21 +62,38 @@ export class EntrySorter {
     this.#commonLength = this.#commonWith(key);
   }
 
-  /** The entries' numbers in the order of their keys. */
-  *sort(): Steps<readonly number[]> {
+  /** The entries' numbers in the order of their keys: by the digits of their prefixes, and then those with the same. */
+  *sort(): Steps<Uint32Array> {
     const { count } = this;
     const prefixes = new Float64Array(count);
-    const order: number[] = [];
+    const numbers = new Uint32Array(count);
     for (let entry = 0; entry < count; entry++) {
       prefixes[entry] = this.#prefixOf(entry);
-      order.push(entry);
+      numbers[entry] = entry;
       if (entry % stepLength === 0) yield;
     }
-    return yield* sortSteps(
-      order,
-      (one, other) =>
-        (prefixes[one] ?? 0) - (prefixes[other] ?? 0) || this.#compareKeys(one, other),
-    );
+    let sorted: Prefixed = { prefixes, numbers };
+    let spare: Prefixed = { prefixes: new Float64Array(count), numbers: new Uint32Array(count) };
+    for (let scale = 1; scale < 256 ** prefixBytes; scale *= digitValues) {
+      yield* sortByDigit(sorted, spare, scale);
+      [sorted, spare] = [spare, sorted];
+    }
+    yield* this.#sortTies(sorted);
+    return sorted.numbers;
+  }
+
+  *#sortTies({ prefixes, numbers }: Prefixed): Steps<void> {
+    const compare = (one: number, other: number) => this.#compareKeys(one, other);
+    let stepEnd = stepLength;
+    for (let from = 0, to = 1; from < numbers.length; from = to++) {
+      while (prefixes[to] === prefixes[from]) to++;
+      if (to - from > stepLength) {
+        numbers.set(yield* sortSteps([...numbers.subarray(from, to)], compare), from);
+      } else if (to - from > 1) numbers.subarray(from, to).sort(compare);
+      if (to < stepEnd) continue;
+      stepEnd = to + stepLength;
+      yield;
+    }
   }
 
   /** A view of the entry with this number. */
@@ -115,5 +142,51 @@ export class EntrySorter {
     const a = this.#find(one);
     const b = this.#find(other);
     return a.block.compare(b.block, b.start, b.keyEnd, a.start, a.keyEnd);
+  }
+}
+
+/** One stable pass of a radix sort, by the digit that counts `scale` times. */
+function* sortByDigit(source: Prefixed, target: Prefixed, scale: number): Steps<void> {
+  const { length } = source.numbers;
+  const starts = new Uint32Array(digitValues);
+  for (let from = 0; from < length; from += digitStepLength) {
+    countDigits(source.prefixes.subarray(from, from + digitStepLength), scale, starts);
+    yield;
+  }
+  let start = 0;
+  for (const [digit, count] of starts.entries()) {
+    starts[digit] = start;
+    start += count;
+  }
+  for (let from = 0; from < length; from += digitStepLength) {
+    const to = from + digitStepLength;
+    const part = {
+      prefixes: source.prefixes.subarray(from, to),
+      numbers: source.numbers.subarray(from, to),
+    };
+    moveByDigit(part, target, scale, starts);
+    yield;
+  }
+}
+
+function digitOf(prefix: number, scale: number): number {
+  return (prefix / scale) & (digitValues - 1);
+}
+
+function countDigits(prefixes: Float64Array, scale: number, counts: Uint32Array): void {
+  for (let at = 0; at < prefixes.length; at++) {
+    const digit = digitOf(prefixes[at] ?? 0, scale);
+    counts[digit] = (counts[digit] ?? 0) + 1;
+  }
+}
+
+function moveByDigit(source: Prefixed, target: Prefixed, scale: number, starts: Uint32Array): void {
+  for (let at = 0; at < source.numbers.length; at++) {
+    const prefix = source.prefixes[at] ?? 0;
+    const digit = digitOf(prefix, scale);
+    const place = starts[digit] ?? 0;
+    starts[digit] = place + 1;
+    target.prefixes[place] = prefix;
+    target.numbers[place] = source.numbers[at] ?? 0;
   }
 }

@@ -262,10 +262,7 @@ class IndexBuild {
 }
 
 /** The entries in the order of their keys, in parts that each make one request. */
-function* requestsOf(
-  entries: EntrySorter,
-  order: readonly number[],
-): Generator<readonly StoredEntry[]> {
+function* requestsOf(entries: EntrySorter, order: Uint32Array): Generator<readonly StoredEntry[]> {
   let request: StoredEntry[] = [];
   let bytes = 0;
   for (const number of order) {

@@ -1,0 +1,248 @@
+import { assert } from "#base/assert.ts";
+import { compareBytes, equalBytes, keyAfter } from "#base/bytes.ts";
+import { isBefore, type Timestamp } from "#base/hlc.ts";
+import type { Span } from "#base/ids.ts";
+import { isSystemKey } from "#base/keys.ts";
+import type { Cancellation } from "#runtime/calls.ts";
+import type { Intent, TransactionId } from "#storage/intent.ts";
+import { transactionTagBytes } from "#storage/write-batch.ts";
+import type { QuietSpans } from "./quiet-spans.ts";
+import type { RangeRefusal, RangeResponse, ResolveRequest } from "./range-requests.ts";
+import type { ServedRange } from "./served-range.ts";
+import { ownIntent } from "./evaluate.ts";
+import { intentsPerCommand, writeTransactionCommand } from "./transaction-command.ts";
+import { underLatch } from "./under-latch.ts";
+
+/** Intents that are read in one go while those of one command are looked for. */
+const intentsPerLook = 50;
+/** A command that resolves them takes about so many of their bytes. */
+const bytesPerCommand = 1024 * 1024;
+/** In runs they cost next to nothing, but a replica that got them by a snapshot has them one by one. */
+const intentsPerSpanCommand = 2 * intentsPerCommand;
+/** How long one request resolves intents. The caller asks again for the rest, at its own pace. */
+const resolveMsMax = 100;
+/** Runs become versions much faster than these are flushed. Above this, the next command waits for the flush. */
+const unflushedBytesMax = 8 * 2 ** 20;
+const flushWaitMs = 5;
+
+/** A request under way. */
+interface Resolving extends Pick<ResolveRequest, "transactionId" | "outcome"> {
+  readonly refuse: () => RangeRefusal | undefined;
+  readonly signal: Cancellation | undefined;
+}
+
+/** What came of one command, and what is left of its span. */
+interface Step {
+  readonly failure: RangeResponse | undefined;
+  readonly rest: Span | undefined;
+}
+
+interface FoundRuns {
+  readonly end: Uint8Array;
+  /** Of intents. */
+  readonly count: number;
+  readonly label: string;
+}
+
+const resolved: RangeResponse = { kind: "resolved", rest: [] };
+
+/** Turns the intents of decided transactions into versions, or removes them. */
+export class ServingResolves {
+  readonly #range: ServedRange;
+  readonly #promises: QuietSpans;
+
+  constructor(range: ServedRange, promises: QuietSpans) {
+    this.#range = range;
+    this.#promises = promises;
+  }
+
+  /** Resolves in slices. Each is one log entry and waits for requests on its keys. Stops after some time. */
+  async resolve(request: ResolveRequest, signal: Cancellation | undefined): Promise<RangeResponse> {
+    const range = this.#range;
+    const { transactionId, outcome, spans } = request;
+    const { hlc } = range.node;
+    if (outcome.kind === "committed" && !hlc.receive(outcome.timestamp)) {
+      return { kind: "busy", reason: "clock" };
+    }
+    const refuse = (): RangeRefusal | undefined => {
+      const refusal = range.refusal(hlc.now());
+      if (refusal !== undefined) return refusal;
+      return spans.every((span) => range.holdsSpan(span)) ? undefined : range.mismatch(spans);
+    };
+    const early = refuse();
+    if (early !== undefined) return early;
+    range.finished.finished(transactionId, outcome);
+    if (spans.length === 0) return { kind: "finished" };
+    const { clearing } = range.node.memory;
+    const resolving = { transactionId, outcome, refuse, signal };
+    const answer = await clearing.shared(() => this.#resolveSpans(resolving, spans));
+    // An aborted transaction may be about to retry, with another id and the same locks.
+    if (answer.kind === "resolved" && answer.rest.length === 0 && outcome.kind === "committed") {
+      range.unlock(transactionId, range.replica.descriptor?.span);
+    }
+    return answer;
+  }
+
+  async #resolveSpans(resolving: Resolving, spans: readonly Span[]): Promise<RangeResponse> {
+    const { clock } = this.#range.node.runtime;
+    const untilMs = clock.monotonicMs() + resolveMsMax;
+    for (const [at, span] of spans.entries()) {
+      let left: Span | undefined = span;
+      while (left !== undefined) {
+        const startMs = clock.monotonicMs();
+        if (startMs > untilMs) return { kind: "resolved", rest: [left, ...spans.slice(at + 1)] };
+        const runs = this.#findRuns(left, resolving.transactionId);
+        const { failure, rest }: Step = await (runs === undefined
+          ? this.#resolveKeys(resolving, left)
+          : this.#resolveRuns(resolving, left, runs));
+        if (failure !== undefined) return failure;
+        left = rest;
+        // A request that waits to write one of a few intents' keys is served by the first entry.
+        if (left !== undefined) await this.#pause(startMs, untilMs);
+      }
+    }
+    return resolved;
+  }
+
+  /** Undefined unless the span begins with runs of the transaction, among which there are no other intents. */
+  #findRuns(left: Span, id: TransactionId): FoundRuns | undefined {
+    const { store, knobs } = this.#range.node;
+    // Promises are about single keys of the system.
+    if (knobs.clusterVersion < 4 || isSystemKey(left.start)) return undefined;
+    let found: FoundRuns | undefined;
+    let singles: readonly Intent[] | undefined;
+    let bytes = 0;
+    for (const { transaction, writes } of store.intentRunsIn(left)) {
+      const end = keyAfter(writes.keyAt(writes.count - 1));
+      singles ??= store.singleIntentsIn(left, 1);
+      if (singles.some(({ key }) => compareBytes(key, end) < 0)) break;
+      if (!equalBytes(transaction.id, id)) break;
+      found = { end, label: transaction.label, count: (found?.count ?? 0) + writes.count };
+      bytes += writes.bytes;
+      if (found.count >= intentsPerSpanCommand || bytes >= bytesPerCommand) break;
+    }
+    return found;
+  }
+
+  async #resolveRuns(resolving: Resolving, left: Span, runs: FoundRuns): Promise<Step> {
+    const range = this.#range;
+    const { transactionId, outcome, refuse, signal } = resolving;
+    const span = { start: left.start, end: runs.end };
+    const command = { kind: "resolveSpan", transactionId, outcome, span } as const;
+    const keys = { writeSpans: [span] };
+    const answer = await underLatch(range, { keys, refuse, signal }, async () => {
+      this.#noteWritten(resolving, runs);
+      const failure = await range.propose((place) =>
+        writeTransactionCommand({ ...command, ...place }),
+      );
+      return failure ?? resolved;
+    });
+    const isAll = left.end !== undefined && equalBytes(runs.end, left.end);
+    const rest = isAll ? undefined : { start: runs.end, end: left.end };
+    return { failure: answer.kind === "resolved" ? undefined : answer, rest };
+  }
+
+  async #resolveKeys(resolving: Resolving, left: Span): Promise<Step> {
+    const range = this.#range;
+    const { store, runtime } = range.node;
+    const { transactionId, refuse, signal } = resolving;
+    const { intents, rest } = this.#ownIntents(left, transactionId);
+    if (intents.length === 0) {
+      // There may be many intents of other transactions in between.
+      if (rest !== undefined) await runtime.clock.yield();
+      return { failure: undefined, rest };
+    }
+    const keys = { writeKeys: intents.map(({ key }) => key) };
+    const answer = await underLatch(range, { keys, refuse, signal }, (_, hasWaited) => {
+      // Another request may have resolved them during the wait.
+      const present = hasWaited
+        ? intents.flatMap(({ key }) => ownIntent(store, key, transactionId) ?? [])
+        : intents;
+      return this.#resolveUnderLatch(resolving, present);
+    });
+    return { failure: answer.kind === "resolved" ? undefined : answer, rest };
+  }
+
+  async #resolveUnderLatch(
+    resolving: Resolving,
+    intents: readonly Intent[],
+  ): Promise<RangeResponse> {
+    const [first] = intents;
+    if (first === undefined) return resolved;
+    const { transactionId, outcome } = resolving;
+    if (outcome.kind === "committed") {
+      this.#expectAbove(intents, outcome.timestamp);
+      this.#promises.written(intents, outcome.timestamp);
+    }
+    this.#noteWritten(resolving, { count: intents.length, label: first.transaction.label });
+    const keys = intents.map(({ key }) => key);
+    const command = { kind: "resolve", transactionId, outcome, keys } as const;
+    const failure = await this.#range.propose((place) =>
+      writeTransactionCommand({ ...command, ...place }),
+    );
+    return failure ?? resolved;
+  }
+
+  async #pause(startMs: number, untilMs: number): Promise<void> {
+    const { memory, runtime, store } = this.#range.node;
+    const { clock } = runtime;
+    while (store.unflushedBytes > unflushedBytesMax && clock.monotonicMs() <= untilMs) {
+      await clock.sleep(flushWaitMs);
+    }
+    const nowMs = clock.monotonicMs();
+    const pauseMs = memory.clearing.pauseMs(nowMs - startMs, nowMs);
+    if (pauseMs > 0) await clock.sleep(pauseMs);
+  }
+
+  /**
+   * The transaction's intents in the span, as many as one command may carry, or as can be searched in one go.
+   */
+  #ownIntents(
+    span: Span,
+    id: TransactionId,
+  ): { readonly intents: readonly Intent[]; readonly rest: Span | undefined } {
+    const { store } = this.#range.node;
+    const intents: Intent[] = [];
+    let rest: Span | undefined = span;
+    let bytes = 0;
+    for (let seen = 0; rest !== undefined && seen < intentsPerCommand && bytes < bytesPerCommand;) {
+      const some: readonly Intent[] = store.intentsIn(rest, intentsPerLook);
+      for (const intent of some) {
+        bytes += intent.value?.length ?? 0;
+        if (equalBytes(intent.transaction.id, id)) intents.push(intent);
+      }
+      seen += some.length;
+      const last = some.at(-1);
+      const isAll = some.length < intentsPerLook || last === undefined;
+      rest = isAll ? undefined : { start: keyAfter(last.key), end: rest.end };
+    }
+    return { intents, rest };
+  }
+
+  /**
+   * Every replica would detect this when it writes the version. It is better to stop before the command is in
+   * the log.
+   */
+  #expectAbove(intents: readonly Intent[], timestamp: Timestamp): void {
+    const { store } = this.#range.node;
+    for (const { key, timestamp: laidAt } of intents) {
+      if (isBefore(timestamp, laidAt)) continue;
+      assert(
+        !store.changes.hasNewer(key, timestamp),
+        "an intent would become a version below another",
+      );
+    }
+  }
+
+  #noteWritten(
+    { transactionId, outcome }: Resolving,
+    { count, label }: Omit<FoundRuns, "end">,
+  ): void {
+    if (outcome.kind === "aborted") return;
+    const range = this.#range;
+    const tag = transactionId.subarray(0, transactionTagBytes);
+    range.recent.remember(tag, { kind: "committed", timestamp: outcome.timestamp }, label);
+    range.count("writes");
+    range.count("rowsWritten", count);
+  }
+}

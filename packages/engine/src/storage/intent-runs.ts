@@ -1,0 +1,278 @@
+import { assert } from "#base/assert.ts";
+import { ByteReader, MalformedBytes } from "#base/byte-reader.ts";
+import { ByteWriter } from "#base/byte-writer.ts";
+import { keyString } from "#base/bytes.ts";
+import type { Span } from "#base/ids.ts";
+import { OrderedMap } from "#base/ordered-map.ts";
+import {
+  encodeIntentHead,
+  isAmong,
+  readIntentHead,
+  transactionOfRow,
+  type Intent,
+  type TransactionId,
+} from "./intent.ts";
+import { IntentHulls } from "./intent-hulls.ts";
+import type { OrderedReader } from "./ordered-store.ts";
+import { nameAfter, WriteRun } from "./write-run.ts";
+
+/** Intents that were laid together. */
+export interface IntentRun extends Pick<Intent, "timestamp" | "transaction"> {
+  readonly writes: WriteRun;
+}
+
+/** The change to a row of the `run` table; undefined removes it. */
+export interface RunChange {
+  readonly name: string;
+  readonly run: IntentRun | undefined;
+}
+
+/** Keeps changes until they are flushed. */
+export interface RunChanges {
+  setRun(change: RunChange): void;
+}
+
+/** A row is read to find one of its intents, and written again when one of them goes. */
+const rowBytesMax = 7_000;
+
+export function intentOf({ writes, timestamp, transaction }: IntentRun, index: number): Intent {
+  return { key: writes.keyAt(index), value: writes.valueAt(index), timestamp, transaction };
+}
+
+/** A row of the `run` table, under the run's last key: the head as in `lock`, the number of writes (varint), and these. */
+export function encodeIntentRun(run: IntentRun): Uint8Array {
+  const head = encodeIntentHead(run);
+  const { count, encoded } = run.writes;
+  return new ByteWriter(head.length + encoded.length + 16)
+    .raw(head)
+    .varint(count)
+    .raw(encoded)
+    .view();
+}
+
+/** Copies the row. Throws MalformedBytes. */
+export function decodeIntentRun(row: Uint8Array): IntentRun {
+  const reader = new ByteReader(Buffer.from(row));
+  const { timestamp, transaction } = readIntentHead(reader);
+  const count = reader.varint();
+  const writes = WriteRun.read(reader.raw(reader.remaining), count);
+  if (writes === undefined) throw new MalformedBytes("a run of intents is out of order");
+  return { timestamp, transaction, writes };
+}
+
+/**
+ * The intents of loads, by the hundred: what the `run` table and the unflushed changes to it add up to. To lay such a run,
+ * or to remove it, is one write.
+ *
+ * - No run has a key between the first and the last one of another. So the first run that ends at or behind a key is the only
+ *   one that may have it.
+ * - A run lies within one range: a split divides it. So a snapshot replaces whole runs.
+ * - Replicas may divide the same intents into other runs, or have them one by one.
+ */
+export class IntentRuns {
+  readonly #reader: OrderedReader;
+  readonly #countMax: number;
+  readonly #hulls = new IntentHulls();
+  /** By the name of the last key. They go before the table. */
+  #changes = new OrderedMap<RunChange>();
+  /** The run that was found last. Keys are mostly asked for in their order. */
+  #recent: IntentRun | undefined;
+
+  /** `countMax`: intents in one run. */
+  constructor(reader: OrderedReader, countMax: number) {
+    this.#reader = reader;
+    this.#countMax = countMax;
+  }
+
+  /** Of intents. */
+  get count(): number {
+    return this.#hulls.count;
+  }
+
+  at(name: string): Intent | undefined {
+    const run = this.#around(name);
+    const index = run === undefined ? -1 : run.writes.indexOf(name);
+    return run === undefined || index === -1 ? undefined : intentOf(run, index);
+  }
+
+  /** False when the span surely has none. */
+  mayHaveSome(span: Span): boolean {
+    return this.#hulls.placeIn(span, []) !== undefined;
+  }
+
+  /** What the runs have of the span, in key order or against it. Nothing may change while they are walked. */
+  *within(
+    span: Span,
+    passedOver: readonly TransactionId[] = [],
+    reverse = false,
+  ): Generator<IntentRun, undefined> {
+    const place = this.#hulls.placeIn(span, passedOver);
+    if (place?.end === undefined) return;
+    const start = keyString(place.start);
+    const end = keyString(place.end);
+    let run = reverse ? this.#before(end, start, passedOver) : this.#from(start, end, passedOver);
+    while (run !== undefined && run.writes.first < end && run.writes.last >= start) {
+      const { writes } = run;
+      const part = writes.slice(writes.from(start), writes.from(end));
+      if (part !== undefined) yield part === writes ? run : { ...run, writes: part };
+      run = reverse
+        ? this.#lastBelow(writes.first, start, passedOver)
+        : this.#from(nameAfter(writes.last), end, passedOver);
+    }
+  }
+
+  /** No run may have a key from the first of these to the last. */
+  add(run: IntentRun, changes: RunChanges): void {
+    this.divideAt(run.writes.first, changes);
+    for (const writes of run.writes.parts(this.#countMax, rowBytesMax)) {
+      this.#put({ ...run, writes }, changes);
+    }
+    this.#hulls.enter(run.transaction.id, run.writes);
+  }
+
+  /** Removes what the runs have from one key to another. */
+  remove(
+    { first, last }: { readonly first: string; readonly last: string },
+    changes: RunChanges,
+  ): void {
+    if (this.count === 0) return;
+    const end = nameAfter(last);
+    for (let from = first; from < end;) {
+      const run = this.#from(from, end, []);
+      if (run === undefined || run.writes.first >= end) return;
+      const { writes } = run;
+      const [start, stop] = [writes.from(first), writes.from(end)];
+      if (start < stop) this.#cut(run, { from: start, to: stop }, changes);
+      from = nameAfter(writes.last);
+    }
+  }
+
+  /** Afterwards no run has keys both below this one and from it on. */
+  divideAt(name: string, changes: RunChanges): void {
+    const run = this.#around(name);
+    const index = run?.writes.from(name) ?? 0;
+    if (run !== undefined && index > 0) this.#cut(run, { from: index, to: index }, changes);
+  }
+
+  /** The table has these changes now. */
+  flushed(changes: Iterable<RunChange>): void {
+    if (this.#changes.size === 0) return;
+    const done = new Set(changes);
+    const left = new OrderedMap<RunChange>();
+    for (const [name, change] of this.#changes.entries()) {
+      if (!done.has(change)) left.set(name, change);
+    }
+    this.#changes = left;
+  }
+
+  /** The table has this row, which was not known. */
+  load(row: Uint8Array): void {
+    const { transaction, writes } = decodeIntentRun(row);
+    this.#hulls.enter(transaction.id, writes);
+  }
+
+  /** This row of a range that is replaced is about to go from the table. */
+  forget(row: Uint8Array, { start }: Span): void {
+    const { transaction, writes } = decodeIntentRun(row);
+    assert(writes.first >= keyString(start), "a run of intents lies in two ranges");
+    this.#hulls.leave(transaction.id, writes.count);
+  }
+
+  /** Call it when rows have gone from the table. */
+  forgetRecent(): void {
+    this.#recent = undefined;
+  }
+
+  /** Puts what lies before and behind [from, to) in the run's place. */
+  #cut(
+    run: IntentRun,
+    { from, to }: { readonly from: number; readonly to: number },
+    changes: RunChanges,
+  ): void {
+    const [before, behind] = [run.writes.slice(0, from), run.writes.slice(to)];
+    if (before !== undefined) this.#put({ ...run, writes: before }, changes);
+    if (behind !== undefined) this.#put({ ...run, writes: behind }, changes);
+    else this.#change({ name: run.writes.last, run: undefined }, changes);
+    this.#hulls.leave(run.transaction.id, to - from);
+  }
+
+  #put(run: IntentRun, changes: RunChanges): void {
+    this.#change({ name: run.writes.last, run }, changes);
+  }
+
+  #change(change: RunChange, changes: RunChanges): void {
+    this.#recent = undefined;
+    this.#changes.set(change.name, change);
+    changes.setRun(change);
+  }
+
+  /** The run between whose first and last key this one lies. */
+  #around(name: string): IntentRun | undefined {
+    if (!this.#hulls.mayHave(name)) return undefined;
+    const run = this.#from(name, nameAfter(name), []);
+    return run !== undefined && run.writes.first <= name ? run : undefined;
+  }
+
+  /** The first run that ends at or behind the key. One that begins at `end` or later may be left out. */
+  #from(name: string, end: string, passedOver: readonly TransactionId[]): IntentRun | undefined {
+    const recent = this.#recent;
+    if (recent !== undefined && recent.writes.first <= name && name <= recent.writes.last) {
+      if (!isAmong(passedOver, recent.transaction.id)) return recent;
+    }
+    let found: IntentRun | undefined;
+    for (const cursor = this.#changes.from(name); found === undefined && cursor.next();) {
+      const { run } = cursor.value;
+      if (run === undefined) continue;
+      if (!isAmong(passedOver, run.transaction.id)) found = run;
+      else if (cursor.key >= end) break;
+    }
+    if (found === undefined || found.writes.first > name) {
+      const range = { start: bytesOf(name), end: found && bytesOf(found.writes.first) };
+      this.#reader.scan("run", range, (key, row) => {
+        const last = keyString(key);
+        if (this.#changes.has(last) || isAmong(passedOver, transactionOfRow(row)))
+          return last < end;
+        found = decodeIntentRun(row);
+        return false;
+      });
+    }
+    this.#recent = found ?? recent;
+    return found;
+  }
+
+  /** The last run that begins before the key. */
+  #before(end: string, start: string, passedOver: readonly TransactionId[]): IntentRun | undefined {
+    const run = this.#from(end, end, passedOver);
+    if (run !== undefined && run.writes.first < end) return run;
+    return this.#lastBelow(end, start, passedOver);
+  }
+
+  /** The last run that ends before the key, and not before `start`. */
+  #lastBelow(
+    name: string,
+    start: string,
+    passedOver: readonly TransactionId[],
+  ): IntentRun | undefined {
+    let found: IntentRun | undefined;
+    for (const cursor = this.#changes.before(name); found === undefined && cursor.previous();) {
+      const { run } = cursor.value;
+      if (cursor.key < start) break;
+      if (run !== undefined && !isAmong(passedOver, run.transaction.id)) found = run;
+    }
+    const from = found === undefined ? start : nameAfter(found.writes.last);
+    if (from >= name) return found;
+    const range = { start: bytesOf(from), end: bytesOf(name), reverse: true };
+    this.#reader.scan("run", range, (key, row) => {
+      if (this.#changes.has(keyString(key)) || isAmong(passedOver, transactionOfRow(row))) {
+        return true;
+      }
+      found = decodeIntentRun(row);
+      return false;
+    });
+    return found;
+  }
+}
+
+function bytesOf(name: string): Uint8Array {
+  return Buffer.from(name, "latin1");
+}

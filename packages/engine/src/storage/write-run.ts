@@ -1,0 +1,180 @@
+// oxlint-disable typescript/no-non-null-assertion -- every index is in bounds, and these loops see each row of a load
+import { ByteReader } from "#base/byte-reader.ts";
+import { keyAfter } from "#base/bytes.ts";
+import type { Span } from "#base/ids.ts";
+import { keyBytesMax } from "#base/keys.ts";
+import type { KeyWrite } from "./write-batch.ts";
+
+/** Numbers kept of each write: where its key begins and ends, and where its value begins (0 for a removal) and ends. */
+const placesEach = 4;
+
+/** Longer values gain nothing from a run, and have to be worked on in slices. */
+const valueBytesMax = 32 * 1024;
+
+/**
+ * Writes in key order, left in the bytes of their log entry. A load brings millions, and objects for each of them cost more
+ * than all else that a replica does with them. So an object is made of one only when it is asked for.
+ *
+ * - A run is never empty, and its keys ascend.
+ * - Keys are given and asked for by their names, as keyString makes them.
+ */
+export class WriteRun {
+  /** Each write is a key with its length, and a value with its length + 1, 0 for a removal. */
+  readonly #bytes: Buffer;
+  readonly #places: Uint32Array;
+  /** Where the first write begins. */
+  readonly #start: number;
+  readonly count: number;
+  readonly first: string;
+  readonly last: string;
+
+  private constructor(bytes: Buffer, places: Uint32Array, start: number) {
+    this.#bytes = bytes;
+    this.#places = places;
+    this.#start = start;
+    this.count = places.length / placesEach;
+    this.first = this.nameAt(0);
+    this.last = this.nameAt(this.count - 1);
+  }
+
+  /**
+   * Undefined if these are not the writes for a run: none, not in order, or with a long value. Throws MalformedBytes
+   * unless the bytes are so many writes.
+   */
+  static read(bytes: Uint8Array, count: number): WriteRun | undefined {
+    if (count === 0 || count > bytes.length) return undefined;
+    const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+    const reader = new ByteReader(buffer);
+    const places = new Uint32Array(count * placesEach);
+    for (let at = 0; at < places.length; at += placesEach) {
+      const keyLength = reader.varint();
+      places[at] = reader.offset;
+      reader.skip(keyLength);
+      places[at + 1] = reader.offset;
+      const length = reader.varint();
+      if (length > valueBytesMax || keyLength === 0 || keyLength > keyBytesMax) return undefined;
+      if (length > 0) {
+        places[at + 2] = reader.offset;
+        reader.skip(length - 1);
+      }
+      places[at + 3] = reader.offset;
+      if (at > 0 && !isAscending(buffer, places, at)) return undefined;
+    }
+    reader.expectEnd();
+    return new WriteRun(buffer, places, 0);
+  }
+
+  /** As `read` takes them. */
+  get encoded(): Buffer {
+    return this.#bytes.subarray(this.#start, this.#places.at(-1));
+  }
+
+  get encodedBytes(): number {
+    return this.#places.at(-1)! - this.#start;
+  }
+
+  /** What it takes in memory. */
+  get bytes(): number {
+    return this.encodedBytes + this.#places.byteLength;
+  }
+
+  /** From the first key to the last. */
+  get span(): Span {
+    return { start: this.keyAt(0), end: keyAfter(this.keyAt(this.count - 1)) };
+  }
+
+  nameAt(index: number): string {
+    const at = index * placesEach;
+    return this.#bytes.toString("latin1", this.#places[at], this.#places[at + 1]);
+  }
+
+  keyAt(index: number): Uint8Array {
+    const at = index * placesEach;
+    return this.#view(this.#places[at]!, this.#places[at + 1]!);
+  }
+
+  valueAt(index: number): Uint8Array | undefined {
+    const at = index * placesEach;
+    const start = this.#places[at + 2]!;
+    return start === 0 ? undefined : this.#view(start, this.#places[at + 3]!);
+  }
+
+  at(index: number): KeyWrite {
+    return { key: this.keyAt(index), value: this.valueAt(index) };
+  }
+
+  /** The first write whose key is at or above this one; `count` if there is none. */
+  from(name: string): number {
+    let low = 0;
+    let high = this.count;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.#compare(middle, name) < 0) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  /** -1 if the key is none of the run's. */
+  indexOf(name: string): number {
+    const index = this.from(name);
+    return index < this.count && this.#compare(index, name) === 0 ? index : -1;
+  }
+
+  /** The writes [from, to), which share the bytes; undefined if there are none. */
+  slice(from: number, to: number = this.count): WriteRun | undefined {
+    if (from >= to) return undefined;
+    if (from === 0 && to === this.count) return this;
+    const start = from === 0 ? this.#start : this.#places[from * placesEach - 1]!;
+    const places = this.#places.subarray(from * placesEach, to * placesEach);
+    return new WriteRun(this.#bytes, places, start);
+  }
+
+  /** Divides it into runs within these limits. The write that passes `bytesMax` is the last one of its part. */
+  *parts(countMax: number, bytesMax: number): IterableIterator<WriteRun> {
+    let from = 0;
+    let start = this.#start;
+    for (let to = 1; to <= this.count; to++) {
+      const end = this.#places[to * placesEach - 1]!;
+      if (to < this.count && to - from < countMax && end - start < bytesMax) continue;
+      yield this.slice(from, to)!;
+      from = to;
+      start = end;
+    }
+  }
+
+  #view(start: number, end: number): Uint8Array {
+    return this.#bytes.subarray(start, end);
+  }
+
+  #compare(index: number, name: string): number {
+    const bytes = this.#bytes;
+    const start = this.#places[index * placesEach]!;
+    const length = this.#places[index * placesEach + 1]! - start;
+    const shared = Math.min(length, name.length);
+    for (let at = 0; at < shared; at++) {
+      const difference = bytes[start + at]! - name.charCodeAt(at);
+      if (difference !== 0) return difference;
+    }
+    return length - name.length;
+  }
+}
+
+/** The name of the smallest key above this one. */
+export function nameAfter(name: string): string {
+  return `${name}\0`;
+}
+
+/** Whether the key at this place is above the one before it. */
+function isAscending(bytes: Buffer, places: Uint32Array, at: number): boolean {
+  const start = places[at]!;
+  const length = places[at + 1]! - start;
+  const startBefore = places[at - placesEach]!;
+  const lengthBefore = places[at - placesEach + 1]! - startBefore;
+  const shared = Math.min(length, lengthBefore);
+  for (let next = 0; next < shared; next++) {
+    const difference = bytes[start + next]! - bytes[startBefore + next]!;
+    if (difference !== 0) return difference > 0;
+  }
+  return length > lengthBefore;
+}
