@@ -1,4 +1,5 @@
 import { assert } from "./assert.ts";
+import { pooledBytesMax, pooledCopy } from "./bytes.ts";
 import type { Timestamp } from "./hlc.ts";
 import { pieceBytesMin, type Pieces } from "./pieces.ts";
 
@@ -13,6 +14,9 @@ const handedOverBytesMin = 256 * 1024;
 
 /** Up to this many bytes or characters, a loop beats the call out of JavaScript. */
 const shortLength = 24;
+
+/** Buffer takes a bigint apart with arithmetic, which makes several more of them. */
+const scratch = new DataView(new ArrayBuffer(8));
 
 /** A long byte string that stands between what was written before and after it. */
 interface Kept {
@@ -85,7 +89,9 @@ export class ByteWriter {
 
   i64(value: bigint): this {
     this.#reserve(8);
-    this.#length = this.#buffer.writeBigInt64BE(value, this.#length);
+    assert(BigInt.asIntN(64, value) === value, "an integer does not fit 64 bits");
+    scratch.setBigInt64(0, value);
+    for (let at = 0; at < 8; at++) this.#buffer[this.#length++] = scratch.getUint8(at);
     return this;
   }
 
@@ -112,7 +118,8 @@ export class ByteWriter {
     }
     assert(
       value >= 0 && value <= Number.MAX_SAFE_INTEGER && Number.isInteger(value),
-      `varint ${value} is not in [0, 2^53)`,
+      "varint % is not in [0, 2^53)",
+      value,
     );
     while (value > 0x7fffffff) {
       buffer[length++] = (value % 0x80) | 0x80;
@@ -239,6 +246,27 @@ export class ByteWriter {
     const copy = Buffer.allocUnsafeSlow(this.#length);
     this.#buffer.copy(copy, 0, 0, this.#length);
     return copy;
+  }
+
+  /**
+   * Like `finish`, and several times faster for few bytes. The result shares a few kilobytes of memory with others, and keeps
+   * them from being collected.
+   */
+  finishPooled(): Uint8Array {
+    const length = this.#length;
+    if (this.#keptBytes > 0 || length > pooledBytesMax) return this.finish();
+    return pooledCopy(this.#buffer, length);
+  }
+
+  /** Writes what was written here to the other. For few bytes, a view of them takes longer than that. */
+  copyTo(other: ByteWriter): void {
+    const length = this.#length;
+    if (length > shortLength || this.#keptBytes > 0) {
+      other.raw(this.view());
+      return;
+    }
+    other.#reserve(length);
+    for (let at = 0; at < length; at++) other.#buffer[other.#length++] = this.#buffer[at] ?? 0;
   }
 
   /** Returns what was written, without a copy unless long bytes were kept. Valid until the next write or reset. */

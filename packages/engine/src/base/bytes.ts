@@ -65,3 +65,13 @@ export function uuidFromHex(digits: string): string {
     digits.slice(20),
   ].join("-");
 }
+
+export const pooledBytesMax = 1024;
+
+/** A copy of the first bytes in Node's pool of small buffers. */
+export function pooledCopy(source: Uint8Array, length: number): Buffer {
+  const copy = Buffer.allocUnsafe(length);
+  if (length > 4 * shortBytes) copy.set(source.subarray(0, length));
+  else for (let at = 0; at < length; at++) copy[at] = source[at] ?? 0;
+  return copy;
+}

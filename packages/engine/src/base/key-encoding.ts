@@ -1,5 +1,6 @@
 import { assert } from "./assert.ts";
 import { MalformedBytes } from "./byte-reader.ts";
+import { pooledCopy } from "./bytes.ts";
 
 /**
  * Order-preserving encodings of key columns. Comparing two keys as bytes gives PostgreSQL's order of their
@@ -37,8 +38,6 @@ const numericNaN = 0x06;
 const intervalSpanBias = 1n << 95n;
 const microsPerDay = 86_400_000_000n;
 const daysPerMonth = 30n;
-
-const maxSafe = BigInt(Number.MAX_SAFE_INTEGER);
 
 /** An exact decimal, coefficient / 10^scale, or one of the special values. */
 export interface KeyDecimal {
@@ -90,7 +89,7 @@ export class KeyWriter {
 
   /** An integer in [0, 2^53) for ids: 1 byte below 240, otherwise a length byte and big-endian bytes. */
   id(value: number): this {
-    assert(value >= 0 && Number.isSafeInteger(value), `id ${value} is out of range`);
+    assert(value >= 0 && Number.isSafeInteger(value), "id % is out of range", value);
     this.#reserve(8);
     if (value < 0xf0) {
       this.#buffer[this.#length++] = value;
@@ -112,7 +111,7 @@ export class KeyWriter {
 
   /** int2, int4, date, oid: any safe integer. Same bytes as `int64` of the same value. */
   integer(value: number): this {
-    assert(Number.isSafeInteger(value), `key integer ${value} is not a safe integer`);
+    assert(Number.isSafeInteger(value), "key integer % is not a safe integer", value);
     this.#reserve(9);
     if (value >= 0) {
       if (value <= integerInlineMax) {
@@ -134,7 +133,8 @@ export class KeyWriter {
 
   /** int8, timestamps and times of day: any integer in [-2^63, 2^63). */
   int64(value: bigint): this {
-    if (value >= -maxSafe && value <= maxSafe) return this.integer(Number(value));
+    const near = Number(value);
+    if (Number.isSafeInteger(near)) return this.integer(near);
     this.#reserve(9);
     if (value > 0n) {
       const bytes = value >= 1n << 56n ? 8 : 7;
@@ -267,6 +267,11 @@ export class KeyWriter {
     if (length > shortBytes) buffer.copy(copy, 0, 0, length);
     else for (let at = 0; at < length; at++) copy[at] = buffer[at] ?? 0;
     return copy;
+  }
+
+  /** Like `finish`, see ByteWriter.finishPooled. */
+  finishPooled(): Uint8Array {
+    return pooledCopy(this.#buffer, this.#length);
   }
 
   /** The key without a copy: valid until the next call. */

@@ -221,7 +221,7 @@ class CommitAcrossRanges {
       }
       const isAnswer =
         answer.kind === "ended" || answer.kind === "expired" || answer.kind === "prewritten";
-      assert(isAnswer, `an end was answered with ${answer.kind}`);
+      assert(isAnswer, "an end was answered with %", answer.kind);
       return answer;
     }
   }

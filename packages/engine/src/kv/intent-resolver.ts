@@ -224,7 +224,7 @@ export class IntentResolver {
       const request = { kind: "push", transaction, waitMs, above } as const;
       const answer = await this.#router.execute(transaction.anchorKey, request, options);
       if (isMoved(answer)) continue;
-      assert(answer.kind === "pushed", `a push was answered with ${answer.kind}`);
+      assert(answer.kind === "pushed", "a push was answered with %", answer.kind);
       const { state } = answer;
       if (state.kind === "committed" || state.kind === "aborted") this.#remember(name, state);
       else if (waitMs >= pushWaitMs) this.#slow.set(name, true);
@@ -279,7 +279,7 @@ export class IntentResolver {
           const startMs = clock.monotonicMs();
           const answer = await this.#router.execute(start, request);
           if (isMoved(answer)) return answer;
-          assert(answer.kind === "resolved", `a resolve was answered with ${answer.kind}`);
+          assert(answer.kind === "resolved", "a resolve was answered with %", answer.kind);
           if (answer.rest.length === 0) return answer;
           left = answer.rest;
           await rest?.(clock.monotonicMs() - startMs);

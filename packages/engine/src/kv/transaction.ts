@@ -251,7 +251,7 @@ export class Transaction implements KvTransaction {
   }
 
   rollbackTo({ writes, locks }: KvSavepoint): void {
-    assert(this.#state === "open", `the transaction is ${this.#state}`);
+    assert(this.#state === "open", "the transaction is %", this.#state);
     this.#buffer.rollbackTo(writes);
     this.#locks?.rollbackTo(locks);
   }
@@ -355,7 +355,7 @@ export class Transaction implements KvTransaction {
   }
 
   #expectOpen(): void {
-    assert(this.#state === "open", `the transaction is ${this.#state}`);
+    assert(this.#state === "open", "the transaction is %", this.#state);
     this.#options.signal?.throwIfAborted();
   }
 

@@ -165,7 +165,7 @@ export class MessageWriter {
 
   /** Drops what was written after the mark. Nothing may have been taken since. */
   rewind(mark: number): void {
-    assert(mark >= 0 && mark <= this.pendingBytes, `mark ${mark} is not in the pending bytes`);
+    assert(mark >= 0 && mark <= this.pendingBytes, "mark % is not in the pending bytes", mark);
     this.#at = this.#start + mark;
     this.#lengthAt = -1;
   }

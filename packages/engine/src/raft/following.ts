@@ -88,8 +88,8 @@ function assertFollows({ previousIndex, previousTerm, entries }: AppendMessage):
   let index = previousIndex;
   let term = previousTerm;
   for (const entry of entries) {
-    assert(entry.index === index + 1, `entry ${entry.index} does not follow ${index}`);
-    assert(entry.term >= term, `term fell from ${term} to ${entry.term}`);
+    assert(entry.index === index + 1, "entry % does not follow %", entry.index, index);
+    assert(entry.term >= term, "term fell from % to %", term, entry.term);
     ({ index, term } = entry);
   }
 }

@@ -114,7 +114,7 @@ export class RaftLog {
 
   /** As in LogStorage, over the whole log. */
   entries(low: number, high: number, bytesMax: number): readonly Entry[] {
-    assert(low >= this.firstIndex && high <= this.lastIndex + 1, `no entries [${low}, ${high})`);
+    assert(low >= this.firstIndex && high <= this.lastIndex + 1, "no entries [%, %)", low, high);
     if (low >= high) return [];
     const tailStart = this.#stableIndex + 1;
     if (low >= tailStart) {
@@ -131,7 +131,7 @@ export class RaftLog {
 
   /** On a leader: appends an entry. */
   push(entry: Entry): void {
-    assert(entry.index === this.lastIndex + 1, `entry ${entry.index} leaves a gap`);
+    assert(entry.index === this.lastIndex + 1, "entry % leaves a gap", entry.index);
     this.#tail.push(entry);
   }
 
@@ -147,13 +147,13 @@ export class RaftLog {
   /** Moves the commit index forward. A stale, lower index is not an error. */
   commitTo(index: number): void {
     if (index <= this.#commitIndex) return;
-    assert(index <= this.lastIndex, `commit ${index} is past the last entry ${this.lastIndex}`);
+    assert(index <= this.lastIndex, "commit % is past the last entry %", index, this.lastIndex);
     this.#commitIndex = index;
   }
 
   /** Forgets everything for a snapshot that is ahead of what is committed here. */
   restore(snapshot: SnapshotMetadata): void {
-    assert(snapshot.index > this.#commitIndex, `snapshot ${snapshot.index} is behind the log`);
+    assert(snapshot.index > this.#commitIndex, "snapshot % is behind the log", snapshot.index);
     this.#pendingSnapshot = snapshot;
     this.#isSnapshotWritten = false;
     this.#tail = [];
@@ -169,7 +169,7 @@ export class RaftLog {
       this.lastIndex === 0 && this.#commitIndex === 0 && this.#pendingSnapshot === undefined,
       "a log that holds something is initialised",
     );
-    assert(this.#storage.lastIndex === index, `the log in storage does not begin behind ${index}`);
+    assert(this.#storage.lastIndex === index, "the log in storage does not begin behind %", index);
     this.#stableIndex = index;
     this.#writtenIndex = index;
     this.#commitIndex = index;
@@ -225,7 +225,7 @@ export class RaftLog {
     if (!this.hasCommittedToHandOut) return [];
     const high = Math.min(this.#commitIndex, this.#stableIndex) + 1;
     const entries = this.#storage.entries(this.#handedOutIndex + 1, high, bytesMax);
-    assert(entries.length > 0, `storage lost committed entry ${this.#handedOutIndex + 1}`);
+    assert(entries.length > 0, "storage lost committed entry %", this.#handedOutIndex + 1);
     this.#handedOutIndex += entries.length;
     return entries;
   }
@@ -233,7 +233,7 @@ export class RaftLog {
   applied(index: number): void {
     // A snapshot may have overtaken the entries that were being applied.
     if (index <= this.#appliedIndex) return;
-    assert(index <= this.#handedOutIndex, `entry ${index} was not handed out to be applied`);
+    assert(index <= this.#handedOutIndex, "entry % was not handed out to be applied", index);
     this.#appliedIndex = index;
   }
 
@@ -264,8 +264,8 @@ export class RaftLog {
   #replaceTail(entries: readonly Entry[]): void {
     const first = entries[0];
     assert(first !== undefined, "an empty tail replaces nothing");
-    assert(first.index > this.#commitIndex, `entry ${first.index} is committed and cannot change`);
-    assert(first.index <= this.lastIndex + 1, `entry ${first.index} leaves a gap`);
+    assert(first.index > this.#commitIndex, "entry % is committed and cannot change", first.index);
+    assert(first.index <= this.lastIndex + 1, "entry % leaves a gap", first.index);
     const kept = first.index - 1;
     if (kept < this.lastIndex) {
       if (kept < this.#stableIndex) {
@@ -282,7 +282,7 @@ export class RaftLog {
 
   #heldTerm(index: number): number {
     const term = this.term(index);
-    assert(term !== undefined, `no entry ${index} in the log`);
+    assert(term !== undefined, "no entry % in the log", index);
     return term;
   }
 }

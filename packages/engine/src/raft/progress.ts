@@ -104,7 +104,7 @@ export class Progress {
     if (this.state === "probe") {
       this.isProbeOut = true;
     } else {
-      assert(lastIndex >= this.next, `entries up to ${lastIndex} were sent before`);
+      assert(lastIndex >= this.next, "entries up to % were sent before", lastIndex);
       this.next = lastIndex + 1;
       this.#inFlight.add(lastIndex, bytes);
     }

@@ -74,7 +74,7 @@ export class RaftNode {
   /** Handles a message from a peer. Messages may be reordered, lost or repeated. */
   step(message: Message): void {
     const state = this.#state;
-    assert(message.to === state.self, `message for ${message.to} came to ${state.self}`);
+    assert(message.to === state.self, "message for % came to %", message.to, state.self);
     if (state.isQuiescent && endsQuiescence(state, message)) this.#stopQuiescence();
 
     if (message.kind === "relinquish") onRelinquish(state, message);
@@ -219,7 +219,7 @@ export class RaftNode {
 
   /** The append of this sequence, and all before it, are durable. */
   storageAppended(sequence: number): void {
-    assert(sequence <= this.#lastSequence, `append ${sequence} was never handed out`);
+    assert(sequence <= this.#lastSequence, "append % was never handed out", sequence);
     this.#durableSequence = Math.max(this.#durableSequence, sequence);
     const state = this.#state;
     state.log.written(sequence);
@@ -371,7 +371,7 @@ export class RaftNode {
       case "append":
       case "heartbeat":
       case "snapshot":
-        assert(!state.isLeader, `${message.from} leads term ${message.term}, and so do we`);
+        assert(!state.isLeader, "% leads term %, and so do we", message.from, message.term);
         if (message.kind === "append") onAppend(state, message);
         else if (message.kind === "heartbeat") onHeartbeat(state, message);
         else onSnapshot(state, message);

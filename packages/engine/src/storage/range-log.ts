@@ -75,7 +75,9 @@ export class RangeLog {
   entries(low: number, high: number, bytesMax: number): readonly LogEntry[] {
     assert(
       this.firstIndex <= low && low <= high && high <= this.lastIndex + 1,
-      `entries [${low}, ${high}) are not within [${this.firstIndex}, ${this.lastIndex}]`,
+      "entries [%, %) are not in the log",
+      low,
+      high,
     );
     const start = this.#head + low - this.firstIndex;
     const end = start + high - low;
@@ -96,7 +98,9 @@ export class RangeLog {
     if (first === undefined) return;
     assert(
       first.index >= this.firstIndex && first.index <= this.lastIndex + 1,
-      `append at ${first.index} leaves a gap after ${this.lastIndex}, or is below ${this.firstIndex}`,
+      "append at % is outside of the log, which ends at %",
+      first.index,
+      this.lastIndex,
     );
     this.#dropFrom(first.index);
     for (const entry of entries) {
@@ -110,7 +114,7 @@ export class RangeLog {
   truncate(index: number): void {
     if (index <= this.#truncated.index) return;
     const term = this.term(index);
-    assert(term !== undefined, `truncation at ${index} is beyond ${this.lastIndex}`);
+    assert(term !== undefined, "truncation at % is beyond %", index, this.lastIndex);
     const count = index - this.#truncated.index;
     for (let at = this.#head; at < this.#head + count; at++) {
       const entry = this.#entries[at];

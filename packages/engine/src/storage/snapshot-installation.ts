@@ -99,7 +99,7 @@ export async function runInstallation(
   let liveBytes = 0;
   for (let number = 0; number < chunkCount; number++) {
     const staged = backend.get("staging", stagedChunkKey(rangeId, number));
-    assert(staged !== undefined, `chunk ${number} of a snapshot is not staged`);
+    assert(staged !== undefined, "chunk % of a snapshot is not staged", number);
     const chunk = Buffer.from(staged);
     await backend.write((batch) => {
       readChunk(chunk, (table, key, value) => {

@@ -488,7 +488,9 @@ export class Store {
     }
     assert(
       appliedIndex > record.appliedIndex,
-      `entry ${appliedIndex} of range ${rangeId} applied after ${record.appliedIndex}`,
+      "entry % of range % is applied late",
+      appliedIndex,
+      rangeId,
     );
     record.appliedIndex = appliedIndex;
   }

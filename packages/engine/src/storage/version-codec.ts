@@ -346,7 +346,7 @@ export function groupedLength(keyBytes: number): number {
 
 /** The grouped form of the key, with room for the timestamp left behind it when asked for. */
 export function groupKey(key: Uint8Array, bytesAfter = 0): Buffer {
-  assert(key.length <= boundBytesMax, `key of ${key.length} bytes is longer than ${keyBytesMax}`);
+  assert(key.length <= boundBytesMax, "key of % bytes is longer than %", key.length, keyBytesMax);
   const grouped = Buffer.alloc(groupedLength(key.length) + bytesAfter);
   let to = 0;
   for (let from = 0; ; from += groupBytes) {

@@ -135,7 +135,7 @@ function compileOuter(depth: number, slot: number): Evaluator {
   return (_row, frame) => {
     let at: Frame | undefined = frame;
     for (let level = 1; level < depth && at !== undefined; level++) at = at.outer;
-    assert(at !== undefined, `no query ${depth} levels out`);
+    assert(at !== undefined, "no query % levels out", depth);
     return at.row[slot] ?? null;
   };
 }

@@ -50,7 +50,7 @@ export class LongValuesOperator implements Operator {
     let compiled = this.#compiled.get(at);
     if (compiled === undefined) {
       const expression = this.#rows.expressionAt(at);
-      assert(expression !== undefined, `no value and no expression at ${at}`);
+      assert(expression !== undefined, "no value and no expression at %", at);
       compiled = this.#compile(expression);
       this.#compiled.set(at, compiled);
     }

@@ -100,7 +100,7 @@ export class IndexCodec {
       }
       const slot = table.columns.findIndex((column) => column.id === id);
       const column = table.columns[slot];
-      assert(column !== undefined, `index ${index.name} has no column ${id}`);
+      assert(column !== undefined, "index % has no column %", index.name, id);
       const typeOid = column.type.oid;
       return { slot, id, typeOid, codec: datumOf(typeOid, at) };
     });
@@ -119,7 +119,7 @@ export class IndexCodec {
 
   /** The key that was written behind `start`, in its bucket. All columns must be there. */
   finish(writer: KeyWriter): Uint8Array {
-    const key = writer.finish();
+    const key = writer.finishPooled();
     if (this.buckets > 0) {
       setBucket(key, this.prefix.length, bucketOf(key, this.start.length, this.buckets));
     }
@@ -208,6 +208,7 @@ export class TableCodec {
   /** By index, what its entries have a copy of. */
   readonly #covered = new Map<number, readonly StoredColumn[]>();
   readonly #decoders = new Map<string, RowDecoder>();
+  #rowDecoder: RowDecoder | undefined;
 
   constructor(table: TableDescriptor) {
     this.table = table;
@@ -237,7 +238,7 @@ export class TableCodec {
   indexCodec(indexId: number): IndexCodec {
     if (indexId === this.primary.index.id) return this.primary;
     const codec = this.secondary.find((one) => one.index.id === indexId);
-    assert(codec !== undefined, `table ${this.table.name} has no index ${indexId}`);
+    assert(codec !== undefined, "table % has no index %", this.table.name, indexId);
     return codec;
   }
 
@@ -300,7 +301,7 @@ export class TableCodec {
         { hint: "Divide large values over several rows." },
       );
     }
-    return writer.finish();
+    return writer.finishPooled();
   }
 
   /**
@@ -366,7 +367,7 @@ export class TableCodec {
 
   storedColumn(columnId: number): StoredColumn {
     const column = this.#columns.find(({ id }) => id === columnId);
-    assert(column !== undefined, `table ${this.table.name} has no column ${columnId}`);
+    assert(column !== undefined, "table % has no column %", this.table.name, columnId);
     return column;
   }
 
@@ -383,7 +384,7 @@ export class TableCodec {
 
   /** A decoder of the whole table row. */
   get rowDecoder(): RowDecoder {
-    return this.decoder(this.table.columns.map((column) => column.id));
+    return (this.#rowDecoder ??= this.decoder(this.table.columns.map((column) => column.id)));
   }
 }
 
@@ -456,7 +457,7 @@ export class RowDecoder {
 
   #decodeValue(value: Uint8Array, row: Datum[]): void {
     const reader = new ByteReader(value, 1);
-    assert(value[0] === rowFormat, `row format ${value[0]} is unknown`);
+    assert(value[0] === rowFormat, "row format % is unknown", value[0]);
     let id = 0;
     while (id < this.#lastId && !reader.isAtEnd) {
       const tag = reader.varint();

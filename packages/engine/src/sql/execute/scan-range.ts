@@ -190,7 +190,7 @@ export class RangeMaker {
       if (values.includes(null)) continue;
       const start = this.#write(this.#codec.start, values).finish();
       const column = this.#codec.columns[values.length];
-      assert(column !== undefined, `index ${this.#codec.index.name} has a column for the array`);
+      assert(column !== undefined, "index % has a column for the array", this.#codec.index.name);
       for (let at = 0; at < items.length; at++) {
         if (at % stepLength === stepLength - 1) yield;
         const item = items[at] ?? null;
@@ -269,7 +269,7 @@ export class RangeMaker {
     const writer = this.#writer.reset(start);
     for (let at = 0; at < values.length; at++) {
       const column = this.#codec.columns[at];
-      assert(column !== undefined, `index ${this.#codec.index.name} has no key column ${at}`);
+      assert(column !== undefined, "index % has no key column %", this.#codec.index.name, at);
       writeKeyColumn(writer, column.codec, values[at] ?? null);
     }
     return writer;

@@ -176,7 +176,7 @@ function nested(typeOid: number): StoredDatum {
     }),
     write(writer, tag, datum) {
       codec.write(payload.reset(), datum);
-      writer.varint(tag + wire.bytes).bytes(payload.view());
+      payload.copyTo(writer.varint(tag + wire.bytes).varint(payload.length));
     },
     read: (reader) => codec.read(new ByteReader(reader.bytes())),
   };

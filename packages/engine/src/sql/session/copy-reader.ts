@@ -139,6 +139,7 @@ function codeOf(octal: string | undefined, hex: string | undefined): number | un
 
 function csvFields(line: string, format: CopyFormat): CopyFields {
   const { delimiter, quote, escape, nullText, forceNull, forceNotNull } = format;
+  if (forceNotNull.size === 0 && !line.includes(quote)) return plainFields(line, format);
   const fields: (string | null)[] = [];
   let text = "";
   let isQuoted = false;

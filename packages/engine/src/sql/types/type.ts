@@ -71,7 +71,7 @@ function findUserType(oid: number): SqlType | undefined {
 /** The type with this oid, which there must be. */
 export function getType(oid: number): SqlType {
   const type = findType(oid);
-  assert(type !== undefined, `there is no type ${oid}`);
+  assert(type !== undefined, "there is no type %", oid);
   return type;
 }
 

@@ -167,7 +167,7 @@ class TableBlockBuilder implements BlockBuilder {
 
   /** The form of a row is told in `stored-datum.ts`. */
   #addValue(bytes: Uint8Array, start: number, end: number): void {
-    assert(bytes[start] === rowFormat, `row format ${bytes[start]} is unknown`);
+    assert(bytes[start] === rowFormat, "row format % is unknown", bytes[start]);
     const lastId = this.#lastId;
     const targets = this.#targets;
     let at = start + 1;

@@ -66,7 +66,7 @@ export function requireDomainOf(
 ): void {
   const { id, isArray } = userTypeOf(domainOid) ?? { id: 0, isArray: false };
   const domain = snapshot.findTypeById(id);
-  assert(domain?.kind === "domain", `there is no domain ${domainOid}`);
+  assert(domain?.kind === "domain", "there is no domain %", domainOid);
   const domains = domainsBelow(snapshot, domain);
   const values = !isArray ? [datum] : datum instanceof SqlArray ? datum.items : [];
   for (const value of values) requireValue(snapshot, domain, domains, value, context);

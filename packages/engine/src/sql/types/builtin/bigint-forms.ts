@@ -34,13 +34,15 @@ export const bigintBinary: BinaryForm<bigint> = {
   write: int64Bytes,
 };
 
-/** Below it a value fits a varint of eight bytes. */
-export const smallMax = 2n ** 51n;
+/** Whether the value fits a varint of eight bytes. */
+export function isSmall(value: bigint | number): boolean {
+  return Math.abs(Number(value)) < 2 ** 51;
+}
 
 /** Zigzag plus one as a varint; 0 announces eight bytes. */
 export function writeBigint(writer: ByteWriter, value: bigint): void {
-  if (value < smallMax && value > -smallMax) {
-    const number = Number(value);
+  const number = Number(value);
+  if (isSmall(number)) {
     writer.varint(number >= 0 ? number * 2 + 1 : -number * 2);
   } else {
     writer.u8(0).i64(value);

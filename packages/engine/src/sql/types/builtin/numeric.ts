@@ -20,7 +20,7 @@ import { invalidSyntax } from "#sql/types/scalar-text.ts";
 import { defineType } from "#sql/types/sql-type.ts";
 import type { TypeModifier } from "#sql/types/sql-type.ts";
 import { numericTypmod, varlenaHeaderBytes } from "#sql/types/typmod-packing.ts";
-import { smallBigint, smallMax, writeBigint } from "./bigint-forms.ts";
+import { smallBigint, isSmall, writeBigint } from "./bigint-forms.ts";
 
 const signs = {
   positive: 0x0000,
@@ -129,7 +129,7 @@ export function storeNumeric(writer: ByteWriter, value: Numeric): void {
       break;
   }
   const { coefficient } = value;
-  if (coefficient < smallMax && coefficient > -smallMax) {
+  if (isSmall(coefficient)) {
     writeBigint(writer, coefficient);
     return;
   }
