@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { ByteWriter } from "#base/byte-writer.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import { SimClock } from "#runtime/sim/sim-clock.ts";
 import { SimDisk } from "#runtime/sim/sim-disk.ts";
@@ -9,6 +10,8 @@ import type { Intent } from "./intent.ts";
 import { MemoryStore, MemoryTables } from "./memory-store.ts";
 import { SnapshotWriter, openSnapshot } from "./snapshot.ts";
 import { Store } from "./store.ts";
+import { appendWrites } from "./write-batch.ts";
+import { WriteRun } from "./write-run.ts";
 
 const at = (wallMs: number): Timestamp => ({ wallMs, logical: 0 });
 const bytes = (text: string) => Buffer.from(text);
@@ -125,6 +128,41 @@ test("a snapshot carries every version, and replaces what the span held", async 
     await clock.run(receiver.close());
     expect(receiver.appliedIndex(1)).toBe(42);
   }
+});
+
+/** Lays intents on so many keys with the prefix, as a load does. */
+function layRun(store: Store, rangeId: number, prefix: string, count: number): void {
+  const writes = Array.from({ length: count }, (_, i) => intentOn(`${prefix}${1000 + i}`, rangeId));
+  const writer = new ByteWriter();
+  appendWrites(writer, writes);
+  const { timestamp, transaction } = intentOn(prefix, rangeId);
+  const run = { timestamp, transaction, writes: WriteRun.read(writer.finish(), count)! };
+  store.apply({ rangeId, appliedIndex: store.appliedIndex(rangeId) + 1, run });
+}
+
+test("a snapshot carries the intents of runs, and replaces the runs of its span", async () => {
+  const { clock, open } = newWorld(1);
+  const sender = await open(new MemoryTables());
+  layRun(sender, 1, "am", 500);
+  layRun(sender, 2, "bm", 100);
+  const receiver = await open(new MemoryTables());
+  layRun(receiver, 1, "ax", 300);
+  layRun(receiver, 2, "bx", 200);
+  const other = historyOf(receiver, "b");
+
+  const snapshot = await clock.run(openSnapshot(sender, { ...rangeA, chunkBytes: 2_000 }));
+  const { bytesExpected } = snapshot;
+  const writer = await clock.run(SnapshotWriter.open(receiver, { ...rangeA, bytesExpected }));
+  const next = () => clock.run(snapshot.next());
+  for (let chunk = await next(); chunk !== undefined; chunk = await next()) {
+    await clock.run(writer.write(chunk));
+  }
+  snapshot.close();
+  await clock.run(writer.install(snapshot.appliedIndex, snapshot.state));
+
+  expect(historyOf(receiver, "a")).toEqual(historyOf(sender, "a"));
+  expect(historyOf(receiver, "b")).toEqual(other);
+  expect(receiver.intentCount).toBe(700);
 });
 
 test("a crash at any moment of the installation leaves the old state or the new one", async () => {
