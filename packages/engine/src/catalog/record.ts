@@ -177,7 +177,19 @@ function withAllMembers(record: TableDescriptor): TableDescriptor {
 }
 
 export function decodeNumber(bytes: Uint8Array | undefined, fallback: number): number {
-  return bytes === undefined ? fallback : Number(decodeRecord(bytes));
+  if (bytes === undefined) return fallback;
+  // Most transactions read the catalog's version, so its digits are taken without a parser.
+  let number = 0;
+  let at = 1;
+  for (
+    let digit = (bytes[at] ?? 0) - 0x30;
+    digit >= 0 && digit <= 9;
+    digit = (bytes[++at] ?? 0) - 0x30
+  ) {
+    number = number * 10 + digit;
+  }
+  const isPlain = bytes[0] === recordFormat && at > 1 && at === bytes.length;
+  return isPlain ? number : Number(decodeRecord(bytes));
 }
 
 export function decodeRecord(bytes: Uint8Array): unknown {

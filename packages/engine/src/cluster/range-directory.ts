@@ -59,7 +59,7 @@ export class RangeDirectory {
   }
 
   find(key: Uint8Array): RangeLocation | undefined {
-    return this.#known.find({ kind: "holding", key });
+    return this.#known.holding(key);
   }
 
   /** The range of the last keys before this one; of the last keys of all when it is undefined. */

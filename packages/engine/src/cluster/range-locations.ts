@@ -26,6 +26,8 @@ export function answersQuery({ span }: RangeDescriptor, query: RangeQuery): bool
   );
 }
 
+const recentMax = 3;
+
 interface KnownRange {
   descriptor: RangeDescriptor;
   leaseholder: NodeId;
@@ -45,6 +47,9 @@ export class RangeLocations {
   readonly #byStart = new OrderedMap<KnownRange>();
   /** In the order in which they were learnt. */
   readonly #byId = new Map<RangeId, KnownRange>();
+  /** Those found last: each statement asks for the catalog's range and its own several times. */
+  #recent: RangeLocation[] = [];
+  #foundCount = 0;
 
   constructor(locationsMax: number) {
     this.#locationsMax = locationsMax;
@@ -57,6 +62,15 @@ export class RangeLocations {
   /** In key order. */
   *all(): IterableIterator<RangeLocation> {
     for (const [, location] of this.#byStart.entries()) yield location;
+  }
+
+  /** The range that holds the key. */
+  holding(key: Uint8Array): RangeLocation | undefined {
+    for (const recent of this.#recent) if (containsKey(recent.descriptor.span, key)) return recent;
+    const found = this.find({ kind: "holding", key });
+    if (found === undefined) return undefined;
+    this.#recent[this.#foundCount++ % recentMax] = found;
+    return found;
   }
 
   find(query: RangeQuery): RangeLocation | undefined {
@@ -117,6 +131,8 @@ export class RangeLocations {
   }
 
   #remove(location: KnownRange): void {
+    this.#recent = [];
+    this.#foundCount = 0;
     this.#byId.delete(location.descriptor.rangeId);
     this.#byStart.delete(location.startText);
   }

@@ -237,7 +237,10 @@ export interface KvTransaction {
    * Like getMany, but only if this node can answer without waiting: it holds the lease, and no commit is in
    * the way. Otherwise returns undefined and has no effect; use getMany then.
    */
-  getManyNow(keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[] | undefined;
+  getManyNow(
+    keys: readonly Uint8Array[],
+    options?: ReadOptions,
+  ): readonly (Uint8Array | undefined)[] | undefined;
   scan(span: Span, options?: ScanOptions): Promise<ScanChunk>;
   /**
    * Announces scans of all these spans. If they are in several ranges, the transaction chooses a snapshot
@@ -290,6 +293,11 @@ export interface KvTransaction {
    * 40001 if a key was written after the snapshot and the snapshot cannot move.
    */
   lock(keys: readonly Uint8Array[], options: LockOptions): Promise<LockedKeys>;
+  /**
+   * Like `lock`, but only if this node holds the lease, nobody is in the way, and the snapshot can stay. Otherwise returns
+   * undefined, perhaps with the key locked; use `lock` then.
+   */
+  lockNow(key: Uint8Array, options: Omit<LockOptions, "timeoutMs">): LockedKeys | undefined;
 
   /**
    * Makes others wait that want to write or lock keys of the table, until this transaction ends. Existing

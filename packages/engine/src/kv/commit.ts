@@ -49,7 +49,8 @@ export async function commitTransaction(
 ): Promise<CommitResult> {
   let current = plan;
   for (let renewals = 0; ;) {
-    const location = await node.router.locate(firstWrite(plan.writes).key, plan.signal);
+    const { key } = firstWrite(plan.writes);
+    const location = node.router.find(key) ?? (await node.router.locate(key, plan.signal));
     const { span } = location.descriptor;
     if (!liesWithin(current, span)) {
       // A promise can only replace checks of the catalog.

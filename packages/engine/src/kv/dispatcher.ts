@@ -34,6 +34,11 @@ export interface DispatchOptions {
   readonly trace: StatementTrace | undefined;
 }
 
+interface Address {
+  readonly node: NodeId;
+  readonly rangeId: number;
+}
+
 type WriteRequest = CommitRequest | PrewriteRequest;
 
 /**
@@ -83,47 +88,51 @@ export class Dispatcher {
     this.#options.targets.of(node).figures.nonRetryableFailures++;
   }
 
-  async send(
+  send(
     { descriptor }: RangeLocation,
     node: NodeId,
     request: RangeRequest,
     options: DispatchOptions,
   ): Promise<RangeResponse | CallProblem> {
-    const { calls, targets } = this.#options;
-    const target = targets.of(node);
-    const { trace } = options;
+    const target = this.#options.targets.of(node);
     const to = { node, rangeId: descriptor.rangeId };
+    const isWrite = request.kind === "commit" || request.kind === "prewrite";
+    return isWrite
+      ? this.#write(to, target, request, options)
+      : this.#ask(to, target, request, options);
+  }
+
+  async #ask(
+    to: Address,
+    target: TargetNode,
+    request: RangeRequest,
+    options: DispatchOptions,
+  ): Promise<RangeResponse | CallProblem> {
+    // Do not abort the end of a transaction: its outcome must be known.
+    const isEnd = request.kind === "end";
+    const sent = isEnd ? { ...request, deadline: this.#deadline(attemptMs) } : request;
+    const { trace, signal } = options;
+    const call = { timeoutMs: attemptMs, signal: isEnd ? undefined : signal, trace };
     try {
-      // Do not abort these writes: their outcome must be known.
-      switch (request.kind) {
-        case "commit":
-        case "prewrite":
-          return await this.#write(to, target, request, options);
-        case "end": {
-          const bounded = { ...request, deadline: this.#deadline(attemptMs) };
-          return noted(target, await calls.execute(to, bounded, { timeoutMs: attemptMs, trace }));
-        }
-        default: {
-          const { signal } = options;
-          return noted(
-            target,
-            await calls.execute(to, request, { timeoutMs: attemptMs, signal, trace }),
-          );
-        }
-      }
+      return noted(target, await this.#options.calls.execute(to, sent, call));
     } catch (error) {
-      const isGivenUp = options.signal?.aborted === true || options.untilSent?.aborted === true;
-      if (!isGivenUp) this.countFailure(node);
+      this.#countError(to.node, options);
       throw error;
     }
   }
 
+  #countError(node: NodeId, { signal, untilSent }: DispatchOptions): void {
+    if (signal?.aborted !== true && untilSent?.aborted !== true) this.countFailure(node);
+  }
+
+  /** A write is never aborted once it is sent: its outcome must be known. */
   async #write(
-    to: { readonly node: NodeId; readonly rangeId: number },
+    to: Address,
     target: TargetNode,
     request: WriteRequest,
-    { mayBeDone, untilSent, trace }: DispatchOptions,
+    options: DispatchOptions,
   ): Promise<RangeResponse | CallProblem> {
+    const { mayBeDone, untilSent, trace } = options;
     const { calls, runtime } = this.#options;
     const { budget, batchSize } = target;
     const { writes } = request;
@@ -145,6 +154,9 @@ export class Dispatcher {
       hasFailed = isFailure(response.kind);
       isCarriedOut = response.kind === "committed" || response.kind === "prewritten";
       return response;
+    } catch (error) {
+      this.#countError(to.node, options);
+      throw error;
     } finally {
       const tookMs = runtime.clock.monotonicMs() - sentAtMs;
       budget.leave(size);

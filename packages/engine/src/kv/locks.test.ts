@@ -51,6 +51,28 @@ async function isDoneWithin({ time }: SimCluster, promise: Promise<unknown>, ms:
 }
 
 describe("a locked key", () => {
+  test("is there at once where the lease is, unless somebody is in the way or the snapshot must move", async () => {
+    const cluster = await threeRanges(30);
+    const { time } = cluster;
+    const kv = cluster.kv(1);
+    await time.run(put(kv, { a: "1", b: "1" }));
+    await time.run(kv.begin().get(key("a")));
+    const [first, second] = [kv.begin(readCommitted), kv.begin(readCommitted)];
+    expect(first.lockNow(key("a"), forUpdate)?.values.map(text)).toEqual(["1"]);
+    expect(second.lockNow(key("a"), forUpdate)).toBeUndefined();
+    expect(cluster.kv(2).begin().lockNow(key("b"), forUpdate)).toBeUndefined();
+    const waiting = lock(second, "a");
+    expect(await isDoneWithin(cluster, waiting, 1_000)).toBe(false);
+
+    await time.run(put(kv, { b: "2" }));
+    expect(first.lockNow(key("b"), forUpdate)).toBeUndefined();
+    expect((await time.run(lock(first, "b"))).values).toEqual(["2"]);
+    first.put(key("a"), Buffer.from("3"));
+    expect(first.lockNow(key("a"), forUpdate)?.values.map(text)).toEqual(["3"]);
+    await time.run(first.commit());
+    expect((await time.run(waiting)).values).toEqual(["3"]);
+  });
+
   test("is waited for by those who lock it, who then see what was committed", async () => {
     const cluster = await threeRanges(31);
     const { time } = cluster;

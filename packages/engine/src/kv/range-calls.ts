@@ -4,6 +4,7 @@ import type { NodeId, RangeId } from "#base/ids.ts";
 import type { Pieces } from "#base/pieces.ts";
 import type {
   GetRequest,
+  LockRequest,
   RangeRequest,
   RangeResponse,
   ScanRequest,
@@ -55,7 +56,10 @@ export class RangeCalls {
   /**
    * Reads from this node's range if nothing is in the way; returns undefined if the read would have to wait.
    */
-  executeNow(rangeId: RangeId, request: GetRequest | ScanRequest): RangeResponse | undefined {
+  executeNow(
+    rangeId: RangeId,
+    request: GetRequest | ScanRequest | LockRequest,
+  ): RangeResponse | undefined {
     let response: RangeResponse | Promise<RangeResponse>;
     try {
       response = this.#options.stores.execute(rangeId, request);
@@ -79,9 +83,7 @@ export class RangeCalls {
     if (to.node !== self) return this.#call(to, request, options);
     try {
       const response = stores.execute(to.rangeId, request, options.signal);
-      return response instanceof Promise
-        ? this.#within(options.timeoutMs, response.catch(this.#broke))
-        : response;
+      return response instanceof Promise ? this.#within(options.timeoutMs, response) : response;
     } catch (error) {
       return this.#broke(error);
     }
@@ -105,7 +107,15 @@ export class RangeCalls {
       const cancel = this.#options.runtime.clock.after(timeoutMs, () => {
         resolve({ kind: "noAnswer" });
       });
-      response.then(resolve, reject).finally(cancel);
+      response
+        .then((answer) => {
+          cancel();
+          resolve(answer);
+        }, this.#broke)
+        .catch((error: unknown) => {
+          cancel();
+          reject(error);
+        });
     });
   }
 

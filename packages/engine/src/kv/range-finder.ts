@@ -22,18 +22,19 @@ const recordAttemptsMax = 6;
 
 /** Descriptors that proved wrong, up to which generation. */
 export class StaleDescriptors {
-  readonly #generations = new Map<RangeId, number>();
+  #generations: Map<RangeId, number> | undefined;
 
   add({ rangeId, generation }: RangeDescriptor): void {
+    this.#generations ??= new Map();
     this.#generations.set(rangeId, Math.max(generation, this.#generations.get(rangeId) ?? 0));
   }
 
   covers({ rangeId, generation }: RangeDescriptor): boolean {
-    return generation <= (this.#generations.get(rangeId) ?? -1);
+    return generation <= (this.#generations?.get(rangeId) ?? -1);
   }
 
   clear(): void {
-    this.#generations.clear();
+    this.#generations = undefined;
   }
 }
 

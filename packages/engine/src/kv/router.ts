@@ -5,6 +5,7 @@ import type { RangeDirectory } from "#cluster/range-directory.ts";
 import type { RangeLocation, RangeQuery } from "#cluster/range-locations.ts";
 import type {
   GetRequest,
+  LockRequest,
   RangeOutage,
   RangeRefusal,
   RangeRequest,
@@ -140,9 +141,13 @@ export class Router {
   }
 
   /** Returns the answer if this node can give it without waiting, otherwise undefined. */
-  executeNow(location: RangeLocation, request: GetRequest | ScanRequest): RangeAnswer | undefined {
+  executeNow(
+    location: RangeLocation,
+    request: GetRequest | ScanRequest | LockRequest,
+  ): RangeAnswer | undefined {
     const { self, calls, dispatcher } = this.#options;
-    if (location.leaseholder !== self && request.mayFollow !== true) return undefined;
+    const mayFollow = request.kind !== "lock" && request.mayFollow === true;
+    if (location.leaseholder !== self && !mayFollow) return undefined;
     // Synchronous answers never leave the turn, so a long loop of them would delay the node's heartbeats.
     this.#answeredNow += request.kind === "scan" ? scanWeight : 1;
     if (this.#answeredNow > answersPerTurnMax) return undefined;
@@ -185,7 +190,7 @@ export class Router {
     const isAwaited = isAwaitedByOthers(request);
     const searchMs =
       options.searchMs ?? (isAwaited ? Math.max(searchMsMin, retries.searchMs) : retries.searchMs);
-    await this.#giveWay(0);
+    if (this.#answeredNow > answersPerTurnMax) await this.#giveWay(0);
     const startMs = clock.monotonicMs();
     let mayBeDone = false;
     /** When the router noticed that the statement had ended. */
@@ -194,8 +199,9 @@ export class Router {
     let lastProblem = "no leaseholder is known";
     const tried = new Set<NodeId>();
     const doubts = new StaleDescriptors();
-    const vainAsks = new FailedLookups();
-    const outages = new OutageReports();
+    // Most requests are never refused.
+    let vainAsks: FailedLookups | undefined;
+    let outages: OutageReports | undefined;
     for (let attempt = 1; ; attempt++) {
       signal?.throwIfAborted();
       if (attempt > 1 && untilSent?.aborted === true) {
@@ -242,6 +248,8 @@ export class Router {
       }
       mayBeDone ||= response.kind === "unknown" || response.kind === "noAnswer";
       lastProblem = problemOf(response, target);
+      outages ??= new OutageReports();
+      vainAsks ??= new FailedLookups();
       const outage = outages.add(location, target, response);
       const nowMs = clock.monotonicMs();
       if (outage !== undefined) this.#finder.seekElsewhere(location);
@@ -299,10 +307,12 @@ export class Router {
       };
       const forget = onAbandoned(statement, giveUpSoon);
       if (statement.aborted) giveUpSoon();
-      sent.then(resolve, reject).finally(() => {
+      const release = () => {
         forget();
         cancelTimer?.();
-      });
+      };
+      sent.then(resolve, reject);
+      sent.then(release, release);
     });
   }
 

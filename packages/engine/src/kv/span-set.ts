@@ -1,5 +1,6 @@
 import { compareBytes, keyAfter } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
+import { sortedBy } from "#base/sorted-by.ts";
 import { containsSpan } from "#range/range-descriptor.ts";
 
 /**
@@ -78,10 +79,14 @@ function isBefore({ end }: Span, { start }: Span): boolean {
   return end !== undefined && compareBytes(end, start) <= 0;
 }
 
+function byStart(a: Span, b: Span): number {
+  return compareBytes(a.start, b.start);
+}
+
 /** Sorts the spans and merges those that meet, so that none overlap. */
 export function sortedSpans(spans: readonly Span[]): Span[] {
   const result: Span[] = [];
-  for (const span of [...spans].sort((a, b) => compareBytes(a.start, b.start))) {
+  for (const span of sortedBy(spans, byStart)) {
     const last = result.at(-1);
     if (last !== undefined && (last.end === undefined || compareBytes(span.start, last.end) <= 0)) {
       if (last.end === undefined) break;

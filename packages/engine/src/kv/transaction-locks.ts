@@ -86,6 +86,30 @@ export class TransactionLocks {
     node.lockWaits.add(this.#transaction);
   }
 
+  /** Locks the key if this node can do so without waiting. Otherwise returns undefined, and may have locked it. */
+  lockNow(
+    key: Uint8Array,
+    strength: LockOptions["strength"],
+  ): { readonly location: RangeLocation; readonly answer: LockedResponse } | undefined {
+    const { router, coordinator } = this.#node;
+    const location = router.find(key);
+    if (location?.leaseholder !== coordinator.nodeId || this.#releasing !== undefined)
+      return undefined;
+    const keys = [key];
+    this.#note(location, keys);
+    const answer = router.executeNow(location, {
+      kind: "lock",
+      owner: this.#transaction.owner,
+      keys,
+      strength,
+      savepoints: this.#savepoints,
+      conflict: "wait",
+      waitMs: 0,
+      ended: [],
+    });
+    return answer?.kind === "locked" ? { location, answer } : undefined;
+  }
+
   /** Locks the first of the keys, which must be in order. Errors as for KvTransaction.lock. */
   async lockSome(keys: readonly Uint8Array[], options: LockOptions): Promise<LockedPart> {
     const { router } = this.#node;
@@ -102,7 +126,7 @@ export class TransactionLocks {
     try {
       if (this.#releasing !== undefined) await this.#releasing;
       for (;;) {
-        const location = await router.locate(first, signal);
+        const location = router.find(first) ?? (await router.locate(first, signal));
         const count = countWithin(keys, location.descriptor.span);
         const all = keys.slice(0, count);
         const wanted = all.filter((key) => undecided.size === 0 || !undecided.has(keyString(key)));
@@ -222,10 +246,10 @@ export class TransactionLocks {
 
   #note({ descriptor: { rangeId, span } }: RangeLocation, keys: readonly Uint8Array[]): void {
     this.#savepointsAsked = this.#savepoints;
-    const hull = spanCovering(keys.map((key) => ({ key })));
-    assert(hull !== undefined, "no keys to lock");
     // The key's range may change later. The locks requested here are within these bounds.
-    this.#asked.set(rangeId, this.#asked.has(rangeId) ? span : hull);
+    const bounds = this.#asked.has(rangeId) ? span : spanCovering(keys.map((key) => ({ key })));
+    assert(bounds !== undefined, "no keys to lock");
+    this.#asked.set(rangeId, bounds);
   }
 
   /**

@@ -153,6 +153,21 @@ export class TransactionSnapshot {
     }
   }
 
+  /** Like `see`, where the snapshot need not move. False otherwise. */
+  seeNow(
+    location: RangeLocation,
+    answer: Pick<LockedResponse, "timestamp" | "isCertain" | "writtenAt">,
+  ): boolean {
+    const { timestamp } = this.#time;
+    if (this.#moving !== undefined) return false;
+    if (timestamp !== undefined) {
+      return !isBefore(timestamp, answer.writtenAt) && !this.isPast(answer.timestamp);
+    }
+    if (this.#reads.watched.brokenAt(answer.timestamp) !== undefined) return false;
+    this.#adopt(location, answer);
+    return true;
+  }
+
   /** The values, if this node can read them at once. */
   getNow(
     keys: readonly Uint8Array[],

@@ -65,7 +65,9 @@ describe("a transaction", () => {
       await put(kv, { a: "2", b: "2" });
       expect(reader.getManyNow([key("b")])?.map(text)).toEqual(["1"]);
       reader.put(key("a"), Buffer.from("3"));
-      expect(reader.getManyNow([key("a")])).toBeUndefined();
+      expect(reader.getManyNow([key("a")])?.map(text)).toEqual(["3"]);
+      expect(reader.getManyNow([key("b")])?.map(text)).toEqual(["1"]);
+      expect(reader.getManyNow([key("a"), key("b")])).toBeUndefined();
 
       const remote = kv.begin();
       expect(remote.getManyNow([key("a")])).toBeUndefined();

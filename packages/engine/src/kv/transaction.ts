@@ -1,4 +1,4 @@
-import { assert } from "#base/assert.ts";
+import { assert, unreachable } from "#base/assert.ts";
 import { compareBytes, hex, keyAfter } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
 import { maxTimestamp, type Timestamp } from "#base/hlc.ts";
@@ -37,6 +37,7 @@ import { WriteAhead } from "./write-ahead.ts";
 import { WriteBuffer } from "./write-buffer.ts";
 
 const labelLengthMax = 200;
+const noPlaces: ReadonlySet<number> = new Set();
 
 /** The coordinator of one transaction, at the node where its client is. See KvTransaction. */
 export class Transaction implements KvTransaction {
@@ -127,9 +128,16 @@ export class Transaction implements KvTransaction {
     return values;
   }
 
-  getManyNow(keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[] | undefined {
+  getManyNow(
+    keys: readonly Uint8Array[],
+    options?: ReadOptions,
+  ): readonly (Uint8Array | undefined)[] | undefined {
     this.#expectOpen();
-    return this.#buffer.count === 0 ? this.#snapshot.getNow(keys) : undefined;
+    for (const key of keys) {
+      const own = this.#buffer.find(key);
+      if (own !== undefined) return keys.length === 1 ? [own.value] : undefined;
+    }
+    return this.#snapshot.getNow(keys, options);
   }
 
   async scan(span: Span, options?: ScanOptions): Promise<ScanChunk> {
@@ -222,6 +230,30 @@ export class Transaction implements KvTransaction {
     return { values, skipped, isStale: false };
   }
 
+  lockNow(key: Uint8Array, options: Omit<LockOptions, "timeoutMs">): LockedKeys | undefined {
+    this.#expectWritable("lock rows");
+    if (options.conflict !== "wait") return undefined;
+    const locks = this.#lockTable();
+    const part = locks.lockNow(key, options.strength);
+    if (part === undefined) return undefined;
+    const { location, answer } = part;
+    const keys = [key];
+    const onlyExistence = options.onlyExistence === true;
+    if (!onlyExistence) {
+      if (!this.#snapshot.seeNow(location, answer)) return undefined;
+      this.#snapshot.trackKeys(keys);
+    }
+    if (this.#isolation !== "serializable" || onlyExistence) {
+      locks.expect(keys, options.strength, answer.timestamp);
+    }
+    const own = this.#buffer.find(key);
+    return {
+      values: own === undefined ? answer.values : [own.value],
+      skipped: noPlaces,
+      isStale: false,
+    };
+  }
+
   async lockTable(
     tableId: number,
     timeoutMs: number,
@@ -309,9 +341,7 @@ export class Transaction implements KvTransaction {
         throw tooLarge(this.#buffer.bytes);
       }
       const plan = this.#commitPlan();
-      const result = await this.#commit(plan).finally(() => {
-        this.#options.trace?.add("commit", startMs);
-      });
+      const result = await this.#commit(plan);
       switch (result.kind) {
         case "committed":
           written = plan.writes;
@@ -322,8 +352,11 @@ export class Transaction implements KvTransaction {
           throw this.#snapshot.conflict(result);
         case "expired":
           throw tookTooLong();
+        default:
+          return unreachable(result);
       }
     } finally {
+      this.#options.trace?.add("commit", startMs);
       this.#finish(written);
     }
   }
@@ -403,11 +436,15 @@ export class Transaction implements KvTransaction {
     const { signal, trace, firstAttempt } = this.#options;
     const writes = overruling(this.#buffer.sorted(), this.#overruled);
     const firstKey = this.#ahead?.anchor.anchorKey ?? firstOf(writes).key;
+    const { readTimestamp, readSpans, expected, guard } = this.#basis(firstKey);
     return {
       id: this.#idAsBytes,
       startTimestamp: this.#node.hlc.now(),
       firstTimestamp: (firstAttempt ?? this).startTimestamp,
-      ...this.#basis(firstKey),
+      readTimestamp,
+      readSpans,
+      expected,
+      guard,
       renewBasis: async () => {
         await this.#snapshot.renewPromise();
         return this.#basis(firstKey);

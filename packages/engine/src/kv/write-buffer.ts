@@ -2,6 +2,7 @@ import { assert } from "#base/assert.ts";
 import { compareBytes, keyString } from "#base/bytes.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
+import { sortedBy } from "#base/sorted-by.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
 
 interface Undo {
@@ -76,9 +77,7 @@ export class WriteBuffer {
 
   /** All writes in key order. */
   sorted(): readonly CommitWrite[] {
-    this.#sorted ??= [...this.#byName]
-      .sort(([a], [b]) => (a < b ? -1 : 1))
-      .map(([, write]) => write);
+    this.#sorted ??= sortedBy(this.#byName.values(), (a, b) => compareBytes(a.key, b.key));
     return this.#sorted;
   }
 

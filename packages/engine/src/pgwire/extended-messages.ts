@@ -25,7 +25,7 @@ export class ExtendedMessages {
   readonly #results: ResultWriter;
   readonly #session: () => Session;
   readonly #encoders = new EncoderCache();
-  /** Result formats as Bind gave them, by portal. */
+  /** Result formats as Bind gave them, by portal; none where it says that all are text. */
   readonly #portalFormats = new Map<string, readonly (0 | 1)[]>();
 
   constructor(
@@ -42,7 +42,8 @@ export class ExtendedMessages {
 
   /** Portals ended with their transaction. */
   forgetPortals(): void {
-    this.#portalFormats.clear();
+    // An empty map is made anew by `clear`, too.
+    if (this.#portalFormats.size > 0) this.#portalFormats.clear();
   }
 
   /** The message that the reader has just come to. Throws, or rejects, with what ends the batch. */
@@ -74,7 +75,9 @@ export class ExtendedMessages {
   #bind(): Promise<void> | undefined {
     const message = readBind(this.#reader);
     const bound = (): void => {
-      this.#portalFormats.set(message.portal, message.resultFormats);
+      if (message.resultFormats.includes(1) || message.resultFormats.length > 1) {
+        this.#portalFormats.set(message.portal, message.resultFormats);
+      } else this.#portalFormats.delete(message.portal);
       this.#output.beginBind();
       writeBindComplete(this.#output.writer);
     };

@@ -1,5 +1,5 @@
 import type { ClientEncoding } from "#sql/types/client-encoding.ts";
-import { decodeText } from "#sql/types/utf8.ts";
+import { decodeText, shortAscii } from "#sql/types/utf8.ts";
 
 /**
  * Bytes that are not a protocol message: a length that cannot be, a field cut short, a message
@@ -18,6 +18,7 @@ const largeTypes = new Set([..."QPBdp"].map((letter) => letter.charCodeAt(0)));
 const smallMessageBytesMax = 30_000;
 /** When so much of a message is here, there is room made for all of it. */
 const wholeMessageBytesMin = 32_768;
+const nameBytes = 16;
 
 /**
  * Cuts a stream of bytes into frontend messages and reads their fields. After `next` returned
@@ -64,7 +65,9 @@ export class MessageReader {
       chunk = chunk.subarray(skipped);
     }
     if (this.#at === this.#end) {
-      this.#buffer = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
+      this.#buffer = Buffer.isBuffer(chunk)
+        ? chunk
+        : Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
       this.#ownsTail = false;
       this.#at = 0;
       this.#end = chunk.length;
@@ -183,12 +186,17 @@ export class MessageReader {
 
   /** A zero-terminated string; 22021 when it is not UTF-8. */
   string(): string {
-    const end = this.#buffer.indexOf(0, this.#cursor);
+    const from = this.#cursor;
+    // Most are names of statements and portals, which are empty or short.
+    let end = from;
+    while (end < from + nameBytes && (this.#buffer[end] ?? 0) !== 0) end++;
+    if (this.#buffer[end] !== 0) end = this.#buffer.indexOf(0, end);
     if (end === -1 || end >= this.#bodyEnd) {
       throw new MalformedMessage("invalid string in message");
     }
-    const from = this.#cursor;
     this.#cursor = end + 1;
+    const short = shortAscii(this.#buffer, from, end);
+    if (short !== undefined) return short;
     const bytes = this.#buffer.subarray(from, end);
     return this.encoding === undefined ? decodeText(bytes) : this.encoding.decode(bytes);
   }

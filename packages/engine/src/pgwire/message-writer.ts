@@ -91,6 +91,10 @@ export class MessageWriter {
 
   /** Text and a zero byte. A zero inside would end the string early, so it is left out. */
   string(value: string): void {
+    if (this.#shortAscii(value)) {
+      this.uint8(0);
+      return;
+    }
     const clean = value.includes("\0") ? value.replaceAll("\0", "") : value;
     if (this.encoding !== undefined) {
       // What the client has no character for must not keep a message from it.
@@ -111,28 +115,27 @@ export class MessageWriter {
       this.bytes(bytes);
       return;
     }
-    const length = value.length;
-    this.#reserve(4 + length * 3);
-    const from = this.#at + 4;
-    if (length <= 32) {
-      // Below this size a loop over ASCII beats the call out of JavaScript.
-      const buffer = this.#buffer;
-      let at = from;
-      let index = 0;
-      for (; index < length; index++) {
-        const unit = value.charCodeAt(index);
-        if (unit > 0x7f) break;
-        buffer[at++] = unit;
-      }
-      if (index === length) {
-        this.#view.setInt32(this.#at, length);
-        this.#at = at;
-        return;
-      }
+    this.#reserve(4 + value.length * 3);
+    const lengthAt = this.#at;
+    this.#at += 4;
+    if (!this.#shortAscii(value)) this.#at += this.#buffer.write(value, this.#at, "utf8");
+    this.#view.setInt32(lengthAt, this.#at - lengthAt - 4);
+  }
+
+  /** Writes a text that is the same in all encodings, if it is so short that a loop beats the call out of JavaScript. */
+  #shortAscii(value: string): boolean {
+    const { length } = value;
+    if (length > 32) return false;
+    this.#reserve(length);
+    const buffer = this.#buffer;
+    const from = this.#at;
+    for (let index = 0; index < length; index++) {
+      const unit = value.charCodeAt(index);
+      if (unit === 0 || unit > 0x7f) return false;
+      buffer[from + index] = unit;
     }
-    const written = this.#buffer.write(value, from, "utf8");
-    this.#view.setInt32(this.#at, written);
-    this.#at = from + written;
+    this.#at = from + length;
+    return true;
   }
 
   /** A 4-byte length and a 32-bit integer in decimal. */

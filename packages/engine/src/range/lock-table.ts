@@ -1,11 +1,11 @@
 import { assert } from "#base/assert.ts";
-import { compareBytes } from "#base/bytes.ts";
+import { compareBytes, keyString } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { tableIdOf } from "#base/keys.ts";
-import { transactionTagBytes } from "#storage/write-batch.ts";
 import { isTableLock } from "./lock-owner.ts";
 import type { LockOwner, LockRecord, LockStrength } from "./lock-owner.ts";
 import { containsKey } from "./range-descriptor.ts";
+import { tagName } from "./transaction-id.ts";
 
 /** A place in the queue for a key. */
 export interface LockPlace {
@@ -26,7 +26,7 @@ export interface KeyToWrite {
 
 interface Holder {
   readonly owner: LockOwner;
-  /** The owner's name in this table. */
+  /** The owner's name in this table. It is made of the tag, because commits do not have the whole id. */
   readonly by: string;
   /** Never empty. Each grant is stronger than the one before, and was taken after more savepoints. */
   readonly grants: Pick<LockPlace, "strength" | "savepoints">[];
@@ -120,9 +120,14 @@ export class LockTable {
     return this.#keys.size;
   }
 
+  /** Whether some transaction has locked a table, or waited for one that was. */
+  get hasTableLocks(): boolean {
+    return this.#tableKeys.size > 0;
+  }
+
   /** Takes the lock and returns true if nobody is in the way. Otherwise changes nothing. */
   acquire(place: LockPlace, nowMs: number): boolean {
-    const name = nameOf(place.key);
+    const name = keyString(place.key);
     let entry = this.#keys.get(name);
     if (entry === undefined) {
       if (this.#keys.size >= this.#keysMax) return true;
@@ -140,10 +145,10 @@ export class LockTable {
    * `go` once, unless the transaction leaves the place before.
    */
   wait(place: LockPlace, nowMs: number, go: WaitEnded): void {
-    const name = nameOf(place.key);
+    const name = keyString(place.key);
     const entry = this.#keys.get(name);
     assert(entry !== undefined, "a key without locks is not waited for");
-    const by = ownerName(place.owner.transactionId);
+    const by = tagName(place.owner.transactionId);
     const known = findPlace(entry, by, place.strength);
     if (known !== undefined) {
       known.go = go;
@@ -159,8 +164,8 @@ export class LockTable {
    * back to it.
    */
   pause(place: LockPlace): (nowMs: number) => void {
-    const name = nameOf(place.key);
-    const by = ownerName(place.owner.transactionId);
+    const name = keyString(place.key);
+    const by = tagName(place.owner.transactionId);
     const entry = this.#keys.get(name);
     const waiter = entry === undefined ? undefined : findPlace(entry, by, place.strength);
     if (waiter === undefined) return () => undefined;
@@ -176,7 +181,7 @@ export class LockTable {
    * blockersMax.
    */
   blockersOf(place: LockPlace): readonly LockOwner[] {
-    const entry = this.#keys.get(nameOf(place.key));
+    const entry = this.#keys.get(keyString(place.key));
     return entry === undefined ? [] : findBlockers(entry, place, blockersMax);
   }
 
@@ -190,8 +195,8 @@ export class LockTable {
     keys: readonly { readonly key: Uint8Array }[],
     span?: Span,
   ): Uint8Array | undefined {
-    if (this.#tableKeys.size === 0) return undefined;
-    const by = ownerName(transactionId);
+    if (!this.hasTableLocks) return undefined;
+    const by = tagName(transactionId);
     const tables = new Set(keys.map(({ key }) => tableIdOf(key)));
     let found: Uint8Array | undefined;
     for (const name of this.#tableKeys) {
@@ -207,7 +212,8 @@ export class LockTable {
 
   /** When the transaction got its shared lock on the table; undefined if it has none. */
   tableShareMs(transactionId: Uint8Array, key: Uint8Array): number | undefined {
-    const by = ownerName(transactionId);
+    if (!this.hasTableLocks) return undefined;
+    const by = tagName(transactionId);
     for (const name of this.#tableKeys) {
       const entry = this.#keys.get(name);
       const holder = entry?.holders.find((each) => each.by === by);
@@ -224,7 +230,7 @@ export class LockTable {
   blockedWrites(transactionId: Uint8Array, writes: readonly KeyToWrite[]): readonly Uint8Array[] {
     const tableKey = this.tableKey(transactionId, writes);
     if (tableKey !== undefined) return [tableKey];
-    const by = ownerName(transactionId);
+    const by = tagName(transactionId);
     const blocked: Uint8Array[] = [];
     const look = (entry: LockedKey | undefined, { key, value }: KeyToWrite): void => {
       if (entry === undefined || blocked.length >= keysNamedMax) return;
@@ -232,7 +238,7 @@ export class LockTable {
       if (isBlocked(entry, by, strength)) blocked.push(key);
     };
     if (writes.length <= this.#keys.size) {
-      for (const write of writes) look(this.#keys.get(nameOf(write.key)), write);
+      for (const write of writes) look(this.#keys.get(keyString(write.key)), write);
       return blocked;
     }
     for (const entry of this.#keys.values()) {
@@ -248,7 +254,7 @@ export class LockTable {
    */
   release(transactionId: Uint8Array, nowMs: number, within?: Span, savepoints = 0): void {
     if (this.#owned.size === 0) return;
-    const by = ownerName(transactionId);
+    const by = tagName(transactionId);
     for (const name of [...(this.#owned.get(by) ?? [])]) {
       const entry = this.#keys.get(name);
       if (entry === undefined || (within !== undefined && !containsKey(within, entry.key)))
@@ -322,7 +328,7 @@ export class LockTable {
 
   #grant(name: string, entry: LockedKey, place: LockPlace, nowMs: number): void {
     const { owner, strength, savepoints } = place;
-    const by = ownerName(owner.transactionId);
+    const by = tagName(owner.transactionId);
     remove(entry.queue, (waiter) => waiter.by === by && waiter.strength === strength);
     if (isTableLock(strength)) this.#tableKeys.add(name);
     const held = entry.holders.find((holder) => holder.by === by);
@@ -378,7 +384,7 @@ function isOwned({ holders, queue }: LockedKey, by: string): boolean {
 /** The transactions that a lock would have to wait for: holders of the key, and earlier ones in the queue. */
 function findBlockers(entry: LockedKey, place: LockPlace, max: number): readonly LockOwner[] {
   const { holders, queue } = entry;
-  const by = ownerName(place.owner.transactionId);
+  const by = tagName(place.owner.transactionId);
   const blockers: LockOwner[] = [];
   let isHeld = false;
   for (const holder of holders) {
@@ -412,24 +418,14 @@ function findPlace({ queue }: LockedKey, by: string, strength: LockStrength): Wa
   return queue.find((waiter) => waiter.by === by && waiter.strength === strength);
 }
 
-/** Uses only the tag, because commits do not have the whole transaction id. */
-function ownerName(transactionId: Uint8Array): string {
-  return latin1(transactionId, transactionTagBytes);
-}
-
-function nameOf(key: Uint8Array): string {
-  return latin1(key, key.length);
-}
-
-function latin1({ buffer, byteOffset }: Uint8Array, length: number): string {
-  return Buffer.from(buffer, byteOffset, length).toString("latin1");
-}
-
 function remove<Item>(items: Item[], isOut: (item: Item) => boolean): readonly Item[] {
   const removed: Item[] = [];
   for (let at = items.length - 1; at >= 0; at--) {
     const item = items[at];
-    if (item !== undefined && isOut(item)) removed.push(...items.splice(at, 1));
+    if (item === undefined || !isOut(item)) continue;
+    removed.push(item);
+    if (at === items.length - 1) items.pop();
+    else items.splice(at, 1);
   }
   return removed;
 }

@@ -26,12 +26,14 @@ export function placeCommand(
  * Puts a command into the range's log and waits until this replica applies it. `notLeader` and `full` mean that
  * it was not proposed.
  */
-export async function propose(
+export function propose(
   replica: Proposer,
   encode: (place: CommandPlace) => Uint8Array,
   batch?: WriteBatch,
 ): Promise<ProposalOutcome | "notLeader" | "full"> {
   const placed = placeCommand(replica, encode);
-  if (placed.kind === "dropped") return placed.reason === "notLeader" ? "notLeader" : "full";
+  if (placed.kind === "dropped") {
+    return Promise.resolve(placed.reason === "notLeader" ? "notLeader" : "full");
+  }
   return replica.proposals.add(placed, batch);
 }

@@ -1,7 +1,7 @@
-import { assert } from "#base/assert.ts";
-import { transactionTagBytes, type TransactionTag } from "#storage/write-batch.ts";
+import type { TransactionTag } from "#storage/write-batch.ts";
 import type { RangeResponse } from "./range-requests.ts";
 import { ExpiringMap } from "./expiring-map.ts";
+import { tagName } from "./transaction-id.ts";
 
 /**
  * About 150 bytes each. At ten thousand commits a second, an entry lives for at least three seconds. A commit
@@ -26,30 +26,20 @@ export class RecentCommits {
   }
 
   find(tag: TransactionTag): RangeResponse | undefined {
-    return this.#commits.get(nameOf(tag))?.response;
+    return this.#commits.get(tagName(tag))?.response;
   }
 
   /** "" if not known. */
   labelOf(tag: TransactionTag): string {
-    return this.#commits.get(nameOf(tag))?.label ?? "";
+    return this.#commits.get(tagName(tag))?.label ?? "";
   }
 
   remember(tag: TransactionTag, response: RangeResponse, label: string): void {
-    this.#commits.set(nameOf(tag), { response, label });
+    this.#commits.set(tagName(tag), { response, label });
   }
 
   /** Call it periodically, at an interval above the longest deadline of a commit. */
   turn(): void {
     this.#commits.turn();
   }
-}
-
-/**
- * Two bytes per character. This costs a quarter of a call into native code, which each commit would need
- * twice.
- */
-function nameOf(tag: TransactionTag): string {
-  assert(tag.length === transactionTagBytes, "a tag has its length");
-  const unit = (at: number): number => ((tag[at] ?? 0) << 8) | (tag[at + 1] ?? 0);
-  return String.fromCharCode(unit(0), unit(2), unit(4), unit(6));
 }

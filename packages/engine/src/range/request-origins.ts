@@ -17,8 +17,8 @@ export class RequestOrigins {
     this.#ofOthers.set(node, (this.#ofOthers.get(node) ?? 0) + 1);
   }
 
-  /** The node whose clients nearly all requests since the last call were for; undefined if there is none. */
-  takeMain(self: NodeId): NodeId | undefined {
+  /** The requests since the last call, and the node whose clients nearly all of them were for, if there is one. */
+  take(self: NodeId): { readonly count: number; readonly main: NodeId | undefined } {
     const all = this.#all;
     let own = all;
     let main: NodeId | undefined;
@@ -28,7 +28,6 @@ export class RequestOrigins {
     }
     this.#all = 0;
     this.#ofOthers.clear();
-    if (all === 0) return undefined;
-    return own >= all * mainShare ? self : main;
+    return { count: all, main: all > 0 && own >= all * mainShare ? self : main };
   }
 }

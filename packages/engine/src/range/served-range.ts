@@ -91,6 +91,8 @@ export class ServingMemory {
   }
 }
 
+type ProposalFailure = RangeRefusal | { readonly kind: "unknown" };
+
 /** Counters since the replica was created. */
 export interface ServedFigures {
   reads: number;
@@ -263,11 +265,14 @@ export class ServedRange {
    * Proposes a command and waits until it is applied. Returns undefined then, otherwise the reason why it was
    * not applied.
    */
-  async propose(
+  propose(
     encode: (place: CommandPlace) => Uint8Array,
     batch?: WriteBatch,
-  ): Promise<RangeRefusal | { readonly kind: "unknown" } | undefined> {
-    const outcome = await propose(this.replica, encode, batch);
+  ): Promise<ProposalFailure | undefined> {
+    return propose(this.replica, encode, batch).then((outcome) => this.#failureOf(outcome));
+  }
+
+  #failureOf(outcome: Awaited<ReturnType<typeof propose>>): ProposalFailure | undefined {
     switch (outcome) {
       case "applied":
         return undefined;

@@ -1,10 +1,17 @@
+import type { Eventual } from "#base/and-then.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { Cancellation } from "#runtime/calls.ts";
 import { encodeWriteBatch, type WriteBatch } from "#storage/write-batch.ts";
 import type { CommitRequest, CommitWrite, Expectation, RangeResponse } from "./range-requests.ts";
 import { encodeLargeCommand, encodeWriteCommand, type CommandPlace } from "./command.ts";
-import { checkCommit, checkLargeCommit, findEarlierCommit, isLargeCommit } from "./evaluate.ts";
+import {
+  checkCommit,
+  checkLargeCommit,
+  findEarlierCommit,
+  isLargeCommit,
+  type Verdict,
+} from "./evaluate.ts";
 import type { Latch } from "./latches.ts";
 import { spanOfKeys, type ServedRange } from "./served-range.ts";
 import type { QuietSpans } from "./quiet-spans.ts";
@@ -28,7 +35,7 @@ export class ServingCommits {
     this.#promises = promises;
   }
 
-  async commit(request: CommitRequest, signal: Cancellation | undefined): Promise<RangeResponse> {
+  commit(request: CommitRequest, signal: Cancellation | undefined): Eventual<RangeResponse> {
     const range = this.#range;
     // The version must be later than the commit's start, even if the coordinator's clock is ahead. Repeated
     // requests find it by that.
@@ -41,7 +48,10 @@ export class ServingCommits {
           writeKeys: writes.map(({ key }) => key),
           // Also check keys that the transaction had locked: a new leaseholder does not know the locks, and
           // others may have written.
-          readSpans: [...readSpans, ...expected.flatMap(({ spans }) => spans)],
+          readSpans:
+            expected.length === 0
+              ? readSpans
+              : [...readSpans, ...expected.flatMap(({ spans }) => spans)],
         },
         refuse: () => refuseWriter(range, request),
         clearance: () => this.#promises.clearance(writes),
@@ -51,9 +61,9 @@ export class ServingCommits {
     );
   }
 
-  async #commitUnderLatch(request: CommitRequest, latch: Latch): Promise<RangeResponse> {
+  #commitUnderLatch(request: CommitRequest, latch: Latch): Eventual<RangeResponse> {
     const range = this.#range;
-    const { store, runtime, hlc } = range.node;
+    const { store } = range.node;
     const before =
       range.recent.find(request.tag) ??
       (request.isRepeated
@@ -62,11 +72,34 @@ export class ServingCommits {
     if (before !== undefined) return before;
     // Check for space only now: a repeated commit may have taken place before the disk was full.
     store.ensureSpace(request.writes);
-    const isLarge = isLargeCommit(request);
+    if (isLargeCommit(request)) return this.#commitLarge(request, latch);
+    const batch = this.#evaluate(request, checkCommit(store, request, range.finished), latch);
+    if ("kind" in batch) return batch;
+    const encoded = encodeWriteBatch(batch);
+    return this.#propose(batch, (place) => encodeWriteCommand(place, encoded), request.label);
+  }
+
+  /** Others have their turn while it is checked and encoded. */
+  async #commitLarge(request: CommitRequest, latch: Latch): Promise<RangeResponse> {
+    const range = this.#range;
+    const { store, runtime, hlc } = range.node;
     const { term } = range.replica.raft;
-    const verdict = isLarge
-      ? await checkLargeCommit(store, request, range.finished, runtime.clock)
-      : checkCommit(store, request, range.finished);
+    const verdict = await checkLargeCommit(store, request, range.finished, runtime.clock);
+    const batch = this.#evaluate(request, verdict, latch);
+    if ("kind" in batch) return batch;
+    const encode = await encodeLargeCommand(batch, runtime.clock);
+    // The checks are only valid under the lease of that time. Another leaseholder may have written since.
+    if (range.replica.raft.term !== term) return range.notLeaseholder();
+    return range.refusal(hlc.now()) ?? this.#propose(batch, encode, request.label);
+  }
+
+  /** Gives a commit that was checked its timestamp, or refuses it. */
+  #evaluate(
+    request: CommitRequest,
+    verdict: Verdict | undefined,
+    latch: Latch,
+  ): WriteBatch | RangeResponse {
+    const range = this.#range;
     if (verdict !== undefined) {
       const response = range.refuse(verdict, { id: request.tag, label: request.label });
       // Remember only final answers. Intents disappear and leases return, and then the same commit may
@@ -76,7 +109,7 @@ export class ServingCommits {
       }
       return response;
     }
-    const timestamp = hlc.now();
+    const timestamp = range.node.hlc.now();
     const refusal = range.refusal(timestamp);
     if (refusal !== undefined) return refusal;
     if (request.notAfter !== undefined && isBefore(request.notAfter, timestamp)) {
@@ -87,25 +120,21 @@ export class ServingCommits {
     // Readers at or above the timestamp wait for the latch from here on.
     latch.evaluatedAt(timestamp);
     this.#promises.written(request.writes, timestamp);
-    const batch: WriteBatch = { timestamp, tag: request.tag, writes: request.writes };
-    if (!isLarge) {
-      const encoded = encodeWriteBatch(batch);
-      return this.#propose(batch, (place) => encodeWriteCommand(place, encoded), request.label);
-    }
-    const encode = await encodeLargeCommand(batch, runtime.clock);
-    // The checks are only valid under the lease of that time. Another leaseholder may have written since.
-    if (range.replica.raft.term !== term) return range.notLeaseholder();
-    return range.refusal(hlc.now()) ?? this.#propose(batch, encode, request.label);
+    return { timestamp, tag: request.tag, writes: request.writes };
   }
 
-  async #propose(
+  #propose(
     batch: WriteBatch,
     encode: (place: CommandPlace) => Uint8Array,
     label: string,
   ): Promise<RangeResponse> {
+    return this.#range
+      .propose(encode, batch)
+      .then((failure) => failure ?? this.#committed(batch, label));
+  }
+
+  #committed(batch: WriteBatch, label: string): RangeResponse {
     const range = this.#range;
-    const failure = await range.propose(encode, batch);
-    if (failure !== undefined) return failure;
     range.count("writes");
     range.count("rowsWritten", batch.writes.length);
     const response: RangeResponse = { kind: "committed", timestamp: batch.timestamp };

@@ -107,9 +107,9 @@ test("a fill writes nothing when the lease ends while it looks at its keys", asy
     return isBefore(timestamp, end);
   });
   const { store, hlc } = range.node;
-  vi.spyOn(store, "newest").mockImplementationOnce(() => {
+  vi.spyOn(store, "mayHaveVersions").mockImplementationOnce((keys) => {
     hlc.receive(addMs(hlc.now(), 5));
-    return undefined;
+    return new Uint8Array(keys.length);
   });
   const request = fill(range, range.now(), { a: "new" });
   expect(await range.send(request)).toMatchObject({ kind: "notLeaseholder" });

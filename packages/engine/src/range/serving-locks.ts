@@ -1,3 +1,4 @@
+import type { Eventual } from "#base/and-then.ts";
 import { isBefore, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { tableIdOf, tableSpan } from "#base/keys.ts";
@@ -18,6 +19,8 @@ import { clip } from "./range-descriptor.ts";
 import { spanOfKeys, type ServedRange } from "./served-range.ts";
 import { coordinatorOf } from "./transaction-id.ts";
 
+const noPlaces: ReadonlySet<number> = new Set();
+
 /**
  * Takes row locks, and releases them when their transaction ends or rolls back to an earlier savepoint.
  *
@@ -35,16 +38,29 @@ export class ServingLocks {
     this.#range = range;
   }
 
-  async lock(request: LockRequest, signal: Cancellation | undefined): Promise<RangeResponse> {
-    const range = this.#range;
-    const { keys, conflict, owner, strength, savepoints } = request;
-    const untilMs = range.node.runtime.clock.monotonicMs() + request.waitMs;
-    for (const id of request.ended) range.unlock(id);
+  lock(request: LockRequest, signal: Cancellation | undefined): Eventual<RangeResponse> {
+    const { keys, conflict, owner, strength, savepoints, waitMs } = request;
+    for (const id of request.ended) this.#range.unlock(id);
     const early = this.#refuse(request);
     if (early !== undefined) return early;
+    const only = keys.length === 1 && conflict === "wait" ? keys[0] : undefined;
+    if (only !== undefined && this.#tableKey(request) === undefined) {
+      const place = { key: only, owner, strength, savepoints };
+      if (this.#acquire(place)) return this.#read(request, noPlaces, signal);
+      if (waitMs === 0) return this.#blocked(place);
+    }
+    return this.#lockWaiting(request, signal);
+  }
+
+  async #lockWaiting(
+    request: LockRequest,
+    signal: Cancellation | undefined,
+  ): Promise<RangeResponse> {
+    const { keys, conflict, owner, strength, savepoints } = request;
+    const untilMs = this.#range.node.runtime.clock.monotonicMs() + request.waitMs;
     if (conflict !== "wait") {
       // Do not lock keys that may be skipped. Whether they may be depends on the transaction's anchor.
-      const intents = this.#intentsOn(request, new Set());
+      const intents = this.#intentsOn(request, noPlaces);
       if (intents !== undefined) return intents;
     }
     const tableKey = this.#tableKey(request);
@@ -68,8 +84,8 @@ export class ServingLocks {
 
   /** The key at which to wait for the table. Commits wait there anyway. */
   #tableKey({ keys, owner, conflict, strength }: LockRequest): Uint8Array | undefined {
-    if (conflict !== "wait" || isTableLock(strength)) return undefined;
     const { locks, replica } = this.#range;
+    if (conflict !== "wait" || isTableLock(strength) || !locks.hasTableLocks) return undefined;
     const rows = keys.map((key) => ({ key }));
     return locks.tableKey(owner.transactionId, rows, replica.descriptor?.span);
   }
@@ -152,54 +168,51 @@ export class ServingLocks {
     });
   }
 
-  async #read(
+  #read(
     request: LockRequest,
     skipped: ReadonlySet<number>,
     signal: Cancellation | undefined,
-  ): Promise<RangeResponse> {
+  ): Eventual<RangeResponse> {
     const range = this.#range;
     const { hlc, store } = range.node;
     const { keys } = request;
-    for (;;) {
-      const now = hlc.now();
-      const rows = this.#rowsOfTable(request);
-      const writer =
-        rows === undefined
-          ? range.latches.findWriterOfKeys(keys, now)
-          : range.latches.findWriterInSpan(rows, now);
-      if (writer === undefined) {
-        const intents =
-          rows === undefined ? this.#intentsOn(request, skipped) : intentsInSpans(store, [rows]);
-        if (intents !== undefined) return intents;
-        let writtenAt = rows === undefined ? this.#sharedAt(request, now) : now;
-        const values: (Uint8Array | undefined)[] = [];
-        const bytesMax = request.mayShorten === true ? answerBytesMax : Infinity;
-        let bytes = 0;
-        for (const [at, key] of keys.entries()) {
-          if (bytes >= bytesMax) break;
-          const newest = skipped.has(at) ? undefined : store.newest(key);
-          if (newest !== undefined && isBefore(writtenAt, newest.timestamp)) {
-            writtenAt = newest.timestamp;
-          }
-          values.push(newest?.value);
-          bytes += newest?.value?.length ?? 0;
-        }
-        range.count("reads");
-        const isCertain = !range.hasIntents;
-        return {
-          kind: "locked",
-          values,
-          timestamp: now,
-          isCertain,
-          writtenAt,
-          skipped: [...skipped].filter((at) => at < values.length),
-        };
-      }
-      await writer.released();
-      if (signal?.aborted === true) return { kind: "busy", reason: "deadline" };
-      const refusal = this.#refuse(request);
-      if (refusal !== undefined) return refusal;
+    const now = hlc.now();
+    const rows = this.#rowsOfTable(request);
+    const writer =
+      rows === undefined
+        ? range.latches.findWriterOfKeys(keys, now)
+        : range.latches.findWriterInSpan(rows, now);
+    if (writer !== undefined) {
+      return writer.released().then((): Eventual<RangeResponse> => {
+        if (signal?.aborted === true) return { kind: "busy", reason: "deadline" };
+        return this.#refuse(request) ?? this.#read(request, skipped, signal);
+      });
     }
+    const intents =
+      rows === undefined ? this.#intentsOn(request, skipped) : intentsInSpans(store, [rows]);
+    if (intents !== undefined) return intents;
+    let writtenAt = rows === undefined ? this.#sharedAt(request, now) : now;
+    const values: (Uint8Array | undefined)[] = [];
+    const bytesMax = request.mayShorten === true ? answerBytesMax : Infinity;
+    let bytes = 0;
+    for (const key of keys) {
+      if (bytes >= bytesMax) break;
+      const newest = skipped.has(values.length) ? undefined : store.newest(key);
+      if (newest !== undefined && isBefore(writtenAt, newest.timestamp)) {
+        writtenAt = newest.timestamp;
+      }
+      values.push(newest?.value);
+      bytes += newest?.value?.length ?? 0;
+    }
+    range.count("reads");
+    return {
+      kind: "locked",
+      values,
+      timestamp: now,
+      isCertain: !range.hasIntents,
+      writtenAt,
+      skipped: skipped.size === 0 ? [] : [...skipped].filter((at) => at < values.length),
+    };
   }
 
   /** When the transaction got its shared lock on the table, if it may have waited for it; otherwise zero. */

@@ -30,11 +30,13 @@ const attemptAt = incarnationAt + 4;
  */
 export function newTransactionId(random: Random, coordinator: Coordinator): TransactionId {
   assert(coordinator.nodeId <= nodeIdMax, "a node's number fits the id");
-  const id = Buffer.alloc(transactionIdBytes);
+  // From the pool, because the first view of a small buffer of its own has V8 move it. All its bytes are set.
+  const id = Buffer.allocUnsafe(transactionIdBytes);
   id.set(random.bytes(transactionTagBytes));
   id.writeUInt16LE(coordinator.nodeId, nodeAt);
   id.writeUInt32LE(coordinator.incarnation, incarnationAt);
-  return withNewAttempt(random, id);
+  id.set(random.bytes(transactionIdBytes - attemptAt), attemptAt);
+  return id;
 }
 
 /** Locks and versions know the transaction by its tag; intents and the record go by the whole id. */
@@ -50,4 +52,14 @@ export function coordinatorOf(id: TransactionId): Coordinator {
     nodeId: view.getUint16(nodeAt, true),
     incarnation: view.getUint32(incarnationAt, true),
   };
+}
+
+/** Names a transaction in a map, by its id or its tag. Two bytes a character cost a quarter of a call into native code. */
+export function tagName(id: Uint8Array): string {
+  assert(id.length >= transactionTagBytes, "a tag has its length");
+  return String.fromCharCode(unitAt(id, 0), unitAt(id, 2), unitAt(id, 4), unitAt(id, 6));
+}
+
+function unitAt(bytes: Uint8Array, at: number): number {
+  return ((bytes[at] ?? 0) << 8) | (bytes[at + 1] ?? 0);
 }

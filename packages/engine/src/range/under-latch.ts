@@ -1,3 +1,4 @@
+import type { Eventual } from "#base/and-then.ts";
 import type { Cancellation } from "#runtime/calls.ts";
 import type { RangeResponse } from "./range-requests.ts";
 import type { Latch, LatchSpans } from "./latches.ts";
@@ -22,7 +23,7 @@ export interface LatchedWrite {
 export async function underLatch(
   { latches }: ServedRange,
   { keys, refuse, clearance, signal }: LatchedWrite,
-  evaluate: (latch: Latch, hasWaited: boolean) => Promise<RangeResponse>,
+  evaluate: (latch: Latch, hasWaited: boolean) => Eventual<RangeResponse>,
 ): Promise<RangeResponse> {
   const early = refuse();
   if (early !== undefined) return early;

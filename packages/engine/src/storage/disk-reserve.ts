@@ -69,8 +69,12 @@ export class DiskReserve {
 
   /** Up to a second old; asking starts the next look. */
   get room(): DiskRoom {
-    if (this.#options.runtime.clock.monotonicMs() - this.#lookedAtMs > ageMsMax) void this.look();
+    this.#lookIfOld();
     return { ...this.#room, writes: this.#writesTaken(0) };
+  }
+
+  #lookIfOld(): void {
+    if (this.#options.runtime.clock.monotonicMs() - this.#lookedAtMs > ageMsMax) void this.look();
   }
 
   /** Concurrent callers share one check. Never rejects; figures that cannot be read keep their old value. */
@@ -92,7 +96,8 @@ export class DiskReserve {
 
   /** Throws 53100 when these writes are to wait until there is more room. */
   ensure(writes: readonly { readonly key: Uint8Array; readonly value: unknown }[]): void {
-    const { writes: taken } = this.room;
+    this.#lookIfOld();
+    const taken = this.#writesTaken(0);
     if (taken === "all") return;
     // The system's own records are small, and what makes room needs them: DROP TABLE, settings, moves of replicas.
     const rows = writes.filter(({ key }) => !isSystemKey(key));

@@ -1,6 +1,6 @@
 import { assert } from "#base/assert.ts";
 import { keyAfter } from "#base/bytes.ts";
-import type { Timestamp } from "#base/hlc.ts";
+import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { Integrity } from "./integrity.ts";
 import type { OrderedRange, OrderedReader, OrderedStore } from "./ordered-store.ts";
@@ -87,6 +87,8 @@ const bothTables = ["history", "newest"] as const;
 
 /** Two or three milliseconds of looking, and one write of moderate size. */
 const rowsPerSlice = 1_000;
+/** To look into the history of one key takes as long as to pass so many rows. */
+const rowsPerKey = 4;
 
 interface Removal {
   readonly table: "newest" | "history";
@@ -115,14 +117,18 @@ function planHistory(
   const removals: Removal[] = [];
   let bytes = 0;
   let start = range.start;
-  for (let keysSeen = 0; keysSeen < rowsMax && removals.length < rowsMax; keysSeen++) {
-    const key = firstKey(source.reader, { start, end: range.end });
-    if (key === undefined) return { removals, bytes, rest: undefined };
-    const found = garbageOf(source, key, threshold, rowsMax - removals.length);
+  for (let rowsLeft = rowsMax * rowsPerKey; rowsLeft > 0 && removals.length < rowsMax;) {
+    const next = nextOldKey(source.reader, { start, end: range.end }, threshold, rowsLeft);
+    if (next === undefined) return { removals, bytes, rest: undefined };
+    rowsLeft -= next.rowsSeen + rowsPerKey;
+    // The key's later versions come first, and none of them is garbage.
+    start = historyKey(next.key, threshold);
+    if (!next.isOld) continue;
+    const found = garbageOf(source, next.key, threshold, rowsMax - removals.length);
     removals.push(...found.removals);
     bytes += found.bytes;
     if (!found.isAll) break;
-    start = historyEnd(key);
+    start = historyEnd(next.key);
   }
   return { removals, bytes, rest: { start, end: range.end } };
 }
@@ -168,14 +174,25 @@ function hasHistory(reader: OrderedReader, key: Uint8Array): boolean {
   return isFound;
 }
 
-/** The first key of the range that has a history. */
-function firstKey(reader: OrderedReader, range: OrderedRange): Uint8Array | undefined {
-  let key: Uint8Array | undefined;
+/**
+ * The first key of the range with a row of history at or below the threshold: no other has garbage. After so many rows,
+ * the key at which the search has stopped.
+ */
+function nextOldKey(
+  reader: OrderedReader,
+  range: OrderedRange,
+  threshold: Timestamp,
+  rowsMax: number,
+): { readonly key: Uint8Array; readonly isOld: boolean; readonly rowsSeen: number } | undefined {
+  let found: ReturnType<typeof nextOldKey>;
+  let rowsSeen = 0;
   reader.scan("history", range, (stored) => {
-    key = ungroupKey(stored);
+    const isOld = !isBefore(threshold, historyTimestamp(stored));
+    if (++rowsSeen < rowsMax && !isOld) return true;
+    found = { key: ungroupKey(stored), isOld, rowsSeen };
     return false;
   });
-  return key;
+  return found;
 }
 
 function garbageOf(

@@ -33,7 +33,7 @@ import type { RunBatch, TransactionTag, WriteBatch } from "./write-batch.ts";
 import type { WriteRun } from "./write-run.ts";
 
 export interface StoreOptions {
-  /** Longest time an applied batch waits for its flush. Default 500 ms. */
+  /** How long an applied batch waits for its flush, unless many follow it. Default 500 ms. */
   readonly flushIntervalMs?: number;
   /** A flush starts early when the overlay reaches this size. Default 4 MiB. */
   readonly overlayBytesMax?: number;
@@ -554,10 +554,18 @@ export class Store {
     if (layer.bytes >= this.#overlayBytesMax || layer.intentCount >= lockRowsMax) {
       if (this.#queuedFlush === undefined) this.#flushInBackground();
     } else if (this.#flushTimer === undefined && this.#queuedFlush === undefined) {
-      this.#flushTimer = this.#runtime.clock.after(this.#flushIntervalMs, () => {
-        this.#flushInBackground();
-      });
+      this.#flushWhenCalm(layer, busyIntervalsMax);
     }
+  }
+
+  /** Scattered writes share the store's pages only in large flushes, so a layer that grows fast may wait longer. */
+  #flushWhenCalm(layer: OverlayLayer, intervalsLeft: number): void {
+    const bytesBefore = layer.bytes;
+    this.#flushTimer = this.#runtime.clock.after(this.#flushIntervalMs, () => {
+      const isBusy = layer.bytes - bytesBefore >= busyBytesMin;
+      if (isBusy && intervalsLeft > 1) this.#flushWhenCalm(layer, intervalsLeft - 1);
+      else this.#flushInBackground();
+    });
   }
 
   #flushInBackground(): void {
@@ -603,4 +611,7 @@ export class Store {
 const sliceWrites = 1_000;
 /** A flush starts after so many changes of intents, because one write must store all of them. */
 const lockRowsMax = 3_000;
+/** A layer that grows by so much in each interval waits for up to so many of them. */
+const busyBytesMin = 16 * 1024;
+const busyIntervalsMax = 20;
 const flushRetryMs = 1_000;

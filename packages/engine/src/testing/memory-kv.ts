@@ -201,6 +201,10 @@ class MemoryTransaction implements KvTransaction, LockOwner {
     return this.#buffer.size > 0 ? undefined : keys.map((key) => this.#read(keyText(key)));
   }
 
+  lockNow(): undefined {
+    return undefined;
+  }
+
   expectScans(): Promise<void> {
     return Promise.resolve();
   }

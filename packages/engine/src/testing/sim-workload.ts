@@ -1,7 +1,7 @@
 import { isSqlError } from "#base/errors.ts";
 import { addMs, showTimestamp } from "#base/hlc.ts";
 import { wholeSpan } from "#base/keys.ts";
-import type { Isolation, KvTransaction, LockOptions, LockStrength, ScanChunk } from "#kv/api.ts";
+import type { Isolation, KvTransaction, LockedKeys, LockOptions, LockStrength, ScanChunk } from "#kv/api.ts";
 import type { SimRandom } from "#runtime/sim/sim-random.ts";
 import type {
   KeyName,
@@ -305,7 +305,9 @@ export class SimWorkload {
     const keys = names.map(encodeKey);
     for (let runs = 1; ; runs++) {
       const own = record.own();
-      const { values, skipped, isStale } = await this.#wait(node, transaction.lock(keys, options));
+      const { values, skipped, isStale } =
+        (options.timeoutMs === 0 ? lockEachNow(transaction, keys, options) : undefined) ??
+        (await this.#wait(node, transaction.lock(keys, options)));
       if (isStale) {
         if (record.isolation !== "readCommitted") this.complaints.push("a stale snapshot was kept");
         record.endStatement(transaction);
@@ -516,4 +518,19 @@ function textOf(value: Uint8Array | undefined): Value {
 /** A bound of a rest as a name. A key followed by a zero byte sorts right behind its name, as it should. */
 function nameOf(key: Uint8Array | undefined, otherwise: KeyName): KeyName {
   return key === undefined ? otherwise : decodeKey(key);
+}
+
+/** As statements about single rows lock. Undefined if one of the keys has to be waited for. */
+function lockEachNow(
+  transaction: KvTransaction,
+  keys: readonly Uint8Array[],
+  options: LockOptions,
+): LockedKeys | undefined {
+  const values: (Uint8Array | undefined)[] = [];
+  for (const key of keys) {
+    const locked = transaction.lockNow(key, options);
+    if (locked === undefined) return undefined;
+    values.push(...locked.values);
+  }
+  return { values, skipped: new Set(), isStale: false };
 }

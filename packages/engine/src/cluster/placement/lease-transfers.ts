@@ -9,6 +9,7 @@ import { rulesFor } from "#cluster/zone-config.ts";
 import { leaseTarget, type LeaseFacts } from "./balance.ts";
 import { hasCaughtUp } from "./mover.ts";
 import type { PlacementHistory } from "./placement-history.ts";
+import type { RangeClients } from "./range-clients.ts";
 import type { RangeLoads } from "./range-loads.ts";
 import type { StoreTable } from "./store-table.ts";
 
@@ -19,6 +20,7 @@ export interface LeaseTransfersOptions {
   readonly stores: StoreTable;
   readonly settings: ClusterSettings;
   readonly loads: RangeLoads;
+  readonly clients: RangeClients;
   readonly history: PlacementHistory;
 }
 
@@ -107,11 +109,11 @@ export class LeaseTransfers {
 
   /** What decides where the range's lease may go. */
   factsOf(replica: Replica, descriptor: RangeDescriptor): LeaseFacts {
-    const { nodeId, loads, settings } = this.#options;
+    const { nodeId, loads, clients, settings } = this.#options;
     return {
       descriptor,
       requestsPerSecond: loads.requestsPerSecond(replica.rangeId),
-      client: loads.clientOf(replica.rangeId),
+      client: clients.of(replica.rangeId),
       rules: rulesFor(settings, descriptor.span),
       caughtUp: descriptor.replicas
         .filter(

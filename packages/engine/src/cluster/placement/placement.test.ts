@@ -385,11 +385,11 @@ test("a lease follows the clients that use its range, and stays while two nodes 
     }
   };
   const [other = 0, third = 0] = [1, 2, 3].filter((node) => node !== cluster.leaseholder(rangeId));
-  await served([other], 40_000);
+  await served([other], 4_000);
   expect(cluster.leaseholder(rangeId)).toBe(other);
   await served([other, third], 40_000);
   expect(cluster.leaseholder(rangeId)).toBe(other);
-  await served([third], 40_000);
+  await served([third], 4_000);
   expect(cluster.leaseholder(rangeId)).toBe(third);
 });
 
@@ -419,4 +419,9 @@ test("leases that one node's clients use stay there, however many they are", asy
   // Fewer requests do not make them leave.
   await useFor(60_000, 25);
   expect(transfers()).toEqual(before);
+  // Nor does a pause, unless it is long.
+  await time.runFor(50_000);
+  expect(transfers()).toEqual(before);
+  await time.runFor(30_000);
+  expect(holders()).not.toEqual(ranges.map(() => 3));
 });

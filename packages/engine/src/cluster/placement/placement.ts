@@ -12,6 +12,7 @@ import { rulesFor } from "#cluster/zone-config.ts";
 import { decide } from "./allocator.ts";
 import { balanceStep, canLead, leaseTarget, mayBeUneven, type LeaseFacts } from "./balance.ts";
 import { LeaseTransfers } from "./lease-transfers.ts";
+import { RangeClients } from "./range-clients.ts";
 import { RangeLoads } from "./range-loads.ts";
 import { MovePauses } from "./move-pauses.ts";
 import { Mover, type MoveOrder } from "./mover.ts";
@@ -81,6 +82,7 @@ export class Placement {
   readonly stores: StoreTable;
   readonly leases: LeaseTransfers;
   readonly #options: PlacementOptions;
+  readonly #clients: RangeClients;
   readonly #queue = new Set<RangeId>();
   readonly #repairs = new Set<RangeId>();
   readonly #improvements = new Set<RangeId>();
@@ -101,6 +103,7 @@ export class Placement {
     this.#options = options;
     const { runtime, nodeId, stores, knobs } = options;
     this.loads = new RangeLoads({ clock: runtime.clock, stores });
+    this.#clients = new RangeClients({ clock: runtime.clock, stores });
     this.stores = new StoreTable(options);
     this.leases = new LeaseTransfers({
       runtime,
@@ -109,6 +112,7 @@ export class Placement {
       stores: this.stores,
       settings: options.settings,
       loads: this.loads,
+      clients: this.#clients,
       history: this.history,
     });
     this.#pauses = new MovePauses(runtime.random);
@@ -256,6 +260,7 @@ export class Placement {
     this.nodesChanged();
     this.#keepBusy();
     this.loads.sample();
+    this.#clients.sample();
     this.#scan();
     this.#startWaiting();
     this.#balance();
@@ -427,11 +432,11 @@ export class Placement {
   #balance(): void {
     const { nodeId, stores, knobs, runtime } = this.#options;
     if (knobs.placementFrozen || !knobs.rebalanceEnabled || this.leases.isShedding) return;
+    this.#followClients();
     // A random pause, because other nodes see the same figures and would act at the same moment.
     const pauseMs = knobs.rebalanceIntervalMs * (0.75 + runtime.random.float() / 2);
     if (this.#nowMs < this.#balancedAtMs + pauseMs) return;
     this.#balancedAtMs = this.#nowMs;
-    this.#followClients();
     if (!mayBeUneven(nodeId, this.stores.all)) return;
     const leases: LeaseFacts[] = [];
     for (const replica of stores.replicas) {
@@ -465,7 +470,7 @@ export class Placement {
   /** A lease is served best by the node whose clients use the range, if they are all on one. */
   #followClients(): void {
     const { stores } = this.#options;
-    for (const [rangeId, client] of this.loads.clientsElsewhere()) {
+    for (const [rangeId, client] of this.#clients.elsewhere()) {
       const replica = stores.replica(rangeId);
       const to = this.stores.find(client);
       if (replica?.descriptor === undefined || !replica.isLeaseholder) continue;

@@ -1,12 +1,9 @@
-import type { NodeId, RangeId } from "#base/ids.ts";
+import type { RangeId } from "#base/ids.ts";
 import type { Replica } from "#range/replica.ts";
 import type { NodeReplicas } from "#range/node-replicas.ts";
 import type { Clock } from "#runtime/ports.ts";
 
 const sampleMs = 5_000;
-/** A lease stays with the clients that send this many requests, and goes to them only for many more. */
-const usedPerSecondMin = 10;
-const busyPerSecondMin = 100;
 
 /** Requests a second that this node serves, by range and in all, as of the last few seconds. */
 export class RangeLoads {
@@ -19,7 +16,6 @@ export class RangeLoads {
   readonly #served = new WeakMap<Replica, number>();
   #sampledAtMs = 0;
   #total = 0;
-  #clients = new Map<RangeId, NodeId>();
 
   constructor(options: { readonly clock: Clock; readonly stores: NodeReplicas }) {
     this.#clock = options.clock;
@@ -41,19 +37,6 @@ export class RangeLoads {
     );
   }
 
-  /** The node whose clients nearly all of the range's requests are for; undefined if there is none, or hardly any. */
-  clientOf(rangeId: RangeId): NodeId | undefined {
-    return this.#clients.get(rangeId);
-  }
-
-  /** Busy ranges that are used by the clients of another node alone, with that node. */
-  *clientsElsewhere(): IterableIterator<readonly [RangeId, NodeId]> {
-    for (const [rangeId, client] of this.#clients) {
-      const isBusy = this.requestsPerSecond(rangeId) >= busyPerSecondMin;
-      if (isBusy && client !== this.#stores.nodeId) yield [rangeId, client];
-    }
-  }
-
   /** Does its work once in `sampleMs`, however often it is called. */
   sample(): void {
     const nowMs = this.#clock.monotonicMs();
@@ -62,10 +45,8 @@ export class RangeLoads {
     this.#sampledAtMs = nowMs;
     const loads = new Map<RangeId, number>();
     this.#total = 0;
-    this.#clients = new Map();
     for (const replica of this.#stores.index.active()) {
       const { raft, rangeId } = replica;
-      const client = replica.origins.takeMain(this.#stores.nodeId);
       const served = servedBy(replica);
       const before = this.#served.get(replica) ?? 0;
       this.#served.set(replica, served);
@@ -73,7 +54,6 @@ export class RangeLoads {
       const perSecond = ((served - before) * 1_000) / elapsedMs;
       loads.set(rangeId, perSecond);
       this.#total += perSecond;
-      if (client !== undefined && perSecond >= usedPerSecondMin) this.#clients.set(rangeId, client);
     }
     this.#loads = loads;
   }

@@ -7,7 +7,7 @@ const pooledBytesMax = 64;
 /** `bytes` and `uuid` are fit for secrets; `float` and `integer` are for jitter and sampling. */
 export class RealRandom implements Random {
   /** Drawn ahead: a call into the system for each transaction's 16 bytes would cost more than the rest of it. */
-  readonly #pool = Buffer.alloc(poolBytes);
+  #pool = new Uint8Array(0);
   #poolAt = poolBytes;
 
   float(): number {
@@ -21,13 +21,12 @@ export class RealRandom implements Random {
   bytes(length: number): Uint8Array {
     if (length > pooledBytesMax) return randomBytes(length);
     if (this.#poolAt + length > poolBytes) {
-      randomFillSync(this.#pool);
+      // A new one: what was given out stays a part of the old one.
+      this.#pool = randomFillSync(new Uint8Array(poolBytes));
       this.#poolAt = 0;
     }
-    const bytes = Uint8Array.from(this.#pool.subarray(this.#poolAt, this.#poolAt + length));
-    this.#pool.fill(0, this.#poolAt, this.#poolAt + length);
     this.#poolAt += length;
-    return bytes;
+    return this.#pool.subarray(this.#poolAt - length, this.#poolAt);
   }
 
   uuid(): string {

@@ -36,7 +36,7 @@ import { LongValuesOperator } from "./long-values-operator.ts";
 import { InsertOperator } from "./insert-operator.ts";
 import { LockRowsOperator } from "./lock-rows-operator.ts";
 import { MeasuredOperator } from "./measure.ts";
-import { ModifyOperator } from "./modify-operator.ts";
+import { compileModify } from "./modify-operator.ts";
 import { RowMaker } from "./operator.ts";
 import type { Compiled, Operator } from "./operator.ts";
 import { rowHasher } from "./row-hash.ts";
@@ -220,7 +220,7 @@ export class PlanCompiler implements ExpressionCompiler {
           plan.distinct ? rowHasher(typesOf(plan)) : undefined,
         );
       case "modify":
-        return new ModifyOperator(plan.modify, this);
+        return compileModify(plan.modify, this);
       default:
         return unreachable(plan);
     }

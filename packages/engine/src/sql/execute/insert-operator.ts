@@ -1,3 +1,4 @@
+import { andThen, type Eventual } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
 import { tablePrefix } from "#base/keys.ts";
@@ -6,7 +7,7 @@ import type { Datum, Row } from "#sql/types/datum.ts";
 import type { Frame } from "./frame.ts";
 import { statementContext } from "./statement-context.ts";
 import { evaluateOne } from "./operator.ts";
-import type { Batch, Compiled, Operator, RowMaker } from "./operator.ts";
+import type { Batch, Compiled, Operator, RowMaker, RunSingle } from "./operator.ts";
 import type { PlanCompiler } from "./compile-plan.ts";
 import { keyName } from "./row-codec.ts";
 import type { NamedKey } from "./statement-writes.ts";
@@ -45,6 +46,8 @@ export class InsertOperator implements Operator {
   readonly #isSame: boolean;
   readonly #update: CompiledUpdate | undefined;
   readonly #returning: RowMaker | undefined;
+  readonly #prefix: Uint8Array;
+  readonly runSingle: RunSingle | undefined;
 
   constructor(plan: InsertPlan, compiler: PlanCompiler, source = compiler.operator(plan.source)) {
     this.#plan = plan;
@@ -64,11 +67,28 @@ export class InsertOperator implements Operator {
       this.#columns.every((column, at) => column.kind === "source" && column.slot === at);
     this.#update = compileUpdate(plan, compiler);
     this.#returning = plan.returning === undefined ? undefined : compiler.maker(plan.returning);
+    this.#prefix = tablePrefix(plan.table.id);
+    const { runSingle } = source;
+    this.runSingle = runSingle && ((frame) => this.#insertSingle(runSingle, frame));
+  }
+
+  #insertSingle(source: RunSingle, frame: Frame): Eventual<readonly Row[]> {
+    const { run } = frame;
+    const isBlind = run.mayInsertBlind && this.#plan.onConflict === undefined;
+    const finding = run.verifyCatalog(this.#prefix)?.then(() => source(frame)) ?? source(frame);
+    const place = { number: 0, isStored: false };
+    const inserting = andThen(finding, (rows) =>
+      this.#insert(rows, isBlind, new Set(), frame, place),
+    );
+    return andThen(inserting, (rows) => {
+      run.countAffected(this.#plan, rows.length);
+      return this.#returning?.makeBatch(rows, frame) ?? [];
+    });
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
     const { run } = frame;
-    await run.verifyCatalog(tablePrefix(this.#plan.table.id));
+    await run.verifyCatalog(this.#prefix);
     const isBlind = run.mayInsertBlind && this.#plan.onConflict === undefined;
     const changed = new Set<string>();
     const { bulk } = run;
@@ -122,8 +142,8 @@ export class InsertOperator implements Operator {
       const row = this.#newRow(source, frame);
       const made = row instanceof Promise ? await row : row;
       this.#writer.complete(made, frame.run);
-      if (this.#writer.hasChecks) await this.#writer.check(made, frame);
-      else this.#writer.checkNotNull(made, frame);
+      const checking = this.#writer.check(made, frame);
+      if (checking !== undefined) await checking;
       const encoding = this.#writer.encode(made, frame.run);
       const one = encoding instanceof Promise ? await encoding : encoding;
       encoded.push(one);
@@ -209,7 +229,8 @@ export class InsertOperator implements Operator {
     const keys = this.#writer.uniqueKeys(encoded);
     // DO NOTHING lets rows be that are there: only keys that are free are locked.
     if (run.locksWrites && onConflict?.action.kind === "nothing") await view.look(keys);
-    await view.load(keys, table);
+    const loading = view.load(keys, table);
+    if (loading !== undefined) await loading;
     const rows: Row[] = [];
     const changes = run.changesOf(table);
     for (const proposed of encoded) {
@@ -259,7 +280,8 @@ export class InsertOperator implements Operator {
     const { run } = frame;
     const update = this.#update;
     assert(update !== undefined, "DO NOTHING updates nothing");
-    await view.load([primaryKey], this.#plan.table);
+    const loading = view.load([primaryKey], this.#plan.table);
+    if (loading !== undefined) await loading;
     const value = view.find(primaryKey.name);
     assert(value !== undefined, "a unique entry names a row that is there");
     const existing = this.#writer.decode({ key: primaryKey.key, value });
@@ -267,7 +289,8 @@ export class InsertOperator implements Operator {
     if (update.where !== undefined && (await evaluateOne(update.where, pair, frame)) !== true) {
       return undefined;
     }
-    const values = await update.values.make(pair, frame);
+    const making = update.values.make(pair, frame);
+    const values = making instanceof Promise ? await making : making;
     const row = [...existing];
     for (let at = 0; at < values.length; at++) {
       const slot = update.slots[at];
@@ -277,8 +300,10 @@ export class InsertOperator implements Operator {
     await this.#writer.check(row, frame);
     const before = await this.#writer.encodeKeys(existing, run);
     const after = await this.#writer.encode(row, run);
-    await view.load(this.#writer.changedUniqueKeys(before, after), this.#plan.table);
-    await this.#writer.update(before, after, view, run);
+    const uniqueKeys = this.#writer.changedUniqueKeys(before, after);
+    if (uniqueKeys.length > 0) await view.load(uniqueKeys, this.#plan.table);
+    const writing = this.#writer.update(before, after, view, run);
+    if (writing !== undefined) await writing;
     run.changesOf(this.#plan.table)?.updated(before, after);
     return after;
   }

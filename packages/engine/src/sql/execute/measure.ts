@@ -1,17 +1,19 @@
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import type { Clock } from "#runtime/ports.ts";
 import type { Frame } from "./frame.ts";
-import type { Batch, Operator } from "./operator.ts";
+import type { Batch, Operator, RunSingle } from "./operator.ts";
 import type { NodeMeasure, StatementRun } from "./statement-run.ts";
 
 /** An operator that counts its rows and time when the statement asks for it, and otherwise steps aside. */
 export class MeasuredOperator implements Operator {
   readonly #plan: QueryPlan;
   readonly #inner: Operator;
+  readonly runSingle: RunSingle | undefined;
 
   constructor(plan: QueryPlan, inner: Operator) {
     this.#plan = plan;
     this.#inner = inner;
+    this.runSingle = inner.runSingle;
   }
 
   run(frame: Frame): AsyncIterable<Batch> {

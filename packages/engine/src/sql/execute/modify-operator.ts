@@ -1,3 +1,4 @@
+import { andThen, type Eventual } from "#base/and-then.ts";
 import type { DeletePlan, ModifyPlan, UpdatePlan } from "#sql/bind/query-plan.ts";
 import { unreachable } from "#base/assert.ts";
 import { generatedFrom } from "#catalog/changed-table.ts";
@@ -10,28 +11,17 @@ import type { Datum, Row } from "#sql/types/datum.ts";
 import { KeyView, TableWriter } from "./table-writer.ts";
 import type { EncodedRow } from "./table-writer.ts";
 import type { LockRequest, StatementRun } from "./statement-run.ts";
+import type { NamedKey } from "./statement-writes.ts";
 
 /** INSERT, UPDATE or DELETE; gives the rows of RETURNING. */
-export class ModifyOperator implements Operator {
-  readonly #operator: Operator;
-
-  constructor(plan: ModifyPlan, compiler: PlanCompiler) {
-    this.#operator = compileModify(plan, compiler);
-  }
-
-  run(frame: Frame): AsyncIterable<Batch> {
-    return this.#operator.run(frame);
-  }
-}
-
-function compileModify(plan: ModifyPlan, compiler: PlanCompiler): Operator {
+export function compileModify(plan: ModifyPlan, compiler: PlanCompiler): Operator {
   switch (plan.kind) {
     case "insert":
       return new InsertOperator(plan, compiler);
     case "update":
-      return new UpdateOperator(plan, compiler);
+      return new RowUpdate(plan, compiler).operator;
     case "delete":
-      return new DeleteOperator(plan, compiler);
+      return new RowDeletion(plan, compiler).operator;
     default:
       return unreachable(plan);
   }
@@ -44,25 +34,8 @@ interface Found {
   readonly encoded: EncodedRow;
 }
 
-/** A row that a join finds twice is changed once: by the first match. */
-async function findTargets(
-  batch: Batch,
-  writer: TableWriter,
-  seen: Set<string>,
-  run: StatementRun,
-): Promise<Found[]> {
-  const width = writer.table.columns.length;
-  const found: Found[] = [];
-  for (const source of batch) {
-    const target = source.length === width ? source : source.slice(0, width);
-    const encoding = writer.encodeKeys(target, run);
-    const encoded = encoding instanceof Promise ? await encoding : encoding;
-    if (seen.has(encoded.primary.name)) continue;
-    seen.add(encoded.primary.name);
-    found.push({ target, source, encoded });
-  }
-  return found;
-}
+/** Changes rows that are locked if need be, and returns the rows of RETURNING. */
+type Change = (found: readonly Found[], frame: Frame) => Promise<readonly Row[]>;
 
 /**
  * Finds the rows that a statement changes and locks them before it computes anything from them: what
@@ -89,25 +62,65 @@ class TargetRows {
     this.#isLocked = source.locks;
   }
 
-  async *run(frame: Frame): AsyncGenerator<readonly Found[]> {
+  /** The operator that gives the found rows to `change`, and gives what that returns. */
+  operator(change: Change): Operator {
+    const { runSingle } = this.#source;
+    return {
+      run: (frame) => this.#run(frame, change),
+      runSingle:
+        runSingle &&
+        ((frame) => andThen(runSingle(frame), ([row]) => this.#changeSingle(row, frame, change))),
+    };
+  }
+
+  async *#run(frame: Frame, change: Change): AsyncGenerator<Batch> {
     const { run } = frame;
     const seen = new Set<string>();
     for await (const batch of this.#source.run(frame)) {
-      const found = await findTargets(batch, this.#writer, seen, run);
-      if (run.locksWrites && !this.#isLocked && found.length > 0) {
-        await run.lock(
-          found.map(({ encoded }) => encoded.primary.key),
-          this.#lock,
-        );
+      const found: Found[] = [];
+      for (const source of batch) {
+        const finding = this.#found(source, run);
+        const one = finding instanceof Promise ? await finding : finding;
+        // A row that a join finds twice is changed once: by the first match.
+        if (seen.has(one.encoded.primary.name)) continue;
+        seen.add(one.encoded.primary.name);
+        found.push(one);
       }
-      yield found;
+      const returned = await change(await this.#locked(found, run), frame);
+      if (returned.length > 0) yield returned;
+      const pause = run.pacer.pace();
+      if (pause !== undefined) await pause;
     }
+  }
+
+  #changeSingle(source: Row | undefined, frame: Frame, change: Change): Eventual<readonly Row[]> {
+    if (source === undefined) return [];
+    const locking = andThen(this.#found(source, frame.run), (one) =>
+      this.#locked([one], frame.run),
+    );
+    return andThen(locking, (found) => change(found, frame));
+  }
+
+  #found(source: Row, run: StatementRun): Eventual<Found> {
+    const width = this.#writer.table.columns.length;
+    const target = source.length === width ? source : source.slice(0, width);
+    return andThen(this.#writer.encodeKeys(target, run), (encoded) => ({
+      target,
+      source,
+      encoded,
+    }));
+  }
+
+  #locked(found: readonly Found[], run: StatementRun): Eventual<readonly Found[]> {
+    if (!run.locksWrites || this.#isLocked || found.length === 0) return found;
+    const keys = found.map(({ encoded }) => encoded.primary.key);
+    return andThen(run.lock(keys, this.#lock), () => found);
   }
 }
 
-class UpdateOperator implements Operator {
+class RowUpdate {
+  readonly operator: Operator;
   readonly #plan: UpdatePlan;
-  readonly #targets: TargetRows;
   readonly #writer: TableWriter;
   readonly #slots: readonly number[];
   readonly #values: RowMaker;
@@ -117,7 +130,8 @@ class UpdateOperator implements Operator {
     this.#plan = plan;
     this.#writer = new TableWriter(plan.table, plan.checks, compiler.expression);
     const strength = changesKey(plan) ? "update" : "noKeyUpdate";
-    this.#targets = new TargetRows(plan, compiler, this.#writer, strength);
+    const targets = new TargetRows(plan, compiler, this.#writer, strength);
+    this.operator = targets.operator((found, frame) => this.#change(found, frame));
     this.#slots = plan.assignments.map((assignment) =>
       plan.table.columns.findIndex((column) => column.id === assignment.columnId),
     );
@@ -125,46 +139,39 @@ class UpdateOperator implements Operator {
     this.#returning = plan.returning === undefined ? undefined : compiler.maker(plan.returning);
   }
 
-  async *run(frame: Frame): AsyncGenerator<Batch> {
+  async #change(found: readonly Found[], frame: Frame): Promise<readonly Row[]> {
     const { run } = frame;
-    const width = this.#plan.table.columns.length;
-    for await (const found of this.#targets.run(frame)) {
-      const changes: { before: EncodedRow; after: EncodedRow; source: Row }[] = [];
-      for (const { target, source, encoded } of found) {
-        const row = await this.#newRow(target, source, frame);
-        this.#writer.complete(row, run, target);
-        await this.#writer.check(row, frame);
-        const after = await this.#writer.encode(row, run);
-        changes.push({ before: encoded, after, source });
-      }
-      const view = new KeyView(run);
-      await view.load(
-        changes.flatMap(({ before, after }) => this.#writer.changedUniqueKeys(before, after)),
-        this.#plan.table,
-      );
-      const keyChanges = run.changesOf(this.#plan.table);
-      for (const { before, after } of changes) {
-        const writing = this.#writer.update(before, after, view, run);
-        if (writing !== undefined) await writing;
-        keyChanges?.updated(before, after);
-      }
-      run.countAffected(this.#plan, changes.length);
-      if (this.#returning !== undefined && changes.length > 0) {
-        yield await this.#returning.makeBatch(
-          changes.map(({ after, source }) => [...after.row, ...source.slice(width)]),
-          frame,
-        );
-      }
-      const pause = run.pacer.pace();
-      if (pause !== undefined) await pause;
+    const { table } = this.#plan;
+    const changes: { before: EncodedRow; after: EncodedRow; source: Row }[] = [];
+    const uniqueKeys: NamedKey[] = [];
+    for (const { target, source, encoded } of found) {
+      const making = this.#values.make(source, frame);
+      const row = this.#newRow(target, making instanceof Promise ? await making : making);
+      this.#writer.complete(row, run, target);
+      const checking = this.#writer.check(row, frame);
+      if (checking !== undefined) await checking;
+      const encoding = this.#writer.encode(row, run);
+      const after = encoding instanceof Promise ? await encoding : encoding;
+      changes.push({ before: encoded, after, source });
+      uniqueKeys.push(...this.#writer.changedUniqueKeys(encoded, after));
     }
+    const view = new KeyView(run);
+    if (uniqueKeys.length > 0) await view.load(uniqueKeys, table);
+    const keyChanges = run.changesOf(table);
+    for (const { before, after } of changes) {
+      const writing = this.#writer.update(before, after, view, run);
+      if (writing !== undefined) await writing;
+      keyChanges?.updated(before, after);
+    }
+    run.countAffected(this.#plan, changes.length);
+    if (this.#returning === undefined) return [];
+    const width = table.columns.length;
+    const rows = changes.map(({ after, source }) => [...after.row, ...source.slice(width)]);
+    return this.#returning.makeBatch(rows, frame);
   }
 
-  async #newRow(target: Row, source: Row, frame: Frame): Promise<Datum[]> {
+  #newRow(target: Row, values: Row): Datum[] {
     const row = [...target];
-    const values = this.#values.suspends
-      ? await this.#values.make(source, frame)
-      : this.#values.makeSync(source, frame);
     for (let at = 0; at < values.length; at++) {
       const slot = this.#slots[at];
       if (slot !== undefined) row[slot] = values[at] ?? null;
@@ -183,45 +190,38 @@ function changesKey({ table, assignments }: UpdatePlan): boolean {
   );
 }
 
-class DeleteOperator implements Operator {
+class RowDeletion {
+  readonly operator: Operator;
   readonly #plan: DeletePlan;
-  readonly #targets: TargetRows;
   readonly #writer: TableWriter;
   readonly #returning: RowMaker | undefined;
 
   constructor(plan: DeletePlan, compiler: PlanCompiler) {
     this.#plan = plan;
     this.#writer = new TableWriter(plan.table, [], compiler.expression);
-    this.#targets = new TargetRows(plan, compiler, this.#writer, "update");
+    const targets = new TargetRows(plan, compiler, this.#writer, "update");
+    this.operator = targets.operator((found, frame) => this.#remove(found, frame));
     this.#returning = plan.returning === undefined ? undefined : compiler.maker(plan.returning);
   }
 
-  async *run(frame: Frame): AsyncGenerator<Batch> {
+  async #remove(found: readonly Found[], frame: Frame): Promise<readonly Row[]> {
     const { run } = frame;
     const { table } = this.#plan;
-    for await (const found of this.#targets.run(frame)) {
-      if (run.locksWrites) {
-        // Lock the entries of unique indexes too: a transaction that inserts the same value must wait until
-        // the row is certainly gone.
-        const entries = found.flatMap(({ encoded }) => encoded.entries);
-        const unique = entries.filter((entry) => entry.isUnique);
-        if (unique.length > 0) await new KeyView(run).load(unique, table);
-      }
-      const keyChanges = run.changesOf(table);
-      for (const { encoded } of found) {
-        const writing = this.#writer.remove(encoded, run);
-        if (writing !== undefined) await writing;
-        keyChanges?.removed(encoded);
-      }
-      run.countAffected(this.#plan, found.length);
-      if (this.#returning !== undefined && found.length > 0) {
-        yield await this.#returning.makeBatch(
-          found.map(({ source }) => source),
-          frame,
-        );
-      }
-      const pause = run.pacer.pace();
-      if (pause !== undefined) await pause;
+    if (run.locksWrites) {
+      // Lock the entries of unique indexes too: a transaction that inserts the same value must wait until
+      // the row is certainly gone.
+      const entries = found.flatMap(({ encoded }) => encoded.entries);
+      const unique = entries.filter((entry) => entry.isUnique);
+      if (unique.length > 0) await new KeyView(run).load(unique, table);
     }
+    const keyChanges = run.changesOf(table);
+    for (const { encoded } of found) {
+      const writing = this.#writer.remove(encoded, run);
+      if (writing !== undefined) await writing;
+      keyChanges?.removed(encoded);
+    }
+    run.countAffected(this.#plan, found.length);
+    const rows = found.map(({ source }) => source);
+    return this.#returning?.makeBatch(rows, frame) ?? [];
   }
 }

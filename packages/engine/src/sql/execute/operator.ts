@@ -1,3 +1,4 @@
+import type { Eventual } from "#base/and-then.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { evaluate } from "./frame.ts";
 import type { Evaluator, Frame } from "./frame.ts";
@@ -14,7 +15,12 @@ export const batchRowsMax = 1_024;
  */
 export interface Operator {
   run(frame: Frame): AsyncIterable<Batch>;
+  /** Only where there is one row at most. It does what `run` does, without a generator, and is not measured. */
+  readonly runSingle?: RunSingle | undefined;
 }
+
+/** Gives one row or none. */
+export type RunSingle = (frame: Frame) => Eventual<readonly Row[]>;
 
 /** A compiled expression, and whether evaluating it may throw SuspendedSubquery. */
 export interface Compiled {
@@ -29,17 +35,22 @@ export function evaluateOne(expression: Compiled, row: Row, frame: Frame): Datum
 }
 
 /** The rows for which the condition is true. */
-export async function filterBatch(
+export function filterBatch(
+  condition: Compiled,
+  batch: Batch,
+  frame: Frame,
+): Eventual<readonly Row[]> {
+  if (condition.suspends) return filterWaiting(condition, batch, frame);
+  const test = condition.evaluate;
+  return batch.filter((row) => test(row, frame) === true);
+}
+
+async function filterWaiting(
   condition: Compiled,
   batch: Batch,
   frame: Frame,
 ): Promise<readonly Row[]> {
   const kept: Row[] = [];
-  if (!condition.suspends) {
-    const test = condition.evaluate;
-    for (const row of batch) if (test(row, frame) === true) kept.push(row);
-    return kept;
-  }
   for (const row of batch) {
     if ((await evaluate(condition.evaluate, row, frame)) === true) kept.push(row);
   }
@@ -66,19 +77,23 @@ export class RowMaker {
     return this.#evaluators.map((evaluator) => evaluator(row, frame));
   }
 
-  async make(row: Row, frame: Frame): Promise<Datum[]> {
-    if (!this.suspends) return this.makeSync(row, frame);
+  make(row: Row, frame: Frame): Eventual<Datum[]> {
+    return this.suspends ? this.#makeWaiting(row, frame) : this.makeSync(row, frame);
+  }
+
+  async #makeWaiting(row: Row, frame: Frame): Promise<Datum[]> {
     const made: Datum[] = [];
     for (const evaluator of this.#evaluators) made.push(await evaluate(evaluator, row, frame));
     return made;
   }
 
-  async makeBatch(batch: Batch, frame: Frame): Promise<Datum[][]> {
+  makeBatch(batch: Batch, frame: Frame): Eventual<Datum[][]> {
+    if (this.suspends) return this.#makeBatchWaiting(batch, frame);
+    return batch.map((row) => this.makeSync(row, frame));
+  }
+
+  async #makeBatchWaiting(batch: Batch, frame: Frame): Promise<Datum[][]> {
     const made: Datum[][] = [];
-    if (!this.suspends) {
-      for (const row of batch) made.push(this.makeSync(row, frame));
-      return made;
-    }
     for (const row of batch) made.push(await this.make(row, frame));
     return made;
   }

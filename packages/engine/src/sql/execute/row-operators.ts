@@ -1,3 +1,4 @@
+import { andThen } from "#base/and-then.ts";
 import { SqlError } from "#base/errors.ts";
 import type { SortKey } from "#sql/bind/expression.ts";
 import type { FilterPlan, VirtualScanPlan } from "#sql/bind/query-plan.ts";
@@ -7,15 +8,18 @@ import type { SetReturningFunction } from "#sql/types/function.ts";
 import type { Frame } from "./frame.ts";
 import { noteRowsRemoved } from "./measure.ts";
 import { batchRowsMax, batchesOf, evaluateOne, filterBatch } from "./operator.ts";
-import type { Batch, Compiled, Operator, RowMaker } from "./operator.ts";
+import type { Batch, Compiled, Operator, RowMaker, RunSingle } from "./operator.ts";
 import { rowOrder } from "./row-order.ts";
 import { BatchBuilder } from "./set-operators.ts";
 
 export class ValuesOperator implements Operator {
   readonly #rows: readonly RowMaker[];
+  readonly runSingle: RunSingle | undefined;
 
   constructor(rows: readonly RowMaker[]) {
     this.#rows = rows;
+    const only = rows.length === 1 ? rows[0] : undefined;
+    this.runSingle = only && ((frame) => andThen(only.make(frame.row, frame), (row) => [row]));
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
@@ -60,10 +64,15 @@ const valuesMax = 16_384;
 export class ProjectOperator implements Operator {
   readonly #input: Operator;
   readonly #expressions: RowMaker;
+  readonly runSingle: RunSingle | undefined;
 
   constructor(input: Operator, expressions: RowMaker) {
     this.#input = input;
     this.#expressions = expressions;
+    const { runSingle } = input;
+    this.runSingle =
+      runSingle &&
+      ((frame) => andThen(runSingle(frame), (rows) => expressions.makeBatch(rows, frame)));
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {

@@ -1,3 +1,4 @@
+import { andThen, type Eventual } from "#base/and-then.ts";
 import type { Span } from "#base/ids.ts";
 import { prefixSpan } from "#base/keys.ts";
 import { coversColumns } from "#catalog/descriptor.ts";
@@ -9,7 +10,7 @@ import { ColumnScan, hasKeptColumns } from "./columns/column-scan.ts";
 import { rowsAt } from "./columns/table-columns.ts";
 import { Frame } from "./frame.ts";
 import { batchRowsMax, evaluateOne, filterBatch } from "./operator.ts";
-import type { Batch, Compiled, Operator } from "./operator.ts";
+import type { Batch, Compiled, Operator, RunSingle } from "./operator.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { FoundRows } from "./gin/found-rows.ts";
 import { mergeBuckets } from "./merge-buckets.ts";
@@ -30,6 +31,9 @@ export interface ScanLock extends LockRequest {
   readonly isImplicit: boolean;
 }
 
+/** One for each key; undefined where there is none. */
+type FetchedRows = readonly (Datum[] | undefined)[];
+
 /** Reads a table through one of its indexes. */
 export class ScanOperator implements Operator {
   readonly #plan: ScanPlan;
@@ -48,6 +52,7 @@ export class ScanOperator implements Operator {
   readonly #columns: ColumnScan | undefined;
   readonly #lock: ScanLock | undefined;
   readonly #reading: ReadOptions;
+  readonly runSingle: RunSingle | undefined;
 
   constructor(
     plan: ScanPlan,
@@ -65,6 +70,8 @@ export class ScanOperator implements Operator {
     this.#ranges = new RangeMaker(this.#index, plan, compile);
     const terms = plan.constraint?.terms;
     this.#found = terms && new FoundRows(this.#index, terms, compile);
+    const keyOf = terms === undefined ? this.#ranges.singleKey : undefined;
+    this.runSingle = keyOf && ((frame) => this.#single(keyOf(frame), frame));
     this.#filter = plan.filter === undefined ? undefined : compile(plan.filter);
     this.#limitHint = plan.limitHint === undefined ? undefined : compile(plan.limitHint);
     this.#isPrimary = plan.indexId === plan.table.primaryIndex.id;
@@ -133,6 +140,14 @@ export class ScanOperator implements Operator {
     for (const span of spans) yield* this.#scan(span, rowsMax, frame);
   }
 
+  #single(key: Uint8Array | undefined, frame: Frame): Eventual<readonly Row[]> {
+    this.#reads(frame).scans++;
+    if (key === undefined) return [];
+    return andThen(this.#fetch([key], frame), ([row]) =>
+      row === undefined ? [] : this.#keep([row], frame),
+    );
+  }
+
   /** Whether each outer row finds at most one row here, so that `lookup` can read with one request. */
   get isPointLookup(): boolean {
     return this.#ranges.isPoints;
@@ -173,24 +188,24 @@ export class ScanOperator implements Operator {
     return found;
   }
 
-  /** Rows by keys of this scan's index; undefined where there is none. */
-  async #fetch(
-    keys: readonly Uint8Array[],
-    frame: Frame,
-  ): Promise<readonly (Datum[] | undefined)[]> {
+  /** Rows by keys of this scan's index. */
+  #fetch(keys: readonly Uint8Array[], frame: Frame): Eventual<FetchedRows> {
     if (keys.length === 0) return [];
     const { run } = frame;
     const lock = this.#lock;
-    const values =
+    const reading =
       lock !== undefined && (run.locksWrites || !lock.isImplicit)
-        ? (await run.lock(keys, lock)).values
-        : await run.getMany(keys, this.#reading);
-    if (this.#isPrimary) {
-      return keys.map((key, at) => {
-        const value = values[at];
-        return value === undefined ? undefined : this.#decoder.decode(key, value);
-      });
-    }
+        ? andThen(run.lock(keys, lock), ({ values }) => values)
+        : run.getMany(keys, this.#reading);
+    return andThen(reading, (values) => this.#rowsOfKeys(keys, values, frame));
+  }
+
+  #rowsOfKeys(
+    keys: readonly Uint8Array[],
+    values: readonly (Uint8Array | undefined)[],
+    frame: Frame,
+  ): Eventual<FetchedRows> {
+    if (this.#isPrimary) return this.#decodeRows(keys, values);
     if (this.#isCovered) return values.map((value) => value && this.#decodeEntry(value));
     const primaryKeys: Uint8Array[] = [];
     const owners: number[] = [];
@@ -199,13 +214,21 @@ export class ScanOperator implements Operator {
       owners.push(at);
       primaryKeys.push(this.#codec.primaryKeyOfEntry(this.#index, value));
     }
-    const rows: (Datum[] | undefined)[] = keys.map(() => undefined);
-    const found = await this.#fetchPrimary(primaryKeys, frame);
-    for (const [at, row] of found.entries()) {
-      const owner = owners[at];
-      if (owner !== undefined) rows[owner] = row;
-    }
-    return rows;
+    return andThen(this.#fetchPrimary(primaryKeys, frame), (found) => {
+      const rows: (Datum[] | undefined)[] = keys.map(() => undefined);
+      for (const [at, owner] of owners.entries()) rows[owner] = found[at];
+      return rows;
+    });
+  }
+
+  #decodeRows(
+    keys: readonly Uint8Array[],
+    values: readonly (Uint8Array | undefined)[],
+  ): FetchedRows {
+    return keys.map((key, at) => {
+      const value = values[at];
+      return value === undefined ? undefined : this.#decoder.decode(key, value);
+    });
   }
 
   #decodeEntry(entry: Uint8Array): Datum[] {
@@ -213,16 +236,10 @@ export class ScanOperator implements Operator {
     return this.#decoder.decode(key, value);
   }
 
-  async #fetchPrimary(
-    primaryKeys: readonly Uint8Array[],
-    frame: Frame,
-  ): Promise<readonly (Datum[] | undefined)[]> {
+  #fetchPrimary(primaryKeys: readonly Uint8Array[], frame: Frame): Eventual<FetchedRows> {
     if (primaryKeys.length === 0) return [];
-    const values = await frame.run.getMany(primaryKeys, this.#reading);
-    return primaryKeys.map((key, at) => {
-      const value = values[at];
-      return value === undefined ? undefined : this.#decoder.decode(key, value);
-    });
+    const reading = frame.run.getMany(primaryKeys, this.#reading);
+    return andThen(reading, (values) => this.#decodeRows(primaryKeys, values));
   }
 
   async *#scanPrefixes(
@@ -339,12 +356,13 @@ export class ScanOperator implements Operator {
     return isWhole ? run.usage.table(table.id).whole : run.usage.index(table.id, indexId);
   }
 
-  async #keep(rows: readonly Row[], frame: Frame): Promise<Batch> {
+  #keep(rows: readonly Row[], frame: Frame): Eventual<Batch> {
     this.#reads(frame).rows += rows.length;
     if (this.#filter === undefined || rows.length === 0) return rows;
-    const kept = await filterBatch(this.#filter, rows, frame);
-    noteRowsRemoved(frame.run, this.#plan, rows.length - kept.length);
-    return kept;
+    return andThen(filterBatch(this.#filter, rows, frame), (kept) => {
+      noteRowsRemoved(frame.run, this.#plan, rows.length - kept.length);
+      return kept;
+    });
   }
 
   /** A filter makes the limit say little about how many keys must be read. */

@@ -86,6 +86,19 @@ export class RangeMaker {
     );
   }
 
+  /** Where there is one key that needs no waiting, what makes it. That gives none if one of its values is null. */
+  get singleKey(): ((frame: Frame) => Uint8Array | undefined) | undefined {
+    const [only] = this.#alternatives;
+    const isSingle = this.isPoints && this.#alternatives.length === 1 && this.#anyOf === undefined;
+    if (!isSingle || only === undefined || only.suspends) return undefined;
+    return (frame) => this.#keyOf(only.makeSync(frame.row, frame));
+  }
+
+  #keyOf(values: readonly Datum[]): Uint8Array | undefined {
+    if (values.includes(null)) return undefined;
+    return this.#codec.finish(this.#write(this.#codec.start, values));
+  }
+
   async make(frame: Frame): Promise<ScanRange> {
     const lists = await this.#lists(frame);
     const items = this.#anyOf === undefined ? undefined : await this.#items(frame);
@@ -149,8 +162,8 @@ export class RangeMaker {
   ): Steps<readonly Uint8Array[]> {
     const keys: Uint8Array[] = [];
     const add = (values: readonly Datum[]): void => {
-      if (values.includes(null)) return;
-      keys.push(this.#codec.finish(this.#write(this.#codec.start, values)));
+      const key = this.#keyOf(values);
+      if (key !== undefined) keys.push(key);
     };
     for (const values of lists) {
       if (items === undefined) add(values);

@@ -1,3 +1,4 @@
+import type { Eventual } from "#base/and-then.ts";
 import { SqlError, isSqlError } from "#base/errors.ts";
 import type { NodeId, Span } from "#base/ids.ts";
 import { versionKey } from "#catalog/record.ts";
@@ -135,6 +136,9 @@ const tableLocks = {
   share: "tableShare",
   shareUpdateExclusive: "noKeyUpdate",
 } as const satisfies Record<TableLockMode, TableLockStrength>;
+
+/** One for each key; undefined where it has none. */
+type Values = readonly (Uint8Array | undefined)[];
 
 interface TableLockOptions {
   readonly mayWait?: boolean;
@@ -300,31 +304,30 @@ export class StatementRun {
     return seen;
   }
 
-  async get(key: Uint8Array): Promise<Uint8Array | undefined> {
-    if (this.catalog.isVerified) return this.transaction.get(key);
-    return (await this.getMany([key]))[0];
+  get(key: Uint8Array): Eventual<Uint8Array | undefined> {
+    const values = this.getMany([key]);
+    return values instanceof Promise ? values.then(([value]) => value) : values[0];
   }
 
-  /** Like `get`, if the answer is available without waiting; otherwise undefined. */
-  getNow(key: Uint8Array): { readonly value: Uint8Array | undefined } | undefined {
-    if (this.catalog.isVerified) {
-      const values = this.transaction.getManyNow([key]);
-      return values === undefined ? undefined : { value: values[0] };
-    }
+  /** Like `getMany` for one key, if the answer is available without waiting; otherwise undefined. */
+  getNow(key: Uint8Array, options?: ReadOptions): Values | undefined {
+    if (this.catalog.isVerified) return this.transaction.getManyNow([key], options);
     if (this.catalog.presumes(key)) {
-      const values = this.transaction.getManyNow([key]);
-      return values === undefined || !this.catalog.confirm() ? undefined : { value: values[0] };
+      const values = this.transaction.getManyNow([key], options);
+      return values === undefined || !this.catalog.confirm() ? undefined : values;
     }
-    const values = this.transaction.getManyNow([versionKey, key]);
+    const values = this.transaction.getManyNow([versionKey, key], options);
     if (values === undefined) return undefined;
     this.catalog.verify(values[0]);
-    return { value: values[1] };
+    return [values[1]];
   }
 
-  async getMany(
-    keys: readonly Uint8Array[],
-    options?: ReadOptions,
-  ): Promise<readonly (Uint8Array | undefined)[]> {
+  getMany(keys: readonly Uint8Array[], options?: ReadOptions): Eventual<Values> {
+    const only = keys.length === 1 ? keys[0] : undefined;
+    return (only && this.getNow(only, options)) ?? this.#getWaiting(keys, options);
+  }
+
+  async #getWaiting(keys: readonly Uint8Array[], options?: ReadOptions): Promise<Values> {
     const [first] = keys;
     if (this.catalog.isVerified || first === undefined) {
       return this.transaction.getMany(keys, options);
@@ -354,7 +357,14 @@ export class StatementRun {
    * Locks keys until the transaction ends, and reads them as they are then. Errors as KvTransaction.lock;
    * StaleRows when the statement is to be run again.
    */
-  async lock(
+  lock(keys: readonly Uint8Array[], request: LockRequest): Eventual<LockedKeys> {
+    const only = keys.length === 1 ? keys[0] : undefined;
+    const locked = only && this.transaction.lockNow(only, request);
+    if (locked === undefined) return this.#lockWaiting(keys, request);
+    return this.verifyCatalog(only)?.then(() => locked) ?? locked;
+  }
+
+  async #lockWaiting(
     keys: readonly Uint8Array[],
     { strength, conflict, table, onlyExistence = false }: LockRequest,
   ): Promise<LockedKeys> {
@@ -394,18 +404,25 @@ export class StatementRun {
    * Await it before a statement that names relations sends anything to its client. `besides` is a key of one
    * of the relations.
    */
-  async verifyCatalog(besides?: Uint8Array): Promise<void> {
-    if (this.catalog.isVerified) return;
-    if (besides !== undefined && this.catalog.presumes(besides)) await this.#confirmCatalog();
-    else await this.#readVersion();
+  verifyCatalog(besides?: Uint8Array): Promise<void> | undefined {
+    if (this.catalog.isVerified) return undefined;
+    const isPresumed = besides !== undefined && this.catalog.presumes(besides);
+    return isPresumed ? this.#confirmCatalog() : this.#readVersion();
   }
 
-  async #confirmCatalog(): Promise<void> {
+  #confirmCatalog(): Promise<void> | undefined {
     // Another read of this statement may have been faster.
-    if (!this.catalog.isVerified && !this.catalog.confirm()) await this.#readVersion();
+    return this.catalog.isVerified || this.catalog.confirm() ? undefined : this.#readVersion();
   }
 
-  async #readVersion(): Promise<void> {
-    this.catalog.verify(await this.transaction.get(versionKey));
+  #readVersion(): Promise<void> | undefined {
+    const now = this.transaction.getManyNow([versionKey]);
+    if (now !== undefined) {
+      this.catalog.verify(now[0]);
+      return undefined;
+    }
+    return this.transaction.get(versionKey).then((version) => {
+      this.catalog.verify(version);
+    });
   }
 }

@@ -56,14 +56,23 @@ export class StatementWrites {
   }
 
   /** Hands everything over, in the order of first writing. */
-  async flush(transaction: KvTransaction, pacer: Pacer): Promise<void> {
+  flush(transaction: KvTransaction, pacer: Pacer): Promise<void> | undefined {
     const writes = this.#writes;
-    if (writes === undefined) return;
+    if (writes === undefined) return undefined;
+    if (writes.size > pacer.batchRows) return this.#flushMany(writes.values(), transaction, pacer);
+    for (const write of writes.values()) handOver(write, transaction);
+    this.#writes = undefined;
+    return undefined;
+  }
+
+  async #flushMany(
+    writes: Iterable<PendingWrite>,
+    transaction: KvTransaction,
+    pacer: Pacer,
+  ): Promise<void> {
     let left = pacer.batchRows;
-    for (const { key, value, isBlind } of writes.values()) {
-      if (value === undefined) transaction.remove(key);
-      else if (isBlind) transaction.insert(key, value);
-      else transaction.put(key, value);
+    for (const write of writes) {
+      handOver(write, transaction);
       if (--left > 0) continue;
       left = pacer.batchRows;
       const pause = pacer.pace();
@@ -76,4 +85,10 @@ export class StatementWrites {
     this.#writes ??= new Map();
     this.#writes.set(key.name, { key: key.key, value, isBlind });
   }
+}
+
+function handOver({ key, value, isBlind }: PendingWrite, transaction: KvTransaction): void {
+  if (value === undefined) transaction.remove(key);
+  else if (isBlind) transaction.insert(key, value);
+  else transaction.put(key, value);
 }

@@ -1,3 +1,4 @@
+import { andThen, type Eventual } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
 import { equalBytes } from "#base/bytes.ts";
 import type { ColumnDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
@@ -62,7 +63,7 @@ export function storedCount({ entries, terms }: StoredKeys): number {
 /** Values of keys as the statement sees them: its own writes over what was read. */
 export class KeyView {
   readonly #run: StatementRun;
-  readonly #read = new Map<string, Uint8Array>();
+  #read: Map<string, Uint8Array> | undefined;
 
   constructor(run: StatementRun) {
     this.#run = run;
@@ -72,40 +73,42 @@ export class KeyView {
    * Reads the keys that the statement has not written and that are not here yet, in one request; locks
    * them, if the statement does that, so that another transaction's row is waited for.
    */
-  async load(keys: readonly NamedKey[], table: TableDescriptor): Promise<void> {
+  load(keys: readonly NamedKey[], table: TableDescriptor): Eventual<void> {
     const run = this.#run;
-    await this.#load(keys, async (wanted) =>
-      run.locksWrites
-        ? (await run.lock(wanted, { strength: "update", conflict: "wait", table })).values
-        : run.getMany(wanted),
+    if (!run.locksWrites) return this.look(keys);
+    return this.#load(keys, (wanted) =>
+      andThen(
+        run.lock(wanted, { strength: "update", conflict: "wait", table }),
+        ({ values }) => values,
+      ),
     );
   }
 
   /** Like `load`, for keys whose value is needed only if they exist. */
-  async look(keys: readonly NamedKey[]): Promise<void> {
-    await this.#load(keys, (wanted) => this.#run.getMany(wanted));
+  look(keys: readonly NamedKey[]): Eventual<void> {
+    return this.#load(keys, (wanted) => this.#run.getMany(wanted));
   }
 
-  async #load(
+  #load(
     keys: readonly NamedKey[],
-    read: (keys: readonly Uint8Array[]) => Promise<readonly (Uint8Array | undefined)[]>,
-  ): Promise<void> {
-    const wanted: NamedKey[] = [];
-    for (const key of keys) {
-      if (!this.#read.has(key.name) && this.#run.writes.find(key.name) === null) wanted.push(key);
-    }
-    if (wanted.length === 0) return;
-    const values = await read(wanted.map(({ key }) => key));
-    for (let at = 0; at < wanted.length; at++) {
-      const value = values[at];
-      if (value !== undefined) this.#read.set(wanted[at]?.name ?? "", value);
-    }
+    read: (keys: readonly Uint8Array[]) => Eventual<readonly (Uint8Array | undefined)[]>,
+  ): Eventual<void> {
+    const wanted = keys.filter(
+      ({ name }) => this.#read?.has(name) !== true && this.#run.writes.find(name) === null,
+    );
+    if (wanted.length === 0) return undefined;
+    return andThen(read(wanted.map(({ key }) => key)), (values) => {
+      for (let at = 0; at < wanted.length; at++) {
+        const value = values[at];
+        if (value !== undefined) (this.#read ??= new Map()).set(wanted[at]?.name ?? "", value);
+      }
+    });
   }
 
   /** A key that was loaded, or written by the statement. */
   find(name: string): Uint8Array | undefined {
     const pending = this.#run.writes.find(name);
-    return pending === null ? this.#read.get(name) : pending;
+    return pending === null ? this.#read?.get(name) : pending;
   }
 }
 
@@ -162,8 +165,13 @@ export class TableWriter {
   }
 
   /** 23502, 23514, 44000. A check passes when it is true or null; that of a view, when it is true. */
-  async check(row: Row, frame: Frame): Promise<void> {
-    this.checkNotNull(row, frame);
+  check(row: Row, frame: Frame): Promise<void> | undefined {
+    this.#checkNotNull(row, frame);
+    const hasMore = this.#checks.length > 0 || this.#copies?.needPreparation === true;
+    return hasMore ? this.#checkConditions(row, frame) : undefined;
+  }
+
+  async #checkConditions(row: Row, frame: Frame): Promise<void> {
     if (this.#copies?.needPreparation === true)
       await this.#copies.prepare(row, frame.run, this.#compile);
     for (const { name, condition, isOfView } of this.#checks) {
@@ -175,12 +183,7 @@ export class TableWriter {
     }
   }
 
-  /** Whether `check` has more to do than `checkNotNull`. */
-  get hasChecks(): boolean {
-    return this.#checks.length > 0 || this.#copies?.needPreparation === true;
-  }
-
-  checkNotNull(row: Row, frame: Frame): void {
+  #checkNotNull(row: Row, frame: Frame): void {
     for (const { slot, column } of this.#notNull) {
       if ((row[slot] ?? null) === null) {
         throw notNullViolation(this.table, column, row, frame.run.context);

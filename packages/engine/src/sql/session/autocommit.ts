@@ -1,4 +1,5 @@
 import { UncheckedKeys } from "#sql/execute/foreign-keys/enforce.ts";
+import type { CommitOutcome } from "#kv/api.ts";
 import { attemptStart } from "#kv/retry-transaction.ts";
 import type { SystemTime } from "#sql/parse/system-time.ts";
 import { commitChecked } from "./deferred-checks.ts";
@@ -58,7 +59,7 @@ async function attempt(
       const tag = await body(mayInsertBlind);
       writeCount = transaction.kv.writeCount;
       const outcome = await commitImplicit(state, mayInsertBlind);
-      if (outcome !== "keyExists") {
+      if (outcome?.kind !== "keyExists") {
         attempts.succeeded();
         complete(state, sink, tag);
         return;
@@ -87,11 +88,11 @@ async function attempt(
 }
 
 /** Commits the open transaction if it is not a block. `mayInsertBlind`: the commit may find that a key exists. */
-export async function commitImplicit(
+export function commitImplicit(
   state: SessionState,
   mayInsertBlind = false,
-): Promise<"committed" | "keyExists"> {
+): Promise<CommitOutcome> | undefined {
   const { transaction } = state;
-  if (transaction === undefined || transaction.isBlock) return "committed";
-  return (await commitChecked(state, mayInsertBlind)).kind;
+  if (transaction === undefined || transaction.isBlock) return undefined;
+  return commitChecked(state, mayInsertBlind);
 }

@@ -36,7 +36,7 @@ type RowSink = Pick<ResultSink, "row" | "prepareRow" | "drained">;
 export class QueryExecution {
   readonly planned: PlannedQuery;
   readonly run: StatementRun;
-  readonly #batches: AsyncIterator<Batch>;
+  #batches: AsyncIterator<Batch> | undefined;
   #held: Batch = noRows;
   #heldFrom = 0;
   #isExhausted = false;
@@ -45,41 +45,41 @@ export class QueryExecution {
   constructor(planned: PlannedQuery, run: StatementRun) {
     this.planned = planned;
     this.run = run;
-    this.#batches = planned.operator.run(new Frame(run, undefined, []))[Symbol.asyncIterator]();
   }
 
   /** Makes the first row ready, or finds that there is none; a change of data is done after this. */
   async start(): Promise<void> {
-    if (this.planned.readsNames) await this.run.verifyCatalog();
+    const { planned, run } = this;
+    if (planned.readsNames) await run.verifyCatalog();
+    const runSingle = run.measures === undefined ? planned.operator.runSingle : undefined;
+    const isRunToEnd = !planned.isReadOnly || planned.lockingPhrase !== undefined;
     try {
-      await this.#start();
+      if (runSingle === undefined) await (isRunToEnd ? this.hold() : this.#pull());
+      else {
+        this.#isExhausted = true;
+        const rows = runSingle(new Frame(run, undefined, []));
+        this.#held = rows instanceof Promise ? await rows : rows;
+        if (isRunToEnd) for (const row of this.#held) run.memory.grow(rowBytes(row));
+      }
+      const finishing = isRunToEnd ? finishWrites(run) : undefined;
+      if (finishing !== undefined) await finishing;
     } catch (error) {
       if (mayLackLabel(error)) await this.#verifyCatalog();
       throw error;
     }
-    await this.#verifyCatalog();
+    const verifying = this.#verifyCatalog();
+    if (verifying !== undefined) await verifying;
   }
 
-  async #start(): Promise<void> {
-    if (this.planned.isReadOnly && this.planned.lockingPhrase === undefined) {
-      await this.#pull();
-    } else {
-      const all: Row[] = [];
-      while (await this.#pull()) {
-        for (const row of this.#held) {
-          this.run.memory.grow(rowBytes(row));
-          all.push(row);
-        }
-      }
-      this.#held = all;
-      await finishWrites(this.run);
-    }
-  }
-
-  async #verifyCatalog(): Promise<void> {
-    if (!this.planned.readsCatalog || this.run.catalog.isVerified) return;
+  #verifyCatalog(): Promise<void> | undefined {
+    if (!this.planned.readsCatalog || this.run.catalog.isVerified) return undefined;
     const [table] = this.planned.tables;
-    await this.run.verifyCatalog(table === undefined ? undefined : tablePrefix(table.id));
+    return this.run.verifyCatalog(table === undefined ? undefined : tablePrefix(table.id));
+  }
+
+  /** Whether no rows are left to be sent, as after a change without RETURNING. */
+  get isSpent(): boolean {
+    return this.#isExhausted && this.#heldFrom >= this.#held.length;
   }
 
   /** Sends at most rowsMax rows (0: all). True when there are no more. */
@@ -138,11 +138,17 @@ export class QueryExecution {
     return commandTag(this.planned, this.run, this.#rowsSent);
   }
 
-  async close(): Promise<void> {
+  close(): Promise<void> | undefined {
+    const batches = this.#isExhausted ? undefined : this.#batches;
+    this.#isExhausted = true;
+    if (batches !== undefined) return this.#closeEarly(batches);
+    this.run.memory.close();
+    return undefined;
+  }
+
+  async #closeEarly(batches: AsyncIterator<Batch>): Promise<void> {
     try {
-      if (this.#isExhausted) return;
-      this.#isExhausted = true;
-      await this.#batches.return?.();
+      await batches.return?.();
     } finally {
       this.run.memory.close();
     }
@@ -152,6 +158,9 @@ export class QueryExecution {
     this.#held = noRows;
     this.#heldFrom = 0;
     if (this.#isExhausted) return false;
+    this.#batches ??= this.planned.operator
+      .run(new Frame(this.run, undefined, []))
+      [Symbol.asyncIterator]();
     const step = await this.#batches.next();
     if (step.done === true) {
       this.#isExhausted = true;

@@ -166,17 +166,19 @@ export async function runQuery(
   // Nor could they run again after a conflict, which READ COMMITTED hides from its clients.
   const locksWrites =
     transaction.locksWrites || (transaction.isReadCommitted && query.columns !== undefined);
-  const mayWriteAhead = invocation.isAlone && query.onlyInserts;
+  const mayWriteAhead =
+    invocation.isAlone && query.onlyInserts && query.operator.runSingle === undefined;
   const options = { mayInsertBlind, locksWrites, mayWriteAhead };
   const execution = await startQuery(state, query, parameters, replan, options);
   try {
     const { columns } = execution.planned;
     if (invocation.describes && columns !== undefined) sink.columns(columns);
     sendWarnings(state, sink);
-    await execution.send(0, sink);
+    if (!execution.isSpent) await execution.send(0, sink);
     return execution.commandTag;
   } finally {
-    await execution.close();
+    const closing = execution.close();
+    if (closing !== undefined) await closing;
   }
 }
 
@@ -197,7 +199,8 @@ async function runPoint(
     if (key === undefined) {
       await run.verifyCatalog(tablePrefix(point.table.id));
     } else {
-      const value = await run.get(key);
+      const reading = run.get(key);
+      const value = reading instanceof Promise ? await reading : reading;
       run.countPointRead(point.table, value !== undefined);
       if (value !== undefined) row = point.row(key, value, frame);
     }
@@ -232,8 +235,9 @@ export function runPointNow(
     const key = point.key(frame);
     const found = key === undefined ? undefined : run.getNow(key);
     if (key === undefined || found === undefined) return false;
-    isFound = found.value !== undefined;
-    const row = found.value === undefined ? undefined : point.row(key, found.value, frame);
+    const value = found[0];
+    isFound = value !== undefined;
+    const row = value === undefined ? undefined : point.row(key, value, frame);
     // pg_notify needs a commit.
     if (state.transaction?.notifications !== undefined) return false;
     if (describes && query.columns !== undefined) sink.columns(query.columns);

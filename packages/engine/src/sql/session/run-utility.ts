@@ -26,7 +26,7 @@ import { PlannedQuery } from "./planned-query.ts";
 import { planStatement } from "./plan-statement.ts";
 import { Portal } from "./portal.ts";
 import type { PreparedStatement } from "./prepared-statement.ts";
-import { prepareStatement, queryOf } from "./prepare.ts";
+import { currentQuery, prepareStatement, queryOf } from "./prepare.ts";
 import { runLockTable } from "./run-lock-table.ts";
 import { newRun, readOnlyError, runQuery, startQuery } from "./run-query.ts";
 import { runConfigureZone, runShowRanges, runShowZone, runSplitAt } from "./run-range-statement.ts";
@@ -250,7 +250,18 @@ export async function openExecute(
 }
 
 /** Runs a prepared statement, planning again when its plan is out of date. */
-export async function runPrepared(
+export function runPrepared(
+  state: SessionState,
+  prepared: PreparedStatement,
+  invocation: Invocation,
+): Promise<string> {
+  if (prepared.kind === "query") state.requireTransaction();
+  const query = prepared.kind === "query" ? currentQuery(state, prepared) : undefined;
+  if (query === undefined) return planAndRun(state, prepared, invocation);
+  return runQuery(state, query, invocation, () => queryOf(state, prepared));
+}
+
+async function planAndRun(
   state: SessionState,
   prepared: PreparedStatement,
   invocation: Invocation,
@@ -258,7 +269,6 @@ export async function runPrepared(
   const { parsed } = prepared;
   if (parsed === undefined) return "";
   if (prepared.kind === "query") {
-    state.requireTransaction();
     const query = await queryOf(state, prepared);
     return runQuery(state, query, invocation, () => queryOf(state, prepared));
   }

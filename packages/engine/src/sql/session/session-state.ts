@@ -267,7 +267,18 @@ export class SessionState {
     const { transaction } = this;
     transaction?.kv.nameNextWriter();
     if (transaction?.isReadCommitted !== true) return undefined;
-    return transaction.kv.readTimestamp === undefined ? undefined : this.#moveOn(transaction);
+    if (transaction.kv.readTimestamp === undefined) return undefined;
+    if (this.#hasOpenPortals()) return this.#moveOn(transaction);
+    transaction.beginStatement();
+    return undefined;
+  }
+
+  /** Whether some portal is half-way through its rows, or is to be held. */
+  #hasOpenPortals(): boolean {
+    for (const { execution, isHoldable } of this.portals.values()) {
+      if (execution !== undefined || isHoldable) return true;
+    }
+    return false;
   }
 
   async #moveOn(transaction: SqlTransaction): Promise<void> {
@@ -343,10 +354,10 @@ export class SessionState {
     let isCommitted = false;
     let held: readonly Portal[] = [];
     try {
-      if (this.portals.size > 0) {
+      if (this.#hasOpenPortals()) {
         held = await this.#takeHeld(transaction);
         await this.#closePortals();
-      }
+      } else this.portals.clear();
       if (transaction.kv.writeCount === 0) {
         // A transaction that only read is already consistent, so there is nothing to commit.
         if (held.length === 0 || transaction.isHolding) transaction.kv.rollback();

@@ -377,7 +377,8 @@ export class SqlSession implements Session {
       if (portal.execution !== undefined || portal.isDone) {
         return await this.#continue(portal, rowsMax, sink);
       }
-      if (takesSnapshot(statement.parsed)) await state.beginStatement();
+      const beginning = takesSnapshot(statement.parsed) ? state.beginStatement() : undefined;
+      if (beginning !== undefined) await beginning;
       if (statement.kind === "query" && rowsMax > 0) {
         return await this.#startPortal(portal, rowsMax, sink);
       }

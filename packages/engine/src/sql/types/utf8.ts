@@ -15,8 +15,25 @@ function isUtf8(bytes: Uint8Array): boolean {
 
 /** Text of a client: well-formed UTF-8 without the character that PostgreSQL cannot store. 22021. */
 export function decodeText(bytes: Uint8Array): string {
+  const short = shortAscii(bytes, 0, bytes.length);
+  if (short !== undefined) return short;
   const { text, badAt } = readUtf8(bytes);
   if (badAt !== undefined) throw invalidUtf8(bytes.subarray(badAt));
+  return text;
+}
+
+/** V8 keeps longer texts that are built like this in pieces. */
+const shortLengthMax = 12;
+
+/** The text of a few bytes without a call out of JavaScript. Undefined unless they are ASCII and none is zero. */
+export function shortAscii(bytes: Uint8Array, from: number, to: number): string | undefined {
+  if (to - from > shortLengthMax) return undefined;
+  let text = "";
+  for (let at = from; at < to; at++) {
+    const byte = bytes[at] ?? 0;
+    if (byte === 0 || byte > 0x7f) return undefined;
+    text += String.fromCharCode(byte);
+  }
   return text;
 }
 

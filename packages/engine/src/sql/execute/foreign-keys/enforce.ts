@@ -11,6 +11,7 @@ import type {
   ParentEvent,
   ReferenceEvent,
   UniqueEvent,
+  KeyChanges,
 } from "./key-changes.ts";
 import { missingParent, mixedNulls, stillReferenced } from "./key-violation.ts";
 import { findMissing } from "./parent-search.ts";
@@ -37,12 +38,15 @@ export class UncheckedKeys extends Error {
  * Hands the writes of a statement to the transaction, and does what the foreign keys ask for. After an error, the
  * transaction is as if the statement had not run.
  */
-export async function finishWrites(run: StatementRun): Promise<void> {
-  const { transaction, keyChanges } = run;
-  if (keyChanges === undefined || keyChanges.isEmpty) {
-    await run.writes.flush(transaction, run.pacer);
-    return;
-  }
+export function finishWrites(run: StatementRun): Promise<void> | undefined {
+  const { keyChanges } = run;
+  return keyChanges === undefined || keyChanges.isEmpty
+    ? run.writes.flush(run.transaction, run.pacer)
+    : finishWithKeys(run, keyChanges);
+}
+
+async function finishWithKeys(run: StatementRun, keyChanges: KeyChanges): Promise<void> {
+  const { transaction } = run;
   // What was written ahead cannot be taken back; the transaction ends with the statement.
   const before = run.bulk?.isStreaming === true ? undefined : transaction.savepoint();
   try {
