@@ -464,10 +464,10 @@ export class Transaction implements KvTransaction {
   }
 
   #basis(firstWritten: Uint8Array): CommitBasis {
-    const { expected, guard, readSpans } =
-      this.#isolation === "serializable"
-        ? this.#snapshot.readsToCheck(firstWritten)
-        : { ...this.#snapshot.watchedToCheck(firstWritten), readSpans: [] };
+    const reads =
+      this.#isolation === "serializable" ? this.#snapshot.readsToCheck(firstWritten) : undefined;
+    const { expected, guard } = reads ?? this.#snapshot.watchedToCheck(firstWritten);
+    const readSpans = reads?.readSpans ?? [];
     const readTimestamp =
       this.#isolation === "readCommitted" ? undefined : this.#snapshot.timestamp;
     // Check locked keys, because locks may have been lost. Written keys are checked anyway.

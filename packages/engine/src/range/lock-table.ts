@@ -154,7 +154,9 @@ export class LockTable {
       known.go = go;
       return;
     }
-    entry.queue.push({ ...place, key: entry.key, by, sinceMs: nowMs, go, pauses: 0 });
+    const { owner, strength, savepoints } = place;
+    const { key, queue } = entry;
+    queue.push({ key, owner, strength, savepoints, by, sinceMs: nowMs, go, pauses: 0 });
     if (isTableLock(place.strength)) this.#tableKeys.add(name);
     this.#own(by, name);
   }
