@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import type pg from "pg";
-import { inSession, runWorkload, seedOrders, seedTpcb } from "./pgbench-workloads.ts";
+import { inSession, runWorkload, seedOrders, seedTpcb, seedVisits } from "./pgbench-workloads.ts";
 import { execute, root } from "./process.ts";
 import { median } from "./statistics.ts";
 import { serveFrom, type HoloCluster, type Target } from "./targets.ts";
@@ -24,27 +24,29 @@ export interface Line {
   readonly figureMin?: number;
 }
 
+/** Gives one figure a line. `seconds`: how long a load is to run. */
+type Measure = (target: Target, seconds: number) => Promise<readonly number[]>;
+
 /** Work that both databases do in turn. */
 export interface Work {
   readonly name: string;
   readonly lines: readonly Line[];
   /**
    * What stands beside HoloFusion: one PostgreSQL, one that waits for one of two synchronous standbys, or
-   * HoloFusion itself with prepared statements.
+   * other work of HoloFusion itself.
    */
-  readonly beside: "single" | "sync" | "prepared";
+  readonly beside: "single" | "sync" | Measure;
   /** Once, on both. */
   readonly prepare?: (target: Target) => Promise<void>;
   /** Once, on HoloFusion alone. */
   readonly arrange?: (cluster: HoloCluster) => Promise<void>;
   /** Before each measurement of HoloFusion. */
   readonly restarts?: boolean;
-  /** One figure a line. `seconds`: how long a load is to run. */
-  readonly measure: (target: Target, seconds: number) => Promise<readonly number[]>;
+  readonly measure: Measure;
 }
 
 const load =
-  (workload: string, protocol?: "simple"): Work["measure"] =>
+  (workload: string, protocol?: "simple"): Measure =>
   async (target, seconds) => {
     const options = { clients, rows: orderRows, seconds, protocol };
     const { tps, failed, firstError } = await runWorkload(target, workload, options);
@@ -169,7 +171,7 @@ export const works: readonly Work[] = [
     lines: [
       { name: "point select with a literal, beside prepared ones", unit: "tps", ratioMin: 0.9 },
     ],
-    beside: "prepared",
+    beside: load("select"),
     prepare: seedOnce,
     measure: load("select", "simple"),
   },
@@ -186,6 +188,24 @@ export const works: readonly Work[] = [
     beside: "sync",
     prepare: seedOnce,
     measure: load("upsert"),
+  },
+  {
+    name: "serial",
+    lines: [
+      { name: "insert with a serial key, beside a given one", unit: "tps", ratioMin: 1 / 1.1 },
+    ],
+    beside: load("insert-given"),
+    prepare: seedVisits,
+    measure: load("insert-serial"),
+  },
+  {
+    name: "foreign-key",
+    lines: [
+      { name: "insert with a foreign key, beside one without", unit: "tps", ratioMin: 1 / 1.3 },
+    ],
+    beside: load("insert-given"),
+    prepare: seedVisits,
+    measure: load("insert-referring"),
   },
   {
     name: "tpcb",

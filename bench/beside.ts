@@ -40,7 +40,7 @@ class Servers {
   }
 
   async beside(kind: Work["beside"]): Promise<Target> {
-    if (kind === "prepared") return this.holo;
+    if (typeof kind === "function") return this.holo;
     const known = this.#started.get(kind);
     if (known !== undefined) return known;
     const target = await startPostgres(kind, kind === "single" ? 26_700 : 26_710);
@@ -61,11 +61,7 @@ async function compare(
 ): Promise<readonly Result[]> {
   const { holo } = servers;
   const other = await servers.beside(work.beside);
-  const measureOther =
-    work.beside === "prepared"
-      ? works.find(({ name }) => name === "select")?.measure
-      : work.measure;
-  if (measureOther === undefined) throw new Error("nothing to compare with");
+  const measureOther = typeof work.beside === "function" ? work.beside : work.measure;
   for (const target of new Set([holo, other])) await work.prepare?.(target);
   await work.arrange?.(holo);
   if (work.lines.some(({ unit }) => unit === "tps")) {

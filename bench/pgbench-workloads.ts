@@ -58,6 +58,21 @@ export async function seedTpcb(target: Target): Promise<void> {
   });
 }
 
+/** Three tables that differ in where their key comes from, and in a foreign key. */
+export async function seedVisits(target: Target): Promise<void> {
+  await inSession(target, async (client) => {
+    for (const text of [
+      "CREATE TABLE IF NOT EXISTS customers (id int PRIMARY KEY)",
+      "INSERT INTO customers SELECT generate_series(1, 10000) ON CONFLICT DO NOTHING",
+      "CREATE TABLE IF NOT EXISTS visits_given (id bigint PRIMARY KEY, customer_id int)",
+      "CREATE TABLE IF NOT EXISTS visits_serial (id bigserial PRIMARY KEY, customer_id int)",
+      "CREATE TABLE IF NOT EXISTS visits_referring (id bigint PRIMARY KEY, customer_id int REFERENCES customers)",
+    ]) {
+      await client.query(text);
+    }
+  });
+}
+
 /** Every transaction adds the same amount in four places. */
 export async function checkTpcb(target: Target): Promise<void> {
   await inSession(target, async (client) => {
@@ -107,7 +122,12 @@ export async function runWorkload(
       `--time=${options.seconds}`,
       ...(workload === "tpcb"
         ? ["--builtin=tpcb-like", "--max-tries=1"]
-        : [`--define=rows=${options.rows}`, `--file=${scripts(workload)}`]),
+        : [
+            `--define=rows=${options.rows}`,
+            // Keys that count up from here are above those of every earlier run.
+            `--define=last=${Date.now() * 10_000}`,
+            `--file=${scripts(workload)}`,
+          ]),
       target.url,
     ],
     {

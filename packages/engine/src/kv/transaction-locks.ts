@@ -89,7 +89,7 @@ export class TransactionLocks {
   /** Locks the key if this node can do so without waiting. Otherwise returns undefined, and may have locked it. */
   lockNow(
     key: Uint8Array,
-    strength: LockOptions["strength"],
+    { strength, conflict }: Pick<LockOptions, "strength" | "conflict">,
   ): { readonly location: RangeLocation; readonly answer: LockedResponse } | undefined {
     const { router, coordinator } = this.#node;
     const location = router.find(key);
@@ -103,7 +103,7 @@ export class TransactionLocks {
       keys,
       strength,
       savepoints: this.#savepoints,
-      conflict: "wait",
+      conflict,
       waitMs: 0,
       ended: [],
     });

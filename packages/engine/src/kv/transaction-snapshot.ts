@@ -301,11 +301,9 @@ export class TransactionSnapshot {
   }
 
   async scan(span: Span, options: ScanOptions = {}): Promise<ScanChunk> {
-    const rowsMax = options.rowsMax ?? 0;
-    const reverse = options.reverse ?? false;
     let left: Span | undefined = span;
     while (left !== undefined && !isEmptySpan(left)) {
-      const chunk: ScanChunk = await this.#scanChunk(left, { ...options, rowsMax, reverse });
+      const chunk: ScanChunk = await this.#scanChunk(left, options);
       if (rowCountOf(chunk) > 0 || chunk.rest === undefined) return chunk;
       left = chunk.rest;
     }
@@ -313,11 +311,8 @@ export class TransactionSnapshot {
   }
 
   /** The first chunk of the span, from the range where it begins, or ends when in reverse. */
-  async #scanChunk(
-    span: Span,
-    options: ScanOptions & { readonly rowsMax: number; readonly reverse: boolean },
-  ): Promise<ScanChunk> {
-    const { reverse, rowsMax } = options;
+  async #scanChunk(span: Span, options: ScanOptions): Promise<ScanChunk> {
+    const { reverse = false, rowsMax = 0 } = options;
     const location = await this.#locateEnd(span, reverse);
     const part = clip(span, location.descriptor.span);
     let chunk: ScanChunk = { rows: [], rest: part };

@@ -232,9 +232,8 @@ export class Transaction implements KvTransaction {
 
   lockNow(key: Uint8Array, options: Omit<LockOptions, "timeoutMs">): LockedKeys | undefined {
     this.#expectWritable("lock rows");
-    if (options.conflict !== "wait") return undefined;
     const locks = this.#lockTable();
-    const part = locks.lockNow(key, options.strength);
+    const part = locks.lockNow(key, options);
     if (part === undefined) return undefined;
     const { location, answer } = part;
     const keys = [key];
@@ -408,7 +407,12 @@ export class Transaction implements KvTransaction {
 
   #withSince(writes: readonly NewWrite[]): readonly CommitWrite[] {
     if (this.#isolation !== "readCommitted") return writes;
-    return writes.map((write) => ({ ...write, since: this.#sinceOf(write.key) }));
+    return writes.map(({ key, value, mustBeAbsent }) => ({
+      key,
+      value,
+      mustBeAbsent,
+      since: this.#sinceOf(key),
+    }));
   }
 
   #write(key: Uint8Array, value: Uint8Array | undefined, mustBeAbsent: boolean): void {

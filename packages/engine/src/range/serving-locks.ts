@@ -43,11 +43,16 @@ export class ServingLocks {
     for (const id of request.ended) this.#range.unlock(id);
     const early = this.#refuse(request);
     if (early !== undefined) return early;
-    const only = keys.length === 1 && conflict === "wait" ? keys[0] : undefined;
+    if (conflict !== "wait") {
+      // Do not lock keys that may be skipped. Whether they may be depends on the transaction's anchor.
+      const intents = this.#intentsOn(request, noPlaces);
+      if (intents !== undefined) return intents;
+    }
+    const only = keys.length === 1 ? keys[0] : undefined;
     if (only !== undefined && this.#tableKey(request) === undefined) {
       const place = { key: only, owner, strength, savepoints };
       if (this.#acquire(place)) return this.#read(request, noPlaces, signal);
-      if (waitMs === 0) return this.#blocked(place);
+      if (waitMs === 0 && conflict !== "skip") return this.#blocked(place);
     }
     return this.#lockWaiting(request, signal);
   }
@@ -58,11 +63,6 @@ export class ServingLocks {
   ): Promise<RangeResponse> {
     const { keys, conflict, owner, strength, savepoints } = request;
     const untilMs = this.#range.node.runtime.clock.monotonicMs() + request.waitMs;
-    if (conflict !== "wait") {
-      // Do not lock keys that may be skipped. Whether they may be depends on the transaction's anchor.
-      const intents = this.#intentsOn(request, noPlaces);
-      if (intents !== undefined) return intents;
-    }
     const tableKey = this.#tableKey(request);
     if (tableKey !== undefined) {
       const share = { key: tableKey, owner, strength: "keyShare", savepoints } as const;

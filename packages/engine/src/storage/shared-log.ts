@@ -149,10 +149,7 @@ export class SharedLog {
   append(append: LogAppend): Promise<void> {
     const log = this.rangeLog(append.rangeId);
     log.append(append.entries, append.hardState);
-    return this.#enqueue(
-      { ...position(log), kind: "append", entries: append.entries },
-      append.sync,
-    );
+    return this.#enqueue(recordOf(log, "append", append.entries), append.sync);
   }
 
   /**
@@ -389,7 +386,7 @@ export class SharedLog {
       // Live records go to the end of the log first, and are durable there before the old copy is deleted.
       const forward = [
         ...needs.live.map((log) => replacement(log)),
-        ...needs.cut.map((log): LogRecord => ({ ...position(log), kind: "append" })),
+        ...needs.cut.map((log) => recordOf(log, "append", [])),
       ].map((record): QueuedRecord => ({ record, sync: true, resolve: () => {} }));
       this.#queue.push(...forward);
       const last = forward.at(-1);
@@ -514,12 +511,16 @@ class GivenUp extends Error {}
 /** Everything the range's log holds. */
 function replacement(log: RangeLog): LogRecord {
   const entries = log.entries(log.firstIndex, log.lastIndex + 1, Infinity);
-  return { ...position(log), kind: "replace", entries };
+  return recordOf(log, "replace", entries);
 }
 
-function position(log: RangeLog): Omit<LogRecord, "kind"> {
+function recordOf(
+  log: RangeLog,
+  kind: LogRecord["kind"],
+  entries: LogRecord["entries"],
+): LogRecord {
   const { rangeId, truncated, hardState } = log;
-  return { rangeId, truncated, hardState, entries: [] };
+  return { kind, rangeId, truncated, hardState, entries };
 }
 
 function roughBytes(record: LogRecord): number {

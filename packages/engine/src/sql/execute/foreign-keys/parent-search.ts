@@ -30,7 +30,7 @@ export async function findMissing(
   for (let from = 0; from < wanted.length; from += keysMax) {
     let open = wanted.slice(from, from + keysMax);
     if (locks) {
-      const { values, skipped } = await run.lock(bytesOf(open), { ...request, conflict: "skip" });
+      const { values, skipped } = await run.lock(bytesOf(open), { conflict: "skip", ...request });
       for (const [at, { name }] of open.entries()) {
         if (!skipped.has(at) && values[at] === undefined) missing.add(name);
       }
@@ -46,7 +46,7 @@ export async function findMissing(
       continue;
     }
     // Another transaction is about to remove them. What it has only just inserted is not waited for.
-    const left = await run.lock(bytesOf(found), { ...request, conflict: "wait" });
+    const left = await run.lock(bytesOf(found), { conflict: "wait", ...request });
     for (const [at, { name }] of found.entries()) {
       if (left.values[at] === undefined) missing.add(name);
     }

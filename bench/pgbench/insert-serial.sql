@@ -1,0 +1,2 @@
+\set customer random(1, 10000)
+INSERT INTO visits_serial (customer_id) VALUES (:customer);
