@@ -98,6 +98,12 @@ const clusterFeatures: readonly ClusterFeature[] = [
     sentence:
       "A long scan reads the replica on its client's node, so that its rows need not come from another.",
   },
+  {
+    clusterVersion: 3,
+    name: "Statistics of tables",
+    sentence:
+      "Queries are planned by what ANALYZE, and the nodes by themselves, find in the tables.",
+  },
 ];
 
 /** What comes with raising a cluster from one version to another. */

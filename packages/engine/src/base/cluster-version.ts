@@ -10,7 +10,8 @@ import { version, type Release } from "./version.ts";
  * - 3: the catalog has sequences, enum types, domains, composite types, views, extensions and several databases. Tables have
  *   foreign keys, deferrable constraints, generated columns and columns of new types, and can be temporary. Indexes have
  *   expressions, predicates, included columns, equal nulls, an order of their own and parts of values. There are jobs, and a
- *   request to ranges that only they send. Readers can have a range closed up to their snapshot.
+ *   request to ranges that only they send. Readers can have a range closed up to their snapshot. Tables have statistics,
+ *   which nodes tell each other of.
  *
  * For a change of a format or message, add a version here, write the new form only where the cluster has reached it, tell
  * operators of it in admin-api's cluster-features.ts, and write its golden file (testing/golden/README.md).

@@ -14,6 +14,7 @@ import { KeyReader, KeyWriter } from "./key-encoding.ts";
  *   0x01 'r'               the counter that range ids are taken from
  *   0x01 'p' id            protected timestamps
  *   0x01 's' name          settings of the cluster: zones, and how far the next have come
+ *   0x01 't' part table    what ANALYZE has found in a table
  *   0x01 'k' version       changes of knobs
  *   0x01 'w' node id       what a node writes, reads and deletes to find out whether it can
  *   0x02 table index …     rows and index entries; table and index ids are order-preserving. Key columns
@@ -32,6 +33,7 @@ const nodeByte = 0x6e;
 const rangeIdByte = 0x72;
 const protectionByte = 0x70;
 const settingByte = 0x73;
+const statisticsByte = 0x74;
 const knobChangeByte = 0x6b;
 const probeByte = 0x77;
 
@@ -127,6 +129,11 @@ export function jobKey(id: number): Uint8Array {
 
 export function settingKey(name: string): Uint8Array {
   return new KeyWriter().u8(systemByte).u8(settingByte).text(name).finish();
+}
+
+/** A record of statistics. The catalog owns what follows the prefix; it is no part of the schema. */
+export function statisticsKey(suffix: Uint8Array): Uint8Array {
+  return new KeyWriter().u8(systemByte).u8(statisticsByte).raw(suffix).finish();
 }
 
 /** A change of a knob; versions are in the order of their keys. */

@@ -47,6 +47,12 @@ export const statementKnobs = {
     isLive: true,
     help: "Columns that a scan has read and nobody has changed since, kept in memory for the next scan; 0: none.",
   }),
+  autoAnalyzeEnabled: booleanKnob({
+    variable: "HOLO_FUSION_AUTO_ANALYZE_ENABLED",
+    default: true,
+    isLive: true,
+    help: "Collects statistics of new and much changed tables in the background; false: only ANALYZE does.",
+  }),
   schemaChangeRowsMax: integerKnob({
     variable: "HOLO_FUSION_SCHEMA_CHANGE_ROWS_MAX",
     default: 200_000,

@@ -508,13 +508,21 @@ export interface DiscardStatement {
   readonly target: "all" | "plans" | "sequences" | "temp";
 }
 
-/** VACUUM and ANALYZE: what they ask for happens by itself here. */
+export interface AnalyzedTable {
+  readonly table: TableDescriptor;
+  /** Undefined: all. */
+  readonly columns: readonly ColumnDescriptor[] | undefined;
+}
+
+/** ANALYZE collects statistics. What VACUUM and REINDEX ask for happens by itself here. */
 export interface MaintainStatement {
   readonly kind: "maintain";
   readonly command: "VACUUM" | "ANALYZE" | "REINDEX";
   readonly isVerbose: boolean;
   /** Named, although they have no rows of their own. */
   readonly skippedViews?: readonly string[];
+  /** Absent: it collects no statistics. */
+  readonly analyzed?: readonly AnalyzedTable[] | undefined;
   /** It is refused in a transaction block. */
   readonly needsNoBlock: boolean;
 }

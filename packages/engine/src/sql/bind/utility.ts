@@ -14,6 +14,7 @@ import { bindComment } from "./comment.ts";
 import { bindTypeOwner, bindTypeRename, bindTypeSchema } from "./alter-type.ts";
 import { bindCopy } from "./copy.ts";
 import { bindCreateIndex } from "./create-index.ts";
+import { bindVacuum } from "./vacuum.ts";
 import { bindReindex } from "./reindex.ts";
 import { bindRenameSchema, refuseReservedName } from "./rename-schema.ts";
 import { bindSetConstraints } from "./set-constraints.ts";
@@ -200,26 +201,11 @@ export function bindUtility(environment: Environment, statement: ParsedStatement
     return { kind: "discard", target: target[node.DiscardStmt.target ?? "DISCARD_ALL"] };
   }
   if ("VacuumStmt" in node) {
-    const { rels = [], is_vacuumcmd, options = [] } = node.VacuumStmt;
-    const skipped = rels.flatMap((relation) => {
-      const name = "VacuumRelation" in relation ? relation.VacuumRelation.relation : undefined;
-      if (name === undefined) return [];
-      const found = lookupRelation(environment, withoutPosition(name));
-      if (found.kind === "view") return [found.view.name];
-      if (found.kind === "virtual") return found.table.isView ? [found.table.name] : [];
-      asTable(environment, name, found);
-      return [];
-    });
-    return {
-      kind: "maintain",
-      command: is_vacuumcmd === true ? "VACUUM" : "ANALYZE",
-      needsNoBlock: is_vacuumcmd === true,
-      skippedViews: skipped,
-      isVerbose: options.some(
-        (option) =>
-          "DefElem" in option && option.DefElem.defname === "verbose" && isOn(option.DefElem),
-      ),
-    };
+    const has = (name: string): boolean =>
+      (node.VacuumStmt.options ?? []).some(
+        (option) => "DefElem" in option && option.DefElem.defname === name && isOn(option.DefElem),
+      );
+    return bindVacuum(environment, node.VacuumStmt, has);
   }
   if ("ReindexStmt" in node) return bindReindex(environment, node.ReindexStmt);
   if ("DeclareCursorStmt" in node) {

@@ -321,7 +321,7 @@ export class PlanCompiler implements ExpressionCompiler {
       // An index that may hold many rows for one key is read once per left row.
       return scan.isPointLookup
         ? new LookupJoinOperator(parts, scan)
-        : new LateralJoinOperator(parts);
+        : new LateralJoinOperator({ ...parts, right: new MeasuredOperator(plan.right, scan) });
     }
     const lateral = plan.isLateral ? this.#lateralLookup(plan.right) : undefined;
     if (lateral !== undefined) {

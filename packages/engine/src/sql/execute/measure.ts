@@ -52,7 +52,7 @@ async function* measureEach<Part>(
   measure.totalMs += clock.monotonicMs() - startMs;
 }
 
-/** The same for rows that are found for many others at once: each time is one loop. */
+/** The same for rows that are found for many others at once: each of those is one loop. */
 export async function measureLookup(
   plan: QueryPlan,
   { measures, measureClock }: StatementRun,
@@ -63,7 +63,7 @@ export async function measureLookup(
   const found = await lookup();
   const measure = measureOf(measures, plan);
   const spentMs = measureClock.monotonicMs() - startMs;
-  measure.loops++;
+  measure.loops += found.length;
   measure.startupMs += spentMs;
   measure.totalMs += spentMs;
   for (const rows of found) measure.rows += rows.length;

@@ -135,6 +135,10 @@ export class MemoryAccount {
     return this.#bytes;
   }
 
+  get bytesMax(): number {
+    return this.#knobs.queryMemoryBytesMax;
+  }
+
   get peakBytes(): number {
     return this.#peakBytes;
   }

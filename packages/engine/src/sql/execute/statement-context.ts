@@ -3,6 +3,7 @@ import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { CatalogLookup, FormatSettings } from "#sql/types/format-settings.ts";
 import type { EvalContext, SessionFacts } from "#sql/types/function.ts";
+import type { StatisticsView } from "./analyze/statistics-view.ts";
 import type { LockView } from "./lock-view.ts";
 import type { RangeSizes } from "./relation-size.ts";
 import type { SessionView } from "./session-view.ts";
@@ -24,6 +25,7 @@ export interface ServerFacts {
   readonly locks: LockView;
   readonly sessions: SessionView;
   readonly usage: UsageView;
+  readonly statistics: StatisticsView;
   /** All ranges of the cluster; none where nobody looks after ranges. */
   rangeSizes(): Promise<RangeSizes>;
 }

@@ -8,6 +8,7 @@ import { keyComparison, pointsMax } from "./key-comparisons.ts";
 import type { KeyComparison } from "./key-comparisons.ts";
 import { keyParts } from "./key-parts.ts";
 import type { KeyParts } from "./key-parts.ts";
+import { arrayLengthGuess } from "./selectivity.ts";
 import { searchTerms } from "./term-searches.ts";
 
 /**
@@ -15,9 +16,6 @@ import { searchTerms } from "./term-searches.ts";
  * this the table is read as it lies instead.
  */
 const bucketsReadMax = 256;
-
-/** How many elements an array that is not known yet is taken to have. */
-export const arrayLengthGuess = 10;
 
 /** What one index can do for a scan. */
 export interface IndexMatch {

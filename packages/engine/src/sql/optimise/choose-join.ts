@@ -2,6 +2,9 @@ import type { Expression } from "#sql/bind/expression.ts";
 import { liftExpression, mapColumns } from "#sql/bind/expression-walk.ts";
 import type { JoinPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { indexMatches, useIndex } from "./choose-index.ts";
+import { chooseScan, costOfScans, fullDemand, type Demand } from "./choose-scan.ts";
+import { isByWholeKeys } from "./estimate-keys.ts";
+import { cost } from "./read-cost.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { joinKey } from "./join-keys.ts";
@@ -9,34 +12,36 @@ import type { JoinKey } from "./join-keys.ts";
 import { shiftOuter } from "./shift-outer.ts";
 import { typeOfColumn } from "#sql/bind/type-ref.ts";
 
-/** Cost of one read by key, in rows of a scan. */
+/** For tables without statistics: the cost of one read by key, in rows of a scan. */
 const lookupCostRows = 4;
 /** The same for an index with many rows per key, which is read once for each left row. */
 const rangeLookupCostRows = 40;
 
-/**
- * Decides how a join finds the matches of a row: by hash, by key, or by trying all. The left side
- * has its paths already; `choosePaths` gives the right side its own where keys do not drive it.
- */
+/** Below this, the memory that an outer join keeps is not worth the order of its left rows. */
+const swappedRowsMin = 10_000;
+
+const mirrored: Partial<Record<JoinPlan["type"], JoinPlan["type"]>> = {
+  inner: "inner",
+  left: "right",
+  right: "left",
+  full: "full",
+};
+
+/** Decides how a join finds the matches of a row: by hash, by key, or by trying all. `choose` gives a side its paths. */
 export function chooseJoin(
-  join: JoinPlan,
+  written: JoinPlan,
   estimator: RowEstimator,
-  choosePaths: (plan: QueryPlan) => QueryPlan,
+  demand: Demand,
+  choose: (side: QueryPlan, demand: Demand) => QueryPlan,
 ): QueryPlan {
-  const asWritten = (): JoinPlan => ({ ...join, right: choosePaths(join.right) });
-  if (join.isLateral) return asWritten();
-  const width = join.left.columns.length;
-  const keys: JoinKey[] = [];
-  const rest: Expression[] = [];
-  for (const condition of conjunctsOf(join.condition)) {
-    const key = joinKey(condition, width);
-    if (key === undefined) rest.push(condition);
-    else keys.push(key);
-  }
-  if (keys.length === 0) return asWritten();
-  const lookup = asLookup(join, keys, rest, estimator);
-  if (lookup !== undefined) return lookup;
-  const right = choosePaths(join.right);
+  const join = { ...written, left: choose(written.left, demand) };
+  if (join.isLateral) return { ...join, right: choose(join.right, demand) };
+  const whole: Demand = { ...demand, share: undefined };
+  const { keys, rest } = keysOf(join);
+  if (keys.length === 0) return { ...join, right: choose(join.right, whole) };
+  const lookup = asLookup(join, keys, rest);
+  if (lookup !== undefined && isLookupCheaper(join, lookup, estimator, demand)) return lookup;
+  const right = choose(join.right, whole);
   const hash: JoinPlan = {
     ...join,
     right,
@@ -45,8 +50,68 @@ export function chooseJoin(
     condition: allOf(rest),
   };
   // The right side is kept in memory; the other way round when the left is clearly smaller.
-  const isSmallerLeft = estimator.rows(join.left) * 2 < estimator.rows(right);
-  return join.type === "inner" && isSmallerLeft ? swapped(hash) : hash;
+  const type = mirrored[join.type];
+  const rightRows = estimator.rows(right);
+  const isWorthIt = type === "inner" || (rightRows >= swappedRowsMin && !demand.isWriting);
+  const isSmallerLeft = estimator.rows(join.left) * 2 < rightRows;
+  return type !== undefined && isWorthIt && isSmallerLeft ? swapped({ ...hash, type }) : hash;
+}
+
+/** What the cheapest way to do an inner join costs, to read its right side included. */
+export function joinCost(join: JoinPlan, estimator: RowEstimator): number {
+  const { keys, rest } = keysOf(join);
+  if (keys.length === 0) {
+    const pairs = estimator.rows(join.left) * estimator.rows(join.right);
+    return sideCost(join.right, estimator) + pairs * cost.probe;
+  }
+  const lookup = asLookup(join, keys, rest);
+  const byKeys = lookup && lookupCost(lookup, estimator);
+  return Math.min(byKeys ?? Infinity, hashCost(join, estimator));
+}
+
+/** Of reading one side of a join to its end. */
+export function sideCost(side: QueryPlan, estimator: RowEstimator): number {
+  const read =
+    side.kind === "scan"
+      ? costOfScans(chooseScan(side, estimator, fullDemand), estimator)
+      : undefined;
+  return read?.cost ?? estimator.rows(side);
+}
+
+function hashCost({ left, right }: JoinPlan, estimator: RowEstimator): number {
+  const rows = [estimator.rows(left), estimator.rows(right)];
+  const work = Math.min(...rows) * cost.kept + Math.max(...rows) * cost.probe;
+  return sideCost(right, estimator) + work;
+}
+
+/** Undefined: the table that is looked into has no statistics. */
+function lookupCost({ left, right }: JoinPlan, estimator: RowEstimator): number | undefined {
+  const each = costOfScans(right, estimator);
+  return each && each.cost * estimator.rows(left);
+}
+
+function isLookupCheaper(
+  join: JoinPlan,
+  lookup: JoinPlan,
+  estimator: RowEstimator,
+  { share }: Demand,
+): boolean {
+  const byKeys = lookupCost(lookup, estimator);
+  if (byKeys !== undefined) return byKeys * (share?.() ?? 1) < hashCost(join, estimator);
+  const isUnique = lookup.right.kind === "scan" && isByWholeKeys(lookup.right);
+  const rowCost = isUnique ? lookupCostRows : rangeLookupCostRows;
+  return estimator.rows(join.left) * rowCost < estimator.rows(join.right);
+}
+
+function keysOf(join: JoinPlan): { keys: readonly JoinKey[]; rest: readonly Expression[] } {
+  const keys: JoinKey[] = [];
+  const rest: Expression[] = [];
+  for (const condition of conjunctsOf(join.condition)) {
+    const key = joinKey(condition, join.left.columns.length);
+    if (key === undefined) rest.push(condition);
+    else keys.push(key);
+  }
+  return { keys, rest };
 }
 
 /** The same join with its sides exchanged, and a projection that puts the columns back. */
@@ -83,12 +148,11 @@ function swapped(join: JoinPlan): QueryPlan {
   };
 }
 
-/** Reads the right side by the keys of each left row, when few enough rows ask for it. */
+/** Reads the right side by the keys of each left row; undefined if it has no index for that. */
 function asLookup(
   join: JoinPlan,
   keys: readonly JoinKey[],
   rest: readonly Expression[],
-  estimator: RowEstimator,
 ): JoinPlan | undefined {
   if (join.type === "right" || join.type === "full") return undefined;
   const scan = join.right;
@@ -113,8 +177,6 @@ function asLookup(
       [...candidate.answered].some((condition) => driven.has(condition)),
   );
   if (match === undefined) return undefined;
-  const cost = match.isUnique ? lookupCostRows : rangeLookupCostRows;
-  if (estimator.rows(join.left) * cost >= estimator.rows(scan)) return undefined;
   return {
     ...join,
     algorithm: "lookup",

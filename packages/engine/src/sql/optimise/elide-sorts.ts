@@ -4,7 +4,8 @@ import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { LimitPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { hasSubquery, isVolatile } from "./expression-facts.ts";
 import { keyParts } from "./key-parts.ts";
-import { arrayLengthGuess, indexMatches, isOrdered, useIndex } from "./choose-index.ts";
+import { arrayLengthGuess } from "./selectivity.ts";
+import { indexMatches, isOrdered, useIndex } from "./choose-index.ts";
 import type { IndexMatch } from "./choose-index.ts";
 
 /**
@@ -123,7 +124,7 @@ function orderedScan(
     // A partial index that was chosen for having few rows is worth a sort.
     if (!isChosen && scan.indexId !== primaryId && !isLimited) continue;
     const isPrimary = match.index.id === primaryId;
-    if (!isPrimary && !isChosen && !isLimited && match.constraint === undefined) continue;
+    if (!isPrimary && !isChosen && !isLimited) continue;
     const reverse = direction(scan, match, keys);
     if (reverse === undefined) continue;
     const ordered = { ...useIndex(scan, match), reverse };

@@ -1,61 +1,111 @@
+import type { TableDescriptor } from "#catalog/descriptor.ts";
+import { findColumnStatistics, type TableStatistics } from "#catalog/statistics.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { FunctionScanPlan, JoinPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
-import type { TableStatistics } from "#sql/plan/statistics.ts";
-import { indexesOf } from "#catalog/descriptor.ts";
-import { arrayLengthGuess } from "./choose-index.ts";
-import { conjunctsOf } from "./conjuncts.ts";
+import type { StatisticsSource } from "#sql/plan/statistics.ts";
+import { allOf, conjunctsOf } from "./conjuncts.ts";
+import {
+  estimateKeys,
+  indexOf,
+  isByWholeKeys,
+  searchCount,
+  type KeysEstimate,
+} from "./estimate-keys.ts";
+import { predicateOf } from "./index-conditions.ts";
+import { joinKey } from "./join-keys.ts";
+import { knownValue, type KnownRun } from "./known-values.ts";
+import { guessedShare, isEquality, selectivity, slotOf } from "./selectivity.ts";
+import { ValueShares } from "./value-shares.ts";
 
-/** Guesses where nothing is known; as in most systems, crude but in the right order. */
+/** Where nothing is known. */
 const guess = {
   tableRows: 1000,
   functionRows: 1000,
   virtualRows: 200,
   recursiveFactor: 10,
-  equality: 0.005,
-  range: 1 / 3,
-  terms: 0.02,
-  bothBounds: 0.05,
-  otherCondition: 0.25,
   groupShare: 0.1,
   distinctShare: 0.5,
+  matchedShare: 0.5,
 } as const;
 
-/** How many rows a plan gives, roughly; at least one where it may give any. */
-export class RowEstimator {
-  readonly #statistics: TableStatistics;
-  readonly #known = new WeakMap<QueryPlan, number>();
+export interface EstimatorContext extends KnownRun {
+  readonly statistics: StatisticsSource;
+}
 
-  constructor(statistics: TableStatistics) {
-    this.#statistics = statistics;
+/** The column of a table that a slot has its values from. */
+interface Origin {
+  readonly scan: ScanPlan;
+  readonly shares: ValueShares;
+}
+
+/** The keys of one side of a join. */
+interface SideKeys {
+  /** In the tables that they come from, whatever is left of these. */
+  readonly distinct: number;
+  readonly presentShare: number;
+}
+
+/** How many rows a plan gives, roughly. It asks for the statistics of a table only when it has use for them. */
+export class RowEstimator {
+  readonly #context: EstimatorContext;
+  readonly #known = new WeakMap<QueryPlan, number>();
+  readonly #shares = new Map<TableDescriptor, Map<number, ValueShares | undefined>>();
+
+  constructor(context: EstimatorContext) {
+    this.#context = context;
   }
 
+  /** One at least. Of a plan that runs for each row of another: in one run. */
   rows(plan: QueryPlan): number {
+    return Math.max(1, this.#rows(plan));
+  }
+
+  /** Undefined: the table has no statistics. */
+  tableRows(table: TableDescriptor): number | undefined {
+    return this.#statisticsOf(table)?.summary.rowCount;
+  }
+
+  /** What a scan reads of its index, before its filter. */
+  keys(scan: ScanPlan): KeysEstimate {
+    const { table, constraint } = scan;
+    const keys = estimateKeys(scan, (id) => this.#sharesOf(table, id), this.#context);
+    const index = indexOf(scan);
+    if (index.predicate === undefined) return keys;
+    if (this.tableRows(table) === undefined) {
+      return constraint === undefined ? { ...keys, share: guessedShare.range } : keys;
+    }
+    const share = keys.share * this.#selectivity(predicateOf(scan, index), scan);
+    return { ...keys, share, isKnown: false };
+  }
+
+  /** A count of LIMIT or OFFSET, if it is known. */
+  count(expression: Expression | undefined): number | undefined {
+    const value = expression && knownValue(expression, this.#context);
+    return typeof value === "number" || typeof value === "bigint" ? Number(value) : undefined;
+  }
+
+  #rows(plan: QueryPlan): number {
     let rows = this.#known.get(plan);
     if (rows === undefined) {
-      rows = Math.max(1, this.#estimate(plan));
+      rows = this.#estimate(plan);
       this.#known.set(plan, rows);
     }
     return rows;
   }
 
-  /** Rows of the whole table, whatever the scan leaves out. */
-  tableRows(scan: ScanPlan): number {
-    return this.#statistics.rowCount(scan.table) ?? guess.tableRows;
-  }
-
   #estimate(plan: QueryPlan): number {
     switch (plan.kind) {
       case "scan":
-        return this.#scanRows(plan) * selectivity(plan.filter);
+        return this.#scanRows(plan);
       case "virtualScan":
-        return guess.virtualRows * selectivity(plan.filter);
+        return guess.virtualRows * this.#selectivity(plan.filter, plan);
       case "values":
       case "longValues":
         return plan.rows.length;
       case "functionScan":
-        return Math.max(...plan.calls.map(functionRows));
+        return Math.max(...plan.calls.map((call) => this.#functionRows(call)));
       case "filter":
-        return this.rows(plan.input) * selectivity(plan.condition);
+        return this.rows(plan.input) * this.#selectivity(plan.condition, plan.input);
       case "project":
       case "sort":
       case "lockRows":
@@ -63,17 +113,24 @@ export class RowEstimator {
         return this.rows(plan.input);
       case "projectSet":
         return this.rows(plan.input) * 10;
-      case "aggregate":
-        return plan.groups.length === 0
-          ? 1
-          : this.rows(plan.input) * guess.groupShare * (plan.groupingSets?.length ?? 1);
-      case "distinct":
-        return this.rows(plan.input) * guess.distinctShare;
-      case "limit": {
-        const limit = constantCount(plan.limit);
-        const input = this.rows(plan.input);
-        return limit === undefined ? input : Math.min(limit, input);
+      case "aggregate": {
+        if (plan.groups.length === 0) return 1;
+        const { input, groups, groupingSets = [[...groups.keys()]] } = plan;
+        const slots = groups.map(slotOf);
+        const groupsOf = (set: readonly number[]): number | undefined =>
+          this.#groups(
+            input,
+            set.map((at) => slots[at]),
+          );
+        const unknown = this.rows(input) * guess.groupShare;
+        return groupingSets.reduce((sum, set) => sum + (groupsOf(set) ?? unknown), 0);
       }
+      case "distinct": {
+        const slots = plan.on?.map(slotOf) ?? [...plan.columns.keys()];
+        return this.#groups(plan.input, slots) ?? this.rows(plan.input) * guess.distinctShare;
+      }
+      case "limit":
+        return Math.min(this.count(plan.limit) ?? Infinity, this.rows(plan.input));
       case "join":
         return this.#joinRows(plan);
       case "setOperation":
@@ -92,41 +149,29 @@ export class RowEstimator {
   }
 
   #scanRows(scan: ScanPlan): number {
-    const all = this.tableRows(scan);
-    const { constraint } = scan;
-    const index = indexesOf(scan.table).find((one) => one.id === scan.indexId);
-    if (constraint === undefined) return index?.predicate === undefined ? all : all * guess.range;
-    if (constraint.terms !== undefined) return all * guess.terms ** constraint.terms.length;
-    const points = constraint.points ?? [constraint.equalities];
-    const hasArray = constraint.anyOf !== undefined;
-    const alternatives = hasArray ? arrayLengthGuess : points.length;
-    const fixed = (points[0]?.length ?? 0) + (hasArray ? 1 : 0);
-    const isUnique = index?.unique === true && fixed === index.columnIds.length;
-    if (isUnique) return Math.min(all, alternatives);
-    let share = guess.equality ** (fixed === 0 ? 0 : 1);
-    if (fixed > 1) share *= 0.1 ** (fixed - 1);
-    if (constraint.lower !== undefined && constraint.upper !== undefined) share *= guess.bothBounds;
-    else if (constraint.lower !== undefined || constraint.upper !== undefined) {
-      share *= guess.range;
-    }
-    return all * share * alternatives;
+    const { table, constraint, filter } = scan;
+    const all = this.tableRows(table) ?? guess.tableRows;
+    const read =
+      constraint !== undefined && isByWholeKeys(scan)
+        ? Math.min(all, searchCount(constraint, this.#context))
+        : all * this.keys(scan).share;
+    // The conditions of terms are in the filter as well.
+    const answered = new Set(constraint?.terms?.map(({ condition }) => condition));
+    const rest = allOf(conjunctsOf(filter).filter((condition) => !answered.has(condition)));
+    return read * this.#selectivity(rest, scan);
   }
 
   #joinRows(join: JoinPlan): number {
-    const left = this.rows(join.left);
-    const right = this.rows(join.right);
-    const equalities = join.keys.length + conjunctsOf(join.condition).filter(isEquality).length;
-    const others = conjunctsOf(join.condition).length + join.keys.length - equalities;
-    const pairs =
-      equalities === 0
-        ? left * right
-        : (left * right) / Math.max(left, right) / 2 ** (equalities - 1);
-    const matched = pairs * guess.range ** others;
+    const [left, right] = [this.rows(join.left), this.rows(join.right)];
+    const { matched, matchedShare } =
+      join.algorithm === "lookup" || join.isLateral
+        ? this.#matchesOfEach(join)
+        : this.#matchesByKeys(join);
     switch (join.type) {
       case "semi":
-        return left * 0.5;
+        return left * matchedShare;
       case "anti":
-        return left * 0.5;
+        return left * (1 - matchedShare);
       case "left":
         return Math.max(left, matched);
       case "right":
@@ -134,57 +179,155 @@ export class RowEstimator {
       case "full":
         return Math.max(left, right, matched);
       case "inner":
-        return join.algorithm === "lookup" ? left : matched;
+        return matched;
     }
   }
-}
 
-function isEquality(condition: Expression): boolean {
-  return condition.kind === "call" && condition.syntax === "operator" && condition.fn.name === "=";
-}
+  /** Where the right side runs for each left row. */
+  #matchesOfEach(join: JoinPlan): { readonly matched: number; readonly matchedShare: number } {
+    const { left, right } = join;
+    const isKnown = right.kind !== "scan" || this.tableRows(right.table) !== undefined;
+    const each = isKnown ? this.#rows(right) * this.#otherShare(conjunctsOf(join.condition)) : 1;
+    return { matched: this.rows(left) * each, matchedShare: Math.min(each, guess.matchedShare) };
+  }
 
-function selectivity(condition: Expression | undefined): number {
-  return conjunctsOf(condition).reduce((share, one) => share * selectivityOf(one), 1);
-}
+  /** The side with fewer different keys is taken to have none that the other lacks. */
+  #matchesByKeys(join: JoinPlan): { readonly matched: number; readonly matchedShare: number } {
+    const [left, right] = [this.rows(join.left), this.rows(join.right)];
+    const keys = [...join.keys];
+    const rest: Expression[] = [];
+    for (const condition of conjunctsOf(join.condition)) {
+      const key = joinKey(condition, join.left.columns.length);
+      if (key === undefined) rest.push(condition);
+      else keys.push(key);
+    }
+    const [ofLeft, ofRight] = (["left", "right"] as const).map((side) =>
+      this.#sideKeys(
+        join[side],
+        keys.map((key) => key[side]),
+      ),
+    );
+    if (ofLeft === undefined && ofRight === undefined) {
+      const equalities = keys.length + rest.filter(isEquality).length;
+      const pairs = equalities === 0 ? left * right : Math.min(left, right) / 2 ** (equalities - 1);
+      const matched = pairs * this.#otherShare(rest.filter((one) => !isEquality(one)));
+      return { matched, matchedShare: guess.matchedShare };
+    }
+    const distinct = Math.max(ofLeft?.distinct ?? 1, ofRight?.distinct ?? 1);
+    const share = (ofLeft?.presentShare ?? 1) * this.#otherShare(rest);
+    const matched = (left * right * share * (ofRight?.presentShare ?? 1)) / distinct;
+    const found = Math.min(right, ofRight?.distinct ?? right);
+    return { matched, matchedShare: share * Math.min(1, found / distinct) };
+  }
 
-function selectivityOf(condition: Expression): number {
-  if (isEquality(condition)) return guess.equality;
-  switch (condition.kind) {
-    case "constant":
-      return condition.value === true ? 1 : 0;
-    case "in":
-      return condition.negated ? 0.9 : Math.min(1, guess.equality * condition.items.length);
-    case "nullTest":
-      return condition.negated ? 0.99 : 0.01;
-    case "not":
-      return 1 - selectivityOf(condition.arg);
-    case "or":
-      return Math.min(
-        1,
-        condition.args.reduce((sum, arg) => sum + selectivity(arg), 0),
-      );
-    case "call":
-      return ["<", "<=", ">", ">="].includes(condition.fn.name)
-        ? guess.range
-        : guess.otherCondition;
-    default:
-      return guess.otherCondition;
+  #otherShare(conditions: readonly Expression[]): number {
+    return guessedShare.range ** conditions.length;
+  }
+
+  #sideKeys(plan: QueryPlan, keys: readonly Expression[]): SideKeys | undefined {
+    const origins = this.#originsOf(plan, keys.map(slotOf));
+    if (origins === undefined || origins.length === 0) return undefined;
+    const presentShare = origins.reduce((all, { shares }) => all * (1 - shares.nulls), 1);
+    return { distinct: combinations(origins, (_, distinct) => distinct), presentShare };
+  }
+
+  /** How many different rows the slots have; undefined if that is not known. */
+  #groups(plan: QueryPlan, slots: readonly (number | undefined)[]): number | undefined {
+    const origins = this.#originsOf(plan, slots);
+    if (origins === undefined) return undefined;
+    const rows = this.rows(plan);
+    const left = (scan: ScanPlan, distinct: number): number => {
+      const all = this.tableRows(scan.table) ?? guess.tableRows;
+      // A value is gone only if all of its rows are.
+      return distinct * (1 - (1 - Math.min(1, this.rows(scan) / all)) ** (all / distinct));
+    };
+    return Math.min(rows, combinations(origins, left));
+  }
+
+  /** Undefined unless all have statistics of their values. */
+  #originsOf(
+    plan: QueryPlan,
+    slots: readonly (number | undefined)[],
+  ): readonly Origin[] | undefined {
+    const origins = slots.flatMap((slot) => this.#originOf(plan, slot) ?? []);
+    const areKnown = origins.every(({ shares }) => shares.hasValues);
+    return areKnown && origins.length === slots.length ? origins : undefined;
+  }
+
+  #originOf(plan: QueryPlan, slot: number | undefined): Origin | undefined {
+    if (slot === undefined) return undefined;
+    switch (plan.kind) {
+      case "scan": {
+        const shares = this.#sharesOf(plan.table, plan.columnIds[slot]);
+        return shares && { scan: plan, shares };
+      }
+      case "project":
+      case "aggregate": {
+        const source = (plan.kind === "project" ? plan.expressions : plan.groups)[slot];
+        return source?.kind === "column" ? this.#originOf(plan.input, source.slot) : undefined;
+      }
+      case "filter":
+      case "sort":
+      case "limit":
+      case "lockRows":
+      case "distinct":
+      case "window":
+        return slot < plan.input.columns.length ? this.#originOf(plan.input, slot) : undefined;
+      case "join": {
+        const width = plan.left.columns.length;
+        return slot < width
+          ? this.#originOf(plan.left, slot)
+          : this.#originOf(plan.right, slot - width);
+      }
+      default:
+        return undefined;
+    }
+  }
+
+  #selectivity(condition: Expression | undefined, input: QueryPlan): number {
+    const columns = {
+      sharesOf: (slot: number) => this.#originOf(input, slot)?.shares,
+      typeOf: (slot: number) => input.columns[slot]?.type.oid,
+    };
+    return selectivity(condition, columns, this.#context);
+  }
+
+  #sharesOf(table: TableDescriptor, columnId: number | undefined): ValueShares | undefined {
+    const statistics = this.#statisticsOf(table);
+    if (statistics === undefined || columnId === undefined) return undefined;
+    const known = this.#shares.get(table) ?? new Map<number, ValueShares | undefined>();
+    this.#shares.set(table, known);
+    if (!known.has(columnId)) {
+      const column = findColumnStatistics(statistics, table, columnId);
+      known.set(columnId, column && new ValueShares(column, statistics.summary.rowCount));
+    }
+    return known.get(columnId);
+  }
+
+  /** A table that was empty is likely to have been filled by the time that somebody reads it. */
+  #statisticsOf(table: TableDescriptor): TableStatistics | undefined {
+    const statistics = this.#context.statistics.of(table);
+    return statistics?.summary.rowCount === 0 ? undefined : statistics;
+  }
+
+  #functionRows(call: FunctionScanPlan["calls"][number]): number {
+    if (call.fn === undefined) return 1;
+    if (call.fn.name === "generate_series" && call.args.length === 2) {
+      const [start, stop] = call.args.map((arg) => this.count(arg));
+      if (start !== undefined && stop !== undefined) return Math.max(0, stop - start + 1);
+    }
+    return guess.functionRows;
   }
 }
 
-function functionRows(call: FunctionScanPlan["calls"][number]): number {
-  if (call.fn === undefined) return 1;
-  const [first, last] = call.args;
-  if (call.fn.name === "generate_series" && call.args.length === 2) {
-    const start = constantCount(first);
-    const stop = constantCount(last);
-    if (start !== undefined && stop !== undefined) return Math.max(0, stop - start + 1);
+/** Of the values of several columns. One table has no more than it has rows; `left` says how many of those remain. */
+function combinations(
+  origins: readonly Origin[],
+  left: (scan: ScanPlan, distinct: number) => number,
+): number {
+  const byScan = new Map<ScanPlan, number>();
+  for (const { scan, shares } of origins) {
+    byScan.set(scan, Math.min(shares.tableRows, (byScan.get(scan) ?? 1) * shares.distinct));
   }
-  return guess.functionRows;
-}
-
-function constantCount(expression: Expression | undefined): number | undefined {
-  if (expression?.kind !== "constant") return undefined;
-  const { value } = expression;
-  return typeof value === "number" || typeof value === "bigint" ? Number(value) : undefined;
+  return [...byScan].reduce((all, [scan, distinct]) => all * left(scan, distinct), 1);
 }

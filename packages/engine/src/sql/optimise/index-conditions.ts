@@ -67,6 +67,11 @@ export function dropImplied(plan: QueryPlan): QueryPlan {
   return rest.length === conditions.length ? plan : { ...plan, filter: allOf(rest) };
 }
 
+/** What the rows of a partial index satisfy, over the scan's row. */
+export function predicateOf(scan: ScanPlan, index: IndexDescriptor): Expression | undefined {
+  return allOf(conditionsOf(scan, index).filter((condition) => condition !== undefined));
+}
+
 /** The parts of the index's predicate that are not true of all rows; undefined: the scan cannot say. */
 function conditionsOf(scan: ScanPlan, index: IndexDescriptor): readonly (Expression | undefined)[] {
   const { predicate } = expressionsOf(scan.table, index);

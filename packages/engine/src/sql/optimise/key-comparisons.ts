@@ -108,6 +108,12 @@ function arrayElements(
   const elementOid = array.result.type.elementOid;
   const isSame =
     typeOid !== undefined && (typeOid === elementOid || isSameKey(elementOid, typeOid));
+  if (!isSame && array.kind === "array" && array.items.length > 0) {
+    // Integers of another width, as in ARRAY[1, 2] for a bigint, are converted one by one.
+    const values = array.items.flatMap((item) => keyValue(item, parts, columnId, true) ?? []);
+    const areAll = values.length === array.items.length;
+    return areAll ? asArray(values, parts, columnId, condition) : undefined;
+  }
   if (!isSame || !readsOnly(array, () => false) || variesWithin(array)) return undefined;
   return { columnId, operator: "any", values: [array], condition };
 }

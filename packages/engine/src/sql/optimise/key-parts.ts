@@ -34,7 +34,7 @@ export function keyParts(scan: ScanPlan, index?: IndexDescriptor): KeyParts {
 }
 
 /** The expression under casts that give every value one that compares like it. */
-function withoutWidening(expression: Expression): Expression {
+export function withoutWidening(expression: Expression): Expression {
   if (expression.kind !== "call") return expression;
   const [arg] = expression.args;
   if (arg === undefined || expression.args.length !== 1) return expression;

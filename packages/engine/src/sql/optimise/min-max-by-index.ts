@@ -11,14 +11,20 @@ export function minMaxByIndex(plan: QueryPlan): QueryPlan {
   return mapped.kind === "aggregate" ? readEnd(mapped) : mapped;
 }
 
-function readEnd(plan: AggregatePlan): QueryPlan {
+/** Whether all that it computes is the least or the greatest value of one column. */
+export function isMinOrMax(plan: AggregatePlan): boolean {
   const [call, ...others] = plan.aggregates;
+  if (plan.groups.length > 0 || plan.groupingSets !== undefined) return false;
+  if (call === undefined || others.length > 0 || call.filter !== undefined) return false;
+  return plan.groupingCalls.length === 0 && (call.fn.name === "max" || call.fn.name === "min");
+}
+
+/** The same plan if no index helps. */
+export function readEnd(plan: AggregatePlan): QueryPlan {
+  const [call] = plan.aggregates;
   const arg = underRelabels(call?.args[0]);
-  if (plan.groups.length > 0 || plan.groupingSets !== undefined) return plan;
-  if (call === undefined || others.length > 0 || call.filter !== undefined) return plan;
-  if (plan.groupingCalls.length > 0 || arg?.kind !== "column") return plan;
-  const isMax = call.fn.name === "max";
-  if (!isMax && call.fn.name !== "min") return plan;
+  if (!isMinOrMax(plan) || arg?.kind !== "column") return plan;
+  const isMax = call?.fn.name === "max";
   const filtered = withoutNulls(plan.input, arg.slot);
   if (filtered === undefined) return plan;
   // Nulls are gone, so where they would stand does not matter.

@@ -2,6 +2,8 @@ import type { Expression } from "#sql/bind/expression.ts";
 import { mapColumns } from "#sql/bind/expression-walk.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { JoinPlan, QueryPlan } from "#sql/bind/query-plan.ts";
+import { joinCost, sideCost } from "./choose-join.ts";
+import { cost } from "./read-cost.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { readsOnly } from "./expression-facts.ts";
@@ -11,6 +13,12 @@ import { typeOfColumn } from "#sql/bind/type-ref.ts";
 /** Clusters larger than this keep the order in which they were written. */
 const leavesMax = 12;
 
+/** In larger ones, only the member with the fewest rows is tried as the first. */
+const triedLeavesMax = 8;
+
+/** A later member comes first only if that costs no more than this share, so that near ties keep the written order. */
+const costShareMax = 0.9;
+
 /** One input of a cluster of inner joins. */
 interface Leaf {
   readonly plan: QueryPlan;
@@ -19,9 +27,9 @@ interface Leaf {
 }
 
 /**
- * Joins the members of each cluster of inner joins greedily: first the one that gives fewest
- * rows, then always the one that keeps the result smallest, those tied by equalities before
- * those that are not. The row comes out in the order in which it was written.
+ * Joins the members of each cluster of inner joins greedily: after the first, always the one that keeps the result
+ * smallest, those tied by equalities before those that are not. The first is the one that gives fewest rows; where
+ * tables have statistics, each is tried and the cheapest order wins. The row comes out in the order in which it was written.
  */
 export function orderJoins(plan: QueryPlan, estimator: RowEstimator): QueryPlan {
   if (!isClusterJoin(plan)) return mapInputs(plan, (input) => orderJoins(input, estimator));
@@ -29,7 +37,7 @@ export function orderJoins(plan: QueryPlan, estimator: RowEstimator): QueryPlan 
   const conditions: Expression[] = [];
   collect(plan, 0, leaves, conditions, estimator);
   if (leaves.length > leavesMax) return rebuildAsWritten(plan, estimator);
-  return greedy(plan, leaves, conditions, estimator);
+  return restore(plan, bestOrder(leaves, conditions, estimator));
 }
 
 function isClusterJoin(plan: QueryPlan): plan is JoinPlan {
@@ -66,18 +74,40 @@ interface Joined {
   readonly places: ReadonlyMap<number, number>;
 }
 
-function greedy(
-  written: JoinPlan,
+function bestOrder(
   leaves: readonly Leaf[],
   conditions: readonly Expression[],
   estimator: RowEstimator,
-): QueryPlan {
-  let rest = [...leaves];
-  let open = [...conditions];
-  const first = rest.reduce((best, leaf) =>
-    estimator.rows(leaf.plan) < estimator.rows(best.plan) ? leaf : best,
+): Joined {
+  const hasStatistics = leaves.some(
+    ({ plan }) => plan.kind === "scan" && estimator.tableRows(plan.table) !== undefined,
   );
-  rest = rest.filter((leaf) => leaf !== first);
+  if (!hasStatistics || leaves.length > triedLeavesMax) {
+    const smallest = leaves.reduce((best, leaf) =>
+      estimator.rows(leaf.plan) < estimator.rows(best.plan) ? leaf : best,
+    );
+    return greedy(smallest, leaves, conditions, estimator);
+  }
+  const members = new Set(leaves.map(({ plan }) => plan));
+  const costOf = (plan: QueryPlan): number => {
+    if (members.has(plan) || plan.kind !== "join") return sideCost(plan, estimator);
+    const below = costOf(plan.left) + (members.has(plan.right) ? 0 : costOf(plan.right));
+    return below + joinCost(plan, estimator) + estimator.rows(plan) * cost.probe;
+  };
+  return leaves
+    .map((first) => greedy(first, leaves, conditions, estimator))
+    .map((joined) => ({ joined, cost: costOf(joined.plan) }))
+    .reduce((best, order) => (order.cost < best.cost * costShareMax ? order : best)).joined;
+}
+
+function greedy(
+  first: Leaf,
+  leaves: readonly Leaf[],
+  conditions: readonly Expression[],
+  estimator: RowEstimator,
+): Joined {
+  let rest = leaves.filter((leaf) => leaf !== first);
+  let open = [...conditions];
   let joined: Joined = start(first);
   while (rest.length > 0) {
     let best: { leaf: Leaf; step: Step } | undefined;
@@ -91,7 +121,7 @@ function greedy(
     open = open.filter((condition) => !step.used.has(condition));
     rest = rest.filter((other) => other !== leaf);
   }
-  return restore(written, joined);
+  return joined;
 }
 
 function start(leaf: Leaf): Joined {

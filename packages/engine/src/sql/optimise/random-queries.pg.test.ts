@@ -25,6 +25,8 @@ describe.for(keyLayouts)("random queries beside PostgreSQL, keys %s", (keyLayout
     "give the same rows (seed %i)",
     { timeout: timeoutMs },
     async (seed) => {
+      // The first seed is planned by guesses, the second by statistics.
+      if (seed === 2) expect(await comparison.runAll(["ANALYZE a, b, c"])).toEqual([]);
       const queries = new RandomQueries(seed);
       const statements = Array.from({ length: queryCount }, () => queries.next());
       expect(await comparison.runAll(statements)).toEqual([]);

@@ -21,6 +21,7 @@ import type { VirtualTableDescriptor } from "#catalog/virtual-table.ts";
 import { defaultsBySequence } from "#sql/execute/sequences/change-sequences.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { findType } from "#sql/types/type.ts";
+import { countedRows, readSummaries, type Summaries } from "./analysis-rows.ts";
 import { catalogOids, defaultOid } from "./catalog-oids.ts";
 import { compositeClassRows, compositeTypes } from "./composite-rows.ts";
 import { domainCheckRows } from "./domain-rows.ts";
@@ -60,7 +61,7 @@ function hasForeignKeys(
   return foreignKeys.length > 0 || snapshot.referrersOf(id).length > 0;
 }
 
-function* classRows(source: RowSource): Generator<NamedRow> {
+function* classRows(source: RowSource, summaries: Summaries): Generator<NamedRow> {
   for (const table of source.tables) {
     const indexes = namedIndexes(table);
     const persistence = persistenceOf(source.snapshot, table);
@@ -72,6 +73,7 @@ function* classRows(source: RowSource): Generator<NamedRow> {
       reltype: rowTypeOid(table.id),
       relam: builtinOids.accessMethodHeap,
       relfilenode: table.id,
+      reltuples: Math.fround(countedRows(summaries, table) ?? -1),
       relhasindex: indexes.length > 0,
       relpersistence: persistence,
       relkind: table.materialized === undefined ? "r" : "m",
@@ -537,7 +539,7 @@ function* indexViewRows(source: RowSource): Generator<NamedRow> {
 }
 
 export const relationRows: RelationRows = {
-  pg_class: classRows,
+  pg_class: async (source) => classRows(source, await readSummaries(source)),
   pg_attribute: attributeRows,
   pg_attrdef: defaultRows,
   pg_index: indexRows,

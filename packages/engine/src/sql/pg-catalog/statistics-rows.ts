@@ -9,6 +9,7 @@ import {
   timeZoneNames,
 } from "#sql/types/time-zone.ts";
 import { zoneAbbreviations } from "#sql/types/zone-abbreviations.ts";
+import { analysisColumns, readSummaries } from "./analysis-rows.ts";
 import { namedIndexes } from "./relation-rows.ts";
 import type { NamedRow, RelationRows, RowSource } from "./virtual-relation.ts";
 
@@ -36,8 +37,9 @@ function nameOf({ id, schemaName, name }: TableName): NamedRow {
 
 type TableName = Pick<TableDescriptor, "id" | "schemaName" | "name">;
 
-async function countedUserTables({ tables, run }: RowSource): Promise<Iterable<NamedRow>> {
-  const { usage } = await run.readUsage();
+async function countedUserTables(source: RowSource): Promise<Iterable<NamedRow>> {
+  const { tables, run } = source;
+  const [{ usage }, summaries] = await Promise.all([run.readUsage(), readSummaries(source)]);
   return tables.map((table) => {
     const { whole, indexes, inserted, updated, deleted } = usage.table(table.id);
     const searched = sumOf(indexes.values());
@@ -51,6 +53,7 @@ async function countedUserTables({ tables, run }: RowSource): Promise<Iterable<N
       n_tup_ins: BigInt(inserted),
       n_tup_upd: BigInt(updated),
       n_tup_del: BigInt(deleted),
+      ...analysisColumns(summaries, table),
     };
   });
 }

@@ -1,6 +1,7 @@
 import type { VirtualTableDescriptor } from "#catalog/virtual-table.ts";
 import { statementContext } from "#sql/execute/statement-context.ts";
 import type { VirtualRows } from "#sql/execute/statement-run.ts";
+import { analysisRows } from "./analysis-rows.ts";
 import { extensionRelationRows } from "./extension-rows.ts";
 import { informationSchemaRows } from "./information-schema-rows.ts";
 import { lockRelationRows } from "./lock-rows.ts";
@@ -27,6 +28,7 @@ const pgCatalogRows: RelationRows = {
   ...serverRows,
   ...lockRelationRows,
   ...statisticsRows,
+  ...analysisRows,
   ...viewRelationRows,
 };
 

@@ -1,10 +1,8 @@
 import type { TableDescriptor } from "#catalog/descriptor.ts";
+import type { TableStatistics } from "#catalog/statistics.ts";
 
-/** What the optimiser may know of tables. Figures may be old; they steer, they do not decide truth. */
-export interface TableStatistics {
-  /** Live rows, roughly; undefined when nothing is known. */
-  rowCount(table: TableDescriptor): number | undefined;
+/** What the optimiser may know of tables. A plan depends on the statistics of those tables that it has asked for. */
+export interface StatisticsSource {
+  /** Undefined when nothing is known of the rows that the table has now. */
+  of(table: TableDescriptor): TableStatistics | undefined;
 }
-
-/** For places without figures: every table looks alike. */
-export const unknownStatistics: TableStatistics = { rowCount: () => undefined };

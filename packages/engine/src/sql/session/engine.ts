@@ -16,7 +16,6 @@ import type { SpillSpace } from "#sql/execute/spill/spill-space.ts";
 import type { ServerFacts } from "#sql/execute/statement-context.ts";
 import type { VirtualRows } from "#sql/execute/statement-run.ts";
 import type { Usage } from "#sql/execute/usage/usage.ts";
-import type { TableStatistics } from "#sql/plan/statistics.ts";
 import type { FunctionRegistry } from "#sql/types/registry.ts";
 import type { KnobPort } from "./knob-port.ts";
 import type { ClusterNotifications } from "./notifications/cluster-notifications.ts";
@@ -25,6 +24,8 @@ import type { SettingCatalog } from "./settings.ts";
 import type { PlansByShape } from "./shared-plans.ts";
 import type { StatementLog } from "./statement-log.ts";
 import type { StatementCache } from "./statement-cache.ts";
+import type { AutoAnalyze } from "./statistics/auto-analyze.ts";
+import type { ClusterStatistics } from "./statistics/cluster-statistics.ts";
 import type { TemporarySchemas } from "./temporary/temporary-schemas.ts";
 
 /** Limits on sessions and statements; each is read where it is applied, since it may change. */
@@ -35,6 +36,7 @@ export type SessionKnobs = Pick<
   | "pgConnectionsPerRoleMax"
   | "queryMemoryBytesMax"
   | "statementMemoryBytesMax"
+  | "autoAnalyzeEnabled"
   | "schemaChangeRowsMax"
   | "schemaChangeJobRows"
   | "schemaChangeSortBytesMax"
@@ -75,7 +77,8 @@ export interface SqlEngine {
   readonly sharedPlans: PlansByShape;
   readonly functions: FunctionRegistry;
   readonly tableExpressions: TableExpressions;
-  readonly statistics: TableStatistics;
+  readonly statistics: ClusterStatistics;
+  readonly autoAnalyze: AutoAnalyze;
   readonly virtualRows: VirtualRows;
   readonly rowIds: RowIds;
   readonly sequenceBlocks: SequenceBlocks;

@@ -14,6 +14,7 @@ import { PlannedQuery } from "./planned-query.ts";
 import { isSamePlan, withValues } from "./same-plan.ts";
 import type { SessionState } from "./session-state.ts";
 import { declaredTypes, SharedPlan } from "./shared-plan.ts";
+import { PlanStatistics } from "./statistics/plan-statistics.ts";
 
 /**
  * Plans a statement with parameters for its free constants. Undefined if that is not what the statement itself would do, or
@@ -27,7 +28,10 @@ export function makeSharedPlan(
   const { node, free } = freeLiterals(parsed, literals);
   const catalog = state.scope.bindCatalog();
   const { evalContext } = catalog;
-  const planning = { statistics: state.engine.statistics, evalContext };
+  const planning = {
+    statistics: new PlanStatistics(state.engine.statistics, undefined),
+    evalContext,
+  };
   const { version } = catalog.snapshot;
   try {
     const own = bindStatement(parsed, catalog, []);

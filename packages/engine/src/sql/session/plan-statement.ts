@@ -9,6 +9,7 @@ import { allSteps } from "#sql/types/steps.ts";
 import { requireClusterVersion } from "./cluster-version-need.ts";
 import { PlannedQuery } from "./planned-query.ts";
 import type { SessionState } from "./session-state.ts";
+import { withStatistics } from "./statistics/with-statistics.ts";
 import { makesTemporary } from "./temporary/session-temporaries.ts";
 import { planCacheKey } from "./statement-cache.ts";
 
@@ -112,11 +113,12 @@ async function bindAndPlan(
   if (bound.statement.kind !== "query") return { kind: "utility", bound };
   const { version } = bindCatalog.snapshot;
   const planMs = clock.monotonicMs();
-  const planning = PlannedQuery.inSteps(bound, bound.statement, version, {
-    statistics: state.engine.statistics,
-    evalContext: bindCatalog.evalContext,
+  const { statement } = bound;
+  const query = await withStatistics(state, (statistics) => {
+    const context = { statistics, evalContext: bindCatalog.evalContext };
+    const planning = PlannedQuery.inSteps(bound, statement, version, context);
+    return pacer === undefined ? allSteps(planning) : inSteps(planning, pacer);
   });
-  const query = pacer === undefined ? allSteps(planning) : await inSteps(planning, pacer);
   state.trace.add("plan", planMs);
   if (pacer !== undefined) await pacer.pace();
   if (query.isReusable && version !== undefined) {
@@ -133,9 +135,10 @@ function findCached(
 ): PlannedQuery | undefined {
   const { version } = state.scope.snapshot;
   if (version === undefined) return undefined;
-  return state.engine.cache.findPlan(
+  const known = state.engine.cache.findPlan(
     planCacheKey(parsed.text, parameterTypeOids, version, planKey(state)),
   );
+  return known?.hasCurrentStatistics === true ? known : undefined;
 }
 
 /** The settings and the database that plans depend on. */

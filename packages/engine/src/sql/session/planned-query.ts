@@ -1,17 +1,34 @@
 import { isSqlError } from "#base/errors.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { BoundStatement, QueryStatement } from "#sql/bind/statement.ts";
-import type { ModifyPlan, OutputColumn, QueryPlan } from "#sql/bind/query-plan.ts";
+import type { ModifyPlan, OutputColumn, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { compilePlan } from "#sql/execute/compile-plan.ts";
 import { refersToItself } from "#sql/execute/foreign-keys/reference.ts";
 import type { Operator } from "#sql/execute/operator.ts";
 import { compilePointStatement } from "#sql/execute/point-program.ts";
 import type { PointProgram } from "#sql/execute/point-program.ts";
+import { manyRowsMin } from "#sql/optimise/choose-scan.ts";
+import { RowEstimator } from "#sql/optimise/estimate-rows.ts";
 import { optimiseInSteps } from "#sql/optimise/optimise.ts";
 import type { OptimiserContext } from "#sql/optimise/optimise.ts";
 import { recognisePointStatement } from "#sql/optimise/recognise-point-statement.ts";
+import { readCost } from "#sql/optimise/read-cost.ts";
+import type { Row } from "#sql/types/datum.ts";
+import type { EvalContext } from "#sql/types/function.ts";
 import { allSteps } from "#sql/types/steps.ts";
 import type { Steps } from "#sql/types/steps.ts";
+import type { PlanStatistics } from "./statistics/plan-statistics.ts";
+
+export interface PlanningContext extends Omit<OptimiserContext, "onGuess"> {
+  readonly statistics: PlanStatistics;
+}
+
+/** What it takes to plan a query again, once the values are known that its scans had to guess at. */
+interface Guessed {
+  readonly scans: readonly ScanPlan[];
+  readonly bound: BoundStatement;
+  readonly query: QueryStatement;
+}
 
 /**
  * A query that is ready to run: bound, optimised and compiled. Immutable and without state of any
@@ -36,16 +53,20 @@ export class PlannedQuery {
   /** The statement's own change, whose row count is in the command tag. */
   readonly modify: ModifyPlan | undefined;
   readonly point: PointProgram | undefined;
+  readonly #statistics: PlanStatistics;
+  readonly #guessed: Guessed | undefined;
   #operator: Operator | undefined;
   #onlyInserts: boolean | undefined;
 
   /** `plan` is the query's, optimised. */
   private constructor(
-    bound: BoundStatement,
-    query: QueryStatement,
+    { bound, query, scans }: Guessed,
     catalogVersion: number | undefined,
     plan: QueryPlan,
+    statistics: PlanStatistics,
   ) {
+    this.#statistics = statistics;
+    this.#guessed = scans.length === 0 ? undefined : { bound, query, scans };
     this.command = query.command;
     this.isReadOnly = query.isReadOnly;
     this.lockingPhrase = query.lockingPhrase;
@@ -66,15 +87,40 @@ export class PlannedQuery {
     bound: BoundStatement,
     query: QueryStatement,
     catalogVersion: number | undefined,
-    context: OptimiserContext,
+    context: PlanningContext,
   ): Steps<PlannedQuery> {
-    const plan = yield* optimiseInSteps(query.plan, context);
-    return new PlannedQuery(bound, query, catalogVersion, plan);
+    const scans: ScanPlan[] = [];
+    const awaitsValues = context.parameters === undefined && bound.parameterTypeOids.length > 0;
+    const onGuess = awaitsValues ? (scan: ScanPlan) => void scans.push(scan) : undefined;
+    const plan = yield* optimiseInSteps(query.plan, { ...context, onGuess });
+    return new PlannedQuery({ bound, query, scans }, catalogVersion, plan, context.statistics);
   }
 
   /** Of a query that stands inside another statement. */
-  static of(bound: BoundStatement, query: QueryStatement, context: OptimiserContext): PlannedQuery {
+  static of(bound: BoundStatement, query: QueryStatement, context: PlanningContext): PlannedQuery {
     return allSteps(PlannedQuery.inSteps(bound, query, undefined, context));
+  }
+
+  /** False once the statistics that it was made by have been replaced. It still gives the right rows. */
+  get hasCurrentStatistics(): boolean {
+    return this.#statistics.isCurrent;
+  }
+
+  /**
+   * The plan to run with these parameters. A plan for any values expects its indexes to find few rows. Where these values
+   * find many, planning once more costs little beside reading them, and may save most of that.
+   */
+  forValues(parameters: Row, scope: { context(): EvalContext }): PlannedQuery {
+    if (this.#guessed === undefined) return this;
+    const { scans, bound, query } = this.#guessed;
+    const context = { statistics: this.#statistics, evalContext: scope.context(), parameters };
+    const estimator = new RowEstimator(context);
+    const findsMany = (scan: ScanPlan): boolean => {
+      const read = readCost(scan, estimator);
+      return read?.isKnown === true && read.rows >= manyRowsMin;
+    };
+    if (!scans.some(findsMany)) return this;
+    return allSteps(PlannedQuery.inSteps(bound, query, this.catalogVersion, context));
   }
 
   /** Its rows may be written ahead. */

@@ -102,6 +102,7 @@ export function currentQuery(
   const known = prepared.planned;
   if (known?.isReusable !== true) return undefined;
   if (!known.readsCatalog) return known;
+  if (!known.hasCurrentStatistics) return undefined;
   const { version } = state.scope.snapshot;
   return version !== undefined && known.catalogVersion === version ? known : undefined;
 }

@@ -24,6 +24,7 @@ import { PlannedQuery } from "./planned-query.ts";
 import type { ResultSink } from "./protocol.ts";
 import { newRun, readOnlyError, startQuery } from "./run-query.ts";
 import type { SessionState } from "./session-state.ts";
+import { withStatistics } from "./statistics/with-statistics.ts";
 
 /**
  * COPY … FROM STDIN: this one statement inserts all rows or none. Large loads are intended, so only their
@@ -167,10 +168,12 @@ export async function runCopyTo(
   const { query, format } = statement;
   const { sink } = invocation;
   const { columns } = query.plan;
-  const planned = PlannedQuery.of({ ...bound, statement: query, columns }, query, {
-    statistics: state.engine.statistics,
-    evalContext: state.scope.context(),
-  });
+  const planned = await withStatistics(state, (statistics) =>
+    PlannedQuery.of({ ...bound, statement: query, columns }, query, {
+      statistics,
+      evalContext: state.scope.context(),
+    }),
+  );
   const execution = await startQuery(state, planned, invocation.parameters, () =>
     Promise.resolve(planned),
   );

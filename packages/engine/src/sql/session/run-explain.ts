@@ -11,6 +11,7 @@ import { PlannedQuery } from "./planned-query.ts";
 import { startQuery } from "./run-query.ts";
 import { textColumns } from "./run-setting-statement.ts";
 import type { SessionState } from "./session-state.ts";
+import { withStatistics } from "./statistics/with-statistics.ts";
 
 /** EXPLAIN; with ANALYZE the query is run, its rows counted and dropped. */
 export async function runExplain(
@@ -22,24 +23,28 @@ export async function runExplain(
   const { clock } = state.engine.runtime;
   const { query, options } = statement;
   const startMs = clock.monotonicMs();
-  const optimiser = { statistics: state.engine.statistics, evalContext: state.scope.context() };
-  let plan: QueryPlan;
+  const { plan, planned, estimate } = await withStatistics(state, (statistics) => {
+    const { parameters } = invocation;
+    const context = { statistics, evalContext: state.scope.context(), parameters };
+    const made =
+      query.kind === "query"
+        ? PlannedQuery.of({ ...bound, statement: query }, query, context)
+        : undefined;
+    const optimised = made?.plan ?? optimise(query.plan, context);
+    const estimator = new RowEstimator(context);
+    const rowsOf = (node: QueryPlan): number => estimator.rows(node);
+    // The estimates that are shown need the statistics of tables that the optimiser has had no question about.
+    if (options.costs) for (const table of bound.tables) statistics.of(table);
+    return { plan: optimised, planned: made, estimate: rowsOf };
+  });
+  // A constant that cannot be computed is an error here as well.
+  void planned?.operator;
   let run: ExplainRun | undefined;
-  if (query.kind === "query") {
-    const planned = PlannedQuery.of({ ...bound, statement: query }, query, optimiser);
-    plan = planned.plan;
-    // A constant that cannot be computed is an error here as well.
-    void planned.operator;
-    if (options.analyze) {
-      const planningMs = clock.monotonicMs() - startMs;
-      state.trace.add("plan", startMs);
-      run = await analyze(state, planned, invocation, planningMs);
-    }
-  } else {
-    plan = optimise(query.plan, optimiser);
+  if (planned !== undefined && options.analyze) {
+    const planningMs = clock.monotonicMs() - startMs;
+    state.trace.add("plan", startMs);
+    run = await analyze(state, planned, invocation, planningMs);
   }
-  const estimator = new RowEstimator(state.engine.statistics);
-  const estimate = (node: QueryPlan): number => estimator.rows(node);
   const lines = explain(plan, options, { run, estimate }, state.inputContext);
   await sendRows(
     invocation,

@@ -91,7 +91,7 @@ export async function startQuery(
   options: RunOptions = {},
 ): Promise<QueryExecution> {
   const { engine, trace } = state;
-  let planned = query;
+  let planned = query.forValues(parameters, state.scope);
   if (state.requireTransaction().isBlock) state.sequences.beginStatement();
   const notificationMark = state.requireTransaction().notifications?.mark() ?? 0;
   for (let restarts = 0; ;) {

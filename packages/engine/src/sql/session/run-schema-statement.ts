@@ -39,6 +39,7 @@ import { newRun } from "./run-query.ts";
 import { schemaJobsOf } from "./schema-jobs/run-as-job.ts";
 import { requireVersionFor } from "./schema-version-needs.ts";
 import type { SessionState } from "./session-state.ts";
+import { withStatistics } from "./statistics/with-statistics.ts";
 import { spreadBuckets } from "./spread-buckets.ts";
 
 /** Runs a schema change as writes of the session's transaction. Returns its tag where that is not its command. */
@@ -93,13 +94,13 @@ async function change(
       await createTable(statement, options);
       break;
     case "createTableAs": {
-      const plan = optimised(state, statement.plan);
+      const plan = await optimised(state, statement.plan);
       const count = await createTableAs({ ...statement, plan }, options);
       if (!statement.alreadyExists && statement.withData) return `SELECT ${count}`;
       return statement.materialized === undefined ? "CREATE TABLE AS" : "CREATE MATERIALIZED VIEW";
     }
     case "refreshView":
-      await refreshView({ ...statement, plan: optimised(state, statement.plan) }, options);
+      await refreshView({ ...statement, plan: await optimised(state, statement.plan) }, options);
       break;
     case "dropTable":
       await dropTables(statement, options);
@@ -197,9 +198,9 @@ async function change(
   return undefined;
 }
 
-function optimised(state: SessionState, plan: QueryPlan): QueryPlan {
+function optimised(state: SessionState, plan: QueryPlan): Promise<QueryPlan> {
   const { evalContext } = state.scope.bindCatalog();
-  return optimise(plan, { statistics: state.engine.statistics, evalContext });
+  return withStatistics(state, (statistics) => optimise(plan, { statistics, evalContext }));
 }
 
 /** Releases of before only know keys that ascend; until they are gone, the declared order is only shown. */

@@ -42,6 +42,8 @@ import {
 } from "./run-transaction-statement.ts";
 import { PassedRows, ScrolledRows } from "./scrolled-rows.ts";
 import type { SessionState } from "./session-state.ts";
+import { runAnalyze } from "./statistics/run-analyze.ts";
+import { withStatistics } from "./statistics/with-statistics.ts";
 import { SilentSink } from "./temporary/silent-sink.ts";
 
 /** Runs a statement that is no query. Returns its command tag. */
@@ -317,22 +319,22 @@ async function dropTemporaries(state: SessionState, invocation: Invocation): Pro
 
 const nothingToDo = {
   VACUUM: "nothing to vacuum: old versions of rows are removed by themselves",
-  ANALYZE: "nothing to analyze: statistics of tables are kept up to date by themselves",
   REINDEX: "nothing to reindex: an index changes with its table and does not bloat",
 } as const;
 
-/** Tools end their loads with these. There is nothing left to do; VERBOSE says so. */
-function runMaintain(
+/** Tools end their loads with these. Only ANALYZE has something to do; of the others, VERBOSE says that they have not. */
+async function runMaintain(
   state: SessionState,
-  { command, isVerbose, needsNoBlock, skippedViews = [] }: MaintainStatement,
+  { command, isVerbose, needsNoBlock, skippedViews = [], analyzed }: MaintainStatement,
   { sink, isAlone }: Invocation,
-): string {
+): Promise<string> {
   if (needsNoBlock) requireNoBlock(state, command, isAlone);
   for (const name of skippedViews) {
     const reason = `cannot ${command.toLowerCase()} non-tables or special system tables`;
     warn(state, sink, "warning", `skipping "${name}" --- ${reason}`);
   }
-  if (!isVerbose) return command;
+  if (analyzed !== undefined) await runAnalyze(state, { tables: analyzed, isVerbose }, sink);
+  if (!isVerbose || command === "ANALYZE") return command;
   const error = new SqlError("successful_completion", nothingToDo[command]);
   notify(state, sink, { severity: "NOTICE", error });
   return command;
@@ -368,10 +370,11 @@ async function runDeclare(
   if (state.findCursor(statement.name) !== undefined) {
     throw new SqlError("duplicate_cursor", `cursor "${statement.name}" already exists`);
   }
-  const planned = PlannedQuery.of(
-    { ...bound, statement: query, columns: query.plan.columns },
-    query,
-    { statistics: state.engine.statistics, evalContext: state.scope.context() },
+  const planned = await withStatistics(state, (statistics) =>
+    PlannedQuery.of({ ...bound, statement: query, columns: query.plan.columns }, query, {
+      statistics,
+      evalContext: state.scope.context(),
+    }),
   );
   const prepared: PreparedStatement = {
     name: statement.name,

@@ -32,7 +32,6 @@ import type { ServerFacts } from "#sql/execute/statement-context.ts";
 import { loadParser } from "#sql/parse/parser.ts";
 import { catalogFunctions } from "#sql/pg-catalog/catalog-functions.ts";
 import { virtualRows, virtualTableDescriptors } from "#sql/pg-catalog/virtual-tables.ts";
-import { unknownStatistics } from "#sql/plan/statistics.ts";
 import { builtinFunctionRegistry } from "#sql/types/builtin-functions.ts";
 import { ClusterSessions, type SessionPeers } from "./cluster-sessions.ts";
 import { ClusterUsage } from "./cluster-usage.ts";
@@ -56,6 +55,9 @@ import { SettingCatalog } from "./settings.ts";
 import { StatementLog } from "./statement-log.ts";
 import { SharedPlans, type PlansByShape } from "./shared-plans.ts";
 import { StatementCache, defaultStatementCacheLimits } from "./statement-cache.ts";
+import { AutoAnalyze } from "./statistics/auto-analyze.ts";
+import { ClusterStatistics } from "./statistics/cluster-statistics.ts";
+import { TableChanges } from "./statistics/table-changes.ts";
 
 const garbagePeriodMs = 600_000;
 
@@ -159,6 +161,19 @@ class SqlSessions implements SqlSessionFactory {
     this.everywhere = new ClusterSessions({ nodeId, registry: this.#registry, locks, peers });
     const now = (): bigint => runtime.clock.wallMicros() - postgresEpochMicros;
     const usage = new Usage();
+    const { signal } = this.#closing;
+    const changes = new TableChanges(usage, () => this.#registry.writers());
+    const autoAnalyze = new AutoAnalyze(() => this.#engine, changes, signal);
+    const statistics = new ClusterStatistics({
+      runtime,
+      kv,
+      nodeId,
+      knobs,
+      peers,
+      signal,
+      onTold: (tableId) => autoAnalyze.told(tableId),
+      onWanted: (tableId) => autoAnalyze.want(tableId),
+    });
     const server: ServerFacts = {
       serverVersion: serverVersion(options.version),
       nodeId: options.nodeId,
@@ -168,6 +183,7 @@ class SqlSessions implements SqlSessionFactory {
       locks,
       sessions: this.everywhere,
       usage: new ClusterUsage(usage, nodeId, peers),
+      statistics,
       rangeSizes: async () => (await options.ranges?.sizes()) ?? noRangeSizes,
     };
     const catalogStore = new CatalogStore(new VirtualTables(virtualTableDescriptors));
@@ -185,7 +201,8 @@ class SqlSessions implements SqlSessionFactory {
       functions,
       protectPast: options.protectPast ?? (() => undefined),
       tableExpressions: new TableExpressions(),
-      statistics: unknownStatistics,
+      statistics,
+      autoAnalyze,
       virtualRows,
       ranges: options.ranges,
       clusterSettings: options.clusterSettings,
@@ -264,6 +281,7 @@ class SqlSessions implements SqlSessionFactory {
     );
     observeLimits(runtime.metrics, this.#engine);
     this.#engine.jobs.start();
+    autoAnalyze.start();
     // Garbage that a stopped node left, or that met a conflict, is removed in the next round of any node.
     this.#stopTimer = runtime.clock.every(garbagePeriodMs, () => {
       this.#collectGarbage();
@@ -407,6 +425,7 @@ class SqlSessions implements SqlSessionFactory {
     this.admission.close();
     this.#closing.abort(new SqlError("admin_shutdown", "the node stops"));
     await this.#engine.jobs.close();
+    await this.#engine.autoAnalyze.close();
     await this.#engine.notifications.close();
   }
 
@@ -414,10 +433,13 @@ class SqlSessions implements SqlSessionFactory {
   #collectGarbage(): void {
     if (this.#isCollecting || this.#closing.signal.aborted) return;
     this.#isCollecting = true;
-    const { kv, runtime, ranges } = this.#engine;
+    const { kv, runtime, ranges, statistics } = this.#engine;
     const { signal } = this.#closing;
     collectGarbage(kv, signal, {
-      forgetTable: async (tableId) => ranges?.discardZone(tableId),
+      forgetTable: async (tableId) => {
+        await ranges?.discardZone(tableId);
+        await statistics.remove(tableId);
+      },
       emptied: (span) => ranges?.mergeAway(span, signal),
     })
       .then((keys) => {

@@ -1,4 +1,5 @@
 import { SqlError } from "#base/errors.ts";
+import type { KvTransaction } from "#kv/api.ts";
 import type { SessionActivity, StopRequest } from "#sql/execute/session-view.ts";
 import { reportSession, type SessionReport } from "./session-report.ts";
 import type { Timeline } from "./timeline.ts";
@@ -39,6 +40,17 @@ export class SessionRegistry {
     for (const { state } of this.#sessions.values()) {
       if (state.trace.current !== undefined) yield state.trace.current;
     }
+  }
+
+  /** The open transactions that have changed rows, or may be doing so. */
+  writers(): readonly KvTransaction[] {
+    const writers: KvTransaction[] = [];
+    for (const { state } of this.#sessions.values()) {
+      const { transaction, isRunning } = state;
+      if (transaction === undefined || transaction.isReadOnly) continue;
+      if (isRunning || transaction.kv.writeCount > 0) writers.push(transaction.kv);
+    }
+    return writers;
   }
 
   /** Returns false if there is no such session, or if it runs another statement by now. */

@@ -62,7 +62,7 @@ export class SharedPlans {
     if (shape.free.length === 0) return undefined;
     const known = this.#plans.get(keyOf(state, shape, literals));
     const plan = known?.plan;
-    if (plan === undefined || known?.catalogVersion !== state.scope.snapshot.version) {
+    if (plan === undefined || !isCurrent(known, state.scope.snapshot.version)) {
       return { literals, shared: undefined };
     }
     const values = plan.values(literals, state.scope);
@@ -76,7 +76,7 @@ export class SharedPlans {
     if (shape.free.length === 0 || catalogVersion === undefined) return;
     const key = keyOf(state, shape, literals);
     const known = this.#plans.get(key);
-    if (known?.catalogVersion !== catalogVersion) {
+    if (known === undefined || !isCurrent(known, catalogVersion)) {
       this.#plans.set(key, { catalogVersion, plan: undefined, tries: 0 });
     } else if (known.plan === undefined && known.tries < triesMax) {
       const plan = makeSharedPlan(state, parsed, literals);
@@ -93,6 +93,12 @@ export class SharedPlans {
     this.#shapes.set(literals.shape, shape);
     return shape;
   }
+}
+
+function isCurrent(known: KnownPlan | undefined, catalogVersion: number | undefined): boolean {
+  return (
+    known?.catalogVersion === catalogVersion && known?.plan?.query.hasCurrentStatistics !== false
+  );
 }
 
 /** Of everything besides the catalog that the plan depends on. */

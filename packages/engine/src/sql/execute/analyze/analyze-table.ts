@@ -1,0 +1,87 @@
+import type { Span } from "#base/ids.ts";
+import { prefixSpan } from "#base/keys.ts";
+import type { ColumnDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
+import type { ColumnStatistics } from "#catalog/statistics.ts";
+import type { KvTransaction, ScanChunk } from "#kv/api.ts";
+import type { Random } from "#runtime/ports.ts";
+import type { MemoryAccount } from "#sql/execute/memory-account.ts";
+import { inSteps, type Pacer } from "#sql/execute/pacer.ts";
+import { tableCodec } from "#sql/execute/row-codec.ts";
+import { describeColumn } from "./describe-column.ts";
+import { RowSample } from "./row-sample.ts";
+
+/** As default_statistics_target has it at first. */
+export const defaultTarget = 100;
+const targetMax = 1_000;
+
+/**
+ * Sampled rows for each part of a histogram. (Chaudhuri, Motwani and Narasayya, "Random Sampling for Histogram
+ * Construction", 1998: so many are enough, whatever the size of the table.)
+ */
+const rowsPerTarget = 300;
+const sampleBytesMax = 32 * 1024 * 1024;
+/** Of the values of all columns together, which every node keeps in memory and decodes in one go. */
+const keptBytesMax = 256 * 1024;
+
+export interface AnalyzeOptions {
+  /** Its commit does not mind changes of the rows. */
+  readonly transaction: KvTransaction;
+  readonly pacer: Pacer;
+  readonly memory: MemoryAccount;
+  readonly random: Random;
+  readonly target: number;
+  /** Undefined: all. */
+  readonly columns: readonly ColumnDescriptor[] | undefined;
+}
+
+export interface Analysis {
+  readonly rowCount: number;
+  readonly sampledRows: number;
+  readonly columns: readonly ColumnStatistics[];
+}
+
+/** Counts all rows of the table, and describes its columns by a sample. Only the sampled rows are decoded. */
+export async function analyzeTable(
+  table: TableDescriptor,
+  options: AnalyzeOptions,
+): Promise<Analysis> {
+  const { pacer, memory, random } = options;
+  const columns = options.columns ?? table.columns.filter(({ hidden }) => !hidden);
+  const target = Math.min(options.target, targetMax);
+  const bytesMax = Math.min(sampleBytesMax, memory.bytesMax / 2);
+  const sample = new RowSample({ rowsMax: target * rowsPerTarget, bytesMax, random, memory });
+  try {
+    await readInto(sample, table, columns, options);
+    const detail = { target, bytesMax: keptBytesMax / table.columns.length };
+    const described: ColumnStatistics[] = [];
+    for (const [slot, column] of sample.rowCount === 0 ? [] : columns.entries()) {
+      described.push(await inSteps(describeColumn(column, slot, sample, detail), pacer));
+    }
+    return { rowCount: sample.rowCount, sampledRows: sample.rows.length, columns: described };
+  } finally {
+    sample.release();
+  }
+}
+
+async function readInto(
+  sample: RowSample,
+  table: TableDescriptor,
+  columns: readonly ColumnDescriptor[],
+  { transaction, pacer }: AnalyzeOptions,
+): Promise<void> {
+  const codec = tableCodec(table);
+  const decoder = codec.decoder(columns.map(({ id }) => id));
+  const span = prefixSpan(codec.primary.prefix);
+  await transaction.expectScans([span]);
+  for (let rest: Span | undefined = span; rest !== undefined;) {
+    const options = { rowsMax: pacer.readRows, isUnchecked: true, isLong: rest !== span };
+    const chunk: ScanChunk = await transaction.scan(rest, options);
+    ({ rest } = chunk);
+    for (const { key, value } of chunk.rows) {
+      const place = sample.next();
+      if (place >= 0) sample.put(place, decoder.decode(key, value));
+    }
+    const pause = pacer.pace();
+    if (pause !== undefined) await pause;
+  }
+}

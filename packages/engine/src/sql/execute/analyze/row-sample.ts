@@ -1,0 +1,90 @@
+import type { Random } from "#runtime/ports.ts";
+import { datumBytes, type MemoryAccount } from "#sql/execute/memory-account.ts";
+import type { Datum, Row } from "#sql/types/datum.ts";
+
+/** Longer values are seldom compared with anything, and would leave no room for other rows. */
+const valueBytesMax = 1_024;
+
+/** Stands in a sample for a value that is too long to be kept. */
+export class LongValue {
+  readonly bytes: number;
+
+  constructor(bytes: number) {
+    this.bytes = bytes;
+  }
+}
+
+export type SampledRow = readonly (Datum | LongValue)[];
+
+interface SampleOptions {
+  readonly rowsMax: number;
+  /** If the rows take more, the sample has fewer. */
+  readonly bytesMax: number;
+  readonly random: Pick<Random, "float">;
+  readonly memory: Pick<MemoryAccount, "grow" | "shrink">;
+}
+
+/**
+ * Some of the rows that pass by, each as likely as any other, without knowing how many will come. (Vitter, "Random
+ * Sampling with a Reservoir", 1985, algorithm R.)
+ */
+export class RowSample {
+  readonly rows: SampledRow[] = [];
+  /** Of all that have passed by. */
+  rowCount = 0;
+  readonly #options: SampleOptions;
+  #rowsMax: number;
+  #bytes = 0;
+
+  constructor(options: SampleOptions) {
+    this.#options = options;
+    this.#rowsMax = options.rowsMax;
+  }
+
+  /** Counts a row. If the sample wants it, the answer is the place to `put` it at, and -1 if not. */
+  next(): number {
+    this.rowCount++;
+    if (this.rows.length < this.#rowsMax) return this.rows.length;
+    const place = this.#draw(this.rowCount);
+    return place < this.#rowsMax ? place : -1;
+  }
+
+  put(place: number, row: Row): void {
+    const { rows } = this;
+    const kept = row.map((datum) => {
+      const bytes = datumBytes(datum);
+      return bytes > valueBytesMax ? new LongValue(bytes) : datum;
+    });
+    this.#count(bytesOf(kept) - bytesOf(rows[place]));
+    rows[place] = kept;
+    // A random part of a random sample is one as well.
+    while (this.#bytes > this.#options.bytesMax && rows.length > 1) {
+      const dropped = this.#draw(rows.length);
+      this.#count(-bytesOf(rows[dropped]));
+      rows[dropped] = rows.at(-1) ?? [];
+      rows.pop();
+      this.#rowsMax = rows.length;
+    }
+  }
+
+  release(): void {
+    this.#count(-this.#bytes);
+  }
+
+  #draw(bound: number): number {
+    return Math.floor(this.#options.random.float() * bound);
+  }
+
+  #count(bytes: number): void {
+    this.#bytes += bytes;
+    if (bytes > 0) this.#options.memory.grow(bytes);
+    else this.#options.memory.shrink(-bytes);
+  }
+}
+
+function bytesOf(row: SampledRow | undefined): number {
+  if (row === undefined) return 0;
+  let bytes = 48;
+  for (const value of row) bytes += value instanceof LongValue ? 24 : datumBytes(value);
+  return bytes;
+}

@@ -1,0 +1,110 @@
+import { mapInputs } from "#sql/bind/plan-walk.ts";
+import type { AggregatePlan, LimitPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
+import { chooseJoin } from "./choose-join.ts";
+import { chooseScan, fullDemand, type Demand } from "./choose-scan.ts";
+import { provideOrder } from "./elide-sorts.ts";
+import { isByWholeKeys } from "./estimate-keys.ts";
+import type { RowEstimator } from "./estimate-rows.ts";
+import { isMinOrMax, readEnd } from "./min-max-by-index.ts";
+
+/** For a LIMIT that is a parameter. */
+const limitRowsGuess = 100;
+
+export interface PathOptions {
+  /** Whoever runs the plan asks for no more than its first row, as EXISTS does. */
+  readonly wantsOneRow: boolean;
+  /** Told of each scan that is read to its end by an index, although it is not known how many rows that finds. */
+  readonly onGuess: ((scan: ScanPlan) => void) | undefined;
+}
+
+/** Gives scans their indexes and joins their algorithms, from the top down: a plan that stops early needs other ones. */
+export function choosePaths(
+  plan: QueryPlan,
+  estimator: RowEstimator,
+  options: PathOptions,
+): QueryPlan {
+  const share = options.wantsOneRow ? () => 1 / estimator.rows(plan) : undefined;
+  return new PathChooser(estimator, options).choose(plan, { ...fullDemand, share });
+}
+
+class PathChooser {
+  readonly #estimator: RowEstimator;
+  readonly #options: PathOptions;
+  /** Inputs of sorts are tried in two ways. Without this, each one that is nested in another would double the work. */
+  readonly #chosen = new Map<QueryPlan, { readonly demand: Demand; readonly plan: QueryPlan }>();
+
+  constructor(estimator: RowEstimator, options: PathOptions) {
+    this.#estimator = estimator;
+    this.#options = options;
+  }
+
+  choose(plan: QueryPlan, demand: Demand): QueryPlan {
+    const below = (changed: Partial<Demand>): QueryPlan =>
+      mapInputs(plan, (input) => this.choose(input, { ...demand, ...changed }));
+    switch (plan.kind) {
+      case "scan":
+        return this.#scan(plan, demand);
+      case "join":
+        return chooseJoin(plan, this.#estimator, demand, (input, of) => this.choose(input, of));
+      case "lockRows": {
+        const skips = plan.locks.some(({ conflict }) => conflict === "skip");
+        return below({ isWriting: true, skipsLocked: demand.skipsLocked || skips });
+      }
+      case "modify":
+        return below({ isWriting: true, share: undefined });
+      case "limit":
+      case "aggregate":
+        return this.#once(plan, demand);
+      case "sort": {
+        const early = demand.share && this.choose(plan.input, demand);
+        const isOrdered = early !== undefined && provideOrder(early, plan.keys, true) !== undefined;
+        return isOrdered ? { ...plan, input: early } : below({ share: undefined });
+      }
+      case "window":
+        return below({ share: undefined });
+      default:
+        return below({});
+    }
+  }
+
+  #scan(scan: ScanPlan, demand: Demand): QueryPlan {
+    const estimator = this.#estimator;
+    const chosen = chooseScan(scan, estimator, demand);
+    if (chosen.kind !== "scan" || chosen === scan || demand.share !== undefined) return chosen;
+    const hasStatistics = !isByWholeKeys(chosen) && estimator.tableRows(scan.table) !== undefined;
+    if (hasStatistics && !estimator.keys(chosen).isKnown) this.#options.onGuess?.(chosen);
+    return chosen;
+  }
+
+  /** How much of their input these read does not depend on the nodes above. */
+  #once(plan: LimitPlan | AggregatePlan, demand: Demand): QueryPlan {
+    const known = this.#chosen.get(plan);
+    const { isWriting, skipsLocked } = demand;
+    if (known?.demand.isWriting === isWriting && known.demand.skipsLocked === skipsLocked) {
+      return known.plan;
+    }
+    const chosen =
+      plan.kind === "limit" ? this.#limit(plan, demand) : this.#aggregate(plan, demand);
+    this.#chosen.set(plan, { demand, plan: chosen });
+    return chosen;
+  }
+
+  #limit(plan: LimitPlan, demand: Demand): QueryPlan {
+    const estimator = this.#estimator;
+    const share = (): number => {
+      const rows =
+        (estimator.count(plan.limit) ?? limitRowsGuess) + (estimator.count(plan.offset) ?? 0);
+      return Math.min(1, rows / estimator.rows(plan.input));
+    };
+    return { ...plan, input: this.choose(plan.input, { ...demand, share: plan.limit && share }) };
+  }
+
+  #aggregate(plan: AggregatePlan, demand: Demand): QueryPlan {
+    if (isMinOrMax(plan)) {
+      const share = (): number => 1 / this.#estimator.rows(plan.input);
+      const early = { ...plan, input: this.choose(plan.input, { ...demand, share }) };
+      if (readEnd(early) !== early) return early;
+    }
+    return { ...plan, input: this.choose(plan.input, { ...demand, share: undefined }) };
+  }
+}

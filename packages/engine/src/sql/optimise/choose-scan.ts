@@ -1,0 +1,82 @@
+import { inputsOf } from "#sql/bind/plan-walk.ts";
+import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
+import { chooseIndex, indexMatches, useIndex } from "./choose-index.ts";
+import { isByWholeKeys } from "./estimate-keys.ts";
+import type { RowEstimator } from "./estimate-rows.ts";
+import { readCost, type ReadCost } from "./read-cost.ts";
+import { splitAlternatives } from "./split-alternatives.ts";
+
+/** What the nodes above a plan do with its rows. */
+export interface Demand {
+  /** What is locked may be left out, which the executor knows of single scans alone. */
+  readonly skipsLocked: boolean;
+  /** They lock or change rows. To read more than needed would bring conflicts, and save little beside the writes. */
+  readonly isWriting: boolean;
+  /** The share of the rows after which they stop reading; undefined: they read all. */
+  readonly share: (() => number) | undefined;
+}
+
+export const fullDemand: Demand = { skipsLocked: false, isWriting: false, share: undefined };
+
+/** Statistics are never exact: another way to read is taken only if it saves this much, in the units of `cost`. */
+const savingMin = 500;
+
+/** A table is read whole only instead of at least so many entries of an index. */
+export const manyRowsMin = 2_000;
+
+/**
+ * Decides how a scan reads its table. The conditions alone say which index narrows it most; statistics may then show that
+ * another one does better, or that it is cheaper to read all rows.
+ */
+export function chooseScan(scan: ScanPlan, estimator: RowEstimator, demand: Demand): QueryPlan {
+  if (scan.constraint !== undefined) return scan;
+  const ranked = chooseIndex(scan);
+  if (isByWholeKeys(ranked) || ranked.constraint?.terms !== undefined) return ranked;
+  const chosen = cheapestIndex(scan, ranked, estimator, demand);
+  const plan = (chosen === scan && !demand.skipsLocked && splitAlternatives(scan)) || chosen;
+  const mayReadAll = !demand.isWriting && demand.share === undefined;
+  return plan !== scan && mayReadAll && isWholeCheaper(scan, plan, estimator) ? scan : plan;
+}
+
+function cheapestIndex(
+  scan: ScanPlan,
+  ranked: ScanPlan,
+  estimator: RowEstimator,
+  { share }: Demand,
+): ScanPlan {
+  const usable = indexMatches(scan).filter(
+    ({ constraint, index }) => constraint !== undefined || index.predicate !== undefined,
+  );
+  const first = usable.length === 0 ? undefined : readCost(ranked, estimator);
+  if (first === undefined) return ranked;
+  let best = { plan: ranked, cost: Math.min(first.cost / 2, first.cost - savingMin) };
+  for (const match of usable) {
+    const plan = useIndex(scan, match);
+    const read = readCost(plan, estimator);
+    // The first choice may be over after a few rows, because it has them in the order that is wanted.
+    if (read === undefined || (share !== undefined && read.rows >= manyRowsMin)) continue;
+    if (read.cost < best.cost) best = { plan, cost: read.cost };
+  }
+  return best.plan;
+}
+
+/** An index stays where the estimate is a guess: to read a large table for a few rows is the worse mistake. */
+function isWholeCheaper(whole: ScanPlan, plan: QueryPlan, estimator: RowEstimator): boolean {
+  const byIndex = costOfScans(plan, estimator);
+  if (byIndex?.isKnown !== true || byIndex.rows < manyRowsMin) return false;
+  return (readCost(whole, estimator)?.cost ?? Infinity) + savingMin < byIndex.cost;
+}
+
+/** Of what `chooseScan` has made of a scan; undefined if the table has no statistics. */
+export function costOfScans(plan: QueryPlan, estimator: RowEstimator): ReadCost | undefined {
+  if (plan.kind === "scan") return readCost(plan, estimator);
+  const sum = { cost: 0, rows: 0, isKnown: true };
+  for (const input of inputsOf(plan)) {
+    const part = costOfScans(input, estimator);
+    if (part === undefined) return undefined;
+    sum.cost += part.cost;
+    sum.rows += part.rows;
+    sum.isKnown &&= part.isKnown;
+  }
+  return sum;
+}

@@ -1,0 +1,59 @@
+import { isSqlError } from "#base/errors.ts";
+import type { Call, Expression } from "#sql/bind/expression.ts";
+import type { Datum, Row } from "#sql/types/datum.ts";
+import type { EvalContext } from "#sql/types/function.ts";
+
+/** What is known of a run while it is planned. */
+export interface KnownRun {
+  readonly evalContext: EvalContext;
+  /** The values of the parameters, if they are known. They steer estimates only: the plan is right for all values. */
+  readonly parameters?: Row | undefined;
+}
+
+/**
+ * The value that an expression is going to have, for estimates; undefined if that cannot be said. `column` stands for
+ * every column that it reads.
+ */
+export function knownValue(
+  expression: Expression,
+  run: KnownRun,
+  column?: Datum,
+): Datum | undefined {
+  if (expression.kind === "constant") return expression.value;
+  if (expression.kind === "parameter") return run.parameters?.[expression.index - 1];
+  if (expression.kind === "column") return column;
+  if (expression.kind !== "call" || !isCheap(expression)) return undefined;
+  const args: Datum[] = [];
+  for (const arg of expression.args) {
+    const value = knownValue(arg, run, column);
+    if (value === undefined) return undefined;
+    args.push(value);
+  }
+  if (expression.syntax === "relabel") return args[0];
+  if (expression.fn.strict && args.includes(null)) return null;
+  try {
+    return expression.fn.evaluate(args, run.evalContext);
+  } catch (error) {
+    // Whether it fails is for the run to say.
+    if (isSqlError(error)) return undefined;
+    throw error;
+  }
+}
+
+/** The elements of an array, each as `knownValue` has it; undefined if not even their number is known. */
+export function knownItems(
+  array: Expression,
+  run: KnownRun,
+): readonly (Datum | undefined)[] | undefined {
+  if (array.kind === "array") return array.items.map((item) => knownValue(item, run));
+  const value = knownValue(array, run);
+  return typeof value === "object" && value !== null && "items" in value ? value.items : undefined;
+}
+
+/** Operators and casts, and what tells the time, as in `now() - interval '1 day'`. Other functions may take long. */
+function isCheap({ fn, syntax, result, args }: Call): boolean {
+  if (fn.volatility === "volatile" || fn.readsCatalog === true) return false;
+  if (result.type.category === "D") return true;
+  if (syntax === "function" || syntax === "domain") return false;
+  return fn.volatility === "immutable" || args.every((arg) => arg.result.type.category === "D");
+}

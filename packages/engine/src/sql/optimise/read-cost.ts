@@ -1,0 +1,51 @@
+import { coversColumns } from "#catalog/descriptor.ts";
+import type { ScanPlan } from "#sql/bind/query-plan.ts";
+import { indexOf, isByWholeKeys } from "./estimate-keys.ts";
+import type { RowEstimator } from "./estimate-rows.ts";
+
+/** What work costs, in rows that are read one after the other in the order of a key. */
+export const cost = {
+  /** A row of a whole table, which is read in columns: far less if the node has kept them, about the same if not. */
+  wholeRow: 0.5,
+  /** A row that is found by its key, in one request with many others. */
+  fetch: 6,
+  /** A request for a span of an index. */
+  search: 60,
+  /** A row that a hash join keeps, and one that looks for its matches. */
+  kept: 1,
+  probe: 0.5,
+} as const;
+
+/**
+ * No table counts as smaller than this. Small ones grow many times over before their statistics are collected again, and
+ * a serializable transaction that reads all of one is in the way of everybody who writes to it.
+ */
+const tableRowsMin = 2_000;
+
+export interface ReadCost {
+  readonly cost: number;
+  /** Entries of the index. */
+  readonly rows: number;
+  /** False: it rests on a guess. */
+  readonly isKnown: boolean;
+}
+
+/** Of one run of the scan to its end; undefined if its table has no statistics. */
+export function readCost(scan: ScanPlan, estimator: RowEstimator): ReadCost | undefined {
+  const { table } = scan;
+  const all = estimator.tableRows(table);
+  if (all === undefined) return undefined;
+  const isPrimary = scan.indexId === table.primaryIndex.id;
+  if (isPrimary && scan.constraint === undefined) {
+    const wholeCost = cost.search + Math.max(all, tableRowsMin) * cost.wholeRow;
+    return { cost: wholeCost, rows: all, isKnown: true };
+  }
+  const { share, searches, isKnown } = estimator.keys(scan);
+  const hasRows = isPrimary || coversColumns(table, indexOf(scan), scan.columnIds);
+  const fetchCost = hasRows ? 0 : cost.fetch;
+  if (isByWholeKeys(scan)) {
+    return { cost: searches * (cost.fetch + fetchCost), rows: searches, isKnown: true };
+  }
+  const rows = all * share;
+  return { cost: searches * cost.search + rows * (1 + fetchCost), rows, isKnown };
+}

@@ -1,0 +1,193 @@
+import type { Expression } from "#sql/bind/expression.ts";
+import type { Datum } from "#sql/types/datum.ts";
+import { conjunctsOf } from "./conjuncts.ts";
+import { visitSlots } from "./expression-facts.ts";
+import { keyComparison, type KeyComparison } from "./key-comparisons.ts";
+import { withoutWidening, type KeyParts } from "./key-parts.ts";
+import { knownItems, knownValue, type KnownRun } from "./known-values.ts";
+import type { ValueShares } from "./value-shares.ts";
+
+/** Shares of rows where nothing is known; as in most systems, crude but in the right order. */
+export const guessedShare = {
+  equality: 0.005,
+  range: 1 / 3,
+  bothBounds: 0.05,
+  otherCondition: 0.25,
+} as const;
+
+/** How many elements an array that is not known yet is taken to have. */
+export const arrayLengthGuess = 10;
+
+/** The row that conditions are over. */
+export interface KnownColumns {
+  /** Undefined: no statistics tell of the slot. */
+  sharesOf(slot: number): ValueShares | undefined;
+  typeOf(slot: number): number | undefined;
+}
+
+/** An end of a range, as a condition or a key constraint has it. */
+export interface RangeEnd {
+  readonly value: Expression;
+  readonly inclusive: boolean;
+}
+
+interface Range {
+  readonly shares: ValueShares;
+  lower?: RangeEnd;
+  upper?: RangeEnd;
+}
+
+/** The share of rows that satisfy a condition. Different columns are taken to have nothing to do with each other. */
+export function selectivity(
+  condition: Expression | undefined,
+  columns: KnownColumns,
+  run: KnownRun,
+): number {
+  const parts: KeyParts = { idOf: slotOf, typeOf: (slot) => columns.typeOf(slot) };
+  const ranges = new Map<number, Range>();
+  let share = 1;
+  for (const one of conjunctsOf(condition)) {
+    const slot = onlySlot(one);
+    const shares = slot === undefined ? undefined : columns.sharesOf(slot);
+    const comparison = shares?.hasValues === true ? keyComparison(one, parts) : undefined;
+    if (shares === undefined || comparison === undefined) {
+      share *= (shares && testedShare(one, shares, run)) ?? ofParts(one, columns, run);
+    } else if (!addEnd(ranges, comparison, shares)) share *= listShare(comparison, shares, run);
+  }
+  for (const { shares, lower, upper } of ranges.values()) {
+    share *= rangeShare(shares, lower, upper, run) ?? guessedRange(lower, upper);
+  }
+  return share;
+}
+
+/** Undefined if the value of an end is not known. */
+export function rangeShare(
+  shares: ValueShares,
+  lower: RangeEnd | undefined,
+  upper: RangeEnd | undefined,
+  run: KnownRun,
+): number | undefined {
+  const [from, to] = [lower, upper].map((end) => {
+    const value = end && knownValue(end.value, run);
+    return end === undefined || value === undefined ? undefined : { ...end, value };
+  });
+  if ((lower !== undefined && from === undefined) || (upper !== undefined && to === undefined)) {
+    return undefined;
+  }
+  return shares.between(from, to);
+}
+
+export function guessedRange(lower: object | undefined, upper: object | undefined): number {
+  if (lower === undefined && upper === undefined) return 1;
+  return lower !== undefined && upper !== undefined ? guessedShare.bothBounds : guessedShare.range;
+}
+
+export function isEquality(condition: Expression): boolean {
+  return condition.kind === "call" && condition.syntax === "operator" && condition.fn.name === "=";
+}
+
+/** The column whose values the expression has, or ones that compare like them. */
+export function slotOf(expression: Expression): number | undefined {
+  const inner = withoutWidening(expression);
+  return inner.kind === "column" ? inner.slot : undefined;
+}
+
+function onlySlot(condition: Expression): number | undefined {
+  const slots = new Set<number>();
+  visitSlots(condition, (slot) => slots.add(slot));
+  const [only] = slots;
+  return slots.size === 1 ? only : undefined;
+}
+
+/** Two ends of one column are no independent conditions. False: the comparison is no end of a range. */
+function addEnd(
+  ranges: Map<number, Range>,
+  { columnId: slot, operator, values: [value] }: KeyComparison,
+  shares: ValueShares,
+): boolean {
+  const isLower = operator === ">" || operator === ">=";
+  if ((!isLower && operator !== "<" && operator !== "<=") || value === undefined) return false;
+  const range = ranges.get(slot) ?? { shares };
+  range[isLower ? "lower" : "upper"] ??= { value, inclusive: operator.endsWith("=") };
+  ranges.set(slot, range);
+  return true;
+}
+
+function listShare(
+  { operator, values }: KeyComparison,
+  shares: ValueShares,
+  run: KnownRun,
+): number {
+  const [first] = values;
+  const items =
+    operator === "any" && first !== undefined
+      ? knownItems(first, run)
+      : values.map((value) => knownValue(value, run));
+  return itemsShare(items, shares);
+}
+
+/** Of a long list, the items are taken to be like any other value. */
+const lookedUpItemsMax = 1_000;
+
+/** Undefined stands for an array, or an item, that is not known. */
+export function itemsShare(
+  items: readonly (Datum | undefined)[] | undefined,
+  shares: ValueShares,
+): number {
+  const share =
+    items === undefined || items.length > lookedUpItemsMax
+      ? (items?.length ?? arrayLengthGuess) * shares.equalTo(undefined)
+      : items.reduce<number>((sum, item) => sum + shares.equalTo(item), 0);
+  return Math.min(share, 1 - shares.nulls);
+}
+
+/** For a condition on one column that is no plain comparison. Undefined: its statistics do not help. */
+function testedShare(
+  condition: Expression,
+  shares: ValueShares,
+  run: KnownRun,
+): number | undefined {
+  if (condition.kind === "nullTest" && slotOf(condition.arg) !== undefined) {
+    return condition.negated ? 1 - shares.nulls : shares.nulls;
+  }
+  if (!shares.hasValues) return undefined;
+  if (condition.kind === "in" && condition.negated && slotOf(condition.arg) !== undefined) {
+    const isAlike = condition.arg.kind === "column";
+    const items = condition.items.map((item) => (isAlike ? knownValue(item, run) : undefined));
+    return 1 - shares.nulls - itemsShare(items, shares);
+  }
+  if (condition.kind !== "call") return undefined;
+  let isKnown = true;
+  const test = (value: Datum): boolean => {
+    const result = isKnown ? knownValue(condition, run, value) : undefined;
+    isKnown = result !== undefined;
+    return result === true;
+  };
+  const share = shares.where(test, guessOf(condition));
+  return isKnown ? share : undefined;
+}
+
+function ofParts(condition: Expression, columns: KnownColumns, run: KnownRun): number {
+  if (condition.kind === "not") return 1 - selectivity(condition.arg, columns, run);
+  if (condition.kind !== "or") return guessOf(condition);
+  const missed = condition.args.map((arg) => 1 - selectivity(arg, columns, run));
+  return 1 - missed.reduce((all, one) => all * one, 1);
+}
+
+function guessOf(condition: Expression): number {
+  if (isEquality(condition)) return guessedShare.equality;
+  switch (condition.kind) {
+    case "constant":
+      return condition.value === true ? 1 : 0;
+    case "in":
+      return condition.negated ? 0.9 : Math.min(1, guessedShare.equality * condition.items.length);
+    case "nullTest":
+      return condition.negated ? 0.99 : 0.01;
+    case "call":
+      return ["<", "<=", ">", ">="].includes(condition.fn.name)
+        ? guessedShare.range
+        : guessedShare.otherCondition;
+    default:
+      return guessedShare.otherCondition;
+  }
+}
