@@ -1,4 +1,4 @@
-import { assert } from "./assert.ts";
+import { InvariantViolation } from "./assert.ts";
 import type { Timestamp } from "./hlc.ts";
 import { pieceBytesMin, type Pieces } from "./pieces.ts";
 
@@ -110,10 +110,10 @@ export class ByteWriter {
       this.#length = length + 1;
       return this;
     }
-    assert(
-      value >= 0 && value <= Number.MAX_SAFE_INTEGER && Number.isInteger(value),
-      `varint ${value} is not in [0, 2^53)`,
-    );
+    // The message would take longer to make than the number takes to write.
+    if (value < 0 || !Number.isSafeInteger(value)) {
+      throw new InvariantViolation(`varint ${value} is not in [0, 2^53)`);
+    }
     while (value > 0x7fffffff) {
       buffer[length++] = (value % 0x80) | 0x80;
       value = Math.floor(value / 0x80);

@@ -1,4 +1,4 @@
-import { assert } from "./assert.ts";
+import { assert, InvariantViolation } from "./assert.ts";
 import { MalformedBytes } from "./byte-reader.ts";
 
 /**
@@ -112,7 +112,9 @@ export class KeyWriter {
 
   /** int2, int4, date, oid: any safe integer. Same bytes as `int64` of the same value. */
   integer(value: number): this {
-    assert(Number.isSafeInteger(value), `key integer ${value} is not a safe integer`);
+    if (!Number.isSafeInteger(value)) {
+      throw new InvariantViolation(`key integer ${value} is not a safe integer`);
+    }
     this.#reserve(9);
     if (value >= 0) {
       if (value <= integerInlineMax) {
