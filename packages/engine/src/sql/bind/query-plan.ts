@@ -176,6 +176,8 @@ export interface JoinPlan extends Node {
    */
   readonly algorithm: "nestedLoop" | "hash" | "lookup";
   readonly keys: readonly { readonly left: Expression; readonly right: Expression }[];
+  /** It stands in for a sort: matches must come left row by left row, which a hash join on disk has to see to. */
+  readonly keepsOrder?: true;
 }
 
 /**

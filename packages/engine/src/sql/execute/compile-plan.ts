@@ -1,11 +1,5 @@
 import { assert, unreachable } from "#base/assert.ts";
-import type {
-  AggregateCall,
-  Expression,
-  SortKey,
-  Subquery,
-  WindowCall,
-} from "#sql/bind/expression.ts";
+import type { Expression, SortKey, Subquery, WindowCall } from "#sql/bind/expression.ts";
 import type {
   AggregatePlan,
   InsertPlan,
@@ -17,20 +11,15 @@ import type {
   WithPlan,
 } from "#sql/bind/query-plan.ts";
 import type { SetReturningFunction } from "#sql/types/function.ts";
-import { AggregateOperator } from "./aggregate-operator.ts";
-import type { CompiledAggregate } from "./aggregate-operator.ts";
+import { AggregateOperator } from "./aggregate/aggregate-operator.ts";
 import { columnAggregate } from "./columns/column-aggregate-operator.ts";
 import { ColumnScan } from "./columns/column-scan.ts";
 import { compileExpression } from "./compile-expression.ts";
 import type { ExpressionCompiler } from "./compile-expression.ts";
 import { compileSubquery } from "./compile-subquery.ts";
 import type { Evaluator } from "./frame.ts";
-import {
-  HashJoinOperator,
-  LateralJoinOperator,
-  LookupJoinOperator,
-  NestedLoopOperator,
-} from "./join-operator.ts";
+import { HashJoinOperator } from "./hash-join-operator.ts";
+import { LateralJoinOperator, LookupJoinOperator, NestedLoopOperator } from "./join-operator.ts";
 import type { JoinParts } from "./join-operator.ts";
 import { LongValuesOperator } from "./long-values-operator.ts";
 import { InsertOperator } from "./insert-operator.ts";
@@ -40,6 +29,7 @@ import { ModifyOperator } from "./modify-operator.ts";
 import { RowMaker } from "./operator.ts";
 import type { Compiled, Operator } from "./operator.ts";
 import { rowHasher } from "./row-hash.ts";
+import { RowKey } from "./row-table.ts";
 import {
   FilterOperator,
   FunctionScanOperator,
@@ -77,6 +67,7 @@ export function compileScalar(expression: Expression): Compiled {
 export class PlanCompiler implements ExpressionCompiler {
   #suspensionCount = 0;
   readonly #scanLocks = new Map<QueryPlan, ScanLock>();
+  readonly #columnScans = new Set<QueryPlan>();
   readonly #uncheckedScans = new Set<QueryPlan>();
 
   operator(plan: QueryPlan): Operator {
@@ -131,8 +122,10 @@ export class PlanCompiler implements ExpressionCompiler {
   #compile(plan: QueryPlan): Operator {
     switch (plan.kind) {
       case "scan":
-        return new ScanOperator(plan, this.expression, this.#scanLocks.get(plan), {
-          isUnchecked: this.#uncheckedScans.has(plan),
+        return new ScanOperator(plan, this.expression, {
+          lock: this.#scanLocks.get(plan),
+          reading: { isUnchecked: this.#uncheckedScans.has(plan) },
+          prefersColumns: this.#columnScans.has(plan),
         });
       case "virtualScan":
         return new VirtualScanOperator(plan, this.#optional(plan.filter));
@@ -177,9 +170,9 @@ export class PlanCompiler implements ExpressionCompiler {
         );
       case "sort":
         return new SortOperator(
-          this.operator(plan.input),
-          this.#sortMaker(plan.keys),
-          plan.keys,
+          plan,
+          this.#wholeInput(plan.input),
+          (expressions) => this.maker(expressions),
           this.#optional(plan.limitHint),
         );
       case "lockRows":
@@ -196,18 +189,13 @@ export class PlanCompiler implements ExpressionCompiler {
             : { keys: this.#sortMaker(plan.tieKeys), sortKeys: plan.tieKeys },
         );
       case "distinct": {
-        const input = this.operator(plan.input);
-        if (plan.on === undefined) return new DistinctOperator(input, rowHasher(typesOf(plan)));
+        const input = this.#wholeInput(plan.input);
+        if (plan.on === undefined) return new DistinctOperator(input, new RowKey(typesOf(plan)));
         const onTypes = plan.on.map((expression) => expression.result.type.oid);
         return new DistinctOnOperator(input, this.maker(plan.on), rowHasher(onTypes));
       }
       case "setOperation":
-        return new SetOperator(
-          plan,
-          this.operator(plan.left),
-          this.operator(plan.right),
-          plan.operation === "union" && plan.all ? () => null : rowHasher(typesOf(plan)),
-        );
+        return new SetOperator(plan, this.operator(plan.left), this.operator(plan.right));
       case "with":
         return this.#with(plan);
       case "cteScan":
@@ -265,17 +253,14 @@ export class PlanCompiler implements ExpressionCompiler {
     return { kind: "scalar", expression: this.expression(scalar) };
   }
 
-  #aggregate(call: AggregateCall): CompiledAggregate {
-    return {
-      call,
-      args: this.maker(call.args),
-      direct:
-        call.fn.orderedSet === undefined
-          ? undefined
-          : this.maker(call.args.slice(0, -call.orderBy.length)),
-      filter: this.#optional(call.filter),
-      orderKeys: call.orderBy.length === 0 ? undefined : this.#sortMaker(call.orderBy),
-    };
+  /**
+   * The input of an operator that works on many rows. Where it is a whole table, the node's columns serve it. A table that
+   * is only passed on to the client, as by a dump, would push the columns of others out of memory.
+   */
+  #wholeInput(plan: QueryPlan): Operator {
+    const source = plan.kind === "project" ? plan.input : plan;
+    if (source.kind === "scan") this.#columnScans.add(source);
+    return this.operator(plan);
   }
 
   /** Where the rows are those of a whole table, they need not be made. */
@@ -288,12 +273,7 @@ export class PlanCompiler implements ExpressionCompiler {
   }
 
   #rowAggregate(plan: AggregatePlan): Operator {
-    return new AggregateOperator(
-      plan,
-      this.operator(plan.input),
-      this.maker(plan.groups),
-      plan.aggregates.map((call) => this.#aggregate(call)),
-    );
+    return new AggregateOperator(plan, this.#wholeInput(plan.input), this.expression);
   }
 
   #windowCall(call: WindowCall): CompiledWindowCall {
@@ -309,7 +289,8 @@ export class PlanCompiler implements ExpressionCompiler {
 
   #join(plan: JoinPlan): Operator {
     const condition = this.#optional(plan.condition);
-    const left = this.operator(plan.left);
+    const isHash = plan.algorithm === "hash";
+    const left = isHash ? this.#wholeInput(plan.left) : this.operator(plan.left);
     const widths = {
       leftWidth: plan.left.columns.length,
       rightWidth: plan.right.columns.length,
@@ -329,14 +310,15 @@ export class PlanCompiler implements ExpressionCompiler {
       const parts: JoinParts = { type: plan.type, left, right: scan, condition, ...widths };
       return new LookupJoinOperator(parts, scan, output);
     }
-    const right = this.operator(plan.right);
+    const right = isHash ? this.#wholeInput(plan.right) : this.operator(plan.right);
     const parts: JoinParts = { type: plan.type, left, right, condition, ...widths };
     if (plan.isLateral) return new LateralJoinOperator(parts);
     if (plan.algorithm === "nestedLoop") return new NestedLoopOperator(parts);
     return new HashJoinOperator(parts, {
       left: this.maker(plan.keys.map((key) => key.left)),
       right: this.maker(plan.keys.map((key) => key.right)),
-      hash: rowHasher(plan.keys.map((key) => key.left.result.type.oid)),
+      key: new RowKey(plan.keys.map((key) => key.left.result.type.oid)),
+      keepsOrder: plan.keepsOrder === true,
     });
   }
 

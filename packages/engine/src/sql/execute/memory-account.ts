@@ -159,12 +159,13 @@ export class MemoryAccount {
 
   /**
    * Whether an operator that keeps so much should put it on disk, for the sake of others in the statement or the node.
-   * Little is not worth a file. `share`: of the statement's limit, from which on it should.
+   * Little is not worth a file, unless as little is left: so each of several operators leaves something to the next.
+   * `share`: of the statement's limit, from which on it should.
    */
   shouldSpill(keptBytes: number, share = roomyFraction): boolean {
     const { queryMemoryBytesMax } = this.#knobs;
     return (
-      keptBytes > queryMemoryBytesMax / 16 &&
+      keptBytes > Math.min(queryMemoryBytesMax / 16, (queryMemoryBytesMax - this.#bytes) / 4) &&
       (this.#bytes > queryMemoryBytesMax * share || this.#transaction.node.isTight)
     );
   }

@@ -165,18 +165,20 @@ export class FunctionScanOperator implements Operator {
     const sets: Iterator<Row>[] = [];
     for (const { item, width } of this.#sources) sets.push(await this.#open(item, width, frame));
     const output = new BatchBuilder();
-    for (let number = 1n; ; number++) {
-      const made: Datum[] = [];
+    const widths = this.#sources.map(({ width }) => width);
+    const rowWidth = widths.reduce((sum, width) => sum + width, this.#withOrdinality ? 1 : 0);
+    for (let number = 1; ; number++) {
+      const made = new Array<Datum>(rowWidth);
+      let filled = 0;
       let hasRow = false;
-      for (const [at, set] of sets.entries()) {
-        const width = this.#sources[at]?.width ?? 0;
-        const step = set.next();
-        const row: Row = step.done === true ? [] : step.value;
-        hasRow ||= step.done !== true;
-        for (let slot = 0; slot < width; slot++) made.push(row[slot] ?? null);
+      for (let at = 0; at < sets.length; at++) {
+        const step = sets[at]?.next();
+        const row = step?.done === true ? undefined : step?.value;
+        hasRow ||= row !== undefined;
+        for (let slot = 0; slot < (widths[at] ?? 0); slot++) made[filled++] = row?.[slot] ?? null;
       }
       if (!hasRow) break;
-      if (this.#withOrdinality) made.push(number);
+      if (this.#withOrdinality) made[filled] = BigInt(number);
       output.add(made);
       if (!output.isFull) continue;
       yield output.take();

@@ -3,19 +3,45 @@ import { comparatorFor } from "#sql/types/compare.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import type { Row } from "#sql/types/datum.ts";
 
+/** A slot that rows are sorted by. */
+export interface SlotKey extends Omit<SortKey, "expression"> {
+  readonly slot: number;
+  readonly typeOid: number;
+}
+
+export interface SlotOrder {
+  readonly compare: (left: Row, right: Row) => number;
+  /**
+   * Of two rows, the one with the smaller number comes first, and equal numbers say nothing. Undefined where the first
+   * key's type has none.
+   */
+  readonly numberOf: ((row: Row) => number) | undefined;
+}
+
+export function slotKey({ expression, descending, nullsFirst }: SortKey, slot: number): SlotKey {
+  return { slot, typeOid: expression.result.type.oid, descending, nullsFirst };
+}
+
+export function slotOrder(keys: readonly SlotKey[]): SlotOrder {
+  return { compare: comparatorOf(keys), numberOf: orderNumber(keys) };
+}
+
 /** Orders rows of sort keys (one slot per key). */
-export function rowOrder(keys: readonly SortKey[]): (left: Row, right: Row) => number {
+export function rowOrder(keys: readonly SortKey[]): SlotOrder["compare"] {
+  return comparatorOf(keys.map(slotKey));
+}
+
+function comparatorOf(keys: readonly SlotKey[]): SlotOrder["compare"] {
   const parts = keys.map((key) => ({
-    compare: comparatorFor(key.expression.result.type.oid),
+    slot: key.slot,
+    compare: comparatorFor(key.typeOid),
     sign: key.descending ? -1 : 1,
     nullSign: key.nullsFirst ? -1 : 1,
   }));
   return (left, right) => {
-    for (let slot = 0; slot < parts.length; slot++) {
-      const part = parts[slot];
-      if (part === undefined) break;
-      const a = left[slot] ?? null;
-      const b = right[slot] ?? null;
+    for (const part of parts) {
+      const a = left[part.slot] ?? null;
+      const b = right[part.slot] ?? null;
       if (a === null || b === null) {
         if (a === b) continue;
         return a === null ? part.nullSign : -part.nullSign;
@@ -39,16 +65,13 @@ const numberTypes: ReadonlySet<number> = new Set([
   oids.timestamptz,
 ]);
 
-/**
- * A number for a row of sort keys: of two rows, the one with the smaller number comes first, and equal numbers say
- * nothing. Undefined where the first key's type has none.
- */
-export function orderNumber([first]: readonly SortKey[]): ((keys: Row) => number) | undefined {
-  if (first === undefined || !numberTypes.has(first.expression.result.type.oid)) return undefined;
+function orderNumber([first]: readonly SlotKey[]): SlotOrder["numberOf"] {
+  if (first === undefined || !numberTypes.has(first.typeOid)) return undefined;
+  const { slot } = first;
   const sign = first.descending ? -1 : 1;
   const ofNull = first.nullsFirst ? -Infinity : Infinity;
-  return (keys) => {
-    const datum = keys[0] ?? null;
+  return (row) => {
+    const datum = row[slot] ?? null;
     if (datum === null) return ofNull;
     const number = Number(datum);
     // NaN comes after all numbers.

@@ -30,6 +30,14 @@ export interface ScanLock extends LockRequest {
   readonly isImplicit: boolean;
 }
 
+/** What the operator above needs of a scan. */
+interface ScanUse {
+  readonly lock?: ScanLock | undefined;
+  readonly reading?: ReadOptions;
+  /** A whole table is read in columns also where it has no filter. */
+  readonly prefersColumns?: boolean;
+}
+
 /** Reads a table through one of its indexes. */
 export class ScanOperator implements Operator {
   readonly #plan: ScanPlan;
@@ -44,7 +52,7 @@ export class ScanOperator implements Operator {
   readonly #found: FoundRows | undefined;
   /** The index's entries have all columns that are wanted, so the rows are not read. */
   readonly #isCovered: boolean;
-  /** For a filter over a whole table: only the rows that pass it are made. */
+  /** For a whole table: only the rows that pass the filter are made. */
   readonly #columns: ColumnScan | undefined;
   readonly #lock: ScanLock | undefined;
   readonly #reading: ReadOptions;
@@ -52,8 +60,7 @@ export class ScanOperator implements Operator {
   constructor(
     plan: ScanPlan,
     compile: (expression: Expression) => Compiled,
-    lock?: ScanLock,
-    reading: ReadOptions = {},
+    { lock, reading = {}, prefersColumns = false }: ScanUse = {},
   ) {
     this.#reading = reading;
     this.#plan = plan;
@@ -68,7 +75,7 @@ export class ScanOperator implements Operator {
     this.#filter = plan.filter === undefined ? undefined : compile(plan.filter);
     this.#limitHint = plan.limitHint === undefined ? undefined : compile(plan.limitHint);
     this.#isPrimary = plan.indexId === plan.table.primaryIndex.id;
-    const isWorthColumns = plan.filter !== undefined && hasKeptColumns(plan);
+    const isWorthColumns = (prefersColumns || plan.filter !== undefined) && hasKeptColumns(plan);
     this.#columns = isWorthColumns ? ColumnScan.of(plan, compile, reading) : undefined;
   }
 

@@ -1,72 +1,30 @@
 import type { SetOperationPlan } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
+import { distinctRows } from "./distinct-rows.ts";
 import type { Frame } from "./frame.ts";
+import { KeptBytes } from "./kept-bytes.ts";
 import { rowBytes } from "./memory-account.ts";
 import { batchRowsMax } from "./operator.ts";
 import type { Batch, Operator, RowMaker } from "./operator.ts";
 import type { RowHash } from "./row-hash.ts";
-import { Partitions, type KeyedBatch } from "./spill/partitions.ts";
+import { RowKey, RowTable } from "./row-table.ts";
+import { Partitions } from "./spill/partitions.ts";
 
 type Hasher = (row: Row) => RowHash;
 
 /** Rows not seen before, in the order of their first appearance, as far as memory holds them. */
 export class DistinctOperator implements Operator {
   readonly #input: Operator;
-  readonly #hash: Hasher;
+  readonly #key: RowKey;
 
-  constructor(input: Operator, hash: Hasher) {
+  constructor(input: Operator, key: RowKey) {
     this.#input = input;
-    this.#hash = hash;
+    this.#key = key;
   }
 
   run(frame: Frame): AsyncIterable<Batch> {
-    return distinctRows(this.#input.run(frame), this.#hash, frame);
+    return distinctRows(this.#input.run(frame), this.#key, frame.run);
   }
-}
-
-/**
- * Once memory is short, rows that are not known yet wait on disk, in parts that are looked through one after the other.
- * `depth`: how many times they have been divided like that.
- */
-async function* distinctRows(
-  input: AsyncIterable<Batch>,
-  hash: Hasher,
-  frame: Frame,
-  depth = 0,
-): AsyncGenerator<Batch> {
-  const { memory, pacer, spill } = frame.run;
-  const seen = new SeenRows(hash, frame);
-  let waiting: Partitions | undefined;
-  try {
-    for await (const batch of input) {
-      if (waiting === undefined && spill?.isOpen === true && memory.shouldSpill(seen.bytes)) {
-        waiting = await Partitions.open(spill, depth);
-      }
-      const fresh: Row[] = [];
-      for (const row of batch) {
-        if (waiting === undefined) {
-          if (seen.add(row)) fresh.push(row);
-        } else if (!seen.has(row)) {
-          const written = waiting.add(hash(row), [], row);
-          if (written !== undefined) await written;
-        }
-      }
-      if (fresh.length > 0) yield fresh;
-      const pause = pacer.pace();
-      if (pause !== undefined) await pause;
-    }
-    seen.release();
-    await waiting?.flush();
-    for (const part of waiting?.parts() ?? []) {
-      yield* distinctRows(rowsOf(part), hash, frame, depth + 1);
-    }
-  } finally {
-    await waiting?.close();
-  }
-}
-
-async function* rowsOf(part: AsyncIterable<KeyedBatch>): AsyncGenerator<Batch> {
-  for await (const { rows } of part) yield rows;
 }
 
 /** The first row of each run of equal keys; the input is sorted by them. */
@@ -102,19 +60,22 @@ export class SetOperator implements Operator {
   readonly #plan: SetOperationPlan;
   readonly #left: Operator;
   readonly #right: Operator;
-  readonly #hash: Hasher;
+  readonly #key: RowKey;
 
-  constructor(plan: SetOperationPlan, left: Operator, right: Operator, hash: Hasher) {
+  constructor(plan: SetOperationPlan, left: Operator, right: Operator) {
     this.#plan = plan;
     this.#left = left;
     this.#right = right;
-    this.#hash = hash;
+    const comparesRows = plan.operation !== "union" || !plan.all;
+    this.#key = new RowKey(comparesRows ? plan.columns.map(({ type }) => type.oid) : []);
   }
 
   run(frame: Frame): AsyncIterable<Batch> {
-    if (this.#plan.operation !== "union") return this.#filterLeft(frame);
-    const rows = this.#append(frame);
-    return this.#plan.all ? rows : distinctRows(rows, this.#hash, frame);
+    const rows =
+      this.#plan.operation === "union"
+        ? this.#append(frame)
+        : this.#filterLeft(this.#left.run(frame), this.#right.run(frame), frame, 0);
+    return this.#plan.all ? rows : distinctRows(rows, this.#key, frame.run);
   }
 
   async *#append(frame: Frame): AsyncGenerator<Batch> {
@@ -122,42 +83,69 @@ export class SetOperator implements Operator {
     yield* this.#right.run(frame);
   }
 
-  /** Counts the right side's rows, then lets left rows through by what is left of the counts. */
-  async *#filterLeft(frame: Frame): AsyncGenerator<Batch> {
+  /**
+   * Counts the right side's rows, then lets left rows through by what is left of the counts. Once memory is short, the rows
+   * of both sides that have no count wait on disk. `depth`: how many times they have been divided like that.
+   */
+  async *#filterLeft(
+    left: AsyncIterable<Batch>,
+    right: AsyncIterable<Batch>,
+    frame: Frame,
+    depth: number,
+  ): AsyncGenerator<Batch> {
     const { all, operation } = this.#plan;
-    const counts = new Map<RowHash, number>();
-    let bytes = 0;
-    for await (const batch of this.#right.run(frame)) {
-      for (const row of batch) {
-        const hash = this.#hash(row);
-        const count = counts.get(hash) ?? 0;
-        counts.set(hash, count + 1);
-        if (count > 0) continue;
-        const cost = rowBytes(row);
-        bytes += cost;
-        frame.run.memory.grow(cost);
+    const key = this.#key;
+    const memory = new KeptBytes(frame.run);
+    let table = new RowTable(key);
+    const counts: number[] = [];
+    let waitingLeft: Partitions | undefined;
+    let waitingRight: Partitions | undefined;
+    try {
+      for await (const batch of right) {
+        for (const row of batch) {
+          const hash = key.hashOf(row);
+          const found = table.find(row, hash);
+          if (found >= 0) counts[found] = (counts[found] ?? 0) + 1;
+          else if (waitingRight !== undefined) await waitingRight.add(hash, [], row);
+          else {
+            counts[table.add(row, hash)] = 1;
+            memory.grow(table.bytesOf(row) + 8);
+            const space = memory.spillSpace();
+            if (space === undefined) continue;
+            waitingRight = await Partitions.open(space, depth);
+            waitingLeft = await Partitions.open(space, depth);
+          }
+        }
+        await frame.run.pacer.pace();
       }
-      const pause = frame.run.pacer.pace();
-      if (pause !== undefined) await pause;
-    }
-    const seen = new SeenRows(this.#hash, frame);
-    const isExcept = operation === "except";
-    for await (const batch of this.#left.run(frame)) {
-      const kept: Row[] = [];
-      for (const row of batch) {
-        const hash = this.#hash(row);
-        const count = counts.get(hash) ?? 0;
-        if (all) {
-          if (count > 0) counts.set(hash, count - 1);
-          if (count > 0 !== isExcept) kept.push(row);
-        } else if (count > 0 !== isExcept && seen.add(row)) kept.push(row);
+      await waitingRight?.finish();
+      for await (const batch of left) {
+        const kept: Row[] = [];
+        for (const row of batch) {
+          const hash = key.hashOf(row);
+          const found = table.find(row, hash);
+          const count = found < 0 ? 0 : (counts[found] ?? 0);
+          if (all && count > 0) counts[found] = count - 1;
+          if (found < 0 && waitingLeft !== undefined) await waitingLeft.add(hash, [], row);
+          else if (count > 0 !== (operation === "except")) kept.push(row);
+        }
+        if (kept.length > 0) yield kept;
+        await frame.run.pacer.pace();
       }
-      if (kept.length > 0) yield kept;
-      const pause = frame.run.pacer.pace();
-      if (pause !== undefined) await pause;
+      await waitingLeft?.finish();
+      table = new RowTable(key);
+      counts.length = 0;
+      memory.release();
+      for (const [at, part] of waitingLeft?.parts.entries() ?? []) {
+        const others = waitingRight?.parts[at];
+        if (others === undefined || part.rowCount === 0) continue;
+        yield* this.#filterLeft(part.rows(), others.rows(), frame, depth + 1);
+      }
+    } finally {
+      memory.release();
+      await waitingLeft?.close();
+      await waitingRight?.close();
     }
-    seen.release();
-    frame.run.memory.shrink(bytes);
   }
 }
 
@@ -171,14 +159,6 @@ export class SeenRows {
   constructor(hash: Hasher, frame: Frame) {
     this.#hash = hash;
     this.#frame = frame;
-  }
-
-  get bytes(): number {
-    return this.#bytes;
-  }
-
-  has(row: Row): boolean {
-    return this.#seen.has(this.#hash(row));
   }
 
   /** Returns false if an equal row was there already. */

@@ -93,14 +93,13 @@ export function provideOrder(
       return input === undefined ? undefined : { ...plan, input };
     }
     case "join": {
-      // Matches come left row by left row, whatever the way they are found.
       if (plan.type === "right" || plan.type === "full") return undefined;
       const width = plan.left.columns.length;
       const isLeft = keys.every(
         ({ expression }) => expression.kind === "column" && expression.slot < width,
       );
       const left = isLeft ? provideOrder(plan.left, keys, isLimited) : undefined;
-      return left === undefined ? undefined : { ...plan, left };
+      return left === undefined ? undefined : { ...plan, left, keepsOrder: true };
     }
     default:
       return undefined;

@@ -1,55 +1,8 @@
-import { existsSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { afterEach, expect, test } from "vitest";
-import { defaultKnobValues, type KnobValues } from "#base/knobs.ts";
-import { FileDisk } from "#runtime/real/file-disk.ts";
-import { simRuntime } from "#runtime/sim/sim-runtime.ts";
-import { SpillSpace } from "#sql/execute/spill/spill-space.ts";
-import { MemoryKv } from "#testing/memory-kv.ts";
-import { runText, SqlClient } from "#testing/sql-client.ts";
+import { statSync } from "node:fs";
+import { expect, test } from "vitest";
+import { openSpillingSession } from "#testing/spilling-session.ts";
+import { runText } from "#testing/sql-client.ts";
 import type { Session } from "./protocol.ts";
-import { createSessionFactory } from "./session-factory.ts";
-
-const folders: string[] = [];
-
-afterEach(() => {
-  for (const folder of folders.splice(0)) rmSync(folder, { recursive: true });
-});
-
-interface World {
-  readonly session: Session;
-  readonly folder: string;
-  /** Names of the files that are there. */
-  files(): readonly string[];
-  readonly spill: SpillSpace;
-}
-
-/** A session with a megabyte for each statement. */
-async function openWorld(
-  given: Partial<KnobValues> = {},
-  freeBytes = 2 ** 40,
-  leftBehind: readonly string[] = [],
-): Promise<World> {
-  const root = mkdtempSync(join(tmpdir(), "holo-spill-"));
-  folders.push(root);
-  const disk = new FileDisk(root);
-  const folder = join(root, "temporary");
-  if (leftBehind.length > 0) await disk.makeDirectory("temporary");
-  for (const name of leftBehind) writeFileSync(join(folder, name), "rows");
-  const knobs = { ...defaultKnobValues(), queryMemoryBytesMax: 1_048_576, ...given };
-  const spill = await SpillSpace.open({ disk, knobs, freeBytes: () => freeBytes });
-  const factory = await createSessionFactory({
-    kv: new MemoryKv(),
-    runtime: simRuntime(1),
-    nodeId: 1,
-    version: "0.1.0",
-    knobs,
-    spill,
-  });
-  const session = await new SqlClient(factory).connect();
-  return { session, spill, folder, files: () => (existsSync(folder) ? readdirSync(folder) : []) };
-}
 
 async function rowsOf(session: Session, text: string): Promise<readonly (string | null)[][]> {
   const { results, error } = await runText(session, text);
@@ -62,9 +15,9 @@ const values = `SELECT g, CASE WHEN g % 7 > 0 THEN g * 7919 % 1000 END AS k, 'ro
   FROM generate_series(1, 20000) g`;
 
 test("a sort that memory does not hold gives all rows in order, equal ones as they came", async () => {
-  const { session, files, spill } = await openWorld();
+  const { session, files, spill } = await openSpillingSession();
   const sorted = await rowsOf(session, `SELECT * FROM (${values}) s ORDER BY k DESC NULLS LAST`);
-  const ample = await openWorld({ queryMemoryBytesMax: 2 ** 30 });
+  const ample = await openSpillingSession({ queryMemoryBytesMax: 2 ** 30 });
   const plain = await rowsOf(ample.session, values);
   const expected = plain.toSorted((left, right) => Number(right[1] ?? -1) - Number(left[1] ?? -1));
   expect(sorted).toEqual(expected);
@@ -72,7 +25,7 @@ test("a sort that memory does not hold gives all rows in order, equal ones as th
 });
 
 test("a limit above what memory holds ends the merge", async () => {
-  const { session, files } = await openWorld();
+  const { session, files } = await openSpillingSession();
   const text = "SELECT g FROM generate_series(1, 60000) g ORDER BY -g LIMIT 30000";
   const rows = await rowsOf(session, text);
   expect([rows.length, rows[0], rows.at(-1)]).toEqual([30_000, ["60000"], ["30001"]]);
@@ -80,7 +33,7 @@ test("a limit above what memory holds ends the merge", async () => {
 });
 
 test("groups that memory does not hold wait on disk", async () => {
-  const { session, files, spill } = await openWorld();
+  const { session, files, spill } = await openSpillingSession();
   const grouped = `SELECT k, count(*) AS rows, sum(g) AS total, min(note) AS first
     FROM (SELECT g, nullif(g % 9000, 0) AS k, 'row ' || g AS note FROM generate_series(1, 30000) g) s GROUP BY k`;
   const totals = await rowsOf(
@@ -92,7 +45,7 @@ test("groups that memory does not hold wait on disk", async () => {
 });
 
 test("so do different rows that memory does not hold", async () => {
-  const { session, files } = await openWorld();
+  const { session, files } = await openSpillingSession();
   const rows = "SELECT g % 17000 AS k, 'row ' || g % 17000 FROM generate_series(1, 40000) g";
   const distinct = `SELECT count(*), sum(k) FROM (SELECT DISTINCT * FROM (${rows}) s) d`;
   expect(await rowsOf(session, distinct)).toEqual([["17000", "144491500"]]);
@@ -103,7 +56,7 @@ test("so do different rows that memory does not hold", async () => {
 
 test("so do those of a whole table, which are first looked for in columns", async () => {
   // A block of 2,048 rows is grouped at a time.
-  const { session, files } = await openWorld({ queryMemoryBytesMax: 8 * 1_048_576 });
+  const { session, files } = await openSpillingSession({ queryMemoryBytesMax: 8 * 1_048_576 });
   await rowsOf(session, "CREATE TABLE t (id int PRIMARY KEY, k int, note text)");
   for (const first of [0, 5_000, 10_000, 15_000]) {
     const series = `generate_series(${first + 1}, ${first + 5_000})`;
@@ -115,7 +68,7 @@ test("so do those of a whole table, which are first looked for in columns", asyn
 });
 
 test("whoever stops reading leaves no file, and nobody else may read one", async () => {
-  const { session, files, folder } = await openWorld();
+  const { session, files, folder } = await openSpillingSession();
   await rowsOf(session, "BEGIN");
   await rowsOf(
     session,
@@ -136,13 +89,13 @@ test("temporary files have limits, and none stays after an error", async () => {
     [{ spillBytesMax: 500_000 }, 2 ** 40, "53400"],
     [{}, 2 ** 30, "53100"],
   ] as const) {
-    const { session, files, spill } = await openWorld(knobs, freeBytes);
+    const { session, files, spill } = await openSpillingSession(knobs, freeBytes);
     expect((await runText(session, sort)).error?.code).toBe(code);
     expect([files(), spill.bytes]).toEqual([[], 0]);
   }
 });
 
 test("a start removes what a killed node has left", async () => {
-  const { files } = await openWorld({}, 2 ** 40, ["1", "2"]);
+  const { files } = await openSpillingSession({}, 2 ** 40, ["1", "2"]);
   expect(files()).toEqual([]);
 });

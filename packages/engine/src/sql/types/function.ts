@@ -83,12 +83,6 @@ export interface Accumulator {
   result(context: EvalContext): Datum;
   /** The same in steps, where it takes long; undefined: it does not. */
   readonly resultSteps?: () => Steps<Datum> | undefined;
-  /** Takes the only argument as a number, where that is exact and not null, in place of `add`. */
-  readonly numbers?: NumberSink;
-}
-
-export interface NumberSink {
-  add(value: number): void;
 }
 
 /** The rows of one group in the order of WITHIN GROUP, each with its values of that ORDER BY. */

@@ -48,22 +48,13 @@ const countAggregates: readonly AggregateFunction[] = [
 
 /** Counts calls; whether nulls count is decided by strictness, in the executor. */
 function newCount(): Accumulator {
-  const numbers = new Count();
+  let count = 0;
   return {
     add: () => {
-      numbers.add();
+      count++;
     },
-    result: () => BigInt(numbers.count),
-    numbers,
+    result: () => BigInt(count),
   };
-}
-
-class Count {
-  count = 0;
-
-  add(): void {
-    this.count++;
-  }
 }
 
 /** Sums of whole numbers in a double while it is exact, in a bigint beyond. */
@@ -93,49 +84,45 @@ class IntegerSum {
 
 function newIntegerSum(): Accumulator {
   const sum = new IntegerSum();
-  const { add, result } = accumulator<[ArgType<number>]>(
+  return accumulator<[ArgType<number>]>(
     (value) => {
       if (value !== null) sum.add(value);
     },
     () => (sum.count === 0 ? null : checkInt8(sum.total)),
   );
-  return { add, result, numbers: sum };
 }
 
 function newIntegerAverage(): Accumulator {
   const sum = new IntegerSum();
-  const { add, result } = accumulator<[ArgType<number>]>(
+  return accumulator<[ArgType<number>]>(
     (value) => {
       if (value !== null) sum.add(value);
     },
     () => (sum.count === 0 ? null : average(numericFromBigint(sum.total), sum.count)),
   );
-  return { add, result, numbers: sum };
 }
 
 function newBigintSum(): Accumulator {
   const sum = new IntegerSum();
-  const { add, result } = accumulator<[ArgType<bigint>]>(
+  return accumulator<[ArgType<bigint>]>(
     (value) => {
       if (value !== null) sum.addBig(value);
     },
     () => (sum.count === 0 ? null : numericFromBigint(sum.total)),
   );
-  return { add, result, numbers: sum };
 }
 
 function newBigintAverage(): Accumulator {
   const sum = new IntegerSum();
-  const { add, result } = accumulator<[ArgType<bigint>]>(
+  return accumulator<[ArgType<bigint>]>(
     (value) => {
       if (value !== null) sum.addBig(value);
     },
     () => (sum.count === 0 ? null : average(numericFromBigint(sum.total), sum.count)),
   );
-  return { add, result, numbers: sum };
 }
 
-function average(sum: Numeric, count: number): Numeric {
+export function average(sum: Numeric, count: number): Numeric {
   return divideNumeric(sum, numericFromBigint(BigInt(count)));
 }
 
@@ -176,31 +163,28 @@ function newNumericSum(finish: (sum: NumericSum) => Datum): () => Accumulator {
   };
 }
 
-/** In the order of the rows, on which the last digits of a sum depend. */
-class FloatSum {
-  sum = 0;
-  count = 0;
-
-  add(value: number): void {
-    const next = this.sum + value;
-    if (!Number.isFinite(next) && Number.isFinite(this.sum) && Number.isFinite(value)) {
-      throw new SqlError("numeric_value_out_of_range", "value out of range: overflow");
-    }
-    this.sum = next;
-    this.count++;
+/** One step of a sum; 22003 where finite numbers add up to none. */
+export function addFloats(sum: number, value: number): number {
+  const next = sum + value;
+  if (!Number.isFinite(next) && Number.isFinite(sum) && Number.isFinite(value)) {
+    throw new SqlError("numeric_value_out_of_range", "value out of range: overflow");
   }
+  return next;
 }
 
+/** In the order of the rows, on which the last digits of a sum depend. */
 function newFloatSum(finish: (sum: number, count: number) => number): () => Accumulator {
   return () => {
-    const numbers = new FloatSum();
-    const { add, result } = accumulator<[ArgType<number>]>(
+    let sum = 0;
+    let count = 0;
+    return accumulator<[ArgType<number>]>(
       (value) => {
-        if (value !== null) numbers.add(value);
+        if (value === null) return;
+        sum = addFloats(sum, value);
+        count++;
       },
-      () => (numbers.count === 0 ? null : finish(numbers.sum, numbers.count)),
+      () => (count === 0 ? null : finish(sum, count)),
     );
-    return { add, result, numbers };
   };
 }
 

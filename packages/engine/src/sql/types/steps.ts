@@ -60,52 +60,72 @@ export function* sortStepsByNumber<Item>(
   compare: (left: Item, right: Item) => number,
 ): Steps<readonly Item[]> {
   const { length } = items;
-  const numbers = new Float64Array(length);
-  let places = new Uint32Array(length);
-  const order = (left: number, right: number): number => {
-    const [one, other] = [numbers[left] as number, numbers[right] as number];
-    if (one !== other) return one < other ? -1 : 1;
-    return compare(items[left] as Item, items[right] as Item) || left - right;
-  };
-  for (let at = 0; at < length; at += stepLength) {
-    const end = Math.min(at + stepLength, length);
-    for (let place = at; place < end; place++) {
-      numbers[place] = numberOf(items[place] as Item);
-      places[place] = place;
-    }
-    places.subarray(at, end).sort(order);
-    yield;
+  if (length < numberedItemsMin) return items.toSorted(compare);
+  const newList = () => ({ numbers: new Float64Array(length), places: new Uint32Array(length) });
+  let [list, merged] = [newList(), newList()];
+  for (let place = 0; place < length; place++) {
+    list.numbers[place] = numberOf(items[place] as Item);
+    list.places[place] = place;
+    if (place % (8 * stepLength) === 0) yield;
   }
-  let merged = new Uint32Array(length);
-  for (let width = stepLength; width < length; width *= 2) {
-    for (let at = 0; at < length; at += 2 * width) {
-      yield* mergePlaces(places, merged, [at, at + width, at + 2 * width], order);
+  for (let width = 1; width < length; width *= 2) {
+    const stride = Math.max(2 * width, 64 * stepLength);
+    for (let at = 0; at < length; at += stride) {
+      mergeNumbers(list, merged, width, [at, Math.min(at + stride, length)]);
+      yield;
     }
-    [places, merged] = [merged, places];
+    [list, merged] = [merged, list];
   }
+  const { numbers, places } = list;
   const sorted: Item[] = [];
-  for (const place of places) {
-    sorted.push(items[place] as Item);
-    if (sorted.length % stepLength === 0) yield;
+  let tiesFrom = 0;
+  let areTiesSorted = true;
+  for (let at = 0; at < length; at++) {
+    const item = items[places[at] as number] as Item;
+    sorted.push(item);
+    if (at % (2 * stepLength) === 0) yield;
+    if (at > tiesFrom) areTiesSorted &&= compare(sorted[at - 1] as Item, item) <= 0;
+    if (at + 1 < length && numbers[at + 1] === numbers[at]) continue;
+    if (!areTiesSorted) {
+      const ties = sorted.slice(tiesFrom);
+      const ordered =
+        ties.length < stepLength ? ties.sort(compare) : yield* sortSteps(ties, compare);
+      for (const tie of ordered) sorted[tiesFrom++] = tie;
+    }
+    tiesFrom = at + 1;
+    areTiesSorted = true;
   }
   return sorted;
 }
 
-/** Merges two neighbouring runs into the same places of `merged`. */
-function* mergePlaces(
-  places: Uint32Array,
-  merged: Uint32Array,
-  [start, middle, end]: readonly [number, number, number],
-  order: (left: number, right: number) => number,
-): Steps<void> {
-  const leftEnd = Math.min(middle, places.length);
-  const rightEnd = Math.min(end, places.length);
-  let [leftAt, rightAt] = [start, leftEnd];
-  for (let at = start; at < rightEnd; at++) {
-    const takesRight =
-      leftAt === leftEnd ||
-      (rightAt < rightEnd && order(places[leftAt] as number, places[rightAt] as number) > 0);
-    merged[at] = (takesRight ? places[rightAt++] : places[leftAt++]) as number;
-    if ((at + 1) % (4 * stepLength) === 0) yield;
+/** Fewer items are sorted in less time than it takes to make the arrays. */
+const numberedItemsMin = 32;
+
+/** The numbers of items, each beside its item's place in the unsorted list. */
+interface Numbered {
+  readonly numbers: Float64Array;
+  readonly places: Uint32Array;
+}
+
+/** Merges each two neighbouring runs of `width` numbers, within a stretch of the list, into the same places of `to`. */
+function mergeNumbers(
+  { numbers, places }: Numbered,
+  to: Numbered,
+  width: number,
+  [start, end]: readonly [number, number],
+): void {
+  for (let at = start; at < end;) {
+    const leftEnd = Math.min(at + width, end);
+    const rightEnd = Math.min(leftEnd + width, end);
+    let left = at;
+    let right = leftEnd;
+    for (; at < rightEnd; at++) {
+      const takesRight =
+        left === leftEnd ||
+        (right < rightEnd && (numbers[right] as number) < (numbers[left] as number));
+      const taken = takesRight ? right++ : left++;
+      to.numbers[at] = numbers[taken] as number;
+      to.places[at] = places[taken] as number;
+    }
   }
 }

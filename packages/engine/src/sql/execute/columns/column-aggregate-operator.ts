@@ -1,12 +1,11 @@
 import type { Expression } from "#sql/bind/expression.ts";
 import type { AggregatePlan } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
-import { aggregateBytes, groupBytes } from "#sql/execute/aggregate-operator.ts";
 import type { Frame } from "#sql/execute/frame.ts";
+import { KeptBytes } from "#sql/execute/kept-bytes.ts";
 import { rowBytes } from "#sql/execute/memory-account.ts";
 import { batchRowsMax } from "#sql/execute/operator.ts";
 import type { Batch, Compiled, Operator } from "#sql/execute/operator.ts";
-import { inSteps } from "#sql/execute/pacer.ts";
 import {
   AggregateColumn,
   compileColumnAggregate,
@@ -45,9 +44,10 @@ export function columnAggregate(
 interface Grouped {
   readonly keys: readonly Row[];
   readonly states: readonly AggregateColumn[];
-  /** Taken from the statement's account. */
-  readonly bytes: number;
 }
+
+/** For each column of a group, in the maps that number its values. */
+const numberedBytes = 64;
 
 /** Groups and aggregates a whole table a column at a time. The result is that of AggregateOperator. */
 class ColumnAggregateOperator implements Operator {
@@ -69,57 +69,62 @@ class ColumnAggregateOperator implements Operator {
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
-    const grouped = await this.#group(frame);
-    if (grouped !== undefined) yield* resultsOf(grouped, frame);
-    else if (this.#byRows !== undefined) yield* this.#byRows.run(frame);
+    const memory = new KeptBytes(frame.run);
+    try {
+      const grouped = await this.#group(frame, memory);
+      if (grouped !== undefined) return yield* resultsOf(grouped, frame);
+    } finally {
+      memory.release();
+    }
+    if (this.#byRows !== undefined) yield* this.#byRows.run(frame);
   }
 
   /** Undefined: there are so many groups that some have to wait on disk, for which rows are needed. */
-  async #group(frame: Frame): Promise<Grouped | undefined> {
-    const { memory, spill } = frame.run;
+  async #group(frame: Frame, memory: KeptBytes): Promise<Grouped | undefined> {
+    const { run } = frame;
     const states = this.#aggregates.map((aggregate) => new AggregateColumn(aggregate));
+    const groupBytes = states.reduce(
+      (sum, state) => sum + state.states.groupBytes,
+      numberedBytes * this.#columns.length,
+    );
     const keysOfGroups: Row[] = [];
-    let bytes = 0;
+    let blockBytes = 0;
     const addGroup = (keys: Row): void => {
-      const cost = rowBytes(keys) + groupBytes + aggregateBytes * states.length;
-      bytes += cost;
-      memory.grow(cost);
+      blockBytes += rowBytes(keys) + groupBytes;
       keysOfGroups.push(keys);
       for (const state of states) state.addGroup();
     };
     const groups = new ColumnGroups(this.#columns, addGroup);
-    const maySpill = this.#byRows !== undefined && spill?.isOpen === true;
+    const maySpill = this.#byRows !== undefined && run.spill?.isOpen === true;
     for await (const { block, selection } of this.#scan.measured(frame)) {
       groups.find(block, selection);
-      for (const state of states) bytes += state.add(block, selection, groups.groupOf, frame);
-      if (maySpill && memory.shouldSpill(bytes)) {
-        memory.shrink(bytes);
-        return undefined;
-      }
+      for (const state of states) blockBytes += state.add(block, selection, groups.groupOf, frame);
+      // The groups of one block may be more than a small limit allows.
+      if (maySpill && blockBytes > (run.memory.bytesMax - run.memory.bytes) / 2) return undefined;
+      memory.grow(blockBytes);
+      blockBytes = 0;
+      if (maySpill && memory.spillSpace() !== undefined) return undefined;
     }
     // Without group columns there is one group even over nothing.
     if (keysOfGroups.length === 0 && this.#columns.length === 0) addGroup([]);
-    return { keys: keysOfGroups, states, bytes };
+    return { keys: keysOfGroups, states };
   }
 }
 
-async function* resultsOf({ keys, states, bytes }: Grouped, frame: Frame): AsyncGenerator<Batch> {
-  const { memory, pacer, context } = frame.run;
+async function* resultsOf({ keys, states }: Grouped, { run }: Frame): AsyncGenerator<Batch> {
   let rows: Row[] = [];
   for (const [group, groupKeys] of keys.entries()) {
     const row: Datum[] = [...groupKeys];
     for (const state of states) {
-      const accumulator = state.of(group);
-      const steps = accumulator.resultSteps?.();
-      row.push(steps === undefined ? accumulator.result(context) : await inSteps(steps, pacer));
+      const result = state.states.result(group, run);
+      row.push(result instanceof Promise ? await result : result);
     }
     rows.push(row);
     if (rows.length < batchRowsMax) continue;
     yield rows;
     rows = [];
-    const pause = pacer.pace();
+    const pause = run.pacer.pace();
     if (pause !== undefined) await pause;
   }
   if (rows.length > 0) yield rows;
-  memory.shrink(bytes);
 }

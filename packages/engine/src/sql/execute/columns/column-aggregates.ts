@@ -1,7 +1,6 @@
-import { assert } from "#base/assert.ts";
 import type { AggregateCall, Expression } from "#sql/bind/expression.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
-import type { Accumulator, NumberSink } from "#sql/types/function.ts";
+import { newGroupStates, type GroupStates } from "#sql/execute/aggregate/group-states.ts";
 import type { Frame } from "#sql/execute/frame.ts";
 import { rowBytes } from "#sql/execute/memory-account.ts";
 import type { Compiled } from "#sql/execute/operator.ts";
@@ -51,24 +50,23 @@ export function compileColumnAggregate(
 /** The state of one aggregate in all groups of a run. */
 export class AggregateColumn {
   readonly #aggregate: ColumnAggregate;
-  readonly #accumulators: Accumulator[] = [];
-  /** Those that take numbers: of all groups, or of none. */
-  readonly #sinks: NumberSink[] = [];
+  readonly states: GroupStates;
+  #groupCount = 0;
   readonly #own = new Selection();
   /** For min and max: the extreme of each group so far, as a number. */
   #extremes: Float64Array | undefined;
 
   constructor(aggregate: ColumnAggregate) {
     this.#aggregate = aggregate;
+    this.states = newGroupStates(aggregate.call);
   }
 
   addGroup(): void {
-    const accumulator = this.#aggregate.call.fn.newAccumulator();
-    this.#accumulators.push(accumulator);
-    if (accumulator.numbers !== undefined) this.#sinks.push(accumulator.numbers);
+    this.states.addGroup();
+    this.#groupCount++;
   }
 
-  /** Returns the bytes that the accumulators hold on to. */
+  /** Returns the bytes that the accumulators hold on to, for the caller to count. */
   add(block: ColumnBlock, all: Selection, groupOf: Uint32Array, frame: Frame): number {
     const { call, filter, slot } = this.#aggregate;
     let selection = all;
@@ -77,13 +75,13 @@ export class AggregateColumn {
       selection.takeFrom(all);
       filter(block, selection, frame);
     }
-    if (call.args.length === 0 && this.#sinks.length > 0) {
+    if (call.args.length === 0 && this.states.addNumber !== undefined) {
       this.#count(selection, groupOf);
       return 0;
     }
     const column = slot === undefined ? undefined : block.columns[slot];
     if (column?.kind === "numbers" && call.fn.strict) {
-      if (this.#sinks.length > 0) {
+      if (this.states.addNumber !== undefined) {
         this.#addNumbers(column, selection, groupOf);
         return 0;
       }
@@ -96,25 +94,19 @@ export class AggregateColumn {
     return this.#addRows(block, selection, groupOf, frame);
   }
 
-  of(group: number): Accumulator {
-    const accumulator = this.#accumulators[group];
-    assert(accumulator !== undefined, "a group has no accumulator");
-    return accumulator;
-  }
-
   #count({ rows, count }: Selection, groupOf: Uint32Array): void {
-    const sinks = this.#sinks;
-    for (let at = 0; at < count; at++) sinks[groupOf[rows[at] ?? 0] ?? 0]?.add(0);
+    const { states } = this;
+    for (let at = 0; at < count; at++) states.addNumber?.(groupOf[rows[at] ?? 0] ?? 0, 0);
   }
 
   #addNumbers(column: NumberColumn, selection: Selection, groupOf: Uint32Array): void {
     const { values, nulls } = column;
     const { rows, count } = selection;
-    const sinks = this.#sinks;
+    const { states } = this;
     for (let at = 0; at < count; at++) {
       const row = rows[at] ?? 0;
       if (nulls !== undefined && nulls[row] === 1) continue;
-      sinks[groupOf[row] ?? 0]?.add(values[row] ?? 0);
+      states.addNumber?.(groupOf[row] ?? 0, values[row] ?? 0);
     }
   }
 
@@ -138,15 +130,15 @@ export class AggregateColumn {
       const extreme = extremes[group] ?? 0;
       if (isMax ? value <= extreme : value >= extreme) continue;
       args[0] = datumOf(value, form);
-      this.#accumulators[group]?.add(args, frame.run.context);
+      this.states.add(group, args, frame.run.context);
       extremes[group] = value;
     }
   }
 
   #extremesOfGroups(): Float64Array {
     const before = this.#extremes;
-    if (before !== undefined && before.length >= this.#accumulators.length) return before;
-    const extremes = new Float64Array(2 * this.#accumulators.length);
+    if (before !== undefined && before.length >= this.#groupCount) return before;
+    const extremes = new Float64Array(2 * this.#groupCount);
     extremes.fill(NaN);
     if (before !== undefined) extremes.set(before);
     this.#extremes = extremes;
@@ -164,12 +156,8 @@ export class AggregateColumn {
       const place = rows[at] ?? 0;
       const values: Row = args.makeSync(fillRow(row, slots, block, place), frame);
       if (strict && values.includes(null)) continue;
-      if (keepsArguments) {
-        const kept = rowBytes(values);
-        run.memory.grow(kept);
-        bytes += kept;
-      }
-      this.#accumulators[groupOf[place] ?? 0]?.add(values, run.context);
+      if (keepsArguments) bytes += rowBytes(values);
+      this.states.add(groupOf[place] ?? 0, values, run.context);
     }
     return bytes;
   }

@@ -1,77 +1,86 @@
 import type { Row } from "#sql/types/datum.ts";
-import type { Batch } from "#sql/execute/operator.ts";
-import type { RowHash } from "#sql/execute/row-hash.ts";
+import { batchRowsMax, type Batch } from "#sql/execute/operator.ts";
+import { mix } from "#sql/execute/row-table.ts";
 import type { SpillFile, SpillSpace } from "./spill-space.ts";
+import { readSpilledRow } from "./spilled-datum.ts";
 import { SpilledRows } from "./spilled-rows.ts";
 
 const partitionCount = 32;
 
-/** Rows beside what they are grouped by. */
+/** Rows beside what they are grouped, or joined, by. */
 export interface KeyedBatch {
   readonly rows: Batch;
   readonly keys: readonly Row[];
 }
 
+/** Some of the rows, in their order. They can be read any number of times. */
+export class Partition {
+  readonly spilled = new SpilledRows();
+  rowCount = 0;
+
+  async *batches(): AsyncGenerator<KeyedBatch> {
+    for (let at = 0; ; at++) {
+      const reader = await this.spilled.readBlock(at);
+      if (reader === undefined) return;
+      while (!reader.isAtEnd) {
+        const keys: Row[] = [];
+        const rows: Row[] = [];
+        while (!reader.isAtEnd && rows.length < batchRowsMax) {
+          keys.push(readSpilledRow(reader));
+          rows.push(readSpilledRow(reader));
+        }
+        yield { rows, keys };
+      }
+    }
+  }
+
+  /** Where rows are their own keys. */
+  async *rows(): AsyncGenerator<Batch> {
+    for await (const { rows } of this.batches()) yield rows;
+  }
+}
+
 /**
- * Rows of groups for which memory has no room, divided so that all rows of a group are in one part, in their order.
- * Each part can then be grouped by itself.
+ * Rows for which memory has no room, divided so that all with the same key are in one part. Each part can then be worked
+ * on by itself. Two of the same depth divide alike.
  */
 export class Partitions {
+  readonly parts: readonly Partition[];
   readonly #file: SpillFile;
   /** How often the rows have been divided before: then their hashes have something in common. */
   readonly #depth: number;
-  readonly #parts: readonly SpilledRows[];
-  #keysWidth = 0;
 
   private constructor(file: SpillFile, depth: number) {
     this.#file = file;
     this.#depth = depth;
-    this.#parts = Array.from({ length: partitionCount }, () => new SpilledRows(file));
+    this.parts = Array.from({ length: partitionCount }, () => new Partition());
   }
 
   static async open(space: SpillSpace, depth: number): Promise<Partitions> {
     return new Partitions(await space.createFile(), depth);
   }
 
-  /** What to wait for before the next row is added, where there is something. */
-  add(hash: RowHash, keys: Row, row: Row): Promise<void> | undefined {
-    const part = this.#parts[partOf(hash, this.#depth)];
-    this.#keysWidth = keys.length;
-    return part?.add([...keys, ...row]) === true ? part.flush() : undefined;
+  /** What to wait for before the next row is added, where there is something. `hash` is from `RowKey.hashOf`. */
+  add(hash: number, keys: Row, row: Row): Promise<void> | undefined {
+    const part = this.parts[(mix(hash + this.#depth + 1) >>> 0) % partitionCount];
+    if (part === undefined) return undefined;
+    part.rowCount++;
+    part.spilled.add(keys);
+    if (!part.spilled.add(row)) return undefined;
+    part.spilled.endBlock();
+    return part.spilled.moveTo(this.#file);
   }
 
-  async flush(): Promise<void> {
-    for (const part of this.#parts) await part.flush();
-  }
-
-  *parts(): Generator<AsyncIterable<KeyedBatch>> {
-    for (const part of this.#parts) if (!part.isEmpty) yield this.#read(part);
+  /** Call it before the parts are read. Resolves to those that have rows. */
+  async finish(): Promise<readonly Partition[]> {
+    for (const { spilled } of this.parts) {
+      spilled.endBlock(true);
+      await spilled.moveTo(this.#file);
+    }
+    return this.parts.filter(({ rowCount }) => rowCount > 0);
   }
 
   async close(): Promise<void> {
     await this.#file.close();
   }
-
-  async *#read(part: SpilledRows): AsyncGenerator<KeyedBatch> {
-    const width = this.#keysWidth;
-    for (;;) {
-      const rows = await part.readBlock();
-      if (rows === undefined) return;
-      yield {
-        rows: rows.map((row) => row.slice(width)),
-        keys: rows.map((row) => row.slice(0, width)),
-      };
-    }
-  }
-}
-
-/** FNV-1a over the characters, begun differently at each depth. */
-function partOf(hash: RowHash, depth: number): number {
-  const text = typeof hash === "string" ? hash : String(hash);
-  let sum = 0x811c9dc5 ^ depth;
-  for (let at = 0; at < text.length; at++) {
-    sum = Math.imul(sum ^ text.charCodeAt(at), 0x01000193);
-  }
-  // The low bits of the sum depend on the low bits of the characters alone.
-  return ((sum ^ (sum >>> 15)) >>> 0) % partitionCount;
 }

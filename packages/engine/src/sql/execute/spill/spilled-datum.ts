@@ -39,8 +39,10 @@ export function writeSpilledRow(writer: ByteWriter, row: Row): void {
 }
 
 export function readSpilledRow(reader: ByteReader): Datum[] {
-  const row: Datum[] = [];
-  for (let left = reader.varint(); left > 0; left--) row.push(readDatum(reader));
+  const length = reader.varint();
+  if (length > reader.remaining) throw new MalformedBytes("bytes end early");
+  const row = new Array<Datum>(length);
+  for (let slot = 0; slot < length; slot++) row[slot] = readDatum(reader);
   return row;
 }
 

@@ -3,51 +3,63 @@ import { ByteWriter } from "#base/byte-writer.ts";
 import { SqlError } from "#base/errors.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { SpillFile } from "./spill-space.ts";
-import { readSpilledRow, writeSpilledRow } from "./spilled-datum.ts";
+import { writeSpilledRow } from "./spilled-datum.ts";
 
 /** Rows are written and read in blocks of about this size, each of one row at least. */
-const spillBlockBytes = 64 * 1024;
+const blockBytes = 32 * 1024;
 
-/** A list of rows in a spill file, which may hold others beside it. Blocks are read back in the order of the rows. */
+type Block =
+  Uint8Array | { readonly file: SpillFile; readonly offset: number; readonly length: number };
+
+/**
+ * A list of rows as bytes, in blocks. These are in memory until they are moved to a spill file, which may hold others
+ * beside them.
+ */
 export class SpilledRows {
-  readonly #file: SpillFile;
-  readonly #writer = new ByteWriter(spillBlockBytes);
-  readonly #blocks: { readonly offset: number; readonly length: number }[] = [];
-  #nextBlock = 0;
+  readonly #blocks: Block[] = [];
+  #writer: ByteWriter | undefined;
+  #movedCount = 0;
 
-  constructor(file: SpillFile) {
-    this.#file = file;
+  get blockCount(): number {
+    return this.#blocks.length;
   }
 
-  /** None has been flushed. */
-  get isEmpty(): boolean {
-    return this.#blocks.length === 0;
-  }
-
-  /** Whether a block is full: `flush` before more rows are added. */
+  /** Whether the block is full: `endBlock` before more rows are added. */
   add(row: Row): boolean {
-    writeSpilledRow(this.#writer, row);
-    return this.#writer.length >= spillBlockBytes;
+    const writer = (this.#writer ??= new ByteWriter(1_024));
+    writeSpilledRow(writer, row);
+    return writer.length >= blockBytes;
   }
 
-  async flush(): Promise<void> {
-    if (this.#writer.length === 0) return;
-    const bytes = this.#writer.view();
-    this.#blocks.push({ offset: await this.#file.append(bytes), length: bytes.length });
-    this.#writer.reset();
+  /** Returns its length. `isLast`: no rows will follow. */
+  endBlock(isLast = false): number {
+    const writer = this.#writer;
+    if (isLast) this.#writer = undefined;
+    if (writer === undefined || writer.length === 0) return 0;
+    const block = Buffer.from(writer.view());
+    writer.reset();
+    this.#blocks.push(block);
+    return block.length;
   }
 
-  /** The rows of the next block; undefined after the last one. All rows have been flushed. */
-  async readBlock(): Promise<readonly Row[] | undefined> {
-    const block = this.#blocks[this.#nextBlock++];
-    if (block === undefined) return undefined;
-    const bytes = await this.#file.read(block.offset, block.length);
+  /** Writes the blocks that have ended and are still in memory. */
+  async moveTo(file: SpillFile): Promise<void> {
+    for (; this.#movedCount < this.#blocks.length; this.#movedCount++) {
+      const block = this.#blocks[this.#movedCount];
+      if (!(block instanceof Uint8Array)) continue;
+      const offset = await file.append(block);
+      this.#blocks[this.#movedCount] = { file, offset, length: block.length };
+    }
+  }
+
+  /** For `readSpilledRow`; undefined after the last block. */
+  async readBlock(at: number): Promise<ByteReader | undefined> {
+    const block = this.#blocks[at];
+    if (block === undefined || block instanceof Uint8Array) return block && new ByteReader(block);
+    const bytes = await block.file.read(block.offset, block.length);
     if (bytes.length < block.length) {
       throw new SqlError("io_error", "a temporary file of the statement is cut off");
     }
-    const reader = new ByteReader(bytes);
-    const rows: Row[] = [];
-    while (!reader.isAtEnd) rows.push(readSpilledRow(reader));
-    return rows;
+    return new ByteReader(bytes);
   }
 }

@@ -1,0 +1,200 @@
+import type { AggregateCall } from "#sql/bind/expression.ts";
+import { oids } from "#sql/types/builtin-types.ts";
+import { comparatorFor, type Comparator } from "#sql/types/compare.ts";
+import type { Datum, Row } from "#sql/types/datum.ts";
+import type { Accumulator, AggregateFunction, EvalContext } from "#sql/types/function.ts";
+import { addFloats, average } from "#sql/types/functions-aggregate.ts";
+import { checkInt8, toFloat4 } from "#sql/types/number-conversion.ts";
+import { numericFromBigint } from "#sql/types/numeric.ts";
+import { inSteps } from "#sql/execute/pacer.ts";
+import type { StatementRun } from "#sql/execute/statement-run.ts";
+
+/**
+ * The running state of one aggregate in all groups, which are numbered from 0. The common aggregates keep theirs in lists
+ * of numbers: with millions of groups, objects for each would give the garbage collector more work than the query has.
+ */
+export interface GroupStates {
+  /** What a group takes before it keeps any values. */
+  readonly groupBytes: number;
+  addGroup(): void;
+  /** As `Accumulator.add`. */
+  add(group: number, args: Row, context: EvalContext): void;
+  /** Takes the only argument as a number, where that is exact and not null, in place of `add`. */
+  addNumber?(group: number, value: number): void;
+  result(group: number, run: StatementRun): Datum | Promise<Datum>;
+}
+
+/** The results are those of the function's own accumulator. */
+export function newGroupStates({ fn, result }: AggregateCall): GroupStates {
+  const [argOid] = fn.argTypes;
+  if (fn.name === "count") return new Counts();
+  if (fn.name === "min" || fn.name === "max") {
+    return new Extremes(comparatorFor(result.type.oid), fn.name === "min" ? -1 : 1);
+  }
+  const isSum = fn.name === "sum";
+  if (!isSum && fn.name !== "avg") return new Accumulators(fn);
+  if (argOid === oids.int2 || argOid === oids.int4 || argOid === oids.int8) {
+    if (!isSum) return new IntegerSums((sum, count) => average(numericFromBigint(sum), count));
+    return new IntegerSums(argOid === oids.int8 ? numericFromBigint : checkInt8);
+  }
+  if (argOid !== oids.float4 && argOid !== oids.float8) return new Accumulators(fn);
+  if (!isSum) return new FloatSums((sum, count) => sum / count);
+  return new FloatSums((sum) => (argOid === oids.float4 ? toFloat4(sum) : sum));
+}
+
+export function resultOf(accumulator: Accumulator, run: StatementRun): Datum | Promise<Datum> {
+  const steps = accumulator.resultSteps?.();
+  return steps === undefined ? accumulator.result(run.context) : inSteps(steps, run.pacer);
+}
+
+class Accumulators implements GroupStates {
+  readonly groupBytes = 600;
+  readonly #fn: AggregateFunction;
+  readonly #accumulators: Accumulator[] = [];
+
+  constructor(fn: AggregateFunction) {
+    this.#fn = fn;
+  }
+
+  addGroup(): void {
+    this.#accumulators.push(this.#fn.newAccumulator());
+  }
+
+  add(group: number, args: Row, context: EvalContext): void {
+    this.#accumulators[group]?.add(args, context);
+  }
+
+  result(group: number, run: StatementRun): Datum | Promise<Datum> {
+    const accumulator = this.#accumulators[group];
+    return accumulator === undefined ? null : resultOf(accumulator, run);
+  }
+}
+
+class Counts implements GroupStates {
+  readonly groupBytes = 12;
+  readonly #counts: number[] = [];
+
+  addGroup(): void {
+    this.#counts.push(0);
+  }
+
+  add(group: number): void {
+    this.addNumber(group);
+  }
+
+  addNumber(group: number): void {
+    this.#counts[group] = (this.#counts[group] ?? 0) + 1;
+  }
+
+  result(group: number): Datum {
+    return BigInt(this.#counts[group] ?? 0);
+  }
+}
+
+/** Two numbers up to this size add up exactly. */
+const exactMax = 2 ** 52;
+
+/** Sums in a double while it is exact, in a bigint beyond. */
+class IntegerSums implements GroupStates {
+  readonly groupBytes = 24;
+  readonly #finish: (sum: bigint, count: number) => Datum;
+  readonly #counts: number[] = [];
+  readonly #small: number[] = [];
+  readonly #large = new Map<number, bigint>();
+
+  constructor(finish: (sum: bigint, count: number) => Datum) {
+    this.#finish = finish;
+  }
+
+  addGroup(): void {
+    this.#counts.push(0);
+    this.#small.push(0);
+  }
+
+  add(group: number, args: Row): void {
+    const value = args[0] ?? 0;
+    const number = Number(value);
+    const isLarge = typeof value === "bigint" && Math.abs(number) >= exactMax;
+    if (isLarge) this.#addLarge(group, value);
+    this.addNumber(group, isLarge ? 0 : number);
+  }
+
+  addNumber(group: number, value: number): void {
+    this.#counts[group] = (this.#counts[group] ?? 0) + 1;
+    const sum = (this.#small[group] ?? 0) + value;
+    const isExact = sum <= exactMax && sum >= -exactMax;
+    if (!isExact) this.#addLarge(group, BigInt(sum));
+    this.#small[group] = isExact ? sum : 0;
+  }
+
+  result(group: number): Datum {
+    const count = this.#counts[group] ?? 0;
+    if (count === 0) return null;
+    const small = BigInt(this.#small[group] ?? 0);
+    const large = this.#large.size === 0 ? undefined : this.#large.get(group);
+    return this.#finish(large === undefined ? small : large + small, count);
+  }
+
+  #addLarge(group: number, value: bigint): void {
+    this.#large.set(group, (this.#large.get(group) ?? 0n) + value);
+  }
+}
+
+/** In the order of the rows, on which the last digits of a sum depend. */
+class FloatSums implements GroupStates {
+  readonly groupBytes = 24;
+  readonly #finish: (sum: number, count: number) => number;
+  readonly #counts: number[] = [];
+  readonly #sums: number[] = [];
+
+  constructor(finish: (sum: number, count: number) => number) {
+    this.#finish = finish;
+  }
+
+  addGroup(): void {
+    this.#counts.push(0);
+    this.#sums.push(0);
+  }
+
+  add(group: number, args: Row): void {
+    this.addNumber(group, Number(args[0]));
+  }
+
+  addNumber(group: number, value: number): void {
+    this.#counts[group] = (this.#counts[group] ?? 0) + 1;
+    this.#sums[group] = addFloats(this.#sums[group] ?? 0, value);
+  }
+
+  result(group: number): Datum {
+    const count = this.#counts[group] ?? 0;
+    return count === 0 ? null : this.#finish(this.#sums[group] ?? 0, count);
+  }
+}
+
+/** Keeps the first of the values that sort first (sign -1) or last (sign 1). */
+class Extremes implements GroupStates {
+  readonly groupBytes = 128;
+  readonly #compare: Comparator;
+  readonly #sign: number;
+  readonly #best: Datum[] = [];
+
+  constructor(compare: Comparator, sign: -1 | 1) {
+    this.#compare = compare;
+    this.#sign = sign;
+  }
+
+  addGroup(): void {
+    this.#best.push(null);
+  }
+
+  add(group: number, args: Row): void {
+    const value = args[0] ?? null;
+    const best = this.#best[group] ?? null;
+    if (value === null) return;
+    if (best === null || this.#compare(value, best) * this.#sign > 0) this.#best[group] = value;
+  }
+
+  result(group: number): Datum {
+    return this.#best[group] ?? null;
+  }
+}

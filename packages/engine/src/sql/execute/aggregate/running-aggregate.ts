@@ -1,0 +1,173 @@
+import type { Datum, Row } from "#sql/types/datum.ts";
+import { DistinctRows } from "#sql/execute/distinct-rows.ts";
+import type { Frame } from "#sql/execute/frame.ts";
+import { KeptBytes } from "#sql/execute/kept-bytes.ts";
+import { rowBytes } from "#sql/execute/memory-account.ts";
+import { evaluateOne, type Batch } from "#sql/execute/operator.ts";
+import { rowOrder } from "#sql/execute/row-order.ts";
+import { RowSorter } from "#sql/execute/row-sorter.ts";
+import type { CompiledAggregate } from "./compiled-aggregate.ts";
+import { newGroupStates, resultOf, type GroupStates } from "./group-states.ts";
+
+/**
+ * One aggregate in all groups of a run.
+ *
+ *   row ── FILTER ── arguments ── [DISTINCT] ──┬── the group's state
+ *                                              └── sorted by group and ORDER BY ── one group after the other
+ *
+ * An aggregate that keeps its arguments, as array_agg does, takes the lower way wherever there are groups and a disk. So a
+ * group takes no more memory once it has been begun, and only the values of one of them have to fit at a time.
+ */
+export class RunningAggregate {
+  readonly #aggregate: CompiledAggregate;
+  readonly #frame: Frame;
+  /** Of the arguments that accumulators keep. */
+  readonly #memory: KeptBytes;
+  readonly #distinct: DistinctRows | undefined;
+  readonly #states: GroupStates | undefined;
+  readonly #sorter: RowSorter | undefined;
+  #sorted: AsyncIterator<Batch> | undefined;
+  /** Sorted entries that no group has taken yet. */
+  #ahead: Batch = [];
+  #aheadAt = 0;
+
+  constructor(aggregate: CompiledAggregate, frame: Frame, hasGroups: boolean) {
+    const { run } = frame;
+    const { call, distinct, isOrdered, order } = aggregate;
+    this.#aggregate = aggregate;
+    this.#frame = frame;
+    this.#memory = new KeptBytes(run);
+    this.#distinct = distinct && new DistinctRows(distinct, run);
+    const isSorted =
+      isOrdered || (call.fn.keepsArguments && hasGroups && run.spill?.isOpen === true);
+    if (isSorted) this.#sorter = new RowSorter(order, run);
+    else this.#states = newGroupStates(call);
+  }
+
+  get groupBytes(): number {
+    return this.#states?.groupBytes ?? 0;
+  }
+
+  addGroup(): void {
+    this.#states?.addGroup();
+  }
+
+  /** `groups` has the group of each row, or -1 for one that waits. */
+  add(rows: Batch, groups: readonly number[]): Promise<void> | undefined {
+    const { args, filter } = this.#aggregate;
+    const states = this.#states;
+    const suspends = args.suspends || filter?.suspends === true;
+    if (states === undefined || this.#distinct !== undefined || suspends) {
+      return this.#addEntries(rows, groups);
+    }
+    const frame = this.#frame;
+    const { strict } = this.#aggregate.call.fn;
+    const values: Datum[] = [];
+    for (let at = 0; at < rows.length; at++) {
+      const group = groups[at] ?? -1;
+      const row = rows[at] ?? [];
+      if (group < 0 || (filter !== undefined && filter.evaluate(row, frame) !== true)) continue;
+      const hasNull = args.fill(row, frame, values);
+      if (!strict || !hasNull) this.#accumulate(states, group, values);
+    }
+    return undefined;
+  }
+
+  /** Call it after the last row, and before the first result. */
+  async finish(): Promise<void> {
+    for await (const entries of this.#distinct?.rest() ?? []) await this.#keep(entries);
+    this.#sorted = this.#sorter?.sorted();
+  }
+
+  /** Of each group once, in the order of their numbers. `groupRow` stands for the group where there are direct arguments. */
+  result(group: number, groupRow: Row): Datum | Promise<Datum> {
+    if (this.#states !== undefined) return this.#states.result(group, this.#frame.run);
+    return this.#sortedResult(group, groupRow);
+  }
+
+  async close(): Promise<void> {
+    this.#memory.release();
+    await this.#distinct?.close();
+    await this.#sorter?.close();
+  }
+
+  #accumulate(states: GroupStates, group: number, args: Row): void {
+    if (this.#aggregate.call.fn.keepsArguments) this.#memory.grow(rowBytes(args));
+    states.add(group, args, this.#frame.run.context);
+  }
+
+  async #addEntries(rows: Batch, groups: readonly number[]): Promise<void> {
+    const { call, args, filter, orderKeys, direct } = this.#aggregate;
+    const frame = this.#frame;
+    const entries: Row[] = [];
+    for (let at = 0; at < rows.length; at++) {
+      const group = groups[at] ?? -1;
+      const row = rows[at] ?? [];
+      if (group < 0) continue;
+      if (filter !== undefined && (await evaluateOne(filter, row, frame)) !== true) continue;
+      const values = args.suspends ? await args.make(row, frame) : args.makeSync(row, frame);
+      if (call.fn.strict && values.includes(null)) continue;
+      const keys = orderKeys.suspends
+        ? await orderKeys.make(row, frame)
+        : orderKeys.makeSync(row, frame);
+      if (direct !== undefined && call.fn.strict && keys.includes(null)) continue;
+      entries.push(entryOf(values, group, keys));
+    }
+    await this.#keep((await this.#distinct?.take(entries)) ?? entries);
+  }
+
+  async #keep(entries: Batch): Promise<void> {
+    const states = this.#states;
+    const { width } = this.#aggregate.args;
+    if (states === undefined) return this.#sorter?.add(entries);
+    for (const entry of entries) {
+      this.#accumulate(states, Number(entry[width]), entry.slice(0, width));
+    }
+  }
+
+  async #sortedResult(group: number, groupRow: Row): Promise<Datum> {
+    const { call, args, direct } = this.#aggregate;
+    const { run } = this.#frame;
+    const { orderedSet } = call.fn;
+    // The group before has been handed on.
+    this.#memory.release();
+    if (orderedSet === undefined || direct === undefined) {
+      const accumulator = call.fn.newAccumulator();
+      await this.#takeEntries(group, (entry) => {
+        accumulator.add(entry.slice(0, args.width), run.context);
+      });
+      return resultOf(accumulator, run);
+    }
+    const values = await direct.make(groupRow, this.#frame);
+    const rows: Row[] = [];
+    await this.#takeEntries(group, (entry) => rows.push(entry.slice(1)));
+    const compare = rowOrder(call.orderBy);
+    return orderedSet.compute({ count: rows.length, row: (at) => rows[at] ?? [], compare }, values);
+  }
+
+  async #takeEntries(group: number, take: (entry: Row) => void): Promise<void> {
+    const { call, args } = this.#aggregate;
+    const isCounted = call.fn.keepsArguments && this.#sorter?.hasRuns === true;
+    for (;;) {
+      if (this.#aheadAt === this.#ahead.length) {
+        const next = await this.#sorted?.next();
+        if (next === undefined || next.done === true) return;
+        this.#ahead = next.value;
+        this.#aheadAt = 0;
+      }
+      const entry = this.#ahead[this.#aheadAt];
+      if (entry?.[args.width] !== group) return;
+      this.#aheadAt++;
+      if (isCounted) this.#memory.grow(rowBytes(entry));
+      take(entry);
+    }
+  }
+}
+
+function entryOf(args: Row, group: number, keys: Row): Row {
+  const entry = new Array<Datum>(args.length + 1 + keys.length);
+  for (let at = 0; at < args.length; at++) entry[at] = args[at] ?? null;
+  entry[args.length] = group;
+  for (let at = 0; at < keys.length; at++) entry[args.length + 1 + at] = keys[at] ?? null;
+  return entry;
+}

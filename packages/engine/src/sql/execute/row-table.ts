@@ -1,0 +1,149 @@
+import { hashKeyFor, type HashKey } from "#sql/types/compare.ts";
+import type { Datum, Row } from "#sql/types/datum.ts";
+import { datumBytes } from "./memory-account.ts";
+
+/** The first slots of rows, by which they are told apart. Null is a value like any other here. */
+export class RowKey {
+  readonly columns: readonly HashKey[];
+
+  constructor(typeOids: readonly number[]) {
+    this.columns = typeOids.map(hashKeyFor);
+  }
+
+  /** 32 bits, the same for rows that are not distinct. */
+  hashOf(row: Row): number {
+    const { columns } = this;
+    let hash = 0;
+    for (let slot = 0; slot < columns.length; slot++) {
+      const value = row[slot] ?? null;
+      hash = mix(hash + (value === null ? nullHash : hashOfKey(columns[slot]?.(value) ?? 0)));
+    }
+    return hash;
+  }
+}
+
+const nullHash = 0x3c6e_f372;
+const double = new Float64Array(1);
+const halves = new Int32Array(double.buffer);
+
+/** Spreads each bit over all others. The factors are those of MurmurHash3's last step. */
+export function mix(bits: number): number {
+  let mixed = Math.imul(bits ^ (bits >>> 16), 0x85eb_ca6b);
+  mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2_ae35);
+  return mixed ^ (mixed >>> 16);
+}
+
+function hashOfKey(key: ReturnType<HashKey>): number {
+  if (typeof key === "string") {
+    let hash = key.length;
+    for (let at = 0; at < key.length; at++)
+      hash = Math.imul(hash ^ key.charCodeAt(at), 0x0100_0193);
+    return hash;
+  }
+  const number = Number(key);
+  if ((number | 0) === number) return number | 0;
+  if (Number.isNaN(number)) return 1;
+  double[0] = number;
+  const hash = mix(halves[0] ?? 0) ^ (halves[1] ?? 0);
+  // A double has lost the low bits of a large integer, in which neighbours differ.
+  const isRounded = typeof key === "bigint" && !Number.isSafeInteger(number);
+  return isRounded ? hash ^ Number(BigInt.asIntN(32, key)) : hash;
+}
+
+const placesAtFirst = 8;
+/** For each key beside its values: two to four places of eight bytes. */
+const keyBytes = 32;
+
+/**
+ * Numbers the different keys of rows from 0, as they come. A Map would need a string for each key of several columns, and
+ * grows in strides of more than a tenth of a second when it has millions.
+ *
+ * - A place has a key's hash and its number plus one; 0 means that it is free. At least half of the places are.
+ * - A key is at the first free place from the one that the high bits of its hash name. So the places are nearly in the
+ *   order of the hashes, and to double them is one pass through memory.
+ */
+export class RowTable {
+  readonly #key: RowKey;
+  /** The values of each column, by the numbers of the keys. */
+  readonly #values: Datum[][];
+  #places = new Int32Array(2 * placesAtFirst);
+  #shift = 32 - Math.log2(placesAtFirst);
+  #size = 0;
+
+  constructor(key: RowKey) {
+    this.#key = key;
+    this.#values = key.columns.map(() => []);
+  }
+
+  get size(): number {
+    return this.#size;
+  }
+
+  /** The number of the row's key, or -1. `hash` is from `RowKey.hashOf`. */
+  find(row: Row, hash: number): number {
+    const places = this.#places;
+    const mask = places.length - 1;
+    for (let at = 2 * (hash >>> this.#shift); ; at = (at + 2) & mask) {
+      const number = (places[at + 1] ?? 0) - 1;
+      if (number < 0 || (places[at] === hash && this.#isAt(number, row))) return number;
+    }
+  }
+
+  /** Of a key that is not there yet. */
+  add(row: Row, hash: number): number {
+    if (4 * this.#size >= this.#places.length) this.#double();
+    const values = this.#values;
+    for (let slot = 0; slot < values.length; slot++) values[slot]?.push(row[slot] ?? null);
+    this.#put(hash, ++this.#size);
+    return this.#size - 1;
+  }
+
+  /** What it costs to add the row's key. */
+  bytesOf(row: Row): number {
+    let bytes = keyBytes;
+    for (let slot = 0; slot < this.#values.length; slot++)
+      bytes += 8 + datumBytes(row[slot] ?? null);
+    return bytes;
+  }
+
+  /** Writes the key to the first slots of the row. */
+  copyKey(number: number, row: Datum[]): Datum[] {
+    const values = this.#values;
+    for (let slot = 0; slot < values.length; slot++) row[slot] = values[slot]?.[number] ?? null;
+    return row;
+  }
+
+  #isAt(number: number, row: Row): boolean {
+    const values = this.#values;
+    for (let slot = 0; slot < values.length; slot++) {
+      const kept = values[slot]?.[number] ?? null;
+      const value = row[slot] ?? null;
+      if (kept === value) continue;
+      const keyOf = this.#key.columns[slot];
+      if (kept === null || value === null || keyOf === undefined) return false;
+      const one = keyOf(kept);
+      const other = keyOf(value);
+      if (one !== other && !Object.is(one, other)) return false;
+    }
+    return true;
+  }
+
+  #put(hash: number, numberPlusOne: number): void {
+    const places = this.#places;
+    const mask = places.length - 1;
+    let at = 2 * (hash >>> this.#shift);
+    while (places[at + 1] !== 0) at = (at + 2) & mask;
+    places[at] = hash;
+    places[at + 1] = numberPlusOne;
+  }
+
+  #double(): void {
+    const before = this.#places;
+    this.#places = new Int32Array(2 * before.length);
+    this.#shift--;
+    for (let at = 0; at < before.length; at += 2) {
+      const numberPlusOne = before[at + 1] ?? 0;
+      if (numberPlusOne !== 0) this.#put(before[at] ?? 0, numberPlusOne);
+    }
+  }
+}
