@@ -96,7 +96,7 @@ export interface ScanPlan extends Node {
   readonly reverse: boolean;
   /** Of a key USING HASH: its rows must come in the order of the key, so the buckets are merged. */
   readonly mergesBuckets?: boolean;
-  /** No more rows than this are wanted; undefined: all. */
+  /** So many rows are likely to be enough; undefined: all are wanted. */
   readonly limitHint: Expression | undefined;
 }
 

@@ -24,6 +24,9 @@ import type { ReadCount } from "./usage/usage.ts";
 /** After so many single look-ups, the scan checks whether they are still worthwhile. */
 const prefixesFoundMax = 64;
 
+/** Under a limit, a scan with a filter begins with so many rows more, in the hope that most of them pass. */
+const filteredRowsMore = 32;
+
 /** For a scan by whole primary key, whose one row is locked by the request that reads it. */
 export interface ScanLock extends LockRequest {
   /** Only where statements lock what they write. */
@@ -124,7 +127,7 @@ export class ScanOperator implements Operator {
       const entries = mergeBuckets(range.buckets, {
         columnsAt: this.#codec.primary.start.length,
         reverse: this.#plan.reverse,
-        rowsWanted: limit,
+        rowsWanted: this.#filter === undefined ? limit : undefined,
         scan: (span, { rowsMax, ...options }) =>
           frame.run.scan(span, {
             ...this.#reading,
@@ -135,7 +138,8 @@ export class ScanOperator implements Operator {
       for await (const some of entries) yield* this.#keepEntries(some, frame);
       return;
     }
-    const rowsMax = Math.min(limit ?? batchRowsMax, batchRowsMax);
+    const expected = this.#filter === undefined ? limit : limit && limit + filteredRowsMore;
+    const rowsMax = Math.min(expected ?? batchRowsMax, batchRowsMax);
     const spans = this.#plan.reverse ? [...range.spans].reverse() : range.spans;
     for (const span of spans) yield* this.#scan(span, rowsMax, frame);
   }
@@ -293,14 +297,15 @@ export class ScanOperator implements Operator {
     }
   }
 
-  async *#scan(span: Span, rowsMax: number, frame: Frame): AsyncGenerator<Batch> {
+  /** If the first rows are not enough, each read takes more than the one before. */
+  async *#scan(span: Span, firstRows: number, frame: Frame): AsyncGenerator<Batch> {
     let rest: Span | undefined = span;
-    while (rest !== undefined) {
-      const chunk = await frame.run.scan(rest, {
+    for (let rowsMax = firstRows; rest !== undefined; rowsMax *= 8) {
+      const chunk: ScanChunk = await frame.run.scan(rest, {
         ...this.#reading,
         rowsMax: Math.min(rowsMax, frame.run.pacer.readRows),
         reverse: this.#plan.reverse,
-        isLong: rest !== span,
+        isLong: rest !== span && rowsMax >= batchRowsMax,
       });
       rest = chunk.rest;
       yield* this.#keepEntries(chunk.rows, frame);
@@ -354,9 +359,8 @@ export class ScanOperator implements Operator {
     return kept;
   }
 
-  /** A filter makes the limit say little about how many keys must be read. */
   async #rowsWanted(frame: Frame): Promise<number | undefined> {
-    if (this.#limitHint === undefined || this.#filter !== undefined) return undefined;
+    if (this.#limitHint === undefined) return undefined;
     const limit = await evaluateOne(this.#limitHint, frame.row, frame);
     return limit === null ? undefined : Math.max(1, Number(limit));
   }

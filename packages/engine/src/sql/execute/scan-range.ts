@@ -7,7 +7,13 @@ import type { KeyBound, ScanPlan } from "#sql/bind/query-plan.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
-import { allSteps, sortSteps, stepLength, type Steps } from "#sql/types/steps.ts";
+import {
+  allSteps,
+  sortSteps,
+  sortStepsByNumber,
+  stepLength,
+  type Steps,
+} from "#sql/types/steps.ts";
 import type { Frame } from "./frame.ts";
 import { writeKeyColumn } from "./key-datum.ts";
 import type { IndexCodec } from "./row-codec.ts";
@@ -162,8 +168,9 @@ export class RangeMaker {
     if (keys.length < 2) return keys;
     // In the order of the columns, whatever bucket they fall into.
     const columnsAt = this.#codec.start.length;
-    const sorted = yield* sortSteps(
+    const sorted = yield* sortStepsByNumber(
       keys,
+      keyNumbers(keys, columnsAt),
       this.#codec.buckets === 0
         ? compareBytes
         : (a, b) => compareBytes(a.subarray(columnsAt), b.subarray(columnsAt)),
@@ -274,4 +281,23 @@ export class RangeMaker {
     }
     return writer;
   }
+}
+
+/** As many as a double has exactly. */
+const numberedBytes = 6;
+
+/** Gives keys numbers in their order from `start` on: the first bytes behind what they all have in common. */
+function keyNumbers(keys: readonly Uint8Array[], start: number): (key: Uint8Array) => number {
+  const [first = new Uint8Array(0)] = keys;
+  let from = first.length;
+  for (const key of keys) {
+    let at = start;
+    while (at < from && key[at] === first[at]) at++;
+    from = at;
+  }
+  return (key) => {
+    let number = 0;
+    for (let at = from; at < from + numberedBytes; at++) number = number * 256 + (key[at] ?? 0);
+    return number;
+  };
 }

@@ -58,9 +58,12 @@ function wantedRows(limit: LimitPlan): Expression | undefined {
   return { ...limit.limit, value: rows + skipped };
 }
 
-/** Passes the limit to a scan if no node in between drops rows. */
+/** Passes the limit to a scan through nodes that seldom drop rows. */
 function hintScan(plan: QueryPlan, count: Expression): QueryPlan {
   if (plan.kind === "project") return { ...plan, input: hintScan(plan.input, count) };
+  if (plan.kind === "join" && plan.algorithm === "lookup") {
+    return { ...plan, left: hintScan(plan.left, count) };
+  }
   return plan.kind === "scan" ? { ...plan, limitHint: count } : plan;
 }
 
