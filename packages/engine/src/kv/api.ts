@@ -187,6 +187,13 @@ export interface ScanOptions extends ReadOptions {
   readonly extractor?: RowExtractor;
 }
 
+/** The part of a span that lies in one range, as far as this node knows. */
+export interface SpanPart {
+  readonly span: Span;
+  /** This node has no replica of it, so each chunk takes a request to another. */
+  readonly isFar: boolean;
+}
+
 export interface ScanChunk {
   readonly rows: readonly KeyValue[];
   /** The rows in columns; `rows` is empty then. */
@@ -245,6 +252,8 @@ export interface KvTransaction {
    * more.
    */
   expectScans(spans: readonly Span[]): Promise<void>;
+  /** The span in parts that can be scanned at the same time, in the order of their keys. It reads nothing. */
+  divide(span: Span): Promise<readonly SpanPart[]>;
 
   put(key: Uint8Array, value: Uint8Array): void;
   remove(key: Uint8Array): void;

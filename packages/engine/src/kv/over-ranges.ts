@@ -1,7 +1,8 @@
 import { compareBytes, keyAfter } from "#base/bytes.ts";
-import type { Span } from "#base/ids.ts";
+import type { NodeId, Span } from "#base/ids.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
 import { clip, containsKey } from "#range/range-descriptor.ts";
+import type { SpanPart } from "./api.ts";
 import type { Moved, Router } from "./router.ts";
 
 /** The part of a request that lies in one range, as far as this node knows. */
@@ -63,6 +64,20 @@ export async function partsOfSpans(
     }
   }
   return [...parts.values()];
+}
+
+/** The parts of one span in the order of their keys, and whether the node has to ask another for each. */
+export async function partsInOrder(
+  router: Router,
+  span: Span,
+  self: NodeId,
+  signal?: AbortSignal,
+): Promise<readonly SpanPart[]> {
+  const parts = (await partsOfSpans(router, [span], signal)).flatMap(({ location, items }) => {
+    const isFar = !location.descriptor.replicas.some(({ nodeId }) => nodeId === self);
+    return items.map((item) => ({ span: item, isFar }));
+  });
+  return parts.sort((one, other) => compareBytes(one.span.start, other.span.start));
 }
 
 /**

@@ -16,13 +16,27 @@ import {
 import type { HlcClock } from "#range/hlc-clock.ts";
 import { clip, containsKey, containsSpan } from "#range/range-descriptor.ts";
 import { coveredSpan, overlay } from "#range/row-overlay.ts";
-import type { BeginOptions, ReadOptions, ScanChunk, ScanOptions, QuietSpan } from "./api.ts";
+import type {
+  BeginOptions,
+  ReadOptions,
+  ScanChunk,
+  ScanOptions,
+  SpanPart,
+  QuietSpan,
+} from "./api.ts";
 import { ClosedRanges } from "./closed-ranges.ts";
 import { conflictError } from "./commit-errors.ts";
 import type { CommitBasis, Conflict, TransactionNode } from "./commit-plan.ts";
 import { DistinctKeys } from "./distinct-keys.ts";
 import { IgnoredTransactions } from "./ignored-transactions.ts";
-import { isEmptySpan, isMoved, overRanges, partsOfKeys, partsOfSpans } from "./over-ranges.ts";
+import {
+  isEmptySpan,
+  isMoved,
+  overRanges,
+  partsInOrder,
+  partsOfKeys,
+  partsOfSpans,
+} from "./over-ranges.ts";
 import { joinRest } from "./scan-rest.ts";
 import { refreshSpans } from "./refresh.ts";
 import type { Moved, RangeAnswer, Router } from "./router.ts";
@@ -283,6 +297,10 @@ export class TransactionSnapshot {
     if (this.#time.timestamp !== undefined || latest === undefined) return;
     this.#adopt(latest.location, { timestamp: latest.timestamp, isCertain: false });
     this.#time.chosenTogether(certain);
+  }
+
+  divide(span: Span): Promise<readonly SpanPart[]> {
+    return partsInOrder(this.#router, span, this.#node.coordinator.nodeId, this.#options.signal);
   }
 
   async scan(span: Span, options: ScanOptions = {}): Promise<ScanChunk> {

@@ -20,6 +20,7 @@ import type {
   ReadOptions,
   ScanChunk,
   ScanOptions,
+  SpanPart,
   QuietSpan,
   WrittenAhead,
   TableLockStrength,
@@ -140,6 +141,11 @@ export class Transaction implements KvTransaction {
   async expectScans(spans: readonly Span[]): Promise<void> {
     this.#expectOpen();
     await this.#snapshot.expectScans(spans);
+  }
+
+  async divide(span: Span): Promise<readonly SpanPart[]> {
+    this.#expectOpen();
+    return this.#snapshot.divide(span);
   }
 
   put(key: Uint8Array, value: Uint8Array): void {

@@ -20,6 +20,7 @@ import type {
   ReadOptions,
   ScanChunk,
   ScanOptions,
+  SpanPart,
   WrittenAhead,
 } from "#kv/api.ts";
 import type { Clock } from "#runtime/ports.ts";
@@ -203,6 +204,10 @@ class MemoryTransaction implements KvTransaction, LockOwner {
 
   expectScans(): Promise<void> {
     return Promise.resolve();
+  }
+
+  divide(span: Span): Promise<readonly SpanPart[]> {
+    return Promise.resolve([{ span, isFar: false }]);
   }
 
   scan(span: Span, options: ScanOptions = {}): Promise<ScanChunk> {

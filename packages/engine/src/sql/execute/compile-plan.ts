@@ -68,6 +68,7 @@ export class PlanCompiler implements ExpressionCompiler {
   #suspensionCount = 0;
   readonly #scanLocks = new Map<QueryPlan, ScanLock>();
   readonly #columnScans = new Set<QueryPlan>();
+  readonly #drainedScans = new Set<QueryPlan>();
   readonly #uncheckedScans = new Set<QueryPlan>();
 
   operator(plan: QueryPlan): Operator {
@@ -126,6 +127,7 @@ export class PlanCompiler implements ExpressionCompiler {
           lock: this.#scanLocks.get(plan),
           reading: { isUnchecked: this.#uncheckedScans.has(plan) },
           prefersColumns: this.#columnScans.has(plan),
+          isDrained: this.#drainedScans.has(plan),
         });
       case "virtualScan":
         return new VirtualScanOperator(plan, this.#optional(plan.filter));
@@ -171,7 +173,7 @@ export class PlanCompiler implements ExpressionCompiler {
       case "sort":
         return new SortOperator(
           plan,
-          this.#wholeInput(plan.input),
+          this.#drainedInput(plan.input),
           (expressions) => this.maker(expressions),
           this.#optional(plan.limitHint),
         );
@@ -263,6 +265,16 @@ export class PlanCompiler implements ExpressionCompiler {
     return this.operator(plan);
   }
 
+  /** The same for one that takes all rows before it gives any. */
+  #drainedInput(plan: QueryPlan): Operator {
+    let source = plan;
+    while (source.kind === "project" || source.kind === "filter" || source.kind === "join") {
+      source = source.kind === "join" ? source.left : source.input;
+    }
+    if (source.kind === "scan") this.#drainedScans.add(source);
+    return this.#wholeInput(plan);
+  }
+
   /** Where the rows are those of a whole table, they need not be made. */
   #columnAggregate(plan: AggregatePlan): Operator | undefined {
     const { input } = plan;
@@ -273,7 +285,7 @@ export class PlanCompiler implements ExpressionCompiler {
   }
 
   #rowAggregate(plan: AggregatePlan): Operator {
-    return new AggregateOperator(plan, this.#wholeInput(plan.input), this.expression);
+    return new AggregateOperator(plan, this.#drainedInput(plan.input), this.expression);
   }
 
   #windowCall(call: WindowCall): CompiledWindowCall {
@@ -310,7 +322,7 @@ export class PlanCompiler implements ExpressionCompiler {
       const parts: JoinParts = { type: plan.type, left, right: scan, condition, ...widths };
       return new LookupJoinOperator(parts, scan, output);
     }
-    const right = isHash ? this.#wholeInput(plan.right) : this.operator(plan.right);
+    const right = isHash ? this.#drainedInput(plan.right) : this.operator(plan.right);
     const parts: JoinParts = { type: plan.type, left, right, condition, ...widths };
     if (plan.isLateral) return new LateralJoinOperator(parts);
     if (plan.algorithm === "nestedLoop") return new NestedLoopOperator(parts);

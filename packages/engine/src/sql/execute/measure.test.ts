@@ -15,5 +15,5 @@ test("the time of a lookup counts from before its keys are made", async () => {
     return [[[1], [2]], []];
   });
   expect(found).toHaveLength(2);
-  expect(measures.get(plan)).toMatchObject({ loops: 1, rows: 2, startupMs: 7, totalMs: 7 });
+  expect(measures.get(plan)).toMatchObject({ loops: 2, rows: 2, startupMs: 7, totalMs: 7 });
 });

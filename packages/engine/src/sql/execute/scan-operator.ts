@@ -13,6 +13,7 @@ import type { Batch, Compiled, Operator } from "./operator.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { FoundRows } from "./gin/found-rows.ts";
 import { mergeBuckets } from "./merge-buckets.ts";
+import { readAhead } from "./read-ahead.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { IndexCodec, RowDecoder, TableCodec } from "./row-codec.ts";
 import { scanPrefixes } from "./scan-prefixes.ts";
@@ -39,6 +40,8 @@ interface ScanUse {
   readonly reading?: ReadOptions;
   /** A whole table is read in columns also where it has no filter. */
   readonly prefersColumns?: boolean;
+  /** All of its rows are taken before the statement gives one, so they may be read ahead. */
+  readonly isDrained?: boolean;
 }
 
 /** Reads a table through one of its indexes. */
@@ -59,13 +62,15 @@ export class ScanOperator implements Operator {
   readonly #columns: ColumnScan | undefined;
   readonly #lock: ScanLock | undefined;
   readonly #reading: ReadOptions;
+  readonly #isDrained: boolean;
 
   constructor(
     plan: ScanPlan,
     compile: (expression: Expression) => Compiled,
-    { lock, reading = {}, prefersColumns = false }: ScanUse = {},
+    { lock, reading = {}, prefersColumns = false, isDrained = false }: ScanUse = {},
   ) {
     this.#reading = reading;
+    this.#isDrained = isDrained;
     this.#plan = plan;
     this.#lock = lock;
     this.#codec = tableCodec(plan.table);
@@ -84,7 +89,7 @@ export class ScanOperator implements Operator {
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
     if (this.#columns !== undefined) {
-      for await (const { block, selection } of this.#columns.run(frame)) {
+      for await (const { block, selection } of this.#columns.run(frame, this.#isDrained)) {
         const { batchRows } = frame.run.pacer;
         for (let at = 0; at < selection.count; at += batchRows) {
           yield rowsAt(block, selection, at, Math.min(at + batchRows, selection.count));
@@ -299,6 +304,13 @@ export class ScanOperator implements Operator {
 
   /** If the first rows are not enough, each read takes more than the one before. */
   async *#scan(span: Span, firstRows: number, frame: Frame): AsyncGenerator<Batch> {
+    if (this.#isDrained && !this.#plan.reverse) {
+      const options = { ...this.#reading, rowsMax: frame.run.pacer.readRows };
+      for await (const { rows } of readAhead(frame.run, span, options)) {
+        yield* this.#keepEntries(rows, frame);
+      }
+      return;
+    }
     let rest: Span | undefined = span;
     for (let rowsMax = firstRows; rest !== undefined; rowsMax *= 8) {
       const chunk: ScanChunk = await frame.run.scan(rest, {

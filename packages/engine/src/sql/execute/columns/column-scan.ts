@@ -1,11 +1,12 @@
 import type { Span } from "#base/ids.ts";
 import { prefixSpan } from "#base/keys.ts";
-import type { ReadOptions, ScanChunk } from "#kv/api.ts";
+import type { ReadOptions } from "#kv/api.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { ScanPlan } from "#sql/bind/query-plan.ts";
 import type { Frame } from "#sql/execute/frame.ts";
 import { measureParts, noteRowsRemoved } from "#sql/execute/measure.ts";
 import type { Compiled } from "#sql/execute/operator.ts";
+import { readAhead, readInTurn } from "#sql/execute/read-ahead.ts";
 import { tableCodec } from "#sql/execute/row-codec.ts";
 import { getType } from "#sql/types/type.ts";
 import { compileColumnFilter, type ColumnFilter } from "./column-filter.ts";
@@ -61,13 +62,14 @@ export class ColumnScan {
     return filter === undefined ? undefined : new ColumnScan(plan, filter, reading);
   }
 
-  /** For whoever stands in for the scan's own operator, whose measures it keeps. */
+  /** For an aggregate that stands in for the scan's own operator, whose measures it keeps. */
   measured(frame: Frame): AsyncIterable<SelectedRows> {
-    const parts = this.run(frame);
+    const parts = this.run(frame, true);
     return measureParts(this.#plan, frame.run, parts, ({ selection }) => selection.count);
   }
 
-  async *run(frame: Frame): AsyncGenerator<SelectedRows> {
+  /** `isDrained`: as `readAhead` asks. */
+  async *run(frame: Frame, isDrained: boolean): AsyncGenerator<SelectedRows> {
     const { run } = frame;
     const { pacer, transaction } = run;
     const reads = run.usage.table(this.#plan.table.id).whole;
@@ -75,10 +77,7 @@ export class ColumnScan {
     if (transaction.readTimestamp === undefined) await transaction.expectScans([this.#span]);
     const selection = new Selection();
     const options = { ...this.#reading, rowsMax: pacer.readRows, extractor: this.#columns };
-    for (let rest: Span | undefined = this.#span; rest !== undefined;) {
-      const isLong: boolean = rest !== this.#span;
-      const chunk: ScanChunk = await run.scan(rest, { ...options, isLong });
-      ({ rest } = chunk);
+    for await (const chunk of (isDrained ? readAhead : readInTurn)(run, this.#span, options)) {
       const block = this.#columns.blockOf(chunk);
       reads.rows += block.rowCount;
       selection.takeAll(block.rowCount);

@@ -1,0 +1,134 @@
+import type { Span } from "#base/ids.ts";
+import type { ScanChunk, ScanOptions, SpanPart } from "#kv/api.ts";
+import { KeptBytes } from "./kept-bytes.ts";
+import type { StatementRun } from "./statement-run.ts";
+
+/** Ranges on other nodes that are read at a time. */
+const rangesMax = 4;
+/** Of the rows that have come from one of them and wait for their turn; one chunk more may be under way. */
+const waitingBytesMax = 2 * 1024 * 1024;
+/** A statement with less memory than this reads nothing ahead. */
+const statementBytesMin = 16 * rangesMax * waitingBytesMax;
+/** For each row beside its bytes. */
+const entryBytes = 200;
+
+/**
+ * The chunks of a span in the order of their keys. Ranges of which this node has no replica are read ahead, several at a
+ * time, so that their nodes and this one work at once.
+ *
+ * It is for callers that take all chunks before the statement gives a row. So nothing is read that would not be anyway,
+ * and no read is under way when the transaction goes on to something else.
+ */
+export async function* readAhead(
+  run: StatementRun,
+  span: Span,
+  options: ScanOptions,
+): AsyncGenerator<ScanChunk> {
+  // The first read chooses the snapshot and verifies the catalog. Most spans end with it.
+  const first = await run.scan(span, options);
+  yield first;
+  if (first.rest === undefined) return;
+  const mayReadAhead = !run.pacer.place.isBackground && run.memory.bytesMax >= statementBytesMin;
+  const parts = mayReadAhead
+    ? await run.transaction.divide(first.rest)
+    : [{ span: first.rest, isFar: false }];
+  const memory = new KeptBytes(run);
+  const readers = parts.map((part) => new PartReader(part, run, options, memory));
+  const far = readers.filter(({ isFar }) => isFar);
+  let farDone = 0;
+  try {
+    for (const reader of readers) {
+      for (const next of far.slice(farDone, farDone + rangesMax)) next.fill();
+      for (let chunk = await reader.take(); chunk !== undefined; chunk = await reader.take()) {
+        yield chunk;
+      }
+      if (reader.isFar) farDone++;
+    }
+  } finally {
+    await Promise.all(far.slice(farDone, farDone + rangesMax).map((reader) => reader.stop()));
+    memory.release();
+  }
+}
+
+/** Reads one part, with one request at a time: each says where the next begins. */
+class PartReader {
+  readonly isFar: boolean;
+  readonly #run: StatementRun;
+  readonly #options: ScanOptions;
+  readonly #memory: KeptBytes;
+  #rest: Span | undefined;
+  readonly #waiting: { readonly chunk: ScanChunk; readonly bytes: number }[] = [];
+  #waitingBytes = 0;
+  /** Never rejects. */
+  #reading: Promise<void> | undefined;
+  #failure: { readonly error: unknown } | undefined;
+  #isStopped = false;
+
+  constructor(part: SpanPart, run: StatementRun, options: ScanOptions, memory: KeptBytes) {
+    this.isFar = part.isFar;
+    this.#rest = part.span;
+    this.#run = run;
+    this.#options = { ...options, isLong: true };
+    this.#memory = memory;
+  }
+
+  /** Goes on reading until enough is waiting. */
+  fill(): void {
+    const rest = this.#rest;
+    if (rest === undefined || this.#reading !== undefined || this.#isStopped) return;
+    if (this.#failure !== undefined || this.#waitingBytes >= waitingBytesMax) return;
+    this.#reading = this.#read(rest).then(() => {
+      this.#reading = undefined;
+      this.fill();
+    });
+  }
+
+  /** Undefined after the last chunk. */
+  async take(): Promise<ScanChunk | undefined> {
+    if (!this.isFar) {
+      const chunk = this.#rest && (await this.#run.scan(this.#rest, this.#options));
+      this.#rest = chunk?.rest;
+      return chunk;
+    }
+    if (this.#waiting.length === 0) await this.#reading;
+    if (this.#failure !== undefined) throw this.#failure.error;
+    const { chunk, bytes = 0 } = this.#waiting.shift() ?? {};
+    this.#waitingBytes -= bytes;
+    this.#memory.shrink(bytes);
+    this.fill();
+    return chunk;
+  }
+
+  /** Resolves when no read is under way. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#reading;
+  }
+
+  async #read(rest: Span): Promise<void> {
+    try {
+      const chunk = await this.#run.scan(rest, this.#options);
+      let bytes = entryBytes * (1 + (chunk.block?.rowCount ?? 0));
+      for (const { key, value } of chunk.rows) bytes += entryBytes + key.length + value.length;
+      this.#rest = chunk.rest;
+      this.#waiting.push({ chunk, bytes });
+      this.#waitingBytes += bytes;
+      this.#memory.grow(bytes);
+    } catch (error) {
+      this.#failure = { error };
+    }
+  }
+}
+
+/** The same chunks, each read when it is asked for. */
+export async function* readInTurn(
+  run: StatementRun,
+  span: Span,
+  options: ScanOptions,
+): AsyncGenerator<ScanChunk> {
+  for (let rest: Span | undefined = span; rest !== undefined;) {
+    const chunk: ScanChunk = await run.scan(rest, { ...options, isLong: rest !== span });
+    ({ rest } = chunk);
+    yield chunk;
+  }
+}
