@@ -18,6 +18,7 @@ export class AggregateStage {
   readonly #scope: Scope;
   readonly #groups: Expression[];
   readonly #groupCount: number;
+  readonly #writtenCount: number;
   readonly #sets: readonly (readonly number[])[] | undefined;
   readonly #aggregates: AggregateCall[] = [];
   /** pending index → place among aggregates or grouping calls. */
@@ -29,6 +30,7 @@ export class AggregateStage {
     this.#scope = scope;
     this.#groups = groupBy.groups;
     this.#sets = groupBy.sets;
+    this.#writtenCount = this.#groups.length;
     this.#addDependentColumns();
     this.#groupCount = this.#groups.length;
     scope.pending.forEach((pending, index) => {
@@ -71,6 +73,7 @@ export class AggregateStage {
       kind: "aggregate",
       input,
       groups: this.#groups.map(place),
+      dependentFrom: this.#writtenCount,
       groupingSets: this.#sets,
       aggregates: this.#aggregates,
       groupingCalls: this.#groupingCalls,

@@ -188,6 +188,8 @@ export interface AggregatePlan extends Node {
   readonly kind: "aggregate";
   readonly input: QueryPlan;
   readonly groups: readonly Expression[];
+  /** The groups from this one on are columns that a primary key among the others decides. Absent: none are. */
+  readonly dependentFrom?: number;
   /** GROUPING SETS, ROLLUP, CUBE: indexes into groups, one list per set. Undefined: all groups once. */
   readonly groupingSets: readonly (readonly number[])[] | undefined;
   readonly aggregates: readonly AggregateCall[];

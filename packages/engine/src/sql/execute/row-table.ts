@@ -53,21 +53,66 @@ function hashOfKey(key: ReturnType<HashKey>): number {
 const placesAtFirst = 8;
 /** For each key beside its values: two to four places of eight bytes. */
 const keyBytes = 32;
+/** From so many keys on, the places are in several parts, which grow one at a time. */
+const undividedKeysMax = 65_536;
+const partCount = 64;
 
 /**
- * Numbers the different keys of rows from 0, as they come. A Map would need a string for each key of several columns, and
- * grows in strides of more than a tenth of a second when it has millions.
+ * Where the numbers of keys are found by their hashes.
  *
  * - A place has a key's hash and its number plus one; 0 means that it is free. At least half of the places are.
  * - A key is at the first free place from the one that the high bits of its hash name. So the places are nearly in the
  *   order of the hashes, and to double them is one pass through memory.
  */
+class Places {
+  pairs: Int32Array;
+  shift: number;
+  #count = 0;
+
+  /** `length` is a power of two. */
+  constructor(length: number) {
+    this.pairs = new Int32Array(2 * length);
+    this.shift = Math.clz32(length) + 1;
+  }
+
+  put(hash: number, numberPlusOne: number): void {
+    if (4 * this.#count >= this.pairs.length) this.#double();
+    const { pairs } = this;
+    const mask = pairs.length - 1;
+    let at = 2 * (hash >>> this.shift);
+    while (pairs[at + 1] !== 0) at = (at + 2) & mask;
+    pairs[at] = hash;
+    pairs[at + 1] = numberPlusOne;
+    this.#count++;
+  }
+
+  #double(): void {
+    const { pairs } = this;
+    this.pairs = new Int32Array(2 * pairs.length);
+    this.shift--;
+    this.#count = 0;
+    putAll(pairs, [this]);
+  }
+}
+
+/** The low bits of a hash name its part. */
+function putAll(pairs: Int32Array, parts: readonly Places[]): void {
+  for (let at = 0; at < pairs.length; at += 2) {
+    const hash = pairs[at] ?? 0;
+    const numberPlusOne = pairs[at + 1] ?? 0;
+    if (numberPlusOne !== 0) parts[hash & (parts.length - 1)]?.put(hash, numberPlusOne);
+  }
+}
+
+/**
+ * Numbers the different keys of rows from 0, as they come. A Map would need a string for each key of several columns, and
+ * grows in strides of more than a tenth of a second when it has millions.
+ */
 export class RowTable {
   readonly #key: RowKey;
   /** The values of each column, by the numbers of the keys. */
   readonly #values: Datum[][];
-  #places = new Int32Array(2 * placesAtFirst);
-  #shift = 32 - Math.log2(placesAtFirst);
+  #parts: readonly Places[] = [new Places(placesAtFirst)];
   #size = 0;
 
   constructor(key: RowKey) {
@@ -81,21 +126,30 @@ export class RowTable {
 
   /** The number of the row's key, or -1. `hash` is from `RowKey.hashOf`. */
   find(row: Row, hash: number): number {
-    const places = this.#places;
-    const mask = places.length - 1;
-    for (let at = 2 * (hash >>> this.#shift); ; at = (at + 2) & mask) {
-      const number = (places[at + 1] ?? 0) - 1;
-      if (number < 0 || (places[at] === hash && this.#isAt(number, row))) return number;
+    const part = this.#partOf(hash);
+    if (part === undefined) return -1;
+    const { pairs } = part;
+    const mask = pairs.length - 1;
+    for (let at = 2 * (hash >>> part.shift); ; at = (at + 2) & mask) {
+      const number = (pairs[at + 1] ?? 0) - 1;
+      if (number < 0 || (pairs[at] === hash && this.#isAt(number, row))) return number;
     }
   }
 
   /** Of a key that is not there yet. */
   add(row: Row, hash: number): number {
-    if (4 * this.#size >= this.#places.length) this.#double();
+    if (this.#size === undividedKeysMax) this.#divide();
     const values = this.#values;
     for (let slot = 0; slot < values.length; slot++) values[slot]?.push(row[slot] ?? null);
-    this.#put(hash, ++this.#size);
+    this.#partOf(hash)?.put(hash, ++this.#size);
     return this.#size - 1;
+  }
+
+  /** Of the row's key, which is added if it is new. */
+  numberOf(row: Row): number {
+    const hash = this.#key.hashOf(row);
+    const number = this.find(row, hash);
+    return number < 0 ? this.add(row, hash) : number;
   }
 
   /** What it costs to add the row's key. */
@@ -128,22 +182,14 @@ export class RowTable {
     return true;
   }
 
-  #put(hash: number, numberPlusOne: number): void {
-    const places = this.#places;
-    const mask = places.length - 1;
-    let at = 2 * (hash >>> this.#shift);
-    while (places[at + 1] !== 0) at = (at + 2) & mask;
-    places[at] = hash;
-    places[at + 1] = numberPlusOne;
+  #partOf(hash: number): Places | undefined {
+    return this.#parts[hash & (this.#parts.length - 1)];
   }
 
-  #double(): void {
-    const before = this.#places;
-    this.#places = new Int32Array(2 * before.length);
-    this.#shift--;
-    for (let at = 0; at < before.length; at += 2) {
-      const numberPlusOne = before[at + 1] ?? 0;
-      if (numberPlusOne !== 0) this.#put(before[at] ?? 0, numberPlusOne);
-    }
+  #divide(): void {
+    const length = (4 * undividedKeysMax) / partCount;
+    const parts = Array.from({ length: partCount }, () => new Places(length));
+    for (const { pairs } of this.#parts) putAll(pairs, parts);
+    this.#parts = parts;
   }
 }

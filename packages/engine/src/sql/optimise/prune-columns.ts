@@ -187,15 +187,19 @@ function pruneAggregate(
   const groupCount = plan.groups.length;
   const isKept = (index: number): boolean => needed.has(groupCount + index);
   const aggregates = plan.aggregates.filter((_, index) => isKept(index));
+  const { dependentFrom = groupCount } = plan;
+  const isGrouped = (slot: number): boolean =>
+    slot < dependentFrom || needed.has(slot) || plan.groupingCalls.length > 0;
+  const groups = plan.groups.filter((_, slot) => isGrouped(slot));
   const used = new Set<number>();
-  for (const group of plan.groups) addSlots(used, group);
+  for (const group of groups) addSlots(used, group);
   for (const call of aggregates) addAggregateSlots(used, call);
   const input = prune(plan.input, used);
   const places = new Map<number, number>();
   const columns: OutputColumn[] = [];
   plan.columns.forEach((column, slot) => {
     const index = slot - groupCount;
-    if (index >= 0 && index < plan.aggregates.length && !isKept(index)) return;
+    if (index < 0 ? !isGrouped(slot) : index < plan.aggregates.length && !isKept(index)) return;
     places.set(slot, columns.length);
     columns.push(column);
   });
@@ -203,7 +207,7 @@ function pruneAggregate(
     plan: {
       ...plan,
       input: input.plan,
-      groups: plan.groups.map((group) => move(group, input.places)),
+      groups: groups.map((group) => move(group, input.places)),
       aggregates: aggregates.map((call) =>
         mapAggregate(call, (expression) => move(expression, input.places)),
       ),

@@ -1,4 +1,6 @@
 import type { Expression } from "#sql/bind/expression.ts";
+import { RowKey, RowTable } from "#sql/execute/row-table.ts";
+import { oids } from "#sql/types/builtin-types.ts";
 import { hashKeyFor, type HashKey } from "#sql/types/compare.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { datumAt, type Column } from "./column.ts";
@@ -7,8 +9,6 @@ import type { ColumnBlock } from "./table-columns.ts";
 
 /** Numbers from 0 up to this are looked up in an array. */
 const smallMax = 4_096;
-/** As many values as one column may have where another one comes behind it. */
-const valuesMax = 2 ** 26;
 
 /** Numbers the different values of a column, in the order in which they come. */
 class ValueNumbers {
@@ -16,6 +16,10 @@ class ValueNumbers {
   readonly #numbers = new Map<unknown, number>();
   /** Of small whole numbers, each plus one; 0: not met yet. */
   readonly #small = new Uint32Array(smallMax);
+  /** Other numbers, which a Map is slow with, and what stands for each. */
+  readonly #large = new RowTable(new RowKey([oids.float8]));
+  readonly #ofLarge: number[] = [];
+  readonly #value = [0.5];
   #count = 0;
 
   constructor(typeOid: number) {
@@ -60,7 +64,8 @@ class ValueNumbers {
       this.#small[value] = ++this.#count;
       return this.#count - 1;
     }
-    return this.#ofKey(value);
+    this.#value[0] = value;
+    return (this.#ofLarge[this.#large.numberOf(this.#value)] ??= this.#count++);
   }
 
   #of(datum: Datum): number {
@@ -86,7 +91,7 @@ class ValueNumbers {
 export class ColumnGroups {
   readonly #slots: readonly number[];
   readonly #values: readonly ValueNumbers[];
-  readonly #pairs: readonly Map<number, number>[];
+  readonly #pairs: readonly RowTable[];
   readonly #onGroup: (keys: Row) => void;
   #next = new Uint32Array(0);
   /** By the place of a row in the block; only those of selected rows mean something. */
@@ -100,7 +105,7 @@ export class ColumnGroups {
   ) {
     this.#slots = columns.map(({ slot }) => slot);
     this.#values = columns.map(({ typeOid }) => new ValueNumbers(typeOid));
-    this.#pairs = columns.slice(1).map(() => new Map<number, number>());
+    this.#pairs = columns.slice(1).map(() => new RowTable(new RowKey([oids.int4, oids.int4])));
     this.#onGroup = onGroup;
   }
 
@@ -128,17 +133,14 @@ export class ColumnGroups {
   }
 
   /** Numbers the pairs of what stands for the columns so far and the value of the next one. */
-  #join({ rows, count }: Selection, pairs: Map<number, number>): void {
+  #join({ rows, count }: Selection, pairs: RowTable): void {
     const { groupOf } = this;
+    const pair = [0, 0];
     for (let at = 0; at < count; at++) {
       const row = rows[at] ?? 0;
-      const pair = (groupOf[row] ?? 0) * valuesMax + (this.#next[row] ?? 0);
-      let number = pairs.get(pair);
-      if (number === undefined) {
-        number = pairs.size;
-        pairs.set(pair, number);
-      }
-      groupOf[row] = number;
+      pair[0] = groupOf[row] ?? 0;
+      pair[1] = this.#next[row] ?? 0;
+      groupOf[row] = pairs.numberOf(pair);
     }
   }
 
