@@ -41,7 +41,7 @@ import { constantText } from "./constant-text.ts";
 import { nameParts } from "./environment.ts";
 import type { Environment } from "./environment.ts";
 import { bindCreateExtension, bindExtensionSchema } from "./extension.ts";
-import { asTable, lookupRelation, lookupTable, withoutPosition } from "./lookup-relation.ts";
+import { lookupTable, withoutPosition } from "./lookup-relation.ts";
 import type { QueryPlan } from "./query-plan.ts";
 import { bindQueryStatement, isQueryNode } from "./query-statement.ts";
 import { bindRename, bindSetSchema } from "./rename-relation.ts";

@@ -31,9 +31,8 @@ export interface IndexMatch {
   readonly answered: ReadonlySet<Expression>;
 }
 
-/** Reads the scan through the index that its conditions narrow most. */
-export function chooseIndex(scan: ScanPlan): ScanPlan {
-  const [best] = indexMatches(scan);
+/** Reads the scan through the index that its conditions narrow most, given its `indexMatches`. */
+export function chooseIndex(scan: ScanPlan, [best]: readonly IndexMatch[]): ScanPlan {
   if (best === undefined) return scan;
   const found = best.equalityCount === 0 ? searchTerms(scan) : undefined;
   if (found !== undefined) return found;

@@ -1,7 +1,7 @@
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { AggregatePlan, LimitPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { chooseJoin } from "./choose-join.ts";
-import { chooseScan, fullDemand, type Demand } from "./choose-scan.ts";
+import { chooseScan, fullDemand, manyRowsMin, type Demand } from "./choose-scan.ts";
 import { provideOrder } from "./elide-sorts.ts";
 import { isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
@@ -71,8 +71,8 @@ class PathChooser {
     const estimator = this.#estimator;
     const chosen = chooseScan(scan, estimator, demand);
     if (chosen.kind !== "scan" || chosen === scan || demand.share !== undefined) return chosen;
-    const hasStatistics = !isByWholeKeys(chosen) && estimator.tableRows(scan.table) !== undefined;
-    if (hasStatistics && !estimator.keys(chosen).isKnown) this.#options.onGuess?.(chosen);
+    const isLarge = !isByWholeKeys(chosen) && (estimator.tableRows(scan.table) ?? 0) >= manyRowsMin;
+    if (isLarge && !estimator.keys(chosen).isKnown) this.#options.onGuess?.(chosen);
     return chosen;
   }
 

@@ -30,28 +30,28 @@ export const manyRowsMin = 2_000;
  */
 export function chooseScan(scan: ScanPlan, estimator: RowEstimator, demand: Demand): QueryPlan {
   if (scan.constraint !== undefined) return scan;
-  const ranked = chooseIndex(scan);
+  const matches = indexMatches(scan);
+  const ranked = chooseIndex(scan, matches);
   if (isByWholeKeys(ranked) || ranked.constraint?.terms !== undefined) return ranked;
-  const chosen = cheapestIndex(scan, ranked, estimator, demand);
+  const usable = matches
+    .filter(({ constraint, index }) => constraint !== undefined || index.predicate !== undefined)
+    .map((match) => useIndex(scan, match));
+  const chosen = cheapestOf(usable, ranked, estimator, demand);
   const plan = (chosen === scan && !demand.skipsLocked && splitAlternatives(scan)) || chosen;
   const mayReadAll = !demand.isWriting && demand.share === undefined;
   return plan !== scan && mayReadAll && isWholeCheaper(scan, plan, estimator) ? scan : plan;
 }
 
-function cheapestIndex(
-  scan: ScanPlan,
+function cheapestOf(
+  usable: readonly ScanPlan[],
   ranked: ScanPlan,
   estimator: RowEstimator,
   { share }: Demand,
 ): ScanPlan {
-  const usable = indexMatches(scan).filter(
-    ({ constraint, index }) => constraint !== undefined || index.predicate !== undefined,
-  );
   const first = usable.length === 0 ? undefined : readCost(ranked, estimator);
   if (first === undefined) return ranked;
   let best = { plan: ranked, cost: Math.min(first.cost / 2, first.cost - savingMin) };
-  for (const match of usable) {
-    const plan = useIndex(scan, match);
+  for (const plan of usable) {
     const read = readCost(plan, estimator);
     // The first choice may be over after a few rows, because it has them in the order that is wanted.
     if (read === undefined || (share !== undefined && read.rows >= manyRowsMin)) continue;

@@ -1,6 +1,6 @@
 import { isSqlError } from "#base/errors.ts";
 import type { Call, Expression } from "#sql/bind/expression.ts";
-import type { Datum, Row } from "#sql/types/datum.ts";
+import { SqlArray, type Datum, type Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 
 /** What is known of a run while it is planned. */
@@ -45,9 +45,12 @@ export function knownItems(
   array: Expression,
   run: KnownRun,
 ): readonly (Datum | undefined)[] | undefined {
-  if (array.kind === "array") return array.items.map((item) => knownValue(item, run));
+  if (array.kind === "array") {
+    const isFlat = array.items[0]?.result.type.oid !== array.result.type.oid;
+    return isFlat ? array.items.map((item) => knownValue(item, run)) : undefined;
+  }
   const value = knownValue(array, run);
-  return typeof value === "object" && value !== null && "items" in value ? value.items : undefined;
+  return value instanceof SqlArray ? value.items : undefined;
 }
 
 /** Operators and casts, and what tells the time, as in `now() - interval '1 day'`. Other functions may take long. */

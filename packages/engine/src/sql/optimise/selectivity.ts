@@ -1,4 +1,4 @@
-import type { Expression } from "#sql/bind/expression.ts";
+import type { Expression, InList } from "#sql/bind/expression.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { conjunctsOf } from "./conjuncts.ts";
 import { visitSlots } from "./expression-facts.ts";
@@ -17,6 +17,9 @@ export const guessedShare = {
 
 /** How many elements an array that is not known yet is taken to have. */
 export const arrayLengthGuess = 10;
+
+/** Of a longer list, the items are taken to be like any other value. */
+const lookedUpItemsMax = 1_000;
 
 /** The row that conditions are over. */
 export interface KnownColumns {
@@ -47,6 +50,10 @@ export function selectivity(
   const ranges = new Map<number, Range>();
   let share = 1;
   for (const one of conjunctsOf(condition)) {
+    if (one.kind === "in" && one.items.length > lookedUpItemsMax) {
+      share *= longListShare(one, columns);
+      continue;
+    }
     const slot = onlySlot(one);
     const shares = slot === undefined ? undefined : columns.sharesOf(slot);
     const comparison = shares?.hasValues === true ? keyComparison(one, parts) : undefined;
@@ -126,8 +133,14 @@ function listShare(
   return itemsShare(items, shares);
 }
 
-/** Of a long list, the items are taken to be like any other value. */
-const lookedUpItemsMax = 1_000;
+/** Without a look at its items, of which there may be millions. */
+function longListShare(list: InList, columns: KnownColumns): number {
+  const slot = slotOf(list.arg);
+  const shares = slot === undefined ? undefined : columns.sharesOf(slot);
+  if (shares?.hasValues !== true) return guessOf(list);
+  const share = Math.min(list.items.length * shares.equalTo(undefined), 1 - shares.nulls);
+  return list.negated ? 1 - shares.nulls - share : share;
+}
 
 /** Undefined stands for an array, or an item, that is not known. */
 export function itemsShare(

@@ -57,9 +57,11 @@ export class ValueShares {
     if (lower?.value === null || upper?.value === null) return 0;
     const { typeOid, bounds } = this.#column;
     const compare = comparatorFor(typeOid);
+    const passes = (order: number, { inclusive }: ValueBound): boolean =>
+      order > 0 || (order === 0 && inclusive);
     const isWithin = (value: Datum): boolean =>
-      (lower === undefined || compare(value, lower.value) > (lower.inclusive ? -1 : 0)) &&
-      (upper === undefined || compare(value, upper.value) < (upper.inclusive ? 1 : 0));
+      (lower === undefined || passes(compare(value, lower.value), lower)) &&
+      (upper === undefined || passes(compare(upper.value, value), upper));
     if (bounds.length === 0) return this.#commonWhere(isWithin) + this.#otherShare / 2;
     const from = lower === undefined ? 0 : this.#place(lower.value);
     const to = upper === undefined ? 1 : this.#place(upper.value);

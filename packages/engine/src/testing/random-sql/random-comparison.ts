@@ -49,6 +49,8 @@ export async function compareProgram(
         if (isChange) break;
       }
       if (expected.code === undefined) onDone?.();
+      // Every second program is planned by statistics, which are mostly out of date.
+      if (seed % 2 === 0 && statements % 20 === 0) await answerOf(session, "ANALYZE");
     }
   } finally {
     await oracle.close();

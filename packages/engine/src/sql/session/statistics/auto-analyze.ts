@@ -130,9 +130,7 @@ export class AutoAnalyze {
   async #consider(tableId: number, changedRows: number, asOf: Timestamp): Promise<void> {
     const { kv, statistics, runtime, knobs } = this.#engine();
     if (!knobs.autoAnalyzeEnabled) return;
-    const nowMs = runtime.clock.wallMs();
-    // A table that fails must not keep the others from their turn.
-    this.#due.set(tableId, { changedRows: changedRowsMin, atMs: nowMs + 2 * pauseMsMin });
+    const startMs = runtime.clock.monotonicMs();
     const transaction = kv.begin({ label: "ANALYZE", readOnly: true, asOf, signal: this.#signal });
     try {
       const record = await transaction.get(tableKey(tableId));
@@ -146,6 +144,11 @@ export class AutoAnalyze {
       this.changes.collected(tableId, this.changes.settledOf(tableId));
       this.#wanted.delete(tableId);
       this.#due.delete(tableId);
+    } catch (error) {
+      // A table that fails must neither keep the others from their turn nor be read over and over.
+      const atMs = runtime.clock.wallMs() + pauseAfter(runtime.clock.monotonicMs() - startMs);
+      this.#due.set(tableId, { changedRows: changedRowsMin, atMs });
+      throw error;
     } finally {
       transaction.rollback();
     }
@@ -153,10 +156,9 @@ export class AutoAnalyze {
 
   #isDue(table: TableDescriptor, summary: TableSummary, changedRows: number): boolean {
     const isUseful = isOfRows(summary, table);
-    const pauseMs = Math.min(pauseMsMax, Math.max(pauseMsMin, summary.tookMs * pauseFactor));
     const due = {
       changedRows: changedRowsMin + (isUseful ? summary.rowCount * changedShare : 0),
-      atMs: collectedAtMs(summary) + pauseMs,
+      atMs: collectedAtMs(summary) + pauseAfter(summary.tookMs),
     };
     this.#due.set(table.id, due);
     // Somebody has collected them at about the time when they were wanted, or since.
@@ -195,7 +197,12 @@ export class AutoAnalyze {
     if (analysis.rowCount === 0 && !hasStatistics) return;
     const tookMs = clock.monotonicMs() - startMs - restedMs;
     await statistics.store(table, { ...analysis, by: "automatic", tookMs }, this.#signal);
+    await statistics.tellOthers(table.id);
     const { rowCount: rows } = analysis;
     runtime.log.debug("collected statistics", { table: table.name, rows, tookMs });
   }
+}
+
+function pauseAfter(tookMs: number): number {
+  return Math.min(pauseMsMax, Math.max(pauseMsMin, tookMs * pauseFactor));
 }

@@ -121,7 +121,7 @@ export class ClusterStatistics implements StatisticsView {
     return new Map([...stored, ...[...own].map(([id, { summary }]) => [id, summary] as const)]);
   }
 
-  /** When it resolves, all nodes that answer plan with them. Nothing is stored for a table that has been dropped. */
+  /** `tellOthers` afterwards. Nothing is stored for a table that has been dropped. */
   async store(table: TableDescriptor, collected: Collected, signal: AbortSignal): Promise<void> {
     const { runtime, kv } = this.#options;
     const write = async (transaction: KvTransaction): Promise<void> => {
@@ -131,7 +131,15 @@ export class ClusterStatistics implements StatisticsView {
     };
     await retryTransaction(runtime, kv, write, { label, signal });
     this.#forget(table.id);
-    await this.#tellOthers(table.id);
+  }
+
+  /** When it resolves, all nodes that answer plan with what has been stored. It does not fail. */
+  async tellOthers(tableId: number): Promise<void> {
+    const { peers, nodeId } = this.#options;
+    const others = [...(peers?.nodes() ?? [])].filter((node) => node !== nodeId);
+    const tell = async (node: NodeId) => this.#stored?.of(node, { tableId }, tellTimeoutMs);
+    // A node that does not hear it looks for itself within a minute.
+    await Promise.allSettled(others.map(tell));
   }
 
   /** The nodes find them when they see the table's new version. */
@@ -202,14 +210,6 @@ export class ClusterStatistics implements StatisticsView {
   #forget(tableId: number): void {
     this.cache.forget(tableId);
     this.#summaries = undefined;
-  }
-
-  async #tellOthers(tableId: number): Promise<void> {
-    const { peers, nodeId } = this.#options;
-    const others = [...(peers?.nodes() ?? [])].filter((node) => node !== nodeId);
-    const tell = async (node: NodeId) => this.#stored?.of(node, { tableId }, tellTimeoutMs);
-    // A node that does not hear it looks for itself within a minute.
-    await Promise.allSettled(others.map(tell));
   }
 
   async #read<Result>(read: (transaction: KvTransaction) => Promise<Result>): Promise<Result> {

@@ -24,6 +24,8 @@ export async function runAnalyze(
   const memory = new MemoryAccount(knobs, transaction.memory);
   const target = Number(state.settings.value("default_statistics_target"));
   const shared = { transaction: transaction.kv, pacer: state.newPacer(), memory, target };
+  // A silent node would otherwise cost a second for each table.
+  const told: Promise<void>[] = [];
   try {
     for (const { table, columns } of tables) {
       const startMs = runtime.clock.monotonicMs();
@@ -34,11 +36,15 @@ export async function runAnalyze(
       const committed = state.engine.catalogStore.latest.findTableById(table.id);
       if (transaction.catalog.isChanged && committed?.version !== table.version) {
         await statistics.storeWith(transaction.kv, table, collected);
-      } else await statistics.store(table, collected, state.signal);
+      } else {
+        await statistics.store(table, collected, state.signal);
+        told.push(statistics.tellOthers(table.id));
+      }
       if (columns === undefined) autoAnalyze.changes.collected(table.id, seenChanges);
       const { rowCount, sampledRows } = analysis;
       tell(`"${table.name}": ${rowCount} rows, ${sampledRows} of them in the sample`);
     }
+    await Promise.all(told);
   } finally {
     memory.close();
   }
