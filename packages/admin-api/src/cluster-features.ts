@@ -99,7 +99,12 @@ const clusterFeatures: readonly ClusterFeature[] = [
       "A long scan reads the replica on its client's node, so that its rows need not come from another.",
   },
   {
-    clusterVersion: 3,
+    clusterVersion: 4,
+    name: "Faster loads",
+    sentence: "Replicas take the rows of COPY and other large inserts in by the hundred.",
+  },
+  {
+    clusterVersion: 4,
     name: "Statistics of tables",
     sentence:
       "Queries are planned by what ANALYZE, and the nodes by themselves, find in the tables.",

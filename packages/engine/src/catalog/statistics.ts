@@ -10,7 +10,7 @@ import type { TableDescriptor } from "./descriptor.ts";
 import { decodeRecord, encodeRecord } from "./record.ts";
 
 /** Statistics are stored, and told of, from this version of the cluster on. */
-export const statisticsClusterVersion = 3;
+export const statisticsClusterVersion = 4;
 
 /**
  * What ANALYZE has found in a table. It steers plans and decides no result, so it may be old or missing.

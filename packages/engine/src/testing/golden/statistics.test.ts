@@ -12,7 +12,7 @@ import { storedMethod, type Stored } from "#sql/session/statistics/cluster-stati
 import { oids } from "#sql/types/builtin-types.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 
-const file = new URL("statistics-v3.json", import.meta.url);
+const file = new URL("statistics-v4.json", import.meta.url);
 
 const tableId = 16_384;
 const statistics: TableStatistics = {
@@ -48,7 +48,7 @@ const statistics: TableStatistics = {
   ],
 };
 
-test("statistics of cluster version 3 are read, and still written so", async () => {
+test("statistics of cluster version 4 are read, and still written so", async () => {
   const transaction = new MemoryKv().begin();
   putStatistics(transaction, statistics);
   const keys = [summaryKey(tableId), columnsKey(tableId)];

@@ -208,12 +208,12 @@ test("columns of all types are analysed, shown and planned by", async () => {
 });
 
 test("nothing is stored while releases of before may serve the cluster", async () => {
-  const { time, run, stored, knobs } = await openNode({ clusterVersion: 2 });
+  const { time, run, stored, knobs } = await openNode({ clusterVersion: 3 });
   await run(`${table}; ${rows(1, 100)}`);
   await run("ANALYZE t; SELECT count(*) FROM t WHERE kind = 0");
   await time.runFor(60_000);
   expect([await stored(), await run(counted)]).toEqual([[], "-1"]);
-  Object.assign(knobs, { clusterVersion: 3 });
+  Object.assign(knobs, { clusterVersion: 4 });
   await time.runFor(12_000);
   expect(await run(counted)).toBe("100");
 });
