@@ -37,6 +37,11 @@ export class AdmissionSlot implements StatementPlace {
     return this.#class === "background";
   }
 
+  /** A statement runs that may change rows. */
+  get isWriting(): boolean {
+    return this.#class !== undefined && this.#isWrite;
+  }
+
   restMs(workedMs: number): number {
     return this.#holds ? 0 : this.#state.engine.admission.restMs(workedMs);
   }

@@ -46,9 +46,9 @@ export class SessionRegistry {
   writers(): readonly KvTransaction[] {
     const writers: KvTransaction[] = [];
     for (const { state } of this.#sessions.values()) {
-      const { transaction, isRunning } = state;
-      if (transaction === undefined || transaction.isReadOnly) continue;
-      if (isRunning || transaction.kv.writeCount > 0) writers.push(transaction.kv);
+      const { transaction, slot } = state;
+      if (transaction === undefined) continue;
+      if (slot.isWriting || transaction.kv.writeCount > 0) writers.push(transaction.kv);
     }
     return writers;
   }
