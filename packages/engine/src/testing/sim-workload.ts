@@ -1,7 +1,14 @@
 import { isSqlError } from "#base/errors.ts";
 import { addMs, showTimestamp } from "#base/hlc.ts";
 import { wholeSpan } from "#base/keys.ts";
-import type { Isolation, KvTransaction, LockedKeys, LockOptions, LockStrength, ScanChunk } from "#kv/api.ts";
+import type {
+  Isolation,
+  KvTransaction,
+  LockedKeys,
+  LockOptions,
+  LockStrength,
+  ScanChunk,
+} from "#kv/api.ts";
 import type { SimRandom } from "#runtime/sim/sim-random.ts";
 import type {
   KeyName,
