@@ -103,6 +103,12 @@ const clusterFeatures: readonly ClusterFeature[] = [
     name: "Faster loads",
     sentence: "Replicas take the rows of COPY and other large inserts in by the hundred.",
   },
+  {
+    clusterVersion: 4,
+    name: "Statistics of tables",
+    sentence:
+      "Queries are planned by what ANALYZE, and the nodes by themselves, find in the tables.",
+  },
 ];
 
 /** What comes with raising a cluster from one version to another. */

@@ -96,7 +96,7 @@ export interface ScanPlan extends Node {
   readonly reverse: boolean;
   /** Of a key USING HASH: its rows must come in the order of the key, so the buckets are merged. */
   readonly mergesBuckets?: boolean;
-  /** No more rows than this are wanted; undefined: all. */
+  /** So many rows are likely to be enough; undefined: all are wanted. */
   readonly limitHint: Expression | undefined;
 }
 
@@ -176,6 +176,8 @@ export interface JoinPlan extends Node {
    */
   readonly algorithm: "nestedLoop" | "hash" | "lookup";
   readonly keys: readonly { readonly left: Expression; readonly right: Expression }[];
+  /** It stands in for a sort: matches must come left row by left row, which a hash join on disk has to see to. */
+  readonly keepsOrder?: true;
 }
 
 /**
@@ -186,6 +188,8 @@ export interface AggregatePlan extends Node {
   readonly kind: "aggregate";
   readonly input: QueryPlan;
   readonly groups: readonly Expression[];
+  /** The groups from this one on are columns that a primary key among the others decides. Absent: none are. */
+  readonly dependentFrom?: number;
   /** GROUPING SETS, ROLLUP, CUBE: indexes into groups, one list per set. Undefined: all groups once. */
   readonly groupingSets: readonly (readonly number[])[] | undefined;
   readonly aggregates: readonly AggregateCall[];

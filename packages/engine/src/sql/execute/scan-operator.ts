@@ -14,6 +14,7 @@ import type { Batch, Compiled, Operator, RunSingle } from "./operator.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { FoundRows } from "./gin/found-rows.ts";
 import { mergeBuckets } from "./merge-buckets.ts";
+import { readAhead } from "./read-ahead.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { IndexCodec, RowDecoder, TableCodec } from "./row-codec.ts";
 import { scanPrefixes } from "./scan-prefixes.ts";
@@ -25,10 +26,23 @@ import type { ReadCount } from "./usage/usage.ts";
 /** After so many single look-ups, the scan checks whether they are still worthwhile. */
 const prefixesFoundMax = 64;
 
+/** Under a limit, a scan with a filter begins with so many rows more, in the hope that most of them pass. */
+const filteredRowsMore = 32;
+
 /** For a scan by whole primary key, whose one row is locked by the request that reads it. */
 export interface ScanLock extends LockRequest {
   /** Only where statements lock what they write. */
   readonly isImplicit: boolean;
+}
+
+/** What the operator above needs of a scan. */
+interface ScanUse {
+  readonly lock?: ScanLock | undefined;
+  readonly reading?: ReadOptions;
+  /** A whole table is read in columns also where it has no filter. */
+  readonly prefersColumns?: boolean;
+  /** All of its rows are taken before the statement gives one, so they may be read ahead. */
+  readonly isDrained?: boolean;
 }
 
 /** One for each key; undefined where there is none. */
@@ -48,19 +62,20 @@ export class ScanOperator implements Operator {
   readonly #found: FoundRows | undefined;
   /** The index's entries have all columns that are wanted, so the rows are not read. */
   readonly #isCovered: boolean;
-  /** For a filter over a whole table: only the rows that pass it are made. */
+  /** For a whole table: only the rows that pass the filter are made. */
   readonly #columns: ColumnScan | undefined;
   readonly #lock: ScanLock | undefined;
   readonly #reading: ReadOptions;
+  readonly #isDrained: boolean;
   readonly runSingle: RunSingle | undefined;
 
   constructor(
     plan: ScanPlan,
     compile: (expression: Expression) => Compiled,
-    lock?: ScanLock,
-    reading: ReadOptions = {},
+    { lock, reading = {}, prefersColumns = false, isDrained = false }: ScanUse = {},
   ) {
     this.#reading = reading;
+    this.#isDrained = isDrained;
     this.#plan = plan;
     this.#lock = lock;
     this.#codec = tableCodec(plan.table);
@@ -75,13 +90,13 @@ export class ScanOperator implements Operator {
     this.#filter = plan.filter === undefined ? undefined : compile(plan.filter);
     this.#limitHint = plan.limitHint === undefined ? undefined : compile(plan.limitHint);
     this.#isPrimary = plan.indexId === plan.table.primaryIndex.id;
-    const isWorthColumns = plan.filter !== undefined && hasKeptColumns(plan);
+    const isWorthColumns = (prefersColumns || plan.filter !== undefined) && hasKeptColumns(plan);
     this.#columns = isWorthColumns ? ColumnScan.of(plan, compile, reading) : undefined;
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
     if (this.#columns !== undefined) {
-      for await (const { block, selection } of this.#columns.run(frame)) {
+      for await (const { block, selection } of this.#columns.run(frame, this.#isDrained)) {
         const { batchRows } = frame.run.pacer;
         for (let at = 0; at < selection.count; at += batchRows) {
           yield rowsAt(block, selection, at, Math.min(at + batchRows, selection.count));
@@ -124,7 +139,7 @@ export class ScanOperator implements Operator {
       const entries = mergeBuckets(range.buckets, {
         columnsAt: this.#codec.primary.start.length,
         reverse: this.#plan.reverse,
-        rowsWanted: limit,
+        rowsWanted: this.#filter === undefined ? limit : undefined,
         scan: (span, { rowsMax, ...options }) =>
           frame.run.scan(span, {
             ...this.#reading,
@@ -135,7 +150,8 @@ export class ScanOperator implements Operator {
       for await (const some of entries) yield* this.#keepEntries(some, frame);
       return;
     }
-    const rowsMax = Math.min(limit ?? batchRowsMax, batchRowsMax);
+    const expected = this.#filter === undefined ? limit : limit && limit + filteredRowsMore;
+    const rowsMax = Math.min(expected ?? batchRowsMax, batchRowsMax);
     const spans = this.#plan.reverse ? [...range.spans].reverse() : range.spans;
     for (const span of spans) yield* this.#scan(span, rowsMax, frame);
   }
@@ -303,14 +319,22 @@ export class ScanOperator implements Operator {
     }
   }
 
-  async *#scan(span: Span, rowsMax: number, frame: Frame): AsyncGenerator<Batch> {
+  /** If the first rows are not enough, each read takes more than the one before. */
+  async *#scan(span: Span, firstRows: number, frame: Frame): AsyncGenerator<Batch> {
+    if (this.#isDrained && !this.#plan.reverse) {
+      const options = { ...this.#reading, rowsMax: frame.run.pacer.readRows };
+      for await (const { rows } of readAhead(frame.run, span, options)) {
+        yield* this.#keepEntries(rows, frame);
+      }
+      return;
+    }
     let rest: Span | undefined = span;
-    while (rest !== undefined) {
-      const chunk = await frame.run.scan(rest, {
+    for (let rowsMax = firstRows; rest !== undefined; rowsMax *= 8) {
+      const chunk: ScanChunk = await frame.run.scan(rest, {
         ...this.#reading,
         rowsMax: Math.min(rowsMax, frame.run.pacer.readRows),
         reverse: this.#plan.reverse,
-        isLong: rest !== span,
+        isLong: rest !== span && rowsMax >= batchRowsMax,
       });
       rest = chunk.rest;
       yield* this.#keepEntries(chunk.rows, frame);
@@ -365,9 +389,8 @@ export class ScanOperator implements Operator {
     });
   }
 
-  /** A filter makes the limit say little about how many keys must be read. */
   async #rowsWanted(frame: Frame): Promise<number | undefined> {
-    if (this.#limitHint === undefined || this.#filter !== undefined) return undefined;
+    if (this.#limitHint === undefined) return undefined;
     const limit = await evaluateOne(this.#limitHint, frame.row, frame);
     return limit === null ? undefined : Math.max(1, Number(limit));
   }

@@ -8,6 +8,7 @@ import { keyComparison, pointsMax } from "./key-comparisons.ts";
 import type { KeyComparison } from "./key-comparisons.ts";
 import { keyParts } from "./key-parts.ts";
 import type { KeyParts } from "./key-parts.ts";
+import { arrayLengthGuess } from "./selectivity.ts";
 import { searchTerms } from "./term-searches.ts";
 
 /**
@@ -15,9 +16,6 @@ import { searchTerms } from "./term-searches.ts";
  * this the table is read as it lies instead.
  */
 const bucketsReadMax = 256;
-
-/** How many elements an array that is not known yet is taken to have. */
-export const arrayLengthGuess = 10;
 
 /** What one index can do for a scan. */
 export interface IndexMatch {
@@ -33,9 +31,8 @@ export interface IndexMatch {
   readonly answered: ReadonlySet<Expression>;
 }
 
-/** Reads the scan through the index that its conditions narrow most. */
-export function chooseIndex(scan: ScanPlan): ScanPlan {
-  const [best] = indexMatches(scan);
+/** Reads the scan through the index that its conditions narrow most, given its `indexMatches`. */
+export function chooseIndex(scan: ScanPlan, [best]: readonly IndexMatch[]): ScanPlan {
   if (best === undefined) return scan;
   const found = best.equalityCount === 0 ? searchTerms(scan) : undefined;
   if (found !== undefined) return found;

@@ -4,7 +4,8 @@ import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { LimitPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { hasSubquery, isVolatile } from "./expression-facts.ts";
 import { keyParts } from "./key-parts.ts";
-import { arrayLengthGuess, indexMatches, isOrdered, useIndex } from "./choose-index.ts";
+import { arrayLengthGuess } from "./selectivity.ts";
+import { indexMatches, isOrdered, useIndex } from "./choose-index.ts";
 import type { IndexMatch } from "./choose-index.ts";
 
 /**
@@ -57,9 +58,12 @@ function wantedRows(limit: LimitPlan): Expression | undefined {
   return { ...limit.limit, value: rows + skipped };
 }
 
-/** Passes the limit to a scan if no node in between drops rows. */
+/** Passes the limit to a scan through nodes that seldom drop rows. */
 function hintScan(plan: QueryPlan, count: Expression): QueryPlan {
   if (plan.kind === "project") return { ...plan, input: hintScan(plan.input, count) };
+  if (plan.kind === "join" && plan.algorithm === "lookup") {
+    return { ...plan, left: hintScan(plan.left, count) };
+  }
   return plan.kind === "scan" ? { ...plan, limitHint: count } : plan;
 }
 
@@ -92,14 +96,13 @@ export function provideOrder(
       return input === undefined ? undefined : { ...plan, input };
     }
     case "join": {
-      // Matches come left row by left row, whatever the way they are found.
       if (plan.type === "right" || plan.type === "full") return undefined;
       const width = plan.left.columns.length;
       const isLeft = keys.every(
         ({ expression }) => expression.kind === "column" && expression.slot < width,
       );
       const left = isLeft ? provideOrder(plan.left, keys, isLimited) : undefined;
-      return left === undefined ? undefined : { ...plan, left };
+      return left === undefined ? undefined : { ...plan, left, keepsOrder: true };
     }
     default:
       return undefined;
@@ -123,7 +126,7 @@ function orderedScan(
     // A partial index that was chosen for having few rows is worth a sort.
     if (!isChosen && scan.indexId !== primaryId && !isLimited) continue;
     const isPrimary = match.index.id === primaryId;
-    if (!isPrimary && !isChosen && !isLimited && match.constraint === undefined) continue;
+    if (!isPrimary && !isChosen && !isLimited) continue;
     const reverse = direction(scan, match, keys);
     if (reverse === undefined) continue;
     const ordered = { ...useIndex(scan, match), reverse };
