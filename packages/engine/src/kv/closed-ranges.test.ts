@@ -10,6 +10,19 @@ const key = (number: number) =>
   Buffer.concat([Uint8Array.of(2, 0x80), Buffer.from(String(number).padStart(5, "0"))]);
 const all: Span = { start: key(0), end: key(99_999) };
 
+test("replicas that join a range after its lease began learn up to when it is closed", async () => {
+  const cluster = new SimCluster(2);
+  await cluster.start(1);
+  await cluster.time.runFor(5_000);
+  for (const nodeId of [2, 3]) await cluster.start(nodeId);
+  expect(await cluster.time.runUntil(() => cluster.isSettled(1, 3), 60_000)).toBe(true);
+  const joinedAt = cluster.node(1).running.hlc.now();
+  await cluster.time.runFor(10_000);
+  for (const { running } of cluster.upNodes) {
+    expect(running.stores.replica(1)?.closedTimestamp.wallMs).toBeGreaterThan(joinedAt.wallMs);
+  }
+});
+
 test("what was closed for one snapshot does not serve a later one", async () => {
   const cluster = new SimCluster(3);
   const { time } = cluster;

@@ -183,7 +183,8 @@ export class ClosedTimestamps {
     this.#closing.set(rangeId, { replica, ...place });
     // The promise is from an earlier stretch of support, so the next round must not rely on it.
     if (!isBefore(now, replica.leaseExpiration)) this.#touched.add(replica);
-    if (before?.replica !== replica) this.#listen(replica);
+    // Replicas may have joined the range since it was last looked at.
+    this.#listen(replica);
     if (!isSame) changes.changed.set(rangeId, place);
   }
 
