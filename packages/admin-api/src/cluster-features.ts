@@ -64,7 +64,7 @@ const clusterFeatures: readonly ClusterFeature[] = [
     clusterVersion: 3,
     name: "More types of columns",
     sentence:
-      "Tables can have columns of money, network addresses, times with a zone, points, bit strings, JSON paths and words for text search.",
+      "Tables can have columns of money, network addresses, times with a zone, points, bit strings and JSON paths.",
   },
   {
     clusterVersion: 3,
@@ -89,11 +89,6 @@ const clusterFeatures: readonly ClusterFeature[] = [
   },
   {
     clusterVersion: 3,
-    name: "Migrations of large tables",
-    sentence: "Schema changes inside a transaction block work on tables of any size.",
-  },
-  {
-    clusterVersion: 3,
     name: "Several databases",
     sentence: "CREATE DATABASE makes databases with schemas and tables of their own.",
   },
@@ -102,6 +97,27 @@ const clusterFeatures: readonly ClusterFeature[] = [
     name: "Long scans beside the client",
     sentence:
       "A long scan reads the replica on its client's node, so that its rows need not come from another.",
+  },
+  {
+    clusterVersion: 4,
+    name: "Faster loads",
+    sentence: "Replicas take the rows of COPY and other large inserts in by the hundred.",
+  },
+  {
+    clusterVersion: 4,
+    name: "Statistics of tables",
+    sentence:
+      "Queries are planned by what ANALYZE, and the nodes by themselves, find in the tables.",
+  },
+  {
+    clusterVersion: 4,
+    name: "Migrations of large tables",
+    sentence: "Schema changes inside a transaction block work on tables of any size.",
+  },
+  {
+    clusterVersion: 4,
+    name: "Columns for text search",
+    sentence: "Tables can have columns of tsvector and tsquery, and GIN indexes on them.",
   },
 ];
 

@@ -10,13 +10,15 @@ import { version, type Release } from "./version.ts";
  * - 3: the catalog has sequences, enum types, domains, composite types, views, extensions and several databases. Tables have
  *   foreign keys, deferrable constraints, generated columns and columns of new types, and can be temporary. Indexes have
  *   expressions, predicates, included columns, equal nulls, an order of their own and parts of values. There are jobs, and a
- *   request to ranges that only they send. Readers can have a range closed up to their snapshot. Transactions
- *   can stage indexes.
+ *   request to ranges that only they send. Readers can have a range closed up to their snapshot.
+ * - 4: intents that are laid together are stored together, and resolved by their span. Tables have statistics, which
+ *   nodes tell each other of. Transactions can stage indexes. Columns can have the types of text search, stored expressions
+ *   name the operators of citext, and jobs validate checks.
  *
  * For a change of a format or message, add a version here, write the new form only where the cluster has reached it, tell
  * operators of it in admin-api's cluster-features.ts, and write its golden file (testing/golden/README.md).
  */
-export const clusterVersionNewest = 3;
+export const clusterVersionNewest = 4;
 
 /** Of the descriptions of tables, in a new cluster. Clusters of before are migrated to it (sql/session/metadata-migrations.ts). */
 export const metadataVersionNewest = 2;

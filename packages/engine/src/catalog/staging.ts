@@ -134,6 +134,10 @@ export class Staging {
     transaction.remove(this.#key);
   }
 
+  isPublishedBy(transaction: KvTransaction): boolean {
+    return transaction.ownWrite(this.#key) === false;
+  }
+
   /** Makes garbage of what was not published. That is also right when nobody can tell whether the commit took place. */
   async end(): Promise<void> {
     const { runtime, kv } = this.#options;

@@ -187,6 +187,13 @@ export interface ScanOptions extends ReadOptions {
   readonly extractor?: RowExtractor;
 }
 
+/** The part of a span that lies in one range, as far as this node knows. */
+export interface SpanPart {
+  readonly span: Span;
+  /** This node has no replica of it, so each chunk takes a request to another. */
+  readonly isFar: boolean;
+}
+
 export interface ScanChunk {
   readonly rows: readonly KeyValue[];
   /** The rows in columns; `rows` is empty then. */
@@ -237,7 +244,10 @@ export interface KvTransaction {
    * Like getMany, but only if this node can answer without waiting: it holds the lease, and no commit is in
    * the way. Otherwise returns undefined and has no effect; use getMany then.
    */
-  getManyNow(keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[] | undefined;
+  getManyNow(
+    keys: readonly Uint8Array[],
+    options?: ReadOptions,
+  ): readonly (Uint8Array | undefined)[] | undefined;
   scan(span: Span, options?: ScanOptions): Promise<ScanChunk>;
   /**
    * Announces scans of all these spans. If they are in several ranges, the transaction chooses a snapshot
@@ -245,6 +255,8 @@ export interface KvTransaction {
    * more.
    */
   expectScans(spans: readonly Span[]): Promise<void>;
+  /** The span in parts that can be scanned at the same time, in the order of their keys. It reads nothing. */
+  divide(span: Span): Promise<readonly SpanPart[]>;
 
   put(key: Uint8Array, value: Uint8Array): void;
   remove(key: Uint8Array): void;
@@ -290,6 +302,11 @@ export interface KvTransaction {
    * 40001 if a key was written after the snapshot and the snapshot cannot move.
    */
   lock(keys: readonly Uint8Array[], options: LockOptions): Promise<LockedKeys>;
+  /**
+   * Like `lock`, but only if this node holds the lease, nobody is in the way, and the snapshot can stay. Otherwise returns
+   * undefined, perhaps with the key locked; use `lock` then.
+   */
+  lockNow(key: Uint8Array, options: Omit<LockOptions, "timeoutMs">): LockedKeys | undefined;
 
   /**
    * Makes others wait that want to write or lock keys of the table, until this transaction ends. Existing

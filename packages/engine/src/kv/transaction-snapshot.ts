@@ -16,13 +16,27 @@ import {
 import type { HlcClock } from "#range/hlc-clock.ts";
 import { clip, containsKey, containsSpan } from "#range/range-descriptor.ts";
 import { coveredSpan, overlay } from "#range/row-overlay.ts";
-import type { BeginOptions, ReadOptions, ScanChunk, ScanOptions, QuietSpan } from "./api.ts";
+import type {
+  BeginOptions,
+  ReadOptions,
+  ScanChunk,
+  ScanOptions,
+  SpanPart,
+  QuietSpan,
+} from "./api.ts";
 import { ClosedRanges } from "./closed-ranges.ts";
 import { conflictError } from "./commit-errors.ts";
 import type { CommitBasis, Conflict, TransactionNode } from "./commit-plan.ts";
 import { DistinctKeys } from "./distinct-keys.ts";
 import { IgnoredTransactions } from "./ignored-transactions.ts";
-import { isEmptySpan, isMoved, overRanges, partsOfKeys, partsOfSpans } from "./over-ranges.ts";
+import {
+  isEmptySpan,
+  isMoved,
+  overRanges,
+  partsInOrder,
+  partsOfKeys,
+  partsOfSpans,
+} from "./over-ranges.ts";
 import { joinRest } from "./scan-rest.ts";
 import { refreshSpans } from "./refresh.ts";
 import type { Moved, RangeAnswer, Router } from "./router.ts";
@@ -158,6 +172,21 @@ export class TransactionSnapshot {
     return this.#moveSnapshot(this.#hlc.now());
   }
 
+  /** Like `see`, where the snapshot need not move. False otherwise. */
+  seeNow(
+    location: RangeLocation,
+    answer: Pick<LockedResponse, "timestamp" | "isCertain" | "writtenAt">,
+  ): boolean {
+    const { timestamp } = this.#time;
+    if (this.#moving !== undefined) return false;
+    if (timestamp !== undefined) {
+      return !isBefore(timestamp, answer.writtenAt) && !this.isPast(answer.timestamp);
+    }
+    if (this.#reads.watched.brokenAt(answer.timestamp) !== undefined) return false;
+    this.#adopt(location, answer);
+    return true;
+  }
+
   /** The values, if this node can read them at once. */
   getNow(
     keys: readonly Uint8Array[],
@@ -290,12 +319,14 @@ export class TransactionSnapshot {
     this.#time.chosenTogether(certain);
   }
 
+  divide(span: Span): Promise<readonly SpanPart[]> {
+    return partsInOrder(this.#router, span, this.#node.coordinator.nodeId, this.#options.signal);
+  }
+
   async scan(span: Span, options: ScanOptions = {}): Promise<ScanChunk> {
-    const rowsMax = options.rowsMax ?? 0;
-    const reverse = options.reverse ?? false;
     let left: Span | undefined = span;
     while (left !== undefined && !isEmptySpan(left)) {
-      const chunk: ScanChunk = await this.#scanChunk(left, { ...options, rowsMax, reverse });
+      const chunk: ScanChunk = await this.#scanChunk(left, options);
       if (rowCountOf(chunk) > 0 || chunk.rest === undefined) return chunk;
       left = chunk.rest;
     }
@@ -303,11 +334,8 @@ export class TransactionSnapshot {
   }
 
   /** The first chunk of the span, from the range where it begins, or ends when in reverse. */
-  async #scanChunk(
-    span: Span,
-    options: ScanOptions & { readonly rowsMax: number; readonly reverse: boolean },
-  ): Promise<ScanChunk> {
-    const { reverse, rowsMax } = options;
+  async #scanChunk(span: Span, options: ScanOptions): Promise<ScanChunk> {
+    const { reverse = false, rowsMax = 0 } = options;
     const location = await this.#locateEnd(span, reverse);
     const part = clip(span, location.descriptor.span);
     let chunk: ScanChunk = { rows: [], rest: part };

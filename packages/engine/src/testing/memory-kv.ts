@@ -20,6 +20,7 @@ import type {
   ReadOptions,
   ScanChunk,
   ScanOptions,
+  SpanPart,
   WrittenAhead,
 } from "#kv/api.ts";
 import type { Clock } from "#runtime/ports.ts";
@@ -201,8 +202,16 @@ class MemoryTransaction implements KvTransaction, LockOwner {
     return this.#buffer.size > 0 ? undefined : keys.map((key) => this.#read(keyText(key)));
   }
 
+  lockNow(): undefined {
+    return undefined;
+  }
+
   expectScans(): Promise<void> {
     return Promise.resolve();
+  }
+
+  divide(span: Span): Promise<readonly SpanPart[]> {
+    return Promise.resolve([{ span, isFar: false }]);
   }
 
   scan(span: Span, options: ScanOptions = {}): Promise<ScanChunk> {

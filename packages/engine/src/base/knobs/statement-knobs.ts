@@ -47,6 +47,12 @@ export const statementKnobs = {
     isLive: true,
     help: "Columns that a scan has read and nobody has changed since, kept in memory for the next scan; 0: none.",
   }),
+  autoAnalyzeEnabled: booleanKnob({
+    variable: "HOLO_FUSION_AUTO_ANALYZE_ENABLED",
+    default: true,
+    isLive: true,
+    help: "Collects statistics of new and much changed tables in the background; false: only ANALYZE does.",
+  }),
   schemaChangeRowsMax: integerKnob({
     variable: "HOLO_FUSION_SCHEMA_CHANGE_ROWS_MAX",
     default: 200_000,
@@ -54,7 +60,7 @@ export const statementKnobs = {
     maximum: 100_000_000,
     unit: "rows",
     isLive: true,
-    help: "Until an upgrade to cluster version 3 is finalised: rows that one schema change may rewrite; more gets 54000.",
+    help: "Until an upgrade to cluster version 4 is finalised: rows that one schema change may rewrite; more gets 54000.",
   }),
   schemaChangeJobRows: integerKnob({
     variable: "HOLO_FUSION_SCHEMA_CHANGE_JOB_ROWS",

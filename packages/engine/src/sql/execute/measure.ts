@@ -1,17 +1,19 @@
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import type { Clock } from "#runtime/ports.ts";
 import type { Frame } from "./frame.ts";
-import type { Batch, Operator } from "./operator.ts";
+import type { Batch, Operator, RunSingle } from "./operator.ts";
 import type { NodeMeasure, StatementRun } from "./statement-run.ts";
 
 /** An operator that counts its rows and time when the statement asks for it, and otherwise steps aside. */
 export class MeasuredOperator implements Operator {
   readonly #plan: QueryPlan;
   readonly #inner: Operator;
+  readonly runSingle: RunSingle | undefined;
 
   constructor(plan: QueryPlan, inner: Operator) {
     this.#plan = plan;
     this.#inner = inner;
+    this.runSingle = inner.runSingle;
   }
 
   run(frame: Frame): AsyncIterable<Batch> {
@@ -52,7 +54,7 @@ async function* measureEach<Part>(
   measure.totalMs += clock.monotonicMs() - startMs;
 }
 
-/** The same for rows that are found for many others at once: each time is one loop. */
+/** The same for rows that are found for many others at once: each of those is one loop. */
 export async function measureLookup(
   plan: QueryPlan,
   { measures, measureClock }: StatementRun,
@@ -63,7 +65,7 @@ export async function measureLookup(
   const found = await lookup();
   const measure = measureOf(measures, plan);
   const spentMs = measureClock.monotonicMs() - startMs;
-  measure.loops++;
+  measure.loops += found.length;
   measure.startupMs += spentMs;
   measure.totalMs += spentMs;
   for (const rows of found) measure.rows += rows.length;

@@ -1,3 +1,4 @@
+import { andThen } from "#base/and-then.ts";
 import { SqlError } from "#base/errors.ts";
 import type { SortKey } from "#sql/bind/expression.ts";
 import type { FilterPlan, VirtualScanPlan } from "#sql/bind/query-plan.ts";
@@ -7,15 +8,18 @@ import type { SetReturningFunction } from "#sql/types/function.ts";
 import type { Frame } from "./frame.ts";
 import { noteRowsRemoved } from "./measure.ts";
 import { batchRowsMax, batchesOf, evaluateOne, filterBatch } from "./operator.ts";
-import type { Batch, Compiled, Operator, RowMaker } from "./operator.ts";
+import type { Batch, Compiled, Operator, RowMaker, RunSingle } from "./operator.ts";
 import { rowOrder } from "./row-order.ts";
 import { BatchBuilder } from "./set-operators.ts";
 
 export class ValuesOperator implements Operator {
   readonly #rows: readonly RowMaker[];
+  readonly runSingle: RunSingle | undefined;
 
   constructor(rows: readonly RowMaker[]) {
     this.#rows = rows;
+    const only = rows.length === 1 ? rows[0] : undefined;
+    this.runSingle = only && ((frame) => andThen(only.make(frame.row, frame), (row) => [row]));
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
@@ -60,10 +64,15 @@ const valuesMax = 16_384;
 export class ProjectOperator implements Operator {
   readonly #input: Operator;
   readonly #expressions: RowMaker;
+  readonly runSingle: RunSingle | undefined;
 
   constructor(input: Operator, expressions: RowMaker) {
     this.#input = input;
     this.#expressions = expressions;
+    const { runSingle } = input;
+    this.runSingle =
+      runSingle &&
+      ((frame) => andThen(runSingle(frame), (rows) => expressions.makeBatch(rows, frame)));
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
@@ -165,18 +174,20 @@ export class FunctionScanOperator implements Operator {
     const sets: Iterator<Row>[] = [];
     for (const { item, width } of this.#sources) sets.push(await this.#open(item, width, frame));
     const output = new BatchBuilder();
-    for (let number = 1n; ; number++) {
-      const made: Datum[] = [];
+    const widths = this.#sources.map(({ width }) => width);
+    const rowWidth = widths.reduce((sum, width) => sum + width, this.#withOrdinality ? 1 : 0);
+    for (let number = 1; ; number++) {
+      const made = new Array<Datum>(rowWidth);
+      let filled = 0;
       let hasRow = false;
-      for (const [at, set] of sets.entries()) {
-        const width = this.#sources[at]?.width ?? 0;
-        const step = set.next();
-        const row: Row = step.done === true ? [] : step.value;
-        hasRow ||= step.done !== true;
-        for (let slot = 0; slot < width; slot++) made.push(row[slot] ?? null);
+      for (let at = 0; at < sets.length; at++) {
+        const step = sets[at]?.next();
+        const row = step?.done === true ? undefined : step?.value;
+        hasRow ||= row !== undefined;
+        for (let slot = 0; slot < (widths[at] ?? 0); slot++) made[filled++] = row?.[slot] ?? null;
       }
       if (!hasRow) break;
-      if (this.#withOrdinality) made.push(number);
+      if (this.#withOrdinality) made[filled] = BigInt(number);
       output.add(made);
       if (!output.isFull) continue;
       yield output.take();

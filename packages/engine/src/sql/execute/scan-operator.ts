@@ -1,3 +1,4 @@
+import { andThen, type Eventual } from "#base/and-then.ts";
 import type { Span } from "#base/ids.ts";
 import { prefixSpan } from "#base/keys.ts";
 import { coversColumns } from "#catalog/descriptor.ts";
@@ -9,10 +10,11 @@ import { ColumnScan, hasKeptColumns } from "./columns/column-scan.ts";
 import { rowsAt } from "./columns/table-columns.ts";
 import { Frame } from "./frame.ts";
 import { batchRowsMax, evaluateOne, filterBatch } from "./operator.ts";
-import type { Batch, Compiled, Operator } from "./operator.ts";
+import type { Batch, Compiled, Operator, RunSingle } from "./operator.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { FoundRows } from "./gin/found-rows.ts";
 import { mergeBuckets } from "./merge-buckets.ts";
+import { readAhead } from "./read-ahead.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { IndexCodec, RowDecoder, TableCodec } from "./row-codec.ts";
 import { scanPrefixes } from "./scan-prefixes.ts";
@@ -24,11 +26,27 @@ import type { ReadCount } from "./usage/usage.ts";
 /** After so many single look-ups, the scan checks whether they are still worthwhile. */
 const prefixesFoundMax = 64;
 
+/** Under a limit, a scan with a filter begins with so many rows more, in the hope that most of them pass. */
+const filteredRowsMore = 32;
+
 /** For a scan by whole primary key, whose one row is locked by the request that reads it. */
 export interface ScanLock extends LockRequest {
   /** Only where statements lock what they write. */
   readonly isImplicit: boolean;
 }
+
+/** What the operator above needs of a scan. */
+interface ScanUse {
+  readonly lock?: ScanLock | undefined;
+  readonly reading?: ReadOptions;
+  /** A whole table is read in columns also where it has no filter. */
+  readonly prefersColumns?: boolean;
+  /** All of its rows are taken before the statement gives one, so they may be read ahead. */
+  readonly isDrained?: boolean;
+}
+
+/** One for each key; undefined where there is none. */
+type FetchedRows = readonly (Datum[] | undefined)[];
 
 /** Reads a table through one of its indexes. */
 export class ScanOperator implements Operator {
@@ -44,18 +62,20 @@ export class ScanOperator implements Operator {
   readonly #found: FoundRows | undefined;
   /** The index's entries have all columns that are wanted, so the rows are not read. */
   readonly #isCovered: boolean;
-  /** For a filter over a whole table: only the rows that pass it are made. */
+  /** For a whole table: only the rows that pass the filter are made. */
   readonly #columns: ColumnScan | undefined;
   readonly #lock: ScanLock | undefined;
   readonly #reading: ReadOptions;
+  readonly #isDrained: boolean;
+  readonly runSingle: RunSingle | undefined;
 
   constructor(
     plan: ScanPlan,
     compile: (expression: Expression) => Compiled,
-    lock?: ScanLock,
-    reading: ReadOptions = {},
+    { lock, reading = {}, prefersColumns = false, isDrained = false }: ScanUse = {},
   ) {
     this.#reading = reading;
+    this.#isDrained = isDrained;
     this.#plan = plan;
     this.#lock = lock;
     this.#codec = tableCodec(plan.table);
@@ -65,16 +85,18 @@ export class ScanOperator implements Operator {
     this.#ranges = new RangeMaker(this.#index, plan, compile);
     const terms = plan.constraint?.terms;
     this.#found = terms && new FoundRows(this.#index, terms, compile);
+    const keyOf = terms === undefined ? this.#ranges.singleKey : undefined;
+    this.runSingle = keyOf && ((frame) => this.#single(keyOf(frame), frame));
     this.#filter = plan.filter === undefined ? undefined : compile(plan.filter);
     this.#limitHint = plan.limitHint === undefined ? undefined : compile(plan.limitHint);
     this.#isPrimary = plan.indexId === plan.table.primaryIndex.id;
-    const isWorthColumns = plan.filter !== undefined && hasKeptColumns(plan);
+    const isWorthColumns = (prefersColumns || plan.filter !== undefined) && hasKeptColumns(plan);
     this.#columns = isWorthColumns ? ColumnScan.of(plan, compile, reading) : undefined;
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
     if (this.#columns !== undefined) {
-      for await (const { block, selection } of this.#columns.run(frame)) {
+      for await (const { block, selection } of this.#columns.run(frame, this.#isDrained)) {
         const { batchRows } = frame.run.pacer;
         for (let at = 0; at < selection.count; at += batchRows) {
           yield rowsAt(block, selection, at, Math.min(at + batchRows, selection.count));
@@ -117,7 +139,7 @@ export class ScanOperator implements Operator {
       const entries = mergeBuckets(range.buckets, {
         columnsAt: this.#codec.primary.start.length,
         reverse: this.#plan.reverse,
-        rowsWanted: limit,
+        rowsWanted: this.#filter === undefined ? limit : undefined,
         scan: (span, { rowsMax, ...options }) =>
           frame.run.scan(span, {
             ...this.#reading,
@@ -128,9 +150,18 @@ export class ScanOperator implements Operator {
       for await (const some of entries) yield* this.#keepEntries(some, frame);
       return;
     }
-    const rowsMax = Math.min(limit ?? batchRowsMax, batchRowsMax);
+    const expected = this.#filter === undefined ? limit : limit && limit + filteredRowsMore;
+    const rowsMax = Math.min(expected ?? batchRowsMax, batchRowsMax);
     const spans = this.#plan.reverse ? [...range.spans].reverse() : range.spans;
     for (const span of spans) yield* this.#scan(span, rowsMax, frame);
+  }
+
+  #single(key: Uint8Array | undefined, frame: Frame): Eventual<readonly Row[]> {
+    this.#reads(frame).scans++;
+    if (key === undefined) return [];
+    return andThen(this.#fetch([key], frame), ([row]) =>
+      row === undefined ? [] : this.#keep([row], frame),
+    );
   }
 
   /** Whether each outer row finds at most one row here, so that `lookup` can read with one request. */
@@ -173,24 +204,24 @@ export class ScanOperator implements Operator {
     return found;
   }
 
-  /** Rows by keys of this scan's index; undefined where there is none. */
-  async #fetch(
-    keys: readonly Uint8Array[],
-    frame: Frame,
-  ): Promise<readonly (Datum[] | undefined)[]> {
+  /** Rows by keys of this scan's index. */
+  #fetch(keys: readonly Uint8Array[], frame: Frame): Eventual<FetchedRows> {
     if (keys.length === 0) return [];
     const { run } = frame;
     const lock = this.#lock;
-    const values =
+    const reading =
       lock !== undefined && (run.locksWrites || !lock.isImplicit)
-        ? (await run.lock(keys, lock)).values
-        : await run.getMany(keys, this.#reading);
-    if (this.#isPrimary) {
-      return keys.map((key, at) => {
-        const value = values[at];
-        return value === undefined ? undefined : this.#decoder.decode(key, value);
-      });
-    }
+        ? andThen(run.lock(keys, lock), ({ values }) => values)
+        : run.getMany(keys, this.#reading);
+    return andThen(reading, (values) => this.#rowsOfKeys(keys, values, frame));
+  }
+
+  #rowsOfKeys(
+    keys: readonly Uint8Array[],
+    values: readonly (Uint8Array | undefined)[],
+    frame: Frame,
+  ): Eventual<FetchedRows> {
+    if (this.#isPrimary) return this.#decodeRows(keys, values);
     if (this.#isCovered) return values.map((value) => value && this.#decodeEntry(value));
     const primaryKeys: Uint8Array[] = [];
     const owners: number[] = [];
@@ -199,13 +230,21 @@ export class ScanOperator implements Operator {
       owners.push(at);
       primaryKeys.push(this.#codec.primaryKeyOfEntry(this.#index, value));
     }
-    const rows: (Datum[] | undefined)[] = keys.map(() => undefined);
-    const found = await this.#fetchPrimary(primaryKeys, frame);
-    for (const [at, row] of found.entries()) {
-      const owner = owners[at];
-      if (owner !== undefined) rows[owner] = row;
-    }
-    return rows;
+    return andThen(this.#fetchPrimary(primaryKeys, frame), (found) => {
+      const rows: (Datum[] | undefined)[] = keys.map(() => undefined);
+      for (const [at, owner] of owners.entries()) rows[owner] = found[at];
+      return rows;
+    });
+  }
+
+  #decodeRows(
+    keys: readonly Uint8Array[],
+    values: readonly (Uint8Array | undefined)[],
+  ): FetchedRows {
+    return keys.map((key, at) => {
+      const value = values[at];
+      return value === undefined ? undefined : this.#decoder.decode(key, value);
+    });
   }
 
   #decodeEntry(entry: Uint8Array): Datum[] {
@@ -213,16 +252,10 @@ export class ScanOperator implements Operator {
     return this.#decoder.decode(key, value);
   }
 
-  async #fetchPrimary(
-    primaryKeys: readonly Uint8Array[],
-    frame: Frame,
-  ): Promise<readonly (Datum[] | undefined)[]> {
+  #fetchPrimary(primaryKeys: readonly Uint8Array[], frame: Frame): Eventual<FetchedRows> {
     if (primaryKeys.length === 0) return [];
-    const values = await frame.run.getMany(primaryKeys, this.#reading);
-    return primaryKeys.map((key, at) => {
-      const value = values[at];
-      return value === undefined ? undefined : this.#decoder.decode(key, value);
-    });
+    const reading = frame.run.getMany(primaryKeys, this.#reading);
+    return andThen(reading, (values) => this.#decodeRows(primaryKeys, values));
   }
 
   async *#scanPrefixes(
@@ -286,14 +319,22 @@ export class ScanOperator implements Operator {
     }
   }
 
-  async *#scan(span: Span, rowsMax: number, frame: Frame): AsyncGenerator<Batch> {
+  /** If the first rows are not enough, each read takes more than the one before. */
+  async *#scan(span: Span, firstRows: number, frame: Frame): AsyncGenerator<Batch> {
+    if (this.#isDrained && !this.#plan.reverse) {
+      const options = { ...this.#reading, rowsMax: frame.run.pacer.readRows };
+      for await (const { rows } of readAhead(frame.run, span, options)) {
+        yield* this.#keepEntries(rows, frame);
+      }
+      return;
+    }
     let rest: Span | undefined = span;
-    while (rest !== undefined) {
-      const chunk = await frame.run.scan(rest, {
+    for (let rowsMax = firstRows; rest !== undefined; rowsMax *= 8) {
+      const chunk: ScanChunk = await frame.run.scan(rest, {
         ...this.#reading,
         rowsMax: Math.min(rowsMax, frame.run.pacer.readRows),
         reverse: this.#plan.reverse,
-        isLong: rest !== span,
+        isLong: rest !== span && rowsMax >= batchRowsMax,
       });
       rest = chunk.rest;
       yield* this.#keepEntries(chunk.rows, frame);
@@ -339,17 +380,17 @@ export class ScanOperator implements Operator {
     return isWhole ? run.usage.table(table.id).whole : run.usage.index(table.id, indexId);
   }
 
-  async #keep(rows: readonly Row[], frame: Frame): Promise<Batch> {
+  #keep(rows: readonly Row[], frame: Frame): Eventual<Batch> {
     this.#reads(frame).rows += rows.length;
     if (this.#filter === undefined || rows.length === 0) return rows;
-    const kept = await filterBatch(this.#filter, rows, frame);
-    noteRowsRemoved(frame.run, this.#plan, rows.length - kept.length);
-    return kept;
+    return andThen(filterBatch(this.#filter, rows, frame), (kept) => {
+      noteRowsRemoved(frame.run, this.#plan, rows.length - kept.length);
+      return kept;
+    });
   }
 
-  /** A filter makes the limit say little about how many keys must be read. */
   async #rowsWanted(frame: Frame): Promise<number | undefined> {
-    if (this.#limitHint === undefined || this.#filter !== undefined) return undefined;
+    if (this.#limitHint === undefined) return undefined;
     const limit = await evaluateOne(this.#limitHint, frame.row, frame);
     return limit === null ? undefined : Math.max(1, Number(limit));
   }

@@ -7,7 +7,13 @@ import type { KeyBound, ScanPlan } from "#sql/bind/query-plan.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
-import { allSteps, sortSteps, stepLength, type Steps } from "#sql/types/steps.ts";
+import {
+  allSteps,
+  sortSteps,
+  sortStepsByNumber,
+  stepLength,
+  type Steps,
+} from "#sql/types/steps.ts";
 import type { Frame } from "./frame.ts";
 import { writeKeyColumn } from "./key-datum.ts";
 import type { IndexCodec } from "./row-codec.ts";
@@ -86,6 +92,19 @@ export class RangeMaker {
     );
   }
 
+  /** Where there is one key that needs no waiting, what makes it. That gives none if one of its values is null. */
+  get singleKey(): ((frame: Frame) => Uint8Array | undefined) | undefined {
+    const [only] = this.#alternatives;
+    const isSingle = this.isPoints && this.#alternatives.length === 1 && this.#anyOf === undefined;
+    if (!isSingle || only === undefined || only.suspends) return undefined;
+    return (frame) => this.#keyOf(only.makeSync(frame.row, frame));
+  }
+
+  #keyOf(values: readonly Datum[]): Uint8Array | undefined {
+    if (values.includes(null)) return undefined;
+    return this.#codec.finish(this.#write(this.#codec.start, values));
+  }
+
   async make(frame: Frame): Promise<ScanRange> {
     const lists = await this.#lists(frame);
     const items = this.#anyOf === undefined ? undefined : await this.#items(frame);
@@ -149,8 +168,8 @@ export class RangeMaker {
   ): Steps<readonly Uint8Array[]> {
     const keys: Uint8Array[] = [];
     const add = (values: readonly Datum[]): void => {
-      if (values.includes(null)) return;
-      keys.push(this.#codec.finish(this.#write(this.#codec.start, values)));
+      const key = this.#keyOf(values);
+      if (key !== undefined) keys.push(key);
     };
     for (const values of lists) {
       if (items === undefined) add(values);
@@ -162,8 +181,9 @@ export class RangeMaker {
     if (keys.length < 2) return keys;
     // In the order of the columns, whatever bucket they fall into.
     const columnsAt = this.#codec.start.length;
-    const sorted = yield* sortSteps(
+    const sorted = yield* sortStepsByNumber(
       keys,
+      keyNumbers(keys, columnsAt),
       this.#codec.buckets === 0
         ? compareBytes
         : (a, b) => compareBytes(a.subarray(columnsAt), b.subarray(columnsAt)),
@@ -190,7 +210,7 @@ export class RangeMaker {
       if (values.includes(null)) continue;
       const start = this.#write(this.#codec.start, values).finish();
       const column = this.#codec.columns[values.length];
-      assert(column !== undefined, `index ${this.#codec.index.name} has a column for the array`);
+      assert(column !== undefined, "index % has a column for the array", this.#codec.index.name);
       for (let at = 0; at < items.length; at++) {
         if (at % stepLength === stepLength - 1) yield;
         const item = items[at] ?? null;
@@ -269,9 +289,28 @@ export class RangeMaker {
     const writer = this.#writer.reset(start);
     for (let at = 0; at < values.length; at++) {
       const column = this.#codec.columns[at];
-      assert(column !== undefined, `index ${this.#codec.index.name} has no key column ${at}`);
+      assert(column !== undefined, "index % has no key column %", this.#codec.index.name, at);
       writeKeyColumn(writer, column.codec, values[at] ?? null);
     }
     return writer;
   }
+}
+
+/** As many as a double has exactly. */
+const numberedBytes = 6;
+
+/** Gives keys numbers in their order from `start` on: the first bytes behind what they all have in common. */
+function keyNumbers(keys: readonly Uint8Array[], start: number): (key: Uint8Array) => number {
+  const [first = new Uint8Array(0)] = keys;
+  let from = first.length;
+  for (const key of keys) {
+    let at = start;
+    while (at < from && key[at] === first[at]) at++;
+    from = at;
+  }
+  return (key) => {
+    let number = 0;
+    for (let at = from; at < from + numberedBytes; at++) number = number * 256 + (key[at] ?? 0);
+    return number;
+  };
 }

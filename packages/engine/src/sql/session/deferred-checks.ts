@@ -10,6 +10,7 @@ import type { ResultSink } from "./protocol.ts";
 import { newRun } from "./run-query.ts";
 import { lockSchema } from "./schema-lock.ts";
 import type { SessionState } from "./session-state.ts";
+import { requireVersionForTexts } from "./schema-version-needs.ts";
 
 /**
  * Commits the open transaction, after the checks of foreign keys that it has put off, and then sends its notifications.
@@ -29,7 +30,7 @@ export async function commitChecked(
   }
   if (state.temporaries.isUsed) await emptyTemporaries(state);
   if (state.settings.timeouts.lockMs > 0) await lockChangedSchema(state);
-  if (state.transaction?.staged !== undefined) await publishStaged(state);
+  if (state.transaction?.catalog.isChanged === true) await finishSchemaChange(state);
   const notifications = state.transaction?.notifications;
   const committing = state.commit();
   if (notifications === undefined) return committing;
@@ -47,9 +48,11 @@ async function lockChangedSchema(state: SessionState): Promise<void> {
   }
 }
 
-async function publishStaged(state: SessionState): Promise<void> {
+async function finishSchemaChange(state: SessionState): Promise<void> {
+  const { catalog, staged } = state.requireTransaction();
   try {
-    await state.transaction?.staged?.publish();
+    requireVersionForTexts(catalog.snapshot, state.engine.knobs);
+    await staged?.publish();
   } catch (error) {
     await state.rollback();
     throw error;

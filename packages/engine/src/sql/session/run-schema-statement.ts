@@ -39,6 +39,7 @@ import { newRun } from "./run-query.ts";
 import { schemaJobsOf } from "./schema-jobs/run-as-job.ts";
 import { requireVersionFor } from "./schema-version-needs.ts";
 import type { SessionState } from "./session-state.ts";
+import { withStatistics } from "./statistics/with-statistics.ts";
 import { spreadBuckets } from "./spread-buckets.ts";
 import { StagedIndexes } from "./staged-indexes.ts";
 
@@ -98,13 +99,13 @@ async function change(
       await createTable(statement, options);
       break;
     case "createTableAs": {
-      const plan = optimised(state, statement.plan);
+      const plan = await optimised(state, statement.plan);
       const count = await createTableAs({ ...statement, plan }, options);
       if (!statement.alreadyExists && statement.withData) return `SELECT ${count}`;
       return statement.materialized === undefined ? "CREATE TABLE AS" : "CREATE MATERIALIZED VIEW";
     }
     case "refreshView":
-      await refreshView({ ...statement, plan: optimised(state, statement.plan) }, options);
+      await refreshView({ ...statement, plan: await optimised(state, statement.plan) }, options);
       break;
     case "dropTable":
       await dropTables(statement, options);
@@ -206,7 +207,7 @@ async function change(
 function stageOf(state: SessionState): Stage | undefined {
   const { engine } = state;
   const { clusterVersion, schemaChangeJobRows, schemaChangeSortBytesMax } = engine.knobs;
-  if (clusterVersion < 3) return undefined;
+  if (clusterVersion < 4) return undefined;
   return {
     keptRowsMax: schemaChangeJobRows,
     keptBytesMax: Math.min(keptBytesMax, schemaChangeSortBytesMax),
@@ -219,9 +220,9 @@ function stageOf(state: SessionState): Stage | undefined {
   };
 }
 
-function optimised(state: SessionState, plan: QueryPlan): QueryPlan {
+function optimised(state: SessionState, plan: QueryPlan): Promise<QueryPlan> {
   const { evalContext } = state.scope.bindCatalog();
-  return optimise(plan, { statistics: state.engine.statistics, evalContext });
+  return withStatistics(state, (statistics) => optimise(plan, { statistics, evalContext }));
 }
 
 /** Releases of before only know keys that ascend; until they are gone, the declared order is only shown. */

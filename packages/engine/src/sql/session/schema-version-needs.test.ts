@@ -18,3 +18,13 @@ test("tables get no columns that the release of before cannot read until the upg
   expect(await run("ALTER TABLE t ALTER id TYPE cidr USING NULL")).toContain(refused("cidr"));
   expect(await run("SELECT '1.2.3.4'::inet")).toContain("1.2.3.4");
 });
+
+test("nor texts of expressions that it cannot bind", async () => {
+  const client = await SqlClient.open(new MemoryKv(), simRuntime(1), 1, { clusterVersion: 3 });
+  const session = await client.connect();
+  const run = async (text: string) => showResult(await runText(session, text));
+  await run("CREATE EXTENSION citext");
+  expect(await run("CREATE TABLE t (e citext CHECK (e <> 'x'))")).toContain("ERROR: 55000");
+  expect(await run("CREATE TABLE t (words tsvector)")).toContain("ERROR: 55000");
+  expect(await run("CREATE TABLE t (e citext UNIQUE)")).toBe("CREATE TABLE");
+});

@@ -4,6 +4,8 @@ import type { ColumnDefinition, KeyDefinition } from "#sql/bind/table-elements.t
 import { findType, type SqlType } from "#sql/types/type.ts";
 import { requireClusterVersion } from "./cluster-version-need.ts";
 import type { SessionKnobs } from "./engine.ts";
+import type { CatalogSnapshot } from "#catalog/snapshot.ts";
+import { citextSchema } from "#sql/types/citext-references.ts";
 
 /** Throws 55000 if the statement would put into the catalog what releases that may still serve the cluster do not know. */
 export function requireVersionFor(statement: Statement, knobs: SessionKnobs): void {
@@ -33,6 +35,16 @@ export function requireVersionFor(statement: Statement, knobs: SessionKnobs): vo
   if (statement.kind === "createExtension" && statement.created !== undefined) {
     requireClusterVersion(knobs, 3, "extensions");
   }
+}
+
+/** The same for texts of expressions, which many statements store. Call it before a changed catalog is committed. */
+export function requireVersionForTexts(
+  { tables, views, types }: CatalogSnapshot,
+  knobs: SessionKnobs,
+): void {
+  if (knobs.clusterVersion >= 4) return;
+  if (!JSON.stringify([tables, views, types]).includes(`${citextSchema}.`)) return;
+  requireClusterVersion(knobs, 4, "checks, indexes and views that compare values of citext");
 }
 
 /** Of the columns that the statement adds or changes; of arrays, those of their elements. */

@@ -37,6 +37,11 @@ export class StagedIndexes {
     for (const staging of this.#named) await staging.publish(this.#owner.kv);
   }
 
+  /** A commit without `publish` would have the table's own rows collected as garbage. */
+  get mayCommit(): boolean {
+    return this.#named.every((one) => one.isPublishedBy(this.#owner.kv));
+  }
+
   /** The transaction is over. What cannot be cleared up now is left to the garbage collector's next round. */
   async end(): Promise<void> {
     for (const staging of this.#stagings) {

@@ -7,9 +7,9 @@ import { collectStagings, Staging } from "#catalog/staging.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 
-const file = new URL("staging-v3.json", import.meta.url);
+const file = new URL("staging-v4.json", import.meta.url);
 
-test("the records of staged indexes of cluster version 3 are read, and still written so", async () => {
+test("the records of staged indexes of cluster version 4 are read, and still written so", async () => {
   const { signal } = new AbortController();
   const writer = new MemoryKv();
   await Staging.begin(16_384, 2, { runtime: simRuntime(1), kv: writer, signal });

@@ -6,9 +6,9 @@ import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
 
-const file = new URL("text-search-v3.json", import.meta.url);
+const file = new URL("text-search-v4.json", import.meta.url);
 
-test("a tsvector, a tsquery and GIN entries of cluster version 3 are still written so, and found", async () => {
+test("a tsvector, a tsquery and GIN entries of cluster version 4 are still written so, and found", async () => {
   const kv = new MemoryKv();
   const session = await (await SqlClient.open(kv, simRuntime(1))).connect();
   const run = async (text: string) => showResult(await runText(session, text));

@@ -30,6 +30,10 @@ export function schemaJobsOf(
   const { databaseId } = state;
   const command = commandOf(statement);
   if (command === undefined || clusterVersion < 3) return undefined;
+  // A release of before that took this job over would leave the check NOT VALID.
+  const validatesCheck =
+    statement.kind === "alterTable" && statement.actions[0]?.kind === "validateCheck";
+  if (validatesCheck && clusterVersion < 4) return undefined;
   const start = async (
     table: TableDescriptor,
     job: { readonly kind: string; readonly target: IndexTarget | ConstraintTarget | SchemaTarget },

@@ -160,7 +160,7 @@ export const regoper = objectType({
   name: "regoper",
   oid: oids.regoper,
   arrayOid: oids.regoperArray,
-  sinceClusterVersion: 3,
+  sinceClusterVersion: 4,
   none: "0",
   dependsOn: "catalog",
   find: (text) => {
@@ -180,7 +180,7 @@ export function regoperator(types: TypeDirectory): SqlType {
     name: "regoperator",
     oid: oids.regoperator,
     arrayOid: oids.regoperatorArray,
-    sinceClusterVersion: 3,
+    sinceClusterVersion: 4,
     none: "0",
     dependsOn: "catalog",
     find: (text, catalog) => {

@@ -42,7 +42,7 @@ function searchType(
   ];
   return defineType<string>({
     ...names,
-    sinceClusterVersion: 3,
+    sinceClusterVersion: 4,
     length: -1,
     byValue: false,
     category: "U",
