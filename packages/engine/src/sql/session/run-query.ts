@@ -112,6 +112,7 @@ export async function startQuery(
       const mayRestart = transaction.isReadCommitted && execution.run.bulk?.isStreaming !== true;
       if (mayRestart && isConflict(error) && ++restarts <= restartsMax) {
         transaction.beginStatement();
+        if (transaction.staged !== undefined) await transaction.staged.requireKept();
         options.measures?.clear();
         state.sequences.beginAttempt();
         continue;

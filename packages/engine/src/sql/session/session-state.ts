@@ -268,7 +268,8 @@ export class SessionState {
     transaction?.kv.nameNextWriter();
     if (transaction?.isReadCommitted !== true) return undefined;
     if (transaction.kv.readTimestamp === undefined) return undefined;
-    if (this.#hasOpenPortals()) return this.#moveOn(transaction);
+    if (transaction.staged !== undefined || this.#hasOpenPortals())
+      return this.#moveOn(transaction);
     transaction.beginStatement();
     return undefined;
   }
