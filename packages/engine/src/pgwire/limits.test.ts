@@ -256,6 +256,8 @@ test("a full queue, a turn that does not come, and one that would come too late"
   expect(outcome(waiter)).toEqual(["SELECT 50"]);
   await time.runFor(10_000);
   expect(outcome(runner)).toEqual(["SELECT 1"]);
+  // The table is being analysed by now, which takes a slot, too.
+  await time.runFor(2_000);
   expect(
     sessions.admission.figures().classes.map(({ running, queued }) => running + queued),
   ).toEqual([0, 0, 0, 0]);
