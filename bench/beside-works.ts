@@ -90,9 +90,17 @@ export async function timed(work: () => Promise<unknown>): Promise<number> {
   return performance.now() - startedAt;
 }
 
+let tableCount = 0;
+
+/** Each load has a table of its own: the removal of a dropped one's rows would run beside it. */
+function newTableName(stem: string): string {
+  return `${stem}_${++tableCount}`;
+}
+
 /** `psql` sends a file, so that the rows are not made while they are measured. */
 async function measureCopy(target: Target): Promise<readonly number[]> {
   const file = join(tmpdir(), `holo-bench-copy-${process.pid}.tsv`);
+  const table = newTableName("copied");
   const lines = function* () {
     for (let first = 0; first < copiedRows; first += 1_000) {
       let text = "";
@@ -105,12 +113,11 @@ async function measureCopy(target: Target): Promise<readonly number[]> {
   try {
     await pipeline(Readable.from(lines()), createWriteStream(file));
     await inSession(target, async (client) => {
-      await client.query("DROP TABLE IF EXISTS copied");
       await client.query(
-        "CREATE TABLE copied (id bigint PRIMARY KEY, customer_id bigint, status text, amount numeric, created_at timestamptz)",
+        `CREATE TABLE ${table} (id bigint PRIMARY KEY, customer_id bigint, status text, amount numeric, created_at timestamptz)`,
       );
     });
-    const command = `\\copy copied FROM '${file}'`;
+    const command = `\\copy ${table} FROM '${file}'`;
     const tookMs = await timed(() =>
       execute("psql", [
         "--no-psqlrc",
@@ -130,11 +137,10 @@ async function measureCopy(target: Target): Promise<readonly number[]> {
 const factColumns =
   "id bigint PRIMARY KEY, customer_id bigint, region int, status text, quantity int, price double precision, note text, is_paid boolean, created_at timestamptz";
 
-async function fillFacts(client: pg.Client): Promise<void> {
-  await client.query(`DROP TABLE IF EXISTS facts`);
-  await client.query(`CREATE TABLE facts (${factColumns})`);
+async function fillFacts(client: pg.Client, table = "facts"): Promise<void> {
+  await client.query(`CREATE TABLE ${table} (${factColumns})`);
   await client.query(
-    `INSERT INTO facts SELECT g, (g * 7919) % 100000, g % 50, 'status ' || g % 5, g % 100, g % 1000 / 4.0, 'note ' || g,
+    `INSERT INTO ${table} SELECT g, (g * 7919) % 100000, g % 50, 'status ' || g % 5, g % 100, g % 1000 / 4.0, 'note ' || g,
        g % 3 = 0, '2026-01-01'::timestamptz + g * interval '1 second'
      FROM generate_series(1::bigint, ${factRows}) g`,
   );
@@ -242,7 +248,9 @@ export const works: readonly Work[] = [
       { name: "INSERT … SELECT of 1,000,000 rows of nine columns", unit: "ms", ratioMin: 0.33 },
     ],
     beside: "sync",
-    measure: async (target) => [await timed(() => inSession(target, fillFacts))],
+    measure: async (target) => [
+      await timed(() => inSession(target, (client) => fillFacts(client, newTableName("facts")))),
+    ],
   },
   {
     name: "copy",

@@ -2,7 +2,7 @@ import { parseArgs } from "node:util";
 import { chosenWorks } from "./chosen-works.ts";
 import { clients, restart, works, type Line, type Work } from "./beside-works.ts";
 import { grouped, median, table } from "./statistics.ts";
-import { startHoloFusion, startPostgres, type HoloCluster, type Target } from "./targets.ts";
+import { calm, startHoloFusion, startPostgres, type HoloCluster, type Target } from "./targets.ts";
 
 const usage = `Usage: npm run bench -- beside [options]
 
@@ -63,6 +63,7 @@ async function compare(
   const other = await servers.beside(work.beside);
   const measureOther = typeof work.beside === "function" ? work.beside : work.measure;
   for (const target of new Set([holo, other])) await work.prepare?.(target);
+  await calm(holo);
   await work.arrange?.(holo);
   if (work.lines.some(({ unit }) => unit === "tps")) {
     await work.measure(holo, secondsWarmUp);
@@ -74,6 +75,7 @@ async function compare(
     process.stderr.write(`${work.name}: round ${round} of ${options.rounds}\n`);
     if (work.restarts === true) await restart(holo);
     ours.push(await work.measure(holo, options.seconds));
+    await calm(holo);
     theirs.push(await measureOther(other, options.seconds));
   }
   return work.lines.map((line, at) => {

@@ -3,7 +3,7 @@ import pg from "pg";
 import { chosenWorks } from "./chosen-works.ts";
 import { growthWorks, type GrowthWork } from "./growth-works.ts";
 import { grouped, median, table } from "./statistics.ts";
-import { startHoloFusion, startPostgres, type Target } from "./targets.ts";
+import { calm, startHoloFusion, startPostgres, type HoloCluster, type Target } from "./targets.ts";
 
 /** Ten times the work may take this many times as long, whatever PostgreSQL does. */
 const factorMax = 13;
@@ -71,13 +71,19 @@ async function measureOnce(
 async function measure(
   work: GrowthWork,
   target: Target,
-  { size, rounds }: { readonly size: number; readonly rounds: number },
+  {
+    size,
+    rounds,
+    holo,
+  }: { readonly size: number; readonly rounds: number; readonly holo: HoloCluster },
 ): Promise<readonly Times[]> {
   const small: (readonly number[])[] = [];
   const large: (readonly number[])[] = [];
   await measureOnce(work, target, size);
   for (let round = 1; round <= rounds; round++) {
+    await calm(holo);
     small.push(await measureOnce(work, target, size));
+    await calm(holo);
     large.push(await measureOnce(work, target, size * 10));
   }
   const middle = (figures: readonly (readonly number[])[], at: number): number =>
@@ -121,7 +127,7 @@ export async function growth(args: readonly string[]): Promise<number> {
       for (const work of chosen) {
         const startedAt = performance.now();
         const size = Math.max(1, Math.round(work.size * Number(values.scale)));
-        const options = { size, rounds: Number(values.rounds) };
+        const options = { size, rounds: Number(values.rounds), holo };
         const ours = await measure(work, holo, options);
         const theirs = await measure(work, postgres, options);
         for (const [at, line] of work.lines.entries()) {

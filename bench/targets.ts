@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { endedAnyway } from "./interruption.ts";
-import { sleep } from "./observe.ts";
+import { cpuSeconds, sleep } from "./observe.ts";
 import { execute, root } from "./process.ts";
 
 /** A running database to measure. */
@@ -72,6 +72,23 @@ export async function serveFrom(
       refusal = String(error);
     });
     await sleep(500);
+  }
+}
+
+/** Of a processor, for all nodes together. */
+const calmShare = 0.15;
+const calmWaitMsMax = 180_000;
+
+/**
+ * Waits until the nodes have done what earlier work has left them: intents to resolve, dropped rows to remove, tables to
+ * analyse. On shared processors that would slow down whatever is measured next, PostgreSQL too.
+ */
+export async function calm(cluster: HoloCluster): Promise<void> {
+  const used = () => [...cluster.pids().values()].reduce((sum, pid) => sum + cpuSeconds(pid), 0);
+  for (const endAt = performance.now() + calmWaitMsMax; performance.now() < endAt;) {
+    const before = used();
+    await sleep(1_500);
+    if (used() - before <= calmShare * 1.5) return;
   }
 }
 

@@ -1,5 +1,7 @@
+import type { Span } from "#base/ids.ts";
 import { expect, test } from "vitest";
 import { tableSpan } from "#base/keys.ts";
+import { SimClock } from "#runtime/sim/sim-clock.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 import { collectGarbage } from "./garbage.ts";
 import { garbageKey, garbageSpan } from "./record.ts";
@@ -35,11 +37,16 @@ test("rows of a dropped table go with its record, and no step passes those that 
   writer.put(garbageKey(tableId, 0), Buffer.of(1));
   await writer.commit();
   const emptied: unknown[] = [];
-  const removed = await collectGarbage(kv, new AbortController().signal, {
+  const rest = {
     forgetTable: () => Promise.resolve(),
-    emptied: (span) => emptied.push(span),
-  });
+    emptied: (span: Span) => emptied.push(span),
+  };
+  const time = new SimClock();
+  const pace = { clock: time, restMs: () => 100 };
+  const removed = await time.run(collectGarbage(kv, new AbortController().signal, rest, pace));
   expect(removed).toBe(rowCount);
+  // It has rested after each thousand rows, as long as clients wanted.
+  expect(time.monotonicMs()).toBe(900);
   expect(emptied).toEqual([tableSpan(tableId)]);
   // The first step, and the one that sees that nothing is left.
   const { start } = tableSpan(tableId);

@@ -2,12 +2,24 @@ import { equalBytes } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { indexSpan, tableSpan } from "#base/keys.ts";
 import type { KvClient } from "#kv/api.ts";
+import type { Clock } from "#runtime/ports.ts";
 import { garbageKey, garbageSpan, readGarbageKey } from "./record.ts";
 import type { GarbageRecord } from "./record.ts";
 import { collectStagings } from "./staging.ts";
 
 /** Keys removed by one transaction. */
-const keysPerTransaction = 2_000;
+const keysPerTransaction = 1_000;
+
+/** Every replica takes part in the work, and this node does not see their clients. So it leaves them most of the time. */
+const restsMin = 2;
+const restMsMax = 1_000;
+
+/** Nobody waits for the removal, so it gives way. */
+export interface GarbagePace {
+  readonly clock: Clock;
+  /** How long this node's clients want it to rest after so much work. */
+  restMs(workedMs: number): number;
+}
 
 /** Records about dropped objects outside the catalog, such as zones. */
 export interface DroppedRest {
@@ -27,6 +39,7 @@ export async function collectGarbage(
   kv: KvClient,
   signal: AbortSignal,
   rest: DroppedRest,
+  pace: GarbagePace,
 ): Promise<number> {
   await collectStagings(kv, signal);
   let removed = 0;
@@ -36,9 +49,14 @@ export async function collectGarbage(
     if (record.indexId === undefined) await rest.forgetTable(record.tableId);
     let left: Span | undefined = spanOf(record);
     while (left !== undefined) {
+      const startMs = pace.clock.monotonicMs();
       const step = await removeSome(kv, record, left, signal);
       removed += step.keyCount;
       left = step.left;
+      if (step.keyCount === 0) continue;
+      const workedMs = pace.clock.monotonicMs() - startMs;
+      const restMs = Math.max(pace.restMs(workedMs), workedMs * restsMin);
+      await pace.clock.sleep(Math.min(restMs, restMsMax), signal);
     }
     rest.emptied(spanOf(record));
   }

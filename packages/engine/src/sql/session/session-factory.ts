@@ -3,7 +3,7 @@ import { SqlError, isSqlError } from "#base/errors.ts";
 import { defaultKnobValues } from "#base/knobs.ts";
 import { roleName } from "#catalog/builtin-objects.ts";
 import { firstDatabase, type DatabaseDescriptor } from "#catalog/database.ts";
-import { collectGarbage } from "#catalog/garbage.ts";
+import { collectGarbage, type DroppedRest } from "#catalog/garbage.ts";
 import {
   MetadataMigrator,
   type MetadataMigratorOptions,
@@ -433,15 +433,17 @@ class SqlSessions implements SqlSessionFactory {
   #collectGarbage(): void {
     if (this.#isCollecting || this.#closing.signal.aborted) return;
     this.#isCollecting = true;
-    const { kv, runtime, ranges, statistics } = this.#engine;
+    const { kv, runtime, ranges, statistics, admission } = this.#engine;
     const { signal } = this.#closing;
-    collectGarbage(kv, signal, {
+    const pace = { clock: runtime.clock, restMs: (workedMs: number) => admission.restMs(workedMs) };
+    const rest: DroppedRest = {
       forgetTable: async (tableId) => {
         await ranges?.discardZone(tableId);
         await statistics.remove(tableId);
       },
       emptied: (span) => ranges?.mergeAway(span, signal),
-    })
+    };
+    collectGarbage(kv, signal, rest, pace)
       .then((keys) => {
         if (keys > 0) runtime.log.info("removed rows of dropped objects", { keys });
       })
