@@ -5,7 +5,7 @@ import { runLoad, type Statement } from "./load.ts";
 import { sleep } from "./observe.ts";
 import { execute, root } from "./process.ts";
 import { grouped, percentile, table } from "./statistics.ts";
-import { startHoloFusion, type HoloCluster } from "./targets.ts";
+import { calm, startHoloFusion, type HoloCluster } from "./targets.ts";
 
 const basePort = 27_100;
 
@@ -52,12 +52,12 @@ async function differences(client: pg.Client): Promise<number> {
     });
     return new Map(rows);
   };
-  const { rows: plan } = await client.query("EXPLAIN SELECT id, v FROM measured WHERE v >= 0");
+  const { rows: plan } = await client.query("EXPLAIN SELECT id, v FROM measured ORDER BY v");
   if (!JSON.stringify(plan).includes("Index Only Scan using measured_v")) {
     throw new Error("the index is not used");
   }
   await client.query("BEGIN ISOLATION LEVEL REPEATABLE READ");
-  const [fromTable, fromIndex] = [await pairs("ORDER BY id"), await pairs("WHERE v >= 0")];
+  const [fromTable, fromIndex] = [await pairs("ORDER BY id"), await pairs("ORDER BY v")];
   await client.query("COMMIT");
   const missing = [...fromTable].filter(([id, v]) => fromIndex.get(id) !== v).length;
   return missing + Math.max(0, fromIndex.size - fromTable.size);
@@ -155,6 +155,7 @@ export async function onlineIndex(args: readonly string[]): Promise<number> {
         statements: [change],
         until,
       });
+    await calm(cluster);
     await load(3);
     const alone = await load(Number(values.seconds));
     const startedAt = performance.now();

@@ -22,10 +22,8 @@ class SlowClock extends SimClock {
   }
 }
 
-test.each([
-  ["after each long row", 50, 100_000, 50],
-  ["within a very long one", 1, 3_000_000, 20],
-])("a flush lets others in %s", async (_, count, length, yieldsMin) => {
+/** Flushes so many rows of this length. */
+async function flush(count: number, length: number, isUrgent: boolean): Promise<SlowClock> {
   const clock = new SlowClock();
   const backend = new MemoryStore(clock, new MemoryTables());
   const flusher = new LayerFlusher({
@@ -35,6 +33,7 @@ test.each([
     flushed: new FlushedLayers(clock, { wallMs: 0, logical: 0 }),
     integrity: new Integrity(2),
     rowsMax: 3_000,
+    isUrgent: () => isUrgent,
   });
   const layer = new OverlayLayer();
   const writes = Array.from({ length: count }, (_each, at) => ({
@@ -44,6 +43,20 @@ test.each([
   const batch = { timestamp: { wallMs: 1, logical: 0 }, tag: Buffer.alloc(8), writes };
   layer.add(1, batch, 0, count);
   await clock.run(flusher.write(layer));
-  expect(clock.yieldCount).toBeGreaterThanOrEqual(yieldsMin);
   expect(backend.get("newest", Buffer.from([count - 1]))?.length).toBeGreaterThan(length);
+  return clock;
+}
+
+test.each([
+  ["after each long row", 50, 100_000, 50],
+  ["within a very long one", 1, 3_000_000, 20],
+])("a flush lets others in %s", async (_, count, length, yieldsMin) => {
+  expect((await flush(count, length, true)).yieldCount).toBeGreaterThanOrEqual(yieldsMin);
+});
+
+test("a flush rests between its steps, unless other work waits for it", async () => {
+  // The simulated time goes on only while somebody sleeps.
+  const restedMs = async (isUrgent: boolean) =>
+    SimClock.prototype.monotonicMs.call(await flush(50, 10, isUrgent));
+  expect((await restedMs(false)) - (await restedMs(true))).toBeGreaterThanOrEqual(45);
 });

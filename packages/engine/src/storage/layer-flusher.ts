@@ -21,6 +21,8 @@ export interface LayerFlusherParts {
   readonly integrity: Integrity;
   /** Rows in one write. */
   readonly rowsMax: number;
+  /** Whether the next flush, or other work on the backend, waits for this one. */
+  readonly isUrgent: () => boolean;
 }
 
 interface LockRow {
@@ -31,6 +33,11 @@ interface LockRow {
 
 /** How long planning a flush holds the event loop. */
 const sliceMs = 3;
+/**
+ * Replicas flush at about the same time, and an answer needs several turns of each one's event loop. So a flush that
+ * nothing waits behind works in shorter steps, and rests after each.
+ */
+const gentle = { sliceMs: 1, restMs: 1, rowsMax: 1_000 } as const;
 /** Of a run, so much is planned in one go. */
 const sliceRows = 500;
 const sliceBytes = 256 * 1024;
@@ -49,20 +56,20 @@ export class LayerFlusher {
    * indexes where they are: after a crash between two of them the entries are applied again.
    */
   async write(layer: OverlayLayer): Promise<void> {
-    const { clock, rowsMax } = this.#parts;
+    const { clock } = this.#parts;
     let plan = this.#newPlan();
     this.#sliceStartMs = clock.monotonicMs();
     for (const cursor = layer.singles(); cursor.next();) {
       const { value: version } = cursor;
       const length = version.value?.length ?? 0;
       plan.add(version, length > wholeValueBytesMax ? await this.#encodeLong(version) : undefined);
-      if (plan.rowCount >= rowsMax) plan = await this.#writeEarly(layer, plan);
+      if (plan.rowCount >= this.#rowsMax) plan = await this.#writeEarly(layer, plan);
       else if (this.#isSliceOver) await this.#yield();
     }
     for (const { batch, writes: all } of layer.runs()) {
-      for (const writes of all.parts(Math.min(rowsMax, sliceRows), sliceBytes)) {
+      for (const writes of all.parts(Math.min(this.#rowsMax, sliceRows), sliceBytes)) {
         plan.addRun({ batch, writes });
-        if (plan.rowCount >= rowsMax) plan = await this.#writeEarly(layer, plan);
+        if (plan.rowCount >= this.#rowsMax) plan = await this.#writeEarly(layer, plan);
         else if (this.#isSliceOver) await this.#yield();
       }
     }
@@ -79,12 +86,18 @@ export class LayerFlusher {
 
   /** Asked after each row, since one may be as long as thousands of others. */
   get #isSliceOver(): boolean {
-    return this.#parts.clock.monotonicMs() - this.#sliceStartMs >= sliceMs;
+    const tookMs = this.#parts.clock.monotonicMs() - this.#sliceStartMs;
+    return tookMs >= gentle.sliceMs && (tookMs >= sliceMs || !this.#parts.isUrgent());
+  }
+
+  get #rowsMax(): number {
+    const { rowsMax, isUrgent } = this.#parts;
+    return isUrgent() ? rowsMax : Math.min(rowsMax, gentle.rowsMax);
   }
 
   async #yield(): Promise<void> {
-    const { clock } = this.#parts;
-    await clock.yield();
+    const { clock, isUrgent } = this.#parts;
+    await (isUrgent() ? clock.yield() : clock.sleep(gentle.restMs));
     this.#sliceStartMs = clock.monotonicMs();
   }
 

@@ -144,6 +144,7 @@ export class Store {
 
   /** Settles when all work on the backend that was asked for is done. */
   #backendWork: Promise<void> = Promise.resolve();
+  #backendTaskCount = 0;
   #queuedFlush: Promise<void> | undefined;
   #flushTimer: Cancel | undefined;
   #isClosed = false;
@@ -169,6 +170,7 @@ export class Store {
       flushed: this.#flushed,
       integrity: this.integrity,
       rowsMax: options.flushRowsMax ?? 3_000,
+      isUrgent: () => this.#backendTaskCount > 1,
     });
     const kept = new KeptBlocks(
       runtime.clock,
@@ -437,7 +439,9 @@ export class Store {
   /** Runs the task when no flush and no other such task writes to the backend. */
   exclusively(task: (backend: OrderedStore) => Promise<void>): Promise<void> {
     const done = this.#backendWork.then(() => task(this.#backend));
-    this.#backendWork = done.catch(() => {});
+    const count = (): void => void this.#backendTaskCount--;
+    this.#backendTaskCount++;
+    this.#backendWork = done.then(count, count);
     return done;
   }
 

@@ -11,6 +11,8 @@ const prefixBytes = 6;
 const digitValues = 4_096;
 /** Entries that one step of such a pass moves. */
 const digitStepLength = 50_000;
+/** Entries that are looked up in one go. */
+const fetchLength = 256;
 
 /** Numbers of entries, each with its prefix. */
 interface Prefixed {
@@ -96,15 +98,41 @@ export class EntrySorter {
     }
   }
 
-  /** A view of the entry with this number. */
-  at(entry: number): StoredEntry {
-    const { block, start, keyEnd } = this.#find(entry);
-    const valueEnd = keyEnd + block.readUInt32LE(start - headBytes + 2);
-    return {
-      key: block.subarray(start, keyEnd),
-      value: block.subarray(keyEnd, valueEnd),
-      isUnique: block[start - 1] === 1,
-    };
+  /** Views of the entries with these numbers. */
+  *inOrder(numbers: Uint32Array): Generator<StoredEntry> {
+    for (let from = 0; from < numbers.length; from += fetchLength) {
+      yield* this.#fetch(numbers.subarray(from, from + fetchLength));
+    }
+  }
+
+  /** In sorted order each entry misses the processor's cache twice. In short loops those misses overlap. */
+  #fetch(numbers: Uint32Array): StoredEntry[] {
+    const places = new Float64Array(numbers.length);
+    const keyLengths = new Uint16Array(numbers.length);
+    for (let at = 0; at < numbers.length; at++) places[at] = this.#places[numbers[at] ?? 0] ?? 0;
+    for (let at = 0; at < numbers.length; at++) {
+      const place = places[at] ?? 0;
+      keyLengths[at] = this.#blockAt(place).readUInt16LE(place % blockBytes);
+    }
+    const entries: StoredEntry[] = [];
+    for (let at = 0; at < numbers.length; at++) {
+      const place = places[at] ?? 0;
+      const block = this.#blockAt(place);
+      const head = place % blockBytes;
+      const keyEnd = head + headBytes + (keyLengths[at] ?? 0);
+      entries.push({
+        key: block.subarray(head + headBytes, keyEnd),
+        value: block.subarray(keyEnd, keyEnd + block.readUInt32LE(head + 2)),
+        isUnique: block[head + 6] === 1,
+      });
+    }
+    return entries;
+  }
+
+  #blockAt(place: number): Buffer {
+    const block = this.#blocks[Math.floor(place / blockBytes)];
+    assert(block !== undefined, "an entry lies in a block");
+    return block;
   }
 
   #find(entry: number): {
@@ -113,8 +141,7 @@ export class EntrySorter {
     readonly keyEnd: number;
   } {
     const place = this.#places[entry] ?? 0;
-    const block = this.#blocks[Math.floor(place / blockBytes)];
-    assert(block !== undefined, "an entry lies in a block");
+    const block = this.#blockAt(place);
     const start = (place % blockBytes) + headBytes;
     return { block, start, keyEnd: start + block.readUInt16LE(start - headBytes) };
   }

@@ -1,4 +1,4 @@
-import { indexesOf } from "#catalog/descriptor.ts";
+import { coversColumns, indexesOf } from "#catalog/descriptor.ts";
 import type { Expression, SortKey } from "#sql/bind/expression.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { LimitPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
@@ -126,7 +126,10 @@ function orderedScan(
     // A partial index that was chosen for having few rows is worth a sort.
     if (!isChosen && scan.indexId !== primaryId && !isLimited) continue;
     const isPrimary = match.index.id === primaryId;
-    if (!isPrimary && !isChosen && !isLimited) continue;
+    // Without a filter all rows would be sorted, which costs more than an index that has their columns.
+    const isEnough =
+      scan.filter === undefined && coversColumns(scan.table, match.index, scan.columnIds);
+    if (!isPrimary && !isChosen && !isLimited && !isEnough) continue;
     const reverse = direction(scan, match, keys);
     if (reverse === undefined) continue;
     const ordered = { ...useIndex(scan, match), reverse };

@@ -108,15 +108,16 @@ export class StagedEntries implements NewEntries {
     let bytes = 0;
     let last: StoredEntry | undefined;
     try {
-      for (const [at, number] of (await inSteps(entries.sort(), pacer)).entries()) {
-        const entry = entries.at(number);
+      let left = entries.count;
+      for (const entry of entries.inOrder(await inSteps(entries.sort(), pacer))) {
+        left--;
         if (last === undefined || !equalBytes(last.key, entry.key)) request.push(entry);
         // A value may have the same term twice.
         else if (entry.isUnique) return entry;
         last = entry;
         bytes += entry.key.length + entry.value.length;
         const isFull = request.length >= requestEntriesMax || bytes >= requestBytesMax;
-        if (!isFull && at < entries.count - 1) continue;
+        if (!isFull && left > 0) continue;
         const writing = this.#write(request, isPrimary);
         // It may fail while an earlier one is awaited.
         writing.catch(() => {});

@@ -265,8 +265,7 @@ class IndexBuild {
 function* requestsOf(entries: EntrySorter, order: Uint32Array): Generator<readonly StoredEntry[]> {
   let request: StoredEntry[] = [];
   let bytes = 0;
-  for (const number of order) {
-    const entry = entries.at(number);
+  for (const entry of entries.inOrder(order)) {
     const before = request.at(-1);
     // Two rows with one key of a unique index: the second request finds the first one's entry.
     const isRepeated = before !== undefined && equalBytes(before.key, entry.key);
