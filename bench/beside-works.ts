@@ -1,9 +1,6 @@
-import { createWriteStream, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Readable } from "node:stream";
-import { pipeline } from "node:stream/promises";
-import type pg from "pg";
+import { copyMs, fillFacts, newTableName, scansMs } from "./bulk-works.ts";
+import { timed } from "./observe.ts";
 import { inSession, runWorkload, seedOrders, seedTpcb, seedVisits } from "./pgbench-workloads.ts";
 import { execute, root } from "./process.ts";
 import { median } from "./statistics.ts";
@@ -84,85 +81,6 @@ async function measureBlocks(target: Target, seconds: number): Promise<readonly 
   return tookMs.map(median);
 }
 
-export async function timed(work: () => Promise<unknown>): Promise<number> {
-  const startedAt = performance.now();
-  await work();
-  return performance.now() - startedAt;
-}
-
-let tableCount = 0;
-
-/** Each load has a table of its own: the removal of a dropped one's rows would run beside it. */
-function newTableName(stem: string): string {
-  return `${stem}_${++tableCount}`;
-}
-
-/** `psql` sends a file, so that the rows are not made while they are measured. */
-async function measureCopy(target: Target): Promise<readonly number[]> {
-  const file = join(tmpdir(), `holo-bench-copy-${process.pid}.tsv`);
-  const table = newTableName("copied");
-  const lines = function* () {
-    for (let first = 0; first < copiedRows; first += 1_000) {
-      let text = "";
-      for (let id = first; id < first + 1_000; id++) {
-        text += `${id}\t${(id * 7_919) % 10_000}\tstatus ${id % 5}\t${(id % 1_000) / 4}\t2026-01-01 00:00:00+00\n`;
-      }
-      yield text;
-    }
-  };
-  try {
-    await pipeline(Readable.from(lines()), createWriteStream(file));
-    await inSession(target, async (client) => {
-      await client.query(
-        `CREATE TABLE ${table} (id bigint PRIMARY KEY, customer_id bigint, status text, amount numeric, created_at timestamptz)`,
-      );
-    });
-    const command = `\\copy ${table} FROM '${file}'`;
-    const tookMs = await timed(() =>
-      execute("psql", [
-        "--no-psqlrc",
-        "--quiet",
-        "--set=ON_ERROR_STOP=1",
-        "-c",
-        command,
-        target.url,
-      ]),
-    );
-    return [copiedRows / (tookMs / 1_000)];
-  } finally {
-    rmSync(file, { force: true });
-  }
-}
-
-const factColumns =
-  "id bigint PRIMARY KEY, customer_id bigint, region int, status text, quantity int, price double precision, note text, is_paid boolean, created_at timestamptz";
-
-async function fillFacts(client: pg.Client, table = "facts"): Promise<void> {
-  await client.query(`CREATE TABLE ${table} (${factColumns})`);
-  await client.query(
-    `INSERT INTO ${table} SELECT g, (g * 7919) % 100000, g % 50, 'status ' || g % 5, g % 100, g % 1000 / 4.0, 'note ' || g,
-       g % 3 = 0, '2026-01-01'::timestamptz + g * interval '1 second'
-     FROM generate_series(1::bigint, ${factRows}) g`,
-  );
-}
-
-async function measureScans(target: Target): Promise<readonly number[]> {
-  const texts = [
-    "SELECT region, count(*), sum(quantity), avg(price) FROM facts GROUP BY region",
-    "SELECT count(*) FROM facts WHERE quantity < 10 AND price > 100",
-    "SELECT count(*) FROM facts",
-  ];
-  const tookMs: number[] = [];
-  await inSession(target, async (client) => {
-    for (const text of texts) {
-      const times: number[] = [];
-      for (let time = 0; time < 3; time++) times.push(await timed(() => client.query(text)));
-      tookMs.push(median(times));
-    }
-  });
-  return tookMs;
-}
-
 /** In the order in which they are run: the last ones move leases or restart nodes. */
 export const works: readonly Work[] = [
   {
@@ -239,8 +157,8 @@ export const works: readonly Work[] = [
       ratioMin: 1,
     })),
     beside: "single",
-    prepare: (target) => inSession(target, fillFacts),
-    measure: measureScans,
+    prepare: (target) => inSession(target, (client) => fillFacts(client, "facts", factRows)),
+    measure: (target) => inSession(target, (client) => scansMs(client, "facts")),
   },
   {
     name: "insert-select",
@@ -249,14 +167,16 @@ export const works: readonly Work[] = [
     ],
     beside: "sync",
     measure: async (target) => [
-      await timed(() => inSession(target, (client) => fillFacts(client, newTableName("facts")))),
+      await timed(() =>
+        inSession(target, (client) => fillFacts(client, newTableName("facts"), factRows)),
+      ),
     ],
   },
   {
     name: "copy",
     lines: [{ name: "COPY of 2,000,000 rows", unit: "rows/s", figureMin: 200_000 }],
     beside: "sync",
-    measure: measureCopy,
+    measure: async (target) => [copiedRows / ((await copyMs(target, copiedRows)) / 1_000)],
   },
   {
     name: "moved",

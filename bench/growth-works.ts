@@ -4,10 +4,12 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import type pg from "pg";
-import { timed } from "./beside-works.ts";
-import { sleep } from "./observe.ts";
+import { copyMs, fillFacts, newTableName, scansMs } from "./bulk-works.ts";
+import { sleep, timed } from "./observe.ts";
+import { runWorkload, seedOrders } from "./pgbench-workloads.ts";
 import { execute } from "./process.ts";
 import { median } from "./statistics.ts";
+import type { Target } from "./targets.ts";
 
 /** Work that is done in two sizes, one ten times the other. */
 export interface GrowthWork {
@@ -23,7 +25,9 @@ export interface GrowthWork {
 
 export interface Session {
   readonly client: pg.Client;
-  readonly url: string;
+  readonly target: Target;
+  /** Waits until the nodes have done what earlier statements have left them. */
+  readonly calm: () => Promise<void>;
 }
 
 /** The middle of several times that one kind of statement takes. */
@@ -149,7 +153,10 @@ async function measureChanges({ client }: Session, size: number): Promise<readon
 }
 
 /** `psql` sends files of 20,000 rows, one after the other. */
-async function measurePieces({ client, url }: Session, size: number): Promise<readonly number[]> {
+async function measurePieces(
+  { client, target }: Session,
+  size: number,
+): Promise<readonly number[]> {
   const pieceRows = 20_000;
   const folder = mkdtempSync(join(tmpdir(), "holo-bench-growth-"));
   try {
@@ -167,10 +174,45 @@ async function measurePieces({ client, url }: Session, size: number): Promise<re
     await client.query(`CREATE TABLE grown (${rowColumns})`);
     await client.query("CREATE INDEX grown_customer ON grown (customer_id)");
     const options = ["--no-psqlrc", "--quiet", "--set=ON_ERROR_STOP=1"];
-    return [await timed(() => execute("psql", [...options, ...commands, url]))];
+    return [await timed(() => execute("psql", [...options, ...commands, target.url]))];
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
+}
+
+/** A thousand statements of 16 clients, and one client's block, on a table of this size. */
+async function measurePoints(session: Session, size: number): Promise<readonly number[]> {
+  const { client, target, calm } = session;
+  await client.query(`ALTER TABLE IF EXISTS orders RENAME TO ${newTableName("orders")}`);
+  await seedOrders(target, size);
+  await calm();
+  const thousandMs = async (workload: string, protocol?: "simple"): Promise<number> => {
+    const options = { clients: 16, rows: size, seconds: 4, protocol };
+    return 1e6 / (await runWorkload(target, workload, options)).tps;
+  };
+  const block = async (time: number): Promise<void> => {
+    const key = [1 + ((time * 7_919) % size)];
+    await client.query("BEGIN");
+    await client.query("UPDATE orders SET total_cents = total_cents + 1 WHERE order_id = $1", key);
+    await client.query("SELECT total_cents FROM orders WHERE order_id = $1", key);
+    await client.query("INSERT INTO orders VALUES ($1, 1, 'new', 0, now())", [-1 - time]);
+    await client.query("END");
+  };
+  return [
+    await thousandMs("select"),
+    await thousandMs("select", "simple"),
+    await medianMs(1_000, block),
+    await thousandMs("update"),
+    await thousandMs("upsert"),
+  ];
+}
+
+async function measureBulk(session: Session, size: number): Promise<readonly number[]> {
+  const { client, target, calm } = session;
+  const table = newTableName("facts");
+  const fillMs = await timed(() => fillFacts(client, table, size));
+  await calm();
+  return [fillMs, ...(await scansMs(client, table)), await copyMs(target, size)];
 }
 
 /** Rows of a series, so that no table has to be loaded first. */
@@ -235,6 +277,26 @@ export const growthWorks: readonly GrowthWork[] = [
       `SELECT count(*) FROM (SELECT g, count(*), sum(g)
          FROM generate_series(1::bigint, $1::bigint) g GROUP BY g) s`,
     ),
+  },
+  {
+    name: "points",
+    lines: [
+      "1,000 prepared point selects",
+      "1,000 point selects with a literal",
+      "a block of UPDATE, SELECT and INSERT",
+      "1,000 updates",
+      "1,000 upserts",
+    ],
+    size: 100_000,
+    unit: "rows",
+    measure: measurePoints,
+  },
+  {
+    name: "bulk",
+    lines: ["INSERT … SELECT of nine columns", "group by", "filter", "count", "COPY"],
+    size: 100_000,
+    unit: "rows",
+    measure: measureBulk,
   },
   {
     name: "changes",

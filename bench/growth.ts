@@ -52,13 +52,15 @@ function isHeld({ ours, theirs }: Result): boolean {
 
 async function measureOnce(
   work: GrowthWork,
-  { name, url }: Target,
-  size: number,
+  target: Target,
+  { size, holo }: { readonly size: number; readonly holo: HoloCluster },
 ): Promise<readonly number[]> {
+  const { name, url } = target;
+  await calm(holo);
   const client = new pg.Client({ connectionString: url });
   await client.connect();
   try {
-    return await work.measure({ client, url }, size);
+    return await work.measure({ client, target, calm: () => calm(holo) }, size);
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
     process.stderr.write(`${work.name} with ${size} ${work.unit} fails on ${name}: ${reason}\n`);
@@ -79,12 +81,10 @@ async function measure(
 ): Promise<readonly Times[]> {
   const small: (readonly number[])[] = [];
   const large: (readonly number[])[] = [];
-  await measureOnce(work, target, size);
+  await measureOnce(work, target, { size, holo });
   for (let round = 1; round <= rounds; round++) {
-    await calm(holo);
-    small.push(await measureOnce(work, target, size));
-    await calm(holo);
-    large.push(await measureOnce(work, target, size * 10));
+    small.push(await measureOnce(work, target, { size, holo }));
+    large.push(await measureOnce(work, target, { size: size * 10, holo }));
   }
   const middle = (figures: readonly (readonly number[])[], at: number): number =>
     median(figures.map((figure) => figure[at] ?? NaN));

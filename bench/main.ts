@@ -10,6 +10,7 @@ import { growth } from "./growth.ts";
 import { idle } from "./idle.ts";
 import { endAllWhenInterrupted, wasInterrupted } from "./interruption.ts";
 import { ingestSplits } from "./ingest-splits.ts";
+import { largeTable } from "./large-table.ts";
 import { manyRanges } from "./many-ranges.ts";
 import { onlineIndex } from "./online-index.ts";
 import { overload } from "./overload.ts";
@@ -28,6 +29,7 @@ const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<n
   canary,
   beside,
   growth,
+  "large-table": largeTable,
   pgbench,
   "sales-facts": salesFacts,
   idle,
@@ -52,6 +54,7 @@ const usage = `Usage: npm run bench -- NAME [options]
   canary        the runbook's ingest canary with a split in the middle; a gate of releases
   beside        how fast common work is beside PostgreSQL, with the speed that is wanted
   growth        how much longer ten times the work takes, beside PostgreSQL
+  large-table   memory of the nodes while ten million rows are loaded, indexed and grouped; readers beside that
   pgbench       the runbook's orders workload beside PostgreSQL, with ratios
   sales-facts   the runbook's ingest canary batches
   idle          memory, processor time and time to ready of an idle cluster

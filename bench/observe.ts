@@ -14,6 +14,12 @@ export function residentMb(pid: number): number {
   return Number(line) / 1024;
 }
 
+/** Of that, what is its own: the rest are pages of files, such as the store's, which the system takes back at need. */
+export function ownMb(pid: number): number {
+  const line = /^RssAnon:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1];
+  return Number(line) / 1024;
+}
+
 export const sleep = (ms: number): Promise<void> =>
   new Promise((resolve) => {
     setTimeout(resolve, ms);
@@ -31,4 +37,11 @@ export async function readyMs(port: number, startedAt: number): Promise<number> 
     if (ms > 60_000) throw new Error(`port ${port} is not ready after 60 s`);
     await sleep(20);
   }
+}
+
+/** The milliseconds that the work takes. */
+export async function timed(work: () => Promise<unknown>): Promise<number> {
+  const startedAt = performance.now();
+  await work();
+  return performance.now() - startedAt;
 }

@@ -87,14 +87,14 @@ export async function checkTpcb(target: Target): Promise<void> {
 }
 
 /** Runs the work in a session of its own. */
-export async function inSession(
-  target: Target,
-  body: (client: pg.Client) => Promise<void>,
-): Promise<void> {
+export async function inSession<Result>(
+  target: Pick<Target, "url">,
+  body: (client: pg.Client) => Promise<Result>,
+): Promise<Result> {
   const client = new pg.Client({ connectionString: target.url });
   await client.connect();
   try {
-    await body(client);
+    return await body(client);
   } finally {
     await client.end();
   }
