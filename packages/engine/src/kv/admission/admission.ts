@@ -13,6 +13,7 @@ import { BackgroundThrottle } from "./background-throttle.ts";
 import { JobThrottle } from "./job-throttle.ts";
 import { RetryPause } from "./retry-pause.ts";
 import { SlotControl, slotsMin, type NodePressure, type Shortage } from "./slot-control.ts";
+import { TrafficGauge } from "./traffic-gauge.ts";
 
 export interface AdmissionOptions {
   readonly clock: Clock;
@@ -112,6 +113,7 @@ export class Admission {
   readonly #rejects: Counter;
   readonly #retryPause = new RetryPause();
   readonly #throttle = new BackgroundThrottle();
+  readonly #traffic = new TrafficGauge();
   /** For the jobs of this node, which feels how they disturb its clients. */
   readonly jobs = new JobThrottle();
   #isWanted = false;
@@ -200,10 +202,19 @@ export class Admission {
 
   /** How long a background statement must pause after so much work. */
   restMs(workedMs: number): number {
-    const { read, write, transaction } = this.#counts;
-    const others = read.admitted + write.admitted + transaction.admitted;
+    const others = this.#foregroundAdmitted;
     const sharers = this.#queues.runningOf("background");
     return this.#throttle.restMs(workedMs, { others, sharers }, this.#options.clock.monotonicMs());
+  }
+
+  /** Whether clients have many statements run on this node. */
+  isBusy(): boolean {
+    return this.#traffic.isBusy(this.#foregroundAdmitted, this.#options.clock.monotonicMs());
+  }
+
+  get #foregroundAdmitted(): number {
+    const { read, write, transaction } = this.#counts;
+    return read.admitted + write.admitted + transaction.admitted;
   }
 
   leave(of: AdmissionClass): void {

@@ -20,6 +20,8 @@ const chunksUnderWayMax = 4;
  */
 const keptChunks = 8;
 const keptRequests = 2;
+/** Beside many other statements, one small chunk goes at a time. `rests`: of the time that it took, so many follow. */
+const besideOthers = { rows: 512, rests: 2, restMsMax: 100 } as const;
 
 export interface BulkInsertOptions {
   readonly clock: Clock;
@@ -32,6 +34,8 @@ export interface BulkInsertOptions {
     | "bulkChunkHighLatencyMs"
     | "bulkBatchBytesMax"
   >;
+  /** Whether other clients have many statements run on this node. */
+  readonly isBusy: () => boolean;
   /** Called with the table's name once there is more than one chunk. */
   readonly begin: (table: string) => IngestJob;
 }
@@ -43,7 +47,7 @@ export interface BulkInsertOptions {
  *   rows ── more than one commit should carry ── chunk by chunk written ahead ── finish: all are laid ── commit
  *
  * - Until then, the rows wait among the statement's writes, and its commit carries them.
- * - From then on, the ranges check for existing keys instead of the statement.
+ * - From then on, the ranges check for existing keys instead of the statement, and it gives way to other statements.
  */
 export class BulkInsert {
   readonly #options: BulkInsertOptions;
@@ -52,6 +56,7 @@ export class BulkInsert {
   readonly #failures: unknown[] = [];
   #job: IngestJob | undefined;
   #isStreaming = false;
+  #givesWay = false;
   /**
    * Rows in the order in which they were written. They are among the statement's writes, too, until the first chunk goes.
    */
@@ -78,24 +83,26 @@ export class BulkInsert {
 
   /** Rows that may be written before room is to be made again; at least 1. */
   get room(): number {
-    return Math.max(1, this.#size.rows - (this.#keptCount % this.#size.rows));
+    return Math.max(1, this.#chunkRows - (this.#keptCount % this.#chunkRows));
   }
 
   /** Call it before writing more rows. Returns undefined if there is no need to wait. */
   makeRoom(run: StatementRun, writer: TableWriter): Promise<void> | undefined {
     if (this.#failures.length > 0) throw this.#failures[0];
-    if (this.#keptCount < this.#size.rows && !this.#isHeavy) return undefined;
+    if (this.#keptCount < this.#chunkRows && !this.#isHeavy) return undefined;
     if (this.#job === undefined) {
       this.#job = this.#options.begin(writer.table.name);
       this.#job.made(this.#keptCount, this.#keptBytes);
     }
+    const isBusy = this.#options.isBusy();
     if (!this.#isStreaming) {
       const rowsMax = keptChunks * this.#options.knobs.bulkChunkRowsMax;
       if (!this.#isHeavy && this.#keptCount < rowsMax) return undefined;
       this.#isStreaming = true;
       run.writes.clear();
     }
-    return this.#send(run, writer, this.#size.rows);
+    this.#givesWay = isBusy;
+    return this.#send(run, writer, this.#chunkRows);
   }
 
   /** These rows are written: among the statement's writes, unless it `isStreaming`. */
@@ -118,6 +125,12 @@ export class BulkInsert {
     await this.#send(run, writer, 1);
     await Promise.all(this.#underWay);
     if (this.#failures.length > 0) throw this.#failures[0];
+  }
+
+  get #chunkRows(): number {
+    if (!this.#givesWay) return this.#size.rows;
+    const rows = Math.max(besideOthers.rows, this.#options.knobs.bulkChunkRowsMin);
+    return Math.min(rows, this.#size.rows);
   }
 
   get #keptCount(): number {
@@ -144,14 +157,23 @@ export class BulkInsert {
           this.#underWay.delete(laying);
         });
       this.#underWay.add(laying);
+      if (this.#givesWay) await this.#restAfter(laying);
     }
+  }
+
+  async #restAfter(laying: Promise<void>): Promise<void> {
+    const { clock } = this.#options;
+    const startMs = clock.monotonicMs();
+    await laying;
+    const tookMs = clock.monotonicMs() - startMs;
+    await clock.sleep(Math.min(besideOthers.restMsMax, tookMs * besideOthers.rests));
   }
 
   #nextChunk(): Chunk {
     const { bulkBatchBytesMax } = this.#options.knobs;
     let bytes = 0;
     const rows: StoredKeys[] = [];
-    while (rows.length < this.#size.rows && bytes < bulkBatchBytesMax) {
+    while (rows.length < this.#chunkRows && bytes < bulkBatchBytesMax) {
       const row = this.#kept[this.#left];
       if (row === undefined) break;
       this.#left++;

@@ -144,7 +144,7 @@ describe("a bulk insert", () => {
     const counts = () =>
       ["started", "completed", "failed"].map((name) => metrics.value(`ingest_jobs_${name}`));
     const isClean = () => time.runUntil(() => store.intentCount === 0, 10_000);
-    return { client, time, session, query, metrics, counts, knobs, isClean };
+    return { client, time, clock: runtime.clock, session, query, metrics, counts, knobs, isClean };
   };
 
   test("is one from the first row on that does not fit into a chunk, and is counted to the row", async () => {
@@ -224,6 +224,42 @@ describe("a bulk insert", () => {
     expect(await insert(101)).toContain("54000");
     expect(counts()).toEqual([1, 1, 0]);
     expect(await query("SELECT count(*), sum(length(w)) FROM t")).toContain("52 | 52000000");
+  });
+
+  test("sends small chunks while others have many statements run, and loses no row by it", async () => {
+    const { client, session, time, clock, query, metrics, isClean } = await open(5, {
+      bulkChunkRowsMin: 1,
+      bulkChunkRowsMax: 1_024,
+    });
+    const other = await client.connect();
+    /** Of a COPY whose 30,000 rows arrive within a second and a half. */
+    const requests = async (first: number, readEveryMs: number): Promise<number> => {
+      const before = metrics.value("distributed_write_apply_ops") ?? 0;
+      const sink = new CollectingSink(session);
+      let next = first;
+      sink.copyIn = () => ({
+        next: async () => {
+          await clock.sleep(50);
+          if (next === first + 30_000) return undefined;
+          return Buffer.from(Array.from({ length: 1_000 }, () => `${next++}\trow\n`).join(""));
+        },
+      });
+      const copy = { isOver: false };
+      const copying = Promise.resolve(session.simpleQuery("COPY t FROM STDIN", sink)).finally(
+        () => {
+          copy.isOver = true;
+        },
+      );
+      const read = async (): Promise<void> => {
+        for (; !copy.isOver; await clock.sleep(readEveryMs)) await runText(other, "SELECT 1");
+      };
+      await time.run(Promise.all([copying, read()]));
+      return (metrics.value("distributed_write_apply_ops") ?? 0) - before;
+    };
+    const besideFew = await requests(1, 100);
+    expect(await requests(30_001, 4)).toBeGreaterThan(1.6 * besideFew);
+    expect(await query("SELECT count(*), max(id) FROM t")).toContain("60000 | 60000");
+    expect(await isClean()).toBe(true);
   });
 
   test("is none in a block, or with other statements", async () => {

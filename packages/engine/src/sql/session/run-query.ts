@@ -134,10 +134,11 @@ export async function startQuery(
 }
 
 function newBulkInsert(state: SessionState): BulkInsert {
-  const { runtime, knobs, ingestJobs } = state.engine;
+  const { runtime, knobs, ingestJobs, admission } = state.engine;
   return new BulkInsert({
     clock: runtime.clock,
     knobs,
+    isBusy: () => admission.isBusy(),
     begin: (table) => {
       state.ingestJob?.restart();
       return (state.ingestJob ??= ingestJobs.start(table, state.options.processId));
