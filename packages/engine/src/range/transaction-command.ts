@@ -10,9 +10,10 @@ import {
   type Intent,
   type TransactionId,
   type TransactionMeta,
+  type IntentWrite,
 } from "#storage/intent.ts";
 import type { IntentRun } from "#storage/intent-runs.ts";
-import type { Apply, IntentWrite, Store } from "#storage/store.ts";
+import type { Apply, Store } from "#storage/store.ts";
 import { appendWrites, transactionTagBytes, type KeyWrite } from "#storage/write-batch.ts";
 import { WriteRun } from "#storage/write-run.ts";
 import type { TransactionOutcome } from "./range-requests.ts";

@@ -10,6 +10,7 @@ import {
   readIntentHead,
   transactionOfRow,
   type Intent,
+  type IntentWrite,
   type TransactionId,
 } from "./intent.ts";
 import { IntentHulls } from "./intent-hulls.ts";
@@ -37,6 +38,13 @@ const rowBytesMax = 7_000;
 
 export function intentOf({ writes, timestamp, transaction }: IntentRun, index: number): Intent {
   return { key: writes.keyAt(index), value: writes.valueAt(index), timestamp, transaction };
+}
+
+export function intentWritesOf(run: IntentRun): readonly IntentWrite[] {
+  return Array.from({ length: run.writes.count }, (_, index) => {
+    const intent = intentOf(run, index);
+    return { key: intent.key, intent };
+  });
 }
 
 /** A row of the `run` table, under the run's last key: the head as in `lock`, the number of writes (varint), and these. */
@@ -77,6 +85,8 @@ export class IntentRuns {
   #changes = new OrderedMap<RunChange>();
   /** The run that was found last. Keys are mostly asked for in their order. */
   #recent: IntentRun | undefined;
+  /** No run reaches into these names, as the last search found; without an end, none lies behind them. */
+  #gap: { readonly start: string; readonly end: string | undefined } | undefined;
 
   /** `countMax`: intents in one run. */
   constructor(reader: OrderedReader, countMax: number) {
@@ -168,6 +178,7 @@ export class IntentRuns {
   /** The table has this row, which was not known. */
   load(row: Uint8Array): void {
     const { transaction, writes } = decodeIntentRun(row);
+    this.#gap = undefined;
     this.#hulls.enter(transaction.id, writes);
   }
 
@@ -197,6 +208,7 @@ export class IntentRuns {
   }
 
   #put(run: IntentRun, changes: RunChanges): void {
+    this.#gap = undefined;
     this.#change({ name: run.writes.last, run }, changes);
   }
 
@@ -209,6 +221,10 @@ export class IntentRuns {
   /** The run between whose first and last key this one lies. */
   #around(name: string): IntentRun | undefined {
     if (!this.#hulls.mayHave(name)) return undefined;
+    const gap = this.#gap;
+    if (gap !== undefined && name >= gap.start && (gap.end === undefined || name < gap.end)) {
+      return undefined;
+    }
     const run = this.#from(name, nameAfter(name), []);
     return run !== undefined && run.writes.first <= name ? run : undefined;
   }
@@ -228,13 +244,18 @@ export class IntentRuns {
     }
     if (found === undefined || found.writes.first > name) {
       const range = { start: bytesOf(name), end: found && bytesOf(found.writes.first) };
+      let gaveUpAt: string | undefined;
       this.#reader.scan("run", range, (key, row) => {
         const last = keyString(key);
-        if (this.#changes.has(last) || isAmong(passedOver, transactionOfRow(row)))
+        if (this.#changes.has(last) || isAmong(passedOver, transactionOfRow(row))) {
+          if (last >= end) gaveUpAt = last;
           return last < end;
+        }
         found = decodeIntentRun(row);
         return false;
       });
+      if (passedOver.length === 0)
+        this.#gap = { start: name, end: gaveUpAt ?? found?.writes.first };
     }
     this.#recent = found ?? recent;
     return found;

@@ -209,3 +209,11 @@ export function readIntentHead(reader: ByteReader): Pick<Intent, "timestamp" | "
   if (format !== formatVersion) throw new MalformedBytes(`intent of format ${format}`);
   return { timestamp: reader.timestamp(), transaction: readTransactionMeta(reader) };
 }
+
+/** A key's intent from now on; undefined removes it. */
+export interface IntentWrite {
+  readonly key: Uint8Array;
+  readonly intent: Intent | undefined;
+  /** The key's present intent, if the caller has just looked it up. */
+  readonly before?: Intent;
+}

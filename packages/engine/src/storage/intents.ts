@@ -10,10 +10,11 @@ import {
   type TransactionId,
 } from "./intent.ts";
 import { IntentHulls } from "./intent-hulls.ts";
-import { intentOf, IntentRuns } from "./intent-runs.ts";
+import { intentOf, IntentRuns, type IntentRun } from "./intent-runs.ts";
 import { MemoryWalk } from "./intent-walk.ts";
 import type { OrderedReader } from "./ordered-store.ts";
 import type { IntentChange } from "./overlay.ts";
+import type { WriteRun } from "./write-run.ts";
 
 /** What an intent costs in memory beside its bytes. */
 const overheadBytes = 300;
@@ -24,6 +25,8 @@ const sliceRows = 1_000;
 
 /** For fewer keys a look at what lies between them is not worth it. */
 const manyKeysMin = 16;
+/** So many intents of a run stay together. A chunk has few rows for each bucket of a key USING HASH. */
+const stretchCountMin = 8;
 
 export interface IntentLimits {
   /** Of those in memory. */
@@ -168,6 +171,30 @@ export class Intents {
     const names = { first: keyString(start), last: keyString(end) };
     if (names.first > names.last) return undefined;
     return this.within({ start, end: keyAfter(end) }, 1).length === 0 ? names : undefined;
+  }
+
+  /**
+   * Divides a new run where other intents lie between its keys, as between the rows of a chunk and its index entries.
+   * `isFree`: the stretch can be laid as a run. Lay each before asking for the next.
+   */
+  *stretchesOf(
+    whole: IntentRun,
+    countMin: number,
+  ): Generator<{ readonly run: IntentRun; readonly isFree: boolean }> {
+    const { timestamp, transaction } = whole;
+    const stretchMin = Math.min(countMin, stretchCountMin);
+    // Among scattered keys a search costs more than it saves, so each vain one is followed by more single intents.
+    let skipped = stretchMin;
+    for (let rest: WriteRun | undefined = whole.writes; rest !== undefined;) {
+      const [other] = this.within(rest.span, 1);
+      const freeCount: number = other === undefined ? rest.count : rest.from(keyString(other.key));
+      const isFree = other === undefined || freeCount >= stretchMin;
+      const count = isFree ? freeCount : Math.min(rest.count, skipped);
+      skipped = isFree ? stretchMin : 2 * skipped;
+      const writes = rest.slice(0, count);
+      if (writes !== undefined) yield { run: { timestamp, transaction, writes }, isFree };
+      rest = rest.slice(count);
+    }
   }
 
   /** `before` is what `at` says of the key, `change` what the overlay keeps of this, if anything. */

@@ -415,6 +415,8 @@ test("after a crash, replaying the log from the durable applied index gives back
       const disk = new SimDisk(clock.time, random);
       const log: Apply[] = [];
       const world = { clock, random, naive: new NaiveStore(), ts: 10, index: 0 };
+      // This log names the runs that go, so each life has to divide intents into the same ones.
+      const runWritesMin = 1 + random.integer(3);
       for (let life = 0; life < 4; life++) {
         const backend = new MemoryStore(clock, tables, {
           writeMs: () => random.between(0, 10),
@@ -425,7 +427,7 @@ test("after a crash, replaying the log from the durable applied index gives back
           flushIntervalMs: 5,
           flushRowsMax: 1 + random.integer(10),
           intentBytesMax: 1_000,
-          runWritesMin: 1 + random.integer(3),
+          runWritesMin,
         };
         const store = await clock.run(Store.open(runtime, disk.attach(), backend, options));
         const applied = store.appliedIndex(1);

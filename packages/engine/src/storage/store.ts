@@ -10,8 +10,8 @@ import { Changes } from "./changes.ts";
 import { DiskReserve, type HeldLog } from "./disk-reserve.ts";
 import { FlushedLayers } from "./flushed-layers.ts";
 import { readFlushedTimestamp } from "./flushed-timestamp.ts";
-import type { Intent, TransactionId } from "./intent.ts";
-import { intentOf, type IntentRun } from "./intent-runs.ts";
+import type { Intent, IntentWrite, TransactionId } from "./intent.ts";
+import { intentWritesOf, type IntentRun } from "./intent-runs.ts";
 import { Intents } from "./intents.ts";
 import type { StorageFormat } from "#base/storage-format.ts";
 import { Integrity } from "./integrity.ts";
@@ -62,14 +62,6 @@ export interface StoreOptions {
 export interface RangeStateWrite {
   readonly name: string;
   readonly value: Uint8Array | undefined;
-}
-
-/** A key's intent from now on; undefined removes it. */
-export interface IntentWrite {
-  readonly key: Uint8Array;
-  readonly intent: Intent | undefined;
-  /** The key's present intent, if the caller has just looked it up. */
-  readonly before?: Intent;
 }
 
 /** The changes made by applying one log entry. */
@@ -499,17 +491,11 @@ export class Store {
     record.appliedIndex = appliedIndex;
   }
 
-  #applyRun(layer: OverlayLayer, run: IntentRun): void {
-    const { span, count } = run.writes;
-    if (this.#intents.within(span, 1).length === 0) {
-      this.#intents.runs.add(run, layer);
-      return;
+  #applyRun(layer: OverlayLayer, whole: IntentRun): void {
+    for (const { run, isFree } of this.#intents.stretchesOf(whole, this.runWritesMin)) {
+      if (isFree) this.#intents.runs.add(run, layer);
+      else this.#applyIntents(layer, intentWritesOf(run));
     }
-    const writes = Array.from({ length: count }, (_, index): IntentWrite => {
-      const intent = intentOf(run, index);
-      return { key: intent.key, intent };
-    });
-    this.#applyIntents(layer, writes);
   }
 
   #applyIntents(layer: OverlayLayer, writes: readonly IntentWrite[]): void {

@@ -1,7 +1,10 @@
+import { assert } from "#base/assert.ts";
 import type { KnobValues } from "#base/knobs.ts";
+import type { NewWrite } from "#kv/api.ts";
 import type { Clock } from "#runtime/ports.ts";
 import { chunkWrites } from "./chunk-writes.ts";
 import { ChunkSize } from "./chunk-size.ts";
+import { HeldEntries } from "./held-entries.ts";
 import type { IngestJob } from "./ingest-jobs.ts";
 import type { StatementRun } from "./statement-run.ts";
 import {
@@ -57,6 +60,7 @@ export class BulkInsert {
   #job: IngestJob | undefined;
   #isStreaming = false;
   #givesWay = false;
+  #held: HeldEntries | undefined;
   /**
    * Rows in the order in which they were written. They are among the statement's writes, too, until the first chunk goes.
    */
@@ -123,8 +127,8 @@ export class BulkInsert {
     if (this.#isHeavy && this.#keptCount > 1) await this.makeRoom(run, writer);
     if (!this.#isStreaming) return;
     await this.#send(run, writer, 1);
-    await Promise.all(this.#underWay);
-    if (this.#failures.length > 0) throw this.#failures[0];
+    await this.#sendHeld(run);
+    await this.#allLaid();
   }
 
   get #chunkRows(): number {
@@ -144,21 +148,43 @@ export class BulkInsert {
   /** Chunk by chunk, until fewer rows than this are kept, and not too many bytes. */
   async #send(run: StatementRun, writer: TableWriter, rowsMin: number): Promise<void> {
     while (this.#keptCount >= rowsMin || this.#isHeavy) {
-      while (this.#underWay.size >= chunksUnderWayMax) await Promise.race(this.#underWay);
-      if (this.#failures.length > 0) throw this.#failures[0];
-      const chunk = this.#nextChunk();
-      const pause = run.pacer.pace();
-      if (pause !== undefined) await pause;
-      const laying = this.#lay(run, writer, chunk)
-        .catch((error: unknown) => {
-          this.#failures.push(error);
-        })
-        .finally(() => {
-          this.#underWay.delete(laying);
-        });
-      this.#underWay.add(laying);
-      if (this.#givesWay) await this.#restAfter(laying);
+      if (this.#held?.isFull === true) await this.#sendHeld(run);
+      await this.#start(run, () => this.#lay(run, writer, this.#nextChunk()));
     }
+  }
+
+  async #sendHeld(run: StatementRun): Promise<void> {
+    // Rows with the same key have the same entries, and a request has each key once.
+    await this.#allLaid();
+    const limits = () => {
+      this.#givesWay = this.#options.isBusy();
+      return { count: this.#chunkRows, bytes: this.#options.knobs.bulkBatchBytesMax };
+    };
+    for await (const writes of this.#held?.parts(limits) ?? []) {
+      await this.#start(run, () => layEntries(run, writes));
+    }
+  }
+
+  async #allLaid(): Promise<void> {
+    await Promise.all(this.#underWay);
+    if (this.#failures.length > 0) throw this.#failures[0];
+  }
+
+  /** Waits until one more chunk may be under way, and begins to lay it. */
+  async #start(run: StatementRun, lay: () => Promise<void>): Promise<void> {
+    while (this.#underWay.size >= chunksUnderWayMax) await Promise.race(this.#underWay);
+    if (this.#failures.length > 0) throw this.#failures[0];
+    const pause = run.pacer.pace();
+    if (pause !== undefined) await pause;
+    const laying = lay()
+      .catch((error: unknown) => {
+        this.#failures.push(error);
+      })
+      .finally(() => {
+        this.#underWay.delete(laying);
+      });
+    this.#underWay.add(laying);
+    if (this.#givesWay) await this.#restAfter(laying);
   }
 
   async #restAfter(laying: Promise<void>): Promise<void> {
@@ -199,7 +225,7 @@ export class BulkInsert {
   ): Promise<void> {
     const { clock } = this.#options;
     const startMs = clock.monotonicMs();
-    const { writes, duplicate } = chunkWrites(rows);
+    const { writes, duplicate } = chunkWrites((this.#held ??= new HeldEntries(run)).takeFrom(rows));
     if (duplicate !== undefined) throw writer.violationAt(duplicate, { rows, rowsBefore }, run);
     const written = await run.transaction.writeAhead(writes);
     if (written.kind === "keyExists") {
@@ -211,6 +237,11 @@ export class BulkInsert {
     const writeCount = rows.reduce((sum, row) => sum + storedCount(row), 0);
     run.memory.shrink(bytes + writeCount * writeOverheadBytes);
   }
+}
+
+async function layEntries(run: StatementRun, writes: readonly NewWrite[]): Promise<void> {
+  const written = await run.transaction.writeAhead(writes);
+  assert(written.kind !== "keyExists", "an entry that need not be unique is said to exist");
 }
 
 interface Chunk {

@@ -2,6 +2,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { defaultKnobValues, type KnobValues } from "#base/knobs.ts";
 import { SqlError } from "#base/errors.ts";
+import { wholeSpan } from "#base/keys.ts";
 import type { SimMetrics } from "#runtime/sim/sim-metrics.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
@@ -144,7 +145,18 @@ describe("a bulk insert", () => {
     const counts = () =>
       ["started", "completed", "failed"].map((name) => metrics.value(`ingest_jobs_${name}`));
     const isClean = () => time.runUntil(() => store.intentCount === 0, 10_000);
-    return { client, time, clock: runtime.clock, session, query, metrics, counts, knobs, isClean };
+    return {
+      client,
+      time,
+      clock: runtime.clock,
+      session,
+      query,
+      metrics,
+      counts,
+      knobs,
+      store,
+      isClean,
+    };
   };
 
   test("is one from the first row on that does not fit into a chunk, and is counted to the row", async () => {
@@ -259,6 +271,28 @@ describe("a bulk insert", () => {
     const besideFew = await requests(1, 100);
     expect(await requests(30_001, 4)).toBeGreaterThan(1.6 * besideFew);
     expect(await query("SELECT count(*), max(id) FROM t")).toContain("60000 | 60000");
+    expect(await isClean()).toBe(true);
+  });
+
+  test.each([
+    ["in runs, whatever their order", {}, 10],
+    ["in several pieces where memory is short", { queryMemoryBytesMax: 3_000_000 }, Infinity],
+  ])("lays the entries of its indexes %s", async (_, knobs, singlesMax) => {
+    const { query, store, isClean } = await open(6, { bulkChunkRowsMax: 128, ...knobs });
+    await query("CREATE TABLE s (id int PRIMARY KEY, u int UNIQUE, v int, w int[])");
+    await query("CREATE INDEX ON s (v); CREATE INDEX ON s USING gin (w)");
+    const rows = "SELECT g, g, g * 7919 % 1009, ARRAY[g % 7] FROM generate_series(1, 8192) g";
+    expect(await query(`INSERT INTO s ${rows}`)).toBe("INSERT 0 8192");
+    expect(store.intentCount).toBeGreaterThan(8_192);
+    expect(store.singleIntentsIn(wholeSpan, 10_000).length).toBeLessThan(singlesMax);
+    for (const [byIndex, byTable] of [
+      ["v >= 0", "v + 0 >= 0"],
+      ["v = 500", "v + 0 = 500"],
+      ["w @> '{3}'", "w[1] = 3"],
+    ]) {
+      const sum = (where = "") => query(`SELECT count(*), sum(id) FROM s WHERE ${where}`);
+      expect(await sum(byIndex)).toBe(await sum(byTable));
+    }
     expect(await isClean()).toBe(true);
   });
 
