@@ -55,33 +55,38 @@ async function makeRows(client: pg.Client, rows: number): Promise<void> {
   await client.query("ANALYZE grown");
 }
 
-async function measureLists({ client }: Session, size: number): Promise<readonly number[]> {
+async function measureLists({ client, calm }: Session, size: number): Promise<readonly number[]> {
   const tableRows = 20_000;
   await makeRows(client, tableRows);
+  await calm();
   const keys = Array.from({ length: size }, (_, at) => 1 + ((at * 7_919) % tableRows));
   const parameters = keys.map((_, at) => `$${at + 1}`).join();
   const byParameters = `SELECT count(note) FROM grown WHERE id IN (${parameters})`;
   const byConstants = `SELECT count(note) FROM grown WHERE id IN (${keys.join()})`;
   return [
-    await medianMs(5, () => client.query(byParameters, keys)),
-    await medianMs(5, () => client.query(byConstants)),
+    await medianMs(15, () => client.query(byParameters, keys)),
+    await medianMs(15, () => client.query(byConstants)),
   ];
 }
 
-async function measureAlternatives({ client }: Session, size: number): Promise<readonly number[]> {
+async function measureAlternatives(
+  { client, calm }: Session,
+  size: number,
+): Promise<readonly number[]> {
   await makeRows(client, size);
+  await calm();
   const texts = [
     `SELECT note FROM grown WHERE id = 5 OR id = ${size / 2}`,
     "SELECT note FROM grown WHERE id = 5 OR customer_id = 70",
   ];
   const tookMs: number[] = [];
-  for (const text of texts) tookMs.push(await medianMs(25, () => client.query(text)));
+  for (const text of texts) tookMs.push(await medianMs(2_000, () => client.query(text)));
   return tookMs;
 }
 
 /** Jobs go through a queue in order; then some more are taken, one at a time. */
-async function measureQueue({ client }: Session, size: number): Promise<readonly number[]> {
-  const takenRows = 40;
+async function measureQueue({ client, calm }: Session, size: number): Promise<readonly number[]> {
+  const takenRows = 300;
   await client.query("DROP TABLE IF EXISTS queue");
   await client.query("CREATE TABLE queue (id bigint PRIMARY KEY, job text)");
   const jobs = "SELECT g, 'job ' || g FROM generate_series($1::bigint, $2::bigint) g";
@@ -91,6 +96,7 @@ async function measureQueue({ client }: Session, size: number): Promise<readonly
     await client.query("DELETE FROM queue WHERE id BETWEEN $1 AND $2", span);
   }
   await client.query(`INSERT INTO queue ${jobs}`, [size + 1, size + takenRows]);
+  await calm();
   const take = async (): Promise<void> => {
     await client.query("BEGIN");
     const { rows } = await client.query<{ id: string }>(
@@ -100,13 +106,13 @@ async function measureQueue({ client }: Session, size: number): Promise<readonly
     await client.query("COMMIT");
   };
   const takeMs = await medianMs(takenRows, take);
-  const askMs = await medianMs(50, () =>
+  const askMs = await medianMs(1_000, () =>
     client.query("SELECT id FROM queue ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED"),
   );
   return [takeMs, askMs];
 }
 
-async function measureSchema({ client }: Session, size: number): Promise<readonly number[]> {
+async function measureSchema({ client, calm }: Session, size: number): Promise<readonly number[]> {
   await client.query("DROP SCHEMA IF EXISTS many CASCADE");
   await client.query("CREATE SCHEMA many");
   const create = (name: string): string =>
@@ -117,7 +123,8 @@ async function measureSchema({ client }: Session, size: number): Promise<readonl
     const texts = Array.from({ length }, (_, at) => create(`t${first + at}`));
     await client.query(texts.join("\n"));
   }
-  const some = 15;
+  await calm();
+  const some = 30;
   return [
     await medianMs(some, (time) => client.query(create(`one${time}`))),
     await medianMs(some, (time) =>
