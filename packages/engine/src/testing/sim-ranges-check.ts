@@ -87,9 +87,11 @@ export class SimRangesCheck {
         }
       }
       for (const { rangeId, descriptor } of running.stores.replicas) {
-        const [intent] =
-          descriptor === undefined ? [] : running.store.intentsIn(descriptor.span, 1);
-        if (intent !== undefined && containsKey(workloadSpan, intent.key)) {
+        // Intents of the system come before those of the workload.
+        const intents =
+          descriptor === undefined ? [] : running.store.intentsIn(descriptor.span, Infinity);
+        const intent = intents.find(({ key }) => containsKey(workloadSpan, key));
+        if (intent !== undefined) {
           return `node ${nodeId} holds an intent on ${decodeKey(intent.key)} in range ${rangeId}`;
         }
       }
