@@ -44,7 +44,7 @@ test("a job that nobody feels works nearly all of the time", () => {
 
 test("one that would make statements take four times as long works less", () => {
   const { share, slowdown } = run(3, 2);
-  expect(slowdown).toBeLessThan(2.1);
+  expect(slowdown).toBeLessThan(1.7);
   expect(share).toBeGreaterThan(0.08);
   expect(share).toBeLessThan(0.4);
 });

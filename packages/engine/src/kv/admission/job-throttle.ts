@@ -1,7 +1,7 @@
 /** Statements may take this many times as long beside jobs as without them. */
-const slowdownMax = 2;
+const slowdownMax = 1.5;
 /** Below this, jobs may work harder. */
-const slowdownMin = 1.6;
+const slowdownMin = 1.25;
 /** Weight of a statement in the mean: it follows the last fifty or so. */
 const weight = 0.02;
 /** After so long without a statement, nobody is there whom a job could disturb. */
@@ -36,7 +36,7 @@ export class JobThrottle {
   /** Nobody works before this time. */
   #quietEndMs = -Infinity;
   /** Rest for each millisecond of work. */
-  #rests = 0.25;
+  #rests = 1;
   /** More than one only where a job that does not rest disturbs nobody. */
   #tasks = 1;
 
