@@ -91,7 +91,8 @@ export interface LockedKeys {
   readonly skipped: ReadonlySet<number>;
   /**
    * Under `readCommitted`: a key was written after the statement's snapshot, so what the statement has read
-   * is out of date. Undo the statement, call `beginStatement`, and run it again; the locks stay.
+   * is out of date. Undo the statement, call `beginStatement`, and run it again; the locks stay, and no key makes
+   * the statement stale twice.
    */
   readonly isStale: boolean;
 }

@@ -454,6 +454,23 @@ describe("read committed", () => {
     await time.run(reader.commit());
   });
 
+  test("is stale only once by a key that it keeps, however often others change it", async () => {
+    const cluster = await threeRanges(43);
+    const { time } = cluster;
+    await time.run(put(cluster.kv(1), { a: "1" }));
+    const child = cluster.kv(1).begin(readCommitted);
+    const runBeside = async (change: string) => {
+      child.beginStatement();
+      await time.run(child.get(key("a")));
+      await time.runFor(300);
+      await time.run(put(cluster.kv(2), { a: change }));
+      return time.run(lock(child, "a", { strength: "keyShare" }));
+    };
+    expect((await runBeside("2")).isStale).toBe(true);
+    expect(await runBeside("3")).toMatchObject({ values: ["2"], isStale: false });
+    await time.run(child.commit());
+  });
+
   test("tells when a key that is locked is newer than what the statement has read", async () => {
     const cluster = await threeRanges(43);
     const { time } = cluster;

@@ -1,7 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { compareBytes, hex, keyAfter, keyString } from "#base/bytes.ts";
 import { isSqlError, SqlError } from "#base/errors.ts";
-import { zeroTimestamp, type Timestamp } from "#base/hlc.ts";
+import { isBefore, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { RangeId, Span } from "#base/ids.ts";
 import { tableIdOf, tableSpan } from "#base/keys.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
@@ -197,6 +197,12 @@ export class TransactionLocks {
   /** When the key was locked against changes; undefined if it was not. */
   lockedSince(key: Uint8Array): Timestamp | undefined {
     return this.#unchanged.get(keyString(key))?.since;
+  }
+
+  /** Whether the key has been locked against removal since then, or longer. */
+  isKeptAt(key: Uint8Array, timestamp: Timestamp): boolean {
+    const since = this.#kept.get(keyString(key))?.since;
+    return since !== undefined && !isBefore(timestamp, since);
   }
 
   /** What the commit must check, except for keys that it writes and checks anyway. */

@@ -1,7 +1,7 @@
 import { assert, unreachable } from "#base/assert.ts";
 import { compareBytes, hex, keyAfter } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
-import { maxTimestamp, type Timestamp } from "#base/hlc.ts";
+import { isBefore, maxTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { tableSpan } from "#base/keys.ts";
 import { containsKey, containsSpan } from "#range/range-descriptor.ts";
@@ -211,20 +211,24 @@ export class Transaction implements KvTransaction {
       const wanted = left.map((place) => keyAt(keys, place));
       const part = await locks.lockSome(wanted, options);
       const { seen, location } = part;
+      let found = part.values;
       if (seen !== undefined) {
         const taken = wanted.slice(0, part.values.length).filter((_, at) => !part.skipped.has(at));
         const onlyExistence = options.onlyExistence === true;
         if (this.#isolation !== "serializable" || onlyExistence) {
           locks.expect(taken, options.strength, seen.timestamp);
         }
-        if (!onlyExistence) {
+        if (!onlyExistence && this.#mayKeepSnapshot(taken, options, seen.writtenAt)) {
+          const older = (await snapshot.get(taken))[Symbol.iterator]();
+          found = found.map((_, at) => (part.skipped.has(at) ? undefined : older.next().value));
+        } else if (!onlyExistence) {
           if (!(await snapshot.see(location, seen))) return { values, skipped, isStale: true };
           // Another read has moved the snapshot past this time, so read again.
           if (snapshot.isPast(seen.timestamp)) continue;
           snapshot.trackKeys(taken);
         }
       }
-      for (const [at, value] of part.values.entries()) {
+      for (const [at, value] of found.entries()) {
         const place = left[at];
         assert(place !== undefined, "more keys were locked than asked for");
         if (part.skipped.has(at)) skipped.add(place);
@@ -234,6 +238,21 @@ export class Transaction implements KvTransaction {
     }
     this.#options.trace?.add("lock wait", startMs, keys.length);
     return { values, skipped, isStale: false };
+  }
+
+  /**
+   * A `keyShare` lock lets others change the rest of a row, so a statement that is run again could be stale for ever.
+   * Once the lock is older than the snapshot, the version at the snapshot has the key that is kept, and will do.
+   */
+  #mayKeepSnapshot(
+    keys: readonly Uint8Array[],
+    { strength }: LockOptions,
+    writtenAt: Timestamp,
+  ): boolean {
+    const { timestamp } = this.#snapshot;
+    if (this.#isolation !== "readCommitted" || strength !== "keyShare") return false;
+    if (timestamp === undefined || !isBefore(timestamp, writtenAt)) return false;
+    return keys.every((key) => this.#lockTable().isKeptAt(key, timestamp));
   }
 
   lockNow(key: Uint8Array, options: Omit<LockOptions, "timeoutMs">): LockedKeys | undefined {
