@@ -59,6 +59,28 @@ export const largeStatements: readonly LargeStatement[] = [
     "OR of 5,000 comparisons",
     () => `SELECT count(*) FROM points WHERE ${list(5_000, (at) => `id = ${at}`, " OR ")}`,
   ),
+  text(
+    "OR of 20,000 comparisons",
+    () => `SELECT count(*) FROM points WHERE ${list(20_000, (at) => `id = ${at}`, " OR ")}`,
+  ),
+  text(
+    "OR of 10,000 pairs",
+    () =>
+      `SELECT count(*) FROM points WHERE ${list(10_000, (at) => `(id = ${at} AND body = 'b${at}')`, " OR ")}`,
+  ),
+  text(
+    "IN of 10,000 pairs",
+    () =>
+      `SELECT count(*) FROM points WHERE (id, body) IN (${list(10_000, (at) => `(${at}, 'b${at}')`)})`,
+  ),
+  text(
+    "CASE of 10,000 branches",
+    () =>
+      `SELECT max(CASE ${list(10_000, (at) => `WHEN id = ${-at} THEN 'b${at}'`, " ")} END) FROM points`,
+  ),
+  text("UNION ALL of 1,000 queries", () =>
+    list(1_000, (at) => `SELECT id, body FROM points WHERE id = ${at}`, " UNION ALL "),
+  ),
   text("5,000 additions, one in the other", () => `SELECT ${list(5_000, () => "1", "+")}`),
   {
     name: "10,000 of them, too many, 32 times",

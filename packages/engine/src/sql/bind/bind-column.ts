@@ -208,6 +208,7 @@ function columnFromScope(
 
 function markReferences(context: BindContext, target: Scope, depth: number): void {
   if (depth === 0) return;
+  context.environment.kept?.noteTrace();
   target.isReferenced = true;
   for (let scope: Scope | undefined = context.scope; scope !== target; scope = scope?.parent) {
     if (scope !== undefined) scope.isPassed = true;

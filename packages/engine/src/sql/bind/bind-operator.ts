@@ -165,7 +165,8 @@ function bindIn(context: BindContext, node: A_Expr, symbol: string): Expression 
           position,
         });
       }
-      return bindRowComparison(context, symbol, leftRow, item.RowExpr, position);
+      const compare = () => bindRowComparison(context, symbol, leftRow, item.RowExpr, position);
+      return environment.kept?.bind(item, compare) ?? compare();
     });
     const [only] = comparisons;
     if (comparisons.length === 1 && only !== undefined) return only;

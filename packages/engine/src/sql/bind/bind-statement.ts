@@ -2,7 +2,7 @@ import { isSqlError, SqlError } from "#base/errors.ts";
 import { findKnob } from "#base/find-knob.ts";
 import type { Node } from "#sql/parse/ast.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
-import type { ParsedStatement } from "#sql/parse/parser.ts";
+import { isLongText, type ParsedStatement } from "#sql/parse/parser.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { allSteps, type Steps } from "#sql/types/steps.ts";
 import { formatType, hasLabels, isCatalogName } from "#sql/types/type.ts";
@@ -45,19 +45,23 @@ export function bindStatement(
   return allSteps(bindInSteps(statement, catalog, parameterTypeOids));
 }
 
-/** The same; lists of many thousands of values are bound in steps, all else in the last one. */
+/** Nodes of expressions that are bound in one go: a few milliseconds. */
+const nodesAtOnce = 2_048;
+
+/** The same; long lists of values and the expressions of long queries are bound in steps, all else in the last one. */
 export function* bindInSteps(
   statement: ParsedStatement,
   catalog: BindCatalog,
   parameterTypeOids: readonly number[],
 ): Steps<BoundStatement> {
+  const isLong = isLongText(statement.text) && isQueryNode(statement.node);
   const environment = new Environment({
     catalog,
     source: statement.source,
     parameterTypeOids,
     binders,
     statement: statement.node,
-    longWork: new LongWork(),
+    longWork: new LongWork({ nodes: isLong ? nodesAtOnce : undefined }),
   });
   try {
     return yield* environment.longWork.complete(() => bindWith(environment, statement));

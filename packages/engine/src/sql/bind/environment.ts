@@ -2,8 +2,10 @@ import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { Node, SelectStmt } from "#sql/parse/ast.ts";
 import type { SourceText } from "#sql/parse/source-text.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
+import { allSteps } from "#sql/types/steps.ts";
 import type { BindCatalog } from "./bind-catalog.ts";
 import type { CteFrame } from "./cte-frame.ts";
+import type { KeptExpressions } from "./kept-expressions.ts";
 import type { LockingClause } from "./locking.ts";
 import { ParameterTypes } from "./parameter-types.ts";
 import type { Expression } from "./expression.ts";
@@ -107,7 +109,7 @@ export class Environment {
     this.source = options.source;
     this.literals = options.literals ?? options.catalog.evalContext;
     this.parameters = new ParameterTypes(options.parameterTypeOids);
-    this.longWork = options.longWork ?? new LongWork(Infinity);
+    this.longWork = options.longWork ?? new LongWork({ steps: Infinity });
     this.#binders = options.binders;
     this.#statement = options.statement;
     this.notes = options.notes;
@@ -165,12 +167,24 @@ export class Environment {
     return { format, transactionTimestamp, catalog, isStored: true };
   }
 
+  /** Undefined for short statements, and for views: the tree of one stands in every place that names it. */
+  get kept(): KeptExpressions | undefined {
+    return this.reader === undefined ? this.longWork.expressions : undefined;
+  }
+
   bindExpression(context: BindContext, node: Node): Expression {
-    return this.#binders.expression(context, node);
+    const { kept } = this;
+    if (kept === undefined) return this.#binders.expression(context, node);
+    return kept.bind(node, () => this.#binders.expression(context, node));
   }
 
   bindQuery(select: SelectStmt, request: QueryRequest): QueryPlan {
-    return this.#binders.query(this, select, request);
+    const { kept } = this;
+    kept?.noteTrace();
+    if (kept === undefined || request.parent !== undefined || request.ctes !== undefined) {
+      return this.#binders.query(this, select, request);
+    }
+    return kept.bindClosed(select, () => this.#binders.query(this, select, request));
   }
 
   bindModification(node: Node, request: QueryRequest): Modification {
@@ -186,7 +200,11 @@ export class Environment {
   /** Whether some part of the statement may take the row of what goes by this name as one value. */
   readsWholeRow(alias: string): boolean {
     if (this.#statement === undefined) return false;
-    this.#wholeRowNames ??= wholeRowNames(this.#statement);
+    const statement = this.#statement;
+    this.#wholeRowNames ??=
+      this.kept !== undefined
+        ? this.longWork.resultOf("whole rows", () => wholeRowNames(statement))
+        : allSteps(wholeRowNames(statement));
     return this.#wholeRowNames.has(alias);
   }
 

@@ -128,11 +128,13 @@ export function childrenOf(expression: Expression): readonly Expression[] {
       return [expression.arg];
     case "distinct":
       return [expression.left, expression.right];
-    case "case":
-      return [
-        ...expression.branches.flatMap((branch) => [branch.when, branch.then]),
-        expression.otherwise,
-      ];
+    case "case": {
+      // Programs write thousands of branches, and flatMap takes ten times as long for them.
+      const children: Expression[] = [];
+      for (const { when, then } of expression.branches) children.push(when, then);
+      children.push(expression.otherwise);
+      return children;
+    }
     case "in":
       return [expression.arg, ...expression.items];
     case "arrayComparison":

@@ -1,4 +1,5 @@
 import type { Steps } from "#sql/types/steps.ts";
+import { KeptExpressions } from "./kept-expressions.ts";
 
 /** Steps that a statement may take before others have their turn: some milliseconds. */
 const stepsAtOnce = 4;
@@ -15,16 +16,24 @@ class UnfinishedWork {
 /**
  * Work on a statement that may take long, such as binding the values of a list of a million. Binding is one
  * recursion, which cannot stop and go on; so it ends where such work is not done yet, and begins anew when it
- * is, and finds the result here. What lies around long lists is short, and binds to the same again.
+ * is, and finds the result here. It ends as well after many expressions, and finds those again. The rest is short, and
+ * binds to the same again.
  */
 export class LongWork {
+  /** Undefined: the statement has few. */
+  readonly expressions: KeptExpressions | undefined;
   readonly #results = new Map<string, { readonly result: unknown }>();
   readonly #stepsAtOnce: number;
   #stepsLeft: number;
 
-  constructor(atOnce = stepsAtOnce) {
-    this.#stepsAtOnce = atOnce;
-    this.#stepsLeft = atOnce;
+  constructor({
+    steps = stepsAtOnce,
+    nodes,
+  }: { readonly steps?: number; readonly nodes?: number | undefined } = {}) {
+    this.#stepsAtOnce = steps;
+    this.#stepsLeft = steps;
+    this.expressions =
+      nodes === undefined ? undefined : new KeptExpressions(nodes, () => endAttempt(oneStep()));
   }
 
   /** The result of the steps; `name` tells them from all others of the statement. */
@@ -33,14 +42,12 @@ export class LongWork {
     if (known !== undefined) return known.result as Result;
     const steps = start();
     for (; this.#stepsLeft > 0; this.#stepsLeft--) {
-      const step = steps.next();
+      const step = this.#next(steps);
       if (step.done !== true) continue;
       this.#results.set(name, { result: step.value });
       return step.value;
     }
-    // Not an Error: nothing went wrong.
-    // oxlint-disable-next-line typescript/only-throw-error
-    throw new UnfinishedWork(this.#finish(name, steps));
+    return endAttempt(this.#finish(name, steps));
   }
 
   /** Does what needs such results as often as it takes for all of them to be there. */
@@ -48,6 +55,7 @@ export class LongWork {
     let rest: Steps<void> | undefined;
     for (;;) {
       try {
+        this.expressions?.beginAttempt();
         if (rest === undefined) return work();
         yield* rest;
         rest = undefined;
@@ -61,7 +69,22 @@ export class LongWork {
   }
 
   *#finish(name: string, steps: Steps<unknown>): Steps<void> {
-    const result = yield* steps;
-    this.#results.set(name, { result });
+    let step = this.#next(steps);
+    for (; step.done !== true; step = this.#next(steps)) yield;
+    this.#results.set(name, { result: step.value });
   }
+
+  #next<Result>(steps: Steps<Result>): ReturnType<Steps<Result>["next"]> {
+    return this.expressions?.without(() => steps.next()) ?? steps.next();
+  }
+}
+
+function endAttempt(rest: Steps<void>): never {
+  // Not an Error: nothing went wrong.
+  // oxlint-disable-next-line typescript/only-throw-error
+  throw new UnfinishedWork(rest);
+}
+
+function* oneStep(): Steps<void> {
+  yield;
 }

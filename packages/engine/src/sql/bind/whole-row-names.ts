@@ -1,13 +1,18 @@
 import type { ColumnRef, Node } from "#sql/parse/ast.ts";
+import type { Steps } from "#sql/types/steps.ts";
+
+/** Parts of the tree that are looked at in one go. */
+const stepParts = 8_192;
 
 /** Names that may stand for a whole row: `t` by itself, and `t.*` anywhere but as an item of a SELECT list. */
-export function wholeRowNames(statement: Node): ReadonlySet<string> {
+export function* wholeRowNames(statement: Node): Steps<ReadonlySet<string>> {
   const names = new Set<string>();
   // Long chains of operators nest too deep for a recursion.
   const ahead: { readonly value: unknown; readonly isTarget: boolean }[] = [
     { value: statement, isTarget: false },
   ];
-  for (let next = ahead.pop(); next !== undefined; next = ahead.pop()) {
+  for (let count = 1, next = ahead.pop(); next !== undefined; next = ahead.pop()) {
+    if (count++ % stepParts === 0) yield;
     const { value, isTarget } = next;
     if (typeof value !== "object" || value === null) continue;
     if (Array.isArray(value)) {

@@ -40,6 +40,7 @@ import {
   VirtualScanOperator,
 } from "./row-operators.ts";
 import type { SetItem } from "./row-operators.ts";
+import { rowWorkOf } from "./row-work.ts";
 import { ScanOperator } from "./scan-operator.ts";
 import type { ScanLock } from "./scan-operator.ts";
 import { DistinctOnOperator, DistinctOperator, SetOperator } from "./set-operators.ts";
@@ -92,7 +93,7 @@ export class PlanCompiler implements ExpressionCompiler {
   readonly expression = (expression: Expression): Compiled => {
     const before = this.#suspensionCount;
     const evaluate = compileExpression(expression, this);
-    return { evaluate, suspends: this.#suspensionCount > before };
+    return { evaluate, suspends: this.#suspensionCount > before, rowWork: rowWorkOf(expression) };
   };
 
   maker(expressions: readonly Expression[]): RowMaker {

@@ -2,6 +2,7 @@ import type { Eventual } from "#base/and-then.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { evaluate } from "./frame.ts";
 import type { Evaluator, Frame } from "./frame.ts";
+import { isHeavy } from "./row-work.ts";
 
 /** Rows between two operators: never empty, and never changed once handed on. */
 export type Batch = readonly Row[];
@@ -26,6 +27,8 @@ export type RunSingle = (frame: Frame) => Eventual<readonly Row[]>;
 export interface Compiled {
   readonly evaluate: Evaluator;
   readonly suspends: boolean;
+  /** See `rowWorkOf`. */
+  readonly rowWork: number;
 }
 
 export function evaluateOne(expression: Compiled, row: Row, frame: Frame): Datum | Promise<Datum> {
@@ -40,7 +43,7 @@ export function filterBatch(
   batch: Batch,
   frame: Frame,
 ): Eventual<readonly Row[]> {
-  if (condition.suspends) return filterWaiting(condition, batch, frame);
+  if (condition.suspends || isHeavy(condition)) return filterWaiting(condition, batch, frame);
   const test = condition.evaluate;
   return batch.filter((row) => test(row, frame) === true);
 }
@@ -53,6 +56,7 @@ async function filterWaiting(
   const kept: Row[] = [];
   for (const row of batch) {
     if ((await evaluate(condition.evaluate, row, frame)) === true) kept.push(row);
+    if (isHeavy(condition)) await frame.run.pacer.pace();
   }
   return kept;
 }
@@ -61,8 +65,10 @@ async function filterWaiting(
 export class RowMaker {
   readonly #evaluators: readonly Evaluator[];
   readonly suspends: boolean;
+  readonly rowWork: number;
 
   constructor(expressions: readonly Compiled[]) {
+    this.rowWork = expressions.reduce((sum, { rowWork }) => sum + rowWork, 0);
     this.#evaluators = expressions.map((expression) => expression.evaluate);
     this.suspends = expressions.some((expression) => expression.suspends);
   }
@@ -99,13 +105,16 @@ export class RowMaker {
   }
 
   makeBatch(batch: Batch, frame: Frame): Eventual<Datum[][]> {
-    if (this.suspends) return this.#makeBatchWaiting(batch, frame);
+    if (this.suspends || isHeavy(this)) return this.#makeBatchWaiting(batch, frame);
     return batch.map((row) => this.makeSync(row, frame));
   }
 
   async #makeBatchWaiting(batch: Batch, frame: Frame): Promise<Datum[][]> {
     const made: Datum[][] = [];
-    for (const row of batch) made.push(await this.make(row, frame));
+    for (const row of batch) {
+      made.push(await this.make(row, frame));
+      if (isHeavy(this)) await frame.run.pacer.pace();
+    }
     return made;
   }
 

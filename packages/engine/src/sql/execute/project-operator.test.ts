@@ -18,7 +18,7 @@ async function stretches(width: number, rowCount: number): Promise<readonly numb
     seen.push(computed);
     computed = 0;
   };
-  const value = { evaluate: (row: Row) => row[0] ?? null, suspends: false };
+  const value = { evaluate: (row: Row) => row[0] ?? null, suspends: false, rowWork: 1 };
   const expressions = new RowMaker(
     Array.from({ length: width }, (_, at) =>
       at > 0 ? value : { ...value, evaluate: (row: Row) => (computed++, row[0] ?? null) },

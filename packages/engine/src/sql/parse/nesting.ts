@@ -1,3 +1,4 @@
+import { SqlError } from "#base/errors.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { tooDeep } from "./grammar.ts";
 import { LexemeReader } from "./lexeme-reader.ts";
@@ -10,6 +11,12 @@ const deepTextMin = 8_192;
  * comes after the parser ends earlier, and without harm.
  */
 const nestingMax = 6_000;
+
+/**
+ * Words, values and signs of a statement, without its long lists of values. Each pass of the optimiser goes over all
+ * of them in one go, and with more it would cost the node its leases.
+ */
+const lexemesMax = 1_000_000;
 
 /** A function's brackets need more of the stack than an operator does, and a query's more again. */
 const bracketWeight = 1;
@@ -50,7 +57,8 @@ interface Level {
 
 /**
  * Refuses a text whose tree would be too deep for the parser, which cannot defend itself. Brackets count, and so
- * do chains without any: `1+1+1` is (1+1)+1. AND and OR make one level of any number. Errors: 54001.
+ * do chains without any: `1+1+1` is (1+1)+1. AND and OR make one level of any number. Errors: 54001, and 54000
+ * for a statement that is too wide.
  */
 export function* requireShallow(text: string): Steps<void> {
   if (text.length < deepTextMin) return;
@@ -68,6 +76,7 @@ export function* requireShallow(text: string): Steps<void> {
   let isAfterWord = false;
   for (let count = 1; reader.next(); count++) {
     if (count % stepLexemes === 0) yield;
+    if (count > lexemesMax) throw tooWide();
     const wasAfterWord = isAfterWord;
     isAfterWord = reader.kind === "word";
     if (reader.kind === "operator") {
@@ -96,6 +105,12 @@ export function* requireShallow(text: string): Steps<void> {
     }
     if (level.base + level.chain + level.joins > nestingMax) throw tooDeep();
   }
+}
+
+function tooWide(): SqlError {
+  return new SqlError("program_limit_exceeded", `statement has more than ${lexemesMax} tokens`, {
+    hint: "Values in IN, VALUES or an array do not count. Use one of these, or several statements.",
+  });
 }
 
 /** Read in one go: a millisecond or less. */

@@ -2,7 +2,7 @@ import type { Node, ParseResult } from "libpg-query";
 import { SqlError } from "#base/errors.ts";
 import type { SqlCondition } from "#base/errors.ts";
 import { allSteps, type Steps } from "#sql/types/steps.ts";
-import { loadGrammar, tooDeep, treeSteps } from "./grammar.ts";
+import { loadGrammar, tooDeep } from "./grammar.ts";
 import { SourceText } from "./source-text.ts";
 import { cutKeyClauses, type KeyClause } from "./key-clause.ts";
 import type { JobStatement } from "./job-statement.ts";
@@ -19,6 +19,7 @@ import {
   type SystemTimeClause,
 } from "./system-time.ts";
 import { tokensBeyondGrammar } from "./tokens.ts";
+import { treeInParts } from "./tree-in-parts.ts";
 
 /** One statement of a query text: its tree, and where in the text it stands. */
 export interface ParsedStatement {
@@ -163,7 +164,7 @@ function atSystemTime(
 }
 
 function* parseText(text: string, source: SourceText): Steps<ParseResult> {
-  const { tree, error } = yield* treeSteps(text);
+  const { tree, error } = yield* treeInParts(text);
   if (error === undefined) return tree;
   const { message, position } = error;
   if (message.startsWith("memory exhausted")) throw tooDeep();

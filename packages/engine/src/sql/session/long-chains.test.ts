@@ -53,3 +53,44 @@ test.each([
 ])("%s may be thousands long", async (_, text, rows) => {
   expect(await answer(text)).toEqual(rows);
 });
+
+const chain = (count: number, term: (at: number) => string, link: string): string =>
+  Array.from({ length: count }, (_, at) => term(at)).join(` ${link} `);
+
+/** Each is bound in several attempts, and something of it must be noted in every one. */
+test.each([
+  [
+    "aggregates among the terms",
+    `SELECT ${chain(3_000, (at) => (at % 500 === 0 ? `sum(id + ${at}) < 0` : `${at} < 0`), "OR")} OR sum(n) = 10 FROM t`,
+    [["t"]],
+  ],
+  [
+    "a column of the outer query as the first term",
+    `SELECT id FROM t, LATERAL (SELECT 1 WHERE t.n = 10 OR ${chain(3_000, (at) => `${at} < 0`, "OR")}) l`,
+    [["1"]],
+  ],
+  [
+    "subqueries of a WITH query",
+    `WITH w AS (SELECT id FROM t) SELECT id FROM t WHERE ${chain(600, (at) => `id = (SELECT max(id) + ${at} FROM w)`, "OR")}`,
+    [["2"]],
+  ],
+  [
+    "pairs in IN",
+    `SELECT id FROM t WHERE (id, s) IN (${chain(3_000, (at) => `(${at}, 'y')`, ",")})`,
+    [["2"]],
+  ],
+  [
+    "branches of CASE in an aggregate",
+    `SELECT sum(CASE ${chain(3_000, (at) => `WHEN id = ${2_999 - at} THEN ${at}`, "")} END) FROM t`,
+    [["5995"]],
+  ],
+  [
+    "queries of a UNION",
+    `SELECT sum(n) FROM (${chain(900, (at) => `SELECT n + ${at} AS n FROM t WHERE id = 1`, "UNION ALL")}) u`,
+    [["413550"]],
+  ],
+  ["a wrong last term", `SELECT 1 FROM t WHERE ${"id = 1 OR ".repeat(3_000)} nobody`, "42703"],
+  ["more tokens than are allowed", `SELECT 1 WHERE ${"1 = 1 OR ".repeat(250_000)} true`, "54000"],
+])("a long statement with %s", async (_, text, rows) => {
+  expect(await answer(text)).toEqual(rows);
+});

@@ -103,7 +103,7 @@ function needOfSelect(select: object): StatementNeed {
     // A loop over keys, and none of a list: this passes over every node of statements that have tens of thousands.
     for (const tag in value) {
       const inner = (value as Readonly<Record<string, unknown>>)[tag];
-      if (typeof inner !== "object" || inner === null || tag === "A_Const") continue;
+      if (typeof inner !== "object" || inner === null || leaves.has(tag)) continue;
       if (changing.has(tag)) writes = true;
       else if (tag === "RangeVar") readsData ||= !isCatalogTable(inner);
       else if (tag === "RangeFunction") readsData = true;
@@ -113,6 +113,8 @@ function needOfSelect(select: object): StatementNeed {
   if (writes) return write;
   return readsData ? read : readAhead;
 }
+
+const leaves: ReadonlySet<string> = new Set(["A_Const", "ColumnRef", "name"]);
 
 const changing: ReadonlySet<string> = new Set([
   "InsertStmt",

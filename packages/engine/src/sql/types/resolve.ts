@@ -445,10 +445,9 @@ export function resolveOperator(
   position?: number,
 ): ResolvedCall<ScalarFunction> {
   const given = left === undefined ? [right] : [left, right];
-  const overloads = registry
-    .operators(symbol)
-    .filter((overload) => overload.argTypes.length === given.length);
-  const chosen = findExactOperator(overloads, given) ?? choose(overloads, given);
+  const overloads = registry.operators(symbol);
+  const fits = (overload: ScalarFunction): boolean => overload.argTypes.length === given.length;
+  const chosen = findExactOperator(overloads, given) ?? choose(overloads.filter(fits), given);
   if (chosen === "none" || chosen === "many") {
     const shown =
       left === undefined
@@ -502,9 +501,8 @@ function findExactOperator(
     if (left === oids.unknown && right !== oids.unknown) wanted = [right, right];
     else if (right === oids.unknown && left !== oids.unknown) wanted = [left, left];
   }
-  return overloads.find((overload) =>
-    overload.argTypes.every((oid, index) => oid === wanted[index]),
-  );
+  const [first, second] = wanted;
+  return overloads.find(({ argTypes }) => argTypes[0] === first && argTypes[1] === second);
 }
 
 /**

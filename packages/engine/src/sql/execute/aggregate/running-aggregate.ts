@@ -4,6 +4,7 @@ import type { Frame } from "#sql/execute/frame.ts";
 import { KeptBytes } from "#sql/execute/kept-bytes.ts";
 import { rowBytes } from "#sql/execute/memory-account.ts";
 import { evaluateOne, type Batch } from "#sql/execute/operator.ts";
+import { isHeavy } from "#sql/execute/row-work.ts";
 import { rowOrder } from "#sql/execute/row-order.ts";
 import { RowSorter } from "#sql/execute/row-sorter.ts";
 import type { CompiledAggregate } from "./compiled-aggregate.ts";
@@ -57,7 +58,7 @@ export class RunningAggregate {
     const { args, filter } = this.#aggregate;
     const states = this.#states;
     const suspends = args.suspends || filter?.suspends === true;
-    if (states === undefined || this.#distinct !== undefined || suspends) {
+    if (states === undefined || this.#distinct !== undefined || suspends || this.#isHeavy) {
       return this.#addEntries(rows, groups);
     }
     const frame = this.#frame;
@@ -91,6 +92,11 @@ export class RunningAggregate {
     await this.#sorter?.close();
   }
 
+  get #isHeavy(): boolean {
+    const { args, filter } = this.#aggregate;
+    return isHeavy({ rowWork: args.rowWork + (filter?.rowWork ?? 0) });
+  }
+
   #accumulate(states: GroupStates, group: number, args: Row): void {
     if (this.#aggregate.call.fn.keepsArguments) this.#memory.grow(rowBytes(args));
     states.add(group, args, this.#frame.run.context);
@@ -104,6 +110,7 @@ export class RunningAggregate {
       const group = groups[at] ?? -1;
       const row = rows[at] ?? [];
       if (group < 0) continue;
+      if (this.#isHeavy) await frame.run.pacer.pace();
       if (filter !== undefined && (await evaluateOne(filter, row, frame)) !== true) continue;
       const values = args.suspends ? await args.make(row, frame) : args.makeSync(row, frame);
       if (call.fn.strict && values.includes(null)) continue;

@@ -5,6 +5,7 @@ import type { Frame } from "#sql/execute/frame.ts";
 import { rowBytes } from "#sql/execute/memory-account.ts";
 import type { Compiled } from "#sql/execute/operator.ts";
 import { RowMaker } from "#sql/execute/operator.ts";
+import { isHeavy } from "#sql/execute/row-work.ts";
 import { datumOf, type NumberColumn } from "./column.ts";
 import {
   compileColumnFilter,
@@ -34,7 +35,7 @@ export function compileColumnAggregate(
   if (call.distinct || call.orderBy.length > 0 || call.fn.orderedSet !== undefined)
     return undefined;
   const args = new RowMaker(call.args.map(compile));
-  if (args.suspends) return undefined;
+  if (args.suspends || isHeavy(args)) return undefined;
   const filter = call.filter && compileColumnFilter(call.filter, compile);
   if (call.filter !== undefined && filter === undefined) return undefined;
   const [only] = call.args;

@@ -4,6 +4,7 @@ import { oids } from "#sql/types/builtin-types.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { Evaluator, Frame } from "#sql/execute/frame.ts";
 import type { Compiled } from "#sql/execute/operator.ts";
+import { isHeavy, rowWorkOf } from "#sql/execute/row-work.ts";
 import { datumAt, type NumberColumn } from "./column.ts";
 import type { Selection } from "./selection.ts";
 import type { ColumnBlock } from "./table-columns.ts";
@@ -11,12 +12,13 @@ import type { ColumnBlock } from "./table-columns.ts";
 /** Leaves those rows of the block in the selection for which a condition is true. */
 export type ColumnFilter = (block: ColumnBlock, selection: Selection, frame: Frame) => void;
 
-/** Undefined: the condition has to wait for something, such as a subquery. */
+/** Undefined: the condition has to wait for something, such as a subquery, or is too long for a block of rows in one go. */
 export function compileColumnFilter(
   condition: Expression,
   compile: (expression: Expression) => Compiled,
 ): ColumnFilter | undefined {
   const filters: ColumnFilter[] = [];
+  if (isHeavy({ rowWork: rowWorkOf(condition) })) return undefined;
   for (const part of condition.kind === "and" ? condition.args : [condition]) {
     const { evaluate, suspends } = compile(part);
     if (suspends) return undefined;

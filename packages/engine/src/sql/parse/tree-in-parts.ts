@@ -1,0 +1,175 @@
+import type { Node, ParseResult } from "libpg-query";
+import type { Steps } from "#sql/types/steps.ts";
+import { parseTree, treeSteps, type GrammarResult } from "./grammar.ts";
+import { findStretches, type Link, type Stretch } from "./chain-stretches.ts";
+
+/** The grammar takes a few milliseconds for so many characters. */
+const stretchLengthMin = 4_096;
+
+/** How the terms of a chain become a statement of their own, and what takes their place in the rest of the text. */
+const forms: Readonly<Record<Link, { head: string; tail: string; standIn: string }>> = {
+  or: { head: "SELECT 1 OR ", tail: "", standIn: " $1" },
+  and: { head: "SELECT 1 AND ", tail: "", standIn: " $1" },
+  when: { head: "SELECT CASE WHEN ", tail: "\nEND", standIn: " $1 THEN 1" },
+  ",": { head: "SELECT 1 IN (", tail: "\n)", standIn: " $1" },
+};
+
+/** The fields of a tree that hold places in the text, in bytes; -1 is no place. */
+const placeFields: ReadonlySet<string> = new Set([
+  "location",
+  "name_location",
+  "list_start",
+  "list_end",
+  "rexpr_list_start",
+  "rexpr_list_end",
+]);
+
+interface Terms {
+  readonly link: Link;
+  readonly nodes: readonly Node[];
+}
+
+/**
+ * The same as `treeSteps`, error or tree. The grammar works in one go, at five microseconds for each term of a chain,
+ * so it gets the stretches of long chains one by one, and then the text with blanks in their place.
+ */
+export function* treeInParts(text: string, lengthMin = stretchLengthMin): Steps<GrammarResult> {
+  if (text.length < 2 * lengthMin) return yield* treeSteps(text);
+  const termsByPlace = new Map<number, Terms>();
+  const rest: string[] = [];
+  /** Characters that the rest has more than the text, in front of each stand-in's end. */
+  const surpluses: { readonly restEnd: number; readonly characters: number }[] = [];
+  let [copied, bytes, characters] = [0, 0, 0];
+  for (const stretch of yield* findStretches(text, lengthMin)) {
+    const between = text.slice(copied, stretch.start);
+    const own = text.slice(stretch.start, stretch.end);
+    const startByte = bytes + Buffer.byteLength(between);
+    const { link } = stretch;
+    const nodes =
+      own.length < forms[link].standIn.length + 1 ? undefined : termsOf(text, stretch, startByte);
+    yield;
+    // What is wrong with these terms, the grammar will say in their place.
+    if (nodes === undefined) continue;
+    const ownBytes = Buffer.byteLength(own);
+    rest.push(between, forms[link].standIn.padEnd(ownBytes));
+    termsByPlace.set(startByte + 1, { link, nodes });
+    [copied, bytes] = [stretch.end, startByte + ownBytes];
+    characters += characterCount(between) + ownBytes;
+    surpluses.push({ restEnd: characters, characters: ownBytes - characterCount(own) });
+  }
+  if (termsByPlace.size === 0) return yield* treeSteps(text);
+  const result = yield* treeSteps([...rest, text.slice(copied)].join(""));
+  if (result.error === undefined) {
+    yield;
+    return (yield* graft(result.tree, termsByPlace)) ? result : yield* treeSteps(text);
+  }
+  const { message, position } = result.error;
+  if (position === undefined) return result;
+  // The error may be a stand-in's.
+  if (message.includes('"$1"')) return yield* treeSteps(text);
+  const before = surpluses.filter(({ restEnd }) => restEnd < position);
+  const surplus = before.reduce((sum, each) => sum + each.characters, 0);
+  return { error: { message, position: position - surplus } };
+}
+
+function characterCount(text: string): number {
+  return text.length - (text.match(/[\ud800-\udbff]/g)?.length ?? 0);
+}
+
+/** With their places in the whole text. Undefined unless the stretch is terms of its chain and nothing else. */
+function termsOf(text: string, stretch: Stretch, startByte: number): readonly Node[] | undefined {
+  const { link, start, end } = stretch;
+  const { head, tail } = forms[link];
+  const value = onlyValueOf(parseTree(head + text.slice(start, end) + tail).tree);
+  const nodes = value && chainOf(value, link);
+  if (nodes === undefined) return undefined;
+  const terms = link === "or" || link === "and" ? nodes.slice(1) : nodes;
+  shiftPlaces(terms, startByte - head.length);
+  return terms;
+}
+
+/** The expression of `SELECT expression`. */
+function onlyValueOf(tree: ParseResult | undefined): Node | undefined {
+  const [first, second] = tree?.stmts ?? [];
+  if (first?.stmt === undefined || second !== undefined || !("SelectStmt" in first.stmt)) {
+    return undefined;
+  }
+  const { targetList = [], limitOption: _, op: __, ...clauses } = first.stmt.SelectStmt;
+  const [target] = targetList;
+  if (target === undefined || targetList.length > 1 || Object.keys(clauses).length > 0) {
+    return undefined;
+  }
+  return "ResTarget" in target && target.ResTarget.name === undefined
+    ? target.ResTarget.val
+    : undefined;
+}
+
+/** The terms of a node, if it is a chain of that link. */
+function chainOf(node: Node, link: Link): Node[] | undefined {
+  if ("BoolExpr" in node) {
+    const { boolop, args } = node.BoolExpr;
+    return boolop === `${link.toUpperCase()}_EXPR` ? args : undefined;
+  }
+  if ("CaseExpr" in node) return link === "when" ? node.CaseExpr.args : undefined;
+  if (link !== ",") return undefined;
+  if ("A_ArrayExpr" in node) return node.A_ArrayExpr.elements;
+  const list = "A_Expr" in node && node.A_Expr.kind === "AEXPR_IN" ? node.A_Expr.rexpr : undefined;
+  return list !== undefined && "List" in list ? list.List.items : undefined;
+}
+
+function shiftPlaces(nodes: readonly Node[], bytes: number): void {
+  const ahead: unknown[] = [...nodes];
+  while (ahead.length > 0) {
+    const fields = ahead.pop() as Record<string, unknown>;
+    for (const name in fields) {
+      const value = fields[name];
+      if (typeof value === "object") ahead.push(value);
+      else if (typeof value === "number" && value >= 0 && placeFields.has(name)) {
+        fields[name] = value + bytes;
+      }
+    }
+  }
+}
+
+const links: readonly Link[] = ["or", "and", "when", ","];
+
+/** Puts the terms where their stand-ins are. False if one of those is no term of such a chain. */
+function* graft(tree: ParseResult, termsByPlace: ReadonlyMap<number, Terms>): Steps<boolean> {
+  const chains: { readonly link: Link; readonly nodes: Node[] }[] = [];
+  // Long chains of operators nest too deep for a recursion.
+  const ahead: unknown[] = [tree.stmts];
+  for (let count = 1; ahead.length > 0; count++) {
+    if (count % 4_096 === 0) yield;
+    const value = ahead.pop();
+    if (typeof value !== "object" || value === null) continue;
+    for (const link of links) {
+      const nodes = chainOf(value as Node, link);
+      if (nodes !== undefined) chains.push({ link, nodes });
+    }
+    for (const inner of Object.values(value) as readonly unknown[]) ahead.push(inner);
+  }
+  let found = 0;
+  for (const { link, nodes } of chains) {
+    for (const node of nodes.splice(0)) {
+      const terms = termsByPlace.get(standInPlace(node));
+      if (terms?.link !== link) {
+        nodes.push(node);
+        continue;
+      }
+      found++;
+      // The keyword of the first stands in front of the stretch.
+      const [first] = terms.nodes;
+      if (first !== undefined && "CaseWhen" in first && "CaseWhen" in node) {
+        Object.assign(first.CaseWhen, { location: node.CaseWhen.location });
+      }
+      nodes.push(...terms.nodes);
+    }
+  }
+  return found === termsByPlace.size;
+}
+
+/** -1 for what cannot be one. */
+function standInPlace(node: Node): number {
+  const inner = "CaseWhen" in node ? node.CaseWhen.expr : node;
+  return inner !== undefined && "ParamRef" in inner ? (inner.ParamRef.location ?? -1) : -1;
+}
