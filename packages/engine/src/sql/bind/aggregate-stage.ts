@@ -1,5 +1,5 @@
 import { SqlError } from "#base/errors.ts";
-import { deparse, deparseAggregate } from "./deparse.ts";
+import { deparse, aggregateLabel } from "./deparse.ts";
 import type { AggregateCall, ColumnSlot, Expression } from "./expression.ts";
 import { mapChildren, mapColumns, mapSubquery, sameExpression } from "./expression-walk.ts";
 import type { GroupBy } from "./group-by.ts";
@@ -131,7 +131,7 @@ export class AggregateStage {
       return {
         ...column,
         slot: this.#groupCount + place,
-        name: deparseAggregate(pending.call.fn.name, pending.call),
+        name: aggregateLabel(pending.call.fn.name, pending.call),
       };
     }
     if (pending.kind === "grouping") {

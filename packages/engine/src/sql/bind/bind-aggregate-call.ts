@@ -8,7 +8,7 @@ import { bindCondition } from "./expression-binding.ts";
 import { prepareArguments, resultOf } from "./function-call.ts";
 import { checkWithinGroup, orderedSetKeys, unifyHypothetical } from "./bind-ordered-set.ts";
 import { bindSortKey } from "./bind-sort-key.ts";
-import { deparseAggregate } from "./deparse.ts";
+import { aggregateLabel } from "./deparse.ts";
 import type { AggregateCall, Expression } from "./expression.ts";
 import { mapChildren, sameExpressions, someExpression } from "./expression-walk.ts";
 import { visitOuterOfExpression } from "./outer-columns.ts";
@@ -40,7 +40,7 @@ export function bindAggregate(
   const column = context.scope.addPending(
     { kind: "aggregate", call },
     call.result,
-    deparseAggregate(name, call),
+    aggregateLabel(name, call),
     context.clause,
   );
   return { ...column, position };
@@ -166,7 +166,7 @@ function bindOuterAggregate(
   const column = scope.addPending(
     { kind: "aggregate", call },
     call.result,
-    deparseAggregate(name, call),
+    aggregateLabel(name, call),
     scope.clause,
   );
   scope.isReferenced = true;

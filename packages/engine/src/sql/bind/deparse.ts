@@ -22,6 +22,7 @@ import type {
   Subscript,
   TypeRef,
 } from "./expression.ts";
+import { someExpression } from "./expression-walk.ts";
 import { functionReference, operatorReference } from "#sql/types/citext-references.ts";
 
 /** How the parts that SQL text cannot say by themselves are shown. */
@@ -352,6 +353,16 @@ function deparseConstant(value: Datum, type: TypeRef, style: DeparseStyle): stri
   if (isInteger && /^\d+$/.test(text)) return text;
   if (oid === oids.numeric && /^\d*\.\d+$/.test(text) && type.typmod === -1) return text;
   return `${quoteLiteral(text)}::${typeName}`;
+}
+
+/** Nobody reads a plan's name for more than so many nodes, and writing it would take longer than binding them. */
+const labelNodesMax = 1_000;
+
+/** What plans call the result of an aggregate. */
+export function aggregateLabel(name: string, call: AggregateCall): string {
+  let nodes = 0;
+  const isLong = call.args.some((arg) => someExpression(arg, () => ++nodes > labelNodesMax));
+  return isLong ? `${name}(…)` : deparseAggregate(name, call);
 }
 
 /** `count(*)`, `sum(DISTINCT x) FILTER (WHERE …)`. */

@@ -3,9 +3,16 @@ import { someExpression } from "./expression-walk.ts";
 import type { Expression } from "./expression.ts";
 import type { QueryPlan } from "./query-plan.ts";
 
+/** An expression is large if it takes so many attempts. */
+const largeAttempts = 4;
+/** With more nodes around it, an attempt for each of them would take too long. */
+const nestedLargeMax = 16;
+
 interface Visit {
   /** The last attempt that came here. */
   attempt: number;
+  /** Nodes that were visited before it. */
+  readonly before: number;
   /** Undefined while it is being bound, and if binding it does more than give a result. */
   bound: Expression | undefined;
 }
@@ -75,7 +82,7 @@ export class KeptExpressions {
       // Nodes that the binder makes up are new in every attempt. The limit grows, so that one gets past them.
       const limit = this.#nodesAtOnce * (1 + this.#attempt / 32);
       if (this.#newNodes++ >= Math.max(limit, this.#nodesAgain)) this.#endAttempt();
-      visit = { attempt: 0, bound: undefined };
+      visit = { attempt: 0, before: this.#visits.size, bound: undefined };
       this.#visits.set(node, visit);
     } else if (visit.bound === undefined) this.#nodesAgain++;
     visit.attempt = this.#attempt;
@@ -84,7 +91,11 @@ export class KeptExpressions {
     const bound = bind();
     const isCall = "FuncCall" in node || "GroupingFunc" in node;
     if (isCall && traces === this.#traces && someExpression(bound, isPending)) this.#traces++;
-    if (traces === this.#traces) visit.bound = bound;
+    if (traces !== this.#traces) return bound;
+    visit.bound = bound;
+    // This node has gone over all of its many parts once more, and its parent will, too.
+    const isLarge = this.#visits.size - visit.before > largeAttempts * this.#nodesAtOnce;
+    if (isLarge && this.#nodesAgain < nestedLargeMax) this.#endAttempt();
     return bound;
   }
 }
