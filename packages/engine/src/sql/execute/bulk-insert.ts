@@ -1,10 +1,8 @@
-import { assert } from "#base/assert.ts";
 import type { KnobValues } from "#base/knobs.ts";
-import type { NewWrite } from "#kv/api.ts";
 import type { Clock } from "#runtime/ports.ts";
-import { chunkWrites } from "./chunk-writes.ts";
+import { sortChunk } from "./chunk-writes.ts";
 import { ChunkSize } from "./chunk-size.ts";
-import { HeldEntries } from "./held-entries.ts";
+import { HeldEntries, type HeldPart } from "./held-entries.ts";
 import type { IngestJob } from "./ingest-jobs.ts";
 import type { StatementRun } from "./statement-run.ts";
 import {
@@ -131,6 +129,11 @@ export class BulkInsert {
     await this.#allLaid();
   }
 
+  /** Call it at the end, also after an error. */
+  async close(): Promise<void> {
+    await this.#held?.close();
+  }
+
   get #chunkRows(): number {
     if (!this.#givesWay) return this.#size.rows;
     const rows = Math.max(besideOthers.rows, this.#options.knobs.bulkChunkRowsMin);
@@ -148,21 +151,32 @@ export class BulkInsert {
   /** Chunk by chunk, until fewer rows than this are kept, and not too many bytes. */
   async #send(run: StatementRun, writer: TableWriter, rowsMin: number): Promise<void> {
     while (this.#keptCount >= rowsMin || this.#isHeavy) {
-      if (this.#held?.isFull === true) await this.#sendHeld(run);
+      const held = this.#held;
+      if (held?.isFull === true && !(await held.spill())) await this.#sendHeld(run);
       await this.#start(run, () => this.#lay(run, writer, this.#nextChunk()));
     }
   }
 
   async #sendHeld(run: StatementRun): Promise<void> {
-    // Rows with the same key have the same entries, and a request has each key once.
-    await this.#allLaid();
     const limits = () => {
       this.#givesWay = this.#options.isBusy();
       return { count: this.#chunkRows, bytes: this.#options.knobs.bulkBatchBytesMax };
     };
-    for await (const writes of this.#held?.parts(limits) ?? []) {
-      await this.#start(run, () => layEntries(run, writes));
+    for (const parts of this.#held?.indexes(limits) ?? []) {
+      // A duplicate in the index before may have equal entries in this one, and a request has each key once.
+      await this.#allLaid();
+      for await (const part of parts) await this.#start(run, () => this.#layHeld(run, part));
     }
+    await this.#held?.close();
+  }
+
+  async #layHeld(run: StatementRun, { writes, violation }: HeldPart): Promise<void> {
+    const { clock } = this.#options;
+    const isFull = writes.length >= this.#size.rows;
+    const startMs = clock.monotonicMs();
+    const written = await run.transaction.writeAhead(writes);
+    if (written.kind === "keyExists") throw violation(written.key);
+    if (isFull) this.#size.observed(clock.monotonicMs() - startMs);
   }
 
   async #allLaid(): Promise<void> {
@@ -225,23 +239,20 @@ export class BulkInsert {
   ): Promise<void> {
     const { clock } = this.#options;
     const startMs = clock.monotonicMs();
-    const { writes, duplicate } = chunkWrites((this.#held ??= new HeldEntries(run)).takeFrom(rows));
+    const writes = (this.#held ??= new HeldEntries(run, writer)).takeFrom(rows, rowsBefore);
+    const duplicate = sortChunk(writes);
     if (duplicate !== undefined) throw writer.violationAt(duplicate, { rows, rowsBefore }, run);
-    const written = await run.transaction.writeAhead(writes);
-    if (written.kind === "keyExists") {
+    const written = writes.length === 0 ? undefined : await run.transaction.writeAhead(writes);
+    if (written?.kind === "keyExists") {
       throw writer.violationAt(written.key, { rows, rowsBefore }, run);
     }
     // How long a small one takes says nothing about large ones.
-    if (isFull) this.#size.observed(clock.monotonicMs() - startMs);
+    if (isFull && 2 * writes.length >= rows.length)
+      this.#size.observed(clock.monotonicMs() - startMs);
     this.#job?.laid(rows.length, bytes);
     const writeCount = rows.reduce((sum, row) => sum + storedCount(row), 0);
     run.memory.shrink(bytes + writeCount * writeOverheadBytes);
   }
-}
-
-async function layEntries(run: StatementRun, writes: readonly NewWrite[]): Promise<void> {
-  const written = await run.transaction.writeAhead(writes);
-  assert(written.kind !== "keyExists", "an entry that need not be unique is said to exist");
 }
 
 interface Chunk {

@@ -1,75 +1,236 @@
+import { assert } from "#base/assert.ts";
+import { ByteReader } from "#base/byte-reader.ts";
+import { ByteWriter } from "#base/byte-writer.ts";
+import { equalBytes } from "#base/bytes.ts";
+import { isSqlError } from "#base/errors.ts";
 import type { NewWrite } from "#kv/api.ts";
+import type { NamedWrite } from "./chunk-writes.ts";
 import { EntrySorter } from "./entry-sorter.ts";
 import { inSteps } from "./pacer.ts";
-import type { IndexCodec, StoredEntry } from "./row-codec.ts";
+import { keyName, type IndexCodec, type StoredEntry, type StoredRow } from "./row-codec.ts";
+import type { SpillFile } from "./spill/spill-space.ts";
+import { blocksOf, mergeEntries, spillEntries, type EntryBlocks } from "./spill/spilled-entries.ts";
 import type { StatementRun } from "./statement-run.ts";
-import type { StoredKeys } from "./table-writer.ts";
+import type { NamedKey } from "./statement-writes.ts";
+import type { StoredKeys, TableWriter } from "./table-writer.ts";
 
 /** Of the statement's memory. */
 const shareMax = 0.25;
+/** So many times the memory may be moved to the disk before the entries have to go. */
+const spillsMax = 64;
+/** A longer row costs more to copy than its unique keys cost as single intents. */
+const rowBytesMax = 2_048;
+/** An index counts as ascending while no more than this share of its keys comes too late. */
+const lateShareMax = 0.1;
+
+/** The keys of one index. */
+class HeldIndex {
+  entries = new EntrySorter();
+  spilled: EntryBlocks[] = [];
+  readonly #codec: IndexCodec;
+  /** The greatest key that was not held, in each bucket. */
+  readonly #lastNames = new Map<string, string>();
+  #count = 0;
+  #lateCount = 0;
+
+  constructor(codec: IndexCodec) {
+    this.#codec = codec;
+  }
+
+  /** Whether the key lies behind all that have gone, as most did. */
+  takesTurn({ name }: NamedKey): boolean {
+    const { buckets, start } = this.#codec;
+    const bucket = buckets === 0 ? "" : name.slice(0, start.length);
+    const wasAscending = this.#lateCount <= lateShareMax * this.#count++;
+    const isNext = wasAscending && name > (this.#lastNames.get(bucket) ?? "");
+    if (isNext) this.#lastNames.set(bucket, name);
+    else this.#lateCount++;
+    return isNext;
+  }
+}
+
+/** Writes in key order, and the error for one whose key is taken. */
+export interface HeldPart {
+  readonly writes: readonly NewWrite[];
+  readonly violation: (key: Uint8Array) => unknown;
+}
 
 /**
- * Index entries that a bulk insert holds back, to send them in key order. Those of one chunk lie all over their index, and
- * intents cost a tenth as much where no earlier ones lie between them. Unique entries stay with their rows, which the error
- * for a duplicate has to name.
+ * The keys of a bulk insert that come out of order: it holds them back, and sends them sorted. Intents cost a tenth as
+ * much where no earlier ones lie between them. What does not fit into memory waits in a temporary file.
+ *
+ * - A unique entry is held with its row and the row's number, which the error for a duplicate names.
+ * - Indexes go in the order that they have in a row. Equal entries that need not be unique are of rows with the same
+ *   primary key, so its error comes first.
  */
 export class HeldEntries {
   readonly #run: StatementRun;
-  readonly #byIndex = new Map<IndexCodec, EntrySorter>();
+  readonly #writer: TableWriter;
+  readonly #byIndex = new Map<IndexCodec, HeldIndex>();
+  readonly #packer = new ByteWriter();
   #bytes = 0;
+  #file: SpillFile | undefined;
+  #spills = 0;
 
-  constructor(run: StatementRun) {
+  constructor(run: StatementRun, writer: TableWriter) {
     this.#run = run;
+    this.#writer = writer;
   }
 
-  /** They have to go before more are held. */
+  /** They have to be spilled or to go before more are held. */
   get isFull(): boolean {
     const { memory } = this.#run;
     return this.#bytes >= memory.bytesMax * shareMax || memory.shouldSpill(this.#bytes);
   }
 
-  /** Copies the entries that can wait. Returns the rows without them. */
-  takeFrom(rows: readonly StoredKeys[]): readonly StoredKeys[] {
+  /** Copies the keys that have to wait, and returns the others. */
+  takeFrom(rows: readonly StoredKeys[], rowsBefore: number): NamedWrite[] {
     const bytesBefore = this.#bytes;
-    const left = rows.map((row) => {
-      const { primary, entries, terms } = row;
-      if (entries.length === 0 && terms.length === 0) return row;
-      for (const entry of entries) if (!entry.isUnique) this.#add(entry.codec, entry);
-      for (const term of terms) this.#add(term.codec, term);
-      return { primary, entries: entries.filter(({ isUnique }) => isUnique), terms: [] };
-    });
+    const writes: NamedWrite[] = [];
+    const primaryIndex = this.#indexOf(this.#writer.codec.primary);
+    let number = rowsBefore;
+    const take = (index: HeldIndex, entry: StoredRow & NamedKey, owner?: StoredRow): void => {
+      const { key, name, value } = entry;
+      const isUnique = owner !== undefined;
+      if (index.takesTurn(entry) || (isUnique && owner.value.length > rowBytesMax)) {
+        writes.push({ key, name, value, mustBeAbsent: isUnique });
+        return;
+      }
+      const before = index.entries.bytes;
+      index.entries.add({
+        key,
+        value: isUnique ? this.#pack(entry, owner, number) : value,
+        isUnique,
+      });
+      this.#bytes += index.entries.bytes - before;
+    };
+    for (const { primary, entries, terms } of rows) {
+      take(primaryIndex, primary, primary);
+      for (const entry of entries) {
+        take(this.#indexOf(entry.codec), entry, entry.isUnique ? primary : undefined);
+      }
+      for (const term of terms) take(this.#indexOf(term.codec), term);
+      number++;
+    }
     this.#run.memory.grow(this.#bytes - bytesBefore);
-    return left;
+    return writes;
   }
 
-  /** Gives all of them away, index by index, in parts of the size that `limits` has at the time. */
-  async *parts(
-    limits: () => { readonly count: number; readonly bytes: number },
-  ): AsyncGenerator<readonly NewWrite[]> {
-    const { memory, pacer } = this.#run;
-    for (const [codec, entries] of this.#byIndex) {
-      let part: NewWrite[] = [];
-      let bytes = 0;
-      let most = limits();
-      for (const { key, value } of entries.inOrder(await inSteps(entries.sort(), pacer))) {
-        part.push({ key, value, mustBeAbsent: false });
-        bytes += key.length + value.length;
-        if (part.length < most.count && bytes < most.bytes) continue;
-        yield part;
-        [part, bytes, most] = [[], 0, limits()];
+  /** Moves what is in memory to the disk. False if there is no room. */
+  async spill(): Promise<boolean> {
+    const { spill, pacer } = this.#run;
+    if (spill?.isOpen !== true || this.#spills++ >= spillsMax) return false;
+    try {
+      this.#file ??= await spill.createFile();
+      for (const index of this.#byIndex.values()) {
+        index.spilled.push(await spillEntries(await this.#sorted(index), this.#file, pacer));
+        this.#forget(index);
       }
-      if (part.length > 0) yield part;
-      this.#byIndex.delete(codec);
-      this.#bytes -= entries.bytes;
-      memory.shrink(entries.bytes);
+      return true;
+    } catch (error) {
+      const condition = isSqlError(error) ? error.condition : undefined;
+      if (condition === "disk_full" || condition === "configuration_limit_exceeded") return false;
+      throw error;
     }
   }
 
-  #add(codec: IndexCodec, entry: StoredEntry): void {
-    let entries = this.#byIndex.get(codec);
-    if (entries === undefined) this.#byIndex.set(codec, (entries = new EntrySorter()));
-    const bytesBefore = entries.bytes;
-    entries.add(entry);
-    this.#bytes += entries.bytes - bytesBefore;
+  /** Gives all of them away, index by index, in parts of the size that `limits` has at the time. */
+  *indexes(
+    limits: () => { readonly count: number; readonly bytes: number },
+  ): Generator<AsyncIterable<HeldPart>> {
+    for (const [codec, index] of this.#byIndex) yield this.#parts(codec, index, limits);
   }
+
+  /** Removes the temporary file. More may be held afterwards. */
+  async close(): Promise<void> {
+    const file = this.#file;
+    this.#file = undefined;
+    this.#spills = 0;
+    await file?.close();
+  }
+
+  async *#parts(
+    codec: IndexCodec,
+    index: HeldIndex,
+    limits: () => { readonly count: number; readonly bytes: number },
+  ): AsyncGenerator<HeldPart> {
+    const runs = [...index.spilled.splice(0), blocksOf(await this.#sorted(index))];
+    let part: StoredEntry[] = [];
+    let last: StoredEntry | undefined;
+    let bytes = 0;
+    let most = limits();
+    for await (const block of mergeEntries(runs)) {
+      for (const entry of block) {
+        if (last !== undefined && equalBytes(last.key, entry.key)) {
+          throw this.#violation(codec, unpack(last).number > unpack(entry).number ? last : entry);
+        }
+        last = entry;
+        part.push(entry);
+        bytes += entry.key.length + entry.value.length;
+        if (part.length < most.count && bytes < most.bytes) continue;
+        yield this.#partOf(codec, part);
+        [part, bytes, most] = [[], 0, limits()];
+      }
+    }
+    if (part.length > 0) yield this.#partOf(codec, part);
+    this.#forget(index);
+  }
+
+  #partOf(codec: IndexCodec, entries: readonly StoredEntry[]): HeldPart {
+    return {
+      writes: entries.map(({ key, value, isUnique }) => ({
+        key,
+        value: isUnique ? new ByteReader(value).bytes() : value,
+        mustBeAbsent: isUnique,
+      })),
+      violation: (taken) => {
+        const entry = entries.find(({ key }) => equalBytes(key, taken));
+        assert(entry !== undefined, "a key is said to exist that was not sent");
+        return this.#violation(codec, entry);
+      },
+    };
+  }
+
+  #violation(codec: IndexCodec, entry: StoredEntry): unknown {
+    const { row, number } = unpack(entry);
+    const primary = { ...row, name: keyName(row.key) };
+    const isPrimary = codec === this.#writer.codec.primary;
+    const entries = isPrimary ? [] : [{ ...entry, codec, name: keyName(entry.key) }];
+    const rows = [{ primary, entries, terms: [] }];
+    return this.#writer.violationAt(entry.key, { rows, rowsBefore: number }, this.#run);
+  }
+
+  /** value ‖ the row's number ‖ the row's key and value, unless the entry is the row */
+  #pack(entry: StoredRow, row: StoredRow, number: number): Uint8Array {
+    const packer = this.#packer.reset().bytes(entry.value).varint(number);
+    return (entry === row ? packer : packer.bytes(row.key).bytes(row.value)).view();
+  }
+
+  #indexOf(codec: IndexCodec): HeldIndex {
+    let index = this.#byIndex.get(codec);
+    if (index === undefined) this.#byIndex.set(codec, (index = new HeldIndex(codec)));
+    return index;
+  }
+
+  async #sorted({ entries }: HeldIndex): Promise<Iterable<StoredEntry>> {
+    return entries.inOrder(await inSteps(entries.sort(), this.#run.pacer));
+  }
+
+  #forget(index: HeldIndex): void {
+    this.#bytes -= index.entries.bytes;
+    this.#run.memory.shrink(index.entries.bytes);
+    index.entries = new EntrySorter();
+  }
+}
+
+function unpack({ key, value, isUnique }: StoredEntry): {
+  readonly row: StoredRow;
+  readonly number: number;
+} {
+  assert(isUnique, "an entry that need not be unique is said to exist");
+  const reader = new ByteReader(value);
+  const own = reader.bytes();
+  const number = reader.varint();
+  const row = reader.isAtEnd ? { key, value: own } : { key: reader.bytes(), value: reader.bytes() };
+  return { row, number };
 }

@@ -87,6 +87,14 @@ export class InsertOperator implements Operator {
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
+    try {
+      yield* this.#insertAll(frame);
+    } finally {
+      await frame.run.bulk?.close();
+    }
+  }
+
+  async *#insertAll(frame: Frame): AsyncGenerator<Batch> {
     const { run } = frame;
     await run.verifyCatalog(this.#prefix);
     const isBlind = run.mayInsertBlind && this.#plan.onConflict === undefined;

@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { defaultKnobValues, type KnobValues } from "#base/knobs.ts";
 import { SqlError } from "#base/errors.ts";
 import { wholeSpan } from "#base/keys.ts";
@@ -268,8 +268,13 @@ describe("a bulk insert", () => {
       await time.run(Promise.all([copying, read()]));
       return (metrics.value("distributed_write_apply_ops") ?? 0) - before;
     };
+    const sleep = vi.spyOn(clock, "sleep");
+    /** The test's own sleeps are whole milliseconds. */
+    const rests = () => sleep.mock.calls.splice(0).filter(([ms]) => !Number.isInteger(ms)).length;
     const besideFew = await requests(1, 100);
+    const restsBesideFew = rests();
     expect(await requests(30_001, 4)).toBeGreaterThan(1.6 * besideFew);
+    expect(rests()).toBeGreaterThan(restsBesideFew + 20);
     expect(await query("SELECT count(*), max(id) FROM t")).toContain("60000 | 60000");
     expect(await isClean()).toBe(true);
   });
@@ -281,7 +286,8 @@ describe("a bulk insert", () => {
     const { query, store, isClean } = await open(6, { bulkChunkRowsMax: 128, ...knobs });
     await query("CREATE TABLE s (id int PRIMARY KEY, u int UNIQUE, v int, w int[])");
     await query("CREATE INDEX ON s (v); CREATE INDEX ON s USING gin (w)");
-    const rows = "SELECT g, g, g * 7919 % 1009, ARRAY[g % 7] FROM generate_series(1, 8192) g";
+    const rows =
+      "SELECT g * 7919 % 10007, g * 31 % 8209, g * 7919 % 1009, ARRAY[g % 7] FROM generate_series(1, 8192) g";
     expect(await query(`INSERT INTO s ${rows}`)).toBe("INSERT 0 8192");
     expect(store.intentCount).toBeGreaterThan(8_192);
     expect(store.singleIntentsIn(wholeSpan, 10_000).length).toBeLessThan(singlesMax);
