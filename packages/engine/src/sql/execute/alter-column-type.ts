@@ -11,6 +11,7 @@ import { validateForeignKey } from "./foreign-keys/define-key.ts";
 import { Frame } from "./frame.ts";
 import { evaluateOne } from "./operator.ts";
 import { rewriteByJob } from "./rewrite/rewrite-by-job.ts";
+import type { SchemaChangeOptions } from "./schema-change.ts";
 import { alterSequence } from "./sequences/change-sequences.ts";
 import { withNewIndexIds } from "./table-descriptors.ts";
 import { rewriteTable } from "./table-rewrite.ts";
@@ -24,23 +25,8 @@ export async function alterColumnType(
   options: AlterTableOptions,
 ): Promise<TableDescriptor> {
   const { run } = options;
-  refuseUnderView(before, action.columnId, options);
-  if (action.refusal !== undefined) throw action.refusal;
-  refuseRowHolders(run.catalog.snapshot, before);
-  const { columnId, type, value, checks, secondaryIndexes, sequenceRules } = action;
-  const typed = {
-    ...changeColumn(before, columnId, {
-      type: { oid: type.type.oid, typmod: type.typmod },
-      domain: type.domain,
-    }),
-    checks,
-    secondaryIndexes: before.secondaryIndexes.map((index) => {
-      const now = secondaryIndexes.find(({ name }) => name === index.name);
-      if (now === undefined) return index;
-      const { columnIds, expressions, predicate } = now;
-      return { ...index, columnIds, expressions, predicate };
-    }),
-  };
+  const { columnId, value, sequenceRules } = action;
+  const typed = withType(before, action, options);
   const rewritten = withNewIndexIds(changeColumn(typed, columnId, { missingValue: undefined }));
   const planned = copiesWithType(before, rewritten, action, options);
   const copied = planned && (await rewriteByJob(before, planned, options));
@@ -65,12 +51,37 @@ export async function alterColumnType(
   return table;
 }
 
+/** The descriptor alone. Throws where something needs the column as it is. */
+export function withType(
+  before: TableDescriptor,
+  action: AlterTableAction & { readonly kind: "alterType" },
+  options: SchemaChangeOptions,
+): TableDescriptor {
+  refuseUnderView(before, action.columnId, options);
+  if (action.refusal !== undefined) throw action.refusal;
+  refuseRowHolders(options.run.catalog.snapshot, before);
+  const { columnId, type, checks, secondaryIndexes } = action;
+  return {
+    ...changeColumn(before, columnId, {
+      type: { oid: type.type.oid, typmod: type.typmod },
+      domain: type.domain,
+    }),
+    checks,
+    secondaryIndexes: before.secondaryIndexes.map((index) => {
+      const now = secondaryIndexes.find(({ name }) => name === index.name);
+      if (now === undefined) return index;
+      const { columnIds, expressions, predicate } = now;
+      return { ...index, columnIds, expressions, predicate };
+    }),
+  };
+}
+
 /** Undefined: the statement has to give every row its new value. */
-function copiesWithType(
+export function copiesWithType(
   before: TableDescriptor,
   table: TableDescriptor,
   { columnId, conversion, sequenceRules }: AlterTableAction & { readonly kind: "alterType" },
-  { run: { catalog, context } }: AlterTableOptions,
+  { run: { catalog, context } }: SchemaChangeOptions,
 ): Omit<TableSuccessor, "originColumnId"> | undefined {
   if (conversion === undefined) return undefined;
   const { keepsValues = false } = conversion;
@@ -96,7 +107,7 @@ function copiesWithType(
 function refuseUnderView(
   table: TableDescriptor,
   columnId: number,
-  options: AlterTableOptions,
+  options: SchemaChangeOptions,
 ): void {
   const name = table.columns.find(({ id }) => id === columnId)?.name ?? "";
   const [first] = lostViews(options, [lostColumn(table.id, columnId, name)]);

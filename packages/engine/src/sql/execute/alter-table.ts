@@ -17,9 +17,10 @@ import { constraintsOf } from "#catalog/table-constraints.ts";
 import { columnsWithNames } from "#sql/bind/generated-column.ts";
 import { indexesWithNames } from "#sql/bind/changed-indexes.ts";
 import type { AlterTableAction, AlterTableStatement } from "#sql/bind/alter-table-statement.ts";
-import type { ColumnDefinition, ForeignKeyDefinition } from "#sql/bind/table-elements.ts";
+import type { ForeignKeyDefinition } from "#sql/bind/table-elements.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { TableCheck } from "#sql/bind/query-plan.ts";
+import { isVolatile } from "#sql/optimise/expression-facts.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { alterColumnType } from "./alter-column-type.ts";
 import { compileScalar } from "./compile-plan.ts";
@@ -37,6 +38,7 @@ import {
   numberColumns,
   removeSequences,
 } from "./sequences/change-sequences.ts";
+import { planSeveral } from "./rewrite/plan-several.ts";
 import { replacePrimaryKey, rewriteByJob, withNewKey } from "./rewrite/rewrite-by-job.ts";
 import { putWithNewIndex, takeOids } from "./schema-change.ts";
 import type { SchemaChangeOptions } from "./schema-change.ts";
@@ -74,8 +76,13 @@ export async function alterTable(
   let { table } = statement;
   if (table === undefined) return;
   if ((await replacePrimaryKey(table, statement.actions, options)) !== undefined) return;
-  // A job would commit what the actions before it have done.
   const isOne = statement.actions.length === 1;
+  const planned =
+    isOne || options.jobs === undefined
+      ? undefined
+      : planSeveral(table, statement.actions, options);
+  if (planned !== undefined && (await rewriteByJob(table, planned, options)) !== undefined) return;
+  // A job for one of the actions would commit what those before it have done.
   const rest = isOne ? options : { ...options, jobs: undefined };
   for (const action of statement.actions) table = await apply(table, action, rest);
 }
@@ -306,7 +313,7 @@ async function addColumn(
   if (givesValues) refuseRowHolders(run.catalog.snapshot, before);
   if (column.generated !== undefined) {
     table = await addGenerated(before, withNewIndexIds(table), options);
-  } else if (value !== undefined && isVolatile(defaultValue)) {
+  } else if (value !== undefined && defaultValue !== undefined && isVolatile(defaultValue)) {
     // Every row gets a value of its own.
     const filled = withNewIndexIds(table);
     const isHidden = hasHiddenKey(before);
@@ -426,26 +433,6 @@ function lastVisible(table: TableDescriptor): ColumnDescriptor {
   const column = table.columns.filter((one) => !one.hidden).at(-1);
   assert(column !== undefined, "a column was added");
   return column;
-}
-
-/** Whether each row must get its own value. */
-function isVolatile(expression: ColumnDefinition["defaultValue"]): boolean {
-  if (expression === undefined) return false;
-  if (expression.kind === "call") {
-    return expression.fn.volatility === "volatile" || expression.args.some(isVolatile);
-  }
-  return subexpressions(expression).some(isVolatile);
-}
-
-/** Expressions directly inside one; a default has no columns and no subqueries. */
-function subexpressions(expression: Expression): readonly Expression[] {
-  return Object.values(expression).flatMap((member: unknown) =>
-    (Array.isArray(member) ? (member as unknown[]) : [member]).filter(isExpression),
-  );
-}
-
-function isExpression(value: unknown): value is Expression {
-  return typeof value === "object" && value !== null && "kind" in value && "result" in value;
 }
 
 /** Indexes, checks and generated columns on the column go with it; a primary key on it gives way to the hidden one. */

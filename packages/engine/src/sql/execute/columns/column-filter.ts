@@ -1,5 +1,6 @@
 import type { Call, Expression } from "#sql/bind/expression.ts";
-import { childrenOf, someExpression } from "#sql/bind/expression-walk.ts";
+import { childrenOf } from "#sql/bind/expression-walk.ts";
+import { isVolatile } from "#sql/optimise/expression-facts.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { Evaluator, Frame } from "#sql/execute/frame.ts";
@@ -40,13 +41,6 @@ export function slotsOf(expression: Expression): readonly number[] {
   };
   visit(expression);
   return [...slots];
-}
-
-export function isVolatile(expression: Expression): boolean {
-  return someExpression(
-    expression,
-    (one) => one.kind === "call" && one.fn.volatility === "volatile",
-  );
 }
 
 /** Puts the values of a block's row where evaluators look for them. */

@@ -86,6 +86,31 @@ test.each([
   expect(await run("SHOW JOBS")).toMatch(/rewrite \| ALTER COLUMN .* t \| succeeded/);
 });
 
+test("several actions of one statement are one job, and take place together or not at all", async () => {
+  const { time, run, check, write } = await open(17);
+  const actions =
+    "ALTER id TYPE bigint, ALTER w TYPE numeric USING w * 2, ALTER v SET DEFAULT 3, ADD y int NOT NULL DEFAULT 7, ADD z text";
+  await run("UPDATE t SET x = NULL WHERE id = 300; UPDATE u SET x = NULL WHERE id = 300");
+  expect(await run(`ALTER TABLE t ${actions}, ALTER x SET NOT NULL`)).toContain(
+    'ERROR: 23502 column "x" of relation "t" contains null values',
+  );
+  expect(await run("SELECT y FROM t")).toContain("42703");
+  await check();
+  await run("UPDATE t SET x = '' WHERE id = 300; UPDATE u SET x = '' WHERE id = 300");
+  const stop = write([1, 2, 3]);
+  await time.runFor(100);
+  expect(await run(`ALTER TABLE t ${actions}, ALTER x SET NOT NULL`)).toBe("ALTER TABLE");
+  expect(await stop()).toEqual([]);
+  await run(`ALTER TABLE u ${actions}`);
+  await check("id, pg_typeof(id)::text, v, pg_typeof(w)::text, x, y, z");
+  expect(await run("SELECT w FROM t WHERE id = 500")).toBe(
+    await run("SELECT w FROM u WHERE id = 500"),
+  );
+  expect(await run("INSERT INTO t (id, x) VALUES (0, '') RETURNING v, y")).toContain("3 | 7");
+  expect(await run("INSERT INTO t (id) VALUES (-100000)")).toContain("23502");
+  expect(await run("SHOW JOBS")).toMatch(/rewrite \| 6 CHANGES OF THE COLUMNS OF t \| succeeded/);
+});
+
 test("what cannot be converted ends the job as in PostgreSQL, and leaves nothing", async () => {
   const { run, check, write } = await open(3);
   await run("ALTER TABLE t ADD CONSTRAINT positive CHECK (w > -100000)");

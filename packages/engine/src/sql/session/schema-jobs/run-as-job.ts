@@ -8,6 +8,7 @@ import { createJob, errorOf, type NewJob } from "#jobs/job-record.ts";
 import type { AlterTableStatement } from "#sql/bind/alter-table-statement.ts";
 import type { Statement } from "#sql/bind/statement.ts";
 import type { SchemaJobs } from "#sql/execute/schema-change.ts";
+import { addsPlainColumn } from "#sql/execute/rewrite/plan-several.ts";
 import { replacedKey } from "#sql/execute/rewrite/rewrite-by-job.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { commitImplicit } from "#sql/session/autocommit.ts";
@@ -61,7 +62,7 @@ export function schemaJobsOf(
   };
 }
 
-/** Undefined: it does more than one thing, or nothing that a job could do. */
+/** Undefined: it does nothing that a job could do. */
 function commandOf(statement: Statement): string | undefined {
   if (statement.kind === "createIndex") {
     const { name, definition } = statement;
@@ -71,7 +72,8 @@ function commandOf(statement: Statement): string | undefined {
   const { table, actions } = statement;
   const [action, ...others] = actions;
   if (others.length > 0) {
-    return table && replacedKey(table, actions) && "DROP PRIMARY KEY, ADD PRIMARY KEY TO";
+    if (table && replacedKey(table, actions)) return "DROP PRIMARY KEY, ADD PRIMARY KEY TO";
+    return `${actions.length} CHANGES OF THE COLUMNS OF`;
   }
   switch (action?.kind) {
     case "addUnique":
@@ -91,12 +93,8 @@ function commandOf(statement: Statement): string | undefined {
       return "ADD PRIMARY KEY TO";
     case "distributeKey":
       return `PRIMARY KEY${action.hashBuckets === undefined ? "" : " USING HASH"} OF`;
-    case "addColumn": {
-      const { column, unique, primaryKey, checks, foreignKeys } = action;
-      const isPlain = unique === undefined && primaryKey === undefined;
-      const isAlone = isPlain && checks.length === 0 && foreignKeys.length === 0;
-      return isAlone ? `ADD COLUMN ${column.name} TO` : undefined;
-    }
+    case "addColumn":
+      return addsPlainColumn(action) ? `ADD COLUMN ${action.column.name} TO` : undefined;
     default:
       return undefined;
   }
