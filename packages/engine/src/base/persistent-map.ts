@@ -40,10 +40,16 @@ export class PersistentMap<Key, Value> {
 
   /** In no particular order. */
   values(): readonly Value[] {
-    const [only, ...others] = this.#layers.toReversed();
-    if (only === undefined) return [];
-    const all = others.reduce((lower, upper) => merged(lower, upper, true), only);
-    return [...all.values()].filter((value) => value !== undefined);
+    const values: Value[] = [];
+    const decided = new Set<Key>();
+    for (const layer of this.#layers) {
+      const isLast = layer === this.#layers.at(-1);
+      layer.forEach((value, key) => {
+        if (value !== undefined && !decided.has(key)) values.push(value);
+        if (!isLast) decided.add(key);
+      });
+    }
+    return values;
   }
 }
 

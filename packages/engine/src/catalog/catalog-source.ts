@@ -13,6 +13,8 @@ export interface CatalogSource {
   at(transaction: KvTransaction): Promise<CatalogSnapshot>;
   /** The transaction has found this version to be the catalog's at its own snapshot. */
   seen(version: number | undefined, transaction: Pick<KvTransaction, "readTimestamp">): void;
+  /** A commit has made this version from the one before, and has written no other descriptors than those at these keys. */
+  changed(version: number, keys: readonly Uint8Array[]): void;
   /** Whether this version is the catalog's for as long as the promise: it was seen since the last change. */
   isPromised(version: number | undefined, promise: QuietSpan): boolean;
   /** The same for another database. */

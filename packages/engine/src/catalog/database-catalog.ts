@@ -34,6 +34,10 @@ export class DatabaseCatalog implements CatalogSource {
     this.#all.seen(version, transaction);
   }
 
+  changed(version: number, keys: readonly Uint8Array[]): void {
+    this.#all.changed(version, keys);
+  }
+
   isPromised(version: number | undefined, promise: QuietSpan): boolean {
     return this.#all.isPromised(version, promise);
   }

@@ -1,4 +1,4 @@
-import { compareBytes, equalBytes } from "#base/bytes.ts";
+import { compareBytes, equalBytes, keyString } from "#base/bytes.ts";
 import { isBefore, laterTimestamp, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { Changes } from "#base/persistent-map.ts";
@@ -29,6 +29,8 @@ import type { ViewDescriptor } from "./view.ts";
 
 /** Snapshots kept for transactions that read in the past. */
 const snapshotsMax = 8;
+/** After a change of more records, all are read. */
+const changedKeysMax = 256;
 
 interface Loaded {
   readonly snapshot: CatalogSnapshot;
@@ -50,7 +52,7 @@ type StoredObject =
 
 /**
  * This node's view of the catalog: a cache of snapshots by catalogVersion. It is never told of
- * changes; every transaction reads the version under its own timestamp and comes here when it is
+ * other nodes' changes; every transaction reads the version under its own timestamp and comes here when it is
  * not the one it was planned with.
  *
  * Transactions must be begun with `untracked: schemaRecordsSpan` and watch the descriptors they use.
@@ -62,6 +64,8 @@ export class CatalogStore implements CatalogSource {
   #latest: Loaded;
   /** The last time at which the latest snapshot was confirmed to be current. */
   #latestSeenAt: Timestamp = zeroTimestamp;
+  /** The last change that this node has made itself. */
+  #change: { readonly version: number; readonly keys: readonly Uint8Array[] } | undefined;
   readonly #byDatabase = new Map<number, DatabaseCatalog>();
 
   constructor(virtualTables: VirtualTables) {
@@ -99,23 +103,26 @@ export class CatalogStore implements CatalogSource {
     this.#latestSeenAt = laterTimestamp(this.#latestSeenAt, readTimestamp);
   }
 
+  changed(version: number, keys: readonly Uint8Array[]): void {
+    this.#change = keys.length <= changedKeysMax ? { version, keys } : undefined;
+  }
+
   isPromised(version: number | undefined, { changedAt, until }: QuietSpan): boolean {
     const at = this.#latestSeenAt;
     return version === this.latest.version && !isBefore(at, changedAt) && !isBefore(until, at);
   }
 
   async #load(transaction: KvTransaction, version: number): Promise<CatalogSnapshot> {
-    const records: LoadedRecord[] = [];
     const previous = this.#latest;
-    let span: Span | undefined = schemaRecordsSpan;
-    while (span !== undefined) {
-      const chunk = await transaction.scan(span);
-      for (const row of chunk.rows) records.push(loadRecord(row, previous.records));
-      span = chunk.rest;
-    }
     // Before the first schema change, there is a schema without a record.
     const isFirst = version === 0 || previous.snapshot.version === 0;
-    const changes = isFirst ? undefined : changedRelations(previous.records, records);
+    const change = this.#change;
+    const isNext = change?.version === version && previous.snapshot.version === version - 1;
+    const { records, gone, added } =
+      isNext && !isFirst
+        ? await readChanged(transaction, previous.records, change.keys)
+        : await readAll(transaction, previous.records);
+    const changes = isFirst ? undefined : changedRelations(gone, added);
     const snapshot =
       changes === undefined
         ? snapshotOf(version, records, this.#virtualTables)
@@ -136,6 +143,51 @@ export class CatalogStore implements CatalogSource {
 
 export function readVersion(bytes: Uint8Array | undefined): number {
   return decodeNumber(bytes, 0);
+}
+
+/** All records in key order, and how they differ from the previous ones. */
+interface ReadRecords {
+  readonly records: readonly LoadedRecord[];
+  readonly gone: readonly LoadedRecord[];
+  readonly added: readonly LoadedRecord[];
+}
+
+async function readAll(
+  transaction: KvTransaction,
+  previous: readonly LoadedRecord[],
+): Promise<ReadRecords> {
+  const records: LoadedRecord[] = [];
+  let span: Span | undefined = schemaRecordsSpan;
+  while (span !== undefined) {
+    const chunk = await transaction.scan(span);
+    for (const row of chunk.rows) records.push(loadRecord(row, previous));
+    span = chunk.rest;
+  }
+  const [old, current] = [new Set(previous), new Set(records)];
+  const gone = previous.filter((record) => !current.has(record));
+  return { records, gone, added: records.filter((record) => !old.has(record)) };
+}
+
+async function readChanged(
+  transaction: KvTransaction,
+  previous: readonly LoadedRecord[],
+  keys: readonly Uint8Array[],
+): Promise<ReadRecords> {
+  const distinct = [...new Map(keys.map((key) => [keyString(key), key])).values()];
+  const values = await transaction.getMany(distinct);
+  const records = [...previous];
+  const gone: LoadedRecord[] = [];
+  const added: LoadedRecord[] = [];
+  for (const [at, key] of distinct.entries()) {
+    const place = placeOf(records, key);
+    if (findRecord(records, key) !== undefined) gone.push(...records.splice(place, 1));
+    const value = values[at];
+    if (value === undefined) continue;
+    const record = loadRecord({ key, value }, previous);
+    records.splice(place, 0, record);
+    added.push(record);
+  }
+  return { records, gone, added };
 }
 
 function loadRecord(row: KeyValue, previous: readonly LoadedRecord[]): LoadedRecord {
@@ -198,14 +250,11 @@ function snapshotOf(
   );
 }
 
-/** What has become of relations between two lists of records; undefined when something else has changed, too. */
+/** What has become of relations; undefined when something else has changed, too. */
 function changedRelations(
-  before: readonly LoadedRecord[],
-  after: readonly LoadedRecord[],
+  gone: readonly LoadedRecord[],
+  added: readonly LoadedRecord[],
 ): Changes<number, OwnRelation> | undefined {
-  const [old, current] = [new Set(before), new Set(after)];
-  const gone = before.filter((record) => !current.has(record));
-  const added = after.filter((record) => !old.has(record));
   const changes = new Map<number, OwnRelation | undefined>();
   for (const { object } of [...gone, ...added]) {
     if (object === undefined) continue;
@@ -223,6 +272,12 @@ function isRelation(object: StoredObject): object is OwnRelation {
 }
 
 function findRecord(records: readonly LoadedRecord[], key: Uint8Array): LoadedRecord | undefined {
+  const record = records[placeOf(records, key)];
+  return record !== undefined && equalBytes(record.key, key) ? record : undefined;
+}
+
+/** Of the first record that is not below the key. */
+function placeOf(records: readonly LoadedRecord[], key: Uint8Array): number {
   let low = 0;
   let high = records.length;
   while (low < high) {
@@ -231,6 +286,5 @@ function findRecord(records: readonly LoadedRecord[], key: Uint8Array): LoadedRe
     if (record !== undefined && compareBytes(record.key, key) < 0) low = middle + 1;
     else high = middle;
   }
-  const record = records[low];
-  return record !== undefined && equalBytes(record.key, key) ? record : undefined;
+  return low;
 }

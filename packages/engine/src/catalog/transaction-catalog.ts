@@ -61,6 +61,8 @@ export class TransactionCatalog {
   #promise: QuietSpan | undefined;
   #watched: Set<number> | undefined;
   #hasGarbage = false;
+  /** Of the records that it has written, or had before a ROLLBACK TO. */
+  #changedKeys: Uint8Array[] | undefined;
 
   constructor(store: CatalogSource, transaction: KvTransaction, kv: Pick<KvClient, "promiseOn">) {
     this.#store = store;
@@ -178,6 +180,13 @@ export class TransactionCatalog {
     this.#snapshot = savepoint ?? this.#base;
   }
 
+  /** Call it when the transaction has committed: the node need not read more of the new catalog than what has changed. */
+  committed(): void {
+    const { version } = this.#base;
+    if (!this.isChanged || version === undefined) return;
+    this.#store.changed(version + 1, this.#changedKeys ?? []);
+  }
+
   /** Gives out ids for new objects, increasing. */
   async allocateIds(count: number): Promise<number> {
     await this.reload();
@@ -191,14 +200,14 @@ export class TransactionCatalog {
     const previous = this.#snapshot.findTableById(table.id);
     if (previous !== undefined) requireNoSuccessor(previous, table);
     const versioned = { ...table, version: (previous?.version ?? 0) + 1 };
-    this.#transaction.put(tableKey(table.id), encodeRecord(versioned));
+    this.#put(tableKey(table.id), encodeRecord(versioned));
     this.#changeRelation(table.id, { kind: "table", table: versioned });
     return versioned;
   }
 
   /** Its rows stay behind, named by a garbage record: ids are never used again. */
   removeTable(table: TableDescriptor): void {
-    this.#transaction.remove(tableKey(table.id));
+    this.#remove(tableKey(table.id));
     this.addGarbage(table.id, undefined);
     this.#changeRelation(table.id, undefined);
   }
@@ -222,7 +231,7 @@ export class TransactionCatalog {
 
   putDatabase(database: DatabaseDescriptor): void {
     const { storedDatabases } = this.#snapshot;
-    this.#transaction.put(databaseKey(database.id), encodeRecord(database));
+    this.#put(databaseKey(database.id), encodeRecord(database));
     const isFirstRecord = storedDatabases.every(({ id }) => id !== database.id);
     if (database.id === maintenanceDatabase.id && isFirstRecord && database.isDropped !== true) {
       this.#putRecord(maintenancePublicSchema);
@@ -233,25 +242,24 @@ export class TransactionCatalog {
 
   /** With all that is in it. */
   removeDatabase(database: DatabaseDescriptor, content: CatalogSnapshot): void {
-    const transaction = this.#transaction;
     for (const { id } of content.tables) {
-      transaction.remove(tableKey(id));
+      this.#remove(tableKey(id));
       this.addGarbage(id, undefined);
     }
     for (const { id } of content.sequences) {
-      transaction.remove(sequenceKey(id));
+      this.#remove(sequenceKey(id));
       this.addGarbage(id, undefined);
     }
-    for (const { id } of content.types) transaction.remove(typeKey(id));
-    for (const { id } of content.views) transaction.remove(viewKey(id));
+    for (const { id } of content.types) this.#remove(typeKey(id));
+    for (const { id } of content.views) this.#remove(viewKey(id));
     for (const schema of content.schemas) {
-      if (!virtualSchemas.includes(schema)) transaction.remove(schemaKey(schema.id));
+      if (!virtualSchemas.includes(schema)) this.#remove(schemaKey(schema.id));
     }
     if (database.id === maintenanceDatabase.id) {
       this.putDatabase({ ...database, isDropped: true });
       return;
     }
-    transaction.remove(databaseKey(database.id));
+    this.#remove(databaseKey(database.id));
     const others = this.#snapshot.storedDatabases.filter(({ id }) => id !== database.id);
     this.#change({ databases: others });
   }
@@ -266,40 +274,40 @@ export class TransactionCatalog {
   }
 
   removeSchema(schema: SchemaDescriptor): void {
-    this.#transaction.remove(schemaKey(schema.id));
+    this.#remove(schemaKey(schema.id));
     this.#change({ schemas: this.#snapshot.schemas.filter((one) => one.id !== schema.id) });
   }
 
   putSequence(sequence: SequenceDescriptor): void {
-    this.#transaction.put(sequenceKey(sequence.id), encodeRecord(sequence));
+    this.#put(sequenceKey(sequence.id), encodeRecord(sequence));
     this.#changeRelation(sequence.id, { kind: "sequence", sequence });
   }
 
   /** Its numbers stay behind, as the rows of a table do. */
   removeSequence(sequence: SequenceDescriptor): void {
-    this.#transaction.remove(sequenceKey(sequence.id));
+    this.#remove(sequenceKey(sequence.id));
     this.addGarbage(sequence.id, undefined);
     this.#changeRelation(sequence.id, undefined);
   }
 
   putType(type: TypeDescriptor): void {
-    this.#transaction.put(typeKey(type.id), encodeRecord(type));
+    this.#put(typeKey(type.id), encodeRecord(type));
     const others = this.#snapshot.types.filter((one) => one.id !== type.id);
     this.#change({ types: [...others, type] });
   }
 
   removeType(type: TypeDescriptor): void {
-    this.#transaction.remove(typeKey(type.id));
+    this.#remove(typeKey(type.id));
     this.#change({ types: this.#snapshot.types.filter((one) => one.id !== type.id) });
   }
 
   putView(view: ViewDescriptor): void {
-    this.#transaction.put(viewKey(view.id), encodeRecord(view));
+    this.#put(viewKey(view.id), encodeRecord(view));
     this.#changeRelation(view.id, { kind: "view", view });
   }
 
   removeView(view: ViewDescriptor): void {
-    this.#transaction.remove(viewKey(view.id));
+    this.#remove(viewKey(view.id));
     this.#changeRelation(view.id, undefined);
   }
 
@@ -360,11 +368,21 @@ export class TransactionCatalog {
     if (database.id !== maintenanceDatabase.id) {
       throw new SqlError("invalid_catalog_name", "the database of this session was dropped");
     }
-    this.#transaction.put(databaseKey(database.id), encodeRecord(database));
+    this.#put(databaseKey(database.id), encodeRecord(database));
     for (const schema of schemas) this.#putRecord(schema);
   }
 
+  #put(key: Uint8Array, record: Uint8Array): void {
+    (this.#changedKeys ??= []).push(key);
+    this.#transaction.put(key, record);
+  }
+
+  #remove(key: Uint8Array): void {
+    (this.#changedKeys ??= []).push(key);
+    this.#transaction.remove(key);
+  }
+
   #putRecord(schema: SchemaDescriptor): void {
-    this.#transaction.put(schemaKey(schema.id), encodeRecord(schema));
+    this.#put(schemaKey(schema.id), encodeRecord(schema));
   }
 }

@@ -38,11 +38,9 @@ export function requireVersionFor(statement: Statement, knobs: SessionKnobs): vo
 }
 
 /** The same for texts of expressions, which many statements store. Call it before a changed catalog is committed. */
-export function requireVersionForTexts(
-  { tables, views, types }: CatalogSnapshot,
-  knobs: SessionKnobs,
-): void {
+export function requireVersionForTexts(snapshot: CatalogSnapshot, knobs: SessionKnobs): void {
   if (knobs.clusterVersion >= 4) return;
+  const { tables, views, types } = snapshot;
   if (!JSON.stringify([tables, views, types]).includes(`${citextSchema}.`)) return;
   requireClusterVersion(knobs, 4, "checks, indexes and views that compare values of citext");
 }

@@ -369,6 +369,7 @@ export class SessionState {
       assert(transaction.staged?.mayCommit !== false, "staged indexes were not published");
       const outcome = await transaction.kv.commit();
       isCommitted = outcome.kind === "committed";
+      if (isCommitted) transaction.catalog.committed();
       return outcome;
     } catch (error) {
       this.#countConflict(transaction, error);

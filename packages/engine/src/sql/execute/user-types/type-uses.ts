@@ -39,6 +39,8 @@ type UsesOfTypes = ReadonlyMap<number, readonly TypeUse[]>;
 
 /** Whoever drops many objects asks for each of them. */
 const knownUses = new WeakMap<CatalogSnapshot, UsesOfTypes>();
+/** Snapshots share most of their descriptors. */
+const usesByTable = new WeakMap<TableDescriptor, readonly TypeUse[]>();
 
 /** What uses each type, by the id of its descriptor, in the order in which PostgreSQL lists them. */
 export function usesOfTypes(snapshot: CatalogSnapshot): UsesOfTypes {
@@ -51,7 +53,10 @@ export function usesOfTypes(snapshot: CatalogSnapshot): UsesOfTypes {
 
 function findUses(snapshot: CatalogSnapshot): UsesOfTypes {
   const uses = new Map<number, TypeUse[]>();
-  for (const use of [...snapshot.types.flatMap(usesInType), ...snapshot.tables.flatMap(usesIn)]) {
+  for (const use of [
+    ...snapshot.types.flatMap(usesInType),
+    ...snapshot.tables.flatMap(knownUsesIn),
+  ]) {
     const id = userTypeOf(use.typeOid)?.id ?? 0;
     const known = uses.get(id);
     if (known === undefined) uses.set(id, [use]);
@@ -81,6 +86,12 @@ function usesInType(owner: TypeDescriptor): readonly TypeUse[] {
       ? []
       : [{ kind: "attribute", owner, attribute, typeOid }];
   });
+}
+
+function knownUsesIn(table: TableDescriptor): readonly TypeUse[] {
+  let uses = usesByTable.get(table);
+  if (uses === undefined) usesByTable.set(table, (uses = usesIn(table)));
+  return uses;
 }
 
 function usesIn(table: TableDescriptor): readonly TypeUse[] {

@@ -1,0 +1,35 @@
+import { expect, test, vi } from "vitest";
+import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import { MemoryKv } from "#testing/memory-kv.ts";
+import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
+import { schemaRecordsSpan } from "./record.ts";
+
+const everything = `SELECT relname, relkind, relnatts, nspname FROM pg_class JOIN pg_namespace n ON n.oid = relnamespace
+  WHERE nspname NOT IN ('pg_catalog', 'information_schema')
+  UNION ALL SELECT typname, typtype, 0, '' FROM pg_type WHERE typtype = 'e' ORDER BY 1`;
+
+test("a node reads only the records of its own schema change, and has the catalog of one that reads all", async () => {
+  const kv = new MemoryKv();
+  const connect = async (nodeId: number) =>
+    (await SqlClient.open(kv, simRuntime(nodeId), nodeId)).connect();
+  const [own, other] = [await connect(1), await connect(2)];
+  await runText(own, "CREATE TABLE first (id int)");
+  await runText(own, everything);
+  const scan = vi.spyOn(Object.getPrototypeOf(kv.begin()) as ReturnType<MemoryKv["begin"]>, "scan");
+  const fullReads = () => scan.mock.calls.splice(0).filter(([span]) => span === schemaRecordsSpan);
+  for (const text of [
+    "CREATE TABLE t (id serial PRIMARY KEY, v int)",
+    "ALTER TABLE t ADD w text, DROP v",
+    "CREATE VIEW seen AS SELECT id FROM t",
+    "BEGIN; CREATE TABLE kept (); SAVEPOINT s; DROP TABLE first; CREATE TABLE lost (); ROLLBACK TO s; COMMIT",
+    "CREATE SCHEMA s; CREATE TYPE s.mood AS ENUM ('ok'); ALTER TABLE kept SET SCHEMA s",
+    "DROP TABLE t CASCADE",
+    "DROP SCHEMA s CASCADE",
+  ]) {
+    expect((await runText(own, text)).error, text).toBeUndefined();
+    const here = showResult(await runText(own, everything));
+    expect(fullReads(), text).toEqual([]);
+    expect(showResult(await runText(other, everything)), text).toBe(here);
+    expect(fullReads(), text).toHaveLength(1);
+  }
+});
