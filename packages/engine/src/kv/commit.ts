@@ -84,7 +84,8 @@ async function commitInOneRange(node: TransactionNode, plan: CommitPlan): Promis
   const { writes, signal, trace } = plan;
   const first = firstWrite(writes);
   const request = commitRequest(plan);
-  let reach = writesInReach;
+  // Each attempt checks all writes again, which costs a long commit more than any intents that it need not have met.
+  let reach = writes.length > longPlanWrites ? writes.length : writesInReach;
   for (let waits = 0; ; waits++) {
     const answer = await router.execute(first.key, request, { untilSent: signal, trace });
     switch (answer.kind) {
