@@ -2,8 +2,12 @@ import { assert } from "#base/assert.ts";
 import { compareBytes, keyString } from "#base/bytes.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
+import { OrderedMap } from "#base/ordered-map.ts";
 import { sortedBy } from "#base/sorted-by.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
+
+/** So few writes are sorted anew for each read. */
+const fewWritesMax = 32;
 
 interface Undo {
   readonly name: string;
@@ -14,13 +18,15 @@ interface Undo {
 /**
  * The writes of a transaction before its commit: the last one for each key.
  *
- * - They are sorted only on demand, which costs little for rows written in key order.
+ * - They are sorted only on demand, which costs little for rows written in key order. A transaction that reads spans
+ *   between its many writes keeps them in order from then on.
  * - After the first savepoint, every change is recorded so that it can be undone.
  */
 export class WriteBuffer {
   /** By the key's bytes as a latin1 string, whose order is that of the bytes. */
   #byName: Map<string, CommitWrite> = noWrites;
   #sorted: CommitWrite[] | undefined;
+  #ordered: OrderedMap<CommitWrite> | undefined;
   #bytes = 0;
   #undo: Undo[] | undefined;
 
@@ -71,6 +77,7 @@ export class WriteBuffer {
   clear(): void {
     this.#byName = noWrites;
     this.#sorted = undefined;
+    this.#ordered = undefined;
     this.#undo = undefined;
     this.#bytes = 0;
   }
@@ -84,6 +91,25 @@ export class WriteBuffer {
   /** The writes inside the span, in key order. */
   within(span: Span): readonly CommitWrite[] {
     if (this.#byName.size === 0) return [];
+    if (this.#sorted !== undefined || this.count <= fewWritesMax) return this.#sortedWithin(span);
+    const writes: CommitWrite[] = [];
+    const end = span.end === undefined ? undefined : keyString(span.end);
+    for (const cursor = this.#inOrder().from(keyString(span.start)); cursor.next();) {
+      if (end !== undefined && cursor.key >= end) break;
+      writes.push(cursor.value);
+    }
+    return writes;
+  }
+
+  #inOrder(): OrderedMap<CommitWrite> {
+    if (this.#ordered === undefined) {
+      this.#ordered = new OrderedMap();
+      for (const [name, write] of this.#byName) this.#ordered.set(name, write);
+    }
+    return this.#ordered;
+  }
+
+  #sortedWithin(span: Span): readonly CommitWrite[] {
     const sorted = this.sorted();
     const from = lowerBound(sorted, span.start);
     const to = span.end === undefined ? sorted.length : lowerBound(sorted, span.end);
@@ -95,7 +121,7 @@ export class WriteBuffer {
    * restored.
    */
   take(span: Span): readonly CommitWrite[] {
-    const taken = this.within(span);
+    const taken = this.#sortedWithin(span);
     if (taken.length === this.count) this.clear();
     else for (const write of taken) this.#replace(keyString(write.key), write, undefined);
     this.#undo = undefined;
@@ -107,11 +133,13 @@ export class WriteBuffer {
     this.#sorted = undefined;
     if (after === undefined) {
       this.#byName.delete(name);
+      this.#ordered?.delete(name);
       return;
     }
     // Most transactions only read, so they get no map of their own.
     if (this.#byName === noWrites) this.#byName = new Map();
     this.#byName.set(name, after);
+    this.#ordered?.set(name, after);
   }
 }
 
