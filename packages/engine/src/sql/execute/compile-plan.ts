@@ -10,6 +10,7 @@ import type {
   ScanPlan,
   WithPlan,
 } from "#sql/bind/query-plan.ts";
+import { hasSubquery, isVolatile } from "#sql/optimise/expression-facts.ts";
 import type { SetReturningFunction } from "#sql/types/function.ts";
 import { AggregateOperator } from "./aggregate/aggregate-operator.ts";
 import { columnAggregate } from "./columns/column-aggregate-operator.ts";
@@ -70,6 +71,7 @@ export class PlanCompiler implements ExpressionCompiler {
   readonly #scanLocks = new Map<QueryPlan, ScanLock>();
   readonly #columnScans = new Set<QueryPlan>();
   readonly #drainedScans = new Set<QueryPlan>();
+  readonly #skippedRows = new Map<QueryPlan, Compiled>();
   readonly #uncheckedScans = new Set<QueryPlan>();
 
   operator(plan: QueryPlan): Operator {
@@ -129,6 +131,7 @@ export class PlanCompiler implements ExpressionCompiler {
           reading: { isUnchecked: this.#uncheckedScans.has(plan) },
           prefersColumns: this.#columnScans.has(plan),
           isDrained: this.#drainedScans.has(plan),
+          skipped: this.#skippedRows.get(plan),
         });
       case "virtualScan":
         return new VirtualScanOperator(plan, this.#optional(plan.filter));
@@ -181,6 +184,7 @@ export class PlanCompiler implements ExpressionCompiler {
       case "lockRows":
         return this.#lockRows(plan, undefined);
       case "limit":
+        this.#noteOffset(plan);
         return new LimitOperator(
           plan.input.kind === "lockRows"
             ? new MeasuredOperator(plan.input, this.#lockRows(plan.input, plan))
@@ -215,6 +219,14 @@ export class PlanCompiler implements ExpressionCompiler {
       default:
         return unreachable(plan);
     }
+  }
+
+  /** Pages of a list: the rows before the page need not be read, if nothing is computed from them. */
+  #noteOffset({ input, offset }: LimitPlan): void {
+    if (offset === undefined || isVolatile(offset) || hasSubquery(offset)) return;
+    const isPicked =
+      input.kind === "project" && input.expressions.every(({ kind }) => kind === "column");
+    this.#skippedRows.set(isPicked ? input.input : input, this.expression(offset));
   }
 
   #lockRows(plan: LockRowsPlan, limit: LimitPlan | undefined): Operator {
@@ -261,9 +273,17 @@ export class PlanCompiler implements ExpressionCompiler {
    * is only passed on to the client, as by a dump, would push the columns of others out of memory.
    */
   #wholeInput(plan: QueryPlan): Operator {
-    const source = plan.kind === "project" ? plan.input : plan;
-    if (source.kind === "scan") this.#columnScans.add(source);
+    this.#preferColumns(plan);
     return this.operator(plan);
+  }
+
+  #preferColumns(plan: QueryPlan): void {
+    if (plan.kind === "scan") this.#columnScans.add(plan);
+    else if (plan.kind === "project") this.#preferColumns(plan.input);
+    else if (plan.kind === "setOperation") {
+      this.#preferColumns(plan.left);
+      this.#preferColumns(plan.right);
+    }
   }
 
   /** The same for one that takes all rows before it gives any. */

@@ -55,7 +55,8 @@ async function filterWaiting(
 ): Promise<readonly Row[]> {
   const kept: Row[] = [];
   for (const row of batch) {
-    if ((await evaluate(condition.evaluate, row, frame)) === true) kept.push(row);
+    const result = evaluate(condition.evaluate, row, frame);
+    if ((result instanceof Promise ? await result : result) === true) kept.push(row);
     if (isHeavy(condition)) await frame.run.pacer.pace();
   }
   return kept;

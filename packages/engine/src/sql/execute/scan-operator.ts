@@ -6,7 +6,7 @@ import type { KeyValue, ReadOptions, ScanChunk } from "#kv/api.ts";
 import { DistinctKeys } from "#kv/distinct-keys.ts";
 import type { ScanPlan } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
-import { ColumnScan, hasKeptColumns } from "./columns/column-scan.ts";
+import { ColumnScan } from "./columns/column-scan.ts";
 import { rowsAt } from "./columns/table-columns.ts";
 import { Frame } from "./frame.ts";
 import { batchRowsMax, evaluateOne, filterBatch } from "./operator.ts";
@@ -43,6 +43,8 @@ interface ScanUse {
   readonly prefersColumns?: boolean;
   /** All of its rows are taken before the statement gives one, so they may be read ahead. */
   readonly isDrained?: boolean;
+  /** So many of the first rows are only counted, as by OFFSET. They may come without their values. */
+  readonly skipped?: Compiled | undefined;
 }
 
 /** One for each key; undefined where there is none. */
@@ -64,6 +66,9 @@ export class ScanOperator implements Operator {
   readonly #isCovered: boolean;
   /** For a whole table: only the rows that pass the filter are made. */
   readonly #columns: ColumnScan | undefined;
+  /** Otherwise the filter has to wait for something, and gets rows. */
+  readonly #filtersColumns: boolean;
+  readonly #skipped: Compiled | undefined;
   readonly #lock: ScanLock | undefined;
   readonly #reading: ReadOptions;
   readonly #isDrained: boolean;
@@ -72,7 +77,7 @@ export class ScanOperator implements Operator {
   constructor(
     plan: ScanPlan,
     compile: (expression: Expression) => Compiled,
-    { lock, reading = {}, prefersColumns = false, isDrained = false }: ScanUse = {},
+    { lock, reading = {}, prefersColumns = false, isDrained = false, skipped }: ScanUse = {},
   ) {
     this.#reading = reading;
     this.#isDrained = isDrained;
@@ -90,8 +95,13 @@ export class ScanOperator implements Operator {
     this.#filter = plan.filter === undefined ? undefined : compile(plan.filter);
     this.#limitHint = plan.limitHint === undefined ? undefined : compile(plan.limitHint);
     this.#isPrimary = plan.indexId === plan.table.primaryIndex.id;
-    const isWorthColumns = (prefersColumns || plan.filter !== undefined) && hasKeptColumns(plan);
-    this.#columns = isWorthColumns ? ColumnScan.of(plan, compile, reading) : undefined;
+    const isWorthColumns = prefersColumns || plan.filter !== undefined;
+    const filtering = isWorthColumns ? ColumnScan.of(plan, compile, reading) : undefined;
+    this.#filtersColumns = filtering !== undefined;
+    this.#columns = isWorthColumns
+      ? (filtering ?? ColumnScan.of({ ...plan, filter: undefined }, compile, reading))
+      : undefined;
+    this.#skipped = skipped;
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
@@ -99,7 +109,9 @@ export class ScanOperator implements Operator {
       for await (const { block, selection } of this.#columns.run(frame, this.#isDrained)) {
         const { batchRows } = frame.run.pacer;
         for (let at = 0; at < selection.count; at += batchRows) {
-          yield rowsAt(block, selection, at, Math.min(at + batchRows, selection.count));
+          const rows = rowsAt(block, selection, at, Math.min(at + batchRows, selection.count));
+          const kept = this.#filtersColumns ? rows : await this.#filtered(rows, frame);
+          if (kept.length > 0) yield kept;
         }
       }
       return;
@@ -153,7 +165,9 @@ export class ScanOperator implements Operator {
     const expected = this.#filter === undefined ? limit : limit && limit + filteredRowsMore;
     const rowsMax = Math.min(expected ?? batchRowsMax, batchRowsMax);
     const spans = this.#plan.reverse ? [...range.spans].reverse() : range.spans;
-    for (const span of spans) yield* this.#scan(span, rowsMax, frame);
+    const skipped = this.#skipped && (await evaluateOne(this.#skipped, frame.row, frame));
+    const skipping = { rows: this.#filter === undefined ? Number(skipped ?? 0) : 0 };
+    for (const span of spans) yield* this.#scan(span, rowsMax, skipping, frame);
   }
 
   #single(key: Uint8Array | undefined, frame: Frame): Eventual<readonly Row[]> {
@@ -320,7 +334,12 @@ export class ScanOperator implements Operator {
   }
 
   /** If the first rows are not enough, each read takes more than the one before. */
-  async *#scan(span: Span, firstRows: number, frame: Frame): AsyncGenerator<Batch> {
+  async *#scan(
+    span: Span,
+    firstRows: number,
+    skipping: { rows: number },
+    frame: Frame,
+  ): AsyncGenerator<Batch> {
     if (this.#isDrained && !this.#plan.reverse) {
       const options = { ...this.#reading, rowsMax: frame.run.pacer.readRows };
       for await (const { rows } of readAhead(frame.run, span, options)) {
@@ -337,7 +356,10 @@ export class ScanOperator implements Operator {
         isLong: rest !== span && rowsMax >= batchRowsMax,
       });
       rest = chunk.rest;
-      yield* this.#keepEntries(chunk.rows, frame);
+      const skipped = Math.min(skipping.rows, chunk.rows.length);
+      skipping.rows -= skipped;
+      if (skipped > 0) yield await this.#keep(new Array<Row>(skipped).fill([]), frame);
+      yield* this.#keepEntries(skipped > 0 ? chunk.rows.slice(skipped) : chunk.rows, frame);
     }
   }
 
@@ -382,6 +404,10 @@ export class ScanOperator implements Operator {
 
   #keep(rows: readonly Row[], frame: Frame): Eventual<Batch> {
     this.#reads(frame).rows += rows.length;
+    return this.#filtered(rows, frame);
+  }
+
+  #filtered(rows: readonly Row[], frame: Frame): Eventual<Batch> {
     if (this.#filter === undefined || rows.length === 0) return rows;
     return andThen(filterBatch(this.#filter, rows, frame), (kept) => {
       noteRowsRemoved(frame.run, this.#plan, rows.length - kept.length);

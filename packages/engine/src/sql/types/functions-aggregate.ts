@@ -127,7 +127,7 @@ export function average(sum: Numeric, count: number): Numeric {
 }
 
 /** An exact sum: coefficients at the largest scale seen, special values apart. */
-class NumericSum {
+export class NumericSum {
   count = 0;
   #coefficient = 0n;
   #scale = 0;

@@ -8,6 +8,7 @@ import { checkInt8, toFloat4 } from "#sql/types/number-conversion.ts";
 import { numericFromBigint } from "#sql/types/numeric.ts";
 import { inSteps } from "#sql/execute/pacer.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
+import { DecimalSums } from "./decimal-sums.ts";
 
 /**
  * The running state of one aggregate in all groups, which are numbered from 0. The common aggregates keep theirs in lists
@@ -21,6 +22,8 @@ export interface GroupStates {
   add(group: number, args: Row, context: EvalContext): void;
   /** Takes the only argument as a number, where that is exact and not null, in place of `add`. */
   addNumber?(group: number, value: number): void;
+  /** The same for a numeric, as its coefficient and scale. */
+  addDecimal?(group: number, coefficient: number, scale: number): void;
   result(group: number, run: StatementRun): Datum | Promise<Datum>;
 }
 
@@ -37,6 +40,7 @@ export function newGroupStates({ fn, result }: AggregateCall): GroupStates {
     if (!isSum) return new IntegerSums((sum, count) => average(numericFromBigint(sum), count));
     return new IntegerSums(argOid === oids.int8 ? numericFromBigint : checkInt8);
   }
+  if (argOid === oids.numeric) return new DecimalSums(isSum ? (sum) => sum : average);
   if (argOid !== oids.float4 && argOid !== oids.float8) return new Accumulators(fn);
   if (!isSum) return new FloatSums((sum, count) => sum / count);
   return new FloatSums((sum) => (argOid === oids.float4 ? toFloat4(sum) : sum));

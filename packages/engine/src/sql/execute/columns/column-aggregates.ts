@@ -6,7 +6,7 @@ import { rowBytes } from "#sql/execute/memory-account.ts";
 import type { Compiled } from "#sql/execute/operator.ts";
 import { RowMaker } from "#sql/execute/operator.ts";
 import { isHeavy } from "#sql/execute/row-work.ts";
-import { datumOf, type NumberColumn } from "./column.ts";
+import { datumOf, type DecimalColumn, type NumberColumn } from "./column.ts";
 import {
   compileColumnFilter,
   fillRow,
@@ -81,6 +81,10 @@ export class AggregateColumn {
       return 0;
     }
     const column = slot === undefined ? undefined : block.columns[slot];
+    if (column?.kind === "decimals" && this.states.addDecimal !== undefined) {
+      this.#addDecimals(column, selection, groupOf);
+      return 0;
+    }
     if (column?.kind === "numbers" && call.fn.strict) {
       if (this.states.addNumber !== undefined) {
         this.#addNumbers(column, selection, groupOf);
@@ -108,6 +112,16 @@ export class AggregateColumn {
       const row = rows[at] ?? 0;
       if (nulls !== undefined && nulls[row] === 1) continue;
       states.addNumber?.(groupOf[row] ?? 0, values[row] ?? 0);
+    }
+  }
+
+  #addDecimals(column: DecimalColumn, { rows, count }: Selection, groupOf: Uint32Array): void {
+    const { values, nulls } = column.coefficients;
+    const { states } = this;
+    for (let at = 0; at < count; at++) {
+      const row = rows[at] ?? 0;
+      if (nulls !== undefined && nulls[row] === 1) continue;
+      states.addDecimal?.(groupOf[row] ?? 0, values[row] ?? 0, column.scale);
     }
   }
 

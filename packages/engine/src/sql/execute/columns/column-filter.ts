@@ -3,6 +3,7 @@ import { childrenOf } from "#sql/bind/expression-walk.ts";
 import { isVolatile } from "#sql/optimise/expression-facts.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
+import { compareNumeric, Numeric, truncateToScale } from "#sql/types/numeric.ts";
 import type { Evaluator, Frame } from "#sql/execute/frame.ts";
 import type { Compiled } from "#sql/execute/operator.ts";
 import { isHeavy, rowWorkOf } from "#sql/execute/row-work.ts";
@@ -176,7 +177,8 @@ function isComparedAsNumbers({ syntax, fn }: Call): boolean {
   return (
     syntax === "operator" &&
     fn.name in tests &&
-    families.some((family) => family.includes(left) && family.includes(right))
+    ((left === oids.numeric && right === oids.numeric) ||
+      families.some((family) => family.includes(left) && family.includes(right)))
   );
 }
 
@@ -204,16 +206,31 @@ function comparison(
   const otherwise = rowByRow(condition, evaluate);
   return (block, selection, frame) => {
     const limit = limitOf(noRow, frame);
-    const values = block.columns[slot];
-    const number = Number(limit);
-    const isExact = typeof limit === "number" ? !Number.isNaN(limit) : BigInt(number) === limit;
+    const stored = block.columns[slot];
+    const values = stored?.kind === "decimals" ? stored.coefficients : stored;
+    const number = stored?.kind === "decimals" ? atScale(limit, stored.scale) : exactNumber(limit);
     if (limit === null) selection.count = 0;
-    else if (values?.kind !== "numbers" || !isExact) otherwise(block, selection, frame);
+    else if (values?.kind !== "numbers" || number === undefined) otherwise(block, selection, frame);
     else {
       if (values.nulls !== undefined) dropNulls(values.nulls, selection);
       test(values, number, selection);
     }
   };
+}
+
+function exactNumber(limit: Datum): number | undefined {
+  if (typeof limit === "number") return Number.isNaN(limit) ? undefined : limit;
+  return typeof limit === "bigint" && BigInt(Number(limit)) === limit ? Number(limit) : undefined;
+}
+
+/** What compares with coefficients of the scale as the numeric does with their values: a half, if it lies between two. */
+function atScale(limit: Datum, scale: number): number | undefined {
+  if (!(limit instanceof Numeric) || limit.kind !== "finite") return undefined;
+  const cut = truncateToScale(limit, scale);
+  const number = Number(cut.coefficient);
+  return Math.abs(number) < 2 ** 51
+    ? number + Math.sign(compareNumeric(limit, cut)) / 2
+    : undefined;
 }
 
 const noRow: Row = [];

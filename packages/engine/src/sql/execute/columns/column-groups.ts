@@ -52,7 +52,7 @@ class ValueNumbers {
     }
     for (let at = 0; at < count; at++) {
       const row = rows[at] ?? 0;
-      found[row] = this.#of(column.datums[row] ?? null);
+      found[row] = this.#of(datumAt(column, row));
     }
   }
 

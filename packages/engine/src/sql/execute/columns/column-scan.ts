@@ -8,7 +8,6 @@ import { measureParts, noteRowsRemoved } from "#sql/execute/measure.ts";
 import type { Compiled } from "#sql/execute/operator.ts";
 import { readAhead, readInTurn } from "#sql/execute/read-ahead.ts";
 import { tableCodec } from "#sql/execute/row-codec.ts";
-import { getType } from "#sql/types/type.ts";
 import { compileColumnFilter, type ColumnFilter } from "./column-filter.ts";
 import { Selection } from "./selection.ts";
 import { TableColumns, type ColumnBlock } from "./table-columns.ts";
@@ -17,14 +16,6 @@ export interface SelectedRows {
   readonly block: ColumnBlock;
   /** Not empty. Valid until the next ones are asked for. */
   readonly selection: Selection;
-}
-
-/** Whether the next scan finds all of the columns in memory. */
-export function hasKeptColumns({ table, columnIds }: ScanPlan): boolean {
-  return columnIds.every((id) => {
-    const typeOid = table.columns.find((column) => column.id === id)?.type.oid;
-    return typeOid !== undefined && !["nested", "bytes"].includes(getType(typeOid).column);
-  });
 }
 
 /** Reads a whole table in columns. The node keeps those of its own ranges as long as nobody writes there. */

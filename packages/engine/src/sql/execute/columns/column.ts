@@ -1,7 +1,7 @@
 import { ByteReader } from "#base/byte-reader.ts";
 import type { BlockColumn } from "#kv/api.ts";
 import type { Datum } from "#sql/types/datum.ts";
-import { wire, type StoredDatum } from "#sql/execute/stored-datum.ts";
+import { finiteNumeric } from "#sql/types/numeric.ts";
 
 /**
  * What stands for a datum among numbers: it itself; a bigint near zero, or a boolean as 0 or 1.
@@ -26,13 +26,30 @@ export interface TextColumn extends BlockColumn {
   readonly places: Uint16Array | Uint32Array;
 }
 
-/** Values of all other types, and numbers that no double has exactly. */
+/** Numerics of one scale, as a column with a declared one has them. */
+export interface DecimalColumn extends BlockColumn {
+  readonly kind: "decimals";
+  readonly coefficients: NumberColumn;
+  readonly scale: number;
+}
+
+/** Values of all other types as they are stored, one behind the other. */
+export interface StoredValues extends BlockColumn {
+  readonly kind: "stored";
+  readonly payloads: Uint8Array;
+  /** For each row, where its payload ends. */
+  readonly ends: Uint32Array;
+  readonly nulls: Uint8Array | undefined;
+  readonly read: (reader: ByteReader) => Datum;
+}
+
+/** Numbers that no double has exactly. */
 export interface DatumColumn extends BlockColumn {
   readonly kind: "datums";
   readonly datums: readonly Datum[];
 }
 
-export type Column = NumberColumn | TextColumn | DatumColumn;
+export type Column = NumberColumn | TextColumn | DecimalColumn | StoredValues | DatumColumn;
 
 export function datumAt(column: Column, row: number): Datum {
   switch (column.kind) {
@@ -41,6 +58,17 @@ export function datumAt(column: Column, row: number): Datum {
       return datumOf(column.values[row] ?? 0, column.form);
     case "texts":
       return column.texts[column.places[row] ?? 0] ?? null;
+    case "decimals": {
+      const { values, nulls } = column.coefficients;
+      return nulls?.[row] === 1 ? null : finiteNumeric(BigInt(values[row] ?? 0), column.scale);
+    }
+    case "stored": {
+      const { payloads, ends, nulls } = column;
+      if (nulls?.[row] === 1) return null;
+      return column.read(
+        new ByteReader(payloads.subarray(row === 0 ? 0 : ends[row - 1], ends[row])),
+      );
+    }
     case "datums":
       return column.datums[row] ?? null;
   }
@@ -214,44 +242,5 @@ export class TextBuilder implements ColumnBuilder {
         : this.#places.slice(0, this.count);
     const bytes = 200 + places.byteLength + 32 * texts.length + this.#characters;
     return { kind: "texts", texts, places, bytes };
-  }
-}
-
-/** For types without a form of their own here. Their objects are not worth keeping. */
-export class DatumBuilder implements ColumnBuilder {
-  readonly #stored: StoredDatum;
-  readonly #datums: Datum[] = [];
-
-  constructor(stored: StoredDatum) {
-    this.#stored = stored;
-  }
-
-  get count(): number {
-    return this.#datums.length;
-  }
-
-  datum(datum: Datum): void {
-    this.#datums.push(datum);
-  }
-
-  integer(): void {
-    throw new TypeError("the value is stored as a number");
-  }
-
-  fixed(): void {
-    throw new TypeError("the value is stored as a number");
-  }
-
-  /** `start` is behind the length, which the type's own form reads as well. */
-  bytes(bytes: Uint8Array, start: number, end: number): void {
-    const length = end - start;
-    const lengthBytes = length < 2 ** 7 ? 1 : length < 2 ** 14 ? 2 : length < 2 ** 21 ? 3 : 4;
-    // The type may keep a view of what it reads.
-    const own = Buffer.from(bytes.subarray(start - lengthBytes, end));
-    this.#datums.push(this.#stored.read(new ByteReader(own), wire.bytes));
-  }
-
-  finish(): Column {
-    return { kind: "datums", datums: this.#datums, bytes: Infinity };
   }
 }

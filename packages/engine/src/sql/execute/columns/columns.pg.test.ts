@@ -5,7 +5,8 @@ import { oracleUrl } from "#testing/postgres-oracle.ts";
 /** Every way to hold a column, with nulls, extremes, and values that no double has exactly. */
 const tables = [
   `CREATE TABLE c (id int8 PRIMARY KEY, i2 int2, i4 int4, i8 int8, f4 float4, f8 float8, n numeric, b bool, d date,
-     ts timestamp, tz timestamptz, t text, v varchar(9), c char(4), y bytea, iv interval)`,
+     ts timestamp, tz timestamptz, t text, v varchar(9), c char(4), y bytea, iv interval,
+     m numeric(17, 2), mixed numeric, u uuid, j jsonb, a int[])`,
   `INSERT INTO c SELECT g, g % 7 - 3, CASE WHEN g % 11 > 0 THEN g * 10007 % 5000 END,
      CASE g % 13 WHEN 0 THEN NULL WHEN 1 THEN 9007199254740993 + g WHEN 2 THEN -9223372036854775808 + g ELSE g * 3 END,
      g / 3.0, CASE g % 97 WHEN 0 THEN 'NaN' WHEN 1 THEN '-0' WHEN 2 THEN '0' WHEN 3 THEN 'Infinity' ELSE g / 7.0 END,
@@ -14,24 +15,28 @@ const tables = [
      CASE g % 40 WHEN 0 THEN '-infinity'::timestamp ELSE '1999-12-31 23:00'::timestamp + g * interval '7 minutes' END,
      '2020-01-01 00:00+00'::timestamptz + g * interval '1 hour',
      CASE g % 9 WHEN 0 THEN NULL ELSE 'ä' || g % 20 END, 'v' || g % 4, 'c' || g % 3, decode(lpad(to_hex(g % 16), 2, '0'), 'hex'),
-     g % 5 * interval '1 day'
+     g % 5 * interval '1 day', CASE WHEN g % 17 > 0 THEN (g % 200 - 100) / 4.0 + (g > 1290)::int * 4e13 END,
+     CASE g % 4 WHEN 0 THEN g % 9 WHEN 1 THEN g % 9 + 0.50 WHEN 2 THEN 1e30 ELSE CASE g WHEN 3 THEN 'NaN'::numeric END END,
+     md5((g % 6)::text)::uuid, CASE WHEN g % 8 > 0 THEN jsonb_build_object('k', g % 3) END, ARRAY[g % 2, NULL]
    FROM generate_series(1, 1300) g`,
   "ALTER TABLE c ADD later int DEFAULT 7",
+  "ALTER TABLE c ADD fee numeric DEFAULT 1.50, ADD tag bytea DEFAULT ''",
+  "CREATE INDEX ON c (tz)",
   "INSERT INTO c (id, later) VALUES (-1, 8), (-2, NULL)",
   "CREATE TABLE nothing (id int PRIMARY KEY, x int)",
 ];
 
-const columns = "i2 i4 i8 f4 n b d ts tz t v c y iv later id".split(" ");
+const columns = "i2 i4 i8 f4 n b d ts tz t v c y iv later id m u j a fee tag".split(" ");
 
 const queries = [
   ...columns.map(
     (name) => `SELECT ${name}, count(*), count(${name}), sum(i4) FROM c GROUP BY ${name}`,
   ),
   ...columns.map((name) => `SELECT count(${name}) FROM c WHERE ${name} IS NULL OR i2 = 1`),
-  ..."i2 i4 i8 f4 f8 n d ts tz t iv later id"
+  ..."i2 i4 i8 f4 f8 n d ts tz t iv later id m fee"
     .split(" ")
     .map((name) => `SELECT b, min(${name}), max(${name}) FROM c GROUP BY b`),
-  ..."i2 i4 i8 n iv later id"
+  ..."i2 i4 i8 n iv later id m mixed fee"
     .split(" ")
     .map((name) => `SELECT b, i2, sum(${name}), avg(${name}) FROM c GROUP BY b, i2`),
   "SELECT f8 = 0, count(*) FROM c GROUP BY f8 = 0",
@@ -41,6 +46,10 @@ const queries = [
     .flatMap((symbol) => [
       `SELECT count(*) FROM c WHERE f8 ${symbol} 3.5`,
       `SELECT count(*) FROM c WHERE f8 ${symbol} 'NaN'`,
+      ...["3", "-3.25", "-3.251", "0.001", "-0.001", "1e20", "'NaN'"].map(
+        (limit) =>
+          `SELECT count(*), count(*) FILTER (WHERE ${limit} ${symbol} mixed) FROM c WHERE m ${symbol} ${limit}`,
+      ),
       `SELECT count(*) FROM c WHERE 100 ${symbol} i4 AND i8 ${symbol} 600`,
       `SELECT count(*) FROM c WHERE i8 ${symbol} 9007199254741000`,
       `SELECT count(*) FROM c WHERE d ${symbol} '2020-03-15' OR d ${symbol} 'infinity'`,
@@ -52,6 +61,11 @@ const queries = [
   "SELECT sum(i4 * i2), max(i4 + 1), string_agg(v, ',' ORDER BY id) FROM c WHERE id < 30",
   "SELECT count(DISTINCT i4), bool_and(b), bit_or(i2), array_agg(i2) FROM c WHERE i4 > 4900",
   "SELECT sum(i8) FROM c",
+  "SELECT sum(m * 200), sum(m * i2), avg(m + mixed) FILTER (WHERE id > 3) FROM c",
+  "SELECT count(*) FROM c WHERE i4 NOT IN (SELECT i4 FROM c WHERE i4 > 100) AND j @> '{\"k\": 1}'",
+  "SELECT id, m FROM c WHERE tz IS NOT NULL ORDER BY tz DESC LIMIT 3 OFFSET 1100",
+  "SELECT id, m FROM c WHERE tz > '2020-01-02' ORDER BY tz LIMIT 3 OFFSET 1100",
+  "SELECT u, id FROM c ORDER BY id LIMIT 30 OFFSET 1290",
   "SELECT id, i2, i4, i8, f4, b, d, ts, tz, t, v, c, later FROM c WHERE i2 = 2 OR i8 < 0",
   "SELECT id, f8, t FROM c WHERE t = 'ä7' AND f8 > 12 ORDER BY id",
   "SELECT * FROM c WHERE n > 11 AND b",

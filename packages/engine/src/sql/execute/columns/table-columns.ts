@@ -11,15 +11,9 @@ import {
   type TableCodec,
 } from "#sql/execute/row-codec.ts";
 import { wire } from "#sql/execute/stored-datum.ts";
-import {
-  datumAt,
-  DatumBuilder,
-  NumberBuilder,
-  TextBuilder,
-  type Column,
-  type ColumnBuilder,
-} from "./column.ts";
+import { datumAt, NumberBuilder, TextBuilder, type Column, type ColumnBuilder } from "./column.ts";
 import type { Selection } from "./selection.ts";
+import { StoredBuilder } from "./stored-builder.ts";
 
 /** Rows that follow each other, a column at a time. */
 export interface ColumnBlock {
@@ -81,7 +75,7 @@ function asColumnBlock({ rowCount, columns }: RowBlock): ColumnBlock {
   return { rowCount, columns: columns as readonly Column[] };
 }
 
-function builderOf({ typeOid, stored }: StoredColumn): ColumnBuilder {
+function builderOf({ typeOid }: StoredColumn): ColumnBuilder {
   const { column } = getType(typeOid);
   switch (column) {
     case "boolean":
@@ -98,7 +92,7 @@ function builderOf({ typeOid, stored }: StoredColumn): ColumnBuilder {
       return new TextBuilder();
     case "bytes":
     case "nested":
-      return new DatumBuilder(stored);
+      return new StoredBuilder(typeOid, column);
   }
 }
 

@@ -1,0 +1,92 @@
+import { ByteWriter } from "#base/byte-writer.ts";
+import { oids } from "#sql/types/builtin-types.ts";
+import type { Datum } from "#sql/types/datum.ts";
+import { Numeric } from "#sql/types/numeric.ts";
+import { valueCodecFor, type ValueCodec } from "#sql/types/value-codec.ts";
+import {
+  datumAt,
+  NumberBuilder,
+  type Column,
+  type ColumnBuilder,
+  type StoredValues,
+} from "./column.ts";
+
+/** Values that are longer on average would push many other columns out of memory, and save little. */
+const keptBytesMax = 256;
+
+const rawBytes: Pick<ValueCodec, "read" | "write"> = {
+  write: (writer, datum) => void writer.raw(datum as Uint8Array),
+  read: (reader) => Uint8Array.from(reader.raw(reader.remaining)),
+};
+
+/** For types that are stored in a form of their own, and for bytea. Values stay in that form until they are asked for. */
+export class StoredBuilder implements ColumnBuilder {
+  readonly #typeOid: number;
+  readonly #codec: Pick<ValueCodec, "read" | "write">;
+  readonly #writer = new ByteWriter(4_096);
+  readonly #ends: number[] = [];
+  readonly #nullRows: number[] = [];
+
+  constructor(typeOid: number, layout: "bytes" | "nested") {
+    this.#typeOid = typeOid;
+    this.#codec = layout === "bytes" ? rawBytes : valueCodecFor(typeOid);
+  }
+
+  get count(): number {
+    return this.#ends.length;
+  }
+
+  datum(datum: Datum): void {
+    if (datum === null) this.#nullRows.push(this.count);
+    else this.#codec.write(this.#writer, datum);
+    this.#ends.push(this.#writer.length);
+  }
+
+  integer(): void {
+    throw new TypeError("the value is stored as a number");
+  }
+
+  fixed(): void {
+    throw new TypeError("the value is stored as a number");
+  }
+
+  bytes(bytes: Uint8Array, start: number, end: number): void {
+    this.#ends.push(this.#writer.raw(bytes.subarray(start, end)).length);
+  }
+
+  finish(): Column {
+    const { count } = this;
+    const nulls = this.#nullRows.length === 0 ? undefined : new Uint8Array(count);
+    if (nulls !== undefined) for (const row of this.#nullRows) nulls[row] = 1;
+    const payloads = Buffer.allocUnsafeSlow(this.#writer.length);
+    payloads.set(this.#writer.view());
+    const isKept = payloads.length <= keptBytesMax * count;
+    const { read } = this.#codec;
+    const column: StoredValues = {
+      kind: "stored",
+      payloads,
+      ends: Uint32Array.from(this.#ends),
+      nulls,
+      read,
+      bytes: isKept ? 300 + payloads.length + 5 * count : Infinity,
+    };
+    return this.#typeOid === oids.numeric ? (asDecimals(column) ?? column) : column;
+  }
+}
+
+/** Undefined unless all have one scale, and coefficients that a double has exactly. */
+function asDecimals(column: StoredValues): Column | undefined {
+  const coefficients = new NumberBuilder("bigint", false);
+  let scale: number | undefined;
+  for (let row = 0; row < column.ends.length; row++) {
+    const value = datumAt(column, row);
+    if (value instanceof Numeric) {
+      scale ??= value.scale;
+      if (value.kind !== "finite" || value.scale !== scale) return undefined;
+    }
+    coefficients.datum(value instanceof Numeric ? value.coefficient : null);
+  }
+  const numbers = coefficients.finish();
+  if (numbers.kind !== "numbers") return undefined;
+  return { kind: "decimals", coefficients: numbers, scale: scale ?? 0, bytes: numbers.bytes };
+}
