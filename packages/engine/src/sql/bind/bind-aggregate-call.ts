@@ -11,7 +11,7 @@ import { bindSortKey } from "./bind-sort-key.ts";
 import { aggregateLabel } from "./deparse.ts";
 import type { AggregateCall, Expression } from "./expression.ts";
 import { mapChildren, sameExpressions, someExpression } from "./expression-walk.ts";
-import { visitOuterOfExpression } from "./outer-columns.ts";
+import { visitOuterColumns, visitOuterOfExpression } from "./outer-columns.ts";
 import type { Scope } from "./scope.ts";
 import { clauses } from "./bind-context.ts";
 import type { Clause, BindContext } from "./bind-context.ts";
@@ -136,6 +136,12 @@ function levelsOut(args: readonly Expression[]): number {
   for (const arg of args) {
     someExpression(arg, (one) => {
       if (one.kind === "column") readsOwnRow = true;
+      if (one.kind === "subquery") {
+        // The row just outside a subquery is the aggregate's own.
+        visitOuterColumns(one.plan, (depth) => {
+          if (depth === 1) readsOwnRow = true;
+        });
+      }
       return false;
     });
     visitOuterOfExpression(arg, (depth) => {
