@@ -37,7 +37,6 @@ import {
   ProjectOperator,
   ProjectSetOperator,
   ValuesOperator,
-  VirtualScanOperator,
 } from "./row-operators.ts";
 import type { SetItem } from "./row-operators.ts";
 import { rowWorkOf } from "./row-work.ts";
@@ -45,6 +44,7 @@ import { ScanOperator } from "./scan-operator.ts";
 import type { ScanLock } from "./scan-operator.ts";
 import { DistinctOnOperator, DistinctOperator, SetOperator } from "./set-operators.ts";
 import { SortOperator } from "./sort-operator.ts";
+import { VirtualScanOperator } from "./virtual-scan-operator.ts";
 import { WindowOperator } from "./window-operator.ts";
 import type { CompiledWindowCall } from "./window-operator.ts";
 import { CteScanOperator, RecursiveOperator, WithOperator } from "./with-operators.ts";
@@ -131,7 +131,7 @@ export class PlanCompiler implements ExpressionCompiler {
           isDrained: this.#drainedScans.has(plan),
         });
       case "virtualScan":
-        return new VirtualScanOperator(plan, this.#optional(plan.filter));
+        return new VirtualScanOperator(plan, this.expression);
       case "values":
         return new ValuesOperator(plan.rows.map((row) => this.maker(row)));
       case "longValues":

@@ -1,13 +1,13 @@
 import { andThen } from "#base/and-then.ts";
 import { SqlError } from "#base/errors.ts";
 import type { SortKey } from "#sql/bind/expression.ts";
-import type { FilterPlan, VirtualScanPlan } from "#sql/bind/query-plan.ts";
+import type { FilterPlan } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { SqlRecord } from "#sql/types/datum.ts";
 import type { SetReturningFunction } from "#sql/types/function.ts";
 import type { Frame } from "./frame.ts";
 import { noteRowsRemoved } from "./measure.ts";
-import { batchRowsMax, batchesOf, evaluateOne, filterBatch } from "./operator.ts";
+import { batchRowsMax, evaluateOne, filterBatch } from "./operator.ts";
 import type { Batch, Compiled, Operator, RowMaker, RunSingle } from "./operator.ts";
 import { rowOrder } from "./row-order.ts";
 import { BatchBuilder } from "./set-operators.ts";
@@ -276,28 +276,5 @@ export class LimitOperator implements Operator {
     throw which === "limit"
       ? new SqlError("invalid_row_count_in_limit_clause", "LIMIT must not be negative")
       : new SqlError("invalid_row_count_in_result_offset_clause", "OFFSET must not be negative");
-  }
-}
-
-export class VirtualScanOperator implements Operator {
-  readonly #plan: VirtualScanPlan;
-  readonly #filter: Compiled | undefined;
-
-  constructor(plan: VirtualScanPlan, filter: Compiled | undefined) {
-    this.#plan = plan;
-    this.#filter = filter;
-  }
-
-  async *run(frame: Frame): AsyncGenerator<Batch> {
-    const { run } = frame;
-    await run.verifyCatalog();
-    const all = [...(await run.virtualRows.rows(this.#plan.table, run))];
-    for (const batch of batchesOf(all)) {
-      const kept =
-        this.#filter === undefined ? batch : await filterBatch(this.#filter, batch, frame);
-      if (kept.length > 0) yield kept;
-      const pause = run.pacer.pace();
-      if (pause !== undefined) await pause;
-    }
   }
 }

@@ -43,7 +43,8 @@ import type { SeenUsage } from "./usage/usage-view.ts";
 
 /** Where virtual tables get their rows. */
 export interface VirtualRows {
-  rows(table: VirtualTableDescriptor, run: StatementRun): Promise<Iterable<Row>>;
+  /** The same array for each scan of a statement, unless the statement itself can change the rows. */
+  rows(table: VirtualTableDescriptor, run: StatementRun): Promise<readonly Row[]>;
 }
 
 /** What one plan node did, for EXPLAIN ANALYZE. Times are inclusive, in milliseconds. */

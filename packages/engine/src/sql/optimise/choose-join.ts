@@ -1,13 +1,15 @@
 import type { Expression } from "#sql/bind/expression.ts";
-import { liftExpression, mapColumns } from "#sql/bind/expression-walk.ts";
-import type { JoinPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
+import { mapColumns } from "#sql/bind/expression-walk.ts";
+import { hasOuterColumns } from "#sql/bind/outer-columns.ts";
+import type { JoinPlan, ProjectPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
+import { asCatalogLookup } from "./catalog-lookups.ts";
 import { indexMatches, useIndex } from "./choose-index.ts";
 import { chooseScan, costOfScans, fullDemand, type Demand } from "./choose-scan.ts";
 import { isByWholeKeys } from "./estimate-keys.ts";
 import { cost } from "./read-cost.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
-import { joinKey } from "./join-keys.ts";
+import { fromRight, joinKey } from "./join-keys.ts";
 import type { JoinKey } from "./join-keys.ts";
 import { shiftOuter } from "./shift-outer.ts";
 import { typeOfColumn } from "#sql/bind/type-ref.ts";
@@ -41,7 +43,11 @@ export function chooseJoin(
   if (keys.length === 0) return { ...join, right: choose(join.right, whole) };
   const lookup = asLookup(join, keys, rest);
   if (lookup !== undefined && isLookupCheaper(join, lookup, estimator, demand)) return lookup;
+  const inCatalog = asCatalogLookup(join, keys, rest);
+  if (inCatalog !== undefined) return { ...inCatalog, right: choose(inCatalog.right, whole) };
   const right = choose(join.right, whole);
+  const fromTheRight = join.type === "inner" ? lookingLeft({ ...join, right }) : undefined;
+  if (fromTheRight !== undefined) return fromTheRight;
   const hash: JoinPlan = {
     ...join,
     right,
@@ -55,6 +61,15 @@ export function chooseJoin(
   const isWorthIt = type === "inner" || (rightRows >= swappedRowsMin && !demand.isWriting);
   const isSmallerLeft = estimator.rows(join.left) * 2 < rightRows;
   return type !== undefined && isWorthIt && isSmallerLeft ? swapped({ ...hash, type }) : hash;
+}
+
+/** An inner join whose right rows look up their matches in the catalog on its left. */
+function lookingLeft(join: JoinPlan): QueryPlan | undefined {
+  if (!hasOuterColumns(join.right)) return undefined;
+  const project = swapped(join);
+  const { keys, rest } = keysOf(project.input);
+  const input = asCatalogLookup(project.input, keys, rest);
+  return input && { ...project, input };
 }
 
 /** What the cheapest way to do an inner join costs, to read its right side included. */
@@ -115,7 +130,7 @@ function keysOf(join: JoinPlan): { keys: readonly JoinKey[]; rest: readonly Expr
 }
 
 /** The same join with its sides exchanged, and a projection that puts the columns back. */
-function swapped(join: JoinPlan): QueryPlan {
+function swapped(join: JoinPlan): ProjectPlan & { readonly input: JoinPlan } {
   const leftWidth = join.left.columns.length;
   const rightWidth = join.right.columns.length;
   const place = (slot: number): number => (slot < leftWidth ? rightWidth + slot : slot - leftWidth);
@@ -184,19 +199,4 @@ function asLookup(
     condition: allOf(rest),
     keys: [],
   };
-}
-
-/** An operand over the joined row as the right side sees it: own columns, and the left row outside. */
-function fromRight(operand: Expression, width: number): Expression {
-  const isRight = (slot: number): boolean => slot >= width;
-  let readsRight = false;
-  mapColumns(operand, ({ slot }) => {
-    if (isRight(slot)) readsRight = true;
-    return undefined;
-  });
-  if (!readsRight) return liftExpression(operand, 1);
-  const moved = mapColumns(operand, ({ slot, expression }) =>
-    expression.kind === "column" ? { ...expression, slot: slot - width } : undefined,
-  );
-  return shiftOuter(moved, 1);
 }

@@ -1,9 +1,10 @@
 import type { Expression } from "#sql/bind/expression.ts";
-import { mapColumns } from "#sql/bind/expression-walk.ts";
+import { liftExpression, mapColumns } from "#sql/bind/expression-walk.ts";
 import { typeRef } from "#sql/bind/type-ref.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { bindCast } from "#sql/types/cast.ts";
 import { hasSubquery, isVolatile, readsAny, readsOnly } from "./expression-facts.ts";
+import { shiftOuter } from "./shift-outer.ts";
 
 /** An equality that ties the left row of a join to the right row. */
 export interface JoinKey {
@@ -55,7 +56,8 @@ function toSameType(
   const leftRank = order.indexOf(from);
   const rightRank = order.indexOf(to);
   if (leftRank === -1 || rightRank === -1) {
-    const isText = (oid: number): boolean => oid === oids.text || oid === oids.varchar;
+    const isText = (oid: number): boolean =>
+      oid === oids.text || oid === oids.varchar || oid === oids.name;
     return isText(from) && isText(to) ? { left, right } : undefined;
   }
   return leftRank < rightRank
@@ -67,4 +69,19 @@ function widened(expression: Expression, oid: number): Expression {
   const cast = bindCast(expression.result.type.oid, { oid, typmod: -1 }, "implicit");
   if (cast === undefined || cast === "same") return expression;
   return { kind: "call", fn: cast, args: [expression], syntax: "cast", result: typeRef(oid) };
+}
+
+/** An operand over the joined row as the right side sees it: own columns, and the left row outside. */
+export function fromRight(operand: Expression, width: number): Expression {
+  const isRight = (slot: number): boolean => slot >= width;
+  let readsRight = false;
+  mapColumns(operand, ({ slot }) => {
+    if (isRight(slot)) readsRight = true;
+    return undefined;
+  });
+  if (!readsRight) return liftExpression(operand, 1);
+  const moved = mapColumns(operand, ({ slot, expression }) =>
+    expression.kind === "column" ? { ...expression, slot: slot - width } : undefined,
+  );
+  return shiftOuter(moved, 1);
 }

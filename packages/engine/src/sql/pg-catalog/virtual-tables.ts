@@ -1,6 +1,8 @@
+import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { VirtualTableDescriptor } from "#catalog/virtual-table.ts";
 import { statementContext } from "#sql/execute/statement-context.ts";
-import type { VirtualRows } from "#sql/execute/statement-run.ts";
+import type { StatementRun, VirtualRows } from "#sql/execute/statement-run.ts";
+import type { Row } from "#sql/types/datum.ts";
 import { analysisRows } from "./analysis-rows.ts";
 import { extensionRelationRows } from "./extension-rows.ts";
 import { informationSchemaRows } from "./information-schema-rows.ts";
@@ -32,20 +34,44 @@ const pgCatalogRows: RelationRows = {
   ...viewRelationRows,
 };
 
+/** Functions that a statement calls change these while it runs. */
+const changing: ReadonlySet<string> = new Set(["pg_locks", "pg_settings", "pg_sequences"]);
+
+interface MadeRows {
+  readonly snapshot: CatalogSnapshot;
+  readonly byTable: Map<number, readonly Row[]>;
+}
+
+/** A subquery may read a relation once for each outer row. */
+const madeRows = new WeakMap<StatementRun, MadeRows>();
+
 /** Rows of pg_catalog and information_schema. A relation nothing is said of has none: no triggers, no views. */
 export const virtualRows: VirtualRows = {
   async rows(table, run) {
-    const sequence = run.catalog.snapshot.findSequenceById(table.id);
+    const { snapshot } = run.catalog;
+    const sequence = snapshot.findSequenceById(table.id);
     if (sequence !== undefined) {
       const states = await run.sequences.read([sequence], run);
       return states.map(({ last, isCalled }) => [last, 0n, isCalled]);
     }
-    const all = table.schemaName === "pg_catalog" ? pgCatalogRows : informationSchemaRows;
-    const maker = all[table.name];
-    if (maker === undefined) return [];
-    const { snapshot } = run.catalog;
-    const context = statementContext(run.context);
-    const rows = await maker({ context, snapshot, tables: snapshot.tables, run });
-    return placeRows(table, rows, snapshot.database.name);
+    if (changing.has(table.name)) return makeRows(table, run);
+    let made = madeRows.get(run);
+    if (made?.snapshot !== snapshot) {
+      made = { snapshot, byTable: new Map() };
+      madeRows.set(run, made);
+    }
+    const rows = made.byTable.get(table.id) ?? (await makeRows(table, run));
+    made.byTable.set(table.id, rows);
+    return rows;
   },
 };
+
+async function makeRows(table: VirtualTableDescriptor, run: StatementRun): Promise<readonly Row[]> {
+  const all = table.schemaName === "pg_catalog" ? pgCatalogRows : informationSchemaRows;
+  const maker = all[table.name];
+  if (maker === undefined) return [];
+  const { snapshot } = run.catalog;
+  const context = statementContext(run.context);
+  const rows = await maker({ context, snapshot, tables: snapshot.tables, run });
+  return [...placeRows(table, rows, snapshot.database.name)];
+}

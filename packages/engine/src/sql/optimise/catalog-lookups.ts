@@ -1,0 +1,65 @@
+import type { Expression } from "#sql/bind/expression.ts";
+import { hasOuterColumns } from "#sql/bind/outer-columns.ts";
+import type { JoinPlan, QueryPlan } from "#sql/bind/query-plan.ts";
+import { allOf } from "./conjuncts.ts";
+import { isVolatilePlan } from "./expression-facts.ts";
+import { fromRight, type JoinKey } from "./join-keys.ts";
+import { pushFilters } from "./push-filters.ts";
+import { shiftOuterPlan } from "./shift-outer.ts";
+
+/**
+ * Tools describe each table by subqueries that join pg_attribute, pg_type and pg_class. A hash join there would take in
+ * the whole catalog once for each table. So a join whose left side depends on an outer row looks its right rows up: a
+ * virtual scan finds those with a given value without reading the others. Undefined: this is no such join.
+ */
+export function asCatalogLookup(
+  join: JoinPlan,
+  keys: readonly JoinKey[],
+  rest: readonly Expression[],
+): JoinPlan | undefined {
+  if (join.type === "right" || join.type === "full") return undefined;
+  const isSought = ({ right }: JoinKey): boolean =>
+    right.kind === "column" && isCatalogColumn(join.right, right.slot);
+  if (!keys.some(isSought) || !hasOuterColumns(join.left) || isVolatilePlan(join.right))
+    return undefined;
+  const width = join.left.columns.length;
+  const condition = allOf(
+    keys.map(({ condition: one }) =>
+      one.kind === "call" ? { ...one, args: one.args.map((arg) => fromRight(arg, width)) } : one,
+    ),
+  );
+  if (condition === undefined) return undefined;
+  const input = shiftOuterPlan(join.right, 1);
+  return {
+    ...join,
+    isLateral: true,
+    right: pushFilters({ kind: "filter", input, condition, columns: input.columns }),
+    condition: allOf(rest),
+  };
+}
+
+/** Whether a condition on the slot would reach a virtual scan, beside which the plan has next to nothing to do. */
+function isCatalogColumn(plan: QueryPlan, slot: number): boolean {
+  switch (plan.kind) {
+    case "virtualScan":
+      return true;
+    case "project": {
+      const source = plan.expressions[slot];
+      return source?.kind === "column" && isCatalogColumn(plan.input, source.slot);
+    }
+    case "join": {
+      if (plan.type !== "inner" || plan.isLateral) return false;
+      const width = plan.left.columns.length;
+      return slot < width
+        ? isOneRow(plan.right) && isCatalogColumn(plan.left, slot)
+        : isOneRow(plan.left) && isCatalogColumn(plan.right, slot - width);
+    }
+    default:
+      return false;
+  }
+}
+
+function isOneRow(plan: QueryPlan): boolean {
+  if (plan.kind === "project") return isOneRow(plan.input);
+  return plan.kind === "values" && plan.rows.length === 1;
+}
