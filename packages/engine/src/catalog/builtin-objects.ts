@@ -6,7 +6,7 @@ export const builtinOids = {
   pgCatalog: 11,
   public: 2200,
   maintenancePublic: 2201,
-  informationSchema: 13_000,
+  informationSchema: 13_207,
   pgToast: 99,
   database: 16_000,
   maintenanceDatabase: 5,

@@ -26,6 +26,7 @@ import {
   typeOf,
 } from "#sql/types/define.ts";
 import type { EvalContext, SqlFunction } from "#sql/types/function.ts";
+import { shownFunctionByOid } from "#sql/types/io-functions.ts";
 import {
   findType,
   findTypeOid,
@@ -55,6 +56,7 @@ import { toolFunctions } from "./tool-functions.ts";
 import { isColumnUpdatable, relationChanges } from "./view-information.ts";
 import { viewFunctions } from "./view-functions.ts";
 import { byExecutor } from "#sql/types/waiting-function.ts";
+import { encodingNames, encodingNumber } from "./conversion-rows.ts";
 
 const stable = { volatility: "stable" } as const;
 const volatile = { volatility: "volatile" } as const;
@@ -174,20 +176,8 @@ const definitionFunctions: readonly SqlFunction[] = [
       { name: "baredesc", typeOid: oids.text },
     ],
   }),
-  scalar(
-    "pg_encoding_to_char",
-    [int4],
-    name,
-    (encoding) => (encoding === 6 ? "UTF8" : encoding === 0 ? "SQL_ASCII" : ""),
-    stable,
-  ),
-  scalar(
-    "pg_char_to_encoding",
-    [name],
-    int4,
-    (encoding) => (/^utf-?8$/i.test(encoding) ? 6 : -1),
-    stable,
-  ),
+  scalar("pg_encoding_to_char", [int4], name, (encoding) => encodingNames[encoding] ?? "", stable),
+  scalar("pg_char_to_encoding", [name], int4, (encoding) => encodingNumber(encoding), stable),
   scalar(
     "pg_client_encoding",
     [],
@@ -244,14 +234,24 @@ function prettyExpression(sql: string, id: number, context: EvalContext): string
 
 function functionResult(id: number, context: EvalContext): string | null {
   const fn = findFunctionByOid(statementContext(context).server.functions, id);
-  if (fn === undefined) return null;
+  if (fn === undefined) {
+    const shown = shownFunctionByOid(id);
+    return shown === undefined || findType(shown.returnType) === undefined
+      ? null
+      : formatType(shown.returnType);
+  }
   const result = formatType(functionResultOid(fn));
   return fn.kind === "set" ? `SETOF ${result}` : result;
 }
 
 function functionArguments(id: number, context: EvalContext): string | null {
   const fn = findFunctionByOid(statementContext(context).server.functions, id);
-  if (fn === undefined) return null;
+  if (fn === undefined)
+    return (
+      shownFunctionByOid(id)
+        ?.argTypes.map((type) => formatType(type))
+        .join(", ") ?? null
+    );
   return fn.argTypes
     .map((type, at) => {
       const isVariadic = fn.variadic && at === fn.argTypes.length - 1;

@@ -8,6 +8,7 @@ export const catalogOids = {
   pgRewrite: 2618,
   pgAttrdef: 2604,
   pgExtension: 3079,
+  pgLanguage: 2612,
   pgDatabase: 1262,
 } as const;
 

@@ -2,6 +2,7 @@ import { databaseName } from "#catalog/builtin-objects.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { DomainCheck, DomainDescriptor } from "#catalog/user-type.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
+import { supportFunctionOid } from "#sql/types/support-functions.ts";
 import { findType, formatType, getType } from "#sql/types/type.ts";
 import { userArrayOid, userTypeOf, userTypeOid } from "#sql/types/user-type.ts";
 import { bindStoredCheck, prettyDomainCheckText } from "#sql/bind/domain-check.ts";
@@ -15,6 +16,9 @@ export function domainOf(snapshot: CatalogSnapshot, domainOid = 0): DomainDescri
   const type = user?.isArray === false ? snapshot.findTypeById(user.id) : undefined;
   return type?.kind === "domain" ? type : undefined;
 }
+
+/** A domain has settled the modifier of the type below it. */
+const withoutModifier = { typmodin: 0, typmodout: 0 };
 
 /** In pg_type: a domain, and the type of its arrays. */
 export function* domainTypeRows(
@@ -31,6 +35,10 @@ export function* domainTypeRows(
     typname: name,
     typtype: "d",
     typispreferred: false,
+    typinput: supportFunctionOid("domain_in"),
+    typreceive: supportFunctionOid("domain_recv"),
+    typsubscript: 0,
+    ...withoutModifier,
     typelem: 0,
     typarray: arrayOid,
     typnotnull: notNull,
@@ -45,6 +53,7 @@ export function* domainTypeRows(
     ...own,
     oid: arrayOid,
     typname: arrayNameOf(name),
+    ...withoutModifier,
     typelem: oid,
     typarray: 0,
   };

@@ -6,12 +6,14 @@ import { functionsWithOids } from "#sql/execute/function-oids.ts";
 import { extensions, findExtension, plpgsql } from "#sql/types/extensions.ts";
 import type { SqlFunction } from "#sql/types/function.ts";
 import type { FunctionRegistry } from "#sql/types/registry.ts";
+import { supportFunctions } from "#sql/types/support-functions.ts";
 import { builtinTypes } from "#sql/types/type.ts";
 import { catalogOids } from "./catalog-oids.ts";
 import type { NamedRow, RelationRows, RowSource } from "./virtual-relation.ts";
 
 /** PostgreSQL gives plpgsql one of the oids below those of users. */
 const plpgsqlOid = 13_559;
+export const plpgsqlLanguage = 13_563;
 
 function* extensionRows({ snapshot }: RowSource): Generator<NamedRow> {
   const common = { extowner: builtinOids.role };
@@ -48,6 +50,22 @@ function* availableExtensionRows({ snapshot }: RowSource): Generator<NamedRow> {
   }
 }
 
+/** Each extension has one version. */
+function* availableVersionRows(source: RowSource): Generator<NamedRow> {
+  for (const row of availableExtensionRows(source)) {
+    const isLanguage = row.name === plpgsql.name;
+    yield {
+      ...row,
+      version: row.default_version ?? null,
+      installed: row.installed_version !== null,
+      superuser: true,
+      trusted: true,
+      relocatable: !isLanguage,
+      schema: isLanguage ? "pg_catalog" : null,
+    };
+  }
+}
+
 /** The oids of the schemas that extensions have put their functions in. What is built in as well stays in pg_catalog. */
 export function schemasOfFunctions(
   snapshot: CatalogSnapshot,
@@ -79,11 +97,16 @@ export function* extensionDescriptionRows({ snapshot }: RowSource): Generator<Na
 
 /** What extensions have brought goes with them. pg_dump leaves it to CREATE EXTENSION. */
 export function* extensionDependRows({ snapshot, context }: RowSource): Generator<NamedRow> {
-  const created = createdExtensions(snapshot);
-  if (created.length === 0) return;
   const depends = (oid: number) => {
     return { refclassid: catalogOids.pgExtension, refobjid: oid, deptype: "e" };
   };
+  yield { classid: catalogOids.pgLanguage, objid: plpgsqlLanguage, ...depends(plpgsqlOid) };
+  for (const { oid, name } of supportFunctions) {
+    if (!name.startsWith("plpgsql_")) continue;
+    yield { classid: catalogOids.pgProc, objid: oid, ...depends(plpgsqlOid) };
+  }
+  const created = createdExtensions(snapshot);
+  if (created.length === 0) return;
   const builtIn = context.server.functions;
   const functionOids = new Map<SqlFunction, number>();
   for (const [oid, fn] of functionsWithOids(functionsUnder(snapshot, builtIn))) {
@@ -107,4 +130,5 @@ export function* extensionDependRows({ snapshot, context }: RowSource): Generato
 export const extensionRelationRows: RelationRows = {
   pg_extension: extensionRows,
   pg_available_extensions: availableExtensionRows,
+  pg_available_extension_versions: availableVersionRows,
 };

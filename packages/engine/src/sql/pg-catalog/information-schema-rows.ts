@@ -115,6 +115,7 @@ export function typeFacts(snapshot: CatalogSnapshot, typeOid: number, typmod: nu
     numeric_precision_radix: numbers?.[1] ?? (typeOid === oids.numeric ? 10 : null),
     numeric_scale: numbers?.[2] ?? decimal?.scale ?? null,
     datetime_precision: datetimePrecision(typeOid, typmod),
+    interval_type: typeOid === oids.interval ? intervalFields(typmod) : null,
     udt_catalog: databaseName,
     udt_schema: userType?.schemaName ?? schemaOfExtension(snapshot, type) ?? "pg_catalog",
     udt_name:
@@ -132,6 +133,11 @@ function schemaOfExtension(
 ): string | undefined {
   return createdExtensions(snapshot).find(({ extension }) => extension.name === type?.extension)
     ?.schema.name;
+}
+
+/** `DAY TO SECOND(2)`; null for an interval that has all fields. */
+function intervalFields(typmod: number): string | null {
+  return /^interval (.*)/.exec(formatType(oids.interval, typmod))?.[1]?.toUpperCase() ?? null;
 }
 
 function datetimePrecision(typeOid: number, typmod: number): number | null {
@@ -159,7 +165,7 @@ function columnRow(
     table_name: table,
     column_name: column.name,
     ordinal_position: position,
-    is_nullable: yesNo(!column.notNull),
+    is_nullable: yesNo(!column.notNull && domain?.notNull !== true),
     ...typeFacts(snapshot, shown.oid, shown.typmod),
     ...(domain && {
       domain_catalog: databaseName,
@@ -257,14 +263,16 @@ function* tableConstraintRows(source: RowSource): Generator<NamedRow> {
     const { kind, name, table } = constraint;
     const isPrimary = kind === "key" && isPrimaryKey(constraint.index);
     const key = kind === "foreignKey" ? constraint.foreignKey : undefined;
+    const index = kind === "key" ? constraint.index : undefined;
     yield {
       ...constraintName(table, name),
       ...tableName(table),
       ...common,
-      is_deferrable: yesNo(key?.deferrable === true),
-      initially_deferred: yesNo(key?.initiallyDeferred === true),
+      is_deferrable: yesNo(key?.deferrable ?? index?.deferrable !== undefined),
+      initially_deferred: yesNo((key ?? index?.deferrable)?.initiallyDeferred === true),
       constraint_type: isPrimary ? "PRIMARY KEY" : constraintWords[kind],
-      nulls_distinct: kind === "key" && !isPrimary ? "YES" : null,
+      nulls_distinct:
+        index === undefined || isPrimary ? null : yesNo(index.nullsNotDistinct !== true),
     };
   }
   for (const table of source.tables) {

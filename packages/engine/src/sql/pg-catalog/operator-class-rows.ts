@@ -43,6 +43,13 @@ const operatorClasses: readonly OperatorClass[] = `
   10065 uuid_ops        ${oids.uuid}        2968 uuid_ops
   10043 varbit_ops      1562                2002 varbit_ops
   10053 xid8_ops        ${oids.xid8}        5067 xid8_ops
+  10009 cidr_ops        869                 1974 network_ops
+  10032 oidvector_ops   30                  1991 oidvector_ops
+  10041 timetz_ops      1266                2000 timetz_ops
+  10044 varchar_ops     25                  1994 text_ops
+  10050 tid_ops         27                  2789 tid_ops
+  10071 tsvector_ops    3614                3626 tsvector_ops
+  10074 tsquery_ops     3615                3683 tsquery_ops
   4217  text_pattern_ops    ${oids.text}    2095 text_pattern_ops
   4218  varchar_pattern_ops ${oids.text}    2095 text_pattern_ops
   4219  bpchar_pattern_ops  ${oids.bpchar}  2097 bpchar_pattern_ops
@@ -61,11 +68,17 @@ const operatorClasses: readonly OperatorClass[] = `
 
 /** The others are used only where an index names them. */
 function isDefault({ name }: OperatorClass): boolean {
-  return !name.endsWith("_pattern_ops");
+  return !name.endsWith("_pattern_ops") && name !== "varchar_ops" && name !== "cidr_ops";
 }
 
 const byType = new Map(operatorClasses.filter(isDefault).map((one) => [one.typeOid, one.oid]));
 const byName = new Map(operatorClasses.map((one) => [one.name, one.oid]));
+
+/** Types that have the values of another: varchar those of text, and cidr those of inet. */
+const orderedAs: ReadonlyMap<number, number> = new Map([
+  [oids.varchar, oids.text],
+  [650, 869],
+]);
 
 /** The class that orders a key column of this type, unless its index names another. */
 export function operatorClassOid(typeOid: number, named?: string): number {
@@ -78,11 +91,9 @@ export function operatorClassOid(typeOid: number, named?: string): number {
         ? oids.anyenum
         : type?.kind === "composite"
           ? oids.record
-          : typeOid === oids.varchar
-            ? oids.text
-            : type?.name.startsWith("reg") === true
-              ? oids.oid
-              : typeOid;
+          : type?.name.startsWith("reg") === true
+            ? oids.oid
+            : (orderedAs.get(typeOid) ?? typeOid);
   return byType.get(ordersAs) ?? 0;
 }
 

@@ -18,24 +18,22 @@ import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import { indexExpressionsText } from "#sql/bind/index-text.ts";
 import { constraintsOf, type Constraint } from "#catalog/table-constraints.ts";
 import type { VirtualTableDescriptor } from "#catalog/virtual-table.ts";
-import { defaultsBySequence } from "#sql/execute/sequences/change-sequences.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { findType } from "#sql/types/type.ts";
 import { countedRows, readSummaries, type Summaries } from "./analysis-rows.ts";
 import { catalogOids, defaultOid } from "./catalog-oids.ts";
 import { compositeClassRows, compositeTypes } from "./composite-rows.ts";
 import { domainCheckRows } from "./domain-rows.ts";
-import { extensionDependRows, extensionDescriptionRows } from "./extension-rows.ts";
+import { extensionDescriptionRows } from "./extension-rows.ts";
 import { indexDefinition, withNames } from "./definition-text.ts";
 import { ginClassOid, ginKeyType, operatorClassOid } from "./operator-class-rows.ts";
 import { collationOf } from "./type-row.ts";
-import { typeDependRows, typeDescriptionRows } from "./user-type-rows.ts";
+import { typeDescriptionRows } from "./user-type-rows.ts";
 import {
   classCommon,
   persistenceOf,
   viewClassRows,
   viewDefaultRows,
-  viewDependRows,
   viewDescriptionRows,
 } from "./view-rows.ts";
 import { arrayValue, vector } from "./virtual-relation.ts";
@@ -80,7 +78,7 @@ function* classRows(source: RowSource, summaries: Summaries): Generator<NamedRow
       relkind: table.materialized === undefined ? "r" : "m",
       relhasrules: table.materialized !== undefined,
       relispopulated: table.materialized?.isPopulated ?? true,
-      relnatts: visibleColumns(table).length,
+      relnatts: lastColumnId(table),
       relchecks: table.checks.length,
       // Foreign keys are kept by triggers in PostgreSQL: clients look for keys where there are some.
       relhastriggers: hasForeignKeys(source.snapshot, table),
@@ -151,7 +149,7 @@ function attribute(
     attrelid: relationOid,
     attname: column.name,
     atttypid: column.domain ?? column.type.oid,
-    attstattarget: -1,
+    attstattarget: number < 0 ? 0 : -1,
     attlen: type?.length ?? -1,
     attnum: number,
     attndims: type?.category === "A" ? 1 : 0,
@@ -183,18 +181,41 @@ function* systemAttributesOf(relationOid: number): Generator<NamedRow> {
   }
 }
 
+/** Ids behind it may have been those of hidden columns, which nobody has dropped. */
+function lastColumnId(table: TableDescriptor): number {
+  return visibleColumns(table).reduce((last, { id }) => Math.max(last, id), 0);
+}
+
+/** The rows of a relation's columns, with one for each that was dropped: pg_dump refuses numbers that have gaps. */
+function* withDropped(
+  relationOid: number,
+  rows: readonly NamedRow[],
+  lastId: number,
+): Generator<NamedRow> {
+  const byNumber = new Map(rows.map((row) => [row.attnum, row]));
+  for (let id = 1; id <= lastId; id++) {
+    const name = `........pg.dropped.${id}........`;
+    yield (
+      byNumber.get(id) ?? {
+        ...attribute(relationOid, id, { name, type: { oid: 0, typmod: -1 }, notNull: false }),
+        attstattarget: 0,
+        attisdropped: true,
+      }
+    );
+  }
+}
+
 function* attributeRows(source: RowSource): Generator<NamedRow> {
   for (const table of source.tables) {
     yield* systemAttributesOf(table.id);
-    for (const column of visibleColumns(table)) {
-      yield {
-        ...attribute(table.id, column.id, column),
-        atthasdef: hasDefault(column),
-        attidentity: identityLetter(column),
-        attgenerated: column.generated === undefined ? "" : "s",
-        atthasmissing: column.missingValue !== undefined,
-      };
-    }
+    const columns = visibleColumns(table).map((column) => ({
+      ...attribute(table.id, column.id, column),
+      atthasdef: hasDefault(column),
+      attidentity: identityLetter(column),
+      attgenerated: column.generated === undefined ? "" : "s",
+      atthasmissing: column.missingValue !== undefined,
+    }));
+    yield* withDropped(table.id, columns, lastColumnId(table));
     for (const index of namedIndexes(table)) {
       for (const [at, id] of attributeIds(index).entries()) {
         const column = expressionAt(index, id) ?? table.columns.find((one) => one.id === id);
@@ -216,8 +237,9 @@ function* attributeRows(source: RowSource): Generator<NamedRow> {
       yield { ...attribute(id, column.id, { ...column, notNull: false }), atthasdef };
     }
   }
-  for (const { id, attributes } of compositeTypes(source)) {
-    for (const one of attributes) yield attribute(id, one.id, { ...one, notNull: false });
+  for (const { id, attributes, lastAttributeId } of compositeTypes(source)) {
+    const rows = attributes.map((one) => attribute(id, one.id, { ...one, notNull: false }));
+    yield* withDropped(id, rows, lastAttributeId);
   }
   for (const sequence of source.snapshot.sequences) {
     yield* systemAttributesOf(sequence.id);
@@ -230,7 +252,7 @@ function* attributeRows(source: RowSource): Generator<NamedRow> {
 }
 
 /** The numbers of an identity column are no default for PostgreSQL, and the expression of a generated column is. */
-function hasDefault({ defaultSql, identity, generated }: ColumnDescriptor): boolean {
+export function hasDefault({ defaultSql, identity, generated }: ColumnDescriptor): boolean {
   return (defaultSql !== undefined && identity === undefined) || generated !== undefined;
 }
 
@@ -422,78 +444,6 @@ function* descriptionRows(source: RowSource): Generator<NamedRow> {
   }
 }
 
-/** What DROP … CASCADE would follow: indexes and constraints to their tables, tables to schemas. */
-function* dependRows(source: RowSource): Generator<NamedRow> {
-  for (const table of source.tables) {
-    yield {
-      classid: catalogOids.pgClass,
-      objid: table.id,
-      refclassid: catalogOids.pgNamespace,
-      refobjid: table.schemaId,
-      deptype: "n",
-    };
-    for (const index of namedIndexes(table)) {
-      yield {
-        classid: catalogOids.pgClass,
-        objid: index.oid,
-        refclassid: index.isConstraint ? catalogOids.pgConstraint : catalogOids.pgClass,
-        refobjid: index.isConstraint ? index.constraintOid : table.id,
-        deptype: index.isConstraint ? "i" : "a",
-      };
-    }
-  }
-  yield* sequenceDependRows(source);
-  yield* typeDependRows(source);
-  yield* viewDependRows(source);
-  yield* extensionDependRows(source);
-  for (const { oid, table, ...constraint } of source.tables.flatMap(constraintsOf)) {
-    const common = {
-      classid: catalogOids.pgConstraint,
-      objid: oid,
-      refclassid: catalogOids.pgClass,
-    };
-    yield { ...common, refobjid: table.id, deptype: "a" };
-    if (constraint.kind !== "foreignKey") continue;
-    const { parentId, parentColumnIds, parentIndexOid } = constraint.foreignKey;
-    for (const id of parentColumnIds) {
-      yield { ...common, refobjid: parentId, refobjsubid: id, deptype: "n" };
-    }
-    yield { ...common, refobjid: parentIndexOid, deptype: "n" };
-  }
-}
-
-/** A sequence goes with its column, and the default of a column needs the sequence that it names. */
-function* sequenceDependRows({ snapshot }: RowSource): Generator<NamedRow> {
-  const defaults = defaultsBySequence(snapshot);
-  for (const { id, schemaId, ownedBy } of snapshot.sequences) {
-    const depends = { classid: catalogOids.pgClass, objid: id };
-    yield {
-      ...depends,
-      refclassid: catalogOids.pgNamespace,
-      refobjid: schemaId,
-      deptype: "n",
-    };
-    if (ownedBy !== undefined) {
-      yield {
-        ...depends,
-        refclassid: catalogOids.pgClass,
-        refobjid: ownedBy.tableId,
-        refobjsubid: ownedBy.columnId,
-        deptype: ownedBy.isIdentity ? "i" : "a",
-      };
-    }
-    for (const { table, column } of defaults.get(id) ?? []) {
-      yield {
-        classid: catalogOids.pgAttrdef,
-        objid: defaultOid(table, column),
-        refclassid: catalogOids.pgClass,
-        refobjid: id,
-        deptype: "n",
-      };
-    }
-  }
-}
-
 function* namespaceRows(source: RowSource): Generator<NamedRow> {
   for (const schema of source.snapshot.schemas) {
     // pg_dump writes a REVOKE unless a schema of this name has the list that PostgreSQL gives it.
@@ -550,7 +500,6 @@ export const relationRows: RelationRows = {
   pg_index: indexRows,
   pg_constraint: allConstraintRows,
   pg_description: descriptionRows,
-  pg_depend: dependRows,
   pg_namespace: namespaceRows,
   pg_tables: tableViewRows,
   pg_indexes: indexViewRows,

@@ -23,6 +23,7 @@ import { byExecutor } from "#sql/types/waiting-function.ts";
 const stable = { volatility: "stable" } as const;
 const volatile = { volatility: "volatile" } as const;
 const nameArray = typeOf(oids.nameArray);
+const inet = typeOf(869);
 const xid8 = typeOf(oids.xid8);
 
 /** Schemas of search_path that exist. */
@@ -108,8 +109,8 @@ export const sessionFunctions: readonly SqlFunction[] = [
     stable,
   ),
   nullableScalar("inet_server_port", [], int4, () => null, stable),
-  nullableScalar("inet_server_addr", [], text, () => null, stable),
-  nullableScalar("inet_client_addr", [], text, () => null, stable),
+  nullableScalar("inet_server_addr", [], inet, () => null, stable),
+  nullableScalar("inet_client_addr", [], inet, () => null, stable),
   nullableScalar("inet_client_port", [], int4, () => null, stable),
   byExecutor("pg_cancel_backend", [int4], bool),
   byExecutor("pg_terminate_backend", [int4], bool),

@@ -8,7 +8,7 @@ import {
   secondsOfMicros,
   timeZoneNames,
 } from "#sql/types/time-zone.ts";
-import { zoneAbbreviations } from "#sql/types/zone-abbreviations.ts";
+import { summerAbbreviations, zoneAbbreviations } from "#sql/types/zone-abbreviations.ts";
 import { analysisColumns, readSummaries } from "./analysis-rows.ts";
 import { namedIndexes } from "./relation-rows.ts";
 import type { NamedRow, RelationRows, RowSource } from "./virtual-relation.ts";
@@ -152,6 +152,7 @@ function* zoneWords(): Generator<NamedRow> {
     yield {
       abbrev: word.toUpperCase(),
       utc_offset: new Interval(0, 0, BigInt(offset) * 1_000_000n),
+      is_dst: summerAbbreviations.has(word),
     };
   }
 }

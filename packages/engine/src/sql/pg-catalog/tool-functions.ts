@@ -15,7 +15,7 @@ import {
   voidType,
   type ArgType,
 } from "#sql/types/define.ts";
-import { extensions } from "#sql/types/extensions.ts";
+import { extensions, plpgsql } from "#sql/types/extensions.ts";
 import type { SqlFunction } from "#sql/types/function.ts";
 import { formatType } from "#sql/types/type.ts";
 import { byExecutor } from "#sql/types/waiting-function.ts";
@@ -101,6 +101,29 @@ export const toolFunctions: readonly SqlFunction[] = [
       columns: [
         { name: "name", typeOid: oids.name },
         { name: "default_version", typeOid: oids.text },
+        { name: "comment", typeOid: oids.text },
+      ],
+    },
+  ),
+  setReturning(
+    "pg_available_extension_versions",
+    [],
+    record,
+    () =>
+      extensions.map(({ name, version, comment }) => {
+        const schema = name === plpgsql.name ? "pg_catalog" : null;
+        return [name, version, true, true, schema === null, schema, null, comment];
+      }),
+    {
+      ...stable,
+      columns: [
+        { name: "name", typeOid: oids.name },
+        { name: "version", typeOid: oids.text },
+        { name: "superuser", typeOid: oids.bool },
+        { name: "trusted", typeOid: oids.bool },
+        { name: "relocatable", typeOid: oids.bool },
+        { name: "schema", typeOid: oids.name },
+        { name: "requires", typeOid: oids.nameArray },
         { name: "comment", typeOid: oids.text },
       ],
     },

@@ -1,5 +1,7 @@
 import { builtinOids } from "#catalog/builtin-objects.ts";
 import { ioFunctionOid } from "#sql/types/io-functions.ts";
+import { oids } from "#sql/types/builtin-types.ts";
+import { supportFunctionOid } from "#sql/types/support-functions.ts";
 import { truncateIdentifier } from "#sql/types/object-names.ts";
 import { findType, type SqlType } from "#sql/types/type.ts";
 import type { NamedRow } from "./virtual-relation.ts";
@@ -8,6 +10,8 @@ const kindOfType = { base: "b", enum: "e", composite: "c", pseudo: "p" } as cons
 
 /** What a type's record says of its row in pg_type. */
 export function typeRow(type: SqlType): NamedRow {
+  // Arrays take the modifier of their elements.
+  const modified = findType(type.elementOid) ?? type;
   return {
     oid: type.oid,
     typname: type.name,
@@ -22,11 +26,14 @@ export function typeRow(type: SqlType): NamedRow {
     typdelim: ",",
     typelem: type.elementOid,
     typarray: type.arrayOid,
-    typsubscript: 0,
+    typsubscript: subscriptHandlerOf(type),
     typinput: ioFunctionOid(type, "in"),
     typoutput: ioFunctionOid(type, "out"),
     typreceive: ioFunctionOid(type, "recv"),
     typsend: ioFunctionOid(type, "send"),
+    typmodin: supportFunctionOid(`${modified.name}typmodin`),
+    typmodout: supportFunctionOid(`${modified.name}typmodout`),
+    typanalyze: analyzerOf(type),
     typalign: type.alignment,
     typstorage: type.storage,
     typtypmod: -1,
@@ -34,11 +41,26 @@ export function typeRow(type: SqlType): NamedRow {
   };
 }
 
+function subscriptHandlerOf({ oid, category, elementOid }: SqlType): number {
+  if (oid === oids.jsonb) return supportFunctionOid("jsonb_subscript_handler");
+  if (elementOid === 0) return 0;
+  const isArray = category === "A" || category === "P";
+  return supportFunctionOid(isArray ? "array_subscript_handler" : "raw_array_subscript_handler");
+}
+
+function analyzerOf({ oid, ioPrefix }: SqlType): number {
+  if (oid === oids.tsvector) return supportFunctionOid("ts_typanalyze");
+  return ioPrefix === "array_" ? supportFunctionOid("array_typanalyze") : 0;
+}
+
 /** Arrays of texts are in the order of their texts. */
 export function collationOf(typeOid: number): number {
   const type = findType(typeOid);
   const element = type?.category === "A" ? findType(type.elementOid) : type;
-  return element?.category === "S" ? builtinOids.collationDefault : 0;
+  if (element?.oid === oids.name) return builtinOids.collationC;
+  return element?.category === "S" || typeOid === oids.pgNodeTree
+    ? builtinOids.collationDefault
+    : 0;
 }
 
 /** pg_type.typname of arrays of a type. */

@@ -6,18 +6,21 @@ import { arrayOf } from "#sql/types/array-text.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { castRows as builtinCasts } from "#sql/types/cast.ts";
 import type { ScalarFunction, SqlFunction } from "#sql/types/function.ts";
-import { ioFunctions } from "#sql/types/io-functions.ts";
+import { shownFunctions } from "#sql/types/io-functions.ts";
+import { postgresCasts } from "#sql/types/postgres-casts.ts";
+import { supportFunctionOid } from "#sql/types/support-functions.ts";
 import { postgresOperator } from "#sql/types/postgres-operators.ts";
 import type { FunctionRegistry } from "#sql/types/registry.ts";
 import { createdExtensions } from "#catalog/extension.ts";
 import { builtinTypes, findType, itemTypeOf } from "#sql/types/type.ts";
-import { schemasOfFunctions } from "./extension-rows.ts";
+import { plpgsqlLanguage, schemasOfFunctions } from "./extension-rows.ts";
 import { typeRow } from "./type-row.ts";
 import { rowTypeRows, userTypeRows } from "./user-type-rows.ts";
 import { vector } from "./virtual-relation.ts";
 import type { NamedRow, RelationRows, RowSource } from "./virtual-relation.ts";
 
 const internalLanguage = 12;
+const cLanguage = 13;
 const sqlLanguage = 14;
 
 /** The functions that PostgreSQL has written in SQL, by oid. */
@@ -28,11 +31,11 @@ const writtenInSql: ReadonlySet<number> = new Set([
   6183, 6184,
 ]);
 const firstOperatorOid = 20_000_000;
-/** Below 16384, where pg_dump looks for what users have made. */
+/** Of the casts of extensions. Below 16384, where pg_dump looks for what users have made. */
 const firstCastOid = 14_000;
 
-function* ioFunctionRows(): Generator<NamedRow> {
-  for (const { oid, name, argTypes, returnType } of ioFunctions.values()) {
+function* shownFunctionRows(): Generator<NamedRow> {
+  for (const { oid, name, argTypes, returnType } of shownFunctions) {
     yield {
       oid,
       proname: name,
@@ -80,6 +83,10 @@ export function functionResultOid(fn: SqlFunction): number {
   return fn.columns.length === 1 && only !== undefined ? only.typeOid : oids.record;
 }
 
+function builtInSchemaOf({ name }: SqlFunction): number {
+  return name.startsWith("_pg_") ? builtinOids.informationSchema : builtinOids.pgCatalog;
+}
+
 function* procRows(source: RowSource): Generator<NamedRow> {
   const { snapshot, context } = source;
   const builtIn = context.server.functions;
@@ -91,7 +98,7 @@ function* procRows(source: RowSource): Generator<NamedRow> {
     yield {
       oid,
       proname: fn.name,
-      pronamespace: schemas.get(fn) ?? builtinOids.pgCatalog,
+      pronamespace: schemas.get(fn) ?? builtInSchemaOf(fn),
       proowner: builtinOids.role,
       prolang: writtenInSql.has(oid) ? sqlLanguage : internalLanguage,
       procost: 1,
@@ -114,7 +121,7 @@ function* procRows(source: RowSource): Generator<NamedRow> {
       prosrc: fn.name,
     };
   }
-  yield* ioFunctionRows();
+  yield* shownFunctionRows();
 }
 
 /** Aggregates that are the first value in the order of an operator, which an index may have at hand. */
@@ -197,28 +204,58 @@ function operatorRow(operator: ScalarFunction): NamedRow {
 
 const castContexts = { implicit: "i", assignment: "a", explicit: "e" } as const;
 
-function* castRows(): Generator<NamedRow> {
-  let oid = firstCastOid;
-  for (const cast of builtinCasts) {
+function* castRows({ snapshot }: RowSource): Generator<NamedRow> {
+  for (const cast of postgresCasts) {
     yield {
-      oid: oid++,
+      oid: cast.oid,
       castsource: cast.sourceOid,
       casttarget: cast.targetOid,
-      castcontext: castContexts[cast.context],
-      castmethod: cast.convert === undefined ? "b" : "f",
+      castfunc: cast.functionOid,
+      castcontext: cast.context,
+      castmethod: cast.method,
+    };
+  }
+  const created = createdExtensions(snapshot).map(({ extension }) => extension.name);
+  for (const [at, { sourceOid, targetOid, context, convert }] of builtinCasts.entries()) {
+    const owner = findType(sourceOid)?.extension ?? findType(targetOid)?.extension;
+    if (owner === undefined || !created.includes(owner)) continue;
+    yield {
+      oid: firstCastOid + at,
+      castsource: sourceOid,
+      casttarget: targetOid,
+      castcontext: castContexts[context],
+      castmethod: convert === undefined ? "b" : "f",
     };
   }
 }
 
 function* languageRows(): Generator<NamedRow> {
-  yield { oid: internalLanguage, lanname: "internal", lanowner: builtinOids.role };
-  yield { oid: sqlLanguage, lanname: "sql", lanowner: builtinOids.role, lanpltrusted: true };
+  const builtIn = (oid: number, lanname: string): NamedRow => {
+    const lanvalidator = supportFunctionOid(`fmgr_${lanname}_validator`);
+    return { oid, lanname, lanowner: builtinOids.role, lanvalidator };
+  };
+  yield builtIn(internalLanguage, "internal");
+  yield builtIn(cLanguage, "c");
+  yield { ...builtIn(sqlLanguage, "sql"), lanpltrusted: true };
+  yield {
+    oid: plpgsqlLanguage,
+    lanname: "plpgsql",
+    lanowner: builtinOids.role,
+    lanispl: true,
+    lanpltrusted: true,
+    lanplcallfoid: supportFunctionOid("plpgsql_call_handler"),
+    laninline: supportFunctionOid("plpgsql_inline_handler"),
+    lanvalidator: supportFunctionOid("plpgsql_validator"),
+  };
 }
 
 function* accessMethodRows(): Generator<NamedRow> {
-  yield { oid: builtinOids.accessMethodHeap, amname: "heap", amtype: "t" };
-  yield { oid: builtinOids.accessMethodBtree, amname: "btree", amtype: "i" };
-  yield { oid: builtinOids.accessMethodGin, amname: "gin", amtype: "i" };
+  const row = (oid: number, amname: string, amtype: string, handler: string): NamedRow => {
+    return { oid, amname, amtype, amhandler: supportFunctionOid(handler) };
+  };
+  yield row(builtinOids.accessMethodHeap, "heap", "t", "heap_tableam_handler");
+  yield row(builtinOids.accessMethodBtree, "btree", "i", "bthandler");
+  yield row(builtinOids.accessMethodGin, "gin", "i", "ginhandler");
 }
 
 function* collationRows(): Generator<NamedRow> {

@@ -2,6 +2,8 @@ import { builtinOids } from "#catalog/builtin-objects.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import { rowTypeOid } from "#sql/types/user-type.ts";
 import type { ViewDescriptor } from "#catalog/view.ts";
+import { tablesWithNeededKeys } from "#sql/bind/views/needs-key.ts";
+import { bindCatalogOf } from "#sql/execute/bind-catalog-of.ts";
 import { queryOf, queryOwners, type QueryOwner } from "#sql/execute/views/lost-views.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { typesIn, userTypeOf } from "#sql/types/user-type.ts";
@@ -65,7 +67,7 @@ function ruleOid({ view }: QueryOwner): number {
 }
 
 /** Views need their schemas, their rules the views, and whatever the query reads. */
-export function* viewDependRows({ snapshot }: RowSource): Generator<NamedRow> {
+export function* viewDependRows({ snapshot, context }: RowSource): Generator<NamedRow> {
   for (const owner of queryOwners(snapshot)) {
     if (owner.kind === "view") {
       yield {
@@ -79,6 +81,15 @@ export function* viewDependRows({ snapshot }: RowSource): Generator<NamedRow> {
     const rule = { classid: catalogOids.pgRewrite, objid: ruleOid(owner) };
     const relation = { ...rule, refclassid: catalogOids.pgClass };
     yield { ...relation, refobjid: owner.view.id, deptype: "i" };
+    // By this, pg_dump knows to write the query of the view behind the primary key.
+    for (const { primaryIndex } of tablesWithNeededKeys(bindCatalogOf(context), queryOf(owner))) {
+      yield {
+        ...rule,
+        refclassid: catalogOids.pgConstraint,
+        refobjid: primaryIndex.constraintOid,
+        deptype: "n",
+      };
+    }
     const { sql, reads } = queryOf(owner);
     for (const { relationId, columnIds } of reads) {
       const mentioned = columnIds.length === 0 ? [0] : columnIds;

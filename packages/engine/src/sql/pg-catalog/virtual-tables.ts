@@ -4,6 +4,8 @@ import { statementContext } from "#sql/execute/statement-context.ts";
 import type { StatementRun, VirtualRows } from "#sql/execute/statement-run.ts";
 import type { Row } from "#sql/types/datum.ts";
 import { analysisRows } from "./analysis-rows.ts";
+import { conversionRelationRows } from "./conversion-rows.ts";
+import { dependRelationRows } from "./depend-rows.ts";
 import { extensionRelationRows } from "./extension-rows.ts";
 import { informationSchemaRows } from "./information-schema-rows.ts";
 import { lockRelationRows } from "./lock-rows.ts";
@@ -22,6 +24,8 @@ export const virtualTableDescriptors: readonly VirtualTableDescriptor[] = virtua
 
 const pgCatalogRows: RelationRows = {
   ...relationRows,
+  ...dependRelationRows,
+  ...conversionRelationRows,
   ...sequenceRelationRows,
   ...typeRelationRows,
   ...userTypeRelationRows,

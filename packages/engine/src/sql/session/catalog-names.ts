@@ -7,7 +7,7 @@ import { functionOid, findFunctionByOid } from "#sql/execute/function-oids.ts";
 import { findUserType } from "#sql/bind/find-type.ts";
 import type { Attribute, CatalogLookup, EnumValues } from "#sql/types/format-settings.ts";
 import { findExtension, isOfExtension } from "#sql/types/extensions.ts";
-import { ioFunctionByOid, ioFunctions } from "#sql/types/io-functions.ts";
+import { shownFunctionByOid, shownFunctions } from "#sql/types/io-functions.ts";
 import type { NamedFunction } from "#sql/types/io-functions.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
 import type { FunctionRegistry } from "#sql/types/registry.ts";
@@ -128,12 +128,13 @@ export class CatalogNames implements CatalogLookup {
     const own = this.#functions
       .functions(name)
       .map((fn) => ({ oid: functionOid(this.#functions, fn), name, argTypes: fn.argTypes }));
-    const io = ioFunctions.get(name);
-    return io === undefined ? own : [...own, io];
+    return [...own, ...shownFunctions.filter((fn) => fn.name === name)];
   }
 
   functionByOid(oid: number): NamedFunction | undefined {
     const fn = findFunctionByOid(this.#functions, oid);
-    return fn === undefined ? ioFunctionByOid(oid) : { oid, name: fn.name, argTypes: fn.argTypes };
+    return fn === undefined
+      ? shownFunctionByOid(oid)
+      : { oid, name: fn.name, argTypes: fn.argTypes };
   }
 }

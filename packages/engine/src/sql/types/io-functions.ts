@@ -1,5 +1,6 @@
 import { oids } from "./builtin-types.ts";
 import { postgresFunctionOid } from "./postgres-functions.ts";
+import { supportFunctions } from "./support-functions.ts";
 import { builtinTypes, getType } from "./type.ts";
 import type { SqlType } from "./type.ts";
 
@@ -31,7 +32,7 @@ function typesOf(name: string, type: SqlType, kind: IoKind): Omit<IoFunction, "o
   const source = kind === "in" ? oids.cstring : oids.internal;
   // Some take the element type and the modifier beside the text.
   const takesModifier =
-    type.modifier !== undefined || type.oid === oids.record || value === oids.anyarray;
+    type.modifier !== undefined || type.oid === oids.record || name.startsWith("array_");
   const argTypes = takesModifier
     ? [source, oids.oid, oids.int4]
     : name.startsWith("enum_")
@@ -49,8 +50,11 @@ export const ioFunctions: ReadonlyMap<string, IoFunction> = (() => {
       const name = ioFunctionName(type, kind);
       if (byName.has(name)) continue;
       const types = typesOf(name, type, kind);
+      const oid = postgresFunctionOid({ name, ...types });
+      // Most pseudo-types, and aclitem, have no binary form.
+      if (oid === undefined && type.extension === undefined) continue;
       byName.set(name, {
-        oid: postgresFunctionOid({ name, ...types }) ?? firstIoFunctionOid + byName.size,
+        oid: oid ?? firstIoFunctionOid + byName.size,
         name,
         ...types,
       });
@@ -59,11 +63,12 @@ export const ioFunctions: ReadonlyMap<string, IoFunction> = (() => {
   return byName;
 })();
 
-const byOid: ReadonlyMap<number, IoFunction> = new Map(
-  Array.from(ioFunctions.values(), (one) => [one.oid, one]),
-);
+/** All functions that pg_proc shows and the registry does not have. */
+export const shownFunctions: readonly IoFunction[] = [...ioFunctions.values(), ...supportFunctions];
 
-export function ioFunctionByOid(oid: number): IoFunction | undefined {
+const byOid: ReadonlyMap<number, IoFunction> = new Map(shownFunctions.map((one) => [one.oid, one]));
+
+export function shownFunctionByOid(oid: number): IoFunction | undefined {
   return byOid.get(oid);
 }
 

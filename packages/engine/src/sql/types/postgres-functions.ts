@@ -314,7 +314,10 @@ length 3711(3614) tsqueryin 3612(2275) tsqueryout 3613(3615) tsqueryrecv 3641(22
 3610(2275) tsvectorout 3611(3614) tsvectorrecv 3639(2281) tsvectorsend 3638(3614)
 ts_match_qv 3635(3615,3614) ts_match_vq 3634(3614,3615) tsquery_eq 3664(3615,3615) tsquery_ne 3665(3615,3615)
 tsvector_eq 3618(3614,3614) tsvector_ne 3619(3614,3614)
-pg_describe_object 3537(26,26,23)
+pg_describe_object 3537(26,26,23) _pg_char_max_length 13212(26,23) _pg_char_octet_length 13213(26,23)
+_pg_datetime_precision 13218(26,23) _pg_numeric_precision 13215(26,23) _pg_numeric_precision_radix 13216(26,23)
+_pg_numeric_scale 13217(26,23) anyarray_in 2296(2275) anyarray_recv 2502(2281)
+pg_available_extension_versions 3083()
 `;
 
 /** The entries of a list in which every word that begins with a digit belongs to the last word that does not. */

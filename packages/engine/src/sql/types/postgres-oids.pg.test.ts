@@ -1,9 +1,13 @@
 import { expect, test } from "vitest";
 import { oracleUrl, PostgresOracle } from "#testing/postgres-oracle.ts";
 import { builtinFunctionRegistry } from "./builtin-functions.ts";
+import { findCast } from "./cast.ts";
 import { ioFunctions } from "./io-functions.ts";
+import { postgresCasts } from "./postgres-casts.ts";
 import { postgresFunctionOid } from "./postgres-functions.ts";
 import { postgresOperator } from "./postgres-operators.ts";
+import { supportFunctions } from "./support-functions.ts";
+import { findType } from "./type.ts";
 
 /** Oids by `name(oids of the argument types)`. */
 async function oidsOf(query: string): Promise<ReadonlyMap<string, number>> {
@@ -51,4 +55,40 @@ test.skipIf(oracleUrl === undefined)("operators have the oids of PostgreSQL", as
   );
   const ours = builtinFunctionRegistry().allOperators();
   expect(missing(ours, theirs, (one) => postgresOperator(one)?.oid)).toEqual([]);
+});
+
+test.skipIf(oracleUrl === undefined)(
+  "pg_cast has PostgreSQL's rows for all types here",
+  async () => {
+    const theirs = await oidsOf("SELECT 'cast', castsource || ',' || casttarget, oid FROM pg_cast");
+    const expected = [...theirs].filter(([key]) =>
+      (key.match(/\d+/g) ?? []).every((oid) => findType(Number(oid)) !== undefined),
+    );
+    const ours = postgresCasts.map(
+      ({ oid, sourceOid, targetOid }) => [`cast(${sourceOid},${targetOid})`, oid] as const,
+    );
+    expect(new Map(ours)).toEqual(new Map(expected));
+  },
+);
+
+test("each cast in pg_cast can be done", () => {
+  const undone = postgresCasts.filter(({ sourceOid, targetOid, context }) => {
+    const allowed = context === "i" ? "implicit" : context === "a" ? "assignment" : "explicit";
+    return findCast(sourceOid, targetOid, allowed) === undefined;
+  });
+  expect(undone).toEqual([]);
+});
+
+test.skipIf(oracleUrl === undefined)("functions that are only shown have them, too", async () => {
+  const theirs = await oidsOf(
+    "SELECT proname, replace(proargtypes::text, ' ', ','), oid FROM pg_proc",
+  );
+  // The oids of what initdb makes differ between minor releases.
+  const ours = supportFunctions.filter(({ name }) => !name.startsWith("plpgsql_"));
+  expect(missing(ours, theirs, ({ oid }) => oid)).toEqual([]);
+});
+
+test("no function is both callable and only shown", () => {
+  const callable = new Set(Array.from(builtinFunctionRegistry().all(), postgresFunctionOid));
+  expect(supportFunctions.filter(({ oid }) => callable.has(oid))).toEqual([]);
 });

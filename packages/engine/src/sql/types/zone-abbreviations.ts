@@ -196,3 +196,14 @@ export const zoneAbbreviations: ReadonlyMap<string, number> = new Map([
   ["z", 0],
   ["zulu", 0],
 ]);
+
+/** Those that stand for daylight saving time. */
+export const summerAbbreviations: ReadonlySet<string> = new Set(
+  `
+acdt acsst adt aedt aesst akdt almst awsst azost bdst brst bst cadt cdt cest cetdst chadt clst clt easst east edt eest
+eetdst egst fjst fnst idt kdt kgst lhdt mdt mest mesz metdst msd must ndt nzdt pdt pkst pmdt pyst sadt ulast uyst uzst
+wadt wdt wetdst wgst yekst
+`
+    .trim()
+    .split(/\s+/),
+);

@@ -1,4 +1,6 @@
 import { isSqlError } from "#base/errors.ts";
+import { hiddenRowId } from "#catalog/builtin-objects.ts";
+import { hasHiddenKey, type TableDescriptor } from "#catalog/descriptor.ts";
 import type { StoredQuery } from "#catalog/view.ts";
 import type { BindCatalog } from "#sql/bind/bind-catalog.ts";
 import { withoutText } from "#sql/bind/without-text.ts";
@@ -16,4 +18,24 @@ export function needsKey(catalog: BindCatalog, query: StoredQuery): boolean {
     if (isSqlError(error) && error.condition === "grouping_error") return true;
     throw error;
   }
+}
+
+/** The tables whose primary keys a query cannot be without. */
+export function tablesWithNeededKeys(
+  catalog: BindCatalog,
+  query: StoredQuery,
+): readonly TableDescriptor[] {
+  // Binding takes time, and most queries have no groups.
+  if (!/group by/i.test(query.sql)) return [];
+  return [...new Set(query.reads.map(({ relationId }) => relationId))].flatMap((id) => {
+    const table = catalog.snapshot.findTableById(id);
+    if (table === undefined || hasHiddenKey(table)) return [];
+    const primaryIndex = { ...table.primaryIndex, columnIds: [hiddenRowId.id] };
+    const keyless = { ...table, primaryIndex, columns: [...table.columns, hiddenRowId] };
+    const snapshot = catalog.snapshot.with(
+      undefined,
+      new Map([[id, { kind: "table", table: keyless }]]),
+    );
+    return needsKey({ ...catalog, snapshot }, query) ? [table] : [];
+  });
 }

@@ -1,0 +1,30 @@
+CREATE TYPE tone AS ENUM ('low');
+CREATE DOMAIN badge AS varchar(8) NOT NULL CHECK (VALUE <> '');
+CREATE TABLE halls (id serial PRIMARY KEY, badge badge, seats int DEFAULT 1 CHECK (seats > 0), twice int GENERATED ALWAYS AS (seats * 2) STORED, pause interval hour to second(1), opens timetz, net cidr, keeper name, CONSTRAINT one_keeper UNIQUE NULLS NOT DISTINCT (keeper) INCLUDE (seats), CONSTRAINT one_net UNIQUE (net) DEFERRABLE INITIALLY DEFERRED);
+CREATE TABLE shows (hall int REFERENCES halls, title text, tone tone, CHECK (true));
+CREATE INDEX by_hours ON halls (opens, net, keeper) WHERE seats > 9;
+CREATE INDEX by_title ON shows (lower(title));
+CREATE VIEW tones AS SELECT tone FROM shows;
+-- What depends on tables, column by column. Triggers of foreign keys and TOAST tables exist in PostgreSQL alone.
+SELECT refobjid::regclass::text, refobjsubid, classid::regclass::text, coalesce(c.relname, k.conname, t.typname), deptype FROM pg_depend LEFT JOIN pg_class c ON c.oid = objid LEFT JOIN pg_constraint k ON k.oid = objid LEFT JOIN pg_type t ON t.oid = objid WHERE refobjid IN ('halls'::regclass, 'shows'::regclass) AND c.relkind IS DISTINCT FROM 't' AND classid <> 'pg_trigger'::regclass ORDER BY 1, 2, 3, 4, 5;
+SELECT classid::regclass::text, objsubid, deptype FROM pg_depend WHERE refobjid IN ('tone'::regtype, 'badge'::regtype, 'halls'::regtype) ORDER BY 1, 2, 3;
+SELECT indclass, indcollation FROM pg_index WHERE indexrelid = 'by_hours'::regclass;
+SELECT column_name, is_nullable, interval_type FROM information_schema.columns WHERE table_name = 'halls' ORDER BY ordinal_position;
+SELECT constraint_name, is_deferrable, initially_deferred, nulls_distinct FROM information_schema.table_constraints WHERE table_name = 'halls' AND constraint_type <> 'CHECK' ORDER BY 1;
+-- Functions that other rows name are found in pg_proc.
+SELECT typname, typinput::text, typreceive::text, typmodin::text, typmodout::text, typanalyze::text, typsubscript::text, typcollation FROM pg_type WHERE oid IN (19, 1003, 1033, 1043, 1015, 1700, 2283, 3802, 'badge'::regtype, 'badge[]'::regtype, 'tone[]'::regtype) ORDER BY 1;
+SELECT amname, proname FROM pg_am JOIN pg_proc p ON p.oid = amhandler WHERE amname IN ('heap', 'btree', 'gin') ORDER BY 1;
+SELECT lanname, lanispl, lanpltrusted, lanplcallfoid::regproc::text, lanvalidator::regproc::text FROM pg_language ORDER BY 1;
+SELECT oid, castfunc::regprocedure::text, castcontext, castmethod FROM pg_cast WHERE castsource IN (16, 1082, 1700) ORDER BY 1;
+SELECT 'int4(int8)'::regprocedure::oid, 'bthandler'::regproc::oid;
+SELECT oid, conname, pg_encoding_to_char(conforencoding), pg_encoding_to_char(contoencoding), conproc::text FROM pg_conversion WHERE conname ~ 'utf8' AND conname ~ '1252|sjis' ORDER BY 1;
+SELECT pg_char_to_encoding('latin-1'), pg_char_to_encoding('utf8'), pg_char_to_encoding('morse'), pg_encoding_to_char(99);
+SELECT * FROM pg_available_extension_versions() WHERE name = 'plpgsql';
+SELECT * FROM pg_available_extension_versions WHERE name = 'plpgsql';
+SELECT abbrev, is_dst FROM pg_timezone_abbrevs WHERE abbrev IN ('CET', 'CEST') ORDER BY 1;
+SELECT pg_typeof(inet_client_addr()), pronamespace::regnamespace::text FROM pg_proc WHERE proname = '_pg_numeric_scale';
+SELECT pg_get_function_arguments(669), pg_get_function_result(669);
+-- A view that groups by a primary key and reads other columns needs that key: pg_dump writes its query behind it.
+CREATE VIEW by_key AS SELECT h.id, h.seats, count(*) FROM halls h JOIN shows s ON s.hall = h.id GROUP BY h.id;
+CREATE VIEW by_all AS SELECT id, seats FROM halls GROUP BY id, seats;
+SELECT ev_class::regclass::text, conname, deptype FROM pg_depend JOIN pg_rewrite r ON r.oid = objid JOIN pg_constraint k ON k.oid = refobjid WHERE conrelid = 'halls'::regclass;
