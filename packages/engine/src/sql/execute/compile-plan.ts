@@ -166,7 +166,7 @@ export class PlanCompiler implements ExpressionCompiler {
         return this.#columnAggregate(plan) ?? this.#rowAggregate(plan);
       case "window":
         return new WindowOperator(
-          this.operator(plan.input),
+          this.#drainedInput(plan.input),
           {
             maker: this.maker(plan.partitionBy),
             typeOids: plan.partitionBy.map((expression) => expression.result.type.oid),

@@ -1,6 +1,7 @@
 import { isSqlError } from "#base/errors.ts";
 import { hiddenRowId } from "#catalog/builtin-objects.ts";
 import { hasHiddenKey, type TableDescriptor } from "#catalog/descriptor.ts";
+import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { StoredQuery } from "#catalog/view.ts";
 import type { BindCatalog } from "#sql/bind/bind-catalog.ts";
 import { withoutText } from "#sql/bind/without-text.ts";
@@ -30,12 +31,17 @@ export function tablesWithNeededKeys(
   return [...new Set(query.reads.map(({ relationId }) => relationId))].flatMap((id) => {
     const table = catalog.snapshot.findTableById(id);
     if (table === undefined || hasHiddenKey(table)) return [];
-    const primaryIndex = { ...table.primaryIndex, columnIds: [hiddenRowId.id] };
-    const keyless = { ...table, primaryIndex, columns: [...table.columns, hiddenRowId] };
-    const snapshot = catalog.snapshot.with(
-      undefined,
-      new Map([[id, { kind: "table", table: keyless }]]),
-    );
+    const snapshot = withoutKey(catalog.snapshot, table);
     return needsKey({ ...catalog, snapshot }, query) ? [table] : [];
   });
+}
+
+/** The catalog as it would be if the table had no primary key. */
+export function withoutKey(snapshot: CatalogSnapshot, table: TableDescriptor): CatalogSnapshot {
+  const changed: TableDescriptor = {
+    ...table,
+    columns: [...table.columns, hiddenRowId],
+    primaryIndex: { ...table.primaryIndex, columnIds: [hiddenRowId.id] },
+  };
+  return snapshot.with(undefined, new Map([[table.id, { kind: "table", table: changed }]]));
 }

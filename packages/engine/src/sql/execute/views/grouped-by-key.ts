@@ -1,7 +1,5 @@
-import { hiddenRowId } from "#catalog/builtin-objects.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
-import type { CatalogSnapshot } from "#catalog/snapshot.ts";
-import { needsKey } from "#sql/bind/views/needs-key.ts";
+import { needsKey, withoutKey } from "#sql/bind/views/needs-key.ts";
 import { bindCatalogOf } from "#sql/execute/bind-catalog-of.ts";
 import type { SchemaChangeOptions } from "#sql/execute/schema-change.ts";
 import { statementContext } from "#sql/execute/statement-context.ts";
@@ -20,13 +18,4 @@ export function lostPrimaryKey(
     isNeededBy: (query) =>
       query.reads.some(({ relationId }) => relationId === table.id) && needsKey(without, query),
   };
-}
-
-function withoutKey(snapshot: CatalogSnapshot, table: TableDescriptor): CatalogSnapshot {
-  const changed: TableDescriptor = {
-    ...table,
-    columns: [...table.columns, hiddenRowId],
-    primaryIndex: { ...table.primaryIndex, columnIds: [hiddenRowId.id] },
-  };
-  return snapshot.with(undefined, new Map([[table.id, { kind: "table", table: changed }]]));
 }
