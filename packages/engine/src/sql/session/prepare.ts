@@ -1,4 +1,5 @@
 import { assert } from "#base/assert.ts";
+import { tablePrefix } from "#base/keys.ts";
 import type { BoundStatement } from "#sql/bind/statement.ts";
 import type { OutputColumn } from "#sql/bind/query-plan.ts";
 import type { ParsedStatement } from "#sql/parse/parser.ts";
@@ -61,8 +62,12 @@ async function withKnownShape(
   parameterTypeOids: readonly number[],
   query: PlannedQuery,
 ): Promise<PlannedQuery> {
-  const { catalog } = state.requireTransaction();
+  const { catalog, kv, isBlock } = state.requireTransaction();
   if (!query.readsCatalog || query.columns === undefined || catalog.isVerified) return query;
+  // Most drivers prepare each query anew. A promise saves them a request to the catalog's range.
+  const [table] = query.tables;
+  const isPresent = !isBlock && kv.readTimestamp === undefined && table !== undefined;
+  if (isPresent && catalog.presumes(tablePrefix(table.id))) return query;
   await catalog.reload();
   if (catalog.snapshot.version === query.catalogVersion) return query;
   const again = await planStatement(state, parsed, parameterTypeOids);
