@@ -168,6 +168,14 @@ export function someExpression(
   );
 }
 
+/** Whether it may have another value each time. What subqueries call does not count. */
+export function callsVolatile(expression: Expression): boolean {
+  return someExpression(
+    expression,
+    (one) => one.kind === "call" && one.fn.volatility === "volatile",
+  );
+}
+
 /** A column of the row at hand, wherever it is mentioned. */
 export interface SlotReference {
   readonly slot: number;

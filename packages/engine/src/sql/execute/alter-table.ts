@@ -15,12 +15,12 @@ import {
 } from "#catalog/changed-table.ts";
 import { constraintsOf } from "#catalog/table-constraints.ts";
 import { columnsWithNames } from "#sql/bind/generated-column.ts";
+import { callsVolatile } from "#sql/bind/expression-walk.ts";
 import { indexesWithNames } from "#sql/bind/changed-indexes.ts";
 import type { AlterTableAction, AlterTableStatement } from "#sql/bind/alter-table-statement.ts";
 import type { ForeignKeyDefinition } from "#sql/bind/table-elements.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { TableCheck } from "#sql/bind/query-plan.ts";
-import { isVolatile } from "#sql/optimise/expression-facts.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { alterColumnType } from "./alter-column-type.ts";
 import { compileScalar } from "./compile-plan.ts";
@@ -313,7 +313,7 @@ async function addColumn(
   if (givesValues) refuseRowHolders(run.catalog.snapshot, before);
   if (column.generated !== undefined) {
     table = await addGenerated(before, withNewIndexIds(table), options);
-  } else if (value !== undefined && defaultValue !== undefined && isVolatile(defaultValue)) {
+  } else if (value !== undefined && defaultValue !== undefined && callsVolatile(defaultValue)) {
     // Every row gets a value of its own.
     const filled = withNewIndexIds(table);
     const isHidden = hasHiddenKey(before);

@@ -1,5 +1,6 @@
 import { assert, unreachable } from "#base/assert.ts";
 import type { Expression, SortKey, Subquery, WindowCall } from "#sql/bind/expression.ts";
+import { callsVolatile, someExpression } from "#sql/bind/expression-walk.ts";
 import type {
   AggregatePlan,
   InsertPlan,
@@ -10,7 +11,6 @@ import type {
   ScanPlan,
   WithPlan,
 } from "#sql/bind/query-plan.ts";
-import { hasSubquery, isVolatile } from "#sql/optimise/expression-facts.ts";
 import type { SetReturningFunction } from "#sql/types/function.ts";
 import { AggregateOperator } from "./aggregate/aggregate-operator.ts";
 import { columnAggregate } from "./columns/column-aggregate-operator.ts";
@@ -223,7 +223,12 @@ export class PlanCompiler implements ExpressionCompiler {
 
   /** Pages of a list: the rows before the page need not be read, if nothing is computed from them. */
   #noteOffset({ input, offset }: LimitPlan): void {
-    if (offset === undefined || isVolatile(offset) || hasSubquery(offset)) return;
+    if (
+      offset === undefined ||
+      callsVolatile(offset) ||
+      someExpression(offset, ({ kind }) => kind === "subquery")
+    )
+      return;
     const isPicked =
       input.kind === "project" && input.expressions.every(({ kind }) => kind === "column");
     this.#skippedRows.set(isPicked ? input.input : input, this.expression(offset));

@@ -67,8 +67,11 @@ export class RowMaker {
   readonly #evaluators: readonly Evaluator[];
   readonly suspends: boolean;
   readonly rowWork: number;
+  /** One of the expressions is heavy. */
+  readonly #paces: boolean;
 
   constructor(expressions: readonly Compiled[]) {
+    this.#paces = expressions.some(isHeavy);
     this.rowWork = expressions.reduce((sum, { rowWork }) => sum + rowWork, 0);
     this.#evaluators = expressions.map((expression) => expression.evaluate);
     this.suspends = expressions.some((expression) => expression.suspends);
@@ -106,7 +109,7 @@ export class RowMaker {
   }
 
   makeBatch(batch: Batch, frame: Frame): Eventual<Datum[][]> {
-    if (this.suspends || isHeavy(this)) return this.#makeBatchWaiting(batch, frame);
+    if (this.suspends || this.#paces) return this.#makeBatchWaiting(batch, frame);
     return batch.map((row) => this.makeSync(row, frame));
   }
 
@@ -114,7 +117,7 @@ export class RowMaker {
     const made: Datum[][] = [];
     for (const row of batch) {
       made.push(await this.make(row, frame));
-      if (isHeavy(this)) await frame.run.pacer.pace();
+      if (this.#paces) await frame.run.pacer.pace();
     }
     return made;
   }

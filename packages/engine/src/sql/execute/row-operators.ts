@@ -76,7 +76,7 @@ export class ProjectOperator implements Operator {
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
-    const rowsMax = Math.ceil(valuesMax / this.#expressions.width);
+    const rowsMax = Math.ceil(valuesMax / this.#expressions.rowWork);
     for await (const batch of this.#input.run(frame)) {
       for (let from = 0; from < batch.length; from += rowsMax) {
         const part = batch.length <= rowsMax ? batch : batch.slice(from, from + rowsMax);

@@ -1,5 +1,5 @@
+import fc from "fast-check";
 import { beforeAll, expect, test } from "vitest";
-import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { allSteps } from "#sql/types/steps.ts";
 import { findStretches } from "./chain-stretches.ts";
 import { loadGrammar, parseTree } from "./grammar.ts";
@@ -8,6 +8,18 @@ import { treeInParts } from "./tree-in-parts.ts";
 beforeAll(loadGrammar);
 
 const lengthMin = 24;
+
+interface Choices {
+  integer(bound: number): number;
+  pick<Item>(items: readonly Item[]): Item;
+}
+
+function choices(seed: number): Choices {
+  const numbers = fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 50_021 });
+  let taken = 0;
+  const integer = (bound: number): number => (numbers[taken++ % numbers.length] ?? 0) % bound;
+  return { integer, pick: <Item>(items: readonly Item[]) => items[integer(items.length)] as Item };
+}
 
 const leaves = [
   "a = 1",
@@ -20,7 +32,7 @@ const leaves = [
   "(h, i) = (1, 2)",
 ];
 
-function condition(random: SimRandom, depth: number): string {
+function condition(random: Choices, depth: number): string {
   if (depth === 0) return random.pick(leaves);
   const terms = (link: string, term = () => condition(random, random.integer(depth))): string =>
     Array.from({ length: 1 + random.integer(9) }, term).join(link);
@@ -36,13 +48,13 @@ function condition(random: SimRandom, depth: number): string {
   ])();
 }
 
-function statement(random: SimRandom): string {
+function statement(random: Choices): string {
   const some = () => condition(random, 2);
   return `SELECT ${some()} FROM t JOIN v ON ${some()} WHERE ${some()} ORDER BY 1; DELETE FROM t WHERE ${some()}`;
 }
 
 test("gives the tree that the grammar makes of the whole text, with all places", () => {
-  const random = new SimRandom(1);
+  const random = choices(1);
   const links = new Set<string>();
   for (let round = 0; round < 200; round++) {
     const text = statement(random);
@@ -57,7 +69,7 @@ test("gives the tree that the grammar makes of the whole text, with all places",
 });
 
 test("gives the grammar's error, at its place", () => {
-  const random = new SimRandom(2);
+  const random = choices(2);
   const strays = ["", " AND ", " OR ", ",", ")", "(", " BETWEEN ", " x ", " END ", " FROM ", "'"];
   for (let round = 0; round < 600; round++) {
     const words = statement(random).split(" ");

@@ -1,6 +1,5 @@
 import type { Call, Expression } from "#sql/bind/expression.ts";
-import { childrenOf } from "#sql/bind/expression-walk.ts";
-import { isVolatile } from "#sql/optimise/expression-facts.ts";
+import { callsVolatile, childrenOf } from "#sql/bind/expression-walk.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { compareNumeric, Numeric, truncateToScale } from "#sql/types/numeric.ts";
@@ -61,7 +60,7 @@ export function fillRow(
 function rowByRow(condition: Expression, evaluate: Evaluator): ColumnFilter {
   const slots = slotsOf(condition);
   const [only] = slots;
-  const isOfOneColumn = slots.length === 1 && !isVolatile(condition);
+  const isOfOneColumn = slots.length === 1 && !callsVolatile(condition);
   return (block, selection, frame) => {
     const row: Datum[] = block.columns.map(() => null);
     const { rows, count } = selection;

@@ -1,12 +1,12 @@
 import { changeColumn } from "#catalog/changed-table.ts";
 import type { TableDescriptor, TableSuccessor } from "#catalog/descriptor.ts";
 import type { AlterTableAction } from "#sql/bind/alter-table-statement.ts";
+import { callsVolatile } from "#sql/bind/expression-walk.ts";
 import { isMutable } from "#sql/bind/index-expression.ts";
 import { copiesWithType, withType } from "#sql/execute/alter-column-type.ts";
 import type { SchemaChangeOptions } from "#sql/execute/schema-change.ts";
 import { withColumn, withNewIndexIds } from "#sql/execute/table-descriptors.ts";
 import { refuseRowHolders } from "#sql/execute/user-types/change-composites.ts";
-import { isVolatile } from "#sql/optimise/expression-facts.ts";
 
 type Planned = Omit<TableSuccessor, "originColumnId">;
 
@@ -26,7 +26,7 @@ export function planSeveral(
     (action) =>
       action.kind === "addColumn" &&
       action.column.defaultValue !== undefined &&
-      isVolatile(action.column.defaultValue),
+      callsVolatile(action.column.defaultValue),
   );
   if (planned.conversions.length === 0 && !computesValues) return undefined;
   refuseRowHolders(options.run.catalog.snapshot, before);
@@ -51,7 +51,7 @@ function withAction(
       const added = { ...planned, table: withColumn(table, column, undefined) };
       if (defaultValue === undefined) return column.notNull ? undefined : added;
       // Each copy evaluates the default anew, and all rows must have the same `now()`.
-      if (isMutable(defaultValue) && !isVolatile(defaultValue)) return undefined;
+      if (isMutable(defaultValue) && !callsVolatile(defaultValue)) return undefined;
       return { ...added, defaultedColumnIds: [...defaultedColumnIds, table.nextColumnId] };
     }
     case "setNotNull":

@@ -197,9 +197,9 @@ function addGarbage(catalog: TransactionCatalog, table: TableDescriptor): void {
   for (const { id } of indexesOf(table)) catalog.addGarbage(table.id, id);
 }
 
-/** Numbers that nodes have taken under the old rules count no more. */
+/** Its type only gets wider, so the numbers that nodes have taken stay good. */
 function changeSequence(catalog: TransactionCatalog, { sequence: change }: TableSuccessor): void {
   const sequence = catalog.snapshot.findSequenceById(change?.id ?? 0);
   if (sequence === undefined) return;
-  catalog.putSequence({ ...sequence, ...change, restarts: sequence.restarts + 1 });
+  catalog.putSequence({ ...sequence, ...change });
 }
