@@ -53,7 +53,7 @@ test.each([
   ["a dollar quote that does", `SELECT $a$${"(1+".repeat(20_000)}$a$`],
   ["a comment that does", `SELECT /* ${"(1+".repeat(20_000)} */ 1`],
   ["a name that does", `SELECT 1 AS "${"(1+".repeat(20_000)}"`],
-])("%s may be as long as it likes", (_, text) => {
+])("%s does not count as nesting", (_, text) => {
   expect(codeOf(text)).toBe("ok");
 });
 

@@ -13,10 +13,10 @@ const deepTextMin = 8_192;
 const nestingMax = 6_000;
 
 /**
- * Words, values and signs of a statement, without its long lists of values. Each pass of the optimiser goes over all
- * of them in one go, and with more it would cost the node its leases.
+ * Words and operators of a statement. Each pass of the optimiser goes over all of them in one go, and with more it would
+ * cost the node its leases. Values do not count: drivers write lists of millions as `ARRAY[…]`.
  */
-const lexemesMax = 1_000_000;
+const wordsMax = 1_000_000;
 
 /** A function's brackets need more of the stack than an operator does, and a query's more again. */
 const bracketWeight = 1;
@@ -74,9 +74,11 @@ export function* requireShallow(text: string): Steps<void> {
     level = levels.pop() ?? { base: 0, isCase: false, chain: 0, joins: 0 };
   };
   let isAfterWord = false;
+  let words = 0;
   for (let count = 1; reader.next(); count++) {
     if (count % stepLexemes === 0) yield;
-    if (count > lexemesMax) throw tooWide();
+    if ((reader.kind === "word" || reader.kind === "operator") && ++words > wordsMax)
+      throw tooWide();
     const wasAfterWord = isAfterWord;
     isAfterWord = reader.kind === "word";
     if (reader.kind === "operator") {
@@ -108,9 +110,13 @@ export function* requireShallow(text: string): Steps<void> {
 }
 
 function tooWide(): SqlError {
-  return new SqlError("program_limit_exceeded", `statement has more than ${lexemesMax} tokens`, {
-    hint: "Values in IN, VALUES or an array do not count. Use one of these, or several statements.",
-  });
+  return new SqlError(
+    "program_limit_exceeded",
+    `statement has more than ${wordsMax} words and operators`,
+    {
+      hint: "Give the values as a list, with IN, VALUES or an array, or use several statements.",
+    },
+  );
 }
 
 /** Read in one go: a millisecond or less. */

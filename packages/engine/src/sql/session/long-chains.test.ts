@@ -90,7 +90,7 @@ test.each([
     [["413550"]],
   ],
   ["a wrong last term", `SELECT 1 FROM t WHERE ${"id = 1 OR ".repeat(3_000)} nobody`, "42703"],
-  ["more tokens than are allowed", `SELECT 1 WHERE ${"1 = 1 OR ".repeat(250_000)} true`, "54000"],
+  ["more words than are allowed", `SELECT 1 WHERE ${"1 = 1 OR ".repeat(500_000)} true`, "54000"],
 ])("a long statement with %s", async (_, text, rows) => {
   expect(await answer(text)).toEqual(rows);
 });
