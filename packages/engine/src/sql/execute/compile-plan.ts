@@ -184,11 +184,10 @@ export class PlanCompiler implements ExpressionCompiler {
       case "lockRows":
         return this.#lockRows(plan, undefined);
       case "limit":
-        this.#noteOffset(plan);
         return new LimitOperator(
           plan.input.kind === "lockRows"
             ? new MeasuredOperator(plan.input, this.#lockRows(plan.input, plan))
-            : this.operator(plan.input),
+            : this.#pagedInput(plan),
           this.#optional(plan.limit),
           this.#optional(plan.offset),
           plan.tieKeys === undefined
@@ -222,16 +221,19 @@ export class PlanCompiler implements ExpressionCompiler {
   }
 
   /** Pages of a list: the rows before the page need not be read, if nothing is computed from them. */
-  #noteOffset({ input, offset }: LimitPlan): void {
-    if (
-      offset === undefined ||
-      callsVolatile(offset) ||
-      someExpression(offset, ({ kind }) => kind === "subquery")
-    )
-      return;
+  #pagedInput({ input, offset }: LimitPlan): Operator {
+    const isFixed =
+      offset !== undefined &&
+      !callsVolatile(offset) &&
+      !someExpression(offset, ({ kind }) => kind === "subquery");
     const isPicked =
       input.kind === "project" && input.expressions.every(({ kind }) => kind === "column");
-    this.#skippedRows.set(isPicked ? input.input : input, this.expression(offset));
+    const source = isPicked ? input.input : input;
+    if (isFixed) this.#skippedRows.set(source, this.expression(offset));
+    const operator = this.operator(input);
+    // The same scan may stand elsewhere in the plan, too.
+    this.#skippedRows.delete(source);
+    return operator;
   }
 
   #lockRows(plan: LockRowsPlan, limit: LimitPlan | undefined): Operator {
