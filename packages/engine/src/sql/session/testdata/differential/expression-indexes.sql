@@ -65,7 +65,7 @@ ALTER TABLE p ALTER a TYPE bigint;
 SELECT replace(indexdef, current_schema || '.', '') FROM pg_indexes WHERE tablename = 'p' AND indexname <> 'p_pkey' ORDER BY indexname;
 SELECT id FROM p WHERE a + b = 3;
 ALTER TABLE p DROP name;
-SELECT indexname FROM pg_indexes WHERE tablename = 'p' ORDER BY indexname;
+SELECT indexname FROM pg_indexes WHERE schemaname = current_schema AND tablename = 'p' ORDER BY indexname;
 DELETE FROM p WHERE lower("eMail") = 'c@x';
 SELECT id FROM p ORDER BY id;
 ALTER TABLE p DROP CONSTRAINT p_pkey;

@@ -32,7 +32,7 @@ alter table t drop column a, add column if not exists a text;
 alter table t drop constraint t_c_check, add constraint t_c_check check (c > 1);
 alter table t drop column c, add constraint t_c_check check (c > 1);
 alter table t alter d set default 7, drop column d, add column d int default 3;
-select column_name, data_type, column_default, is_nullable from information_schema.columns where table_name = 't' order by ordinal_position;
+select column_name, data_type, column_default, is_nullable from information_schema.columns where table_schema = current_schema AND table_name = 't' order by ordinal_position;
 select conname, pg_get_constraintdef(oid) from pg_constraint where conrelid = 't'::regclass order by 1;
 alter table t owner to nobody_here;
 alter table t owner to current_user;

@@ -2,13 +2,13 @@
 create table q (a int, b int check (a between 1 and 5 and b > 2 and (a > 0 and b > 0)), c int check (1 + case when c > 0 then case c when 1 then 2 else 3 end end > 2), d text check (coalesce(case when d='x' then 'y' end, 'n
 n') <> 'a\b'), e text default 'a\b', f text[] default array['a\b'], g bpchar[] default '{a}', h timestamptz default localtimestamp(2), i time default localtime(0), j text default case 'a' when 'b' then 'c' end, k int default greatest(1, case when true then 3 end), l bpchar default 'a'::char, m char(5) default 'a'::varchar, n "char" default 'a');
 select conname, pg_get_constraintdef(oid) from pg_constraint where conrelid='q'::regclass order by 1;
-select column_name, column_default from information_schema.columns where table_name='q' and column_default is not null order by ordinal_position;
+select column_name, column_default from information_schema.columns where table_schema = current_schema AND table_name='q' and column_default is not null order by ordinal_position;
 insert into q (a, b, c, d) values (2, 3, 5, 'z');
 select a, b, c, d, e, f, g, j, k, l, m, n from q;
 insert into q (a, b, c) values (2, 3, -1);
 insert into q (a, b) values (20, 3);
 insert into q (a, b) values (2, 1);
 CREATE TABLE parts (a timestamptz DEFAULT CURRENT_TIMESTAMP, b timestamp DEFAULT now(), c date DEFAULT CURRENT_DATE, d varchar(20) DEFAULT 'x', e text DEFAULT 'it''s', f int DEFAULT -1, g numeric(5,2) DEFAULT 0.10, h boolean DEFAULT TRUE, i jsonb DEFAULT '{"a": 1}', j text[] DEFAULT '{}', k text[] DEFAULT ARRAY['a','b']::text[], l uuid DEFAULT gen_random_uuid(), m varchar DEFAULT NULL, n int DEFAULT 1 + 2, o text DEFAULT lower('ABC'), p timestamptz DEFAULT '2020-01-01 00:00:00+00', q interval DEFAULT '1 day', r bigint DEFAULT 9999999999, s real DEFAULT 1.5, t char(3) DEFAULT 'ab', u timestamptz(3) DEFAULT CURRENT_TIMESTAMP(3), v time DEFAULT LOCALTIME, w bytea DEFAULT '\xdead', x timestamp DEFAULT (now() AT TIME ZONE 'utc'), y text DEFAULT CASE WHEN 1 > 0 THEN 'p' ELSE 'n' END, z bigint DEFAULT (extract(epoch from now()) * 1000)::bigint);
-SELECT column_name, column_default FROM information_schema.columns WHERE table_name = 'parts' ORDER BY ordinal_position;
+SELECT column_name, column_default FROM information_schema.columns WHERE table_schema = current_schema AND table_name = 'parts' ORDER BY ordinal_position;
 CREATE TABLE parts_checked (a int CHECK (a > 0 AND a < 10 OR a IS NULL), b text CHECK (b IN ('x','y')), c text CHECK (c ~ '^[a-z]+$' AND length(c) BETWEEN 1 AND 5), d int[] CHECK (array_length(d, 1) <= 3), e numeric CHECK (e::int % 2 = 0), f text COLLATE "C" CHECK (f LIKE 'a%' OR f ILIKE 'b%' OR NOT f = ''));
 SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'parts_checked'::regclass ORDER BY 1;
