@@ -91,8 +91,8 @@ export interface LockedKeys {
   readonly skipped: ReadonlySet<number>;
   /**
    * Under `readCommitted`: a key was written after the statement's snapshot, so what the statement has read
-   * is out of date. Undo the statement, call `beginStatement`, and run it again; the locks stay, and no key makes
-   * the statement stale twice.
+   * is out of date. Undo the statement, call `beginStatement`, and run it again; the locks stay, and a key does
+   * not make it stale again unless its lock is lost.
    */
   readonly isStale: boolean;
 }
