@@ -119,6 +119,11 @@ const clusterFeatures: readonly ClusterFeature[] = [
     name: "Columns for text search",
     sentence: "Tables can have columns of tsvector and tsquery, and GIN indexes on them.",
   },
+  {
+    clusterVersion: 5,
+    name: "Packed rows",
+    sentence: "Loaded rows and new indexes take less room on the disk, and less time to store.",
+  },
 ];
 
 /** What comes with raising a cluster from one version to another. */

@@ -14,11 +14,12 @@ import { version, type Release } from "./version.ts";
  * - 4: intents that are laid together are stored together, and resolved by their span. Tables have statistics, which
  *   nodes tell each other of. Transactions can stage indexes. Columns can have the types of text search, stored expressions
  *   name the operators of citext, and jobs validate checks.
+ * - 5: new rows that are neighbours are stored in packs.
  *
  * For a change of a format or message, add a version here, write the new form only where the cluster has reached it, tell
  * operators of it in admin-api's cluster-features.ts, and write its golden file (testing/golden/README.md).
  */
-export const clusterVersionNewest = 4;
+export const clusterVersionNewest = 5;
 
 /** Of the descriptions of tables, in a new cluster. Clusters of before are migrated to it (sql/session/metadata-migrations.ts). */
 export const metadataVersionNewest = 2;
@@ -43,6 +44,11 @@ export const ownVersions: ServedVersions = servedVersions({ version });
 /** How rows are stored at this version of the cluster. */
 export function storageFormatAt(clusterVersion: number): StorageFormat {
   return clusterVersion >= 2 ? 2 : 1;
+}
+
+/** Whether stores write packs (storage/pack.ts) at this version of the cluster. Nodes never send them to each other. */
+export function hasPacksAt(clusterVersion: number): boolean {
+  return clusterVersion >= 5;
 }
 
 /** The first version of the cluster with this storage format: the two have the same number. */

@@ -22,10 +22,19 @@ export function viewOf(buffer: ArrayBufferLike): DataView<ArrayBufferLike> {
  * in JavaScript, and for a hundred bytes a fifth of the way to zlib's and back.
  */
 export function xxh32(bytes: Uint8Array, start: number, end: number, seed: number): number {
-  const view = viewOf(bytes.buffer);
-  let at = bytes.byteOffset + start;
-  const stop = bytes.byteOffset + end;
-  if (end - start < 16) return finish(view, at, stop, (seed + prime5 + end - start) | 0);
+  const { byteOffset } = bytes;
+  return xxh32InView(viewOf(bytes.buffer), byteOffset + start, byteOffset + end, seed);
+}
+
+/** The same for whoever has a view: to ask an array for its buffer takes as long as to sum up a short row. */
+export function xxh32InView(
+  view: DataView<ArrayBufferLike>,
+  start: number,
+  stop: number,
+  seed: number,
+): number {
+  let at = start;
+  if (stop - start < 16) return finish(view, at, stop, (seed + prime5 + stop - start) | 0);
   let a = (seed + prime1 + prime2) | 0;
   let b = (seed + prime2) | 0;
   let c = seed | 0;
@@ -36,7 +45,7 @@ export function xxh32(bytes: Uint8Array, start: number, end: number, seed: numbe
     c = round(c, view.getInt32(at + 8, true));
     d = round(d, view.getInt32(at + 12, true));
   }
-  return finish(view, at, stop, (join(a, b, c, d) + end - start) | 0);
+  return finish(view, at, stop, (join(a, b, c, d) + stop - start) | 0);
 }
 
 /** XXH32 of bytes that are too many to be read in one go. */
@@ -144,15 +153,15 @@ function finish(view: DataView<ArrayBufferLike>, from: number, stop: number, sum
  * A seed made of a short string and a number. To look at the buffer of such a string costs more than to read it
  * byte by byte.
  */
-export function seedOf(bytes: Uint8Array, number: number): number {
-  let hash = (number + Math.imul(bytes.length, prime5)) | 0;
-  let at = 0;
-  for (const last = bytes.length - 4; at <= last; at += 4) {
+export function seedOf(bytes: Uint8Array, number: number, start = 0, end = bytes.length): number {
+  let hash = (number + Math.imul(end - start, prime5)) | 0;
+  let at = start;
+  for (const last = end - 4; at <= last; at += 4) {
     const word =
       bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
     hash = Math.imul(rotate(hash ^ word, 15), prime1);
   }
-  for (; at < bytes.length; at++) hash = Math.imul(rotate(hash ^ bytes[at]!, 11), prime2);
+  for (; at < end; at++) hash = Math.imul(rotate(hash ^ bytes[at]!, 11), prime2);
   return hash;
 }
 

@@ -1,4 +1,4 @@
-import { metadataVersionNewest, servedVersions, storageFormatAt } from "#base/cluster-version.ts";
+import { hasPacksAt, metadataVersionNewest, servedVersions, storageFormatAt } from "#base/cluster-version.ts";
 import { firstMetadataRecord } from "#catalog/metadata/metadata-state.ts";
 import { ClusterNode } from "#cluster/cluster-node.ts";
 import { Introductions } from "#cluster/introductions.ts";
@@ -157,6 +157,7 @@ async function openFiles({ config, world, closeStack }: StartContext): Promise<{
     nodeId: config.values.nodeId,
     log,
     format: storageFormatAt(state.clusterVersion),
+    writesPacks: hasPacksAt(state.clusterVersion),
   });
   // The names of the log's folder and the store's file, which a first start has made.
   await disk.syncDirectory("");

@@ -1,5 +1,5 @@
 import { addChecksums } from "#storage/checksum-pass.ts";
-import type { StorageFormat } from "#base/storage-format.ts";
+import { hasPacksAt, storageFormatAt } from "#base/cluster-version.ts";
 import { Mending, type MendingOptions } from "./mending.ts";
 import { ReplicaComparison, type ReplicaComparisonOptions } from "./replica-comparison.ts";
 
@@ -17,11 +17,13 @@ export class DataCare {
     this.comparison = new ReplicaComparison({ ...options, mending: this.mending });
   }
 
-  /** New versions are written in this format from now on. Existing ones are converted in the background. */
-  raiseFormat(format: StorageFormat): void {
+  /** New rows are stored as this version of the cluster has it. Existing ones get their checksums in the background. */
+  writeAs(clusterVersion: number): void {
     const { store, runtime } = this.#options;
     const { signal } = this.#abort;
+    const format = storageFormatAt(clusterVersion);
     store.integrity.format = format;
+    if (hasPacksAt(clusterVersion)) store.startPacking();
     if (format < 2 || this.#isAddingChecksums) return;
     this.#isAddingChecksums = true;
     addChecksums(store, runtime.clock, signal).then(

@@ -26,16 +26,19 @@ async function flushAll(cluster: SimCluster): Promise<void> {
 }
 
 /** A byte of the value changes on this node's disk. */
-function damage(node: SimNode, name: string, table: "newest" | "history" = "newest"): void {
-  for (const [stored, row] of node.tables.tables[table].entries()) {
-    const at = row.indexOf(`of ${name}`);
-    if (at === -1 || row.toString("latin1").includes(`of ${name}0`)) continue;
-    const changed = Buffer.from(row);
-    changed[at] = (changed[at] ?? 0) ^ 0x04;
-    node.tables.tables[table].set(stored, changed);
-    return;
+function damage(node: SimNode, name: string): void {
+  const { newest, pack } = node.tables.tables;
+  for (const table of [newest, pack]) {
+    for (const [stored, row] of table.entries()) {
+      const at = row.indexOf(`of ${name}`);
+      if (at === -1) continue;
+      const changed = Buffer.from(row);
+      changed[at] = (changed[at] ?? 0) ^ 0x04;
+      table.set(stored, changed);
+      return;
+    }
   }
-  throw new Error(`${name} is not in ${table}`);
+  throw new Error(`${name} is not stored`);
 }
 
 function isDamaged({ running }: SimNode): boolean {
@@ -65,6 +68,31 @@ test("the leaseholder does not serve a damaged version, and gets its data from t
   for (const name of names) expect(await read(cluster, 1, name)).toBe(valueOf(name, 2));
 });
 
+test("a pack that has lost its keys is mended in both ranges that it lies in", async () => {
+  const cluster = new SimCluster(6);
+  await cluster.bootstrap(3);
+  await write(cluster, 1);
+  await flushAll(cluster);
+  await cluster.time.run(cluster.splits.splitAt(key("k3")));
+  const node = cluster.node(cluster.leaseholder(1) ?? 0);
+  const { pack } = node.tables.tables;
+  const [stored, row] = [...pack.entries()].find(([, one]) => one.includes("of k7")) ?? [];
+  if (stored === undefined || row === undefined) throw new Error("k7 is in no pack");
+  expect(row.includes("of k0")).toBe(true);
+  pack.set(stored, Buffer.from(row).fill(0, 30, 60));
+
+  for (const name of names) expect(await read(cluster, 2, name)).toBe(valueOf(name, 1));
+  const isWhole = (name: string): boolean => {
+    try {
+      return node.running.store.newest(key(name))?.value?.length === valueOf(name, 1).length;
+    } catch {
+      return false;
+    }
+  };
+  const isMended = () => names.every(isWhole) && !isDamaged(node);
+  expect(await cluster.time.runUntil(isMended, 60_000)).toBe(true);
+});
+
 test("without another replica only the damaged row fails, with XX001", async () => {
   const cluster = new SimCluster(2);
   await cluster.bootstrap(1);
@@ -88,9 +116,11 @@ test("a replica that lacks a version is found by comparison, and gets its data f
   await write(cluster, 1);
   await flushAll(cluster);
   const node = cluster.node(3);
-  for (const [stored, row] of node.tables.tables.newest.entries()) {
-    if (row.includes("of k7")) node.tables.tables.newest.delete(stored);
-  }
+  await cluster.time.run(
+    node.running.store.exclusively((backend) =>
+      backend.write((batch) => batch.remove("newest", key("k7"))),
+    ),
+  );
   const restored = () =>
     cluster.upNodes.map(({ running }) => running.stores.replica(1)?.restoredCount);
   const before = restored();

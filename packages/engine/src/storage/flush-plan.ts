@@ -3,15 +3,15 @@ import { compareBytes } from "#base/bytes.ts";
 import { isBefore, logicalMax, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { RangeId } from "#base/ids.ts";
 import type { Integrity } from "./integrity.ts";
-import type { OrderedBatch, OrderedReader } from "./ordered-store.ts";
 import type { OverlayVersion } from "./overlay.ts";
+import { packableCount, PackWriter, type StoredPack } from "./pack.ts";
+import type { PackedBatch, PackedStore } from "./packed-store.ts";
 import type { RangeStatistics } from "./store.ts";
-import { mayBeStored } from "./stored-keys.ts";
+import { runMayBeStored } from "./stored-keys.ts";
 import { versionOf, type VersionRun } from "./version-runs.ts";
 import {
   encodeHistory,
   encodeNewest,
-  NewestRows,
   historyEnd,
   historyKey,
   historyTimestamp,
@@ -32,6 +32,8 @@ interface Row {
 
 /** So many new keys in a row let expect that more follow. */
 const missingMin = 16;
+/** To write a pack takes as long as to write so many rows. */
+const rowsPerPack = 8;
 
 /**
  * Computes the rows to write when a layer is flushed. The newest version of a key replaces the stored one,
@@ -39,8 +41,10 @@ const missingMin = 16;
  * keys.
  */
 export class FlushPlan {
-  readonly #reader: OrderedReader;
+  readonly #reader: PackedStore;
   readonly #rows: Row[] = [];
+  readonly #packs: StoredPack[] = [];
+  readonly #packWriter = new PackWriter();
   readonly #changes = new Map<RangeId, { liveKeys: number; liveBytes: number }>();
 
   /** The stored key that comes next, if that is known. */
@@ -52,7 +56,7 @@ export class FlushPlan {
 
   /** While a range replays its log, its writes may already be in the backend. */
   constructor(
-    reader: OrderedReader,
+    reader: PackedStore,
     integrity: Integrity,
     isReplaying: (rangeId: RangeId) => boolean,
   ) {
@@ -82,7 +86,7 @@ export class FlushPlan {
   }
 
   get rowCount(): number {
-    return this.#rows.length;
+    return this.#rows.length + this.#packs.length * rowsPerPack;
   }
 
   /** Adds this key's versions, given the newest, and its row if that took long to make. Keys come in their order. */
@@ -119,28 +123,51 @@ export class FlushPlan {
 
   /** Adds the versions of a run, wherever its keys lie. */
   addRun(run: VersionRun): void {
-    const { batch, writes } = run;
-    const keys: Uint8Array[] = [];
-    for (let at = 0; at < writes.count; at++) keys.push(writes.keyAt(at));
-    const marks = mayBeStored(this.#reader, keys);
-    const rows = new NewestRows(batch, writes, this.#integrity.format);
-    const change = this.#changeOf(batch.rangeId);
+    const marks = runMayBeStored(this.#reader, run.writes);
     this.#nextStored = undefined;
-    for (const [at, key] of keys.entries()) {
-      if (marks[at] === 1) {
-        this.add(versionOf(run, at));
-        continue;
-      }
-      const value = writes.valueAt(at);
-      this.#rows.push({ table: "newest", key, value: rows.encode(key, value) });
-      if (value === undefined) continue;
-      change.liveKeys++;
-      change.liveBytes += key.length + value.length;
+    for (let from = 0; from < marks.length; from++) {
+      const marked = marks.indexOf(1, from);
+      this.#addNew(run, from, marked === -1 ? marks.length : marked);
+      if (marked === -1) return;
+      this.add(versionOf(run, marked));
+      from = marked;
     }
   }
 
-  put(batch: OrderedBatch): void {
+  /** The writes [from, to), of whose keys none is stored. They go into packs wherever no other pack lies. */
+  #addNew(run: VersionRun, from: number, to: number): void {
+    const { writes } = run;
+    const { packRowsMin } = this.#reader;
+    for (let at = from; at < to;) {
+      const other = to - at < packRowsMin ? undefined : this.#reader.packFrom(writes.keyAt(at));
+      const freeEnd = other === undefined ? to : Math.min(to, writes.from(other.start));
+      const count = freeEnd - at < packRowsMin ? 0 : packableCount(writes, at, freeEnd);
+      if (count >= packRowsMin) {
+        this.#addPack(run, at, at + count);
+        at += count;
+        continue;
+      }
+      const isBlocked = other !== undefined && freeEnd - at < packRowsMin;
+      const end = isBlocked ? writes.from(other.end) : at + packRowsMin;
+      for (; at < Math.min(to, end); at++) {
+        this.#addVersions(versionOf(run, at), undefined, undefined);
+      }
+    }
+  }
+
+  #addPack({ batch, writes }: VersionRun, from: number, to: number): void {
+    this.#packs.push(this.#packWriter.write(batch, writes, from, to));
+    const change = this.#changeOf(batch.rangeId);
+    for (let at = from; at < to; at++) {
+      if (writes.valueStart(at) === 0) continue;
+      change.liveKeys++;
+      change.liveBytes += writes.keyLength(at) + writes.valueLength(at);
+    }
+  }
+
+  put(batch: PackedBatch): void {
     for (const { table, key, value } of this.#rows) batch.put(table, key, value);
+    for (const pack of this.#packs) batch.putPack(pack);
   }
 
   statistics(rangeId: RangeId, before: RangeStatistics): RangeStatistics {

@@ -3,8 +3,9 @@ import { keyAfter } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { Integrity } from "./integrity.ts";
-import type { OrderedRange, OrderedReader, OrderedStore } from "./ordered-store.ts";
+import type { OrderedRange, OrderedReader } from "./ordered-store.ts";
 import { tableRange } from "./snapshot-chunk.ts";
+import type { PackedStore } from "./packed-store.ts";
 import type { Store } from "./store.ts";
 import {
   groupKey,
@@ -247,8 +248,12 @@ function garbageOf(
   return { removals, bytes, isAll };
 }
 
-function remove(backend: OrderedStore, removals: readonly Removal[]): Promise<void> {
+function remove(backend: PackedStore, removals: readonly Removal[]): Promise<void> {
   return backend.write((batch) => {
-    for (const { table, key } of removals) batch.remove(table, key);
+    for (const { table, key } of removals) {
+      batch.remove(table, key);
+      // A key's first version may still lie in its pack, too.
+      if (table === "history") batch.removeHidden(ungroupKey(Buffer.from(key)));
+    }
   });
 }

@@ -5,6 +5,7 @@ import { Integrity } from "./integrity.ts";
 import { LayerFlusher } from "./layer-flusher.ts";
 import { MemoryStore, MemoryTables } from "./memory-store.ts";
 import { OverlayLayer } from "./overlay.ts";
+import { PackedStore } from "./packed-store.ts";
 
 /** On it, every look at the clock comes after a slice's time. */
 class SlowClock extends SimClock {
@@ -25,7 +26,7 @@ class SlowClock extends SimClock {
 /** Flushes so many rows of this length. */
 async function flush(count: number, length: number, isUrgent: boolean): Promise<SlowClock> {
   const clock = new SlowClock();
-  const backend = new MemoryStore(clock, new MemoryTables());
+  const backend = new PackedStore(new MemoryStore(clock, new MemoryTables()), 8);
   const flusher = new LayerFlusher({
     clock,
     backend,

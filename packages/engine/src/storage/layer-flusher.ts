@@ -8,14 +8,14 @@ import { FlushPlan } from "./flush-plan.ts";
 import { IntentEncoder } from "./intent.ts";
 import { encodeIntentRun } from "./intent-runs.ts";
 import type { Integrity } from "./integrity.ts";
-import type { OrderedStore } from "./ordered-store.ts";
 import type { OverlayLayer, OverlayVersion } from "./overlay.ts";
+import type { PackedStore } from "./packed-store.ts";
 import { putApplied, putState, type RangeRecord } from "./range-records.ts";
 import { encodeNewestInSlices, wholeValueBytesMax } from "./version-codec.ts";
 
 export interface LayerFlusherParts {
   readonly clock: Clock;
-  readonly backend: OrderedStore;
+  readonly backend: PackedStore;
   readonly ranges: ReadonlyMap<RangeId, RangeRecord>;
   readonly flushed: FlushedLayers;
   readonly integrity: Integrity;

@@ -6,7 +6,8 @@ import { laterTimestamp, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { RangeId, Span } from "#base/ids.ts";
 import { KeyWriter } from "#base/key-encoding.ts";
 import { putFlushedTimestamp, readFlushedTimestamp } from "./flushed-timestamp.ts";
-import type { OrderedBatch, OrderedReader, OrderedStore } from "./ordered-store.ts";
+import type { OrderedBatch, OrderedReader } from "./ordered-store.ts";
+import type { PackedStore } from "./packed-store.ts";
 import {
   newRangeRecord,
   putApplied,
@@ -72,10 +73,11 @@ export function readInstallations(reader: OrderedReader): readonly Installation[
 
 /** Puts the staged chunks in the place of the span. May be run again from the start after a crash. */
 export async function runInstallation(
-  backend: OrderedStore,
+  backend: PackedStore,
   installation: Installation,
 ): Promise<{ readonly record: RangeRecord; readonly maxTimestamp: Timestamp }> {
   const { rangeId, span, appliedIndex, state, chunkCount } = installation;
+  await backend.removePacked(span);
   for (const table of [...snapshotTables, "run"] as const) {
     let range = tableRange(table, span);
     for (;;) {

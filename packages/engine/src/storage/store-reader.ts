@@ -22,6 +22,7 @@ import {
   isNewestIntact,
   isNewestTombstone,
   isRowAbove,
+  lostRows,
   newestHeaderBytes,
   readTimestamp,
   timestampHigh,
@@ -299,6 +300,8 @@ export class StoreReader {
     /** Where the scan goes on when it leaves out keys that were deleted. */
     let left: Span | undefined = cutSpan(span);
     const visit = (key: Buffer, row: Buffer): boolean => {
+      // What the layers have under this key says nothing of the others.
+      if (row === lostRows) this.#integrity.refuse(key);
       if (walk.isInRun && !isNewestTombstone(row)) walk.end(reverse ? keyAfter(key) : key);
       if (overlay.key !== undefined) {
         const name = key.toString("latin1");

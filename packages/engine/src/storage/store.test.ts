@@ -370,6 +370,7 @@ test.each([undefined, 0, 1_500])(
           flushIntervalMs: 20,
           blockRowsMax: 1 + random.integer(6),
           runWritesMin: 1 + random.integer(3),
+          writesPacks: seed % 3 !== 0,
           ...(intentBytesMax === undefined ? {} : { intentBytesMax }),
         };
         const store = await clock.run(Store.open(runtime, disk, backend, options));
@@ -428,6 +429,7 @@ test("after a crash, replaying the log from the durable applied index gives back
           flushRowsMax: 1 + random.integer(10),
           intentBytesMax: 1_000,
           runWritesMin,
+          writesPacks: life >= seed % 3,
         };
         const store = await clock.run(Store.open(runtime, disk.attach(), backend, options));
         const applied = store.appliedIndex(1);

@@ -19,6 +19,7 @@ import { KeptBlocks } from "./kept-blocks.ts";
 import { LayerFlusher } from "./layer-flusher.ts";
 import type { OrderedStore } from "./ordered-store.ts";
 import { OverlayLayer } from "./overlay.ts";
+import { PackedStore } from "./packed-store.ts";
 import { newRangeRecord, readRangeRecords, type RangeRecord } from "./range-records.ts";
 import { isDiskFull } from "./room.ts";
 import { readInstallations, runInstallation } from "./snapshot-installation.ts";
@@ -56,6 +57,8 @@ export interface StoreOptions {
   readonly log?: HeldLog;
   /** In which versions are written, as the data folder says. Default 1. */
   readonly format?: StorageFormat;
+  /** Whether the cluster's version allows packs. Default false. */
+  readonly writesPacks?: boolean;
 }
 
 /** A change of one record of a range's own state; undefined deletes it. */
@@ -112,7 +115,7 @@ export interface RangeStatistics {
  */
 export class Store {
   readonly #runtime: Runtime;
-  readonly #backend: OrderedStore;
+  readonly #backend: PackedStore;
   readonly #flushIntervalMs: number;
   readonly #overlayBytesMax: number;
   /** How full the disk is, and what that means for writes. */
@@ -144,7 +147,7 @@ export class Store {
   #isStuck = false;
   readonly #flushHandlers: ((rangeIds: readonly RangeId[]) => void)[] = [];
 
-  private constructor(runtime: Runtime, disk: Disk, backend: OrderedStore, options: StoreOptions) {
+  private constructor(runtime: Runtime, disk: Disk, backend: PackedStore, options: StoreOptions) {
     this.#runtime = runtime;
     this.#backend = backend;
     this.#flushIntervalMs = options.flushIntervalMs ?? 500;
@@ -177,7 +180,7 @@ export class Store {
       layers: () => this.#layers,
       flushed: this.#flushed,
     });
-    this.runWritesMin = options.runWritesMin ?? 64;
+    this.runWritesMin = options.runWritesMin ?? runWritesMin;
     this.#intents = new Intents(backend, runtime.clock, {
       bytesMax: options.intentBytesMax ?? 8 * 2 ** 20,
       runCountMax: 2 * this.runWritesMin,
@@ -188,9 +191,11 @@ export class Store {
   static async open(
     runtime: Runtime,
     disk: Disk,
-    backend: OrderedStore,
+    tables: OrderedStore,
     options: StoreOptions = {},
   ): Promise<Store> {
+    const backend = new PackedStore(tables, Math.ceil((options.runWritesMin ?? runWritesMin) / 8));
+    if (options.writesPacks === true) backend.startPacking();
     for (const installation of readInstallations(backend)) {
       runtime.log.info("carrying through the installation of a snapshot", {
         rangeId: installation.rangeId,
@@ -429,12 +434,17 @@ export class Store {
   }
 
   /** Runs the task when no flush and no other such task writes to the backend. */
-  exclusively(task: (backend: OrderedStore) => Promise<void>): Promise<void> {
+  exclusively(task: (backend: PackedStore) => Promise<void>): Promise<void> {
     const done = this.#backendWork.then(() => task(this.#backend));
     const count = (): void => void this.#backendTaskCount--;
     this.#backendTaskCount++;
     this.#backendWork = done.then(count, count);
     return done;
+  }
+
+  /** The cluster's version allows packs from now on. */
+  startPacking(): void {
+    this.#backend.startPacking();
   }
 
   get clock(): Clock {
@@ -597,6 +607,7 @@ export class Store {
   }
 }
 
+const runWritesMin = 64;
 /** Writes added to a layer in one go. */
 const sliceWrites = 1_000;
 /** A flush starts after so many changes of intents, because one write must store all of them. */

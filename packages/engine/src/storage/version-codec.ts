@@ -1,9 +1,10 @@
 import type { Timestamp } from "#base/hlc.ts";
 import { assert } from "#base/assert.ts";
 import { keyBytesMax } from "#base/keys.ts";
-import { seedOf, SlicedXxh32, xxh32, xxh32Copying } from "#base/xxh32.ts";
+import { seedOf, SlicedXxh32, xxh32, xxh32Copying, xxh32InView } from "#base/xxh32.ts";
 import type { StorageFormat } from "#base/storage-format.ts";
 import { transactionTagBytes, type TransactionTag } from "./write-batch.ts";
+import type { WriteRun } from "./write-run.ts";
 
 /**
  * How versions lie in the tables of an OrderedStore.
@@ -59,9 +60,20 @@ export function readTimestamp(bytes: Buffer, offset = 0): Timestamp {
   return { wallMs: high * 2 ** 14 + (low >>> 18), logical: low & 0x3ffff };
 }
 
-export interface StoredVersion {
+/** What the versions of one batch have in common. Their rows begin with it. */
+export interface Stamp {
   readonly timestamp: Timestamp;
   readonly tag: TransactionTag;
+}
+
+export const stampBytes = timestampBytes + transactionTagBytes;
+/** What follows the stamp, besides the value. */
+export const rowEndBytes = 1 + checksumBytes;
+
+/** Stands for rows of `newest` of which not even the keys are known any more. It is not intact. */
+export const lostRows = Buffer.alloc(newestHeaderBytes + checksumBytes, 0x5a);
+
+export interface StoredVersion extends Stamp {
   readonly value: Uint8Array | undefined;
 }
 
@@ -79,57 +91,58 @@ export function encodeNewest(
   return bytes;
 }
 
-/** Makes rows of `newest` for versions with one timestamp and tag, all in one piece of memory. */
-export class NewestRows {
-  readonly #bytes: Buffer;
-  readonly #view: DataView<ArrayBufferLike>;
+/** Makes what follows the stamp in rows of `newest` with checksums. */
+export class RowEnds {
   readonly #high: number;
   readonly #low: number;
   /** The tag, in two halves. */
-  readonly #tag: readonly [number, number];
-  readonly #hasChecksums: boolean;
-  #end = 0;
+  readonly #tagHigh: number;
+  readonly #tagLow: number;
 
-  /** There is room for so many versions whose values have so many bytes together. */
-  constructor(
-    { timestamp, tag }: Omit<StoredVersion, "value">,
-    { count, encodedBytes }: { readonly count: number; readonly encodedBytes: number },
-    format: StorageFormat,
-  ) {
-    this.#bytes = Buffer.allocUnsafeSlow(
-      encodedBytes + count * (newestHeaderBytes + checksumBytes),
-    );
-    this.#view = new DataView(this.#bytes.buffer);
+  constructor({ timestamp, tag }: Stamp) {
     this.#high = timestampHigh(timestamp);
     this.#low = timestampLow(timestamp);
     const halves = Buffer.from(tag);
-    this.#tag = [halves.readInt32BE(0), halves.readInt32BE(4)];
-    this.#hasChecksums = format > 1;
+    this.#tagHigh = halves.readInt32BE(0);
+    this.#tagLow = halves.readInt32BE(4);
   }
 
-  /** Like encodeNewest. */
-  encode(key: Uint8Array, value: Uint8Array | undefined): Uint8Array {
-    const bytes = this.#bytes;
-    const view = this.#view;
-    const start = this.#end;
-    view.setUint32(start, this.#high);
-    view.setUint32(start + 4, this.#low);
-    view.setInt32(start + timestampBytes, this.#tag[0]);
-    view.setInt32(start + timestampBytes + 4, this.#tag[1]);
-    let end = start + newestHeaderBytes;
-    bytes[end - 1] =
-      (value === undefined ? tombstoneFlag : 0) | (this.#hasChecksums ? checksumFlags : 0);
-    if (value !== undefined) {
-      bytes.set(value, end);
-      end += value.length;
-    }
-    if (this.#hasChecksums) {
-      const seed = seedOf(key, this.#high) ^ this.#low;
-      view.setUint32(end, xxh32(bytes, start + timestampBytes, end, seed), true);
-      end += checksumBytes;
-    }
-    this.#end = end;
-    return new Uint8Array(view.buffer, start, end - start);
+  putStamp(view: DataView<ArrayBufferLike>, at: number): void {
+    view.setUint32(at, this.#high);
+    view.setUint32(at + 4, this.#low);
+    this.#putTag(view, at + timestampBytes);
+  }
+
+  /** Returns where the row ends. `view` is of all of `bytes`, which has at least a tag's length before `at`. */
+  put(
+    writes: WriteRun,
+    index: number,
+    bytes: Uint8Array,
+    view: DataView<ArrayBufferLike>,
+    at: number,
+  ): number {
+    const { source } = writes;
+    const valueStart = writes.valueStart(index);
+    const valueEnd = valueStart + writes.valueLength(index);
+    let end = at;
+    bytes[end++] = checksumFlags | (valueStart === 0 ? tombstoneFlag : 0);
+    for (let byte = valueStart; byte < valueEnd; byte++) bytes[end++] = source[byte] ?? 0;
+    const keyStart = writes.keyStart(index);
+    const seed = seedOf(source, this.#high, keyStart, keyStart + writes.keyLength(index));
+    // The checksum begins with the tag, which borrows the bytes before the row for that long.
+    const tagAt = at - transactionTagBytes;
+    const borrowedHigh = view.getInt32(tagAt);
+    const borrowedLow = view.getInt32(tagAt + 4);
+    this.#putTag(view, tagAt);
+    view.setUint32(end, xxh32InView(view, tagAt, end, seed ^ this.#low), true);
+    view.setInt32(tagAt, borrowedHigh);
+    view.setInt32(tagAt + 4, borrowedLow);
+    return end + checksumBytes;
+  }
+
+  #putTag(view: DataView<ArrayBufferLike>, at: number): void {
+    view.setInt32(at, this.#tagHigh);
+    view.setInt32(at + 4, this.#tagLow);
   }
 }
 

@@ -103,6 +103,29 @@ export class WriteRun {
     return { key: this.keyAt(index), value: this.valueAt(index) };
   }
 
+  /** The bytes that the places below are in, for loops that make no view of each write. */
+  get source(): Uint8Array {
+    return this.#bytes;
+  }
+
+  keyStart(index: number): number {
+    return this.#places[index * placesEach]!;
+  }
+
+  keyLength(index: number): number {
+    return this.#places[index * placesEach + 1]! - this.keyStart(index);
+  }
+
+  /** 0 for a removal. */
+  valueStart(index: number): number {
+    return this.#places[index * placesEach + 2]!;
+  }
+
+  valueLength(index: number): number {
+    const start = this.valueStart(index);
+    return start === 0 ? 0 : this.#places[index * placesEach + 3]! - start;
+  }
+
   /** The first write whose key is at or above this one; `count` if there is none. */
   from(name: string): number {
     let low = 0;

@@ -1,7 +1,7 @@
 import { ByteReader } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
 import { keyAfter } from "#base/bytes.ts";
-import { storageFormatAt, type ServedVersions } from "#base/cluster-version.ts";
+import { type ServedVersions } from "#base/cluster-version.ts";
 import { SqlError } from "#base/errors.ts";
 import type { NodeId } from "#base/ids.ts";
 import { nodeSpan, settingKey } from "#base/keys.ts";
@@ -219,7 +219,7 @@ export class ClusterVersion {
   }
 
   #writeAs(version: number): void {
-    this.#options.stores.care.raiseFormat(storageFormatAt(version));
+    this.#options.stores.care.writeAs(version);
     for (const handler of this.#handlers) handler();
   }
 

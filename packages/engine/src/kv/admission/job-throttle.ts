@@ -1,33 +1,40 @@
-/** Statements may take this many times as long beside jobs as without them. */
-const slowdownMax = 1.5;
-/** Below this, jobs may work harder. */
-const slowdownMin = 1.25;
-/** Weight of a statement in the mean: it follows the last fifty or so. */
-const weight = 0.02;
+/** Statements should take about this many times as long beside jobs as without them. */
+const slowdownWanted = 1.45;
+/** Weight of a statement in the mean: it follows the last hundred or so. */
+const weight = 0.01;
 /** After so long without a statement, nobody is there whom a job could disturb. */
 const othersAwayMs = 250;
 /** After so long without work, statements are without jobs again. */
 const workOverMs = 1_000;
-/** How long jobs work between two looks at how it is without them. */
-const periodMs = 3_000;
+/** How long jobs work between two looks at how it is without them: at first, and at most. */
+const periodMsMin = 750;
+const periodMsMax = 3_000;
 const quietMsMin = 300;
 const quietMsMax = 1_000;
 const restMsMax = 1_000;
-const restsMax = 8;
+const effort = { min: 1 / 9, first: 1 / 2, max: 6 } as const;
+/** One look changes the effort by no more than these factors. */
+const change = { min: 1 / 2, max: 5 / 2 } as const;
+/** How long a job holds the event loop, up to an effort of 1. */
+const sliceMs = 0.5;
 /** Pieces of work under way at a time. */
 const tasksMax = 4;
 
 /**
- * Decides how long jobs rest between pieces of their work, by how much longer clients' statements take beside them.
+ * Decides how hard jobs work, by how much longer clients' statements take beside them.
  *
- *   work, rest, work, rest … for three seconds ── keep quiet for a moment ── rest more, or less, from now on
+ *   work, rest, work, rest … for some seconds ── keep quiet for a moment ── more effort, or less, from now on
+ *
+ * Below 1, the effort is the share of the time in which a job works. Above, it takes longer turns and has several pieces under way:
+ * on a busy node it mostly waits for its turn.
  *
  * The means are of logarithms, so that a few long statements among short ones do not hide what happens to the others.
  */
 export class JobThrottle {
   /** Mean logarithms of milliseconds; undefined before the first statement. */
   #alone: number | undefined;
-  #beside: number | undefined;
+  /** Of the last stretch of work. */
+  #beside = { sum: 0, count: 0 };
   #finishedAtMs = -Infinity;
   #workedAtMs = -Infinity;
   #isQuiet = true;
@@ -35,24 +42,36 @@ export class JobThrottle {
   #sinceMs = -Infinity;
   /** Nobody works before this time. */
   #quietEndMs = -Infinity;
-  /** Rest for each millisecond of work. */
-  #rests = 1;
-  /** More than one only where a job that does not rest disturbs nobody. */
-  #tasks = 1;
+  #effort: number = effort.first;
+  #periodMs = periodMsMin;
 
   /** A client's statement is over. */
   finished(startMs: number, nowMs: number): void {
-    if (!this.#isQuiet && nowMs - this.#workedAtMs > workOverMs) this.#turn(true, nowMs);
+    if (!this.#isQuiet && nowMs - this.#workedAtMs > workOverMs) {
+      this.#turn(true, nowMs);
+      // The next job may be of another kind.
+      this.#effort = Math.min(this.#effort, effort.first);
+      this.#periodMs = periodMsMin;
+      this.#beside = { sum: 0, count: 0 };
+    }
     this.#finishedAtMs = nowMs;
     if (startMs < this.#sinceMs) return;
     const took = Math.log(Math.max(0.1, nowMs - startMs));
     if (this.#isQuiet) this.#alone = follow(this.#alone, took);
-    else this.#beside = follow(this.#beside, took);
+    else {
+      this.#beside.sum += took;
+      this.#beside.count++;
+    }
   }
 
   /** How many pieces of its work a job may have under way. */
   tasks(nowMs: number): number {
-    return this.#hasOthers(nowMs) ? this.#tasks : tasksMax;
+    return this.#hasOthers(nowMs) ? clamp(Math.round(this.#effort), 1, tasksMax) : tasksMax;
+  }
+
+  /** How long a job may hold the event loop. */
+  get sliceMs(): number {
+    return sliceMs * Math.max(1, this.#effort);
   }
 
   /** Whether clients have statements run, as far as this node sees. */
@@ -68,15 +87,15 @@ export class JobThrottle {
     if (this.#isQuiet) {
       this.#adjust();
       this.#turn(false, nowMs);
-    } else if (nowMs - this.#sinceMs >= periodMs) {
-      const statementMs = Math.exp(this.#beside ?? 0);
+    } else if (nowMs - this.#sinceMs >= this.#periodMs) {
+      const statementMs = Math.exp(this.#beside.sum / Math.max(1, this.#beside.count));
       const quietMs = Math.min(quietMsMax, Math.max(quietMsMin, 4 * statementMs));
       // What the work has left behind, such as writes to disk, is over by then.
       this.#turn(true, nowMs + quietMs / 2);
       this.#quietEndMs = nowMs + quietMs;
       return quietMs;
     }
-    return Math.min(restMsMax, this.#rests * workedMs);
+    return clamp((1 / this.#effort - 1) * workedMs, 0, restMsMax);
   }
 
   #turn(isQuiet: boolean, nowMs: number): void {
@@ -84,17 +103,21 @@ export class JobThrottle {
     this.#sinceMs = nowMs;
   }
 
+  /** Takes the harm to grow with the effort. */
   #adjust(): void {
-    if (this.#alone === undefined || this.#beside === undefined) return;
-    const slowdown = Math.exp(this.#beside - this.#alone);
-    if (slowdown > slowdownMax) {
-      if (this.#tasks > 1) this.#tasks--;
-      else this.#rests = Math.min(restsMax, this.#rests * 1.5 + 0.1);
-    } else if (slowdown < slowdownMin) {
-      if (this.#rests === 0) this.#tasks = Math.min(tasksMax, this.#tasks + 1);
-      else this.#rests = Math.max(0, this.#rests / 2 - 0.05);
-    }
+    const { sum, count } = this.#beside;
+    this.#beside = { sum: 0, count: 0 };
+    if (this.#alone === undefined || count === 0) return;
+    const harm = Math.exp(sum / count - this.#alone) - 1;
+    const factor = harm <= 0 ? change.max : (slowdownWanted - 1) / harm;
+    const wanted = this.#effort * clamp(factor, change.min, change.max);
+    this.#effort = clamp(wanted, effort.min, effort.max);
+    this.#periodMs = Math.min(periodMsMax, this.#periodMs * 1.5);
   }
+}
+
+function clamp(value: number, min: number, max: number): number {
+  return Math.min(max, Math.max(min, value));
 }
 
 function follow(mean: number | undefined, value: number): number {

@@ -52,7 +52,7 @@ export class IndexFiller {
     let rest: Span | undefined = span;
     let isFull = false;
     while (rest !== undefined && !isFull) {
-      const chunk = await transaction.scan(rest, { rowsMax: batchRows });
+      const chunk = await transaction.scan(rest, { rowsMax: batchRows, isLong: rows > 0 });
       const bytesBefore = entries.bytes;
       for (const [at, row] of chunk.rows.entries()) {
         const adding = this.#add(row, entries);

@@ -56,8 +56,8 @@ export class EntrySorter {
     block.writeUInt16LE(key.length, at);
     block.writeUInt32LE(value.length, at + 2);
     block[at + 6] = isUnique ? 1 : 0;
-    block.set(key, at + headBytes);
-    block.set(value, at + headBytes + key.length);
+    copyInto(block, key, at + headBytes);
+    copyInto(block, value, at + headBytes + key.length);
     this.#taken += length;
     this.#bytes += length + 32;
     this.#places.push((this.#blocks.length - 1) * blockBytes + at);
@@ -170,6 +170,12 @@ export class EntrySorter {
     const b = this.#find(other);
     return a.block.compare(b.block, b.start, b.keyEnd, a.start, a.keyEnd);
   }
+}
+
+/** For few bytes, a loop beats the call out of JavaScript. */
+function copyInto(block: Buffer, bytes: Uint8Array, at: number): void {
+  if (bytes.length > 32) block.set(bytes, at);
+  else for (let next = 0; next < bytes.length; next++) block[at + next] = bytes[next] ?? 0;
 }
 
 /** One stable pass of a radix sort, by the digit that counts `scale` times. */

@@ -19,6 +19,8 @@ export interface StatementPlace {
   readonly isBackground: boolean;
   /** For background statements: how long to pause after so much work. */
   restMs(workedMs: number): number;
+  /** For background work that knows how long a turn of it may take. */
+  readonly sliceMs?: number;
   /** Waits for something that is no work of this node; others may use the statement's slot meanwhile. */
   releaseWhile<Result>(reason: AsideReason, wait: Promise<Result>): Promise<Result>;
 }
@@ -62,7 +64,7 @@ export class Pacer {
   pace(): Promise<void> | undefined {
     this.#signal().throwIfAborted();
     const workedMs = this.#clock.monotonicMs() - this.#sliceStartMs;
-    if (workedMs < this.#sliceMs) return undefined;
+    if (workedMs < (this.place.sliceMs ?? this.#sliceMs)) return undefined;
     this.#workedMs += workedMs;
     if (this.#workedMs >= longMs) this.#sliceMs = politeSliceMs;
     if (this.place.isBackground) {

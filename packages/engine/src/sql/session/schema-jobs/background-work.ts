@@ -98,6 +98,10 @@ export class BackgroundWork implements StatementPlace {
     return restMs;
   }
 
+  get sliceMs(): number {
+    return this.engine.admission.jobs.sliceMs;
+  }
+
   /** How many pieces of work may be under way now. */
   get tasksMax(): number {
     const { admission, runtime } = this.engine;

@@ -23,7 +23,7 @@ export interface IndexTarget extends SchemaTarget {
 }
 
 /** One request to a range: little enough that it holds no node's event loop for more than a moment. */
-const requestEntriesMax = 500;
+const requestEntriesMax = 1_000;
 const requestBytesMax = 256 * 1024;
 
 /**

@@ -1,0 +1,283 @@
+// oxlint-disable typescript/no-non-null-assertion -- every index is in bounds, and these loops see each row of a load
+import { keyAfter } from "#base/bytes.ts";
+import { keyBytesMax } from "#base/keys.ts";
+import { seedOf, xxh32 } from "#base/xxh32.ts";
+import { RowEnds, rowEndBytes, stampBytes, type Stamp } from "./version-codec.ts";
+import type { WriteRun } from "./write-run.ts";
+
+/**
+ * A pack is one row of the table `pack` that holds a hundred or so rows of `newest`: neighbours that one batch has written.
+ * Its key is where its span ends.
+ *
+ *   span       length (2) ‖ key where it starts ‖ checksum (4)
+ *   directory  count (2) ‖ prefix length (2) ‖ stamp (16) ‖ per row: end of its key (2), end of its row (2) ‖ keys ‖ checksum (4)
+ *   rows       each without the stamp, which is timestamp and tag
+ *
+ * Keys stand without the prefix that they have in common with the start. Rows have their own checksums. The span has one of
+ * its own, so that a pack whose directory is damaged still says which keys may be lost. A span alone says just that.
+ */
+export interface StoredPack {
+  readonly end: Uint8Array;
+  readonly value: Uint8Array;
+}
+
+/** What LMDB keeps in one page. */
+const packBytesMax = 4_080;
+/** Memory that a writer takes at a time. */
+const pieceBytes = 32 * 1024;
+const sumBytes = 4;
+const entryBytes = 4;
+const directoryHeadBytes = 4 + stampBytes;
+
+/** Bytes of a pack without any row. */
+function emptyBytes(startLength: number): number {
+  return 2 + startLength + sumBytes + directoryHeadBytes + sumBytes;
+}
+
+/** How many of the writes from this one on fit into a pack. */
+export function packableCount(writes: WriteRun, from: number, to: number): number {
+  let bytes = emptyBytes(writes.keyLength(from));
+  let prefix = writes.keyLength(from);
+  let at = from;
+  for (; at < to; at++) {
+    prefix = commonPrefix(writes, from, at, prefix);
+    bytes += entryBytes + writes.keyLength(at) + writes.valueLength(at) + rowEndBytes;
+    if (bytes - prefix * (at + 1 - from) > packBytesMax) break;
+  }
+  return at - from;
+}
+
+/** Makes packs of writes with one stamp, several in one piece of memory. */
+export class PackWriter {
+  #bytes = Buffer.alloc(0);
+  #view: DataView<ArrayBufferLike> = new DataView(this.#bytes.buffer);
+  #end = 0;
+
+  /** The writes [from, to), which fit. */
+  write(stamp: Stamp, writes: WriteRun, from: number, to: number): StoredPack {
+    if (this.#end + packBytesMax > this.#bytes.length) this.#renew();
+    const { source } = writes;
+    const [bytes, view, begin] = [this.#bytes, this.#view, this.#end];
+    const end = keyAfter(writes.keyAt(to - 1));
+    const prefix = commonPrefix(writes, from, to - 1, writes.keyLength(from));
+    const directory = putSpan(bytes, begin, writes.keyAt(from), end);
+    view.setUint16(directory, to - from, true);
+    view.setUint16(directory + 2, prefix, true);
+    const rows = new RowEnds(stamp);
+    rows.putStamp(view, directory + 4);
+    const entries = directory + directoryHeadBytes;
+    let next = entries + (to - from) * entryBytes;
+    for (let at = from; at < to; at++) {
+      const keyStart = writes.keyStart(at);
+      const keyEnd = keyStart + writes.keyLength(at);
+      for (let byte = keyStart + prefix; byte < keyEnd; byte++) bytes[next++] = source[byte]!;
+      view.setUint16(entries + (at - from) * entryBytes, next - begin, true);
+    }
+    const sumAt = next;
+    next += sumBytes;
+    for (let at = from; at < to; at++) {
+      next = rows.put(writes, at, bytes, view, next);
+      view.setUint16(entries + (at - from) * entryBytes + 2, next - begin, true);
+    }
+    view.setUint32(sumAt, xxh32(bytes, directory, sumAt, seedOf(end, 0)), true);
+    this.#end = next;
+    return { end, value: bytes.subarray(begin, next) };
+  }
+
+  #renew(): void {
+    this.#bytes = Buffer.allocUnsafeSlow(pieceBytes);
+    this.#view = new DataView(this.#bytes.buffer);
+    this.#end = 0;
+  }
+}
+
+/** Says of a span that its rows are lost. */
+export function lostPack(start: Uint8Array, end: Uint8Array): StoredPack {
+  const value = Buffer.alloc(2 + start.length + sumBytes);
+  putSpan(value, 0, start, end);
+  return { end, value };
+}
+
+/** Where the span of a stored pack starts, as a view; undefined if that is damaged. */
+export function startOfPack(end: Uint8Array, value: Buffer): Buffer | undefined {
+  if (value.length < 2) return undefined;
+  const sumAt = 2 + value.readUInt16LE(0);
+  if (value.length < sumAt + sumBytes) return undefined;
+  const isIntact = value.readUInt32LE(sumAt) === xxh32(value, 0, sumAt, seedOf(end, 0));
+  return isIntact ? value.subarray(2, sumAt) : undefined;
+}
+
+const keySlot = 4_096;
+const rowSlot = keySlot + 2_048;
+
+/**
+ * Reads one pack after the other. It has a copy, since the store lends its bytes only until the next read, and lends keys and
+ * rows in turn: each is put together in the same place, for which there is a view of every length.
+ */
+export class PackReader {
+  readonly #bytes = Buffer.allocUnsafeSlow(rowSlot + stampBytes + packBytesMax + 4);
+  readonly #view = new DataView(this.#bytes.buffer);
+  readonly #keyViews: (Buffer | undefined)[] = [];
+  readonly #rowViews: (Buffer | undefined)[] = [];
+  #directory = 0;
+  #entries = 0;
+  #prefix = 0;
+  #sumAt = 0;
+  count = 0;
+
+  /** False if it is damaged. */
+  load(end: Uint8Array, value: Buffer): boolean {
+    this.count = 0;
+    const start = value.length > packBytesMax ? undefined : startOfPack(end, value);
+    if (start === undefined || start.length > keyBytesMax) return false;
+    const directory = 2 + start.length + sumBytes;
+    if (value.length < emptyBytes(start.length)) return false;
+    const [bytes, view] = [this.#bytes, this.#view];
+    bytes.set(value);
+    const count = view.getUint16(directory, true);
+    const entries = directory + directoryHeadBytes;
+    if (count === 0 || entries + count * entryBytes > value.length) return false;
+    const sumAt = view.getUint16(entries + (count - 1) * entryBytes, true);
+    if (sumAt < entries || sumAt + sumBytes > value.length) return false;
+    if (view.getUint32(sumAt, true) !== xxh32(bytes, directory, sumAt, seedOf(end, 0))) return false;
+    this.count = count;
+    this.#directory = directory;
+    this.#entries = entries;
+    this.#sumAt = sumAt;
+    this.#prefix = view.getUint16(directory + 2, true);
+    copyWords(view, 2, 2 + this.#prefix, keySlot);
+    copyWords(view, directory + 4, entries, rowSlot);
+    return true;
+  }
+
+  /** Lent until the next one. */
+  keyAt(index: number): Buffer {
+    const start = this.#keyStart(index);
+    const end = this.#keyEnd(index);
+    copyWords(this.#view, start, end, keySlot + this.#prefix);
+    return this.#slot(this.#keyViews, keySlot, this.#prefix + end - start);
+  }
+
+  /** As `newest` would have it. Lent until the next one. */
+  rowAt(index: number): Buffer {
+    const start = this.#rowStart(index);
+    const end = this.#rowEnd(index);
+    copyWords(this.#view, start, end, rowSlot + stampBytes);
+    return this.#slot(this.#rowViews, rowSlot, stampBytes + end - start);
+  }
+
+  /** The first row whose key is at or above this one; `count` if there is none. */
+  from(key: Uint8Array): number {
+    const order = this.#comparePrefix(key);
+    if (order !== 0) return order > 0 ? 0 : this.count;
+    let low = 0;
+    let high = this.count;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.#compareRest(middle, key) < 0) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  /** -1 if the key is none of the pack's. */
+  indexOf(key: Uint8Array): number {
+    const index = this.from(key);
+    return index < this.count && this.compare(index, key) === 0 ? index : -1;
+  }
+
+  /** Below zero if the row's key is below the other. */
+  compare(index: number, key: Uint8Array): number {
+    return this.#comparePrefix(key) || this.#compareRest(index, key);
+  }
+
+  /** The pack with these rows only, which are in order and at least one. Its span stays. */
+  keeping(end: Uint8Array, indexes: readonly number[]): StoredPack {
+    const value = Buffer.allocUnsafe(this.#rowEnd(this.count - 1));
+    const entries = this.#entries;
+    this.#bytes.copy(value, 0, 0, entries);
+    value.writeUInt16LE(indexes.length, this.#directory);
+    let next = entries + indexes.length * entryBytes;
+    for (const [at, index] of indexes.entries()) {
+      next += this.#bytes.copy(value, next, this.#keyStart(index), this.#keyEnd(index));
+      value.writeUInt16LE(next, entries + at * entryBytes);
+    }
+    const sumAt = next;
+    next += sumBytes;
+    for (const [at, index] of indexes.entries()) {
+      next += this.#bytes.copy(value, next, this.#rowStart(index), this.#rowEnd(index));
+      value.writeUInt16LE(next, entries + at * entryBytes + 2);
+    }
+    value.writeUInt32LE(xxh32(value, this.#directory, sumAt, seedOf(end, 0)), sumAt);
+    return { end, value: value.subarray(0, next) };
+  }
+
+  #comparePrefix(key: Uint8Array): number {
+    const bytes = this.#bytes;
+    const shared = Math.min(this.#prefix, key.length);
+    for (let at = 0; at < shared; at++) {
+      const difference = bytes[2 + at]! - key[at]!;
+      if (difference !== 0) return difference;
+    }
+    return this.#prefix - shared;
+  }
+
+  #compareRest(index: number, key: Uint8Array): number {
+    const bytes = this.#bytes;
+    const offset = this.#keyStart(index) - this.#prefix;
+    const length = this.#keyEnd(index) - offset;
+    const shared = Math.min(length, key.length);
+    for (let at = this.#prefix; at < shared; at++) {
+      const difference = bytes[offset + at]! - key[at]!;
+      if (difference !== 0) return difference;
+    }
+    return length - key.length;
+  }
+
+  #keyStart(index: number): number {
+    return index === 0 ? this.#entries + this.count * entryBytes : this.#keyEnd(index - 1);
+  }
+
+  #keyEnd(index: number): number {
+    return this.#view.getUint16(this.#entries + index * entryBytes, true);
+  }
+
+  #rowStart(index: number): number {
+    return index === 0 ? this.#sumAt + sumBytes : this.#rowEnd(index - 1);
+  }
+
+  #rowEnd(index: number): number {
+    return this.#view.getUint16(this.#entries + index * entryBytes + 2, true);
+  }
+
+  #slot(views: (Buffer | undefined)[], start: number, length: number): Buffer {
+    while (views.length <= length) views.push(undefined);
+    return (views[length] ??= this.#bytes.subarray(start, start + length));
+  }
+}
+
+/** Returns where the directory begins. */
+function putSpan(bytes: Buffer, at: number, start: Uint8Array, end: Uint8Array): number {
+  bytes.writeUInt16LE(start.length, at);
+  bytes.set(start, at + 2);
+  const sumAt = at + 2 + start.length;
+  return bytes.writeUInt32LE(xxh32(bytes, at, sumAt, seedOf(end, 0)), sumAt);
+}
+
+/** Copies up to three bytes too many, which is quicker than to leave them out. */
+function copyWords(view: DataView<ArrayBufferLike>, start: number, end: number, to: number): void {
+  for (let at = start; at < end; at += 4) {
+    view.setInt32(to + at - start, view.getInt32(at, true), true);
+  }
+}
+
+/** How many bytes the keys of two writes begin with, up to a limit. */
+function commonPrefix(writes: WriteRun, one: number, other: number, lengthMax: number): number {
+  const { source } = writes;
+  const start = writes.keyStart(one);
+  const otherStart = writes.keyStart(other);
+  const shared = Math.min(lengthMax, writes.keyLength(other));
+  let length = 0;
+  while (length < shared && source[start + length] === source[otherStart + length]) length++;
+  return length;
+}

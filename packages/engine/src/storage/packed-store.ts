@@ -1,0 +1,179 @@
+import { keyString } from "#base/bytes.ts";
+import type { Span } from "#base/ids.ts";
+import type { OrderedBatch, OrderedReader, OrderedStore, StoreSpace } from "./ordered-store.ts";
+import { keyOf } from "./pack-directory.ts";
+import { lostPack, PackReader, type StoredPack } from "./pack.ts";
+import { PackedReader } from "./packed-reader.ts";
+import type { Stretch } from "./stretches.ts";
+import { cutBound } from "./version-codec.ts";
+
+export interface PackedBatch extends OrderedBatch {
+  /** No other pack has a key of its span, and none of its keys has a row yet. */
+  putPack(pack: StoredPack): void;
+  /** Gives back the room of the key's row in a pack, if another row hides it. */
+  removeHidden(key: Uint8Array): void;
+}
+
+/** What becomes of packs, by their ends. Undefined removes one. */
+type PackChanges = Map<string, Uint8Array | undefined>;
+
+/** Packs that one write removes. */
+const removedPacksMax = 200;
+
+/**
+ * An OrderedStore whose `newest` may have rows in packs: a hundred rows then cost about as much to store as three by themselves.
+ * Whoever reads, puts and removes rows notices nothing of that. Writes to `newest` come one at a time.
+ */
+export class PackedStore extends PackedReader implements OrderedStore {
+  readonly #tables: OrderedStore;
+  readonly #pack = new PackReader();
+  readonly #rowsMin: number;
+  #isPacking = false;
+
+  constructor(tables: OrderedStore, rowsMin: number) {
+    super(tables);
+    this.#tables = tables;
+    this.#rowsMin = rowsMin;
+  }
+
+  /** Fewer rows are not worth a pack. Infinity while none may be written. */
+  get packRowsMin(): number {
+    return this.#isPacking ? this.#rowsMin : Infinity;
+  }
+
+  startPacking(): void {
+    this.#isPacking = true;
+  }
+
+  /** The span of the pack that the key lies in, or of the next one. */
+  packFrom(key: Uint8Array): Stretch | undefined {
+    return this.directory.from(keyString(key));
+  }
+
+  async write(fill: (batch: PackedBatch) => void): Promise<void> {
+    let changes: PackChanges | undefined;
+    try {
+      await this.#tables.write((batch) => {
+        const added: StoredPack[] = [];
+        const removed: Uint8Array[] = [];
+        const hidden: Uint8Array[] = [];
+        fill({
+          put: (table, key, value) => batch.put(table, key, value),
+          remove: (table, key) => {
+            batch.remove(table, key);
+            if (table === "newest") removed.push(key);
+          },
+          putPack: (pack) => void added.push(pack),
+          removeHidden: (key) => void hidden.push(key),
+        });
+        // A fill may run again when the write has taken place, and would then find nothing left to change.
+        if (changes === undefined) {
+          changes = this.#without([...removed, ...hidden.filter((key) => this.#isHidden(key))]);
+          for (const { end, value } of added) changes.set(keyString(end), value);
+          if (changes.size > 0) this.directory.changing(changes.keys());
+        }
+        putChanges(batch, changes);
+      });
+    } finally {
+      if (changes !== undefined && changes.size > 0) this.directory.settled();
+    }
+  }
+
+  /** Removes what packs have of the span, damaged ones too, in several writes. */
+  async removePacked(span: Span): Promise<void> {
+    const start = keyString(cutBound(span.start));
+    const end = span.end === undefined ? undefined : keyString(cutBound(span.end));
+    for (let from: string | undefined = start; from !== undefined;) {
+      const changes: PackChanges = new Map();
+      while (from !== undefined && changes.size < removedPacksMax) {
+        const place = this.directory.from(from, { remembers: false });
+        const isInside = place !== undefined && (end === undefined || place.start < end);
+        if (isInside) this.#cutOut(place, start, end, changes);
+        from = isInside ? place.end : undefined;
+      }
+      if (changes.size === 0) return;
+      this.directory.changing(changes.keys());
+      try {
+        await this.#tables.write((batch) => putChanges(batch, changes));
+      } finally {
+        this.directory.settled();
+      }
+    }
+  }
+
+  openView(): OrderedReader & { close(): void } {
+    const view = this.#tables.openView();
+    return Object.assign(new PackedReader(view), { close: () => view.close() });
+  }
+
+  space(): Promise<StoreSpace> {
+    return this.#tables.space();
+  }
+
+  hold(bytes: number): Promise<void> {
+    return this.#tables.hold(bytes);
+  }
+
+  close(): Promise<void> {
+    return this.#tables.close();
+  }
+
+  #isHidden(key: Uint8Array): boolean {
+    return this.#packAround(key) !== undefined && this.#tables.get("newest", key) !== undefined;
+  }
+
+  #packAround(key: Uint8Array): Stretch | undefined {
+    const name = keyString(key);
+    const place = this.directory.from(name);
+    return place !== undefined && place.start <= name ? place : undefined;
+  }
+
+  /** What becomes of the packs that have any of these keys. */
+  #without(keys: readonly Uint8Array[]): PackChanges {
+    const byPack = new Map<string, { readonly place: Stretch; readonly keys: Uint8Array[] }>();
+    for (const key of keys) {
+      const place = this.#packAround(key);
+      if (place === undefined) continue;
+      const group = byPack.get(place.end) ?? { place, keys: [] };
+      group.keys.push(key);
+      byPack.set(place.end, group);
+    }
+    const changes: PackChanges = new Map();
+    for (const { place, keys: own } of byPack.values()) {
+      // A damaged pack stays until its ranges are mended.
+      if (!this.load(place, this.#pack)) continue;
+      const gone = new Set(own.map((key) => this.#pack.indexOf(key)));
+      this.#keep(place, (index) => !gone.has(index), changes);
+    }
+    return changes;
+  }
+
+  #cutOut(place: Stretch, start: string, end: string | undefined, changes: PackChanges): void {
+    const pack = this.#pack;
+    if (this.load(place, pack)) {
+      const low = pack.from(keyOf(start));
+      const high = end === undefined ? pack.count : pack.from(keyOf(end));
+      this.#keep(place, (index) => index < low || index >= high, changes);
+      return;
+    }
+    // Its other rows are other ranges', which have to notice that they are lost.
+    const lost = (from: string, to: string) => lostPack(keyOf(from), keyOf(to)).value;
+    changes.set(place.end, end !== undefined && end < place.end ? lost(end, place.end) : undefined);
+    if (place.start < start) changes.set(start, lost(place.start, start));
+  }
+
+  /** Of the pack that is loaded. */
+  #keep({ end }: Stretch, isKept: (index: number) => boolean, changes: PackChanges): void {
+    const pack = this.#pack;
+    const kept = Array.from({ length: pack.count }, (_, index) => index).filter(isKept);
+    if (kept.length === pack.count) return;
+    changes.set(end, kept.length === 0 ? undefined : pack.keeping(keyOf(end), kept).value);
+  }
+}
+
+function putChanges(batch: OrderedBatch, changes: PackChanges): void {
+  for (const [end, value] of changes) {
+    if (value === undefined) batch.remove("pack", keyOf(end));
+    else batch.put("pack", keyOf(end), value);
+  }
+}
