@@ -73,7 +73,7 @@ test("a pack that has lost its keys is mended in both ranges that it lies in", a
   await cluster.bootstrap(3);
   await write(cluster, 1);
   await flushAll(cluster);
-  await cluster.time.run(cluster.splits.splitAt(key("k3")));
+  await cluster.time.run(cluster.node(1).running.cluster.splits.splitAt(key("k3")));
   const node = cluster.node(cluster.leaseholder(1) ?? 0);
   const { pack } = node.tables.tables;
   const [stored, row] = [...pack.entries()].find(([, one]) => one.includes("of k7")) ?? [];

@@ -1,5 +1,5 @@
 /** Statements should take about this many times as long beside jobs as without them. */
-const slowdownWanted = 1.45;
+const slowdownWanted = 1.5;
 /** Weight of a statement in the mean: it follows the last hundred or so. */
 const weight = 0.01;
 /** After so long without a statement, nobody is there whom a job could disturb. */
@@ -8,13 +8,13 @@ const othersAwayMs = 250;
 const workOverMs = 1_000;
 /** How long jobs work between two looks at how it is without them: at first, and at most. */
 const periodMsMin = 750;
-const periodMsMax = 3_000;
+const periodMsMax = 6_000;
 const quietMsMin = 300;
 const quietMsMax = 1_000;
 const restMsMax = 1_000;
 const effort = { min: 1 / 9, first: 1 / 2, max: 6 } as const;
 /** One look changes the effort by no more than these factors. */
-const change = { min: 1 / 2, max: 5 / 2 } as const;
+const change = { min: 1 / 2, max: 3 } as const;
 /** How long a job holds the event loop, up to an effort of 1. */
 const sliceMs = 0.5;
 /** Pieces of work under way at a time. */
@@ -112,7 +112,7 @@ export class JobThrottle {
     const factor = harm <= 0 ? change.max : (slowdownWanted - 1) / harm;
     const wanted = this.#effort * clamp(factor, change.min, change.max);
     this.#effort = clamp(wanted, effort.min, effort.max);
-    this.#periodMs = Math.min(periodMsMax, this.#periodMs * 1.5);
+    this.#periodMs = Math.min(periodMsMax, this.#periodMs * 2);
   }
 }
 
