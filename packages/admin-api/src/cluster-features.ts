@@ -124,6 +124,12 @@ const clusterFeatures: readonly ClusterFeature[] = [
     name: "Packed rows",
     sentence: "Loaded rows and new indexes take less room on the disk, and less time to store.",
   },
+  {
+    clusterVersion: 5,
+    name: "More changes as jobs",
+    sentence:
+      "Clients go on writing while one ALTER TABLE changes several columns and constraints of a large table.",
+  },
 ];
 
 /** What comes with raising a cluster from one version to another. */

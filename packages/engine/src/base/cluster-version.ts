@@ -14,7 +14,8 @@ import { version, type Release } from "./version.ts";
  * - 4: intents that are laid together are stored together, and resolved by their span. Tables have statistics, which
  *   nodes tell each other of. Transactions can stage indexes. Columns can have the types of text search, stored expressions
  *   name the operators of citext, and jobs validate checks.
- * - 5: new rows that are neighbours are stored in packs.
+ * - 5: new rows that are neighbours are stored in packs. One job does any changes of a table together, and computes copies with
+ *   enums, domains and random numbers.
  *
  * For a change of a format or message, add a version here, write the new form only where the cluster has reached it, tell
  * operators of it in admin-api's cluster-features.ts, and write its golden file (testing/golden/README.md).

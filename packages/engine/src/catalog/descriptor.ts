@@ -66,7 +66,10 @@ export interface TableDescriptor {
  * nobody reads the copies. Until the job is over, nothing else of the table's descriptor may change.
  */
 export interface TableSuccessor {
-  /** Has the table's id. The copies are under ids of indexes that the present table does not have. */
+  /**
+   * Has the table's id. The copies are under ids of indexes that the present table does not have. From cluster version 5 on it
+   * may have others that the table has, too: those stay as they are.
+   */
   readonly table: TableDescriptor;
   /** The columns that are computed from the present row. The others keep their values. */
   readonly conversions: readonly ColumnConversion[];
@@ -83,6 +86,14 @@ export interface TableSuccessor {
   readonly originColumnId?: number | undefined;
   /** What becomes of the sequence of a changed identity column. Absent: nothing. */
   readonly sequence?: Pick<SequenceDescriptor, "id"> & Partial<SequenceDescriptor>;
+  /** Of the random numbers in conversions, in base64. This and all below: from cluster version 5 on. */
+  readonly seed?: string | undefined;
+  /** The users' types that the copies need as they are. */
+  readonly typeIds?: readonly number[] | undefined;
+  /** Foreign keys that are new. Those over present columns are the present table's as well, NOT VALID. */
+  readonly newReferenceOids?: readonly number[] | undefined;
+  /** The keys that foreign keys over new columns will refer to. */
+  readonly parents?: readonly { readonly tableId: number; readonly indexId: number }[] | undefined;
 }
 
 /** What a cast of a time to text, and the like, depends on besides its value. */
@@ -96,6 +107,9 @@ export interface ColumnConversion extends StoredExpression {
   readonly columnId: number;
   /** Different values stay different, and satisfy what they did: an integer in a wider type. Absent: they may not. */
   readonly keepsValues?: true | undefined;
+  readonly isRandom?: true | undefined;
+  /** The enums and domains in it. */
+  readonly typeOids?: readonly number[] | undefined;
 }
 
 export interface MaterializedQuery extends StoredQuery {

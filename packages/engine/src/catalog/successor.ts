@@ -1,12 +1,36 @@
 import { SqlError } from "#base/errors.ts";
 import { indexSpan } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
-import type { IndexDescriptor, TableDescriptor, TableSuccessor } from "./descriptor.ts";
+import type {
+  CheckDescriptor,
+  ForeignKeyDescriptor,
+  IndexDescriptor,
+  TableDescriptor,
+  TableSuccessor,
+} from "./descriptor.ts";
 import { indexesOf } from "./descriptor.ts";
 
 /** The table from when a job begins to copy its rows. Ids of indexes are never used again, whatever becomes of the job. */
 export function withSuccessor(table: TableDescriptor, successor: TableSuccessor): TableDescriptor {
-  return { ...table, nextIndexId: successor.table.nextIndexId, successor };
+  const isNew = ({ oid, columnIds }: ForeignKeyDescriptor): boolean =>
+    successor.newReferenceOids?.includes(oid) === true &&
+    columnIds.every((id) => id < table.nextColumnId) &&
+    table.foreignKeys?.some((key) => key.oid === oid) !== true;
+  const added = (successor.table.foreignKeys ?? [])
+    .filter(isNew)
+    .map((key) => ({ ...key, validated: false }));
+  return {
+    ...table,
+    ...(added.length > 0 && { foreignKeys: [...(table.foreignKeys ?? []), ...added] }),
+    nextIndexId: successor.table.nextIndexId,
+    successor,
+  };
+}
+
+/** The table as it was before, when its job has failed. */
+export function withoutSuccessor({ successor, ...table }: TableDescriptor): TableDescriptor {
+  const isOld = ({ oid }: ForeignKeyDescriptor) => !successor?.newReferenceOids?.includes(oid);
+  return { ...table, foreignKeys: table.foreignKeys?.filter(isOld) };
 }
 
 /** The table when its rows are the copies. */
@@ -15,8 +39,47 @@ export function succeeded({ table, originColumnId }: TableSuccessor): TableDescr
 }
 
 /** The indexes that have the copies in them. */
-export function copiedIndexes({ successor }: TableDescriptor): readonly IndexDescriptor[] {
-  return successor === undefined ? [] : indexesOf(successor.table);
+export function copiedIndexes(table: TableDescriptor): readonly IndexDescriptor[] {
+  return table.successor === undefined ? [] : indexesBeyond(table.successor.table, table);
+}
+
+/** Those of the one table that the other has not. */
+export function indexesBeyond(
+  one: TableDescriptor,
+  other: TableDescriptor,
+): readonly IndexDescriptor[] {
+  const ids = indexesOf(other).map(({ id }) => id);
+  return indexesOf(one).filter(({ id }) => !ids.includes(id));
+}
+
+/** Columns whose constraints may not hold for the copies, although they do for the rows. */
+export function openColumnIds({
+  conversions,
+}: Pick<TableSuccessor, "conversions">): readonly number[] {
+  return conversions
+    .filter(({ keepsValues }) => keepsValues !== true)
+    .map(({ columnId }) => columnId);
+}
+
+/** The checks that copies may break, although their rows do not. */
+export function checksToTest(
+  table: TableDescriptor,
+  successor: TableSuccessor,
+): readonly CheckDescriptor[] {
+  const open = openColumnIds(successor);
+  return successor.table.checks.filter(({ oid, columnIds, validated }) => {
+    const before = table.checks.find((check) => check.oid === oid);
+    if (before !== undefined && columnIds.some((id) => open.includes(id))) return true;
+    return validated !== false && (before === undefined || before.validated === false);
+  });
+}
+
+/** The foreign keys that all writers heed, and that the older rows have to satisfy as well. */
+export function referencesToTest(table: TableDescriptor): readonly ForeignKeyDescriptor[] {
+  const wanted = table.successor?.table.foreignKeys?.filter(({ validated }) => validated) ?? [];
+  return (table.foreignKeys ?? []).filter(
+    ({ oid, validated }) => !validated && wanted.some((key) => key.oid === oid),
+  );
 }
 
 /** A key that the copies may break, although the rows do not. */
@@ -29,9 +92,10 @@ export function isNewKey({ newKeyOids }: TableSuccessor, { oid }: IndexDescripto
  * what is right follows from the row, and who changes a row is checked there. An entry of a new key may also be another
  * row's.
  */
-export function settledCopies({ id, successor }: TableDescriptor): readonly Span[] {
+export function settledCopies(table: TableDescriptor): readonly Span[] {
+  const { id, successor } = table;
   if (successor === undefined) return [];
-  return indexesOf(successor.table)
+  return copiedIndexes(table)
     .filter((index) => !isNewKey(successor, index))
     .map((index) => indexSpan(id, index.id));
 }
@@ -43,9 +107,23 @@ export function requireNoSuccessor(before: TableDescriptor, after: TableDescript
   const isMoved = (one: TableDescriptor, other: TableDescriptor): boolean =>
     one.primaryIndex.id !== other.primaryIndex.id;
   if (isMoved(before, after) && isMoved(before.successor.table, after.successor.table)) return;
-  throw new SqlError(
-    "object_in_use",
-    `cannot change table "${before.name}" while a job writes all of its rows anew`,
-    { hint: "SHOW JOBS tells how far it is. Wait for it, or cancel it with CANCEL JOB." },
+  throw inUse(`cannot change table "${before.name}" while a job writes all of its rows anew`);
+}
+
+/** 55006 for a change of a type that copies are computed with. */
+export function requireNoCopiesOf(
+  type: { readonly id: number; readonly name: string },
+  tables: readonly TableDescriptor[],
+): void {
+  const table = tables.find(({ successor }) => successor?.typeIds?.includes(type.id));
+  if (table === undefined) return;
+  throw inUse(
+    `cannot change type "${type.name}" while a job writes rows of "${table.name}" with it`,
   );
+}
+
+function inUse(message: string): SqlError {
+  return new SqlError("object_in_use", message, {
+    hint: "SHOW JOBS tells how far it is. Wait for it, or cancel it with CANCEL JOB.",
+  });
 }

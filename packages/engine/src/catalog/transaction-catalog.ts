@@ -31,7 +31,7 @@ import type { OwnRelation } from "./relations.ts";
 import type { SequenceDescriptor } from "./sequence.ts";
 import { CatalogSnapshot, type CatalogContent } from "./snapshot.ts";
 import { readVersion } from "./store.ts";
-import { requireNoSuccessor, settledCopies } from "./successor.ts";
+import { requireNoCopiesOf, requireNoSuccessor, settledCopies } from "./successor.ts";
 import type { TypeDescriptor } from "./user-type.ts";
 import type { ViewDescriptor } from "./view.ts";
 
@@ -291,12 +291,14 @@ export class TransactionCatalog {
   }
 
   putType(type: TypeDescriptor): void {
+    requireNoCopiesOf(type, this.#snapshot.tables);
     this.#put(typeKey(type.id), encodeRecord(type));
     const others = this.#snapshot.types.filter((one) => one.id !== type.id);
     this.#change({ types: [...others, type] });
   }
 
   removeType(type: TypeDescriptor): void {
+    requireNoCopiesOf(type, this.#snapshot.tables);
     this.#remove(typeKey(type.id));
     this.#change({ types: this.#snapshot.types.filter((one) => one.id !== type.id) });
   }

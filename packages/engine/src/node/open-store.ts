@@ -1,4 +1,9 @@
-import { hasPacksAt, metadataVersionNewest, servedVersions, storageFormatAt } from "#base/cluster-version.ts";
+import {
+  hasPacksAt,
+  metadataVersionNewest,
+  servedVersions,
+  storageFormatAt,
+} from "#base/cluster-version.ts";
 import { firstMetadataRecord } from "#catalog/metadata/metadata-state.ts";
 import { ClusterNode } from "#cluster/cluster-node.ts";
 import { Introductions } from "#cluster/introductions.ts";

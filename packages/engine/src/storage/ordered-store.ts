@@ -2,7 +2,8 @@
  * The keyspaces of a store: newest versions by themselves and in packs, older versions, intents by themselves and in runs, ranges' own records, the node's
  * records, and what a snapshot that is on its way has brought.
  */
-export type TableName = "newest" | "pack" | "history" | "lock" | "run" | "range" | "node" | "staging";
+export type TableName =
+  "newest" | "pack" | "history" | "lock" | "run" | "range" | "node" | "staging";
 
 export const tableNames: readonly TableName[] = [
   "newest",

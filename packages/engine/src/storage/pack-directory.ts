@@ -34,7 +34,10 @@ export class PackDirectory {
   }
 
   /** The pack whose span the key lies in, or the next one. The same object stands for the same bytes. */
-  from(name: string, { remembers = true }: { remembers?: boolean } = remembering): PackPlace | undefined {
+  from(
+    name: string,
+    { remembers = true }: { remembers?: boolean } = remembering,
+  ): PackPlace | undefined {
     const cursor = this.#places.from(name);
     const hasNext = cursor.next() && (cursor.key !== name || cursor.next());
     let place = hasNext && cursor.value.freeFrom <= name ? cursor.value : undefined;

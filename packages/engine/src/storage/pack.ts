@@ -139,7 +139,8 @@ export class PackReader {
     if (count === 0 || entries + count * entryBytes > value.length) return false;
     const sumAt = view.getUint16(entries + (count - 1) * entryBytes, true);
     if (sumAt < entries || sumAt + sumBytes > value.length) return false;
-    if (view.getUint32(sumAt, true) !== xxh32(bytes, directory, sumAt, seedOf(end, 0))) return false;
+    if (view.getUint32(sumAt, true) !== xxh32(bytes, directory, sumAt, seedOf(end, 0)))
+      return false;
     this.count = count;
     this.#directory = directory;
     this.#entries = entries;

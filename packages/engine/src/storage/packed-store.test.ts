@@ -79,7 +79,8 @@ class Twins {
       const from = this.#name();
       const next = store.packFrom(keyOf(from))?.start ?? "\uffff";
       // Short spans leave room for many packs.
-      const before = [next, this.#name()].filter((name) => name === next || name > from).sort()[0] ?? next;
+      const before =
+        [next, this.#name()].filter((name) => name === next || name > from).sort()[0] ?? next;
       const free = names.filter((name) => name >= from && name < before && !rows.has(name));
       const writes = free.sort().map((name) => this.#write(name));
       const packs = writes.length === 0 ? [] : packsOf(writes);

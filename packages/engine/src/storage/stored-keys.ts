@@ -30,7 +30,12 @@ export function mayBeStored(reader: OrderedReader, keys: readonly Uint8Array[]):
     while (compareBytes(keyAt(at), stored) < 0) at++;
     return at;
   };
-  return markStored(reader, { count: keys.length, span: { start, end: keyAfter(last) }, from, keyAt });
+  return markStored(reader, {
+    count: keys.length,
+    span: { start, end: keyAfter(last) },
+    from,
+    keyAt,
+  });
 }
 
 /** The same for the keys of a run. */

@@ -1,4 +1,9 @@
-import { hasPacksAt, ownVersions, storageFormatAt, type ServedVersions } from "#base/cluster-version.ts";
+import {
+  hasPacksAt,
+  ownVersions,
+  storageFormatAt,
+  type ServedVersions,
+} from "#base/cluster-version.ts";
 import { assert } from "#base/assert.ts";
 import type { NodeId } from "#base/ids.ts";
 import { defaultKnobValues, type KnobValues } from "#base/knobs.ts";
@@ -324,7 +329,7 @@ export class SimCluster {
     const store = await Store.open(runtime, disk, backend, {
       knobs,
       format: storageFormatAt(state.clusterVersion),
-    writesPacks: hasPacksAt(state.clusterVersion),
+      writesPacks: hasPacksAt(state.clusterVersion),
       log,
       // So few that some are in the table only.
       intentBytesMax: 1_000,

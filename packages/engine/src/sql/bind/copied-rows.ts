@@ -1,21 +1,11 @@
-import { firstUserOid } from "#catalog/builtin-objects.ts";
-import type {
-  ColumnConversion,
-  ColumnDescriptor,
-  TableDescriptor,
-  TableSuccessor,
-} from "#catalog/descriptor.ts";
+import type { ColumnConversion, ColumnDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import { oids } from "#sql/types/builtin-types.ts";
-import { assignTo } from "./assign-to.ts";
-import { clauses } from "./bind-context.ts";
+import { userTypeOf } from "#sql/types/user-type.ts";
 import type { Call, Expression, TypeRef } from "./expression.ts";
-import { bindCondition, bindExpression } from "./expression-binding.ts";
-import { someExpression } from "./expression-walk.ts";
-import { indexEnvironment } from "./index-binding.ts";
+import { callsVolatile, someExpression } from "./expression-walk.ts";
 import { isMutable } from "./index-expression.ts";
-import type { TableCheck } from "./query-plan.ts";
-import { parseStored, tableScope } from "./stored-expression.ts";
 import { storedText } from "./table-definition.ts";
+import type { ColumnDefinition } from "./table-elements.ts";
 
 const integers: readonly number[] = [oids.int2, oids.int4, oids.int8];
 
@@ -30,69 +20,84 @@ const timesAndTexts: readonly number[] = [
   oids.bpchar,
 ];
 
-/** Whether a cast depends on no more than `ConversionSettings`. */
-function followsSettings({ syntax, args, result }: Call): boolean {
-  return (
-    syntax === "cast" &&
-    [...args, { result }].every((one) => timesAndTexts.includes(one.result.type.oid))
-  );
+/** Stable functions that depend on no more than `ConversionSettings`. */
+const timeFunctions: ReadonlySet<string> = new Set(
+  `now transaction_timestamp statement_timestamp current_date current_time current_timestamp localtime localtimestamp
+  to_timestamp to_date to_char date_trunc date_part extract timezone age make_timestamptz`.split(
+    /\s+/,
+  ),
+);
+
+/** Volatile functions that depend on no more than random numbers. */
+const randomFunctions: ReadonlySet<string> = new Set([
+  "random",
+  "gen_random_uuid",
+  "gen_random_bytes",
+  "uuid_generate_v4",
+]);
+
+/** Whether each node can compute the call as the statement would, given the successor. */
+function isRepeatable({ fn, syntax, args, result }: Call): boolean {
+  if (syntax === "domain") return true;
+  if (syntax === "function") return timeFunctions.has(fn.name) || randomFunctions.has(fn.name);
+  return [...args, { result }].every(({ result: { type } }) => {
+    const oid = type.elementOid === 0 ? type.oid : type.elementOid;
+    return timesAndTexts.includes(oid) || userTypeOf(oid)?.kind === "enum";
+  });
 }
 
-/**
- * What ALTER COLUMN … TYPE computes, as text for writers on all nodes. Undefined: it depends on more than the row and the
- * session's settings, or on types that users have made.
- */
+/** Undefined: the value depends on more than the row, the successor and the types that it names. */
+function conversionTo(
+  columnId: number,
+  sql: string,
+  value: Expression,
+): Omit<ColumnConversion, "columnIds"> | undefined {
+  const typeOids = new Set<number>();
+  // The types of rows are tables and other types, whose changes nobody holds off.
+  const hasRows = someExpression(value, ({ kind, result: { type, domain = 0 } }) => {
+    for (const oid of [type.oid, domain]) if (userTypeOf(oid) !== undefined) typeOids.add(oid);
+    return kind === "row" || userTypeOf(type.oid)?.kind === "composite";
+  });
+  if (hasRows || isMutable(value, isRepeatable)) return undefined;
+  return {
+    columnId,
+    sql,
+    ...(callsVolatile(value) && { isRandom: true }),
+    ...(typeOids.size > 0 && { typeOids: [...typeOids] }),
+  };
+}
+
+/** The default of a new column, so that it follows from the row. */
+export function defaultConversion(
+  columnId: number,
+  { defaultSql, defaultValue }: ColumnDefinition,
+): ColumnConversion | undefined {
+  if (defaultSql === undefined || defaultValue === undefined) return undefined;
+  const conversion = conversionTo(columnId, defaultSql, defaultValue);
+  return conversion && { ...conversion, columnIds: [] };
+}
+
+/** What ALTER COLUMN … TYPE computes, as text for writers on all nodes. Undefined: only the statement can compute it. */
 export function storedConversion(
   table: TableDescriptor,
   column: ColumnDescriptor,
   type: TypeRef,
   { source, value }: { readonly source: Expression; readonly value: Expression },
 ): ColumnConversion | undefined {
+  const conversion = conversionTo(column.id, storedText(source, value), value);
+  if (conversion === undefined) return undefined;
   const slots = new Set<number>();
-  const isOpen = someExpression(value, (one) => {
+  someExpression(value, (one) => {
     if (one.kind === "column") slots.add(one.slot);
-    return one.kind === "row" || one.result.type.oid >= firstUserOid;
+    return false;
   });
-  if (isOpen || type.domain !== undefined || isMutable(value, followsSettings)) return undefined;
   const isColumn = source.kind === "column" && source.name === column.name;
   const isWider = integers.indexOf(type.type.oid) > integers.indexOf(column.type.oid);
-  const keepsValues = isColumn && isWider && integers.includes(column.type.oid);
+  const keepsValues =
+    isColumn && isWider && type.domain === undefined && integers.includes(column.type.oid);
   return {
-    columnId: column.id,
-    sql: storedText(source, value),
+    ...conversion,
     columnIds: table.columns.filter((_, slot) => slots.has(slot)).map(({ id }) => id),
     ...(keepsValues && { keepsValues }),
   };
-}
-
-/** What the columns of a copy are computed from, over the row, by column id. */
-export function boundConversions(
-  table: TableDescriptor,
-  successor: TableSuccessor,
-): ReadonlyMap<number, Expression> {
-  return new Map(
-    successor.conversions.map(({ columnId, sql }) => {
-      const { environment, node } = parseStored(indexEnvironment(), sql);
-      const scope = tableScope(environment, table);
-      const written = bindExpression({ environment, scope, clause: clauses.alterType }, node);
-      const column = successor.table.columns.find(({ id }) => id === columnId);
-      return [columnId, column === undefined ? written : assignTo(environment, column, written)];
-    }),
-  );
-}
-
-/** The checks of a table that speak of these columns. Undefined: one of them depends on more than the row. */
-export function boundRowChecks(
-  table: TableDescriptor,
-  columnIds: readonly number[],
-): readonly TableCheck[] | undefined {
-  const checks = table.checks
-    .filter((check) => check.columnIds.some((id) => columnIds.includes(id)))
-    .map(({ name, conditionSql }): TableCheck => {
-      const { environment, node } = parseStored(indexEnvironment(), conditionSql);
-      const scope = tableScope(environment, table);
-      const context = { environment, scope, clause: clauses.check };
-      return { name, condition: bindCondition(context, node, "CHECK") };
-    });
-  return checks.some(({ condition }) => isMutable(condition)) ? undefined : checks;
 }

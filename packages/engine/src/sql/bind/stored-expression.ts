@@ -43,7 +43,15 @@ function bindTableExpressions(
     const context = { environment, scope, clause: clauses.check };
     return { name: check.name, condition: bindCondition(context, node, "CHECK") };
   });
-  return { defaults, checks };
+  const conversions = new Map<number, Expression>();
+  for (const { columnId, sql } of table.successor?.conversions ?? []) {
+    const { environment, node } = parseStored(statement, sql);
+    const scope = tableScope(environment, table);
+    const written = bindExpression({ environment, scope, clause: clauses.alterType }, node);
+    const column = table.successor?.table.columns.find(({ id }) => id === columnId);
+    if (column !== undefined) conversions.set(columnId, assignTo(environment, column, written));
+  }
+  return { defaults, checks, conversions };
 }
 
 /** The default that a domain, or the next one below it that has any, gives to columns without one. */

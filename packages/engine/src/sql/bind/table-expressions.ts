@@ -8,6 +8,8 @@ export interface BoundTableExpressions {
   readonly defaults: ReadonlyMap<number, Expression>;
   /** Over all public columns in descriptor order. */
   readonly checks: readonly TableCheck[];
+  /** What the columns of its successor are computed from, over the row, by column id. */
+  readonly conversions: ReadonlyMap<number, Expression>;
 }
 
 /**

@@ -2,7 +2,7 @@ import { assert } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
 import { changeColumn } from "#catalog/changed-table.ts";
 import { readsColumn, indexesOf } from "#catalog/descriptor.ts";
-import type { TableDescriptor, TableSuccessor } from "#catalog/descriptor.ts";
+import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { AlterTableAction } from "#sql/bind/alter-table-statement.ts";
 import type { AlterTableOptions } from "./alter-table.ts";
 import { compileScalar } from "./compile-plan.ts";
@@ -10,6 +10,7 @@ import { requireCheck, requireNoNulls } from "./existing-rows.ts";
 import { validateForeignKey } from "./foreign-keys/define-key.ts";
 import { Frame } from "./frame.ts";
 import { evaluateOne } from "./operator.ts";
+import type { PlannedSuccessor } from "./rewrite/plan-successor.ts";
 import { rewriteByJob } from "./rewrite/rewrite-by-job.ts";
 import type { SchemaChangeOptions } from "./schema-change.ts";
 import { alterSequence } from "./sequences/change-sequences.ts";
@@ -81,8 +82,8 @@ export function copiesWithType(
   before: TableDescriptor,
   table: TableDescriptor,
   { columnId, conversion, sequenceRules }: AlterTableAction & { readonly kind: "alterType" },
-  { run: { catalog, context } }: SchemaChangeOptions,
-): Omit<TableSuccessor, "originColumnId"> | undefined {
+  { run: { catalog } }: SchemaChangeOptions,
+): PlannedSuccessor | undefined {
   if (conversion === undefined) return undefined;
   const { keepsValues = false } = conversion;
   // The numbers that a sequence has given out may be too large for a smaller type.
@@ -94,10 +95,6 @@ export function copiesWithType(
   return {
     table,
     conversions: [conversion],
-    settings: {
-      format: context.format,
-      transactionTimestamp: String(context.transactionTimestamp),
-    },
     newKeyOids: newKeys.map(({ oid }) => oid),
     ...(sequence && sequenceRules && { sequence: { id: sequence.id, ...sequenceRules } }),
   };

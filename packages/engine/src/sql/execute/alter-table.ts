@@ -38,8 +38,12 @@ import {
   numberColumns,
   removeSequences,
 } from "./sequences/change-sequences.ts";
-import { planSeveral } from "./rewrite/plan-several.ts";
-import { replacePrimaryKey, rewriteByJob, withNewKey } from "./rewrite/rewrite-by-job.ts";
+import {
+  changeByJob,
+  replacePrimaryKey,
+  rewriteByJob,
+  withNewKey,
+} from "./rewrite/rewrite-by-job.ts";
 import { putWithNewIndex, takeOids } from "./schema-change.ts";
 import type { SchemaChangeOptions } from "./schema-change.ts";
 import {
@@ -76,15 +80,18 @@ export async function alterTable(
   let { table } = statement;
   if (table === undefined) return;
   if ((await replacePrimaryKey(table, statement.actions, options)) !== undefined) return;
-  const isOne = statement.actions.length === 1;
-  const planned =
-    isOne || options.jobs === undefined
-      ? undefined
-      : planSeveral(table, statement.actions, options);
-  if (planned !== undefined && (await rewriteByJob(table, planned, options)) !== undefined) return;
-  // A job for one of the actions would commit what those before it have done.
+  const isOne = isOneChange(statement.actions);
+  if (!isOne && (await changeByJob(table, statement.actions, options))) return;
+  // A job for one of the changes would commit what those before it have done.
   const rest = isOne ? options : { ...options, jobs: undefined };
   for (const action of statement.actions) table = await apply(table, action, rest);
+}
+
+/** A column with constraints other than NOT NULL is several. */
+function isOneChange([action, ...others]: readonly AlterTableAction[]): boolean {
+  if (action?.kind !== "addColumn" || others.length > 0) return others.length === 0;
+  const { unique, primaryKey, checks, foreignKeys } = action;
+  return (unique ?? primaryKey) === undefined && checks.length + foreignKeys.length === 0;
 }
 
 async function apply(
@@ -319,7 +326,7 @@ async function addColumn(
     const isHidden = hasHiddenKey(before);
     const defaultedColumnIds = [lastVisible(table).id];
     const planned = { table: filled, conversions: [], newKeyOids: [], defaultedColumnIds };
-    const copied = domain === undefined ? await rewriteByJob(before, planned, options) : undefined;
+    const copied = await rewriteByJob(before, planned, options);
     if (copied !== undefined) return copied;
     table = await rewriteTable(
       before,
@@ -365,11 +372,11 @@ async function addColumn(
   table = await addChecks(table, action.checks, options);
   for (const foreignKey of action.foreignKeys) {
     const nextOid = await takeOids(run, 1);
+    table = putForeignKey(run, table, foreignKey, nextOid);
     // Without a default, all rows have null there, which refers to nothing.
-    table =
-      value === undefined && column.generated === undefined
-        ? putForeignKey(run, table, foreignKey, nextOid)
-        : await addForeignKey(table, foreignKey, nextOid, options);
+    if (!givesValues || !foreignKey.validated) continue;
+    const areAlike = defaultValue !== undefined && !callsVolatile(defaultValue);
+    await validateForeignKey(run, table, foreignKey.name, { areAlike });
   }
   return table;
 }

@@ -23,9 +23,9 @@ export class IndexEntries {
   readonly #gin: readonly IndexCodec[];
   readonly #codec: TableCodec;
 
-  constructor(codec: TableCodec) {
-    this.plain = codec.secondary.filter(({ terms }) => terms === undefined);
-    this.#gin = codec.secondary.filter(({ terms }) => terms !== undefined);
+  constructor(codec: TableCodec, indexes = codec.secondary) {
+    this.plain = indexes.filter(({ terms }) => terms === undefined);
+    this.#gin = indexes.filter(({ terms }) => terms !== undefined);
     this.#codec = codec;
   }
 

@@ -6,7 +6,7 @@ import { bucketBytes, bucketOf, setBucket } from "#base/key-bucket.ts";
 import { KeyReader, KeyWriter } from "#base/key-encoding.ts";
 import { indexPrefix, keyBytesMax } from "#base/keys.ts";
 import { expressionAt, placeOfExpression } from "#catalog/descriptor.ts";
-import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
+import type { ColumnDescriptor, IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { TermEntries } from "./gin/term-entries.ts";
@@ -224,8 +224,7 @@ export class TableCodec {
           slot,
           stored,
           isKeyOnly: this.primary.readableColumns.some((one) => one.id === column.id),
-          missing:
-            column.missingValue === undefined ? null : decodeMissing(stored, column.missingValue),
+          missing: missingDatum(column),
           writesNull: column.missingValue !== undefined,
         };
       })
@@ -479,9 +478,11 @@ export function encodeMissing(typeOid: number, datum: Datum): string | undefined
   return Buffer.from(writer.view()).toString("base64");
 }
 
-function decodeMissing(stored: StoredDatum, base64: string): Datum {
-  const reader = new ByteReader(Buffer.from(base64, "base64"));
-  return stored.read(reader, reader.varint());
+/** What rows from before the column have in it. */
+export function missingDatum({ type, missingValue }: ColumnDescriptor): Datum {
+  if (missingValue === undefined) return null;
+  const reader = new ByteReader(Buffer.from(missingValue, "base64"));
+  return storedDatum(type.oid).read(reader, reader.varint());
 }
 
 function finishKey(writer: KeyWriter, codec: IndexCodec): Uint8Array {

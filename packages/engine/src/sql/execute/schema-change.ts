@@ -69,6 +69,8 @@ export type NewConstraint =
 
 /** Has jobs do for large tables what would make writers wait. Each call ends when its job does, and fails as that does. */
 export interface SchemaJobs {
+  /** Any node may go on with a job, so it does only what all of them can. */
+  readonly clusterVersion: number;
   /** Whether the table is large enough. */
   suit(table: TableDescriptor): Promise<boolean>;
   /** Stores the table, whose last index is new, and has the index filled. */

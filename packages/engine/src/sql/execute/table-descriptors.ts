@@ -6,7 +6,7 @@ import type {
   SchemaDescriptor,
   TableDescriptor,
 } from "#catalog/descriptor.ts";
-import { expressionAt } from "#catalog/descriptor.ts";
+import { expressionAt, indexesOf } from "#catalog/descriptor.ts";
 import { hiddenRowId, roleName } from "#catalog/builtin-objects.ts";
 import { withSuccessor } from "#catalog/successor.ts";
 import type { NewIndexDefinition } from "#sql/bind/statement.ts";
@@ -266,7 +266,18 @@ export function truncated(table: TableDescriptor): TableDescriptor {
   const { successor } = table;
   if (successor === undefined) return renewed;
   const { nextIndexId } = renewed;
-  const copies = withNewIndexIds({ ...successor.table, nextIndexId });
+  const apart = withNewIndexIds({ ...successor.table, nextIndexId });
+  // What the table and its successor have in common, they still have.
+  const shared = (index: IndexDescriptor): IndexDescriptor => {
+    const old = indexesOf(successor.table).find(({ oid }) => oid === index.oid);
+    const at = indexesOf(table).findIndex(({ id }) => id === old?.id);
+    return { ...index, id: indexesOf(renewed)[at]?.id ?? index.id };
+  };
+  const copies = {
+    ...apart,
+    primaryIndex: shared(apart.primaryIndex),
+    secondaryIndexes: apart.secondaryIndexes.map(shared),
+  };
   return withSuccessor(renewed, { ...successor, table: copies });
 }
 

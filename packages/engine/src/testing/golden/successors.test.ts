@@ -6,16 +6,22 @@ import { MemoryKv } from "#testing/memory-kv.ts";
 import { keyText } from "#testing/sorted-strings.ts";
 import { runText, SqlClient } from "#testing/sql-client.ts";
 
-const file = new URL("successors-v3.json", import.meta.url);
-
 const changes = [
   "ALTER TABLE t ALTER id TYPE bigint",
   "ALTER TABLE t ALTER n TYPE text USING n || 'x'",
   "ALTER TABLE t ADD y uuid DEFAULT gen_random_uuid()",
 ];
 
+const changesOfVersion5 = [
+  "CREATE TYPE mood AS ENUM ('sad', 'glad')",
+  "CREATE TABLE parents (id int PRIMARY KEY)",
+  "ALTER TABLE t ADD CHECK (id > 0), ADD parent int REFERENCES parents",
+  "ALTER TABLE t ALTER n TYPE mood USING (ARRAY['sad', 'glad'])[n]::mood",
+  "ALTER TABLE t ADD y uuid UNIQUE DEFAULT gen_random_uuid()",
+];
+
 /** The records of the table while jobs write its rows anew, as this code writes them. */
-async function writeRecords(): Promise<readonly string[]> {
+async function writeRecords(texts: readonly string[]): Promise<readonly string[]> {
   const kv = new MemoryKv();
   const runtime = simRuntime(1);
   const client = await SqlClient.open(kv, runtime, 1, { schemaChangeJobRows: 0 });
@@ -27,7 +33,7 @@ async function writeRecords(): Promise<readonly string[]> {
   };
   await run("CREATE TABLE t (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, n int UNIQUE)");
   await run("INSERT INTO t (n) VALUES (1), (2)");
-  for (const change of changes) await run(change);
+  for (const text of texts) await run(text);
   const [found] = await run("SELECT 't'::regclass::oid");
   const versions = kv.versions.get(keyText(tableKey(Number(found?.rows[0]?.[0])))) ?? [];
   return versions
@@ -35,15 +41,20 @@ async function writeRecords(): Promise<readonly string[]> {
     .filter((record) => record.includes('"successor"'));
 }
 
-test("tables whose rows are written anew are read, and still written so", async () => {
-  const written = await writeRecords();
+/** Those of the file, which this code has to write, too. */
+async function successorsIn(name: string, texts: readonly string[]) {
+  const file = new URL(name, import.meta.url);
+  const written = await writeRecords(texts);
   if (process.env["REWRITE"] === "1") {
     writeFileSync(file, `${JSON.stringify(written, undefined, 2)}\n`);
   }
   const golden = JSON.parse(readFileSync(file, "utf8")) as readonly string[];
   expect(written).toEqual(golden);
-  const successors = golden.map((record) => decodeTable(Buffer.from(record, "utf8")).successor);
-  expect(successors).toMatchObject([
+  return golden.map((record) => decodeTable(Buffer.from(record, "utf8")).successor);
+}
+
+test("tables whose rows are written anew are read, and still written so", async () => {
+  expect(await successorsIn("successors-v3.json", changes)).toMatchObject([
     {
       conversions: [{ columnId: 1, sql: "id", columnIds: [1], keepsValues: true }],
       newKeyOids: [],
@@ -51,5 +62,20 @@ test("tables whose rows are written anew are read, and still written so", async 
     },
     { conversions: [{ columnId: 2, columnIds: [2] }], newKeyOids: [16_387] },
     { conversions: [], defaultedColumnIds: [3] },
+  ]);
+});
+
+test("the same for the changes that jobs do from cluster version 5 on", async () => {
+  expect(await successorsIn("successors-v5.json", changesOfVersion5)).toMatchObject([
+    {
+      table: { primaryIndex: { id: 1 } },
+      newReferenceOids: [expect.any(Number)],
+      parents: [{ indexId: 1 }],
+    },
+    { conversions: [{ columnId: 2 }], typeIds: [expect.any(Number)] },
+    {
+      conversions: [{ columnId: 4, isRandom: true }],
+      seed: expect.stringMatching(/^.{44}$/) as unknown,
+    },
   ]);
 });

@@ -2,6 +2,8 @@ import { assert } from "#base/assert.ts";
 import { indexSpan } from "#base/keys.ts";
 import type { ForeignKeyDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import { isReferable, indexesOf } from "#catalog/descriptor.ts";
+import type { CatalogSnapshot } from "#catalog/snapshot.ts";
+import type { TransactionCatalog } from "#catalog/transaction-catalog.ts";
 import type { ForeignKeyDefinition } from "#sql/bind/table-elements.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { RowCheck } from "#sql/execute/existing-rows.ts";
@@ -22,14 +24,37 @@ export function putForeignKey(
   nextOid: OidSource,
 ): TableDescriptor {
   const { catalog } = run;
+  const key = foreignKeyOf(catalog.snapshot, table, definition, nextOid);
+  renewParents(catalog, table, [key]);
+  return catalog.putTable({ ...table, foreignKeys: [...(table.foreignKeys ?? []), key] });
+}
+
+/** Gives the other tables that these keys refer to a new version. */
+export function renewParents(
+  catalog: TransactionCatalog,
+  child: TableDescriptor,
+  keys: readonly ForeignKeyDescriptor[],
+): void {
+  for (const { parentId } of keys) {
+    const parent = catalog.snapshot.findTableById(parentId);
+    if (parent !== undefined && parent.id !== child.id) catalog.putTable(parent);
+  }
+}
+
+export function foreignKeyOf(
+  snapshot: CatalogSnapshot,
+  table: TableDescriptor,
+  definition: ForeignKeyDefinition,
+  nextOid: OidSource,
+): ForeignKeyDescriptor {
   const parent =
     definition.parentId === undefined || definition.parentId === table.id
       ? table
-      : catalog.snapshot.findTableById(definition.parentId);
+      : snapshot.findTableById(definition.parentId);
   assert(parent !== undefined, `the parent of ${definition.name} was not checked by the binder`);
   const { name, match, onUpdate, onDelete, deferrable, initiallyDeferred, validated } = definition;
   const parentColumnIds = columnIdsOf(parent, definition.parentColumns);
-  const key: ForeignKeyDescriptor = {
+  return {
     oid: nextOid(),
     name,
     columnIds: columnIdsOf(table, definition.columns),
@@ -45,8 +70,6 @@ export function putForeignKey(
     initiallyDeferred,
     validated,
   };
-  if (parent.id !== table.id) catalog.putTable(parent);
-  return catalog.putTable({ ...table, foreignKeys: [...(table.foreignKeys ?? []), key] });
 }
 
 function columnIdsOf(table: TableDescriptor, names: readonly string[]): readonly number[] {
@@ -68,7 +91,10 @@ function uniqueIndexOn(table: TableDescriptor, columnIds: readonly number[]): nu
 }
 
 /** 23503 when a row refers to one that is not there. */
-export function referenceCheck(reference: Reference, run: StatementRun): RowCheck {
+export function referenceCheck(
+  reference: Reference,
+  run: Pick<StatementRun, "context" | "getMany">,
+): RowCheck {
   const { key } = reference;
   return async (rows) => {
     const found = new Map<string, { readonly key: Uint8Array; readonly values: Row }>();
@@ -93,12 +119,13 @@ export function referenceCheck(reference: Reference, run: StatementRun): RowChec
 
 /**
  * Checks that every row of the table refers to one that is there. The commit fails if either table has changed by then, so
- * those who want to change one wait.
+ * those who want to change one wait. Where the rows `areAlike` in its columns, the first ones stand for all.
  */
 export async function validateForeignKey(
   run: StatementRun,
   table: TableDescriptor,
   name: string,
+  { areAlike = false }: { readonly areAlike?: boolean } = {},
 ): Promise<void> {
   const key = table.foreignKeys?.find((one) => one.name === name);
   const parent = run.catalog.snapshot.findTableById(key?.parentId ?? 0);
@@ -112,5 +139,6 @@ export async function validateForeignKey(
     isWatched = true;
     const index = indexesOf(parent).find(({ oid }) => oid === key.parentIndexOid);
     run.transaction.watch(indexSpan(parent.id, index?.id ?? 0));
+    if (areAlike) return;
   }
 }

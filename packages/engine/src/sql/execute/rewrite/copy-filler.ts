@@ -4,12 +4,15 @@ import type { SqlError } from "#base/errors.ts";
 import { indexSpan } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
 import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
-import { indexesOf } from "#catalog/descriptor.ts";
+import type { CatalogSnapshot } from "#catalog/snapshot.ts";
+import { copiedIndexes, referencesToTest } from "#catalog/successor.ts";
 import type { KvTransaction } from "#kv/api.ts";
 import { duplicatedKey } from "#sql/execute/build-index.ts";
 import { compileScalar } from "#sql/execute/compile-plan.ts";
 import { keyText } from "#sql/execute/constraint-errors.ts";
-import { violatedCheck } from "#sql/execute/existing-rows.ts";
+import { violatedCheck, type RowCheck } from "#sql/execute/existing-rows.ts";
+import { referenceCheck } from "#sql/execute/foreign-keys/define-key.ts";
+import { Reference } from "#sql/execute/foreign-keys/reference.ts";
 import { termsPerStep, type IndexEntry } from "#sql/execute/index-entries.ts";
 import { inSteps } from "#sql/execute/pacer.ts";
 import { tableCodec, type RowDecoder, type StoredRow } from "#sql/execute/row-codec.ts";
@@ -33,9 +36,11 @@ export interface FillOptions {
   readonly rowsMax: number;
   /** Otherwise a unique key that exists is left to the commit to find. */
   readonly looks: boolean;
+  /** The transaction's. */
+  readonly snapshot: CatalogSnapshot;
 }
 
-interface Copy extends Pick<EncodedCopy, "copy" | "entries"> {
+interface Copy extends Pick<EncodedCopy, "copy" | "entries" | "primaryKey"> {
   readonly origin: Uint8Array;
 }
 
@@ -72,17 +77,20 @@ export class CopyFiller {
   async fill(
     transaction: KvTransaction,
     span: Span,
-    { rowsMax, looks }: FillOptions,
+    { rowsMax, looks, snapshot }: FillOptions,
   ): Promise<FilledPiece> {
+    const references = this.#referenceChecks(transaction, snapshot);
     const seen = new Set<string>();
     let rows = 0;
     let rest: Span | undefined = span;
     while (rest !== undefined && rows < rowsMax && transaction.writeBytes < pieceBytes) {
       const chunk = await transaction.scan(rest, { rowsMax: Math.min(batchRows, rowsMax - rows) });
       const entries: { readonly copy: Copy; readonly entry: IndexEntry }[] = [];
-      for (const { key, value } of chunk.rows) {
-        const row = this.#decoder.decode(key, value);
-        if (this.#copies.needPreparation) await this.#copies.prepare(row, this.#run, compileScalar);
+      const decoded = chunk.rows.map(({ key, value }) => ({
+        row: this.#decoder.decode(key, value),
+      }));
+      for (const check of references) await check(decoded);
+      for (const { row } of decoded) {
         const copy = await this.#copyOf(row, seen);
         for (const entry of copy.entries) entries.push({ copy, entry });
         await this.#pace();
@@ -103,14 +111,36 @@ export class CopyFiller {
     return { rows, rest };
   }
 
+  /** Writers heed these already, so a row that satisfies one does so from then on. */
+  #referenceChecks(transaction: KvTransaction, snapshot: CatalogSnapshot): readonly RowCheck[] {
+    const reader = {
+      context: this.#run.context,
+      getMany: (keys: readonly Uint8Array[]) => transaction.getMany(keys),
+    };
+    return referencesToTest(this.table).map((key) => {
+      const parent = snapshot.findTableById(key.parentId);
+      assert(parent !== undefined, `foreign key ${key.name} has a parent`);
+      return referenceCheck(new Reference(key, this.table, parent), reader);
+    });
+  }
+
   /** Throws what converting the row does, and 23502, 23514 or 23505 if it does not suit the table's constraints. */
   async #copyOf(row: Row, seen: Set<string>): Promise<Copy> {
-    const copy = this.#copies.copyOf(row, this.#run);
-    const broken = this.#copies.brokenRule(copy, this.#run);
+    const copies = this.#copies;
+    const tested = copies.needPreparation
+      ? await copies.test(row, this.#run, compileScalar)
+      : undefined;
+    const copy = copies.copyOf(row, this.#run);
+    const broken = tested ?? copies.brokenRule(copy);
     if (broken !== undefined) throw this.#violation(broken);
     const encoded = this.#copies.encode(copy, this.#run);
     const entries = [...encoded.entries];
-    const made = { copy, entries, origin: this.#copies.originOf(row) };
+    const made = {
+      copy,
+      entries,
+      primaryKey: encoded.primaryKey,
+      origin: this.#copies.originOf(row),
+    };
     for (const entry of encoded.entries) {
       if (!entry.isUnique) continue;
       if (seen.has(entry.name)) throw this.#duplicate(entry, made);
@@ -124,13 +154,10 @@ export class CopyFiller {
   }
 
   /** Whether the value of a new key is that of the row itself. */
-  #isOwn({ codec, key }: IndexEntry, there: Uint8Array, { entries, origin }: Copy): boolean {
+  #isOwn({ codec, key }: IndexEntry, there: Uint8Array, { primaryKey, origin }: Copy): boolean {
     const { codec: copyCodec, successor } = this.#copies;
     if (codec !== copyCodec.primary) {
-      const [primary] = entries;
-      return (
-        primary !== undefined && equalBytes(copyCodec.primaryKeyOfEntry(codec, there), primary.key)
-      );
+      return equalBytes(copyCodec.primaryKeyOfEntry(codec, there), primaryKey);
     }
     const [of] = copyCodec.decoder([successor.originColumnId ?? 0]).decode(key, there);
     return of instanceof Uint8Array && equalBytes(of, origin);
@@ -138,7 +165,6 @@ export class CopyFiller {
 
   /** Whether all indexes of the copies have as many entries as the rows need. */
   async isComplete(transaction: KvTransaction): Promise<boolean> {
-    const { successor } = this.#copies;
     const counts = new Map<IndexDescriptor, number>();
     const count = ({ codec: { index } }: IndexEntry): void => {
       counts.set(index, (counts.get(index) ?? 0) + 1);
@@ -152,7 +178,7 @@ export class CopyFiller {
         await this.#pace();
       }
     }
-    for (const index of indexesOf(successor.table)) {
+    for (const index of copiedIndexes(this.table)) {
       let left = counts.get(index) ?? 0;
       for await (const entries of this.#stored(transaction, index.id)) left -= entries.length;
       if (left !== 0) return false;

@@ -1,18 +1,10 @@
 import { assert } from "#base/assert.ts";
 import { equalBytes } from "#base/bytes.ts";
 import { isSqlError, type SqlError } from "#base/errors.ts";
-import type {
-  ColumnDescriptor,
-  ConversionSettings,
-  TableDescriptor,
-  TableSuccessor,
-} from "#catalog/descriptor.ts";
-import { isNewKey } from "#catalog/successor.ts";
-import { boundConversions, boundRowChecks } from "#sql/bind/copied-rows.ts";
+import type { ColumnDescriptor, TableDescriptor, TableSuccessor } from "#catalog/descriptor.ts";
+import { checksToTest, copiedIndexes, isNewKey, openColumnIds } from "#catalog/successor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
-import { indexContext } from "#sql/bind/index-binding.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
-import type { EvalContext } from "#sql/types/function.ts";
 import { compileExpression } from "#sql/execute/compile-expression.ts";
 import {
   checkViolation,
@@ -24,14 +16,22 @@ import { GeneratedColumns } from "#sql/execute/generated-columns.ts";
 import { IndexEntries, type IndexEntry, type TermSteps } from "#sql/execute/index-entries.ts";
 import { neverWaits } from "#sql/execute/index-values.ts";
 import { evaluateOne, type Compiled } from "#sql/execute/operator.ts";
-import { keyName, tableCodec, type IndexCodec, type TableCodec } from "#sql/execute/row-codec.ts";
+import {
+  keyName,
+  missingDatum,
+  tableCodec,
+  type IndexCodec,
+  type TableCodec,
+} from "#sql/execute/row-codec.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { NamedKey } from "#sql/execute/statement-writes.ts";
+import { conversionContext } from "./conversion-context.ts";
 
 /** The copy of a row, and what is stored of it. */
 export interface EncodedCopy {
   readonly copy: Row;
-  /** The copy itself, and then its entries in indexes that are no GIN indexes. */
+  readonly primaryKey: Uint8Array;
+  /** The copy itself unless the rows stay where they are, and then its entries in new indexes that are no GIN indexes. */
   readonly entries: readonly IndexEntry[];
   /** Its other entries. */
   readonly terms: TermSteps;
@@ -42,7 +42,13 @@ export type BrokenRule =
   | { readonly kind: "notNull"; readonly column: ColumnDescriptor }
   | { readonly kind: "check"; readonly name: string };
 
+interface Placed {
+  readonly slot: number;
+  readonly column: ColumnDescriptor;
+}
+
 const noValue = new Uint8Array(0);
+const unheeding: { readonly heedsDomains: boolean } = { heedsDomains: false };
 const known = new WeakMap<TableSuccessor, TableCopies>();
 
 /**
@@ -54,51 +60,48 @@ export class TableCopies {
   readonly codec: TableCodec;
   readonly #indexes: IndexEntries;
   readonly #from: TableCodec;
-  readonly #context: EvalContext;
-  /** For each column of a copy, its place in the row, or what computes it. */
-  readonly #sources: readonly (number | Evaluator)[];
+  /** Whether the copies themselves are stored. Otherwise they only have to satisfy constraints, and get entries in new indexes. */
+  readonly #areStored: boolean;
+  /** For each column of a copy, its place in the row, or what computes it. Conversions are bound by the first who needs them. */
+  #sources: readonly (number | Evaluator)[] | undefined;
   readonly #generated: GeneratedColumns | undefined;
-  readonly #defaulted: readonly { readonly slot: number; readonly column: ColumnDescriptor }[];
+  readonly #defaulted: readonly Placed[];
   /** The defaults that the copy of a row gets. */
   readonly #defaults = new WeakMap<Row, readonly Datum[]>();
-  readonly #notNull: readonly { readonly slot: number; readonly column: ColumnDescriptor }[];
-  readonly #checks: readonly { readonly name: string; readonly condition: Evaluator }[];
+  readonly #notNull: readonly Placed[];
+  readonly #domains: readonly Placed[];
+  readonly #checkNames: readonly string[];
 
   private constructor(from: TableDescriptor, successor: TableSuccessor) {
-    const { table, conversions, settings, originColumnId, defaultedColumnIds = [] } = successor;
-    this.#context = settings === undefined ? indexContext : contextOf(settings);
+    const { table, conversions, defaultedColumnIds = [] } = successor;
     this.successor = successor;
     this.codec = tableCodec(table);
-    this.#indexes = new IndexEntries(this.codec);
+    const copied = copiedIndexes(from).map(({ id }) => id);
+    this.#areStored = copied.includes(table.primaryIndex.id);
+    const indexes = this.codec.secondary.filter(({ index }) => copied.includes(index.id));
+    this.#indexes = new IndexEntries(this.codec, indexes);
     this.#from = tableCodec(from);
-    const computed = boundConversions(from, successor);
-    const slotOf = (id: number): number => from.columns.findIndex((column) => column.id === id);
-    this.#sources = table.columns.map(({ id }) => {
-      const conversion = computed.get(id);
-      if (conversion !== undefined) return compileExpression(conversion, neverWaits);
-      return id === originColumnId ? (row: Row) => this.originOf(row) : slotOf(id);
-    });
+    const before = (id: number) => from.columns.find((column) => column.id === id);
+    const placed = (isWanted: (column: ColumnDescriptor) => boolean): readonly Placed[] =>
+      table.columns.flatMap((column, slot) => (isWanted(column) ? [{ slot, column }] : []));
     const isNew = ({ generated, id }: ColumnDescriptor): boolean =>
-      generated !== undefined && slotOf(id) === -1;
+      generated !== undefined && before(id) === undefined;
     this.#generated = table.columns.some(isNew) ? GeneratedColumns.of(table) : undefined;
-    this.#defaulted = table.columns.flatMap((column, slot) =>
-      defaultedColumnIds.includes(column.id) ? [{ slot, column }] : [],
-    );
-    const changed = conversions.filter(({ keepsValues }) => keepsValues !== true);
-    const changedIds = changed.map(({ columnId }) => columnId);
-    this.#notNull = table.columns.flatMap((column, slot) => {
-      const before = from.columns[slotOf(column.id)];
+    this.#defaulted = placed(({ id }) => defaultedColumnIds.includes(id));
+    const changedIds = openColumnIds(successor);
+    this.#notNull = placed(({ id, notNull }) => {
       // A primary key cannot wait for the job that looks for nulls.
       const isOpen =
-        before?.isCheckingNulls === true && table.primaryIndex.columnIds.includes(column.id);
-      const mayBeNull = changedIds.includes(column.id) || before?.notNull !== true || isOpen;
-      const isDefault = defaultedColumnIds.includes(column.id);
-      return column.notNull && mayBeNull && !isDefault ? [{ slot, column }] : [];
+        before(id)?.isCheckingNulls === true && table.primaryIndex.columnIds.includes(id);
+      const mayBeNull = changedIds.includes(id) || before(id)?.notNull !== true || isOpen;
+      return notNull && mayBeNull && !defaultedColumnIds.includes(id);
     });
-    this.#checks = (boundRowChecks(table, changedIds) ?? []).map(({ name, condition }) => ({
-      name,
-      condition: compileExpression(condition, neverWaits),
-    }));
+    this.#domains = placed(
+      ({ id, domain }) =>
+        domain !== undefined &&
+        (before(id) === undefined || conversions.some(({ columnId }) => columnId === id)),
+    );
+    this.#checkNames = checksToTest(from, successor).map(({ name }) => name);
   }
 
   /** Undefined: no job copies its rows. */
@@ -120,50 +123,82 @@ export class TableCopies {
 
   /** Whether `prepare` has to come before `encodeNew`. */
   get needPreparation(): boolean {
-    return this.#defaulted.length > 0;
+    const { typeIds = [] } = this.successor;
+    return this.#defaulted.length + this.#checkNames.length + typeIds.length > 0;
   }
 
-  /** Takes the defaults for the copy of a row that is to be written: some have to be waited for. */
-  async prepare(row: Row, run: StatementRun, compile: CompileDefault): Promise<void> {
-    const { table } = this.successor;
-    const bound = run.expressionsOf(table).defaults;
+  /** For a row that is to be written. Throws where its copy cannot be. */
+  async prepare(row: Row, run: StatementRun, compile: Compile): Promise<void> {
+    const broken = await this.test(row, run, compile);
+    if (broken !== undefined) throw this.#violation(broken, this.copyOf(row, run), run);
+  }
+
+  /**
+   * Takes the defaults for the copy of a row, and looks at the rules that may depend on more than the row: some have to be
+   * waited for. Throws what domains do.
+   */
+  async test(row: Row, run: StatementRun, compile: Compile): Promise<BrokenRule | undefined> {
+    const { defaults, checks } = run.expressionsOf(this.successor.table);
     const frame = new Frame(run, undefined, []);
     const values = await run.sequences.aside(async () => {
       const taken: Datum[] = [];
       for (const { column } of this.#defaulted) {
-        const expression = bound.get(column.id);
+        const expression = defaults.get(column.id);
         assert(expression !== undefined, `column ${column.name} has a default`);
-        taken.push(await evaluateOne(defaultOf(expression, compile), [], frame));
+        taken.push(await evaluateOne(compiledOnce(expression, compile), [], frame));
       }
       return taken;
     });
     this.#defaults.set(row, values);
     const missing = this.#defaulted.find(({ column }, at) => column.notNull && values[at] === null);
-    if (missing !== undefined) {
-      throw notNullViolation(table, missing.column, this.copyOf(row, run), run.context);
+    if (missing !== undefined) return { kind: "notNull", column: missing.column };
+    if (this.#checkNames.length === 0 && this.successor.typeIds === undefined) return undefined;
+    const copy = this.copyOf(row, run, { heedsDomains: true });
+    const broken = this.brokenRule(copy);
+    if (broken !== undefined) return broken;
+    for (const { name, condition } of checks) {
+      if (!this.#checkNames.includes(name)) continue;
+      const result = await evaluateOne(compiledOnce(condition, compile), copy, frame);
+      if (result === false) return { kind: "check", name };
     }
+    return undefined;
   }
 
-  /** Throws what converting the row's values does. */
-  copyOf(row: Row, run: StatementRun): Row {
-    const frame = new Frame(run, undefined, [], this.#context);
-    const copy: Datum[] = this.#sources.map((source) =>
+  /** Throws what converting the row's values does. The rules of domains may depend on the time, so old rows are not held to them. */
+  copyOf(row: Row, run: StatementRun, { heedsDomains } = unheeding): Row {
+    const own = conversionContext(this.successor, run.context, () => this.originOf(row));
+    const requireDomain = (domain: number, datum: Datum) =>
+      run.context.requireDomain?.(domain, datum);
+    const frame = new Frame(run, undefined, [], heedsDomains ? { ...own, requireDomain } : own);
+    const copy: Datum[] = (this.#sources ??= this.#sourcesFor(run)).map((source) =>
       typeof source === "number" ? (row[source] ?? null) : source(row, frame),
     );
     const defaults = this.#defaults.get(row) ?? [];
     for (const [at, { slot }] of this.#defaulted.entries()) copy[slot] = defaults[at] ?? null;
     this.#generated?.fill(copy, run);
+    if (!heedsDomains) return copy;
+    for (const { slot, column } of this.#domains)
+      requireDomain(column.domain ?? 0, copy[slot] ?? null);
     return copy;
   }
 
-  brokenRule(copy: Row, run: StatementRun): BrokenRule | undefined {
-    for (const { slot, column } of this.#notNull) {
-      if ((copy[slot] ?? null) === null) return { kind: "notNull", column };
-    }
-    if (this.#checks.length === 0) return undefined;
-    const frame = new Frame(run, undefined, [], indexContext);
-    const broken = this.#checks.find(({ condition }) => condition(copy, frame) === false);
-    return broken && { kind: "check", name: broken.name };
+  #sourcesFor(run: StatementRun): readonly (number | Evaluator)[] {
+    const from = this.#from.table;
+    const { conversions } = run.expressionsOf(from);
+    return this.successor.table.columns.map((column) => {
+      const conversion = conversions.get(column.id);
+      if (conversion !== undefined) return compileExpression(conversion, neverWaits);
+      if (column.id === this.successor.originColumnId) return (row: Row) => this.originOf(row);
+      const slot = from.columns.findIndex(({ id }) => id === column.id);
+      const missing = missingDatum(column);
+      return slot === -1 ? () => missing : slot;
+    });
+  }
+
+  /** Of the rules that follow from the copy alone. */
+  brokenRule(copy: Row): BrokenRule | undefined {
+    const broken = this.#notNull.find(({ slot }) => (copy[slot] ?? null) === null);
+    return broken && { kind: "notNull", column: broken.column };
   }
 
   /** What tells the row apart from others with the same new key. */
@@ -172,7 +207,11 @@ export class TableCopies {
   }
 
   /** Only entries of new keys are unique: the others are kept apart by their rows. */
-  encode(copy: Row, run: StatementRun, value = this.codec.value(copy)): EncodedCopy {
+  encode(
+    copy: Row,
+    run: StatementRun,
+    value = this.#areStored ? this.codec.value(copy) : noValue,
+  ): EncodedCopy {
     const { primary } = this.codec;
     const key = this.codec.primaryKey(copy);
     const isNew = ({ index }: IndexCodec): boolean => isNewKey(this.successor, index);
@@ -180,8 +219,9 @@ export class TableCopies {
     const others = this.#indexes.of(copy, key, run);
     return {
       copy,
+      primaryKey: key,
       entries: [
-        own,
+        ...(this.#areStored ? [own] : []),
         ...others.map((entry) => ({ ...entry, isUnique: entry.isUnique && isNew(entry.codec) })),
       ],
       terms: this.#indexes.termsOf(copy, key, run),
@@ -191,7 +231,7 @@ export class TableCopies {
   /** For a row that is to be written. Its copy has to be possible, and to satisfy the constraints. */
   encodeNew(row: Row, run: StatementRun): EncodedCopy {
     const copy = this.copyOf(row, run);
-    const broken = this.brokenRule(copy, run);
+    const broken = this.brokenRule(copy);
     if (broken !== undefined) throw this.#violation(broken, copy, run);
     return this.encode(copy, run);
   }
@@ -200,7 +240,7 @@ export class TableCopies {
   encodeStored(row: Row, run: StatementRun): EncodedCopy | undefined {
     try {
       const copy = this.copyOf(row, run);
-      return this.brokenRule(copy, run) === undefined ? this.encode(copy, run, noValue) : undefined;
+      return this.brokenRule(copy) === undefined ? this.encode(copy, run, noValue) : undefined;
     } catch (error) {
       if (isSqlError(error)) return undefined;
       throw error;
@@ -220,28 +260,17 @@ export class TableCopies {
   }
 }
 
-/** As the statement would convert values, whoever does it. */
-function contextOf({ format, transactionTimestamp }: ConversionSettings): EvalContext {
-  const timestamp = BigInt(transactionTimestamp);
-  return {
-    ...indexContext,
-    format,
-    transactionTimestamp: timestamp,
-    statementTimestamp: timestamp,
-  };
-}
+type Compile = (expression: Expression) => Compiled;
 
-type CompileDefault = (expression: Expression) => Compiled;
+const compiled = new WeakMap<Expression, Compiled>();
 
-const compiledDefaults = new WeakMap<Expression, Compiled>();
-
-function defaultOf(expression: Expression, compile: CompileDefault): Compiled {
-  let compiled = compiledDefaults.get(expression);
-  if (compiled === undefined) {
-    compiled = compile(expression);
-    compiledDefaults.set(expression, compiled);
+function compiledOnce(expression: Expression, compile: Compile): Compiled {
+  let result = compiled.get(expression);
+  if (result === undefined) {
+    result = compile(expression);
+    compiled.set(expression, result);
   }
-  return compiled;
+  return result;
 }
 
 /** Entries that an UPDATE newly writes or gives up, of those that must not exist. */

@@ -108,7 +108,7 @@ export function dropSequences(
 
 /** Without it, columns that took their default from it have none. */
 export function removeSequences(
-  { catalog }: StatementRun,
+  { catalog }: Pick<StatementRun, "catalog">,
   sequences: readonly SequenceDescriptor[],
 ): void {
   if (sequences.length === 0) return;

@@ -108,7 +108,69 @@ test("several actions of one statement are one job, and take place together or n
   );
   expect(await run("INSERT INTO t (id, x) VALUES (0, '') RETURNING v, y")).toContain("3 | 7");
   expect(await run("INSERT INTO t (id) VALUES (-100000)")).toContain("23502");
-  expect(await run("SHOW JOBS")).toMatch(/rewrite \| 6 CHANGES OF THE COLUMNS OF t \| succeeded/);
+  expect(await run("SHOW JOBS")).toMatch(/rewrite \| 6 CHANGES OF t \| succeeded/);
+});
+
+test.each([
+  // The rows stay where they are.
+  ["ALTER x SET NOT NULL, ADD CHECK (v >= 0), ADD UNIQUE (id, v), DROP CONSTRAINT $_w_key", "x"],
+  ["ADD y int DEFAULT 7 CHECK (y > v - 1000), ADD z int UNIQUE REFERENCES parents", "x, y, z"],
+  ["ADD FOREIGN KEY (v) REFERENCES parents, ADD y date DEFAULT current_date", "x, y"],
+  // They are written anew.
+  ["ALTER id TYPE bigint, ADD FOREIGN KEY (v) REFERENCES parents, ADD UNIQUE (w, x)", "x"],
+  ["ADD y uuid UNIQUE DEFAULT gen_random_uuid()", "x, y IS NULL"],
+  ["DROP CONSTRAINT $_pkey, ADD y uuid DEFAULT gen_random_uuid() PRIMARY KEY, ADD n serial", "x"],
+  ["ALTER x TYPE mood USING (ARRAY['sad', 'glad'])[1 + v % 2]::mood, ALTER v TYPE small", "v"],
+])("%s is one job, beside writers", async (actions, shown) => {
+  const { time, run, check, write } = await open(actions.length);
+  await run("CREATE TABLE parents (id int PRIMARY KEY)");
+  await run("INSERT INTO parents SELECT generate_series(0, 99)");
+  await run("CREATE TYPE mood AS ENUM ('sad', 'glad')");
+  await run("CREATE DOMAIN small AS int CHECK (VALUE < 1000)");
+  const stop = write([1, 2, 3]);
+  await time.runFor(100);
+  expect(await run(`ALTER TABLE t ${actions.replaceAll("$", "t")}`)).toBe("ALTER TABLE");
+  expect(await stop()).toEqual([]);
+  expect(await run("SHOW JOBS")).toMatch(/rewrite \| .* t \| succeeded/);
+  expect(await run(`BEGIN; ALTER TABLE u ${actions.replaceAll("$", "u")}; COMMIT`)).not.toContain(
+    "ERROR",
+  );
+  await check(`id, v, w, ${shown}`);
+});
+
+test("what others do meanwhile cannot leave several changes half right", async () => {
+  const { time, run, connect, check } = await open(23);
+  const client = await connect(2);
+  await run("CREATE TYPE mood AS ENUM ('sad', 'glad')");
+  let job = 0;
+  const during = async (actions: string, text: string) => {
+    const answered = client(`ALTER TABLE t ADD CHECK (v >= 0), ${actions}`);
+    job++;
+    while (!(await run(`PAUSE JOB ${job}`)).includes("PAUSE")) await time.runFor(1);
+    await time.runFor(2_000);
+    const answer = await run(text);
+    await run(`RESUME JOB ${job}`);
+    return [answer, await time.run(answered)].map((one) => /ERROR: (\w+)/.exec(one)?.[1]);
+  };
+  const parents = "CREATE TABLE parents AS SELECT generate_series(0, 49) id";
+  await run(`${parents}; ALTER TABLE parents ADD PRIMARY KEY (id)`);
+  const ok = undefined;
+  expect(await during("ADD y int", "UPDATE t SET v = -1 WHERE id = 1")).toEqual(["23514", ok]);
+  expect(await during("DROP y", "CREATE VIEW of_y AS SELECT y FROM t")).toEqual([ok, "2BP01"]);
+  expect(await during("ADD m mood", "DROP TYPE mood")).toEqual(["55006", ok]);
+  const key = "ADD CONSTRAINT once UNIQUE (id, v)";
+  expect(await during(key, "CREATE TABLE once ()")).toEqual([ok, "42P07"]);
+  const reference = "ADD CONSTRAINT child FOREIGN KEY (v) REFERENCES parents";
+  expect(await during(`${reference}, ADD UNIQUE (v)`, "DELETE FROM parents")).toEqual([
+    "23503",
+    "23505",
+  ]);
+  expect(await during("ADD p int REFERENCES parents", "DROP TABLE parents")).toEqual([ok, "2BP01"]);
+  await check();
+  const again = "INSERT INTO t SELECT g, g, g, g FROM generate_series(1, 500) g";
+  const emptied = `TRUNCATE t, u; ${again}; ${again.replace(" t ", " u ")}`;
+  expect(await during("ADD UNIQUE (v)", emptied)).toEqual([ok, ok]);
+  await check();
 });
 
 test("what cannot be converted ends the job as in PostgreSQL, and leaves nothing", async () => {

@@ -2,9 +2,8 @@ import { isSqlError, SqlError } from "#base/errors.ts";
 import { tablePrefix } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
 import type { TableDescriptor, TableSuccessor } from "#catalog/descriptor.ts";
-import { indexesOf } from "#catalog/descriptor.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
-import { succeeded } from "#catalog/successor.ts";
+import { indexesBeyond, succeeded, withoutSuccessor } from "#catalog/successor.ts";
 import type { TransactionCatalog } from "#catalog/transaction-catalog.ts";
 import type { JobKind } from "#jobs/job-runner.ts";
 import type { JobRun } from "#jobs/job-run.ts";
@@ -13,7 +12,9 @@ import {
   type FilledPiece,
   type FillOptions,
 } from "#sql/execute/rewrite/copy-filler.ts";
-import { requireUnreferenced } from "#sql/execute/rewrite/plan-successor.ts";
+import { renewParents } from "#sql/execute/foreign-keys/define-key.ts";
+import { requireSuitable } from "#sql/execute/rewrite/plan-successor.ts";
+import { removeSequences } from "#sql/execute/sequences/change-sequences.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { SqlEngine } from "#sql/session/engine.ts";
 import { BackgroundWork, type SchemaTarget } from "./background-work.ts";
@@ -61,14 +62,7 @@ export class RewriteJob implements JobKind {
       await work.changeCatalog(async (catalog, transaction) => {
         const table = catalog.snapshot.findTableById(tableId);
         if (table?.successor !== undefined) {
-          const { successor, ...before } = table;
-          catalog.putTable(before);
-          addGarbage(catalog, successor.table);
-          for (const columnId of successor.defaultedColumnIds ?? []) {
-            catalog.snapshot.sequencesOf(tableId, columnId).forEach((one) => {
-              catalog.removeSequence(one);
-            });
-          }
+          replaceTable(catalog, table.successor.table, withoutSuccessor(table));
         }
         await job.fail(transaction, engine.runtime.clock.wallMs(), error);
       });
@@ -126,14 +120,18 @@ class RowCopying {
   }
 
   /** Copies rows from the beginning of the span in one transaction. Undefined: others have changed some, or the table. */
-  async #copy(span: Span, options: FillOptions): Promise<FilledPiece | undefined> {
+  async #copy(
+    span: Span,
+    options: Omit<FillOptions, "snapshot">,
+  ): Promise<FilledPiece | undefined> {
     const { transaction, catalog } = this.#work.begin({ isolation: "repeatableRead" });
     try {
       const isPromised = catalog.presumes(tablePrefix(this.#tableId)) && catalog.confirm();
-      const filler = this.#fillerIn(isPromised ? catalog.snapshot : await catalog.reload());
+      const snapshot = isPromised ? catalog.snapshot : await catalog.reload();
+      const filler = this.#fillerIn(snapshot);
       this.#progress.requireRowsOf(filler.table);
       catalog.expectUnchanged(filler.table);
-      const piece = await filler.fill(transaction, span, options);
+      const piece = await filler.fill(transaction, span, { ...options, snapshot });
       if ((await transaction.commit()).kind !== "committed") return undefined;
       this.#rowsMax = Math.min(pieceRows, this.#rowsMax + pieceRowsMin);
       return piece;
@@ -171,9 +169,11 @@ class RowCopying {
       },
       (catalog, { table }) => {
         const { successor } = table;
-        requireUnreferenced(catalog.snapshot, table, successor);
-        catalog.putTable(succeeded(successor));
-        addGarbage(catalog, table);
+        requireSuitable(catalog.snapshot, table, successor);
+        replaceTable(catalog, table, succeeded(successor));
+        const isLate = ({ oid }: { readonly oid: number }): boolean =>
+          table.foreignKeys?.some((key) => key.oid === oid) !== true;
+        renewParents(catalog, table, successor.table.foreignKeys?.filter(isLate) ?? []);
         changeSequence(catalog, successor);
       },
     );
@@ -193,8 +193,18 @@ function hasSuccessor(table: TableDescriptor): table is SucceededTable {
   return table.successor !== undefined;
 }
 
-function addGarbage(catalog: TransactionCatalog, table: TableDescriptor): void {
-  for (const { id } of indexesOf(table)) catalog.addGarbage(table.id, id);
+/** Stores the one that stays, and gives up the indexes and sequences that only the other has. */
+function replaceTable(
+  catalog: TransactionCatalog,
+  gone: TableDescriptor,
+  kept: TableDescriptor,
+): void {
+  catalog.putTable(kept);
+  for (const { id } of indexesBeyond(gone, kept)) catalog.addGarbage(gone.id, id);
+  const sequences = gone.columns
+    .filter(({ id }) => !kept.columns.some((column) => column.id === id))
+    .flatMap(({ id }) => catalog.snapshot.sequencesOf(gone.id, id));
+  removeSequences({ catalog }, sequences);
 }
 
 /** Its type only gets wider, so the numbers that nodes have taken stay good. */

@@ -8,7 +8,6 @@ import { createJob, errorOf, type NewJob } from "#jobs/job-record.ts";
 import type { AlterTableStatement } from "#sql/bind/alter-table-statement.ts";
 import type { Statement } from "#sql/bind/statement.ts";
 import type { SchemaJobs } from "#sql/execute/schema-change.ts";
-import { addsPlainColumn } from "#sql/execute/rewrite/plan-several.ts";
 import { replacedKey } from "#sql/execute/rewrite/rewrite-by-job.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { commitImplicit } from "#sql/session/autocommit.ts";
@@ -43,6 +42,7 @@ export function schemaJobsOf(
     await runJob(state, { ...job, description: `${command} ${table.name}` });
   };
   return {
+    clusterVersion,
     suit: (table) => hasMoreRows(table, schemaChangeJobRows, { state, run }),
     async fillIndex(table) {
       const [index, ...others] = table.secondaryIndexes.toReversed();
@@ -73,7 +73,7 @@ function commandOf(statement: Statement): string | undefined {
   const [action, ...others] = actions;
   if (others.length > 0) {
     if (table && replacedKey(table, actions)) return "DROP PRIMARY KEY, ADD PRIMARY KEY TO";
-    return `${actions.length} CHANGES OF THE COLUMNS OF`;
+    return `${actions.length} CHANGES OF`;
   }
   switch (action?.kind) {
     case "addUnique":
@@ -94,7 +94,7 @@ function commandOf(statement: Statement): string | undefined {
     case "distributeKey":
       return `PRIMARY KEY${action.hashBuckets === undefined ? "" : " USING HASH"} OF`;
     case "addColumn":
-      return addsPlainColumn(action) ? `ADD COLUMN ${action.column.name} TO` : undefined;
+      return `ADD COLUMN ${action.column.name} TO`;
     default:
       return undefined;
   }

@@ -11,6 +11,7 @@ const directory = new URL("../testdata/differential/", import.meta.url);
 const files = [
   "column-types-changed.sql",
   "schema-changes.sql",
+  "changes-together.sql",
   "generated-columns.sql",
   "types-and-keys.sql",
   "expression-indexes.sql",
