@@ -1,5 +1,5 @@
 /** Statements should take about this many times as long beside jobs as without them. */
-const slowdownWanted = 1.5;
+const slowdownWanted = 1.4;
 /** Weight of a statement in the mean: it follows the last hundred or so. */
 const weight = 0.01;
 /** After so long without a statement, nobody is there whom a job could disturb. */
@@ -12,7 +12,7 @@ const periodMsMax = 6_000;
 const quietMsMin = 300;
 const quietMsMax = 1_000;
 const restMsMax = 1_000;
-const effort = { min: 1 / 9, first: 1 / 2, max: 6 } as const;
+const effort = { min: 1 / 9, first: 1 / 2, max: 4 } as const;
 /** One look changes the effort by no more than these factors. */
 const change = { min: 1 / 2, max: 3 } as const;
 /** How long a job holds the event loop, up to an effort of 1. */

@@ -1,14 +1,14 @@
 import { equalBytes } from "#base/bytes.ts";
-import { isSqlError, SqlError } from "#base/errors.ts";
+import { SqlError } from "#base/errors.ts";
 import { indexSpan } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
 import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { KvTransaction } from "#kv/api.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { keyText } from "./constraint-errors.ts";
-import { EntrySorter } from "./entry-sorter.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { IndexCodec, StoredEntry, StoredRow, TableCodec } from "./row-codec.ts";
+import type { SortedEntries } from "./spill/sorted-entries.ts";
 import type { StatementRun } from "./statement-run.ts";
 import { termsPerStep } from "./index-entries.ts";
 
@@ -17,8 +17,7 @@ const batchRows = 500;
 /** Rows whose entries are made before others may have their turn. */
 const rowsPerStep = 50;
 
-export interface EntriesOfRows {
-  readonly entries: EntrySorter;
+export interface ReadRows {
   readonly rows: number;
   /** Undefined: there are no more rows. */
   readonly rest: Span | undefined;
@@ -42,44 +41,34 @@ export class IndexFiller {
   }
 
   /**
-   * The entries of the first rows in the span, up to so many bytes. The more there are, the closer they lie in the index,
-   * and the less each costs to store. Call `release` when they are no longer needed.
+   * Adds the entries of the first rows in the span, as many as there is room for. The more there are, the closer they lie in
+   * the index, and the less each costs to store.
    */
-  async read(transaction: KvTransaction, span: Span, bytesMax: number): Promise<EntriesOfRows> {
-    const { memory, pacer } = this.#run;
-    const entries = new EntrySorter();
+  async read(
+    transaction: KvTransaction,
+    span: Span,
+    entries: SortedEntries,
+    onProgress: (rows: number) => void,
+  ): Promise<ReadRows> {
+    const { pacer } = this.#run;
     let rows = 0;
     let rest: Span | undefined = span;
-    let isFull = false;
-    while (rest !== undefined && !isFull) {
+    do {
       const chunk = await transaction.scan(rest, { rowsMax: batchRows, isLong: rows > 0 });
-      const bytesBefore = entries.bytes;
-      for (const [at, row] of chunk.rows.entries()) {
+      for (const row of chunk.rows) {
         const adding = this.#add(row, entries);
         if (adding !== undefined) await adding;
-        const pause = at % rowsPerStep === 0 ? pacer.pace() : undefined;
+        const pause = rows++ % rowsPerStep === 0 ? pacer.pace() : undefined;
         if (pause !== undefined) await pause;
       }
-      rows += chunk.rows.length;
       ({ rest } = chunk);
-      isFull = entries.bytes >= bytesMax;
-      try {
-        memory.grow(entries.bytes - bytesBefore);
-      } catch (error) {
-        // Others need the memory. What is here already can be written.
-        if (!isSqlError(error) || error.condition !== "out_of_memory") throw error;
-        isFull = true;
-      }
-    }
-    return { entries, rows, rest };
-  }
-
-  release({ entries }: EntriesOfRows): void {
-    this.#run.memory.shrink(entries.bytes);
+      onProgress(rows);
+    } while (rest !== undefined && (await entries.makeRoom()));
+    return { rows, rest };
   }
 
   /** Returns a promise only for a row with many terms. */
-  #add({ key, value }: StoredRow, entries: EntrySorter): Promise<void> | undefined {
+  #add({ key, value }: StoredRow, entries: SortedEntries): Promise<void> | undefined {
     const values = this.#valuesOf(this.#codec.rowDecoder.decode(key, value));
     if (values === undefined) return undefined;
     if (this.#indexCodec.terms !== undefined) return this.#addTerms(values, key, entries);
@@ -87,7 +76,7 @@ export class IndexFiller {
     return undefined;
   }
 
-  async #addTerms(values: Row, key: Uint8Array, entries: EntrySorter): Promise<void> {
+  async #addTerms(values: Row, key: Uint8Array, entries: SortedEntries): Promise<void> {
     let count = 0;
     for (const entry of this.#codec.termEntries(this.#indexCodec, values, key)) {
       if (entry !== undefined) entries.add(entry);

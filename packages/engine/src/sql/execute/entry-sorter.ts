@@ -2,7 +2,12 @@ import { assert } from "#base/assert.ts";
 import { sortSteps, stepLength, type Steps } from "#sql/types/steps.ts";
 import type { StoredEntry } from "./row-codec.ts";
 
-const blockBytes = 1024 * 1024;
+const blockBits = 20;
+const blockBytes = 2 ** blockBits;
+/** A place has 32 bits. */
+const blocksMax = 2 ** (32 - blockBits);
+/** What an entry takes besides its bytes while it is sorted. */
+const placeBytes = 32;
 /** Length of the key, length of the value, and whether the entry is unique. */
 const headBytes = 7;
 /** As many bytes as a number compares exactly. */
@@ -14,10 +19,10 @@ const digitStepLength = 50_000;
 /** Entries that are looked up in one go. */
 const fetchLength = 256;
 
-/** Numbers of entries, each with its prefix. */
+/** Places of entries, each with its prefix. */
 interface Prefixed {
   readonly prefixes: Float64Array;
-  readonly numbers: Uint32Array;
+  readonly places: Uint32Array;
 }
 
 /**
@@ -29,13 +34,14 @@ export class EntrySorter {
   /** Bytes taken in the last block. */
   #taken = 0;
   /** Where each entry begins: its block's number times the size of a block, and its offset in there. */
-  readonly #places: number[] = [];
+  #places = new Uint32Array(64);
+  #count = 0;
   #bytes = 0;
-  /** How many bytes all keys begin with, as far as is known. */
-  #commonLength = Infinity;
+  /** What all keys begin with, as far as is known. */
+  #common: Uint8Array | undefined;
 
   get count(): number {
-    return this.#places.length;
+    return this.#count;
   }
 
   /** Bytes of keys and values, with what it takes to find them. */
@@ -43,82 +49,91 @@ export class EntrySorter {
     return this.#bytes;
   }
 
+  /** No more should be added. */
+  get isFull(): boolean {
+    return this.#blocks.length >= blocksMax / 2;
+  }
+
   /** Copies the entry. */
   add({ key, value, isUnique }: StoredEntry): void {
     const length = headBytes + key.length + value.length;
     let block = this.#blocks.at(-1);
     if (block === undefined || this.#taken + length > block.length) {
+      assert(this.#blocks.length < blocksMax, "more entries are sorted than have a place");
       block = Buffer.allocUnsafeSlow(Math.max(blockBytes, length));
       this.#blocks.push(block);
       this.#taken = 0;
     }
     const at = this.#taken;
-    block.writeUInt16LE(key.length, at);
-    block.writeUInt32LE(value.length, at + 2);
+    block[at] = key.length;
+    block[at + 1] = key.length >>> 8;
+    for (let byte = 0; byte < 4; byte++) block[at + 2 + byte] = value.length >>> (8 * byte);
     block[at + 6] = isUnique ? 1 : 0;
     copyInto(block, key, at + headBytes);
     copyInto(block, value, at + headBytes + key.length);
     this.#taken += length;
-    this.#bytes += length + 32;
-    this.#places.push((this.#blocks.length - 1) * blockBytes + at);
-    this.#commonLength = this.#commonWith(key);
+    this.#bytes += length + placeBytes;
+    if (this.#count === this.#places.length) {
+      const more = new Uint32Array(2 * this.#count);
+      more.set(this.#places);
+      this.#places = more;
+    }
+    this.#places[this.#count++] = (this.#blocks.length - 1) * blockBytes + at;
+    const common = this.#common ?? Uint8Array.from(key);
+    let shared = 0;
+    while (shared < common.length && common[shared] === key[shared]) shared++;
+    this.#common = shared === common.length ? common : common.subarray(0, shared);
   }
 
-  /** The entries' numbers in the order of their keys: by the digits of their prefixes, and then those with the same. */
+  /** The entries' places in the order of their keys: by the digits of their prefixes, and then those with the same. */
   *sort(): Steps<Uint32Array> {
     const { count } = this;
     const prefixes = new Float64Array(count);
-    const numbers = new Uint32Array(count);
-    for (let entry = 0; entry < count; entry++) {
-      prefixes[entry] = this.#prefixOf(entry);
-      numbers[entry] = entry;
-      if (entry % stepLength === 0) yield;
+    const places = this.#places.slice(0, count);
+    for (let from = 0; from < count; from += 4 * stepLength) {
+      this.#findPrefixes({ prefixes, places }, from, Math.min(count, from + 4 * stepLength));
+      yield;
     }
-    let sorted: Prefixed = { prefixes, numbers };
-    let spare: Prefixed = { prefixes: new Float64Array(count), numbers: new Uint32Array(count) };
+    let sorted: Prefixed = { prefixes, places };
+    let spare: Prefixed = { prefixes: new Float64Array(count), places: new Uint32Array(count) };
     for (let scale = 1; scale < 256 ** prefixBytes; scale *= digitValues) {
       yield* sortByDigit(sorted, spare, scale);
       [sorted, spare] = [spare, sorted];
     }
     yield* this.#sortTies(sorted);
-    return sorted.numbers;
+    return sorted.places;
   }
 
-  *#sortTies({ prefixes, numbers }: Prefixed): Steps<void> {
+  *#sortTies({ prefixes, places }: Prefixed): Steps<void> {
     const compare = (one: number, other: number) => this.#compareKeys(one, other);
     let stepEnd = stepLength;
-    for (let from = 0, to = 1; from < numbers.length; from = to++) {
+    for (let from = 0, to = 1; from < places.length; from = to++) {
       while (prefixes[to] === prefixes[from]) to++;
       if (to - from > stepLength) {
-        numbers.set(yield* sortSteps([...numbers.subarray(from, to)], compare), from);
-      } else if (to - from > 1) numbers.subarray(from, to).sort(compare);
+        places.set(yield* sortSteps([...places.subarray(from, to)], compare), from);
+      } else if (to - from > 1) places.subarray(from, to).sort(compare);
       if (to < stepEnd) continue;
       stepEnd = to + stepLength;
       yield;
     }
   }
 
-  /** Views of the entries with these numbers. */
-  *inOrder(numbers: Uint32Array): Generator<StoredEntry> {
-    for (let from = 0; from < numbers.length; from += fetchLength) {
-      yield* this.#fetch(numbers.subarray(from, from + fetchLength));
+  /** Views of the entries at these places. */
+  *inOrder(places: Uint32Array): Generator<StoredEntry> {
+    for (let from = 0; from < places.length; from += fetchLength) {
+      yield* this.#fetch(places.subarray(from, from + fetchLength));
     }
   }
 
-  /** In sorted order each entry misses the processor's cache twice. In short loops those misses overlap. */
-  #fetch(numbers: Uint32Array): StoredEntry[] {
-    const places = new Float64Array(numbers.length);
-    const keyLengths = new Uint16Array(numbers.length);
-    for (let at = 0; at < numbers.length; at++) places[at] = this.#places[numbers[at] ?? 0] ?? 0;
-    for (let at = 0; at < numbers.length; at++) {
-      const place = places[at] ?? 0;
-      keyLengths[at] = this.#blockAt(place).readUInt16LE(place % blockBytes);
-    }
+  /** In sorted order each entry misses the processor's cache. In a short loop those misses overlap. */
+  #fetch(places: Uint32Array): StoredEntry[] {
+    const keyLengths = new Uint16Array(places.length);
+    for (let at = 0; at < places.length; at++) keyLengths[at] = this.#keyLengthAt(places[at] ?? 0);
     const entries: StoredEntry[] = [];
-    for (let at = 0; at < numbers.length; at++) {
+    for (let at = 0; at < places.length; at++) {
       const place = places[at] ?? 0;
       const block = this.#blockAt(place);
-      const head = place % blockBytes;
+      const head = offsetOf(place);
       const keyEnd = head + headBytes + (keyLengths[at] ?? 0);
       entries.push({
         key: block.subarray(head + headBytes, keyEnd),
@@ -130,46 +145,49 @@ export class EntrySorter {
   }
 
   #blockAt(place: number): Buffer {
-    const block = this.#blocks[Math.floor(place / blockBytes)];
+    const block = this.#blocks[place >>> blockBits];
     assert(block !== undefined, "an entry lies in a block");
     return block;
   }
 
-  #find(entry: number): {
-    readonly block: Buffer;
-    readonly start: number;
-    readonly keyEnd: number;
-  } {
-    const place = this.#places[entry] ?? 0;
+  #keyLengthAt(place: number): number {
     const block = this.#blockAt(place);
-    const start = (place % blockBytes) + headBytes;
-    return { block, start, keyEnd: start + block.readUInt16LE(start - headBytes) };
+    return (block[offsetOf(place)] ?? 0) | ((block[offsetOf(place) + 1] ?? 0) << 8);
   }
 
-  #commonWith(key: Uint8Array): number {
-    const { block, start, keyEnd } = this.#find(0);
-    const lengthMax = Math.min(this.#commonLength, key.length, keyEnd - start);
-    let length = 0;
-    while (length < lengthMax && block[start + length] === key[length]) length++;
-    return length;
-  }
-
-  /** What follows the bytes that all keys begin with, as a number of the same order. */
-  #prefixOf(entry: number): number {
-    const { block, start, keyEnd } = this.#find(entry);
-    const from = start + this.#commonLength;
-    let prefix = 0;
-    for (let at = from; at < from + prefixBytes; at++) {
-      prefix = prefix * 256 + (at < keyEnd ? (block[at] ?? 0) : 0);
+  /** A prefix is what follows the bytes that all keys begin with, as a number of the same order. */
+  #findPrefixes({ prefixes, places }: Prefixed, from: number, to: number): void {
+    const commonLength = this.#common?.length ?? 0;
+    for (let entry = from; entry < to; entry++) {
+      const place = places[entry] ?? 0;
+      const block = this.#blockAt(place);
+      const start = offsetOf(place) + headBytes;
+      const keyEnd = start + this.#keyLengthAt(place);
+      let prefix = 0;
+      for (let at = start + commonLength; at < start + commonLength + prefixBytes; at++) {
+        prefix = prefix * 256 + (at < keyEnd ? (block[at] ?? 0) : 0);
+      }
+      prefixes[entry] = prefix;
     }
-    return prefix;
   }
 
   #compareKeys(one: number, other: number): number {
-    const a = this.#find(one);
-    const b = this.#find(other);
-    return a.block.compare(b.block, b.start, b.keyEnd, a.start, a.keyEnd);
+    const block = this.#blockAt(one);
+    const otherBlock = this.#blockAt(other);
+    const start = offsetOf(one) + headBytes;
+    const otherStart = offsetOf(other) + headBytes;
+    const length = this.#keyLengthAt(one);
+    const otherLength = this.#keyLengthAt(other);
+    for (let at = this.#common?.length ?? 0; at < length && at < otherLength; at++) {
+      const difference = (block[start + at] ?? 0) - (otherBlock[otherStart + at] ?? 0);
+      if (difference !== 0) return difference;
+    }
+    return length - otherLength;
   }
+}
+
+function offsetOf(place: number): number {
+  return place & (blockBytes - 1);
 }
 
 /** For few bytes, a loop beats the call out of JavaScript. */
@@ -180,7 +198,7 @@ function copyInto(block: Buffer, bytes: Uint8Array, at: number): void {
 
 /** One stable pass of a radix sort, by the digit that counts `scale` times. */
 function* sortByDigit(source: Prefixed, target: Prefixed, scale: number): Steps<void> {
-  const { length } = source.numbers;
+  const { length } = source.places;
   const starts = new Uint32Array(digitValues);
   for (let from = 0; from < length; from += digitStepLength) {
     countDigits(source.prefixes.subarray(from, from + digitStepLength), scale, starts);
@@ -195,7 +213,7 @@ function* sortByDigit(source: Prefixed, target: Prefixed, scale: number): Steps<
     const to = from + digitStepLength;
     const part = {
       prefixes: source.prefixes.subarray(from, to),
-      numbers: source.numbers.subarray(from, to),
+      places: source.places.subarray(from, to),
     };
     moveByDigit(part, target, scale, starts);
     yield;
@@ -214,12 +232,12 @@ function countDigits(prefixes: Float64Array, scale: number, counts: Uint32Array)
 }
 
 function moveByDigit(source: Prefixed, target: Prefixed, scale: number, starts: Uint32Array): void {
-  for (let at = 0; at < source.numbers.length; at++) {
+  for (let at = 0; at < source.places.length; at++) {
     const prefix = source.prefixes[at] ?? 0;
     const digit = digitOf(prefix, scale);
     const place = starts[digit] ?? 0;
     starts[digit] = place + 1;
     target.prefixes[place] = prefix;
-    target.numbers[place] = source.numbers[at] ?? 0;
+    target.places[place] = source.places[at] ?? 0;
   }
 }

@@ -80,7 +80,10 @@ export class HeldEntries {
   /** They have to be spilled or to go before more are held. */
   get isFull(): boolean {
     const { memory } = this.#run;
-    return this.#bytes >= memory.bytesMax * shareMax || memory.shouldSpill(this.#bytes);
+    const isCrowded = [...this.#byIndex.values()].some(({ entries }) => entries.isFull);
+    return (
+      isCrowded || this.#bytes >= memory.bytesMax * shareMax || memory.shouldSpill(this.#bytes)
+    );
   }
 
   /** Copies the keys that have to wait, and returns the others. */

@@ -8,10 +8,9 @@ import { schemaRecordsSpan } from "#catalog/record.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { JobKind } from "#jobs/job-runner.ts";
 import type { JobRun } from "#jobs/job-run.ts";
-import { IndexFiller, type EntriesOfRows } from "#sql/execute/build-index.ts";
-import type { EntrySorter } from "#sql/execute/entry-sorter.ts";
-import { inSteps } from "#sql/execute/pacer.ts";
+import { IndexFiller, type ReadRows } from "#sql/execute/build-index.ts";
 import type { StoredEntry } from "#sql/execute/row-codec.ts";
+import { SortedEntries } from "#sql/execute/spill/sorted-entries.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { SqlEngine } from "#sql/session/engine.ts";
 import { BackgroundWork, type SchemaTarget } from "./background-work.ts";
@@ -25,13 +24,15 @@ export interface IndexTarget extends SchemaTarget {
 /** One request to a range: little enough that it holds no node's event loop for more than a moment. */
 const requestEntriesMax = 1_000;
 const requestBytesMax = 256 * 1024;
+/** Of a row, so much counts as done once it is read. */
+const readShare = 1 / 3;
 
 /**
  * Fills an index that all writers know already, and then lets readers have it.
  *
  *   descriptor with isBuilding ── pieces ── unique: none is missing? ── descriptor without it, and the job is over
  *
- * A piece is as many rows as fit into memory. Their entries are made from one snapshot, sorted, and written where nobody
+ * A piece is as many rows as there is room to sort. Their entries are made from one snapshot, sorted, and written where nobody
  * has written since (KvClient.fill).
  *
  * Invariant: each entry is either as some writer of its row has left it since the mark was set, or as the row was then, or
@@ -77,7 +78,8 @@ export class IndexJob implements JobKind {
 }
 
 /** Some rows, one after the other, and what an index needs for them. */
-interface Piece extends EntriesOfRows {
+interface Piece extends ReadRows {
+  readonly entries: SortedEntries;
   readonly filler: IndexFiller;
   /** The snapshot that they were read at. */
   readonly since: Timestamp;
@@ -118,56 +120,63 @@ class IndexBuild {
   async #fill(): Promise<void> {
     const filler = this.#fillerIn(await this.#work.presentCatalog());
     for (let span = this.#progress.left(filler); span !== undefined;) {
-      const piece = await this.#read(span);
       const rowsBefore = this.#job.rowsDone;
+      const { checkpoint } = this.#job;
+      const report = (rows: number) => this.#job.reached(rowsBefore + Math.floor(rows), checkpoint);
+      const entries = new SortedEntries(
+        this.#run,
+        this.#work.engine.knobs.schemaChangeSortBytesMax,
+      );
       try {
-        await this.#write(piece, rowsBefore);
+        const piece = await this.#read(span, entries, report);
+        await this.#write(piece, report);
+        this.#progress.reached(piece.filler, piece.rest, rowsBefore + piece.rows);
+        span = piece.rest;
       } finally {
-        piece.filler.release(piece);
+        await entries.close();
       }
-      this.#progress.reached(piece.filler, piece.rest, rowsBefore + piece.rows);
-      span = piece.rest;
     }
   }
 
   /** A piece from the beginning of the span. */
-  #read(span: Span): Promise<Piece> {
-    const { schemaChangeSortBytesMax } = this.#work.engine.knobs;
+  #read(span: Span, entries: SortedEntries, report: (rows: number) => void): Promise<Piece> {
     return this.#work.readSettled(async ({ transaction, catalog, asOf }) => {
       const filler = this.#fillerIn(await catalog.reload());
       this.#progress.requireRowsOf(filler.table);
-      const read = await filler.read(transaction, span, schemaChangeSortBytesMax);
-      return { ...read, filler, since: asOf, verifiedAt: asOf };
+      const read = await filler.read(transaction, span, entries, (rows) =>
+        report(rows * readShare),
+      );
+      return { ...read, entries, filler, since: asOf, verifiedAt: asOf };
     });
   }
 
-  async #write(piece: Piece, rowsBefore: number): Promise<void> {
+  async #write(piece: Piece, report: (rows: number) => void): Promise<void> {
     const { entries, rows } = piece;
-    const requests = requestsOf(entries, await inSteps(entries.sort(), this.#run.pacer));
-    const { checkpoint } = this.#job;
     const underWay = new Set<Promise<void>>();
     const failures: unknown[] = [];
     let written = 0;
-    for (const request of requests) {
-      const writing = this.#work
-        .inTurn(() => this.#writeEntries(piece, request))
-        .then(() => {
-          written += request.length;
-          const rowsWritten = Math.floor((rows * written) / entries.count);
-          this.#job.reached(rowsBefore + rowsWritten, checkpoint);
-        })
-        .catch((error: unknown) => {
-          failures.push(error);
-        })
-        .finally(() => {
-          underWay.delete(writing);
-        });
-      underWay.add(writing);
-      while (underWay.size >= this.#work.tasksMax) await Promise.race(underWay);
-      if (failures.length > 0) break;
+    try {
+      for await (const request of requestsOf(entries)) {
+        const writing = this.#work
+          .inTurn(() => this.#writeEntries(piece, request))
+          .then(() => {
+            written += request.length;
+            report(rows * (readShare + ((1 - readShare) * written) / entries.count));
+          })
+          .catch((error: unknown) => {
+            failures.push(error);
+          })
+          .finally(() => {
+            underWay.delete(writing);
+          });
+        underWay.add(writing);
+        while (underWay.size >= this.#work.tasksMax) await Promise.race(underWay);
+        if (failures.length > 0) break;
+      }
+    } finally {
+      // None may go on when this piece is over.
+      await Promise.all(underWay);
     }
-    // None may go on when this piece is over.
-    await Promise.all(underWay);
     if (failures.length > 0) throw failures[0];
   }
 
@@ -262,20 +271,22 @@ class IndexBuild {
 }
 
 /** The entries in the order of their keys, in parts that each make one request. */
-function* requestsOf(entries: EntrySorter, order: Uint32Array): Generator<readonly StoredEntry[]> {
+async function* requestsOf(entries: SortedEntries): AsyncGenerator<readonly StoredEntry[]> {
   let request: StoredEntry[] = [];
   let bytes = 0;
-  for (const entry of entries.inOrder(order)) {
-    const before = request.at(-1);
-    // Two rows with one key of a unique index: the second request finds the first one's entry.
-    const isRepeated = before !== undefined && equalBytes(before.key, entry.key);
-    if (isRepeated || request.length >= requestEntriesMax || bytes >= requestBytesMax) {
-      yield request;
-      request = [];
-      bytes = 0;
+  for await (const block of entries.blocks()) {
+    for (const entry of block) {
+      const before = request.at(-1);
+      // Two rows with one key of a unique index: the second request finds the first one's entry.
+      const isRepeated = before !== undefined && equalBytes(before.key, entry.key);
+      if (isRepeated || request.length >= requestEntriesMax || bytes >= requestBytesMax) {
+        yield request;
+        request = [];
+        bytes = 0;
+      }
+      request.push(entry);
+      bytes += entry.key.length + entry.value.length;
     }
-    request.push(entry);
-    bytes += entry.key.length + entry.value.length;
   }
   if (request.length > 0) yield request;
 }
