@@ -15,6 +15,10 @@ setFlagsFromString("--interrupt-budget=16000");
 // collection finds, and take more than twice the processor time.
 setFlagsFromString("--no-allocation-site-pretenuring");
 
+// V8 counts buffers towards its limit for the next full collection, but not when it sets that limit. A replica that takes in a
+// load makes little else, and would collect three times a second.
+setFlagsFromString("--heap-growing-percent=200");
+
 // What a node writes is for its own user, as PostgreSQL has it.
 process.umask(0o077);
 
