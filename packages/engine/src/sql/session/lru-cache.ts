@@ -1,14 +1,17 @@
 import { assert } from "#base/assert.ts";
 
-/** A map that drops the least recently used entry when it has more than `entriesMax`. */
+/** A map that drops the least recently used entries when it has more than `entriesMax`, or its keys more than `lengthMax` characters. */
 export class LruCache<Value> {
   readonly #entriesMax: number;
+  readonly #lengthMax: number;
+  #length = 0;
   readonly #entries = new Map<string, Value>();
   #newest: string | undefined;
 
-  constructor(entriesMax: number) {
+  constructor(entriesMax: number, lengthMax = Infinity) {
     assert(entriesMax > 0, "a cache holds at least one entry");
     this.#entriesMax = entriesMax;
+    this.#lengthMax = lengthMax;
   }
 
   get size(): number {
@@ -26,11 +29,14 @@ export class LruCache<Value> {
   }
 
   set(key: string, value: Value): void {
+    if (key.length > this.#lengthMax) return;
     this.#newest = key;
-    this.#entries.delete(key);
+    if (!this.#entries.delete(key)) this.#length += key.length;
     this.#entries.set(key, value);
-    if (this.#entries.size <= this.#entriesMax) return;
-    const oldest = this.#entries.keys().next();
-    if (oldest.done !== true) this.#entries.delete(oldest.value);
+    for (const oldest of this.#entries.keys()) {
+      if (this.#entries.size <= this.#entriesMax && this.#length <= this.#lengthMax) return;
+      this.#entries.delete(oldest);
+      this.#length -= oldest.length;
+    }
   }
 }

@@ -8,8 +8,10 @@ import type { PlannedQuery } from "./planned-query.ts";
 export interface StatementCacheLimits {
   readonly textsMax: number;
   readonly plansMax: number;
-  /** Texts longer than this are not kept: they are bulk loads that do not come again. */
+  /** Longer texts are kept apart, since most are loads that do not come again. */
   readonly textLengthMax: number;
+  /** Of all those together. A tree takes up to a hundred times the memory of its text. */
+  readonly longTextsLengthMax: number;
   readonly statementLengthMax: number;
 }
 
@@ -17,19 +19,45 @@ export const defaultStatementCacheLimits: StatementCacheLimits = {
   textsMax: 1_024,
   plansMax: 1_024,
   textLengthMax: 16_384,
+  longTextsLengthMax: 256 * 1024,
   statementLengthMax: 64 * 1024 * 1024,
 };
+
+/** Short keys and long ones, so that neither push out the others. */
+class TextCache<Value> {
+  readonly #textLengthMax: number;
+  readonly #short: LruCache<Value>;
+  readonly #long: LruCache<Value>;
+
+  constructor(entriesMax: number, { textLengthMax, longTextsLengthMax }: StatementCacheLimits) {
+    this.#textLengthMax = textLengthMax;
+    this.#short = new LruCache(entriesMax);
+    this.#long = new LruCache(entriesMax, longTextsLengthMax);
+  }
+
+  get(key: string): Value | undefined {
+    return this.#cacheOf(key).get(key);
+  }
+
+  set(key: string, value: Value): void {
+    this.#cacheOf(key).set(key, value);
+  }
+
+  #cacheOf(key: string): LruCache<Value> {
+    return key.length <= this.#textLengthMax ? this.#short : this.#long;
+  }
+}
 
 /** A node's cache for all its sessions: syntax trees by text, and plans by everything that they depend on. */
 export class StatementCache {
   readonly #limits: StatementCacheLimits;
-  readonly #parsed: LruCache<readonly ParsedStatement[]>;
-  readonly #plans: LruCache<PlannedQuery>;
+  readonly #parsed: TextCache<readonly ParsedStatement[]>;
+  readonly #plans: TextCache<PlannedQuery>;
 
   constructor(limits: StatementCacheLimits) {
     this.#limits = limits;
-    this.#parsed = new LruCache(limits.textsMax);
-    this.#plans = new LruCache(limits.plansMax);
+    this.#parsed = new TextCache(limits.textsMax, limits);
+    this.#plans = new TextCache(limits.plansMax, limits);
   }
 
   /** Returns undefined if the text is long and not cached; use `parseInSteps` then. */
@@ -46,7 +74,7 @@ export class StatementCache {
   *parseInSteps(text: string): Steps<readonly ParsedStatement[]> {
     requireNoZero(text);
     const parsed = yield* parseInSteps(text, this.#limits);
-    if (text.length <= this.#limits.textLengthMax) this.#parsed.set(text, parsed);
+    this.#parsed.set(text, parsed);
     return parsed;
   }
 
@@ -55,7 +83,7 @@ export class StatementCache {
   }
 
   keepPlan(key: string, plan: PlannedQuery): void {
-    if (key.length <= this.#limits.textLengthMax) this.#plans.set(key, plan);
+    this.#plans.set(key, plan);
   }
 }
 
