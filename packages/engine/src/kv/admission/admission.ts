@@ -9,7 +9,7 @@ import {
   type Waiting,
 } from "./admission-queues.ts";
 import { RecentWaits } from "./recent-waits.ts";
-import { BackgroundThrottle } from "./background-throttle.ts";
+import { BackgroundThrottle, restMsBesideOthers } from "./background-throttle.ts";
 import { JobThrottle } from "./job-throttle.ts";
 import { RetryPause } from "./retry-pause.ts";
 import { SlotControl, slotsMin, type NodePressure, type Shortage } from "./slot-control.ts";
@@ -205,6 +205,12 @@ export class Admission {
     const others = this.#foregroundAdmitted;
     const sharers = this.#queues.runningOf("background");
     return this.#throttle.restMs(workedMs, { others, sharers }, this.#options.clock.monotonicMs());
+  }
+
+  /** The same for work in a slot that nobody waits for. That also gives way to a single long statement, such as a load. */
+  upkeepRestMs(workedMs: number): number {
+    const restMs = this.restMs(workedMs);
+    return restMs === 0 && this.#queues.running > 1 ? restMsBesideOthers(workedMs, 1) : restMs;
   }
 
   /** Whether clients have many statements run on this node. */

@@ -29,6 +29,10 @@ export class BackgroundThrottle {
       this.#othersSeenAtMs = nowMs;
     }
     if (nowMs - this.#othersSeenAtMs > othersAwayMs) return 0;
-    return Math.min(restMsMax, workedMs * (Math.max(1, sharers) / share - 1));
+    return restMsBesideOthers(workedMs, sharers);
   }
+}
+
+export function restMsBesideOthers(workedMs: number, sharers: number): number {
+  return Math.min(restMsMax, workedMs * (Math.max(1, sharers) / share - 1));
 }

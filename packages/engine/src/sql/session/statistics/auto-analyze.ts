@@ -179,7 +179,7 @@ export class AutoAnalyze {
     const place: StatementPlace = {
       isBackground: true,
       restMs: (workedMs) => {
-        const restMs = admission.restMs(workedMs);
+        const restMs = admission.upkeepRestMs(workedMs);
         restedMs += restMs;
         return restMs;
       },
