@@ -107,6 +107,8 @@ export function mapChildren(
   }
 }
 
+const noChildren: readonly Expression[] = [];
+
 /** Direct children, without the plans of subqueries. */
 export function childrenOf(expression: Expression): readonly Expression[] {
   switch (expression.kind) {
@@ -114,7 +116,7 @@ export function childrenOf(expression: Expression): readonly Expression[] {
     case "parameter":
     case "column":
     case "outer":
-      return [];
+      return noChildren;
     case "call":
     case "and":
     case "or":
@@ -162,10 +164,9 @@ export function someExpression(
   expression: Expression,
   predicate: (expression: Expression) => boolean,
 ): boolean {
-  return (
-    predicate(expression) ||
-    childrenOf(expression).some((child) => someExpression(child, predicate))
-  );
+  if (predicate(expression)) return true;
+  for (const child of childrenOf(expression)) if (someExpression(child, predicate)) return true;
+  return false;
 }
 
 /** Whether it may have another value each time. What subqueries call does not count. */

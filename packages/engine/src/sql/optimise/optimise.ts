@@ -45,20 +45,32 @@ function* optimiseLevel(
   context: OptimiserContext,
   wantsOneRow = false,
 ): Steps<QueryPlan> {
-  // The logical plan: fewer and simpler nodes with the same rows.
-  let logical = unnestAggregates(unnestSubqueries(plan), estimator, context.evalContext);
-  yield;
-  logical = mergeProjects(pushFilters(logical));
-  requireLockable(logical);
-  yield;
-  logical = pruneColumns(orderJoins(dropKnownNotNull(logical), estimator));
-  yield;
-  // How it is done: indexes, join algorithms, orders.
   const paths = { wantsOneRow, onGuess: context.onGuess };
-  const chosen = mergeProjects(choosePaths(mergeProjects(logical), estimator, paths));
-  yield;
-  const physical = dropImplied(elideSorts(minMaxByIndex(chosen)));
+  const passes: readonly ((input: QueryPlan) => QueryPlan)[] = [
+    // The logical plan: fewer and simpler nodes with the same rows.
+    unnestSubqueries,
+    (input) => unnestAggregates(input, estimator, context.evalContext),
+    pushFilters,
+    (input) => lockable(mergeProjects(input)),
+    (input) => orderJoins(dropKnownNotNull(input), estimator),
+    pruneColumns,
+    mergeProjects,
+    // How it is done: indexes, join algorithms, orders.
+    (input) => choosePaths(input, estimator, paths),
+    mergeProjects,
+    (input) => dropImplied(elideSorts(minMaxByIndex(input))),
+  ];
+  let physical = plan;
+  for (const pass of passes) {
+    physical = pass(physical);
+    yield;
+  }
   return mapSubqueryPlans(physical, ({ plan: inner, mode }) =>
     allSteps(optimiseLevel(inner, estimator, context, mode === "exists")),
   );
+}
+
+function lockable(plan: QueryPlan): QueryPlan {
+  requireLockable(plan);
+  return plan;
 }

@@ -1,5 +1,8 @@
 import { isSqlError } from "#base/errors.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
+import { someExpression } from "#sql/bind/expression-walk.ts";
+import type { Expression } from "#sql/bind/expression.ts";
+import { inputsOf, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type { BoundStatement, QueryStatement } from "#sql/bind/statement.ts";
 import type { ModifyPlan, OutputColumn, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { compilePlan } from "#sql/execute/compile-plan.ts";
@@ -165,15 +168,17 @@ function onlyInserts({ plan, modify, lockingPhrase }: PlannedQuery): boolean {
   return countOf(plan, "modify") === 1;
 }
 
-/** Plan nodes of a kind. Looks through everything in the plan that is an object: subqueries sit inside expressions. */
+/** Plan nodes of a kind, those in subqueries too. */
 function countOf(plan: QueryPlan, kind: QueryPlan["kind"]): number {
-  const seen = new Set<object>();
-  const count = (value: unknown): number => {
-    if (typeof value !== "object" || value === null || seen.has(value)) return 0;
-    seen.add(value);
-    const own = "kind" in value && value.kind === kind ? 1 : 0;
-    if (value instanceof Map || value instanceof Set || ArrayBuffer.isView(value)) return own;
-    return Object.values(value).reduce<number>((sum, each) => sum + count(each), own);
+  let count = plan.kind === kind ? 1 : 0;
+  const countInner = (expression: Expression): boolean => {
+    if (expression.kind === "subquery") count += countOf(expression.plan, kind);
+    return false;
   };
-  return count(plan);
+  mapOwnExpressions(plan, (expression) => {
+    someExpression(expression, countInner);
+    return expression;
+  });
+  for (const input of inputsOf(plan)) count += countOf(input, kind);
+  return count;
 }
