@@ -50,19 +50,26 @@ function* availableExtensionRows({ snapshot }: RowSource): Generator<NamedRow> {
   }
 }
 
-/** Each extension has one version. */
-function* availableVersionRows(source: RowSource): Generator<NamedRow> {
-  for (const row of availableExtensionRows(source)) {
-    const isLanguage = row.name === plpgsql.name;
-    yield {
-      ...row,
-      version: row.default_version ?? null,
-      installed: row.installed_version !== null,
-      superuser: true,
-      trusted: true,
-      relocatable: !isLanguage,
-      schema: isLanguage ? "pg_catalog" : null,
-    };
+/** Each extension has one version. In the order of the columns of pg_available_extension_versions(). */
+export const extensionVersions = extensions.map(({ name, version, comment }) => {
+  const schema = name === plpgsql.name ? "pg_catalog" : null;
+  const relocatable = schema === null;
+  return {
+    name,
+    version,
+    superuser: true,
+    trusted: true,
+    relocatable,
+    schema,
+    requires: null,
+    comment,
+  };
+});
+
+function* availableVersionRows({ snapshot }: RowSource): Generator<NamedRow> {
+  const installed = [plpgsql, ...createdExtensions(snapshot).map(({ extension }) => extension)];
+  for (const row of extensionVersions) {
+    yield { ...row, installed: installed.some(({ name }) => name === row.name) };
   }
 }
 

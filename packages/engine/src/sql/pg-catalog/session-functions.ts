@@ -1,6 +1,7 @@
 import { SqlError } from "#base/errors.ts";
 import { statementContext } from "#sql/execute/statement-context.ts";
 import { oids } from "#sql/types/builtin-types.ts";
+import type { Datum } from "#sql/types/datum.ts";
 import {
   bool,
   float8,
@@ -15,6 +16,7 @@ import {
   voidType,
 } from "#sql/types/define.ts";
 import type { EvalContext, SqlFunction } from "#sql/types/function.ts";
+import { parseText } from "#sql/types/text-format.ts";
 import { advisoryFunctions } from "./advisory-functions.ts";
 import { notificationFunctions } from "./notification-functions.ts";
 import { arrayValue } from "./virtual-relation.ts";
@@ -23,7 +25,8 @@ import { byExecutor } from "#sql/types/waiting-function.ts";
 const stable = { volatility: "stable" } as const;
 const volatile = { volatility: "volatile" } as const;
 const nameArray = typeOf(oids.nameArray);
-const inet = typeOf(869);
+const inetOid = 869;
+const inet = typeOf(inetOid);
 const xid8 = typeOf(oids.xid8);
 
 /** Schemas of search_path that exist. */
@@ -110,8 +113,14 @@ export const sessionFunctions: readonly SqlFunction[] = [
   ),
   nullableScalar("inet_server_port", [], int4, () => null, stable),
   nullableScalar("inet_server_addr", [], inet, () => null, stable),
-  nullableScalar("inet_client_addr", [], inet, () => null, stable),
-  nullableScalar("inet_client_port", [], int4, () => null, stable),
+  nullableScalar("inet_client_addr", [], inet, clientAddress, stable),
+  nullableScalar(
+    "inet_client_port",
+    [],
+    int4,
+    ({ session }) => session.client?.port ?? null,
+    stable,
+  ),
   byExecutor("pg_cancel_backend", [int4], bool),
   byExecutor("pg_terminate_backend", [int4], bool),
   byExecutor("pg_terminate_backend", [int4, int8], bool),
@@ -154,4 +163,10 @@ function currentSetting(setting: string, missingOk: boolean, context: EvalContex
   if (value !== undefined) return value;
   if (missingOk) return null;
   throw new SqlError("undefined_object", `unrecognized configuration parameter "${setting}"`);
+}
+
+function clientAddress(context: EvalContext): Datum {
+  // The zone of a link-local address is no part of an inet.
+  const [address] = context.session.client?.address.split("%") ?? [];
+  return address === undefined ? null : parseText(inetOid, -1, address, context);
 }

@@ -15,10 +15,11 @@ import {
   voidType,
   type ArgType,
 } from "#sql/types/define.ts";
-import { extensions, plpgsql } from "#sql/types/extensions.ts";
+import { extensions } from "#sql/types/extensions.ts";
 import type { SqlFunction } from "#sql/types/function.ts";
 import { formatType } from "#sql/types/type.ts";
 import { byExecutor } from "#sql/types/waiting-function.ts";
+import { extensionVersions } from "./extension-rows.ts";
 import { typeFacts } from "./information-schema-rows.ts";
 import { describeObject } from "./object-description.ts";
 
@@ -109,11 +110,7 @@ export const toolFunctions: readonly SqlFunction[] = [
     "pg_available_extension_versions",
     [],
     record,
-    () =>
-      extensions.map(({ name, version, comment }) => {
-        const schema = name === plpgsql.name ? "pg_catalog" : null;
-        return [name, version, true, true, schema === null, schema, null, comment];
-      }),
+    () => extensionVersions.map((row) => Object.values(row)),
     {
       ...stable,
       columns: [

@@ -146,6 +146,10 @@ export class SessionScope {
         database: options.database,
         searchPath: current.searchPath.filter((name) => snapshot.findSchema(name) !== undefined),
         backendPid: options.processId,
+        client:
+          options.remoteAddress === ""
+            ? undefined
+            : { address: options.remoteAddress, port: options.remotePort },
         applicationName: current.value("application_name"),
       };
       this.#facts = { names, settings, facts };

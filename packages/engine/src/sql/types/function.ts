@@ -27,6 +27,8 @@ export interface SessionFacts {
   /** Schemas of search_path that exist, in order, without the implicit ones. */
   readonly searchPath: readonly string[];
   readonly backendPid: number;
+  /** Absent: the session has none, as that of a job. */
+  readonly client?: { readonly address: string; readonly port: number } | undefined;
   readonly applicationName: string;
 }
 

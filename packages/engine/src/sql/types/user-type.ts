@@ -1,3 +1,5 @@
+import { rowTypesByOid, rowTypesByRelation } from "./catalog-row-types.ts";
+
 /*
  * Types that users make have descriptors in the catalog, which changes from one snapshot to the next. What the engine
  * does with their values must not: keys, rows and plans outlive many catalogs. So a type's oid alone says of which kind
@@ -7,7 +9,7 @@
 
 /**
  * One more kind takes one more pair of ranges here, and its record in `type.ts`. The rows of each relation have a composite
- * type, whose id is the relation's.
+ * type, whose id is the relation's. Those of the catalog's own relations have PostgreSQL's oids instead.
  */
 const ranges = {
   domain: { first: 250_000_000, firstArray: 375_000_000, length: 125_000_000 },
@@ -26,16 +28,19 @@ export interface UserType {
 }
 
 export function userTypeOid(kind: UserTypeKind, id: number): number {
-  return ranges[kind].first + id;
+  return rowTypesByRelation.get(id)?.typeOid ?? ranges[kind].first + id;
 }
 
 export function userArrayOid(kind: UserTypeKind, id: number): number {
-  return ranges[kind].firstArray + id;
+  return rowTypesByRelation.get(id)?.arrayOid ?? ranges[kind].firstArray + id;
 }
 
 /** What the oid says; undefined: it is none of a type that a user has made. */
 export function userTypeOf(oid: number): UserType | undefined {
-  if (oid < ranges.domain.first) return undefined;
+  if (oid < ranges.domain.first) {
+    const known = rowTypesByOid.get(oid);
+    return known && { kind: "composite", id: known.relationOid, isArray: oid === known.arrayOid };
+  }
   const kind =
     oid < ranges.enum.first ? "domain" : oid < ranges.composite.first ? "enum" : "composite";
   const { first, firstArray, length } = ranges[kind];
