@@ -2,7 +2,7 @@ import { assert, InvariantViolation } from "#base/assert.ts";
 import { hex, keyAfter } from "#base/bytes.ts";
 import { isSqlError, type SqlError } from "#base/errors.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
-import type { RangeId, Span } from "#base/ids.ts";
+import type { Span } from "#base/ids.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
 import {
   rowCountOf,
@@ -29,14 +29,8 @@ import { conflictError } from "./commit-errors.ts";
 import type { CommitBasis, Conflict, TransactionNode } from "./commit-plan.ts";
 import { DistinctKeys } from "./distinct-keys.ts";
 import { IgnoredTransactions } from "./ignored-transactions.ts";
-import {
-  isEmptySpan,
-  isMoved,
-  overRanges,
-  partsInOrder,
-  partsOfKeys,
-  partsOfSpans,
-} from "./over-ranges.ts";
+import { leaseholderTimes } from "./leaseholder-times.ts";
+import { isEmptySpan, isMoved, overRanges, partsInOrder, partsOfKeys } from "./over-ranges.ts";
 import { joinRest } from "./scan-rest.ts";
 import { refreshSpans } from "./refresh.ts";
 import type { Moved, RangeAnswer, Router } from "./router.ts";
@@ -285,35 +279,13 @@ export class TransactionSnapshot {
     const { signal, trace } = this.#options;
     const start = await this.#router.locate(first.start, signal);
     if (spans.every((span) => containsSpan(start.descriptor.span, span))) return;
-    const times = await overRanges(
+    const options = { signal, trace, searchTime: this.#searchTime };
+    const { latest, certain } = await leaseholderTimes(
+      this.#router,
       spans,
-      (items) => partsOfSpans(this.#router, items, signal),
-      async ({ location, items }) => {
-        const key = firstOf(items).start;
-        const answer = await this.#router.execute(
-          key,
-          {
-            kind: "get",
-            keys: [key],
-            timestamp: undefined,
-            uncertaintyLimit: this.#time.beganAt,
-          },
-          { signal, location, trace, searchTime: this.#searchTime },
-        );
-        return isMoved(answer) ? answer : { answer, location };
-      },
+      this.#time.beganAt,
+      options,
     );
-    const certain = new Map<RangeId, number>();
-    let latest: { readonly timestamp: Timestamp; readonly location: RangeLocation } | undefined;
-    for (const { answer, location } of times) {
-      // An intent is in the way of the key. The scan will handle it.
-      if (answer.kind !== "values") continue;
-      const { timestamp, isCertain } = answer;
-      if (isCertain) certain.set(location.descriptor.rangeId, location.descriptor.generation);
-      if (latest === undefined || isBefore(latest.timestamp, timestamp)) {
-        latest = { timestamp, location };
-      }
-    }
     if (this.#time.timestamp !== undefined || latest === undefined) return;
     this.#adopt(latest.location, { timestamp: latest.timestamp, isCertain: false });
     this.#time.chosenTogether(certain);

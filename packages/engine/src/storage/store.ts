@@ -1,19 +1,18 @@
 import { assert } from "#base/assert.ts";
-import { defaultKnobValues, type KnobValues } from "#base/knobs.ts";
+import { defaultKnobValues } from "#base/knobs.ts";
 import { equalBytes, keyString } from "#base/bytes.ts";
 import type { Timestamp } from "#base/hlc.ts";
-import type { NodeId, RangeId, Span } from "#base/ids.ts";
+import type { RangeId, Span } from "#base/ids.ts";
 import { wholeSpan } from "#base/keys.ts";
-import type { Cancel, Clock, Disk, Runtime } from "#runtime/ports.ts";
+import type { Clock, Disk, Runtime } from "#runtime/ports.ts";
 import { BlockScans } from "./block-scan.ts";
 import { Changes } from "./changes.ts";
-import { DiskReserve, type HeldLog } from "./disk-reserve.ts";
+import { DiskReserve } from "./disk-reserve.ts";
 import { FlushedLayers } from "./flushed-layers.ts";
 import { readFlushedTimestamp } from "./flushed-timestamp.ts";
 import type { Intent, IntentWrite, TransactionId } from "./intent.ts";
 import { intentWritesOf, type IntentRun } from "./intent-runs.ts";
 import { Intents } from "./intents.ts";
-import type { StorageFormat } from "#base/storage-format.ts";
 import { Integrity } from "./integrity.ts";
 import { KeptBlocks } from "./kept-blocks.ts";
 import { LayerFlusher } from "./layer-flusher.ts";
@@ -30,36 +29,10 @@ import {
   type ScanResult,
   type Version,
 } from "./store-reader.ts";
+import type { StoreOptions } from "./store-options.ts";
+import { FlushSchedule } from "./flush-schedule.ts";
 import type { RunBatch, TransactionTag, WriteBatch } from "./write-batch.ts";
 import type { WriteRun } from "./write-run.ts";
-
-export interface StoreOptions {
-  /** How long an applied batch waits for its flush, unless many follow it. Default 500 ms. */
-  readonly flushIntervalMs?: number;
-  /** A flush starts early when the overlay reaches this size. Default 4 MiB. */
-  readonly overlayBytesMax?: number;
-  /** Rows in one write of a flush: 1 µs each on the event loop. Default 3,000; tests use few. */
-  readonly flushRowsMax?: number;
-  /** Rows in one block of columns: read in about a millisecond. Default 2,048; tests use few. */
-  readonly blockRowsMax?: number;
-  /**
-   * Approximate memory limit for intents. Beyond it, flushed intents are only in the table. Default 8 MiB.
-   */
-  readonly intentBytesMax?: number;
-  /** So many writes in key order are kept together, see WriteRun. Default 64; tests use few. */
-  readonly runWritesMin?: number;
-  /** Absent: the defaults. */
-  readonly knobs?: Pick<KnobValues, "diskReserveBytes"> &
-    Partial<Pick<KnobValues, "columnBytesMax">>;
-  /** Named where a full disk refuses a write; the client may be on another node. */
-  readonly nodeId?: NodeId;
-  /** The shared log, which needs disk space as well. */
-  readonly log?: HeldLog;
-  /** In which versions are written, as the data folder says. Default 1. */
-  readonly format?: StorageFormat;
-  /** Whether the cluster's version allows packs. Default false. */
-  readonly writesPacks?: boolean;
-}
 
 /** A change of one record of a range's own state; undefined deletes it. */
 export interface RangeStateWrite {
@@ -116,8 +89,7 @@ export interface RangeStatistics {
 export class Store {
   readonly #runtime: Runtime;
   readonly #backend: PackedStore;
-  readonly #flushIntervalMs: number;
-  readonly #overlayBytesMax: number;
+  readonly #schedule: FlushSchedule;
   /** How full the disk is, and what that means for writes. */
   readonly reserve: DiskReserve;
 
@@ -141,17 +113,16 @@ export class Store {
   #backendWork: Promise<void> = Promise.resolve();
   #backendTaskCount = 0;
   #queuedFlush: Promise<void> | undefined;
-  #flushTimer: Cancel | undefined;
   #isClosed = false;
-  /** The last flush found no room. */
-  #isStuck = false;
   readonly #flushHandlers: ((rangeIds: readonly RangeId[]) => void)[] = [];
 
   private constructor(runtime: Runtime, disk: Disk, backend: PackedStore, options: StoreOptions) {
     this.#runtime = runtime;
     this.#backend = backend;
-    this.#flushIntervalMs = options.flushIntervalMs ?? 500;
-    this.#overlayBytesMax = options.overlayBytesMax ?? 4 * 2 ** 20;
+    this.#schedule = new FlushSchedule(runtime, options, {
+      flush: () => this.flush(),
+      isQueued: () => this.#queuedFlush !== undefined,
+    });
     const { nodeId, log, knobs = defaultKnobValues() } = options;
     const parts = { runtime, disk, backend, nodeId, log, knobs };
     this.reserve = new DiskReserve(parts, () => this.unflushedBytes);
@@ -227,7 +198,7 @@ export class Store {
     if (splitKey !== undefined) runs.divideAt(keyString(splitKey), layer);
     if (state !== undefined) this.#applyState(layer, rangeId, state);
     layer.setApplied(rangeId, appliedIndex);
-    this.#scheduleFlush(layer);
+    this.#schedule.grew(layer);
   }
 
   /**
@@ -250,7 +221,7 @@ export class Store {
     if (state !== undefined) this.#applyState(layer, rangeId, state);
     layer.setApplied(rangeId, appliedIndex);
     this.#setLayers([new OverlayLayer(), layer, ...this.#layers.filter((l) => !l.isEmpty)]);
-    this.#scheduleFlush(layer);
+    this.#schedule.grew(layer);
   }
 
   /** 0 when nothing was applied. */
@@ -426,8 +397,7 @@ export class Store {
   flush(): Promise<void> {
     this.#queuedFlush ??= this.exclusively(async () => {
       this.#queuedFlush = undefined;
-      this.#flushTimer?.();
-      this.#flushTimer = undefined;
+      this.#schedule.began();
       await this.#flushLayers();
     });
     return this.#queuedFlush;
@@ -480,7 +450,7 @@ export class Store {
       this.#runtime.log.warn("the store closes on a full disk; the log has what is missing");
     });
     this.#isClosed = true;
-    this.#flushTimer?.();
+    this.#schedule.close();
     this.#flushed.close();
     await this.#backend.close();
   }
@@ -550,43 +520,6 @@ export class Store {
     this.#reader.setLayers(layers);
   }
 
-  #scheduleFlush(layer: OverlayLayer): void {
-    if (layer.bytes >= this.#overlayBytesMax || layer.intentCount >= lockRowsMax) {
-      if (this.#queuedFlush === undefined) this.#flushInBackground();
-    } else if (this.#flushTimer === undefined && this.#queuedFlush === undefined) {
-      this.#flushWhenCalm(layer, busyIntervalsMax);
-    }
-  }
-
-  /** Scattered writes share the store's pages only in large flushes, so a layer that grows fast may wait longer. */
-  #flushWhenCalm(layer: OverlayLayer, intervalsLeft: number): void {
-    const bytesBefore = layer.bytes;
-    this.#flushTimer = this.#runtime.clock.after(this.#flushIntervalMs, () => {
-      const isBusy = layer.bytes - bytesBefore >= busyBytesMin;
-      if (isBusy && intervalsLeft > 1) this.#flushWhenCalm(layer, intervalsLeft - 1);
-      else this.#flushInBackground();
-    });
-  }
-
-  #flushInBackground(): void {
-    this.flush().then(
-      () => {
-        this.#isStuck = false;
-      },
-      (error: unknown) => {
-        if (this.#isClosed) return;
-        if (!isDiskFull(error)) this.#runtime.fatal("the store could not be flushed", error);
-        // Nothing is lost: the layers stay in memory, and the shared log keeps their entries.
-        if (!this.#isStuck) {
-          this.#runtime.log.error("the store waits for room on the disk", { error });
-        }
-        this.#isStuck = true;
-        if (this.#flushTimer !== undefined) return;
-        this.#flushTimer = this.#runtime.clock.after(flushRetryMs, () => this.#flushInBackground());
-      },
-    );
-  }
-
   async #flushLayers(): Promise<void> {
     if (!this.#activeLayer().isEmpty) this.#setLayers([new OverlayLayer(), ...this.#layers]);
     for (;;) {
@@ -610,9 +543,3 @@ export class Store {
 const runWritesMin = 64;
 /** Writes added to a layer in one go. */
 const sliceWrites = 1_000;
-/** A flush starts after so many changes of intents, because one write must store all of them. */
-const lockRowsMax = 3_000;
-/** A layer that grows by so much in each interval waits for up to so many of them. */
-const busyBytesMin = 16 * 1024;
-const busyIntervalsMax = 20;
-const flushRetryMs = 1_000;

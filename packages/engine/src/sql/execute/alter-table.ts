@@ -38,12 +38,8 @@ import {
   numberColumns,
   removeSequences,
 } from "./sequences/change-sequences.ts";
-import {
-  changeByJob,
-  replacePrimaryKey,
-  rewriteByJob,
-  withNewKey,
-} from "./rewrite/rewrite-by-job.ts";
+import { changeByJob } from "./rewrite/change-by-job.ts";
+import { replacePrimaryKey, rewriteByJob, withNewKey } from "./rewrite/rewrite-by-job.ts";
 import { putWithNewIndex, takeOids } from "./schema-change.ts";
 import type { SchemaChangeOptions } from "./schema-change.ts";
 import {

@@ -1,13 +1,22 @@
 import { assert } from "#base/assert.ts";
-import { changeColumn, changeForeignKey, generatedFrom } from "#catalog/changed-table.ts";
-import { withoutColumn, withoutIndex } from "#catalog/changed-table.ts";
+import {
+  changeColumn,
+  changeForeignKey,
+  generatedFrom,
+  withoutColumn,
+  withoutIndex,
+} from "#catalog/changed-table.ts";
 import { indexesOf, readsColumn } from "#catalog/descriptor.ts";
 import type { ColumnConversion, TableDescriptor } from "#catalog/descriptor.ts";
 import type { AlterTableAction } from "#sql/bind/alter-table-statement.ts";
 import { defaultConversion } from "#sql/bind/copied-rows.ts";
 import { callsVolatile } from "#sql/bind/expression-walk.ts";
-import type { CheckDefinition, ColumnDefinition } from "#sql/bind/table-elements.ts";
-import type { ForeignKeyDefinition, KeyDefinition } from "#sql/bind/table-elements.ts";
+import type {
+  CheckDefinition,
+  ColumnDefinition,
+  ForeignKeyDefinition,
+  KeyDefinition,
+} from "#sql/bind/table-elements.ts";
 import { copiesWithType, withType } from "#sql/execute/alter-column-type.ts";
 import { compileScalar } from "#sql/execute/compile-plan.ts";
 import { foreignKeyOf } from "#sql/execute/foreign-keys/define-key.ts";
@@ -17,8 +26,13 @@ import { evaluateOne } from "#sql/execute/operator.ts";
 import { encodeMissing } from "#sql/execute/row-codec.ts";
 import { takeOids, type SchemaChangeOptions } from "#sql/execute/schema-change.ts";
 import { lostDefaults } from "#sql/execute/sequences/change-sequences.ts";
-import { withCheck, withColumn, withNewIndexIds } from "#sql/execute/table-descriptors.ts";
-import { withPrimaryKey, withUnique } from "#sql/execute/table-descriptors.ts";
+import {
+  withCheck,
+  withColumn,
+  withNewIndexIds,
+  withPrimaryKey,
+  withUnique,
+} from "#sql/execute/table-descriptors.ts";
 import { containsNulls } from "#sql/execute/table-rewrite.ts";
 import { columnsHolding } from "#sql/execute/user-types/composite-values.ts";
 import { requireDomain } from "#sql/execute/user-types/domain-rules.ts";

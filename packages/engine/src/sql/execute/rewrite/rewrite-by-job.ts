@@ -2,11 +2,8 @@ import type { TableDescriptor } from "#catalog/descriptor.ts";
 import { succeeded } from "#catalog/successor.ts";
 import type { AlterTableAction } from "#sql/bind/alter-table-statement.ts";
 import type { KeyDefinition } from "#sql/bind/table-elements.ts";
-import { renewParents } from "#sql/execute/foreign-keys/define-key.ts";
 import { takeOids, type SchemaChangeOptions } from "#sql/execute/schema-change.ts";
-import { numberColumns } from "#sql/execute/sequences/change-sequences.ts";
 import { withPrimaryKey } from "#sql/execute/table-descriptors.ts";
-import { planChanges, readsRows } from "./plan-changes.ts";
 import { needsVersion5, planSuccessor, type PlannedSuccessor } from "./plan-successor.ts";
 
 /**
@@ -26,27 +23,6 @@ export async function rewriteByJob(
   await spread(successor.table);
   await jobs.copyRows(before, successor);
   return succeeded(successor);
-}
-
-/** Has one job do all the actions of an ALTER TABLE on a large table. False: the statement has to do them. */
-export async function changeByJob(
-  before: TableDescriptor,
-  actions: readonly AlterTableAction[],
-  options: SchemaChangeOptions,
-): Promise<boolean> {
-  const { jobs, run, spread } = options;
-  if (jobs === undefined || jobs.clusterVersion < 5 || !actions.some(readsRows)) return false;
-  if (!(await jobs.suit(before))) return false;
-  const planned = await planChanges(before, actions, options);
-  const successor = planned && planSuccessor(before, planned, run);
-  if (successor === undefined) return false;
-  const columns = actions.flatMap((action) => (action.kind === "addColumn" ? action.column : []));
-  const table = await numberColumns(successor.table, columns, run);
-  const isNew = ({ oid }: { readonly oid: number }) => successor.newReferenceOids?.includes(oid);
-  renewParents(run.catalog, table, table.foreignKeys?.filter(isNew) ?? []);
-  if (table.primaryIndex.id !== before.primaryIndex.id) await spread(table);
-  await jobs.copyRows(before, { ...successor, table });
-  return true;
 }
 
 /** Under another primary key, which the rows may not satisfy. */

@@ -1,0 +1,45 @@
+import { assert } from "#base/assert.ts";
+import { isBefore, type Timestamp } from "#base/hlc.ts";
+import type { RangeId, Span } from "#base/ids.ts";
+import type { RangeLocation } from "#cluster/range-locations.ts";
+import { isMoved, overRanges, partsOfSpans } from "./over-ranges.ts";
+import type { Router } from "./router.ts";
+
+export interface LeaseholderTimes {
+  /** Undefined: intents were in the way of all questions. */
+  readonly latest: { readonly timestamp: Timestamp; readonly location: RangeLocation } | undefined;
+  /** The ranges in which nothing is uncertain at their own time, with their generations. */
+  readonly certain: Map<RangeId, number>;
+}
+
+/** Asks all leaseholders of the spans at once at what time they would read. */
+export async function leaseholderTimes(
+  router: Router,
+  spans: readonly Span[],
+  uncertaintyLimit: Timestamp,
+  options: NonNullable<Parameters<Router["execute"]>[2]>,
+): Promise<LeaseholderTimes> {
+  const times = await overRanges(
+    spans,
+    (items) => partsOfSpans(router, items, options.signal),
+    async ({ location, items: [first] }) => {
+      assert(first !== undefined, "nothing to send");
+      const keys = [first.start];
+      const request = { kind: "get", keys, timestamp: undefined, uncertaintyLimit } as const;
+      const answer = await router.execute(first.start, request, { ...options, location });
+      return isMoved(answer) ? answer : { answer, location };
+    },
+  );
+  const certain = new Map<RangeId, number>();
+  let latest: LeaseholderTimes["latest"];
+  for (const { answer, location } of times) {
+    // An intent is in the way of the key. The scan will handle it.
+    if (answer.kind !== "values") continue;
+    const { timestamp, isCertain } = answer;
+    if (isCertain) certain.set(location.descriptor.rangeId, location.descriptor.generation);
+    if (latest === undefined || isBefore(latest.timestamp, timestamp)) {
+      latest = { timestamp, location };
+    }
+  }
+  return { latest, certain };
+}
