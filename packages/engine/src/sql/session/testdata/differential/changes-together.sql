@@ -6,7 +6,7 @@ CREATE TABLE shop (id int PRIMARY KEY);
 INSERT INTO shop VALUES (1), (2);
 CREATE TABLE sale (id int PRIMARY KEY, shop int, stage text, amount int, day text, old serial, note text UNIQUE);
 INSERT INTO sale (id, shop, stage, amount, day, note) VALUES (1, 1, 'new', 5, '01.02.2020', 'a'), (2, 2, 'paid', 0, '03.04.2021', NULL), (3, 3, 'lost', 5, NULL, NULL);
-CREATE VIEW constraints AS SELECT conname, contype, convalidated, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'sale'::regclass;
+CREATE VIEW constraints AS SELECT conname, contype, convalidated, split_part(pg_get_constraintdef(oid), ' USING HASH', 1) FROM pg_constraint WHERE conrelid = 'sale'::regclass;
 
 -- Each of these fails by its last action.
 ALTER TABLE sale DROP old, ADD CHECK (amount > 0);
