@@ -1,7 +1,7 @@
 import { ByteReader } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
 import { assert } from "#base/assert.ts";
-import { keyAfter } from "#base/bytes.ts";
+import { keyAfter, keyString } from "#base/bytes.ts";
 import { laterTimestamp, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { RangeId, Span } from "#base/ids.ts";
 import { KeyWriter } from "#base/key-encoding.ts";
@@ -15,9 +15,10 @@ import {
   rangeRecordSpan,
   type RangeRecord,
 } from "./range-records.ts";
+import { RowPacker } from "./row-packer.ts";
 import { readChunk, snapshotTables, stagedChunkKey, tableRange } from "./snapshot-chunk.ts";
 import type { RangeStateWrite } from "./store.ts";
-import { isNewestTombstone, newestValueBytes, readTimestamp } from "./version-codec.ts";
+import { cutBound, isNewestTombstone, newestValueBytes, readTimestamp } from "./version-codec.ts";
 
 /** A completely staged snapshot that is being moved into the tables. */
 export interface Installation {
@@ -95,6 +96,14 @@ export async function runInstallation(
     }
   }
 
+  // Packs that reach in from the neighbours have no rows here any more, but they keep their spans.
+  const left = backend.packFrom(cutBound(span.start));
+  const right = span.end === undefined ? undefined : backend.packFrom(cutBound(span.end));
+  const taken = [left, right].flatMap((pack) => pack ?? []);
+  const isFree = (key: Uint8Array): boolean => {
+    const name = keyString(key);
+    return taken.every(({ start, end }) => name < start || name >= end);
+  };
   const record = newRangeRecord();
   let maxTimestamp = zeroTimestamp;
   let liveKeys = 0;
@@ -104,15 +113,18 @@ export async function runInstallation(
     assert(staged !== undefined, "chunk % of a snapshot is not staged", number);
     const chunk = Buffer.from(staged);
     await backend.write((batch) => {
+      const packer = new RowPacker(batch, backend.packRowsMin);
       readChunk(chunk, (table, key, value) => {
-        batch.put(table, key, value);
-        if (table !== "newest") return;
+        if (table !== "newest") return batch.put(table, key, value);
         const row = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
+        if (isFree(key)) packer.put(key, row);
+        else batch.put(table, key, row);
         maxTimestamp = laterTimestamp(maxTimestamp, readTimestamp(row));
         if (isNewestTombstone(row)) return;
         liveKeys++;
         liveBytes += key.length + newestValueBytes(row);
       });
+      packer.finish();
     });
   }
   record.appliedIndex = appliedIndex;

@@ -23,7 +23,8 @@ function newWorld(seed: number) {
   const disk = new SimDisk(clock.time, random);
   const open = (tables: MemoryTables) => {
     const backend = new MemoryStore(clock, tables, { writeMs: () => random.between(0, 4) });
-    return clock.run(Store.open(runtime, disk.attach(), backend, { flushIntervalMs: 10 }));
+    const options = { flushIntervalMs: 10, runWritesMin: 1, writesPacks: seed % 3 !== 0 };
+    return clock.run(Store.open(runtime, disk.attach(), backend, options));
   };
   return { clock, random, disk, open };
 }

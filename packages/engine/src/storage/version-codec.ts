@@ -70,6 +70,16 @@ export const stampBytes = timestampBytes + transactionTagBytes;
 /** What follows the stamp, besides the value. */
 export const rowEndBytes = 1 + checksumBytes;
 
+/** Of a row of `newest`, as a view. */
+export function stampOf(row: Buffer): Stamp {
+  return { timestamp: readTimestamp(row), tag: row.subarray(timestampBytes, stampBytes) };
+}
+
+export function hasSameStamp(row: Uint8Array, other: Uint8Array): boolean {
+  for (let at = 0; at < stampBytes; at++) if (row[at] !== other[at]) return false;
+  return true;
+}
+
 /** Stands for rows of `newest` of which not even the keys are known any more. It is not intact. */
 export const lostRows = Buffer.alloc(newestHeaderBytes + checksumBytes, 0x5a);
 

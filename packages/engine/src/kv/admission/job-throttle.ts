@@ -1,5 +1,5 @@
 /** Statements should take about this many times as long beside jobs as without them. */
-const slowdownWanted = 1.4;
+const slowdownWanted = 1.5;
 /** Weight of a statement in the mean: it follows the last hundred or so. */
 const weight = 0.01;
 /** After so long without a statement, nobody is there whom a job could disturb. */
