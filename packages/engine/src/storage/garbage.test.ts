@@ -11,6 +11,7 @@ import { collectGarbage } from "./garbage.ts";
 import { MemoryStore, MemoryTables } from "./memory-store.ts";
 import { Store } from "./store.ts";
 import { groupKey, ungroupKey } from "./version-codec.ts";
+import { decodeRunBatch, encodeWriteBatch } from "./write-batch.ts";
 
 const at = (wallMs: number): Timestamp => ({ wallMs, logical: 0 });
 const everything = { start: keyMin, end: undefined };
@@ -35,6 +36,29 @@ async function openWorld(tables = new MemoryTables()): Promise<World> {
 function rowCount({ tables }: World, table: "newest" | "history"): number {
   return [...tables.tables[table].entries()].length;
 }
+
+test("a pack goes once its rows are all replaced or deleted, and nobody can read them any more", async () => {
+  const { store, time, tables } = await openWorld();
+  store.startPacking();
+  const keys = Array.from({ length: 20 }, (_, number) => Buffer.from(`key ${number + 10}`));
+  const write = async (wallMs: number, valueOf: (number: number) => Buffer | undefined) => {
+    const writes = keys.map((key, number) => ({ key, value: valueOf(number) }));
+    const batch = decodeRunBatch(
+      encodeWriteBatch({ timestamp: at(wallMs), tag: new Uint8Array(8), writes }),
+      1,
+    );
+    store.apply({ rangeId: 1, appliedIndex: wallMs, runBatches: batch && [batch] });
+    await time.run(store.flush());
+  };
+  await write(1, () => Buffer.from("first"));
+  await write(2, (number) => (number % 2 === 0 ? Buffer.from("second") : undefined));
+  await time.run(collectGarbage(store, everything, at(1)));
+  expect(tables.tables.pack.size).toBe(1);
+  await time.run(collectGarbage(store, everything, at(2)));
+  expect(tables.tables.pack.size).toBe(0);
+  const { rows } = store.scan({ span: everything, timestamp: at(2) });
+  expect(rows.map(({ value }) => Buffer.from(value).toString())).toEqual(Array(10).fill("second"));
+});
 
 test("a grouped key gives back its key", () => {
   fc.assert(

@@ -56,3 +56,12 @@ test("without clients there is no rest", () => {
   expect([throttle.restMs(10, 10_010) > 0, throttle.tasks(10_010)]).toEqual([true, 1]);
   expect([throttle.restMs(10, 10_500), throttle.tasks(10_500)]).toEqual([0, 4]);
 });
+
+test("on a node whose clients feel nothing of it, a job takes longer turns within seconds", () => {
+  const throttle = new JobThrottle();
+  for (let nowMs = 0, workMs = 500; nowMs < 4_000; nowMs++) {
+    throttle.finished(nowMs - 5, nowMs);
+    if (nowMs >= workMs) workMs = nowMs + 10 + throttle.restMs(10, nowMs);
+  }
+  expect([throttle.tasks(4_000), throttle.sliceMs]).toEqual([4, 2]);
+});
