@@ -1,4 +1,4 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { addMs, compareTimestamps, type Timestamp } from "#base/hlc.ts";
 import { SimClock } from "#runtime/sim/sim-clock.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
@@ -33,6 +33,25 @@ function setUp() {
 }
 
 describe("the hybrid logical clock", () => {
+  test("one pause does not put the bound far ahead, as a node that stays late does", async () => {
+    const clock = new SimClock();
+    const bounds = new Bounds();
+    let tick = (): void => {};
+    vi.spyOn(clock, "every").mockImplementation((_, handler) => {
+      tick = handler;
+      return () => {};
+    });
+    await clock.run(HlcClock.open(simRuntime(1, { clock }), bounds));
+    const aheadMs: number[] = [];
+    for (let time = 0; time < 3; time++) {
+      await clock.time.runFor(3_600);
+      tick();
+      await clock.time.runFor(0);
+      aheadMs.push(bounds.clockUpperBound.wallMs - clock.wallMs());
+    }
+    expect(aheadMs).toEqual([2_400, 4_800, 6_000]);
+  });
+
   test("grows with every call, whatever the wall clock does", async () => {
     const { clock, open } = setUp();
     const hlc = await open();

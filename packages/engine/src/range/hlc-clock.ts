@@ -27,6 +27,8 @@ const boundPeriodMs = 500;
  */
 const boundAheadPeriods = 2.4;
 const boundAheadMsMax = 6_000;
+/** One long interval may be a pause of the process. A crash after it should not keep the node away for six seconds. */
+const boundAheadGrowthMax = 2;
 /**
  * If the wall clock is further behind its own past than this, it was set back. Waiting would look like a
  * hang.
@@ -58,6 +60,7 @@ export class HlcClock {
   #writing: Promise<void> | undefined;
   #refusedCount = 0;
   #boundWrittenAtMs = 0;
+  #aheadMs = boundAheadMsMin;
 
   private constructor(runtime: Runtime, bounds: ClockBoundStore) {
     this.#runtime = runtime;
@@ -194,12 +197,13 @@ export class HlcClock {
   async #raiseBound(): Promise<void> {
     const { clock } = this.#runtime;
     const sinceMs = clock.monotonicMs() - this.#boundWrittenAtMs;
-    const aheadMs = Math.min(
+    this.#aheadMs = Math.min(
       boundAheadMsMax,
+      this.#aheadMs * boundAheadGrowthMax,
       Math.max(boundAheadMsMin, Math.ceil(sinceMs * boundAheadPeriods)),
     );
     const wallMs = Math.max(clock.wallMs(), this.#wallMs);
-    const bound = addMs({ wallMs, logical: logicalMax }, aheadMs);
+    const bound = addMs({ wallMs, logical: logicalMax }, this.#aheadMs);
     // The bound never goes down. So after a busy time it stays far ahead for a while.
     if (isBefore(this.#bound, bound)) {
       await this.#bounds.setClockUpperBound(bound);
