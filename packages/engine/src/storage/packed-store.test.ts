@@ -13,6 +13,7 @@ import type { OrderedRange, OrderedReader } from "./ordered-store.ts";
 import { keyOf } from "./pack-directory.ts";
 import { packableCount, PackWriter, type StoredPack } from "./pack.ts";
 import { PackedStore } from "./packed-store.ts";
+import { RowPacker } from "./row-packer.ts";
 import { encodeNewest, isNewestIntact, lostRows } from "./version-codec.ts";
 import { decodeRunBatch, encodeWriteBatch, type KeyWrite } from "./write-batch.ts";
 
@@ -220,4 +221,26 @@ test("a span is cut out of a pack, and the pack goes with its last row", async (
   );
   expect(rowsIn(store, everything)).toEqual([["kb", keyOf("newer").toString("hex")]]);
   expect(tables.tables.pack.size).toBe(0);
+});
+
+test.each([
+  { what: "are packed", changedBits: 0, packCount: 1 },
+  { what: "stay damaged", changedBits: 4, packCount: 0 },
+])("rows that a snapshot brings $what", async ({ changedBits, packCount }) => {
+  const clock = new SimClock();
+  const tables = new MemoryTables();
+  const store = new PackedStore(new MemoryStore(clock, tables), 1);
+  const writes = [...letters, { key: keyOf("kh"), value: undefined }];
+  const rows = writes.map((write) => ({ key: write.key, row: rowOf(write) }));
+  for (const { row } of rows.slice(2, 3)) row[17] = (row[17] ?? 0) ^ changedBits;
+  const written = store.write((batch) => {
+    const packer = new RowPacker(batch, 2);
+    for (const { key, row } of rows) packer.put(key, row);
+    packer.finish();
+  });
+  await clock.run(written);
+  expect(tables.tables.pack.size).toBe(packCount);
+  expect(rowsIn(store, everything)).toEqual(
+    rows.map(({ key, row }) => [keyString(key), row.toString("hex")]),
+  );
 });

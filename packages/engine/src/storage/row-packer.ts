@@ -9,6 +9,7 @@ import {
   newestValueEnd,
   stampOf,
 } from "./version-codec.ts";
+import { appendWrites, type KeyWrite } from "./write-batch.ts";
 import { WriteRun } from "./write-run.ts";
 
 /** Puts rows of `newest` that come in key order into a span without packs: neighbours with one stamp go into packs again. */
@@ -49,16 +50,14 @@ export class RowPacker {
 
   /** Undefined if a row is damaged: in a pack it would get a checksum that fits. */
   #run(): WriteRun | undefined {
-    const writer = new ByteWriter(4_096);
+    const writes: KeyWrite[] = [];
     for (const { key, row } of this.#rows) {
       if (row.length > rowBytesMax || !isNewestIntact(key, row)) return undefined;
-      writer.bytes(key);
-      if (isNewestTombstone(row)) writer.varint(0);
-      else {
-        const value = row.subarray(newestHeaderBytes, newestValueEnd(row));
-        writer.varint(value.length + 1).raw(value);
-      }
+      const value = row.subarray(newestHeaderBytes, newestValueEnd(row));
+      writes.push({ key, value: isNewestTombstone(row) ? undefined : value });
     }
+    const writer = new ByteWriter(4_096);
+    appendWrites(writer, writes);
     return WriteRun.read(writer.view(), this.#rows.length);
   }
 }
