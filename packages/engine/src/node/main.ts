@@ -5,7 +5,6 @@ import { ClockError } from "#range/hlc-clock.ts";
 import { AddressInUse } from "#runtime/address-in-use.ts";
 import { FileDisk } from "#runtime/real/file-disk.ts";
 import { FolderInUse, lockFolder } from "#runtime/real/folder-lock.ts";
-import { boundRegexBacktracking } from "#runtime/real/linear-regex.ts";
 import { NodeSockets } from "#runtime/real/node-sockets.ts";
 import { pathOfStandardError } from "#runtime/real/log-path.ts";
 import { PinoLog } from "#runtime/real/pino-log.ts";
@@ -64,7 +63,6 @@ const sameSignalMs = 500;
 
 /** Runs a node. Every way out goes through `program.exit`. */
 export async function main(program: Program): Promise<void> {
-  boundRegexBacktracking();
   if (program.arguments.includes("--help")) {
     program.writeOut(usage);
     program.exit(0);

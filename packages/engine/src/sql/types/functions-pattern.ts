@@ -15,6 +15,7 @@ import {
 import type { ArgType } from "./define.ts";
 import type { ScalarFunction } from "./function.ts";
 import { isLike, isLikeIgnoringCase, likeWithEscape } from "./like.ts";
+import type { Match } from "./regex/regex.ts";
 import {
   eachMatch,
   findMatch,
@@ -115,7 +116,7 @@ interface Occurrence {
   readonly functionName: string;
 }
 
-function nthMatch(source: string, pattern: string, which: Occurrence): RegExpExecArray | null {
+function nthMatch(source: string, pattern: string, which: Occurrence): Match | null {
   checkCount("start", which.start, 1);
   checkFlags(which.flags, which.functionName);
   let seen = 0;

@@ -1,21 +1,15 @@
 import { SqlError } from "#base/errors.ts";
 import { checkArraySize } from "./array-text.ts";
+import { Regex, type Match } from "./regex/regex.ts";
 import {
   defaultRegexOptions,
   invalidRegex,
-  isAscii,
   translateRegex,
   withRegexFlag,
-} from "./regex-translation.ts";
-import type { RegexOptions } from "./regex-translation.ts";
+} from "./regex/translation.ts";
+import type { RegexOptions } from "./regex/translation.ts";
 
-/** A pattern in both dialects; the quicker one serves texts without other characters. */
-interface CompiledPattern {
-  readonly ascii: RegExp | undefined;
-  readonly unicode: RegExp;
-}
-
-function compile(pattern: string, options: RegexOptions): CompiledPattern {
+function compile(pattern: string, options: RegexOptions): Regex {
   let effective = options;
   let body = pattern;
   if (body.startsWith("***=")) {
@@ -33,12 +27,7 @@ function compile(pattern: string, options: RegexOptions): CompiledPattern {
     }
     body = body.slice(embedded[0].length);
   }
-  const ascii = translateRegex(body, effective, "ascii");
-  const unicode = translateRegex(body, effective, "unicode") ?? "";
-  return {
-    ascii: ascii === undefined ? undefined : construct(ascii, "g"),
-    unicode: construct(unicode, effective.ignoreCase ? "giu" : "gu"),
-  };
+  return new Regex(construct(translateRegex(body, effective), effective.ignoreCase ? "giu" : "gu"));
 }
 
 function construct(source: string, flags: string): RegExp {
@@ -55,20 +44,17 @@ function construct(source: string, flags: string): RegExp {
 }
 
 /** Compiled patterns: a memo of a pure function, emptied when full. */
-const compiled = new Map<string, CompiledPattern>();
+const compiled = new Map<string, Regex>();
 const compiledMax = 512;
 
-/** The expression for a pattern and the text it is to run on; its lastIndex is the caller's. */
-function regexFor(source: string, pattern: string, flags: string): RegExp {
+function regexFor(pattern: string, flags: string): Regex {
   const key = `${flags}/${pattern}`;
-  let both = compiled.get(key);
-  if (both === undefined) {
-    both = compile(pattern, optionsOf(flags));
+  let regex = compiled.get(key);
+  if (regex === undefined) {
+    regex = compile(pattern, optionsOf(flags));
     if (compiled.size >= compiledMax) compiled.clear();
-    compiled.set(key, both);
+    compiled.set(key, regex);
   }
-  const regex = both.ascii !== undefined && isAscii(source) ? both.ascii : both.unicode;
-  regex.lastIndex = 0;
   return regex;
 }
 
@@ -85,7 +71,7 @@ function optionsOf(flags: string): RegexOptions {
 
 /** text ~ pattern, and with ignoreCase text ~* pattern. */
 export function matchesPattern(source: string, pattern: string, ignoreCase: boolean): boolean {
-  return regexFor(source, pattern, ignoreCase ? "i" : "").test(source);
+  return regexFor(pattern, ignoreCase ? "i" : "").test(source);
 }
 
 /** Whether flags, which are checked, ask for every match. */
@@ -102,16 +88,9 @@ function invalidOption(flag: string): SqlError {
   return new SqlError("invalid_parameter_value", `invalid regular expression option: "${flag}"`);
 }
 
-/** The first match; with start, a character position from 0 where to begin. */
-export function findMatch(
-  source: string,
-  pattern: string,
-  flags = "",
-  start = 0,
-): RegExpExecArray | null {
-  const regex = regexFor(source, pattern, flags);
-  regex.lastIndex = start;
-  return regex.exec(source);
+/** The first match. */
+export function findMatch(source: string, pattern: string, flags = ""): Match | null {
+  return regexFor(pattern, flags).finderIn(source)(0);
 }
 
 /** All matches from `start` on, flag g or not. */
@@ -120,12 +99,11 @@ export function* eachMatch(
   pattern: string,
   flags: string,
   start = 0,
-): Iterable<RegExpExecArray> {
-  const regex = regexFor(source, pattern, flags);
+): Iterable<Match> {
+  const find = regexFor(pattern, flags).finderIn(source);
   let at = start;
   while (at <= source.length) {
-    regex.lastIndex = at;
-    const match = regex.exec(source);
+    const match = find(at);
     if (match === null) return;
     yield match;
     at = match.index + match[0].length;
@@ -136,22 +114,18 @@ export function* eachMatch(
 /** Where a group of a match begins and ends; undefined when it took no part. */
 export function groupBounds(
   source: string,
-  match: RegExpExecArray,
+  match: Match,
   pattern: string,
   flags: string,
   group: number,
 ): readonly [number, number] | undefined {
   if (group === 0) return [match.index, match.index + match[0].length];
   if (match[group] === undefined) return undefined;
-  // Bounds of groups cost every match something, so only this asks for them.
-  const regex = regexFor(source, pattern, flags);
-  const withBounds = new RegExp(regex.source, `${regex.flags}d`);
-  withBounds.lastIndex = match.index;
-  return withBounds.exec(source)?.indices?.[group];
+  return regexFor(pattern, flags).boundsOf(source, match, group);
 }
 
 /** Captured groups of the match, or the whole match when there are none. */
-export function groupsOf(match: RegExpExecArray): (string | null)[] {
+export function groupsOf(match: Match): (string | null)[] {
   if (match.length === 1) return [match[0]];
   return Array.from(match)
     .slice(1)
@@ -188,7 +162,7 @@ export function splitByPattern(source: string, pattern: string, flags: string): 
 }
 
 /** Puts `\1` to `\9` and `\&` of a replacement text in place. */
-function expandReplacement(replacement: string, match: RegExpExecArray): string {
+function expandReplacement(replacement: string, match: Match): string {
   if (!replacement.includes("\\")) return replacement;
   return replacement.replace(/\\([1-9&\\])?/g, (whole, what: string | undefined) => {
     if (what === undefined) return whole;

@@ -57,13 +57,7 @@ export function invalidRegex(reason: string): SqlError {
   return new SqlError("invalid_regular_expression", `invalid regular expression: ${reason}`);
 }
 
-/**
- * Which characters the classes cover. `ascii` is for patterns and texts without any other: its
- * expressions need no flag but g, and so can run in linear time when backtracking explodes.
- */
-export type RegexDialect = "ascii" | "unicode";
-
-const unicodeClasses: Readonly<Record<string, string>> = {
+const classes: Readonly<Record<string, string>> = {
   alpha: "\\p{L}",
   digit: "\\p{Nd}",
   alnum: "\\p{L}\\p{Nd}",
@@ -79,38 +73,16 @@ const unicodeClasses: Readonly<Record<string, string>> = {
   word: "\\p{L}\\p{Nd}_",
 };
 
-const asciiClasses: Readonly<Record<string, string>> = {
-  ...unicodeClasses,
-  alpha: "A-Za-z",
-  digit: "0-9",
-  alnum: "A-Za-z0-9",
-  upper: "A-Z",
-  lower: "a-z",
-  print: "\\x20-\\x7e",
-  graph: "\\x21-\\x7e",
-  word: "A-Za-z0-9_",
-};
-
-function classMembers(name: string, options: RegexOptions, dialect: RegexDialect): string {
-  const classes = dialect === "ascii" ? asciiClasses : unicodeClasses;
-  const isCase = name === "upper" || name === "lower";
-  const members = classes[isCase && options.ignoreCase && dialect === "ascii" ? "alpha" : name];
+function classMembers(name: string): string {
+  const members = classes[name];
   if (members === undefined) throw invalidRegex("invalid character class");
   return members;
 }
 
 const syntaxCharacter = /[\\^$.*+?()[\]{}|/]/;
 
-function swapCase(char: string): string {
-  const lower = char.toLowerCase();
-  return lower === char ? char.toUpperCase() : lower;
-}
-
-/** Without the flag i, which would need the other engine, case is ignored letter by letter. */
-function literalOf(char: string, options: RegexOptions, dialect: RegexDialect): string {
-  if (syntaxCharacter.test(char)) return `\\${char}`;
-  const folds = options.ignoreCase && dialect === "ascii" && /[A-Za-z]/.test(char);
-  return folds ? `[${char}${swapCase(char)}]` : char;
+function literalOf(char: string): string {
+  return syntaxCharacter.test(char) ? `\\${char}` : char;
 }
 
 /** Inside brackets a hyphen has a meaning too. */
@@ -118,61 +90,33 @@ function bracketLiteral(char: string): string {
   return /[\\\]^[-]/.test(char) ? `\\${char}` : char;
 }
 
-/** One character or range of a bracket, with its other case when that counts too. */
-function bracketRange(
-  first: string,
-  last: string,
-  options: RegexOptions,
-  dialect: RegexDialect,
-): string {
-  const show = (from: string, to: string): string =>
-    from === to ? bracketLiteral(from) : `${bracketLiteral(from)}-${bracketLiteral(to)}`;
-  const shown = show(first, last);
-  if (!options.ignoreCase || dialect === "unicode") return shown;
-  const letters = /^(?:[a-z]{2}|[A-Z]{2})$/.test(first + last);
-  return letters ? shown + show(swapCase(first), swapCase(last)) : shown;
+function bracketRange(first: string, last: string): string {
+  return first === last
+    ? bracketLiteral(first)
+    : `${bracketLiteral(first)}-${bracketLiteral(last)}`;
 }
 
-function wordOf(dialect: RegexDialect): string {
-  return `[${dialect === "ascii" ? asciiClasses["word"] : unicodeClasses["word"]}]`;
+const word = `[${classMembers("word")}]`;
+const wordStart = `(?<!${word})(?=${word})`;
+const wordEnd = `(?<=${word})(?!${word})`;
+
+function codePoint(digits: string): string {
+  return `\\u{${Number.parseInt(digits, 16).toString(16)}}`;
 }
 
-function wordStart(dialect: RegexDialect): string {
-  return `(?<!${wordOf(dialect)})(?=${wordOf(dialect)})`;
-}
-
-function wordEnd(dialect: RegexDialect): string {
-  return `(?<=${wordOf(dialect)})(?!${wordOf(dialect)})`;
-}
-
-function codePoint(digits: string, options: RegexOptions, dialect: RegexDialect): string {
-  const code = Number.parseInt(digits, 16);
-  if (dialect === "unicode") return `\\u{${code.toString(16)}}`;
-  if (code > 0x7f) throw notAscii;
-  return literalOf(String.fromCharCode(code), options, dialect);
-}
-
-/** Thrown by the ascii dialect for what only the other can say. */
-const notAscii = new Error("the pattern needs the unicode dialect");
-
-function translateEscape(
-  pattern: string,
-  at: number,
-  options: RegexOptions,
-  dialect: RegexDialect,
-): { text: string; length: number } {
+function translateEscape(pattern: string, at: number): { text: string; length: number } {
   const char = pattern[at];
   switch (char) {
     case undefined:
       throw invalidRegex("invalid escape \\ sequence");
     case "d":
-      return { text: dialect === "ascii" ? "[0-9]" : "\\p{Nd}", length: 1 };
+      return { text: "\\p{Nd}", length: 1 };
     case "D":
-      return { text: dialect === "ascii" ? "[^0-9]" : "\\P{Nd}", length: 1 };
+      return { text: "\\P{Nd}", length: 1 };
     case "w":
-      return { text: wordOf(dialect), length: 1 };
+      return { text: word, length: 1 };
     case "W":
-      return { text: wordOf(dialect).replace("[", "[^"), length: 1 };
+      return { text: word.replace("[", "[^"), length: 1 };
     case "s":
     case "S":
     case "n":
@@ -191,15 +135,15 @@ function translateEscape(
       return { text: "\\\\", length: 1 };
     case "m":
     case "<":
-      return { text: wordStart(dialect), length: 1 };
+      return { text: wordStart, length: 1 };
     case "M":
     case ">":
-      return { text: wordEnd(dialect), length: 1 };
+      return { text: wordEnd, length: 1 };
     case "y":
-      return { text: `(?:${wordStart(dialect)}|${wordEnd(dialect)})`, length: 1 };
+      return { text: `(?:${wordStart}|${wordEnd})`, length: 1 };
     case "Y":
       return {
-        text: `(?:(?<=${wordOf(dialect)})(?=${wordOf(dialect)})|(?<!${wordOf(dialect)})(?!${wordOf(dialect)}))`,
+        text: `(?:(?<=${word})(?=${word})|(?<!${word})(?!${word}))`,
         length: 1,
       };
     case "A":
@@ -209,7 +153,7 @@ function translateEscape(
     case "x": {
       const digits = /^[0-9a-fA-F]{1,}/.exec(pattern.slice(at + 1))?.[0];
       if (digits === undefined) throw invalidRegex("invalid escape \\ sequence");
-      return { text: codePoint(digits.slice(-6), options, dialect), length: 1 + digits.length };
+      return { text: codePoint(digits.slice(-6)), length: 1 + digits.length };
     }
     case "u":
     case "U": {
@@ -218,7 +162,7 @@ function translateEscape(
       if (!/^[0-9a-fA-F]+$/.test(digits) || digits.length < width) {
         throw invalidRegex("invalid escape \\ sequence");
       }
-      return { text: codePoint(digits, options, dialect), length: 1 + width };
+      return { text: codePoint(digits), length: 1 + width };
     }
     default:
       break;
@@ -229,17 +173,16 @@ function translateEscape(
   }
   if (char === "0") return { text: "\\x00", length: 1 };
   if (/[A-Za-z]/.test(char)) throw invalidRegex("invalid escape \\ sequence");
-  return { text: literalOf(char, options, dialect), length: 1 };
+  return { text: literalOf(char), length: 1 };
 }
 
 function translateBracket(
   pattern: string,
   start: number,
   options: RegexOptions,
-  dialect: RegexDialect,
 ): { text: string; length: number } {
-  if (pattern.startsWith("[[:<:]]", start)) return { text: wordStart(dialect), length: 7 };
-  if (pattern.startsWith("[[:>:]]", start)) return { text: wordEnd(dialect), length: 7 };
+  if (pattern.startsWith("[[:<:]]", start)) return { text: wordStart, length: 7 };
+  if (pattern.startsWith("[[:>:]]", start)) return { text: wordEnd, length: 7 };
   let at = start + 1;
   const negated = pattern[at] === "^";
   if (negated) at++;
@@ -255,11 +198,11 @@ function translateBracket(
       const name = pattern.slice(at + 2, end);
       at = end + 2;
       if (inner !== ":") return name;
-      body += classMembers(name, options, dialect);
+      body += classMembers(name);
       return undefined;
     }
     if (char === "\\") {
-      const escape = translateEscape(pattern, at + 1, { ...options, ignoreCase: false }, dialect);
+      const escape = translateEscape(pattern, at + 1);
       at += 1 + escape.length;
       const single = /^\\?([\s\S])$/.exec(escape.text)?.[1];
       if (single !== undefined && !/^\\[a-z]$/i.test(escape.text)) return single;
@@ -279,35 +222,16 @@ function translateBracket(
       at++;
       last = readOne() ?? first;
     }
-    body += bracketRange(first, last, options, dialect);
+    body += bracketRange(first, last);
   }
   const newline = negated && options.dotStopsAtNewline ? "\\n" : "";
   return { text: `[${negated ? "^" : ""}${body}${newline}]`, length: at + 1 - start };
 }
 
-/** The source of a JavaScript expression; undefined when the ascii dialect cannot say it. */
-export function translateRegex(
-  pattern: string,
-  options: RegexOptions,
-  dialect: RegexDialect,
-): string | undefined {
-  // An expression of ascii alone still differs for letters that fold beyond it, so both must be.
-  if (dialect === "ascii" && !isAscii(pattern)) return undefined;
-  try {
-    return translate(pattern, options, dialect);
-  } catch (error) {
-    if (error === notAscii) return undefined;
-    throw error;
-  }
-}
-
-export function isAscii(text: string): boolean {
-  return !/[^\x00-\x7f]/.test(text);
-}
-
-function translate(pattern: string, options: RegexOptions, dialect: RegexDialect): string {
+/** The source of a JavaScript expression with the flag u. Case is left to the flag i. */
+export function translateRegex(pattern: string, options: RegexOptions): string {
   if (options.literal) {
-    return Array.from(pattern, (char) => literalOf(char, options, dialect)).join("");
+    return Array.from(pattern, literalOf).join("");
   }
   let out = "";
   let depth = 0;
@@ -315,13 +239,13 @@ function translate(pattern: string, options: RegexOptions, dialect: RegexDialect
     const char = pattern[at] ?? "";
     switch (char) {
       case "\\": {
-        const escape = translateEscape(pattern, at + 1, options, dialect);
+        const escape = translateEscape(pattern, at + 1);
         out += escape.text;
         at += 1 + escape.length;
         continue;
       }
       case "[": {
-        const bracket = translateBracket(pattern, at, options, dialect);
+        const bracket = translateBracket(pattern, at, options);
         out += bracket.text;
         at += bracket.length;
         continue;
@@ -376,7 +300,7 @@ function translate(pattern: string, options: RegexOptions, dialect: RegexDialect
           at = end === -1 ? pattern.length : end + 1;
           continue;
         }
-        out += /[A-Za-z]/.test(char) ? literalOf(char, options, dialect) : char;
+        out += char;
     }
     at++;
   }

@@ -1,0 +1,67 @@
+import type { AST } from "@eslint-community/regexpp";
+
+/** Ways of matching that JavaScript's engine may have to try in one text: a millisecond or so. */
+const waysMax = 250_000;
+/** So many for each character are fine, however long the text is. */
+const waysEachMax = 64;
+
+/** In a text of n characters, at most factor × n ^ degree. */
+interface Ways {
+  readonly factor: number;
+  readonly degree: number;
+}
+
+const oneWay: Ways = { factor: 1, degree: 0 };
+const anyLength: Ways = { factor: 1, degree: 1 };
+const countless: Ways = { factor: Infinity, degree: 0 };
+
+/** The longest text in which backtracking over the pattern surely ends soon; -1 if there is none. */
+export function safeLengthMax({ alternatives }: AST.Pattern): number {
+  const { factor, degree } = either(alternatives.map(waysOfWhole));
+  if (factor > waysMax) return -1;
+  if (degree === 0 || (degree === 1 && factor <= waysEachMax)) return Infinity;
+  return Math.floor((waysMax / factor) ** (1 / degree)) - 1;
+}
+
+/** It is tried at every place unless it begins with ^. What it ends with never has to give characters back. */
+function waysOfWhole({ elements }: AST.Alternative): Ways {
+  const [first, last] = [elements[0], elements.at(-1)];
+  const isAnchored = first?.type === "Assertion" && first.kind === "start";
+  const ways = elements.map((element) =>
+    element === last && element.type === "Quantifier" && isCharacter(element.element)
+      ? { factor: Math.max(1, element.min), degree: 0 }
+      : waysOf(element),
+  );
+  return inTurn([isAnchored ? oneWay : anyLength, ...ways]);
+}
+
+function waysOf(element: AST.Element): Ways {
+  if ("alternatives" in element) {
+    return either(element.alternatives.map(({ elements }) => inTurn(elements.map(waysOf))));
+  }
+  // To compare it takes as many steps as it has characters.
+  if (element.type === "Backreference") return anyLength;
+  if (element.type !== "Quantifier") return oneWay;
+  const { factor, degree } = waysOf(element.element);
+  if (element.max <= 1) return { factor: factor + 1, degree };
+  if (factor > 1 || degree > 0) return countless;
+  return element.max === Infinity ? anyLength : { factor: element.max + 1, degree: 0 };
+}
+
+function isCharacter({ type }: AST.Element): boolean {
+  return type === "Character" || type === "CharacterClass" || type === "CharacterSet";
+}
+
+function either(all: readonly Ways[]): Ways {
+  return all.reduce((a, b) => ({
+    factor: a.factor + b.factor,
+    degree: Math.max(a.degree, b.degree),
+  }));
+}
+
+function inTurn(all: readonly Ways[]): Ways {
+  return all.reduce(
+    (a, b) => ({ factor: a.factor * b.factor, degree: a.degree + b.degree }),
+    oneWay,
+  );
+}

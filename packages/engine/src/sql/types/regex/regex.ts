@@ -1,0 +1,69 @@
+import { RegExpParser, type AST } from "@eslint-community/regexpp";
+import { safeLengthMax } from "./backtracking.ts";
+import { compileProgram, type Program } from "./program.ts";
+import { Search } from "./search.ts";
+
+/** The text of a match and of its groups, and where it begins, in UTF-16 units. */
+export interface Match extends ReadonlyArray<string | undefined> {
+  readonly 0: string;
+  readonly index: number;
+}
+
+/** Gives the first match from a place on. No place lies before the end of the match that it gave last. */
+export type MatchFinder = (from: number) => Match | null;
+
+/**
+ * A pattern that no text can keep busy. JavaScript's engine tries every way in which a pattern could match, and cannot be
+ * interrupted: `(a+)+$` takes hours for 50 characters. So it gets only the texts for which there are few such ways. The
+ * others go to `Search`, which is slower for each character but tries nothing twice.
+ */
+export class Regex {
+  readonly #native: RegExp;
+  readonly #tree: AST.Pattern;
+  readonly #nativeLengthMax: number;
+  #program: Program | undefined;
+
+  /** `native` has the flags g and u. */
+  constructor(native: RegExp) {
+    const { source } = native;
+    this.#native = native;
+    this.#tree = new RegExpParser().parsePattern(source, 0, source.length, { unicode: true });
+    this.#nativeLengthMax = safeLengthMax(this.#tree);
+  }
+
+  test(text: string): boolean {
+    if (text.length > this.#nativeLengthMax) return this.#search(text).find(0) !== undefined;
+    this.#native.lastIndex = 0;
+    return this.#native.test(text);
+  }
+
+  finderIn(text: string): MatchFinder {
+    if (text.length > this.#nativeLengthMax) return this.searcherIn(text);
+    return (from) => {
+      this.#native.lastIndex = from;
+      return this.#native.exec(text);
+    };
+  }
+
+  /** The same by `Search`, however short the text is. */
+  searcherIn(text: string): MatchFinder {
+    const search = this.#search(text);
+    return (from) => {
+      const groups = search.find(from);
+      const [whole] = groups ?? [];
+      if (groups === undefined || whole === undefined) return null;
+      const texts = groups.map((bounds) => bounds && text.slice(...bounds));
+      return Object.assign(texts, { 0: text.slice(...whole), index: whole[0] });
+    };
+  }
+
+  /** Where a group of a match begins and ends. JavaScript's engine would make every match pay for telling that. */
+  boundsOf(text: string, match: Match, group: number): readonly [number, number] | undefined {
+    return this.#search(text).find(match.index)?.[group];
+  }
+
+  #search(text: string): Search {
+    this.#program ??= compileProgram(this.#tree, this.#native.ignoreCase);
+    return new Search(this.#program, text);
+  }
+}

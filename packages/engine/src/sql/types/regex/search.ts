@@ -1,0 +1,175 @@
+// oxlint-disable typescript/no-non-null-assertion -- every index is in bounds, and the loop sees each character of a text
+import { tooComplex, type Choice, type Program, type Step } from "./program.ts";
+
+/** Where each group begins and ends, the whole match first; undefined for one that took no part. */
+export type GroupBounds = readonly (readonly [number, number] | undefined)[];
+
+/** Steps that a search may take whatever its text is: some 30 ms. */
+const stepsMin = 1_500_000;
+/** Further ones for each character. */
+const stepsEach = 500;
+/** With more choices × places than this, the steps alone bound a search. */
+const triedBitsMax = 2 ** 29;
+
+const unset = -1;
+
+/**
+ * Finds the matches of a program in one text by backtracking, in JavaScript's order. What follows a choice at a place does not
+ * depend on the way there, so it is tried once: the time is at most the text's length times the program's. That does not
+ * hold for backreferences, nor for lookarounds that succeed. These end with 2201B when they take too many steps.
+ */
+export class Search {
+  readonly #program: Program;
+  readonly #text: string;
+  readonly #registers: number[];
+  /** A bit for each place and choice that has led to no match, or is being tried. */
+  readonly #tried: Uint8Array | undefined;
+  /** What to go back to, in pairs: a step and its place, or a register and what it held. */
+  readonly #trail: (Step | number)[] = [];
+  #stepsLeft: number;
+
+  constructor(program: Program, text: string) {
+    this.#program = program;
+    this.#text = text;
+    this.#registers = new Array<number>(program.registerCount).fill(unset);
+    const bits = program.choiceCount * (text.length + 1);
+    const remembers = !program.hasBackreferences && bits <= triedBitsMax;
+    this.#tried = remembers ? new Uint8Array((bits >>> 3) + 1) : undefined;
+    this.#stepsLeft = stepsMin + stepsEach * text.length;
+  }
+
+  /** The first match from a place on. The place is not before the end of the match that was found last. */
+  find(from: number): GroupBounds | undefined {
+    const { first, groupCount, choiceCount } = this.#program;
+    const [text, registers] = [this.#text, this.#registers];
+    const last = first.kind === "start" ? 0 : text.length;
+    for (let at = from; at <= last; at += (text.codePointAt(at) ?? 0) > 0xffff ? 2 : 1) {
+      if (!this.#run(first, at, undefined)) continue;
+      registers[0] = at;
+      const groups = Array.from({ length: groupCount }, (_, group) => this.#boundsOf(group));
+      // The choices that led to this match have not failed, and the next one may begin where it ends.
+      for (let id = 0; id < choiceCount; id++) this.#untry(registers[1]! * choiceCount + id);
+      this.#stepsLeft -= choiceCount;
+      this.#trail.length = 0;
+      registers.fill(unset);
+      return groups;
+    }
+    return undefined;
+  }
+
+  /** Whether the steps lead to a match. If not, the registers are as before. `marks` gets the bits that are set. */
+  #run(first: Step, from: number, marks: number[] | undefined): boolean {
+    const text = this.#text;
+    const registers = this.#registers;
+    const trail = this.#trail;
+    const floor = trail.length;
+    let step = first;
+    let at = from;
+    for (;;) {
+      if (--this.#stepsLeft < 0) throw tooComplex();
+      switch (step.kind) {
+        case "match":
+          return true;
+        case "character": {
+          const { isBackward } = step;
+          const code = isBackward ? codePointBefore(text, at) : text.codePointAt(at);
+          if (code === undefined || !step.set.has(code)) at = unset;
+          else at += (code > 0xffff ? 2 : 1) * (isBackward ? -1 : 1);
+          break;
+        }
+        case "choice":
+          if (this.#isUntried(step, at, marks)) {
+            trail.push(step.other, at);
+          } else at = unset;
+          break;
+        case "save":
+        case "forget":
+          trail.push(step.register, registers[step.register]!);
+          registers[step.register] = step.kind === "save" ? at : unset;
+          break;
+        case "advanced":
+          if (registers[step.register] === at) at = unset;
+          break;
+        case "start":
+        case "end":
+          if (at !== (step.kind === "start" ? 0 : text.length)) at = unset;
+          break;
+        case "backreference":
+          at = this.#behindCopy(step.group, at, step.isBackward);
+          break;
+        case "look":
+          if (this.#looks(step.body, at) === step.negate) at = unset;
+          break;
+      }
+      step = step.next;
+      while (at === unset) {
+        if (trail.length === floor) return false;
+        const place = trail.pop() as number;
+        const back = trail.pop()!;
+        if (typeof back === "number") registers[back] = place;
+        else {
+          step = back;
+          at = place;
+        }
+      }
+    }
+  }
+
+  /** Once a lookaround has matched, its other ways are not tried. What its groups have taken stays. */
+  #looks(body: Step, at: number): boolean {
+    const trail = this.#trail;
+    const marks: number[] = [];
+    let kept = trail.length;
+    if (!this.#run(body, at, marks)) return false;
+    for (const bit of marks) this.#untry(bit);
+    for (let entry = kept; entry < trail.length; entry += 2) {
+      if (typeof trail[entry] !== "number") continue;
+      trail[kept++] = trail[entry]!;
+      trail[kept++] = trail[entry + 1]!;
+    }
+    trail.length = kept;
+    return true;
+  }
+
+  /** The place behind another copy of what a group has taken; `unset` if the text has none here. */
+  #behindCopy(group: number, at: number, isBackward: boolean): number {
+    const [start, end] = this.#boundsOf(group) ?? [0, 0];
+    const behind = isBackward ? at - (end - start) : at + (end - start);
+    if (behind < 0 || behind > this.#text.length) return unset;
+    this.#stepsLeft -= (end - start) >>> 3;
+    const original = this.#text.slice(start, end);
+    const copy = this.#text.slice(Math.min(at, behind), Math.max(at, behind));
+    const isSame =
+      original === copy ||
+      (this.#program.ignoresCase && original.toLowerCase() === copy.toLowerCase());
+    return isSame ? behind : unset;
+  }
+
+  #boundsOf(group: number): readonly [number, number] | undefined {
+    const [start, end] = [this.#registers[2 * group]!, this.#registers[2 * group + 1]!];
+    return start === unset || end === unset ? undefined : [start, end];
+  }
+
+  /** From now on it counts as tried. */
+  #isUntried({ id, rounds }: Choice, at: number, marks: number[] | undefined): boolean {
+    const tried = this.#tried;
+    if (tried === undefined) return true;
+    let empty = 0;
+    while (empty < rounds.length && this.#registers[rounds[empty]!] === at) empty++;
+    const bit = at * this.#program.choiceCount + id + empty;
+    const mask = 1 << (bit & 7);
+    if ((tried[bit >>> 3]! & mask) !== 0) return false;
+    tried[bit >>> 3]! |= mask;
+    marks?.push(bit);
+    return true;
+  }
+
+  #untry(bit: number): void {
+    if (this.#tried !== undefined) this.#tried[bit >>> 3]! &= ~(1 << (bit & 7));
+  }
+}
+
+function codePointBefore(text: string, at: number): number | undefined {
+  const pair = text.codePointAt(at - 2);
+  return pair !== undefined && pair > 0xffff ? pair : text.codePointAt(at - 1);
+}
