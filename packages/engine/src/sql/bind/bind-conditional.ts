@@ -9,6 +9,7 @@ import type {
 } from "#sql/parse/ast.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { formatType, getType, isArrayType, isTrueArrayType } from "#sql/types/type.ts";
+import { comparedFor } from "./case-operand.ts";
 import { someExpression } from "./expression-walk.ts";
 import { commonDomain, commonType } from "./common-type.ts";
 import { expandStar } from "./bind-column.ts";
@@ -59,8 +60,8 @@ function mismatchPosition(expressions: readonly Expression[]): number | undefine
 export function bindCase(context: BindContext, node: CaseExpr): Expression {
   const { environment } = context;
   const position = environment.position(node.location);
-  const operand = node.arg === undefined ? undefined : bindExpression(context, node.arg);
-  const tested = operand === undefined ? undefined : resolveUnknown(environment, operand);
+  const operand = node.arg && resolveUnknown(environment, bindExpression(context, node.arg));
+  const tested = operand && comparedFor(operand);
   const conditions: Expression[] = [];
   const results: Expression[] = [];
   for (const item of node.args ?? []) {
@@ -85,11 +86,13 @@ export function bindCase(context: BindContext, node: CaseExpr): Expression {
       ? { kind: "constant", value: null, result: typeRef(oids.unknown) }
       : bindExpression(context, node.defresult);
   // The default comes first, as in PostgreSQL: it is the first candidate for the type.
-  refuseSetsIn(context, [...conditions, otherwise, ...results], "CASE");
+  const parts = [...conditions, otherwise, ...results];
+  refuseSetsIn(context, operand === undefined ? parts : [operand, ...parts], "CASE");
   const unified = unify(context, [otherwise, ...results], "CASE");
   const [first, ...thens] = unified.expressions;
   return {
     kind: "case",
+    operand: tested === operand ? undefined : operand,
     branches: conditions.map((when, index) => ({ when, then: thens[index] ?? otherwise })),
     isSimple: operand !== undefined,
     otherwise: first ?? otherwise,

@@ -3,6 +3,7 @@ import type { A_Expr, Node, RowExpr } from "#sql/parse/ast.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { resolveOperator } from "#sql/types/resolve.ts";
 import { getType, itemTypeOf } from "#sql/types/type.ts";
+import { comparedFor } from "./case-operand.ts";
 import { bindExpression } from "./expression-binding.ts";
 import { bindRowSubqueryComparison } from "./bind-subquery.ts";
 import { coerceArgument, coerceType, ofAnyType } from "./coerce.ts";
@@ -185,6 +186,7 @@ function bindIn(context: BindContext, node: A_Expr, symbol: string): Expression 
     [arg, ...items].map((expression) => expression.result.type.oid),
   );
   if (commonOid === undefined) {
+    environment.expansion.addCopies(arg, items.length - 1);
     const comparisons = items.map((item) =>
       operatorCall(environment, { symbol, left: arg, right: item, position }),
     );
@@ -323,7 +325,8 @@ function distinct(
 /** NULLIF(a, b): NULL when equal, else a in the type that the comparison takes. */
 function bindNullIf(context: BindContext, node: A_Expr): Expression {
   const position = context.environment.position(node.location);
-  const left = bindExpression(context, required(node.lexpr));
+  const operand = bindExpression(context, required(node.lexpr));
+  const left = comparedFor(operand);
   const right = bindExpression(context, required(node.rexpr));
   const when = operatorCall(context.environment, { symbol: "=", left, right, position });
   if (when.result.type.oid !== oids.bool) {
@@ -334,6 +337,7 @@ function bindNullIf(context: BindContext, node: A_Expr): Expression {
   const value = when.kind === "call" ? (when.args[0] ?? left) : left;
   return {
     kind: "case",
+    operand: left === operand ? undefined : operand,
     branches: [{ when, then: { kind: "constant", value: null, result: value.result } }],
     isNullIf: true,
     otherwise: value,

@@ -71,6 +71,7 @@ export function* bindInSteps(
 }
 
 function bindWith(environment: Environment, statement: ParsedStatement): BoundStatement {
+  environment.expansion.restart();
   const bound = bindNode(environment, statement);
   if (readsRows(bound)) requirePopulated(environment.tables);
   const columns = rowShape(bound);

@@ -195,6 +195,7 @@ export function bindRowSubqueryComparison(
     throw new SqlError("syntax_error", "subquery has too few columns", { position });
   }
   const right = rowFields(plan, position);
+  for (const field of right.slice(1)) context.environment.expansion.addCopies(field, 1);
   const comparison = compareRows(context, { symbol, left, right, position });
   context.environment.notes?.rowComparisons.set(comparison, { symbol, left, link: sublink });
   return comparison;

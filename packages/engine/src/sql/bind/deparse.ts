@@ -7,6 +7,7 @@ import type { ScalarFunction } from "#sql/types/function.ts";
 import { formatText } from "#sql/types/text-format.ts";
 import { formatType, formatUnambiguousType, isArrayType } from "#sql/types/type.ts";
 import { typeReference } from "#sql/types/user-type.ts";
+import { withOperandInPlace } from "./case-operand.ts";
 import { needsParentheses } from "./needs-parentheses.ts";
 import { callInWords, spaced } from "./sql-syntax.ts";
 import { typeRef } from "./type-ref.ts";
@@ -105,7 +106,10 @@ export function deparse(expression: Expression, style: DeparseStyle = nameStyle)
       return expression.negated ? enclosed(`NOT (${test})`) : enclosed(test);
     }
     case "case":
-      return deparseCase(expression, style);
+      return deparseCase(withOperandInPlace(expression), style);
+    case "caseOperand":
+      // PostgreSQL's word for it. A whole CASE never shows it.
+      return "CASE_TEST_EXPR";
     case "coalesce":
       return `COALESCE(${list(expression.args)})`;
     case "minMax":

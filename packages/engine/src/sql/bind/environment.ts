@@ -5,6 +5,7 @@ import type { InputContext } from "#sql/types/format-settings.ts";
 import { allSteps } from "#sql/types/steps.ts";
 import type { BindCatalog } from "./bind-catalog.ts";
 import type { CteFrame } from "./cte-frame.ts";
+import { Expansion, nodesOfQuery } from "./expansion.ts";
 import type { KeptExpressions } from "./kept-expressions.ts";
 import type { LockingClause } from "./locking.ts";
 import { ParameterTypes } from "./parameter-types.ts";
@@ -69,6 +70,7 @@ export class Environment {
   readonly source: SourceText;
   readonly parameters: ParameterTypes;
   readonly longWork: LongWork;
+  readonly expansion: Expansion;
   /** What literals are read under. */
   readonly literals: InputContext;
   readonly tables: Set<TableDescriptor> = new Set();
@@ -115,7 +117,12 @@ export class Environment {
     this.notes = options.notes;
     this.storedNames = options.storedNames;
     this.reader = options.reader;
-    if (options.reader !== undefined) this.tables = options.reader.environment.tables;
+    const { length } = options.source.text;
+    this.expansion = options.reader?.environment.expansion ?? new Expansion(length);
+    if (options.reader !== undefined) {
+      this.tables = options.reader.environment.tables;
+      this.expansion.noteView(options.reader.viewId, length);
+    }
   }
 
   /** For a stored expression under the same catalog. */
@@ -174,12 +181,14 @@ export class Environment {
 
   bindExpression(context: BindContext, node: Node): Expression {
     const { kept } = this;
+    this.expansion.add(1);
     if (kept === undefined) return this.#binders.expression(context, node);
     return kept.bind(node, () => this.#binders.expression(context, node));
   }
 
   bindQuery(select: SelectStmt, request: QueryRequest): QueryPlan {
     const { kept } = this;
+    this.expansion.add(nodesOfQuery);
     kept?.noteTrace();
     if (kept === undefined || request.parent !== undefined || request.ctes !== undefined) {
       return this.#binders.query(this, select, request);

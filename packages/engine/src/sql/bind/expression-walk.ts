@@ -22,6 +22,7 @@ export function mapChildren(
     case "parameter":
     case "column":
     case "outer":
+    case "caseOperand":
       return expression;
     case "call":
     case "and":
@@ -46,7 +47,8 @@ export function mapChildren(
         : { ...expression, left, right };
     }
     case "case": {
-      let changed = false;
+      const operand = expression.operand && map(expression.operand);
+      let changed = operand !== expression.operand;
       const branches = expression.branches.map((branch) => {
         const when = map(branch.when);
         const then = map(branch.then);
@@ -56,7 +58,7 @@ export function mapChildren(
       });
       const otherwise = map(expression.otherwise);
       return changed || otherwise !== expression.otherwise
-        ? { ...expression, branches, otherwise }
+        ? { ...expression, operand, branches, otherwise }
         : expression;
     }
     case "in": {
@@ -116,6 +118,7 @@ export function childrenOf(expression: Expression): readonly Expression[] {
     case "parameter":
     case "column":
     case "outer":
+    case "caseOperand":
       return noChildren;
     case "call":
     case "and":
@@ -132,7 +135,7 @@ export function childrenOf(expression: Expression): readonly Expression[] {
       return [expression.left, expression.right];
     case "case": {
       // Programs write thousands of branches, and flatMap takes ten times as long for them.
-      const children: Expression[] = [];
+      const children = expression.operand === undefined ? [] : [expression.operand];
       for (const { when, then } of expression.branches) children.push(when, then);
       children.push(expression.otherwise);
       return children;
@@ -346,12 +349,29 @@ export function sameExpression(left: Expression, right: Expression): boolean {
     case "or":
     case "not":
     case "case":
+    case "caseOperand":
     case "coalesce":
     case "array":
     case "row":
       break;
   }
   return sameExpressions(childrenOf(left), childrenOf(right));
+}
+
+/** A number that is the same for the same expressions, and seldom for others. */
+export function hashOfExpression(expression: Expression): number {
+  let hash = 0;
+  if (expression.kind === "column" || expression.kind === "outer") hash = expression.slot;
+  else if (expression.kind === "parameter") hash = expression.index;
+  else if (expression.kind === "constant" && typeof expression.value !== "object") {
+    // Texts that are compared with one column differ at their ends, if anywhere.
+    const text = String(expression.value).slice(-16);
+    for (let at = 0; at < text.length; at++) hash = Math.imul(hash, 31) + text.charCodeAt(at);
+  }
+  for (const child of childrenOf(expression)) {
+    hash = (Math.imul(hash, 1_000_003) + hashOfExpression(child)) | 0;
+  }
+  return hash;
 }
 
 export function sameExpressions(

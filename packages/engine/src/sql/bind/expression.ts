@@ -33,6 +33,7 @@ export type Expression =
   | BooleanTest
   | Distinct
   | Case
+  | CaseOperand
   | Coalesce
   | MinMax
   | InList
@@ -149,14 +150,21 @@ export interface Distinct extends Typed {
   readonly negated: boolean;
 }
 
-/** The simple form (CASE x WHEN …) is bound to conditions on a repeated operand. NULLIF too. */
+/** The simple form (CASE x WHEN …) is bound to conditions on x. NULLIF too. */
 export interface Case extends Typed {
   readonly kind: "case";
+  /** x, where it must be computed only once: see `comparedFor`. Absent: each condition has x itself. */
+  readonly operand?: Expression | undefined;
   readonly branches: readonly { readonly when: Expression; readonly then: Expression }[];
   /** Written as CASE x WHEN value …; each condition is x = value. */
   readonly isSimple?: boolean;
   readonly isNullIf?: boolean;
   readonly otherwise: Expression;
+}
+
+/** The value of the `operand` of the innermost CASE that has one. */
+export interface CaseOperand extends Typed {
+  readonly kind: "caseOperand";
 }
 
 export interface Coalesce extends Typed {

@@ -8,6 +8,7 @@ import type {
   WindowCall,
 } from "./expression.ts";
 import {
+  hashOfExpression,
   sameExpression,
   sameExpressions,
   sameFunction,
@@ -37,6 +38,15 @@ export interface PendingSet {
   readonly fn: SetReturningFunction;
   readonly args: readonly Expression[];
   readonly result: TypeRef;
+}
+
+/** The same number for those that are written alike. */
+export function hashOfPending(pending: Pending): number {
+  const parts = "call" in pending ? [...pending.call.args, pending.call.filter] : pending.args;
+  return parts.reduce(
+    (hash, part) => (Math.imul(hash, 31) + (part === undefined ? 0 : hashOfExpression(part))) | 0,
+    0,
+  );
 }
 
 /** Whether both are written alike. */

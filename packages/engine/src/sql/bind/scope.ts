@@ -3,7 +3,7 @@ import type { WindowDef } from "#sql/parse/ast.ts";
 import type { Expression, TypeRef } from "./expression.ts";
 import type { CteFrame } from "./cte-frame.ts";
 import type { Clause } from "./bind-context.ts";
-import { isVolatilePending, samePending, type Pending } from "./pending.ts";
+import { hashOfPending, isVolatilePending, samePending, type Pending } from "./pending.ts";
 
 /** A column that FROM gives: what its name stands for, over the scope's row. */
 export interface ScopeColumn {
@@ -57,6 +57,8 @@ export class Scope {
   /** Known, for better messages, but out of reach: what stands beside a subquery that is not LATERAL. */
   unreachable: readonly ScopeRelation[] = [];
   readonly pending: Pending[] = [];
+  /** Of each of those. A pivot has a thousand aggregates that differ only deep inside. */
+  readonly #pendingHashes: number[] = [];
   /** The clause whose expressions are being bound, for aggregates that come up from subqueries. */
   clause: Clause | undefined;
   /** WINDOW clause: definitions by name. */
@@ -76,9 +78,13 @@ export class Scope {
    * alike. Only what is volatile is computed as often as it is written, unless the clause means a target.
    */
   addPending(pending: Pending, result: TypeRef, name: string, clause?: Clause): Expression {
-    const same = this.pending.findIndex((other) => samePending(other, pending));
+    const hash = hashOfPending(pending);
+    const same = this.pending.findIndex(
+      (other, at) => this.#pendingHashes[at] === hash && samePending(other, pending),
+    );
     const isNew = same === -1 || (clause?.meansTargets !== true && isVolatilePending(pending));
     const index = isNew ? this.pending.push(pending) - 1 : same;
+    this.#pendingHashes[index] = hash;
     return { kind: "column", slot: -index - 1, name, result };
   }
 

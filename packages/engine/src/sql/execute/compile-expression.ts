@@ -30,12 +30,21 @@ export interface ExpressionCompiler {
   noteSuspension(): void;
 }
 
+/** Holds the operand of a CASE while its branches are evaluated, which no other run can interrupt. */
+interface OperandCell {
+  value: Datum;
+}
+
 /**
  * Makes an expression into closures over its row: types, functions and shapes are looked at once,
  * here. A compiled expression holds no state of any run and may be shared by many.
  */
-export function compileExpression(expression: Expression, compiler: ExpressionCompiler): Evaluator {
-  const compile = (part: Expression): Evaluator => compileExpression(part, compiler);
+export function compileExpression(
+  expression: Expression,
+  compiler: ExpressionCompiler,
+  operand?: OperandCell,
+): Evaluator {
+  const compile = (part: Expression): Evaluator => compileExpression(part, compiler, operand);
   switch (expression.kind) {
     case "constant": {
       const { value } = expression;
@@ -84,7 +93,11 @@ export function compileExpression(expression: Expression, compiler: ExpressionCo
     case "distinct":
       return compileDistinct(expression, compile);
     case "case":
-      return compileCase(expression, compile);
+      if (expression.operand === undefined) return compileCase(expression, compile);
+      return compileCaseOf(compile(expression.operand), expression, compiler);
+    case "caseOperand":
+      assert(operand !== undefined, "an operand stands outside its CASE");
+      return () => operand.value;
     case "coalesce":
       return compileCoalesce(expression.args.map(compile));
     case "minMax":
@@ -235,6 +248,21 @@ function compileCase(expression: Case, compile: (part: Expression) => Evaluator)
       if (branch.when(row, frame) === true) return branch.then(row, frame);
     }
     return otherwise(row, frame);
+  };
+}
+
+function compileCaseOf(
+  operand: Evaluator,
+  expression: Case,
+  compiler: ExpressionCompiler,
+): Evaluator {
+  const cell: OperandCell = { value: null };
+  const choose = compileCase(expression, (part) => compileExpression(part, compiler, cell));
+  return (row, frame) => {
+    cell.value = operand(row, frame);
+    const value = choose(row, frame);
+    cell.value = null;
+    return value;
   };
 }
 

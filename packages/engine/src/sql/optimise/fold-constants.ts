@@ -1,5 +1,6 @@
 import { SqlError } from "#base/errors.ts";
-import type { Constant, Expression, Subquery } from "#sql/bind/expression.ts";
+import { withOperandInPlace } from "#sql/bind/case-operand.ts";
+import type { Case, Constant, Expression, Subquery } from "#sql/bind/expression.ts";
 import { mapChildren, mapSubquery, someExpression } from "#sql/bind/expression-walk.ts";
 import { mapPlanExpressions } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
@@ -19,6 +20,9 @@ export function foldExpression(expression: Expression, context: EvalContext): Ex
   if (expression.kind === "constant" || expression.kind === "column") return expression;
   if (expression.kind === "subquery") {
     return mapSubquery(withoutUnusedValues(expression), fold, fold);
+  }
+  if (expression.kind === "case" && expression.operand !== undefined) {
+    return foldWithOperand(expression, fold(expression.operand), fold);
   }
   const folded = mapChildren(expression, fold);
   switch (folded.kind) {
@@ -108,7 +112,23 @@ function foldJunction(expression: Expression & { readonly kind: "and" | "or" }):
   return rest.length === expression.args.length ? expression : { ...expression, args: rest };
 }
 
-function foldCase(expression: Expression & { readonly kind: "case" }): Expression {
+/** `operand` is folded already. */
+function foldWithOperand(
+  expression: Case,
+  operand: Expression,
+  fold: (part: Expression) => Expression,
+): Expression {
+  if (operand.kind === "constant") return fold(withOperandInPlace({ ...expression, operand }));
+  const branches = expression.branches.map(({ when, then }) => ({
+    when: fold(when),
+    then: fold(then),
+  }));
+  const folded = { ...expression, operand, branches, otherwise: fold(expression.otherwise) };
+  // Without any branch left, nothing would hold the operand.
+  return branches.every(({ when }) => when.kind === "constant") ? folded : foldCase(folded);
+}
+
+function foldCase(expression: Case): Expression {
   const branches: (typeof expression.branches)[number][] = [];
   let { otherwise } = expression;
   for (const branch of expression.branches) {

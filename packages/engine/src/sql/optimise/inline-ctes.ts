@@ -7,6 +7,9 @@ import type { QueryPlan, WithPlan } from "#sql/bind/query-plan.ts";
 import { isVolatilePlan } from "./expression-facts.ts";
 import { shiftOuterPlan } from "./shift-outer.ts";
 
+/** Of a query that is NOT MATERIALIZED. Where each reads the one before twice, the copies double with each of them. */
+const copiesMax = 64;
+
 /**
  * Puts WITH queries that are read once in the place where they are read, so that conditions and
  * orders reach into them. Not those that modify, recurse, are volatile or are AS MATERIALIZED.
@@ -50,7 +53,7 @@ function inlinedOf({ ctes, body }: WithPlan): ReadonlySet<number> {
   // The last first: what it reads itself then counts as often as it will stand somewhere.
   for (const cte of ctes.toReversed()) {
     const count = reads.get(cte.id) ?? 0;
-    const isInlined = isInlinable(cte) && (count <= 1 || cte.materialized === false);
+    const isInlined = isInlinable(cte) && count <= (cte.materialized === false ? copiesMax : 1);
     if (isInlined) inlined.add(cte.id);
     const copies = isInlined ? count : 1;
     eachCteRead(cte.plan, (cteId) => reads.set(cteId, (reads.get(cteId) ?? 0) + copies));

@@ -1,3 +1,4 @@
+import type { Subquery } from "#sql/bind/expression.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import { allSteps } from "#sql/types/steps.ts";
@@ -30,7 +31,7 @@ export function optimise(plan: QueryPlan, context: OptimiserContext): QueryPlan 
   return allSteps(optimiseInSteps(plan, context));
 }
 
-/** The same; a step is one pass over the outermost level. */
+/** The same; a step is one pass over one query level. */
 export function* optimiseInSteps(plan: QueryPlan, context: OptimiserContext): Steps<QueryPlan> {
   const estimator = new RowEstimator(context);
   const folded = foldConstants(plan, context.evalContext);
@@ -65,9 +66,16 @@ function* optimiseLevel(
     physical = pass(physical);
     yield;
   }
-  return mapSubqueryPlans(physical, ({ plan: inner, mode }) =>
-    allSteps(optimiseLevel(inner, estimator, context, mode === "exists")),
-  );
+  // A statement may have thousands of subqueries, so they are collected first and planned one by one.
+  const subqueries: Subquery[] = [];
+  mapSubqueryPlans(physical, (subquery) => (subqueries.push(subquery), subquery.plan));
+  if (subqueries.length === 0) return physical;
+  const planned: QueryPlan[] = [];
+  for (const { plan: inner, mode } of subqueries) {
+    planned.push(yield* optimiseLevel(inner, estimator, context, mode === "exists"));
+  }
+  let next = 0;
+  return mapSubqueryPlans(physical, (subquery) => planned[next++] ?? subquery.plan);
 }
 
 function lockable(plan: QueryPlan): QueryPlan {

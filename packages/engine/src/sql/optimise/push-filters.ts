@@ -3,8 +3,11 @@ import { mapColumns } from "#sql/bind/expression-walk.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { JoinPlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
-import { isVolatile, readsOnly, rejectsNulls } from "./expression-facts.ts";
+import { isVolatile, readsOnly, rejectsNulls, visitSlots } from "./expression-facts.ts";
 import { shiftOuter } from "./shift-outer.ts";
+
+/** Mentions of columns that a condition may gain by repeating expressions. Through `a + a AS a` they double at each level. */
+const repeatedColumnsMax = 64;
 
 /**
  * Moves conditions down to the earliest point where they can be checked: through projections, joins, set
@@ -125,8 +128,26 @@ function split(
   return filtered(input === plan.input ? plan : { ...plan, input }, above);
 }
 
-function substitute(condition: Expression, expressions: readonly Expression[]): Expression {
+/** Undefined where it would repeat too much of the expressions. */
+function substitute(
+  condition: Expression,
+  expressions: readonly Expression[],
+): Expression | undefined {
+  const columnCounts = new Map<number, number>();
+  let repeated = 0;
+  visitSlots(condition, (slot) => {
+    const known = columnCounts.get(slot);
+    if (known === undefined) columnCounts.set(slot, columnCountOf(expressions[slot]));
+    else repeated += Math.max(0, known - 1);
+  });
+  if (repeated > repeatedColumnsMax) return undefined;
   return mapColumns(condition, ({ slot }) => expressions[slot]);
+}
+
+function columnCountOf(expression: Expression | undefined): number {
+  let count = 0;
+  if (expression !== undefined) visitSlots(expression, () => count++);
+  return count;
 }
 
 function throughProject(

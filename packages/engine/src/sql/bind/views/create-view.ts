@@ -209,7 +209,7 @@ function problemWith(
   try {
     again = bindStoredQuery(environment, 0, query).columns;
   } catch (error) {
-    if (!(error instanceof SqlError)) throw error;
+    if (!(error instanceof SqlError) || error.condition === "statement_too_complex") throw error;
     return error.message;
   }
   const isSame =
