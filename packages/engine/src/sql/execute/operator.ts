@@ -1,8 +1,8 @@
 import type { Eventual } from "#base/and-then.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
+import { eachPaced } from "./each-paced.ts";
 import { evaluate } from "./frame.ts";
 import type { Evaluator, Frame } from "./frame.ts";
-import { isHeavy } from "./row-work.ts";
 
 /** Rows between two operators: never empty, and never changed once handed on. */
 export type Batch = readonly Row[];
@@ -43,9 +43,13 @@ export function filterBatch(
   batch: Batch,
   frame: Frame,
 ): Eventual<readonly Row[]> {
-  if (condition.suspends || isHeavy(condition)) return filterWaiting(condition, batch, frame);
+  if (condition.suspends) return filterWaiting(condition, batch, frame);
   const test = condition.evaluate;
-  return batch.filter((row) => test(row, frame) === true);
+  const kept: Row[] = [];
+  const rest = eachPaced(batch, frame.run.pacer, (row) => {
+    if (test(row, frame) === true) kept.push(row);
+  });
+  return rest?.then(() => kept) ?? kept;
 }
 
 async function filterWaiting(
@@ -57,7 +61,8 @@ async function filterWaiting(
   for (const row of batch) {
     const result = evaluate(condition.evaluate, row, frame);
     if ((result instanceof Promise ? await result : result) === true) kept.push(row);
-    if (isHeavy(condition)) await frame.run.pacer.pace();
+    const pause = frame.run.pacer.pace();
+    if (pause !== undefined) await pause;
   }
   return kept;
 }
@@ -67,11 +72,8 @@ export class RowMaker {
   readonly #evaluators: readonly Evaluator[];
   readonly suspends: boolean;
   readonly rowWork: number;
-  /** One of the expressions is heavy. */
-  readonly #paces: boolean;
 
   constructor(expressions: readonly Compiled[]) {
-    this.#paces = expressions.some(isHeavy);
     this.rowWork = expressions.reduce((sum, { rowWork }) => sum + rowWork, 0);
     this.#evaluators = expressions.map((expression) => expression.evaluate);
     this.suspends = expressions.some((expression) => expression.suspends);
@@ -109,15 +111,19 @@ export class RowMaker {
   }
 
   makeBatch(batch: Batch, frame: Frame): Eventual<Datum[][]> {
-    if (this.suspends || this.#paces) return this.#makeBatchWaiting(batch, frame);
-    return batch.map((row) => this.makeSync(row, frame));
+    if (this.suspends) return this.#makeBatchWaiting(batch, frame);
+    if (batch.length <= 1) return batch.map((row) => this.makeSync(row, frame));
+    const made: Datum[][] = [];
+    const rest = eachPaced(batch, frame.run.pacer, (row) => made.push(this.makeSync(row, frame)));
+    return rest?.then(() => made) ?? made;
   }
 
   async #makeBatchWaiting(batch: Batch, frame: Frame): Promise<Datum[][]> {
     const made: Datum[][] = [];
     for (const row of batch) {
       made.push(await this.make(row, frame));
-      if (this.#paces) await frame.run.pacer.pace();
+      const pause = frame.run.pacer.pace();
+      if (pause !== undefined) await pause;
     }
     return made;
   }

@@ -31,7 +31,7 @@ async function stretches(width: number, rowCount: number): Promise<readonly numb
   return seen;
 }
 
-test("few rows of very many columns are computed in one go, and a whole batch of ordinary ones", async () => {
-  expect(await stretches(1_600, 100)).toEqual([...Array.from({ length: 9 }, () => 11), 1]);
-  expect(await stretches(8, 1_024)).toEqual([1_024]);
+test("others may have their turn after the first row, and after few rows of very many columns", async () => {
+  expect(await stretches(1_600, 22)).toEqual([1, 2, 4, 4, 1, 2, 4, 4]);
+  expect(await stretches(8, 256)).toEqual([1, 2, 4, 8, 16, 32, 64, 64, 64, 1]);
 });

@@ -1,10 +1,10 @@
+import { eachPaced } from "#sql/execute/each-paced.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { DistinctRows } from "#sql/execute/distinct-rows.ts";
 import type { Frame } from "#sql/execute/frame.ts";
 import { KeptBytes } from "#sql/execute/kept-bytes.ts";
 import { rowBytes } from "#sql/execute/memory-account.ts";
 import { evaluateOne, type Batch } from "#sql/execute/operator.ts";
-import { isHeavy } from "#sql/execute/row-work.ts";
 import { rowOrder } from "#sql/execute/row-order.ts";
 import { RowSorter } from "#sql/execute/row-sorter.ts";
 import type { CompiledAggregate } from "./compiled-aggregate.ts";
@@ -58,20 +58,18 @@ export class RunningAggregate {
     const { args, filter } = this.#aggregate;
     const states = this.#states;
     const suspends = args.suspends || filter?.suspends === true;
-    if (states === undefined || this.#distinct !== undefined || suspends || this.#isHeavy) {
+    if (states === undefined || this.#distinct !== undefined || suspends) {
       return this.#addEntries(rows, groups);
     }
     const frame = this.#frame;
     const { strict } = this.#aggregate.call.fn;
     const values: Datum[] = [];
-    for (let at = 0; at < rows.length; at++) {
+    return eachPaced(rows, frame.run.pacer, (row, at) => {
       const group = groups[at] ?? -1;
-      const row = rows[at] ?? [];
-      if (group < 0 || (filter !== undefined && filter.evaluate(row, frame) !== true)) continue;
+      if (group < 0 || (filter !== undefined && filter.evaluate(row, frame) !== true)) return;
       const hasNull = args.fill(row, frame, values);
       if (!strict || !hasNull) this.#accumulate(states, group, values);
-    }
-    return undefined;
+    });
   }
 
   /** Call it after the last row, and before the first result. */
@@ -92,11 +90,6 @@ export class RunningAggregate {
     await this.#sorter?.close();
   }
 
-  get #isHeavy(): boolean {
-    const { args, filter } = this.#aggregate;
-    return isHeavy({ rowWork: args.rowWork + (filter?.rowWork ?? 0) });
-  }
-
   #accumulate(states: GroupStates, group: number, args: Row): void {
     if (this.#aggregate.call.fn.keepsArguments) this.#memory.grow(rowBytes(args));
     states.add(group, args, this.#frame.run.context);
@@ -110,7 +103,8 @@ export class RunningAggregate {
       const group = groups[at] ?? -1;
       const row = rows[at] ?? [];
       if (group < 0) continue;
-      if (this.#isHeavy) await frame.run.pacer.pace();
+      const pause = frame.run.pacer.pace();
+      if (pause !== undefined) await pause;
       if (filter !== undefined && (await evaluateOne(filter, row, frame)) !== true) continue;
       const values = args.suspends ? await args.make(row, frame) : args.makeSync(row, frame);
       if (call.fn.strict && values.includes(null)) continue;
