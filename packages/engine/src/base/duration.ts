@@ -15,7 +15,7 @@ export const durationForm = "a time such as 90s, 30min or 1h30m";
 
 /** Milliseconds of `90s`, `30 min` or `1h30m`; undefined when the text is none of that form. */
 export function parseDurationMs(text: string): number | undefined {
-  const parts = [...text.matchAll(/\s*(\d{1,9}(?:\.\d+)?)\s*([a-z]+)\s*/gi)];
+  const parts = [...text.matchAll(/\s*(\d{1,9}(?:\.\d+)?)\s*([a-z]+)\s*/giy)];
   if (parts.length === 0 || parts.map(([part]) => part).join("") !== text) return undefined;
   let totalMs = 0;
   for (const [, count = "", word = ""] of parts) {

@@ -17,7 +17,7 @@ const opening = 0x28;
 const closing = 0x29;
 
 const int4Max = 2 ** 31 - 1;
-const fraction = /-?(?:\d+\.?\d*|\.\d+)(?:e[-+]?\d+)?(?![\w.$\u0080-\uffff])/iy;
+const fraction = /-?(?:\d+(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?(?![\w.$\u0080-\uffff])/iy;
 
 /** ::type, where the item ends after it. */
 const castAhead = /::(\s*[a-z_][\w .]*(?:\(\s*\d+\s*(?:,\s*\d+\s*)?\))?(?:\[\])*)(?=\s*[,)])/iy;

@@ -84,7 +84,9 @@ export function integerType(options: {
     minimum,
     maximum,
     normalise(name, text) {
-      const match = /^\s*([+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?)\s*([A-Za-z]*)\s*$/.exec(text);
+      const match = /^\s*([+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?)\s*([A-Za-z]*)$/.exec(
+        text.trimEnd(),
+      );
       const given = match?.[2] ?? "";
       const scale = given === "" ? 1 : scales?.[given];
       if (match === null || scale === undefined) {
@@ -131,7 +133,7 @@ export function realType(options: {
     name: "real",
     ...options,
     normalise(name, text) {
-      const match = /^\s*(.*?)\s*([A-Za-z]*)\s*$/s.exec(text);
+      const match = /^(.*[^A-Za-z]|)([A-Za-z]{0,3})$/s.exec(text.trim());
       const scale = unit === undefined ? undefined : unitScales[unit]?.[match?.[2] ?? ""];
       const value = scale === undefined ? Number(text) : Number(match?.[1]) * scale;
       if (text.trim() === "" || Number.isNaN(value)) throw invalidValue(name, text);

@@ -1,4 +1,5 @@
 import { SqlError } from "#base/errors.ts";
+import { replaceParts } from "./characters.ts";
 import { SqlArray } from "./datum.ts";
 import type { Datum, SqlRecord } from "./datum.ts";
 import { int4Max } from "./scalar-text.ts";
@@ -216,7 +217,12 @@ const arrayItemNeedsQuotes = /[\s{},"\\]/;
 
 function quoteArrayItem(text: string): string {
   if (text !== "" && !arrayItemNeedsQuotes.test(text) && text.toLowerCase() !== "null") return text;
-  return `"${text.replace(/["\\]/g, "\\$&")}"`;
+  return `"${escaped(text, '\\"')}"`;
+}
+
+/** 54000 when that gets too long: each row or array around a value doubles its quotes. */
+function escaped(text: string, quote: string): string {
+  return replaceParts(replaceParts(text, "\\", "\\\\"), '"', quote);
 }
 
 export function formatArray(array: SqlArray, formatElement: (datum: Datum) => string): string {
@@ -265,7 +271,7 @@ export function formatRecord(
     if (field === null) return "";
     const text = formatField(record.fieldTypeOids[index] ?? 0, field);
     if (text !== "" && !recordFieldNeedsQuotes.test(text)) return text;
-    return `"${text.replace(/["\\]/g, "$&$&")}"`;
+    return `"${escaped(text, '""')}"`;
   });
   return `(${parts.join(",")})`;
 }

@@ -3,6 +3,7 @@ import type { ArgType } from "./define.ts";
 import type { Datum } from "./datum.ts";
 import type { ScalarFunction } from "./function.ts";
 import { hashBytes, hashInteger } from "./hash-bytes.ts";
+import { trimTrailingSpaces } from "./text-order.ts";
 
 /** A type's hash as 32 bits, and as 64 bits with a seed. */
 function hashes<Value extends Datum>(
@@ -31,7 +32,7 @@ const ofInt8 = (value: bigint, seed?: bigint): bigint => {
 export const hashFunctions: readonly ScalarFunction[] = [
   ...hashes("hashtext", text, ofText),
   ...hashes("hashname", name, ofText),
-  ...hashes("hashbpchar", bpchar, (value, seed) => ofText(value.replace(/ +$/, ""), seed)),
+  ...hashes("hashbpchar", bpchar, (value, seed) => ofText(trimTrailingSpaces(value), seed)),
   ...hashes("hashint2", int2, hashInteger),
   ...hashes("hashint4", int4, hashInteger),
   ...hashes("hashint8", int8, ofInt8),

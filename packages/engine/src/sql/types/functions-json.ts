@@ -176,10 +176,10 @@ export const jsonOperators: readonly ScalarFunction[] = [
   scalar("<@", [jsonb, jsonb], bool, (a, b) => containsJson(b.value, a.value)),
   scalar("?", [jsonb, text], bool, (document, key) => hasKey(document.value, key)),
   scalar("?|", [jsonb, textArray], bool, (document, keys) =>
-    stringsOf(keys).some((key) => hasKey(document.value, key)),
+    stringsOf(keys).some(keysOf(document.value)),
   ),
   scalar("?&", [jsonb, textArray], bool, (document, keys) =>
-    stringsOf(keys).every((key) => hasKey(document.value, key)),
+    stringsOf(keys).every(keysOf(document.value)),
   ),
   scalar("||", [jsonb, jsonb], jsonb, (a, b) => new Jsonb(concatenateJson(a.value, b.value))),
   scalar(
@@ -212,6 +212,13 @@ function hasKey(value: JsonValue, key: string): boolean {
   if (isJsonObject(value)) return value.has(key);
   if (isJsonArray(value)) return value.includes(key);
   return value === key;
+}
+
+/** `hasKey` for many keys. */
+function keysOf(value: JsonValue): (key: string) => boolean {
+  if (!isJsonArray(value) || value.length < 64) return (key) => hasKey(value, key);
+  const items = new Set(value);
+  return (key) => items.has(key);
 }
 
 /** The steps of a path along which a document is changed; null ones fail where they are reached. */

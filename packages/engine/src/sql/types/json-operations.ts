@@ -1,7 +1,7 @@
 import { SqlError } from "#base/errors.ts";
 import type { JsonValue } from "./datum.ts";
 import { filterJsonObject, isJsonArray, isJsonObject, jsonObject } from "./json-text.ts";
-import { Numeric, compareNumeric } from "./numeric.ts";
+import { Numeric, compareNumeric, formatNumeric, trimScale } from "./numeric.ts";
 
 /** Looking into JSON documents and making changed copies of them. */
 
@@ -42,6 +42,36 @@ function equalScalars(left: JsonValue, right: JsonValue): boolean {
   return left === right;
 }
 
+/** With more items to look for, those of an array are indexed first. */
+const searchesMax = 16;
+
+/** For a value, the items that may contain it: those that have the rarest of its scalars somewhere. */
+function itemsByScalar(items: readonly JsonValue[]): (wanted: JsonValue) => readonly JsonValue[] {
+  const byScalar = new Map<unknown, JsonValue[]>();
+  for (const item of items) {
+    visitScalars(item, (key) => {
+      const having = byScalar.get(key);
+      if (having === undefined) byScalar.set(key, [item]);
+      else having.push(item);
+    });
+  }
+  return (wanted) => {
+    let fewest = items;
+    visitScalars(wanted, (key) => {
+      const having = byScalar.get(key) ?? [];
+      if (having.length < fewest.length) fewest = having;
+    });
+    return fewest;
+  };
+}
+
+/** Equal scalars have the same key. */
+function visitScalars(value: JsonValue, visit: (key: unknown) => void): void {
+  if (isJsonArray(value) || isJsonObject(value)) {
+    for (const inner of value.values()) visitScalars(inner, visit);
+  } else visit(value instanceof Numeric ? formatNumeric(trimScale(value)) : value);
+}
+
 function isContainer(value: JsonValue): boolean {
   return isJsonArray(value) || isJsonObject(value);
 }
@@ -67,7 +97,8 @@ function contains(left: JsonValue, right: JsonValue): boolean {
     return true;
   }
   if (isJsonArray(left) && isJsonArray(right)) {
-    return right.every((wanted) => left.some((item) => contains(item, wanted)));
+    const mayContain = right.length > searchesMax ? itemsByScalar(left) : () => left;
+    return right.every((wanted) => mayContain(wanted).some((item) => contains(item, wanted)));
   }
   if (isContainer(left) || isContainer(right)) return false;
   return equalScalars(left, right);
@@ -85,11 +116,12 @@ export function concatenateJson(left: JsonValue, right: JsonValue): JsonValue {
 }
 
 export function deleteKeys(value: JsonValue, keys: readonly string[]): JsonValue {
+  const gone = new Set(keys);
   if (isJsonObject(value)) {
-    return filterJsonObject(value, (key) => !keys.includes(key));
+    return filterJsonObject(value, (key) => !gone.has(key));
   }
   if (isJsonArray(value)) {
-    return value.filter((item) => typeof item !== "string" || !keys.includes(item));
+    return value.filter((item) => typeof item !== "string" || !gone.has(item));
   }
   throw invalid("cannot delete from scalar");
 }

@@ -69,9 +69,13 @@ function readTokens(pattern: string): Token[] {
   return tokens;
 }
 
+/** Characters that may be compared once more: in any text, and for each of its characters. */
+const againMin = 5_000_000;
+const againEach = 100;
+
 /**
  * Greedy, with one place to go back to: when a character does not fit, the last % takes one more.
- * Never worse than the product of both lengths, whatever the pattern.
+ * Never worse than the product of both lengths, whatever the pattern. Where both are long, it gives up with 54001.
  */
 function matchTokens(text: string, tokens: readonly Token[]): boolean {
   const characters = /[\ud800-\udfff]/.test(text) ? Array.from(text) : text;
@@ -79,6 +83,7 @@ function matchTokens(text: string, tokens: readonly Token[]): boolean {
   let token = 0;
   let retryToken = -1;
   let retryAt = 0;
+  let againLeft = againMin + againEach * characters.length;
   while (at < characters.length) {
     const wanted = tokens[token];
     if (wanted === dangling) {
@@ -95,6 +100,8 @@ function matchTokens(text: string, tokens: readonly Token[]): boolean {
       token++;
       at++;
     } else if (retryToken !== -1) {
+      againLeft -= at - retryAt;
+      if (againLeft < 0) throw new SqlError("statement_too_complex", "LIKE pattern is too complex");
       token = retryToken;
       at = ++retryAt;
     } else {

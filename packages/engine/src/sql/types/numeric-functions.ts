@@ -207,10 +207,17 @@ export function lnNumeric(value: Numeric): Numeric {
 }
 
 function lnAtScale(value: Numeric, scale: number): Numeric {
-  const digits = Math.max(scale, value.scale) + guardDigits;
-  return finiteNumeric(
-    divideRounded(lnFixed(toFixed(value, digits), digits), pow10(digits - scale)),
-    scale,
+  const digits = Math.max(scale, Math.min(value.scale, displayScaleMax)) + guardDigits;
+  return finiteNumeric(divideRounded(lnTo(value, digits), pow10(digits - scale)), scale);
+}
+
+/** As a fixed-point number. The work grows with the cube of the digits, so zeros behind the point are not among them. */
+function lnTo(value: Numeric, digits: number): bigint {
+  if (value.scale <= digits) return lnFixed(toFixed(value, digits), digits);
+  const zeros = Math.max(0, value.scale - decimalDigits(value.coefficient));
+  const rest = finiteNumeric(value.coefficient, value.scale - zeros);
+  return (
+    lnFixed(toFixed(rest, digits), digits) - BigInt(zeros) * lnFixed(pow10(digits + 1), digits)
   );
 }
 
@@ -222,11 +229,10 @@ export function logNumeric(base: Numeric, value: Numeric): Numeric {
   if (value.kind === "infinity") return numericInfinity;
   const weight = estimateLnWeight(value) - estimateLnWeight(base);
   const scale = clampScale(Math.max(significantDigitsMin - weight, base.scale, value.scale));
-  const digits =
-    Math.max(scale, base.scale, value.scale) + guardDigits + Math.abs(estimateLnWeight(base)) + 8;
-  const lnBase = lnFixed(toFixed(base, digits), digits);
+  const digits = scale + guardDigits + Math.abs(estimateLnWeight(base)) + 8;
+  const lnBase = lnTo(base, digits);
   if (lnBase === 0n) throw divisionByZero();
-  const lnValue = lnFixed(toFixed(value, digits), digits);
+  const lnValue = lnTo(value, digits);
   const numerator = lnValue * pow10(scale);
   return finiteNumeric(
     lnBase < 0n ? divideRounded(-numerator, -lnBase) : divideRounded(numerator, lnBase),
@@ -274,7 +280,9 @@ export function powerNumeric(base: Numeric, exponent: Numeric): Numeric {
   const scale = clampScale(
     Math.max(significantDigitsMin - Math.trunc(weight), base.scale, exponent.scale),
   );
-  const lnScale = scale + Math.max(0, Math.trunc(weight)) + exponent.scale + guardDigits + 8;
+  // A logarithm near zero is multiplied by a large exponent, and its error with it.
+  const lnZeros = Math.max(0, -estimateLnWeight(magnitude));
+  const lnScale = scale + Math.max(0, Math.trunc(weight)) + lnZeros + guardDigits + 8;
   const product = multiplyNumeric(lnAtScale(magnitude, lnScale), exponent);
   const result = expAtScale(product, scale);
   return negate ? finiteNumeric(-result.coefficient, result.scale) : result;
@@ -381,7 +389,12 @@ export function factorialNumeric(value: bigint): Numeric {
     throw new SqlError("numeric_value_out_of_range", "factorial of a negative number is undefined");
   }
   if (value > 32_177n) throw numericOverflow();
-  let product = 1n;
-  for (let factor = 2n; factor <= value; factor++) product *= factor;
-  return numericFromBigint(product);
+  return numericFromBigint(value === 0n ? 1n : productOf(1n, value));
+}
+
+/** Of all numbers from the first to the last. Two factors of like length multiply much faster than a long and a short one often. */
+function productOf(first: bigint, last: bigint): bigint {
+  if (first === last) return first;
+  const middle = (first + last) / 2n;
+  return productOf(first, middle) * productOf(middle + 1n, last);
 }

@@ -1,4 +1,5 @@
 import { SqlError } from "#base/errors.ts";
+import { trimCharacters } from "./characters.ts";
 
 /**
  * PostgreSQL's numeric: an exact decimal with a display scale, or NaN, or an infinity.
@@ -256,7 +257,7 @@ function parseFinite(text: string): Numeric | undefined {
 export function parseNumeric(text: string): Numeric | undefined {
   const finite = parseFinite(text);
   if (finite !== undefined) return finite;
-  const trimmed = text.replace(/^[ \t\n\r\f\v]+|[ \t\n\r\f\v]+$/g, "");
+  const trimmed = trimCharacters(text, " \t\n\r\f\v", "both");
   if (trimmed.length !== text.length) return trimmed === "" ? undefined : parseNumeric(trimmed);
   switch (text.toLowerCase()) {
     case "nan":

@@ -121,7 +121,7 @@ export function parseBoolean(text: string): boolean {
   return value;
 }
 
-const floatPattern = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?$/;
+const floatPattern = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/;
 const hexFloatPattern = /^([+-]?)0[xX]([0-9a-fA-F]+)$/;
 
 function parseFloatText(text: string, typeName: string): number {

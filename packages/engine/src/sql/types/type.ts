@@ -135,7 +135,7 @@ export function findTypeOid(text: string, catalog: CatalogLookup): number | unde
   const known = findTypeSpec(text)?.type.oid;
   if (known !== undefined) return known;
   const isArray = /\[ ?\d* ?\]\s*$/.test(text);
-  const name = isArray ? text.replace(/(\s*\[ ?\d* ?\])+\s*$/, "") : text;
+  const name = isArray ? text.replace(/(?<![\s\]])(\s*\[ ?\d* ?\])+\s*$/, "") : text;
   try {
     return catalog.findType(splitQualifiedName(name), isArray);
   } catch (error) {

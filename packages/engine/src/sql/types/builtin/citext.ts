@@ -5,7 +5,7 @@ import type { ScalarFunction } from "#sql/types/function.ts";
 import { isLikeIgnoringCase } from "#sql/types/like.ts";
 import { matchesPattern } from "#sql/types/regular-expression.ts";
 import { defineType } from "#sql/types/sql-type.ts";
-import { compareText } from "#sql/types/text-order.ts";
+import { compareText, trimTrailingSpaces } from "#sql/types/text-order.ts";
 import { asWritten, textBinary, textCodec } from "./string-forms.ts";
 
 /** PostgreSQL gives the type an oid of its own in each database, so that no client knows a number for it. */
@@ -62,7 +62,7 @@ export const citextType = defineType<string>({
     cast(citext, bpchar, "assignment", asIs),
     cast(text, citext, "assignment", asIs),
     cast(varchar, citext, "assignment", asIs),
-    cast(bpchar, citext, "assignment", (value) => value.replace(/ +$/, "")),
+    cast(bpchar, citext, "assignment", trimTrailingSpaces),
   ],
   operators: [
     ...predicate("~~", "!~~", isLikeIgnoringCase),

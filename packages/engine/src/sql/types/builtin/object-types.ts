@@ -251,5 +251,5 @@ function findSignature(text: string, catalog: CatalogLookup, types: TypeDirector
 
 /** At commas that are in no parentheses: `numeric(5,2), text`. */
 function splitTypes(list: string): readonly string[] {
-  return list.match(/(?:[^,(]|\([^)]*\))+/g) ?? [];
+  return list.match(/(?:[^,(]|\([^()]*\))+/g) ?? [];
 }

@@ -11,7 +11,7 @@ const point: ArgType<string> = { oid: oids.point };
 
 type Place = readonly [x: number, y: number];
 
-const coordinate = String.raw`\s*([+-]?(?:(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?|inf(?:inity)?|nan))\s*`;
+const coordinate = String.raw`\s*([+-]?(?:(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?|inf(?:inity)?|nan))\s*`;
 const forms = [
   new RegExp(String.raw`^\s*\(${coordinate},${coordinate}\)\s*$`, "i"),
   new RegExp(`^${coordinate},${coordinate}$`, "i"),

@@ -83,7 +83,7 @@ function toDouble(item: PathItem): PathItem | MethodFailure {
 
 /** Undefined: the text is no number, or one that a double cannot hold. */
 function doubleIn(text: string): number | undefined {
-  if (!/^\s*[+-]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?\s*$/.test(text)) return undefined;
+  if (!/^\s*[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?\s*$/.test(text)) return undefined;
   const double = Number(text);
   const isLost = double === 0 && /^[^eE]*[1-9]/.test(text);
   return Number.isFinite(double) && !isLost ? double : undefined;

@@ -2,7 +2,7 @@ import type { AST } from "@eslint-community/regexpp";
 
 /** Ways of matching that JavaScript's engine may have to try in one text: a millisecond or so. */
 const waysMax = 250_000;
-/** So many for each character are fine, however long the text is. */
+/** So many for each character are fine, however long the text is. A long list of alternatives may have one for each. */
 const waysEachMax = 64;
 
 /** In a text of n characters, at most factor × n ^ degree. */
@@ -16,10 +16,10 @@ const anyLength: Ways = { factor: 1, degree: 1 };
 const countless: Ways = { factor: Infinity, degree: 0 };
 
 /** The longest text in which backtracking over the pattern surely ends soon; -1 if there is none. */
-export function safeLengthMax({ alternatives }: AST.Pattern): number {
+export function safeLengthMax({ alternatives, raw }: AST.Pattern): number {
   const { factor, degree } = either(alternatives.map(waysOfWhole));
   if (factor > waysMax) return -1;
-  if (degree === 0 || (degree === 1 && factor <= waysEachMax)) return Infinity;
+  if (degree === 0 || (degree === 1 && factor <= waysEachMax + raw.length)) return Infinity;
   return Math.floor((waysMax / factor) ** (1 / degree)) - 1;
 }
 

@@ -12,6 +12,8 @@ export interface Program {
   readonly groupCount: number;
   readonly registerCount: number;
   readonly choiceCount: number;
+  /** Elements as they are written: counts do not multiply them. */
+  readonly elementCount: number;
   /** What is left to match then depends on what was matched before. */
   readonly hasBackreferences: boolean;
   readonly ignoresCase: boolean;
@@ -88,6 +90,7 @@ class ProgramBuilder {
   /** From 1, by their opening brackets. */
   readonly #groups = new Map<AST.CapturingGroup, number>();
   readonly #sets = new Map<string, CharacterSet>();
+  readonly #elements = new Set<AST.Element>();
   #registerCount: number;
   #rounds: readonly number[] = [];
   #choiceCount = 0;
@@ -108,6 +111,7 @@ class ProgramBuilder {
       groupCount: this.#groups.size + 1,
       registerCount: this.#registerCount,
       choiceCount: this.#choiceCount,
+      elementCount: this.#elements.size,
       hasBackreferences: this.#hasBackreferences,
       ignoresCase: this.#ignoresCase,
     };
@@ -130,6 +134,7 @@ class ProgramBuilder {
 
   #element(element: AST.Element, next: Step, isBackward: boolean): Step {
     this.#countStep();
+    this.#elements.add(element);
     switch (element.type) {
       case "Group":
         return this.#alternatives(element, next, isBackward);

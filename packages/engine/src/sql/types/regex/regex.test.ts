@@ -36,6 +36,11 @@ test.each([
   );
 });
 
+test("a long list of words is not too complex for a long text", () => {
+  const words = Array.from({ length: 300 }, (_, at) => `w${at}x`).join("|");
+  expect(matchesPattern("w1 ".repeat(3_000), `(${words})+$`, false)).toBe(false);
+});
+
 test("all matches of a long text share what was tried", () => {
   const replaced = replacePattern("ab ".repeat(50_000), "(a|b)+.*c|b", "", { flags: "g" });
   expect(replaced).toBe("a ".repeat(50_000));

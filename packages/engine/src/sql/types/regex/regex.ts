@@ -12,6 +12,9 @@ export interface Match extends ReadonlyArray<string | undefined> {
 /** Gives the first match from a place on. No place lies before the end of the match that it gave last. */
 export type MatchFinder = (from: number) => Match | null;
 
+/** JavaScript's engine may find a longer pattern too large, and says so only when it is run. */
+const nativeSourceMax = 30_000;
+
 /**
  * A pattern that no text can keep busy. JavaScript's engine tries every way in which a pattern could match, and cannot be
  * interrupted: `(a+)+$` takes hours for 50 characters. So it gets only the texts for which there are few such ways. The
@@ -28,7 +31,7 @@ export class Regex {
     const { source } = native;
     this.#native = native;
     this.#tree = new RegExpParser().parsePattern(source, 0, source.length, { unicode: true });
-    this.#nativeLengthMax = safeLengthMax(this.#tree);
+    this.#nativeLengthMax = source.length > nativeSourceMax ? -1 : safeLengthMax(this.#tree);
   }
 
   test(text: string): boolean {

@@ -6,8 +6,9 @@ export type GroupBounds = readonly (readonly [number, number] | undefined)[];
 
 /** Steps that a search may take whatever its text is: some 30 ms. */
 const stepsMin = 1_500_000;
-/** Further ones for each character. */
-const stepsEach = 500;
+/** Further ones for each character, and for each character and element of the pattern. */
+const stepsEach = 200;
+const stepsEachElement = 4;
 /** With more choices × places than this, the steps alone bound a search. */
 const triedBitsMax = 2 ** 29;
 
@@ -35,7 +36,8 @@ export class Search {
     const bits = program.choiceCount * (text.length + 1);
     const remembers = !program.hasBackreferences && bits <= triedBitsMax;
     this.#tried = remembers ? new Uint8Array((bits >>> 3) + 1) : undefined;
-    this.#stepsLeft = stepsMin + stepsEach * text.length;
+    this.#stepsLeft =
+      stepsMin + (stepsEach + stepsEachElement * program.elementCount) * text.length;
   }
 
   /** The first match from a place on. The place is not before the end of the match that was found last. */

@@ -22,9 +22,15 @@ export function matches(lexemes: Lexemes, query: TextQuery): boolean {
 }
 
 function candidates(lexemes: Lexemes, { word, isPrefix }: WordQuery): readonly Occurrences[] {
-  if (isPrefix) return [...lexemes].flatMap(([one, all]) => (one.startsWith(word) ? [all] : []));
-  const found = lexemes.get(word);
-  return found === undefined ? [] : [found];
+  if (!isPrefix) {
+    const found = lexemes.get(word);
+    return found === undefined ? [] : [found];
+  }
+  const found: Occurrences[] = [];
+  lexemes.forEach((all, one) => {
+    if (one.startsWith(word)) found.push(all);
+  });
+  return found;
 }
 
 function positionsOf(occurrences: Occurrences, { weights }: WordQuery): readonly number[] {
