@@ -103,8 +103,7 @@ export class ExtendedMessages {
       writeNoData(writer);
       return;
     }
-    const formats = this.#encoders.formats(columns, this.#portalFormats.get(target.name));
-    writeRowDescription(writer, columns, formats);
+    this.#encoders.describe(writer, columns, this.#portalFormats.get(target.name));
   }
 
   #execute(): Promise<void> | undefined {

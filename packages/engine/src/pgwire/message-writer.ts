@@ -166,6 +166,11 @@ export class MessageWriter {
     return this.#at - this.#start;
   }
 
+  /** What was written after the mark. Nothing may have been taken since. */
+  copySince(mark: number): Uint8Array {
+    return new Uint8Array(this.#buffer.subarray(this.#start + mark, this.#at));
+  }
+
   /** Drops what was written after the mark. Nothing may have been taken since. */
   rewind(mark: number): void {
     assert(mark >= 0 && mark <= this.pendingBytes, "mark % is not in the pending bytes", mark);

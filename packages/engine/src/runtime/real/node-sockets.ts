@@ -8,6 +8,7 @@ import type {
   Sockets,
   TlsServerOptions,
 } from "#runtime/ports.ts";
+import { withDirectReads } from "./direct-reads.ts";
 
 /** With more unsent bytes than this, `write` reports that the receiver is behind. */
 const unsentBytesMax = 256 * 1024;
@@ -29,10 +30,14 @@ export class NodeSockets implements Sockets {
         keepAlive: true,
         keepAliveInitialDelay: keepAliveIdleMs,
       },
-      (socket) => {
+      (accepted) => {
+        const socket = withDirectReads(accepted, (bytes) => {
+          connection.receive(bytes);
+        });
+        const connection = new SocketConnection(socket, false);
         connections.add(socket);
         socket.once("close", () => connections.delete(socket));
-        accept(new SocketConnection(socket, false));
+        accept(connection);
       },
     );
     return new Promise((resolve, reject) => {
@@ -97,7 +102,7 @@ class SocketConnection implements Connection {
     if (this.#isClosed) {
       handler.onClose(this.#error);
     } else if (isFirst) {
-      this.#socket.on("data", this.#onData);
+      this.#socket.on("data", this.receive);
       this.#socket.on("drain", this.#onDrain);
       this.#socket.resume();
     }
@@ -137,7 +142,7 @@ class SocketConnection implements Connection {
 
   startTls(options: TlsServerOptions): Promise<Connection> {
     const plain = this.#socket;
-    plain.off("data", this.#onData);
+    plain.off("data", this.receive);
     plain.off("drain", this.#onDrain);
     plain.off("close", this.#onClose);
     plain.off("error", this.#onError);
@@ -170,7 +175,7 @@ class SocketConnection implements Connection {
     });
   }
 
-  readonly #onData = (bytes: Uint8Array): void => {
+  readonly receive = (bytes: Uint8Array): void => {
     this.#handler?.onData(bytes);
   };
 

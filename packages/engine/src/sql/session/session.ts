@@ -458,7 +458,7 @@ export class SqlSession implements Session {
   sync(): Promise<void> | undefined {
     const { state } = this;
     if (state.transaction === undefined) {
-      state.portals.clear();
+      if (state.portals.size > 0) state.portals.clear();
       return undefined;
     }
     return this.#sync();
