@@ -167,6 +167,9 @@ export class ClusterNode implements JoinServer {
       leaseholders: this.#leaseholders,
       peers: () => this.#members.peers,
       knobs,
+      onSplit: (rangeId, rightRangeId) => {
+        this.#placement.clients.inherit(rangeId, rightRangeId);
+      },
     });
     this.#splitQueue = new SplitQueue({ runtime, stores, splits: this.splits, knobs });
     this.#reports = new ReplicaReports({ clock, nodeId, stores, calls });

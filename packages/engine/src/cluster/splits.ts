@@ -42,6 +42,8 @@ export interface SplitsOptions {
   readonly leaseholders: LeaseholderCalls;
   readonly peers: () => readonly NodeId[];
   readonly knobs: Pick<KnobValues, "rangesMax" | "placementFrozen">;
+  /** This node has split a range whose lease it holds. */
+  readonly onSplit: (rangeId: RangeId, rightRangeId: RangeId) => void;
 }
 
 type Refusal = OperationOutcome<never>;
@@ -252,6 +254,7 @@ export class Splits {
     const event = { rangeId, atMs: runtime.clock.wallMs(), reason, key };
     if (outcome.kind === "split") {
       this.#history.record({ ...event, rightRangeId: outcome.right.rangeId, failure: "" });
+      this.#options.onSplit(rangeId, outcome.right.rangeId);
       runtime.log.info("range split", { range: rangeId, right: outcome.right.rangeId, reason });
     } else {
       const name = outcome.kind === "refused" ? outcome.reason : outcome.kind;

@@ -55,6 +55,13 @@ test("what was asked for long ago does not count", () => {
   expect(Number(Buffer.from(division?.key ?? []).toString())).toBeGreaterThan(5_000);
 });
 
+test("a scan in a pause of the load does not move the division", () => {
+  const sampler = new LoadSampler(7);
+  load(sampler, 10, 10_000, (n) => (n * 7_919) % 10_000);
+  load(sampler, 3, 1_000, (n) => n % 100);
+  expect(Number(Buffer.from(sampler.divide()?.key ?? []).toString())).toBeGreaterThan(3_500);
+});
+
 test("one key that gets most of it is named; many at the end divide nothing", () => {
   const hot = new LoadSampler(7);
   load(hot, 10, 1_000, (n) => (n % 5 === 0 ? n : 42));

@@ -21,7 +21,7 @@ export type LoadDivision =
 /**
  * Measures the load of one replica: how many requests, how many bytes, and on which keys. Counting takes a
  * few nanoseconds per request. One in eight requests has one key sampled, in a reservoir (Vitter, "Random
- * Sampling with a Reservoir", 1985). Each turn starts a new reservoir over the old samples, so they describe
+ * Sampling with a Reservoir", 1985). Each turn takes weight from the old samples, so they describe
  * the last seconds.
  */
 export class LoadSampler {
@@ -66,8 +66,8 @@ export class LoadSampler {
     if (this.#requests === 0) {
       this.#samples.length = Math.floor(this.#samples.length * kept);
     } else if (this.#samples.length === samplesMax) {
-      // So the next samples replace half of the present ones, however many came before.
-      this.#offered = samplesMax;
+      // The samples weigh as much as the rate that they stand for: a few stray requests in a pause replace few of them.
+      this.#offered = Math.max(samplesMax, Math.floor(this.#offered * kept));
     }
     this.#requests = 0;
     this.#sampledBytes = 0;

@@ -425,3 +425,16 @@ test("leases that one node's clients use stay there, however many they are", asy
   await time.runFor(30_000);
   expect(holders()).not.toEqual(ranges.map(() => 3));
 });
+
+test("a range that is split in a pause of its clients stays with them", async () => {
+  const cluster = new SimCluster(4714);
+  await cluster.bootstrap(3);
+  const { time } = cluster;
+  const holder = cluster.leaseholder(1) ?? 0;
+  for (const untilMs = time.nowMs + 4_000; time.nowMs < untilMs; await time.runFor(2)) {
+    await read(cluster, holder);
+  }
+  expect((await time.run(operations(cluster, holder).splits.splitAt(key))).kind).toBe("done");
+  await time.runFor(30_000);
+  expect([cluster.leaseholder(1), cluster.leaseholder(2)]).toEqual([holder, holder]);
+});

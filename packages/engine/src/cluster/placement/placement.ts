@@ -81,8 +81,8 @@ export class Placement {
   readonly loads: RangeLoads;
   readonly stores: StoreTable;
   readonly leases: LeaseTransfers;
+  readonly clients: RangeClients;
   readonly #options: PlacementOptions;
-  readonly #clients: RangeClients;
   readonly #queue = new Set<RangeId>();
   readonly #repairs = new Set<RangeId>();
   readonly #improvements = new Set<RangeId>();
@@ -103,7 +103,7 @@ export class Placement {
     this.#options = options;
     const { runtime, nodeId, stores, knobs } = options;
     this.loads = new RangeLoads({ clock: runtime.clock, stores });
-    this.#clients = new RangeClients({ clock: runtime.clock, stores });
+    this.clients = new RangeClients({ clock: runtime.clock, stores });
     this.stores = new StoreTable(options);
     this.leases = new LeaseTransfers({
       runtime,
@@ -112,7 +112,7 @@ export class Placement {
       stores: this.stores,
       settings: options.settings,
       loads: this.loads,
-      clients: this.#clients,
+      clients: this.clients,
       history: this.history,
     });
     this.#pauses = new MovePauses(runtime.random);
@@ -260,7 +260,7 @@ export class Placement {
     this.nodesChanged();
     this.#keepBusy();
     this.loads.sample();
-    this.#clients.sample();
+    this.clients.sample();
     this.#scan();
     this.#startWaiting();
     this.#balance();
@@ -470,7 +470,7 @@ export class Placement {
   /** A lease is served best by the node whose clients use the range, if they are all on one. */
   #followClients(): void {
     const { stores } = this.#options;
-    for (const [rangeId, client] of this.#clients.elsewhere()) {
+    for (const [rangeId, client] of this.clients.elsewhere()) {
       const replica = stores.replica(rangeId);
       const to = this.stores.find(client);
       if (replica?.descriptor === undefined || !replica.isLeaseholder) continue;

@@ -36,6 +36,12 @@ export class RangeClients {
     return this.#clients.get(rangeId)?.node;
   }
 
+  /** Until it has figures of its own, a new range has the clients of the one that it was part of. */
+  inherit(rangeId: RangeId, newRangeId: RangeId): void {
+    const client = this.#clients.get(rangeId);
+    if (client !== undefined) this.#clients.set(newRangeId, { ...client, busySamples: 0 });
+  }
+
   /** Ranges that the clients of another node alone keep busy now, with that node. */
   *elsewhere(): IterableIterator<readonly [RangeId, NodeId]> {
     for (const [rangeId, { node, seenAtMs, busySamples }] of this.#clients) {
@@ -53,10 +59,12 @@ export class RangeClients {
     for (const [rangeId, { seenAtMs }] of this.#clients) {
       if (nowMs - seenAtMs > keptMs) this.#clients.delete(rangeId);
     }
-    for (const { rangeId, raft, origins } of this.#stores.index.active()) {
+    for (const { rangeId, raft, origins, leaderNode } of this.#stores.index.active()) {
       const { count, main } = origins.take(this.#stores.nodeId);
       const perSecond = (count * 1_000) / (nowMs - lastMs);
-      if (raft.role === "leader" && perSecond < usedPerSecondMin) continue;
+      // A new range has no leader for a moment.
+      const mayLead = raft.role === "leader" || leaderNode === 0;
+      if (mayLead && perSecond < usedPerSecondMin) continue;
       const before = this.#clients.get(rangeId);
       this.#clients.delete(rangeId);
       if (raft.role !== "leader" || main === undefined) continue;
