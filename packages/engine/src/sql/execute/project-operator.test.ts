@@ -4,14 +4,18 @@ import type { Frame } from "./frame.ts";
 import { RowMaker, type Operator } from "./operator.ts";
 import { ProjectOperator } from "./row-operators.ts";
 
-/** How many rows are computed between two times that others may have their turn. */
-async function stretches(width: number, rowCount: number): Promise<readonly number[]> {
-  const rows = Array.from({ length: rowCount }, (_, at): Row => [at]);
-  const input: Operator = {
+function inputOf(rows: readonly Row[]): Operator {
+  return {
     async *run() {
       yield await Promise.resolve(rows);
     },
   };
+}
+
+/** How many rows are computed between two times that others may have their turn. */
+async function stretches(width: number, rowCount: number): Promise<readonly number[]> {
+  const rows = Array.from({ length: rowCount }, (_, at): Row => [at]);
+  const input = inputOf(rows);
   const seen: number[] = [];
   let computed = 0;
   const pace = (): void => {
@@ -31,7 +35,18 @@ async function stretches(width: number, rowCount: number): Promise<readonly numb
   return seen;
 }
 
-test("others may have their turn after the first row, and after few rows of very many columns", async () => {
-  expect(await stretches(1_600, 22)).toEqual([1, 2, 4, 4, 1, 2, 4, 4]);
-  expect(await stretches(8, 256)).toEqual([1, 2, 4, 8, 16, 32, 64, 64, 64, 1]);
+test("others may have their turn after two rows, and after few rows of very many columns", async () => {
+  expect(await stretches(1_600, 22)).toEqual([2, 2, 4, 3, 2, 2, 4, 3]);
+  expect(await stretches(8, 256)).toEqual([2, 2, 4, 8, 16, 32, 64, 64, 64]);
+});
+
+test("large values are handed on a few at a time", async () => {
+  const input = inputOf(Array.from({ length: 10 }, (): Row => []));
+  const large = { evaluate: () => "x".repeat(3_000_000), suspends: false, rowWork: 1 };
+  const frame = { run: { pacer: { pace: () => undefined } } } as unknown as Frame;
+  const counts: number[] = [];
+  for await (const batch of new ProjectOperator(input, new RowMaker([large])).run(frame)) {
+    counts.push(batch.length);
+  }
+  expect(counts).toEqual([3, 3, 3, 1]);
 });

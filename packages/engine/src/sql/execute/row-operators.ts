@@ -7,6 +7,7 @@ import { SqlRecord } from "#sql/types/datum.ts";
 import type { SetReturningFunction } from "#sql/types/function.ts";
 import type { Frame } from "./frame.ts";
 import { noteRowsRemoved } from "./measure.ts";
+import { rowBytes } from "./memory-account.ts";
 import { batchRowsMax, evaluateOne, filterBatch } from "./operator.ts";
 import type { Batch, Compiled, Operator, RowMaker, RunSingle } from "./operator.ts";
 import { rowOrder } from "./row-order.ts";
@@ -60,6 +61,8 @@ export class FilterOperator implements Operator {
 
 /** Values that are computed in one go: of a wide row many fewer rows than a batch has. */
 const valuesMax = 16_384;
+/** Of the rows of one batch, going by its first. A thousand rows of `repeat('x', 10000000)` would not fit into the heap. */
+const batchBytesMax = 8 * 1024 * 1024;
 
 export class ProjectOperator implements Operator {
   readonly #input: Operator;
@@ -76,11 +79,17 @@ export class ProjectOperator implements Operator {
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
-    const rowsMax = Math.ceil(valuesMax / this.#expressions.rowWork);
+    const expressions = this.#expressions;
+    const rowsMax = Math.ceil(valuesMax / expressions.rowWork);
     for await (const batch of this.#input.run(frame)) {
-      for (let from = 0; from < batch.length; from += rowsMax) {
-        const part = batch.length <= rowsMax ? batch : batch.slice(from, from + rowsMax);
-        yield await this.#expressions.makeBatch(part, frame);
+      for (let from = 0; from < batch.length;) {
+        const making = expressions.make(batch[from++] ?? [], frame);
+        const first = making instanceof Promise ? await making : making;
+        const count =
+          from === batch.length ? 1 : Math.min(rowsMax, batchBytesMax / rowBytes(first));
+        const others = batch.slice(from, from + Math.ceil(count) - 1);
+        from += others.length;
+        yield [first].concat(await expressions.makeBatch(others, frame));
         const pause = frame.run.pacer.pace();
         if (pause !== undefined) await pause;
       }
