@@ -46,6 +46,8 @@ export interface Choice {
   readonly id: number;
   /** The registers of the rounds that it stands in, the innermost first. */
   readonly rounds: readonly number[];
+  /** `next` is one more round of a repetition. */
+  readonly isGreedy: boolean;
   next: Step;
   other: Step;
 }
@@ -187,7 +189,7 @@ class ProgramBuilder {
     const mayBeEmpty = isGroup || element.type === "Backreference";
     const register = mayBeEmpty ? this.#registerCount++ : 0;
     const optionalRound = (rest: Step | undefined): Step => {
-      const choice = this.#choice(next, next);
+      const choice = this.#choice(next, next, greedy);
       const after = rest ?? choice;
       const checked = (): Step => round({ kind: "advanced", register, next: after });
       choice[greedy ? "next" : "other"] = mayBeEmpty
@@ -202,10 +204,10 @@ class ProgramBuilder {
     return first;
   }
 
-  #choice(next: Step, other: Step): Choice {
+  #choice(next: Step, other: Step, isGreedy = false): Choice {
     const [id, rounds] = [this.#choiceCount, this.#rounds];
     this.#choiceCount += 1 + rounds.length;
-    return { kind: "choice", id, rounds, next, other };
+    return { kind: "choice", id, rounds, isGreedy, next, other };
   }
 
   #within(rounds: readonly number[], build: () => Step): Step {

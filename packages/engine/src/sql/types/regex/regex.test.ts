@@ -109,7 +109,7 @@ function nativeFinder(source: string, flags: string, text: string): MatchFinder 
 test.each([false, true])("a search finds what JavaScript does; repeated groups: %s", (repeats) => {
   fc.assert(
     fc.property(patterns(repeats), fc.constantFrom("gu", "giu"), texts, (source, flags, text) => {
-      const found = matchesOf(text, new Regex(new RegExp(source, flags)).searcherIn(text));
+      const found = matchesOf(text, new Regex(new RegExp(source, flags)).searcherIn(text, "first"));
       expect(found).toEqual(matchesOf(text, nativeFinder(source, flags, text)));
     }),
     { numRuns: 600 },

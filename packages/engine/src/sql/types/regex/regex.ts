@@ -1,5 +1,6 @@
 import { RegExpParser, type AST } from "@eslint-community/regexpp";
 import { safeLengthMax } from "./backtracking.ts";
+import { preferenceOf, type Preference } from "./preference.ts";
 import { compileProgram, type Program } from "./program.ts";
 import { Search } from "./search.ts";
 
@@ -18,12 +19,14 @@ const nativeSourceMax = 30_000;
 /**
  * A pattern that no text can keep busy. JavaScript's engine tries every way in which a pattern could match, and cannot be
  * interrupted: `(a+)+$` takes hours for 50 characters. So it gets only the texts for which there are few such ways. The
- * others go to `Search`, which is slower for each character but tries nothing twice.
+ * others go to `Search`, which is slower for each character but tries nothing twice. It also looks for the longest match
+ * where that need not be the first.
  */
 export class Regex {
   readonly #native: RegExp;
   readonly #tree: AST.Pattern;
   readonly #nativeLengthMax: number;
+  readonly #preference: Preference;
   #program: Program | undefined;
 
   /** `native` has the flags g and u. */
@@ -31,17 +34,20 @@ export class Regex {
     const { source } = native;
     this.#native = native;
     this.#tree = new RegExpParser().parsePattern(source, 0, source.length, { unicode: true });
+    this.#preference = preferenceOf(this.#tree);
     this.#nativeLengthMax = source.length > nativeSourceMax ? -1 : safeLengthMax(this.#tree);
   }
 
   test(text: string): boolean {
-    if (text.length > this.#nativeLengthMax) return this.#search(text).find(0) !== undefined;
+    if (text.length > this.#nativeLengthMax)
+      return this.#search(text).find(0, "first") !== undefined;
     this.#native.lastIndex = 0;
     return this.#native.test(text);
   }
 
   finderIn(text: string): MatchFinder {
-    if (text.length > this.#nativeLengthMax) return this.searcherIn(text);
+    const isNative = this.#preference === "first" && text.length <= this.#nativeLengthMax;
+    if (!isNative) return this.searcherIn(text, this.#preference);
     return (from) => {
       this.#native.lastIndex = from;
       return this.#native.exec(text);
@@ -49,10 +55,10 @@ export class Regex {
   }
 
   /** The same by `Search`, however short the text is. */
-  searcherIn(text: string): MatchFinder {
+  searcherIn(text: string, preference: Preference): MatchFinder {
     const search = this.#search(text);
     return (from) => {
-      const groups = search.find(from);
+      const groups = search.find(from, preference);
       const [whole] = groups ?? [];
       if (groups === undefined || whole === undefined) return null;
       const texts = groups.map((bounds) => bounds && text.slice(...bounds));
@@ -62,7 +68,7 @@ export class Regex {
 
   /** Where a group of a match begins and ends. JavaScript's engine would make every match pay for telling that. */
   boundsOf(text: string, match: Match, group: number): readonly [number, number] | undefined {
-    return this.#search(text).find(match.index)?.[group];
+    return this.#search(text).find(match.index, this.#preference)?.[group];
   }
 
   #search(text: string): Search {

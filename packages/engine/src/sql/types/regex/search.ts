@@ -1,4 +1,5 @@
 // oxlint-disable typescript/no-non-null-assertion -- every index is in bounds, and the loop sees each character of a text
+import type { Preference } from "./preference.ts";
 import { tooComplex, type Choice, type Program, type Step } from "./program.ts";
 
 /** Where each group begins and ends, the whole match first; undefined for one that took no part. */
@@ -15,7 +16,7 @@ const triedBitsMax = 2 ** 29;
 const unset = -1;
 
 /**
- * Finds the matches of a program in one text by backtracking, in JavaScript's order. What follows a choice at a place does not
+ * Finds the matches of a program in one text by backtracking. What follows a choice at a place does not
  * depend on the way there, so it is tried once: the time is at most the text's length times the program's. That does not
  * hold for backreferences, nor for lookarounds that succeed. These end with 2201B when they take too many steps.
  */
@@ -28,6 +29,10 @@ export class Search {
   /** What to go back to, in pairs: a step and its place, or a register and what it held. */
   readonly #trail: (Step | number)[] = [];
   #stepsLeft: number;
+  /** Repetitions take as little as they can, whatever the pattern says. */
+  #isModest = false;
+  /** No match that ends behind this place is wanted. */
+  #endMax = Infinity;
 
   constructor(program: Program, text: string) {
     this.#program = program;
@@ -40,34 +45,75 @@ export class Search {
       stepsMin + (stepsEach + stepsEachElement * program.elementCount) * text.length;
   }
 
-  /** The first match from a place on. The place is not before the end of the match that was found last. */
-  find(from: number): GroupBounds | undefined {
-    const { first, groupCount, choiceCount } = this.#program;
-    const [text, registers] = [this.#text, this.#registers];
+  /** The match that begins first from a place on. The place is not before the end of the match that was found last. */
+  find(from: number, preference: Preference): GroupBounds | undefined {
+    const { first } = this.#program;
+    const text = this.#text;
     const last = first.kind === "start" ? 0 : text.length;
+    // That finds a short match soon, and only those that are no longer have to be tried.
+    this.#isModest = preference === "shortest";
     for (let at = from; at <= last; at += (text.codePointAt(at) ?? 0) > 0xffff ? 2 : 1) {
-      if (!this.#run(first, at, undefined)) continue;
-      registers[0] = at;
-      const groups = Array.from({ length: groupCount }, (_, group) => this.#boundsOf(group));
-      // The choices that led to this match have not failed, and the next one may begin where it ends.
-      for (let id = 0; id < choiceCount; id++) this.#untry(registers[1]! * choiceCount + id);
-      this.#stepsLeft -= choiceCount;
-      this.#trail.length = 0;
-      registers.fill(unset);
-      return groups;
+      if (this.#run(first, at, 0)) return this.#bestFrom(at, preference);
     }
     return undefined;
   }
 
-  /** Whether the steps lead to a match. If not, the registers are as before. `marks` gets the bits that are set. */
-  #run(first: Step, from: number, marks: number[] | undefined): boolean {
+  /** A match has just been found. Of those that are equally long, the first one gives its groups. */
+  #bestFrom(start: number, preference: Preference): GroupBounds {
+    const { first, groupCount } = this.#program;
+    const registers = this.#registers;
+    const firstEnd = registers[1]!;
+    if (preference === "shortest") {
+      this.#forget(start, firstEnd);
+      [this.#isModest, this.#endMax] = [false, firstEnd];
+      this.#run(first, start, 0);
+    }
+    let best: GroupBounds = [];
+    let end = unset;
+    do {
+      if (end !== unset && preference === "longest" && registers[1]! <= end) continue;
+      registers[0] = start;
+      end = registers[1]!;
+      best = Array.from({ length: groupCount }, (_, group) => this.#boundsOf(group));
+      if (preference === "shortest") this.#endMax = end - 1;
+      else if (preference === "first" || end === this.#text.length) break;
+    } while (this.#run(first, unset, 0));
+    this.#endMax = Infinity;
+    this.#forget(end, Math.max(end, firstEnd));
+    return best;
+  }
+
+  /** Begins anew. The choices from one place to another may have led to a match, so they count as untried. */
+  #forget(from: number, to: number): void {
+    const { choiceCount } = this.#program;
+    for (let bit = from * choiceCount; bit < (to + 1) * choiceCount; bit++) this.#untry(bit);
+    this.#stepsLeft -= choiceCount;
+    this.#trail.length = 0;
+    this.#registers.fill(unset);
+  }
+
+  /**
+   * Whether the steps lead to a match; from `unset`, whether another way does than the last. If not, it has gone back until the
+   * trail is `floor` long. In a lookaround, `marks` gets the bits that are set.
+   */
+  #run(first: Step, from: number, floor: number, marks?: number[]): boolean {
     const text = this.#text;
     const registers = this.#registers;
     const trail = this.#trail;
-    const floor = trail.length;
+    const endMax = marks === undefined ? this.#endMax : Infinity;
     let step = first;
     let at = from;
     for (;;) {
+      while (at === unset || at > endMax) {
+        if (trail.length === floor) return false;
+        const place = trail.pop() as number;
+        const back = trail.pop()!;
+        if (typeof back === "number") registers[back] = place;
+        else {
+          step = back;
+          at = place;
+        }
+      }
       if (--this.#stepsLeft < 0) throw tooComplex();
       switch (step.kind) {
         case "match":
@@ -80,9 +126,12 @@ export class Search {
           break;
         }
         case "choice":
-          if (this.#isUntried(step, at, marks)) {
-            trail.push(step.other, at);
-          } else at = unset;
+          if (!this.#isUntried(step, at, marks)) at = unset;
+          else if (step.isGreedy && this.#isModest) {
+            trail.push(step.next, at);
+            step = step.other;
+            continue;
+          } else trail.push(step.other, at);
           break;
         case "save":
         case "forget":
@@ -104,16 +153,6 @@ export class Search {
           break;
       }
       step = step.next;
-      while (at === unset) {
-        if (trail.length === floor) return false;
-        const place = trail.pop() as number;
-        const back = trail.pop()!;
-        if (typeof back === "number") registers[back] = place;
-        else {
-          step = back;
-          at = place;
-        }
-      }
     }
   }
 
@@ -122,7 +161,7 @@ export class Search {
     const trail = this.#trail;
     const marks: number[] = [];
     let kept = trail.length;
-    if (!this.#run(body, at, marks)) return false;
+    if (!this.#run(body, at, kept, marks)) return false;
     for (const bit of marks) this.#untry(bit);
     for (let entry = kept; entry < trail.length; entry += 2) {
       if (typeof trail[entry] !== "number") continue;

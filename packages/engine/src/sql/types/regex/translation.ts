@@ -1,10 +1,6 @@
 import { SqlError } from "#base/errors.ts";
 
-/*
- * PostgreSQL's advanced regular expressions, translated to JavaScript's. Known difference: where
- * several matches start at one place, PostgreSQL takes the longest and JavaScript the first
- * alternative.
- */
+/* PostgreSQL's advanced regular expressions, translated to JavaScript's syntax. */
 
 export interface RegexOptions {
   readonly ignoreCase: boolean;
