@@ -2,6 +2,7 @@ import { ByteReader } from "#base/byte-reader.ts";
 import type { BlockColumn } from "#kv/api.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { finiteNumeric } from "#sql/types/numeric.ts";
+import { ShortTexts, shortTextBytesMax } from "./short-texts.ts";
 
 /**
  * What stands for a datum among numbers: it itself; a bigint near zero, or a boolean as 0 or 1.
@@ -18,7 +19,7 @@ export interface NumberColumn extends BlockColumn {
   readonly nulls: Uint8Array | undefined;
 }
 
-/** Texts: equal ones of a block are there once. */
+/** Texts: equal ones of a block are there once, unless only some of them are stored in their rows. */
 export interface TextColumn extends BlockColumn {
   readonly kind: "texts";
   readonly texts: readonly (string | null)[];
@@ -198,27 +199,22 @@ function packed(values: Float64Array, count: number): Int32Array | Float64Array 
 }
 
 export class TextBuilder implements ColumnBuilder {
-  readonly #texts: (string | null)[] = [];
+  readonly #short = new ShortTexts();
+  readonly #others: (string | null)[] = [];
   readonly #placeOf = new Map<string | null, number>();
-  #places = new Uint32Array(rowsExpected);
-  #characters = 0;
+  /** The number of a short text, or the complement of a place among the others. */
+  #places = new Int32Array(rowsExpected);
   count = 0;
 
   datum(datum: Datum): void {
     const text = datum as string | null;
     let place = this.#placeOf.get(text);
     if (place === undefined) {
-      place = this.#texts.length;
-      this.#texts.push(text);
+      place = this.#others.length;
+      this.#others.push(text);
       this.#placeOf.set(text, place);
-      this.#characters += text?.length ?? 0;
     }
-    if (this.count === this.#places.length) {
-      const places = new Uint32Array(2 * this.count);
-      places.set(this.#places);
-      this.#places = places;
-    }
-    this.#places[this.count++] = place;
+    this.#add(~place);
   }
 
   integer(): void {
@@ -230,17 +226,34 @@ export class TextBuilder implements ColumnBuilder {
   }
 
   bytes(bytes: Uint8Array, start: number, end: number): void {
+    if (end - start <= shortTextBytesMax) {
+      this.#add(this.#short.numberOf(bytes, start, end));
+      return;
+    }
     const buffer = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset);
     this.datum(buffer.toString("utf8", start, end));
   }
 
   finish(): Column {
-    const texts = this.#texts;
-    const places =
-      texts.length <= 2 ** 16
-        ? Uint16Array.from(this.#places.subarray(0, this.count))
-        : this.#places.slice(0, this.count);
-    const bytes = 200 + places.byteLength + 32 * texts.length + this.#characters;
+    const { count } = this;
+    const short: (string | null)[] = this.#short.texts();
+    const texts = short.concat(this.#others);
+    const places = texts.length <= 2 ** 16 ? new Uint16Array(count) : new Uint32Array(count);
+    for (let row = 0; row < count; row++) {
+      const place = this.#places[row] ?? 0;
+      places[row] = place < 0 ? short.length + ~place : place;
+    }
+    let bytes = 200 + places.byteLength;
+    for (const text of texts) bytes += 32 + (text?.length ?? 0);
     return { kind: "texts", texts, places, bytes };
+  }
+
+  #add(place: number): void {
+    if (this.count === this.#places.length) {
+      const places = new Int32Array(2 * this.count);
+      places.set(this.#places);
+      this.#places = places;
+    }
+    this.#places[this.count++] = place;
   }
 }
