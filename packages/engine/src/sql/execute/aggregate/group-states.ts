@@ -10,6 +10,14 @@ import { inSteps } from "#sql/execute/pacer.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { DecimalSums } from "./decimal-sums.ts";
 
+/** The first `count` of `rows` are places in the other two. */
+export interface NumberRows {
+  readonly rows: Uint32Array;
+  readonly count: number;
+  readonly groupOf: Uint32Array;
+  readonly values: Int32Array | Float64Array;
+}
+
 /**
  * The running state of one aggregate in all groups, which are numbered from 0. The common aggregates keep theirs in lists
  * of numbers: with millions of groups, objects for each would give the garbage collector more work than the query has.
@@ -20,9 +28,12 @@ export interface GroupStates {
   addGroup(): void;
   /** As `Accumulator.add`. */
   add(group: number, args: Row, context: EvalContext): void;
-  /** Takes the only argument as a number, where that is exact and not null, in place of `add`. */
-  addNumber?(group: number, value: number): void;
-  /** The same for a numeric, as its coefficient and scale. */
+  /**
+   * Takes the only argument of many rows as a number, where that is exact and not null, in place of `add`. Each class has a
+   * loop of its own, so that the call in it is always the same and is inlined.
+   */
+  addNumbers?(rows: NumberRows): void;
+  /** The same for the numeric of one row, as its coefficient and scale. */
   addDecimal?(group: number, coefficient: number, scale: number): void;
   result(group: number, run: StatementRun): Datum | Promise<Datum>;
 }
@@ -83,11 +94,15 @@ class Counts implements GroupStates {
   }
 
   add(group: number): void {
-    this.addNumber(group);
+    this.#addNumber(group);
   }
 
-  addNumber(group: number): void {
+  #addNumber(group: number): void {
     this.#counts[group] = (this.#counts[group] ?? 0) + 1;
+  }
+
+  addNumbers({ rows, count, groupOf }: NumberRows): void {
+    for (let at = 0; at < count; at++) this.#addNumber(groupOf[rows[at] ?? 0] ?? 0);
   }
 
   result(group: number): Datum {
@@ -120,15 +135,22 @@ class IntegerSums implements GroupStates {
     const number = Number(value);
     const isLarge = typeof value === "bigint" && Math.abs(number) >= exactMax;
     if (isLarge) this.#addLarge(group, value);
-    this.addNumber(group, isLarge ? 0 : number);
+    this.#addNumber(group, isLarge ? 0 : number);
   }
 
-  addNumber(group: number, value: number): void {
+  #addNumber(group: number, value: number): void {
     this.#counts[group] = (this.#counts[group] ?? 0) + 1;
     const sum = (this.#small[group] ?? 0) + value;
     const isExact = sum <= exactMax && sum >= -exactMax;
     if (!isExact) this.#addLarge(group, BigInt(sum));
     this.#small[group] = isExact ? sum : 0;
+  }
+
+  addNumbers({ rows, count, groupOf, values }: NumberRows): void {
+    for (let at = 0; at < count; at++) {
+      const row = rows[at] ?? 0;
+      this.#addNumber(groupOf[row] ?? 0, values[row] ?? 0);
+    }
   }
 
   result(group: number): Datum {
@@ -161,12 +183,19 @@ class FloatSums implements GroupStates {
   }
 
   add(group: number, args: Row): void {
-    this.addNumber(group, Number(args[0]));
+    this.#addNumber(group, Number(args[0]));
   }
 
-  addNumber(group: number, value: number): void {
+  #addNumber(group: number, value: number): void {
     this.#counts[group] = (this.#counts[group] ?? 0) + 1;
     this.#sums[group] = addFloats(this.#sums[group] ?? 0, value);
+  }
+
+  addNumbers({ rows, count, groupOf, values }: NumberRows): void {
+    for (let at = 0; at < count; at++) {
+      const row = rows[at] ?? 0;
+      this.#addNumber(groupOf[row] ?? 0, values[row] ?? 0);
+    }
   }
 
   result(group: number): Datum {

@@ -48,6 +48,8 @@ export function compileColumnAggregate(
   };
 }
 
+const noValues = new Float64Array(0);
+
 /** The state of one aggregate in all groups of a run. */
 export class AggregateColumn {
   readonly #aggregate: ColumnAggregate;
@@ -76,8 +78,9 @@ export class AggregateColumn {
       selection.takeFrom(all);
       filter(block, selection, frame);
     }
-    if (call.args.length === 0 && this.states.addNumber !== undefined) {
-      this.#count(selection, groupOf);
+    if (call.args.length === 0 && this.states.addNumbers !== undefined) {
+      const { rows, count } = selection;
+      this.states.addNumbers({ rows, count, groupOf, values: noValues });
       return 0;
     }
     const column = slot === undefined ? undefined : block.columns[slot];
@@ -86,7 +89,7 @@ export class AggregateColumn {
       return 0;
     }
     if (column?.kind === "numbers" && call.fn.strict) {
-      if (this.states.addNumber !== undefined) {
+      if (this.states.addNumbers !== undefined) {
         this.#addNumbers(column, selection, groupOf);
         return 0;
       }
@@ -99,20 +102,19 @@ export class AggregateColumn {
     return this.#addRows(block, selection, groupOf, frame);
   }
 
-  #count({ rows, count }: Selection, groupOf: Uint32Array): void {
-    const { states } = this;
-    for (let at = 0; at < count; at++) states.addNumber?.(groupOf[rows[at] ?? 0] ?? 0, 0);
-  }
-
-  #addNumbers(column: NumberColumn, selection: Selection, groupOf: Uint32Array): void {
-    const { values, nulls } = column;
-    const { rows, count } = selection;
-    const { states } = this;
-    for (let at = 0; at < count; at++) {
-      const row = rows[at] ?? 0;
-      if (nulls !== undefined && nulls[row] === 1) continue;
-      states.addNumber?.(groupOf[row] ?? 0, values[row] ?? 0);
+  #addNumbers({ values, nulls }: NumberColumn, selection: Selection, groupOf: Uint32Array): void {
+    let { rows, count } = selection;
+    if (nulls !== undefined) {
+      const own = this.#own;
+      if (selection !== own) own.takeFrom(selection);
+      ({ rows } = own);
+      count = 0;
+      for (let at = 0; at < own.count; at++) {
+        const row = rows[at] ?? 0;
+        if (nulls[row] !== 1) rows[count++] = row;
+      }
     }
+    this.states.addNumbers?.({ rows, count, groupOf, values });
   }
 
   #addDecimals(column: DecimalColumn, { rows, count }: Selection, groupOf: Uint32Array): void {
