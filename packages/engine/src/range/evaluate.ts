@@ -41,15 +41,16 @@ export function evaluateGet(
   const values: (Uint8Array | undefined)[] = [];
   const seesAll = !isBefore(timestamp, request.uncertaintyLimit);
   const bytesMax = request.mayShorten === true ? answerBytesMax : Infinity;
+  const reads = store.forKeys(request.keys);
   let bytes = 0;
   for (const [at, key] of request.keys.entries()) {
     if (bytes >= bytesMax) break;
     let value: Uint8Array | undefined;
     const intent = committed?.get(at);
     if (intent !== undefined) ({ value } = intent);
-    else if (seesAll) value = store.get(key, timestamp);
+    else if (seesAll) value = reads.get(key, timestamp);
     else {
-      const read = store.read(key, timestamp, request.uncertaintyLimit);
+      const read = reads.read(key, timestamp, request.uncertaintyLimit);
       if (read.uncertain !== undefined) return { kind: "uncertain", timestamp: read.uncertain };
       ({ value } = read);
     }

@@ -101,6 +101,12 @@ export class ReadsAmongIntents {
     return { kind: "rows", rows, rest, timestamp, isCertain };
   }
 
+  /** Says of intents whether they count as versions for this reader. */
+  versionsFor(request: SnapshotRead, timestamp: Timestamp): (laid: Laid) => boolean {
+    const sight = this.#sightAt(request, timestamp);
+    return (laid) => sight(laid) === "version";
+  }
+
   /** The span up to the last of a few intents, or all of it when it has no more. */
   #slice(request: ScanRequest, { timestamp, sight, passedOver, size }: Slice): RangeResponse {
     const { span, reverse, rowsMax } = request;
@@ -135,7 +141,7 @@ export class ReadsAmongIntents {
   ): Sight {
     const limit = laterTimestamp(timestamp, request.uncertaintyLimit);
     const { ignoring = [], later = [] } = request;
-    const look = ({ timestamp: laidAt, transaction: { id } }: Intent): Seen => {
+    const look = ({ timestamp: laidAt, transaction: { id } }: Laid): Seen => {
       if (isAmong(later, id)) return "never";
       const outcome = this.#outcomes.outcomeOf(id);
       if (outcome === undefined) {
@@ -148,7 +154,7 @@ export class ReadsAmongIntents {
       if (compareTimestamps(outcome.timestamp, timestamp) <= 0) return "version";
       return isAmong(ignoring, id) ? "never" : outcome.timestamp;
     };
-    let last: Intent | undefined;
+    let last: Laid | undefined;
     let lastSeen: Seen = "no";
     return (intent) => {
       // Neighbours mostly have all of this in common.
@@ -167,7 +173,9 @@ export class ReadsAmongIntents {
  * a version that may be older than the reader, or that it has to ask.
  */
 type Seen = "version" | "no" | "never" | "undecided" | Timestamp;
-type Sight = (intent: Intent) => Seen;
+type Sight = (intent: Laid) => Seen;
+/** An intent, or a run of them. */
+type Laid = Pick<Intent, "timestamp" | "transaction">;
 
 interface Slice {
   readonly timestamp: Timestamp;

@@ -1,9 +1,10 @@
 import { compareBytes } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { RowExtractor } from "#storage/block-columns.ts";
-import type { BlockResult } from "#storage/block-scan.ts";
+import type { BlockRequest, BlockResult } from "#storage/block-scan.ts";
 import { isAmong, type TransactionId } from "#storage/intent.ts";
 import type { Store } from "#storage/store.ts";
+import type { WriteRun } from "#storage/write-run.ts";
 import type { RangeResponse, ScanRequest } from "./range-requests.ts";
 import type { ReadsAmongIntents } from "./reads-among-intents.ts";
 
@@ -31,6 +32,8 @@ export class ServingBlocks {
     const wanted = { span, timestamp, uncertaintyLimit: limit, extractor, isCut: false };
     const kept = store.blocks.find(wanted);
     if (kept !== undefined) return answer(request, timestamp, kept);
+    const ofRuns = store.intentCount === 0 ? undefined : this.#scanRuns(request, wanted);
+    if (ofRuns !== undefined) return answer(request, timestamp, ofRuns);
     const [intent] = store.intentCount === 0 ? [] : store.intentsIn(span, 1);
     if (intent === undefined) return answer(request, timestamp, store.blocks.scan(wanted));
     // A block without intents ends where the first one is.
@@ -44,8 +47,49 @@ export class ServingBlocks {
 
   /**
    * After a large load its rows are intents for minutes. Those of transactions that have committed by the timestamp
-   * are as good as versions, so a block with them is kept like any other.
+   * are as good as versions, so a block with them is kept like any other. This makes it straight from their runs.
+   * Undefined unless the first intents of the span are such runs.
    */
+  #scanRuns(request: ScanRequest, wanted: BlockRequest): BlockResult | undefined {
+    const store = this.#store;
+    const { span, timestamp, extractor } = wanted;
+    const isVersion = this.#amongIntents.versionsFor(request, timestamp);
+    const runs: WriteRun[] = [];
+    const intentsOf: TransactionId[] = [];
+    let { end } = span;
+    let count = 0;
+    for (const run of store.intentRunsIn(span)) {
+      const { writes, transaction } = run;
+      if (!isVersion(run)) {
+        end = writes.keyAt(0);
+        break;
+      }
+      // Behind a long row of versions the block would not get to the runs.
+      const isFar = runs.length === 0 && store.hasVersionsIn({ ...span, end: writes.keyAt(0) });
+      if (isFar) return undefined;
+      runs.push(writes);
+      if (!isAmong(intentsOf, transaction.id)) intentsOf.push(Buffer.from(transaction.id));
+      count += writes.count;
+      if (count < store.blocks.rowsMax) continue;
+      ({ end } = writes.span);
+      break;
+    }
+    const part = { start: span.start, end };
+    if (runs.length === 0 || store.singleIntentsIn(part, 1).length > 0) return undefined;
+    const found = store.blocks.scan({ ...wanted, span: part, isCut: true }, runs);
+    if (found.uncertain !== undefined) return found;
+    const endKey = found.rest?.start ?? end;
+    if (endKey === undefined) return found;
+    const { rowCount, columns } = found.block;
+    if (intentsOf.length <= transactionsMax) {
+      const block = { start: span.start, endKey, intentsOf, rowCount, timestamp };
+      store.blocks.keep(block, extractor.names, columns);
+    }
+    const isWhole = span.end !== undefined && compareBytes(endKey, span.end) >= 0;
+    return { ...found, rest: isWhole ? undefined : { start: endKey, end: span.end } };
+  }
+
+  /** The same for intents of any kind, row by row. */
   #scanMixed(request: ScanRequest, extractor: RowExtractor, timestamp: Timestamp): RangeResponse {
     const { span } = request;
     // With other bounds than before, this block and all behind it would take the places of those that are kept.

@@ -1,25 +1,19 @@
 import { assert } from "#base/assert.ts";
 import { keyAfter, keyString } from "#base/bytes.ts";
-import type { Timestamp } from "#base/hlc.ts";
+import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
-import type { BlockBuilder, BlockColumn, RowBlock, RowExtractor } from "./block-columns.ts";
+import { BlockCollector, type BulkCollector } from "./block-collector.ts";
+import type { BlockColumn, RowBlock, RowExtractor } from "./block-columns.ts";
 import type { Changes } from "./changes.ts";
 import { isAbove, type TimestampHalves } from "./deleted-runs.ts";
 import type { Intents } from "./intents.ts";
 import { hasKeysIn, type KeptBlock, type KeptBlocks } from "./kept-blocks.ts";
-import { scanKeysMax, type Collector } from "./row-collector.ts";
+import type { OverlayLayer } from "./overlay.ts";
+import { keyOf } from "./pack-directory.ts";
+import { RunsOver } from "./runs-over.ts";
 import type { ScanResult, ScanSnapshot, StoreReader } from "./store-reader.ts";
-import {
-  isNewestIntact,
-  isNewestTombstone,
-  newestHeaderBytes,
-  newestValueEnd,
-  timestampHigh,
-  timestampLow,
-} from "./version-codec.ts";
-
-/** The row that passes it is the last one of its block. */
-const blockBytesMax = 1024 * 1024;
+import { timestampHigh, timestampLow } from "./version-codec.ts";
+import { nameAfter, type WriteRun } from "./write-run.ts";
 
 export interface BlockRequest extends Omit<ScanSnapshot, "reverse"> {
   readonly extractor: RowExtractor;
@@ -53,6 +47,11 @@ export class BlockScans {
     return this.#kept.bytes;
   }
 
+  /** Rows of a new block. */
+  get rowsMax(): number {
+    return this.#kept.rowsMax;
+  }
+
   /** The block at the start of the span, if it is kept and readers at the timestamp see no other rows there. */
   find(request: BlockRequest): BlockResult | undefined {
     const { span, timestamp, extractor } = request;
@@ -72,28 +71,62 @@ export class BlockScans {
   }
 
   /**
-   * Makes a block of the first rows of the span. It is kept if they are as the backend has them. Intents are left out:
-   * there are none.
+   * Makes a block of the first rows of the span. It is kept if they are as the backend has them. `intents` count as the
+   * newest versions of their keys: they lie in the span, in key order, and it has no others.
    */
-  scan(request: BlockRequest): BlockResult {
+  scan(request: BlockRequest, intents: readonly WriteRun[] = []): BlockResult {
     const { span, extractor, isCut } = request;
     const { names } = extractor;
     const next = this.nextStart(span);
-    const limit = next ?? span.end;
-    const collector = new BlockCollector(extractor.begin([...names.keys()]), this.#kept.rowsMax);
-    this.#reader.collect({ ...request, span: { start: span.start, end: limit } }, collector);
+    const collector = new BlockCollector(extractor, [...names.keys()], this.#kept.rowsMax);
+    const early = this.#collect(request, next ?? span.end, intents, collector);
     const { uncertain, lastKey, rowCount } = collector;
-    const columns = collector.builder.finish();
+    const columns = collector.finish();
     if (uncertain !== undefined) return { block: { rowCount: 0, columns }, rest: span, uncertain };
-    const endKey = lastKey === undefined ? limit : keyAfter(lastKey);
+    const stop = lastKey === undefined ? (early ?? next) : keyAfter(lastKey);
+    const endKey = stop ?? span.end;
     if (collector.isAsStored && endKey !== undefined && !(isCut && lastKey === undefined)) {
       const newest = { high: collector.newestHigh, low: collector.newestLow };
       this.#keep({ start: span.start, endKey, newest, intentsOf: [], rowCount }, names, columns);
     }
-    const isWhole = lastKey === undefined && next === undefined;
-    const rest: Span | undefined =
-      isWhole || endKey === undefined ? undefined : { start: endKey, end: span.end };
+    const rest = stop === undefined ? undefined : { start: stop, end: span.end };
     return { block: { rowCount, columns }, rest, uncertain };
+  }
+
+  /**
+   * Reads up to `limit`, or up to the key that it returns. As long as the newest layers have only runs there, these are
+   * laid over the rest like the intents, which takes a tenth of the time.
+   */
+  #collect(
+    { span, timestamp, uncertaintyLimit }: BlockRequest,
+    limit: Uint8Array | undefined,
+    intents: readonly WriteRun[],
+    block: BlockCollector,
+  ): Uint8Array | undefined {
+    const { layers } = this.#reader;
+    const start = keyString(span.start);
+    const bound = limit === undefined ? undefined : keyString(limit);
+    let end = bound;
+    const levels = [intents];
+    for (const layer of layers) {
+      const found = runsOf(layer, { start, end }, timestamp, this.#kept.rowsMax);
+      if (found === undefined) break;
+      levels.push(found.runs);
+      ({ end } = found);
+    }
+    const overs: RunsOver[] = [];
+    let collector: BulkCollector = block;
+    for (const runs of levels) {
+      if (runs.length === 0) continue;
+      const over: RunsOver = new RunsOver(collector, runsBefore(runs, end));
+      overs.unshift(over);
+      collector = over;
+    }
+    const early = end === undefined || end === bound ? undefined : keyOf(end);
+    const part = { span: { start: span.start, end: early ?? limit }, timestamp, uncertaintyLimit };
+    this.#reader.collect(part, collector, layers.slice(levels.length - 1));
+    for (const over of overs) over.finish();
+    return early;
   }
 
   /** Where the next kept block begins behind the start of the span; undefined: there is none in it. */
@@ -140,14 +173,14 @@ export class BlockScans {
     }
     const made = new Map<string, BlockColumn>();
     if (missing.length > 0) {
-      const collector = new BlockCollector(extractor.begin(missing), Infinity);
+      const collector = new BlockCollector(extractor, missing, Infinity);
       const stretch = { start: span.start, end: known.endKey };
       this.#reader.collect({ span: stretch, timestamp }, collector);
       assert(
         collector.isAsStored && collector.rowCount === known.rowCount,
         "a block has changed although nobody wrote there",
       );
-      const columns = collector.builder.finish();
+      const columns = collector.finish();
       for (const [place, at] of missing.entries()) {
         made.set(names[at] ?? "", columnAt(columns, place));
       }
@@ -161,6 +194,38 @@ export class BlockScans {
   }
 }
 
+/**
+ * The runs that a layer has from `start` on, as far as one block can get, and where they stop being all that it has.
+ * Undefined if it has single versions there, or some that the reader may not see.
+ */
+function runsOf(
+  layer: OverlayLayer,
+  { start, end: bound }: { readonly start: string; readonly end: string | undefined },
+  timestamp: Timestamp,
+  rowsMax: number,
+): { readonly runs: readonly WriteRun[]; readonly end: string | undefined } | undefined {
+  const runs: WriteRun[] = [];
+  let room = rowsMax;
+  let end = bound;
+  for (const { batch, writes: all } of layer.runsWithin(start, bound)) {
+    if (isBefore(timestamp, batch.timestamp)) return undefined;
+    const writes = all.slice(0, Math.min(room, all.count)) ?? all;
+    runs.push(writes);
+    room -= writes.count;
+    if (room > 0) continue;
+    end = nameAfter(writes.last);
+    break;
+  }
+  const singles = layer.singles(start);
+  return singles.next() && (end === undefined || singles.key < end) ? undefined : { runs, end };
+}
+
+/** What the runs have before the key. */
+function runsBefore(runs: readonly WriteRun[], end: string | undefined): readonly WriteRun[] {
+  if (end === undefined) return runs;
+  return runs.flatMap((run) => (run.last < end ? run : (run.slice(0, run.from(end)) ?? [])));
+}
+
 function halvesOf(timestamp: Timestamp): TimestampHalves {
   return { high: timestampHigh(timestamp), low: timestampLow(timestamp) };
 }
@@ -169,69 +234,4 @@ function columnAt(columns: readonly BlockColumn[], at: number): BlockColumn {
   const column = columns[at];
   assert(column !== undefined, "an extractor makes all columns that it began");
   return column;
-}
-
-/** Gives the rows of a scan to a builder, up to the limits of a block. */
-class BlockCollector implements Collector {
-  readonly builder: BlockBuilder;
-  readonly #rowsMax: number;
-  readonly #keysMax: number;
-  #bytes = 0;
-  #keysSeen = 0;
-  rowCount = 0;
-  /** Only newest versions that are in the backend were met. */
-  isAsStored = true;
-  newestHigh = 0;
-  newestLow = 0;
-  /** Set when the limit was reached. */
-  lastKey: Uint8Array | undefined;
-  uncertain: ScanResult["uncertain"];
-
-  constructor(builder: BlockBuilder, rowsMax: number) {
-    this.builder = builder;
-    this.#rowsMax = rowsMax;
-    this.#keysMax = rowsMax === Infinity ? Infinity : scanKeysMax;
-  }
-
-  get isDone(): boolean {
-    return this.lastKey !== undefined || this.uncertain !== undefined;
-  }
-
-  take(key: Uint8Array, value: Uint8Array | undefined): void {
-    this.isAsStored = false;
-    if (value !== undefined) this.#add(key, value, 0, value.length);
-    if (this.#isFull) this.lastKey = key;
-  }
-
-  copy(key: Buffer, row: Buffer): boolean {
-    if (!isNewestIntact(key, row)) return false;
-    const high = row.readUInt32BE(0);
-    const low = row.readUInt32BE(4);
-    this.passOver(high, low);
-    if (!isNewestTombstone(row)) this.#add(key, row, newestHeaderBytes, newestValueEnd(row));
-    if (this.#isFull) this.lastKey = Buffer.from(key);
-    return true;
-  }
-
-  passOver(high: number, low: number): void {
-    if (high < this.newestHigh || (high === this.newestHigh && low <= this.newestLow)) return;
-    this.newestHigh = high;
-    this.newestLow = low;
-  }
-
-  #add(key: Uint8Array, bytes: Uint8Array, start: number, end: number): void {
-    this.builder.add(key, bytes, start, end);
-    this.rowCount++;
-    this.#bytes += end - start;
-  }
-
-  /** Called once for each key. */
-  get #isFull(): boolean {
-    this.#keysSeen++;
-    return (
-      this.rowCount >= this.#rowsMax ||
-      this.#keysSeen >= this.#keysMax ||
-      (this.#bytes >= blockBytesMax && this.#rowsMax !== Infinity)
-    );
-  }
 }

@@ -36,8 +36,11 @@ export class Changes {
 
   /** Whether the key has a version above the timestamp. */
   hasNewer(key: Uint8Array, timestamp: Timestamp): boolean {
-    const name = keyString(key);
+    let name: string | undefined;
     for (const layer of this.#options.layers()) {
+      // If such a layer has the key, what lies below it is older still.
+      if (!isBefore(timestamp, layer.maxTimestamp)) continue;
+      name ??= keyString(key);
       const version = layer.newest(name);
       if (version !== undefined) return isBefore(timestamp, version.batch.timestamp);
     }

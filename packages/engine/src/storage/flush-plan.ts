@@ -1,8 +1,8 @@
 import { assert } from "#base/assert.ts";
-import { compareBytes } from "#base/bytes.ts";
 import { isBefore, logicalMax, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { RangeId } from "#base/ids.ts";
 import type { Integrity } from "./integrity.ts";
+import type { NearbyReader } from "./nearby-reader.ts";
 import type { OverlayVersion } from "./overlay.ts";
 import { packableCount, PackWriter, type StoredPack } from "./pack.ts";
 import type { PackedBatch, PackedStore } from "./packed-store.ts";
@@ -30,8 +30,6 @@ interface Row {
   readonly value: Uint8Array;
 }
 
-/** So many new keys in a row let expect that more follow. */
-const missingMin = 16;
 /** To write a pack takes as long as to write so many rows. */
 const rowsPerPack = 8;
 
@@ -47,10 +45,7 @@ export class FlushPlan {
   readonly #packWriter = new PackWriter();
   readonly #changes = new Map<RangeId, { liveKeys: number; liveBytes: number }>();
 
-  /** The stored key that comes next, if that is known. */
-  #nextStored: Uint8Array | "none" | undefined;
-  /** Keys in a row that were looked for in vain. */
-  #missingCount = 0;
+  readonly #stored: NearbyReader;
   readonly #integrity: Integrity;
   readonly #isReplaying: (rangeId: RangeId) => boolean;
 
@@ -61,28 +56,9 @@ export class FlushPlan {
     isReplaying: (rangeId: RangeId) => boolean,
   ) {
     this.#reader = reader;
+    this.#stored = reader.nearby();
     this.#integrity = integrity;
     this.#isReplaying = isReplaying;
-  }
-
-  /**
-   * The key's row of `newest`. Where new rows go in key order, each would be looked for in vain: after a few of them it
-   * is found out which stored key comes next, and those before it are not looked for.
-   */
-  #findStored(key: Uint8Array): Buffer | undefined {
-    if (this.#nextStored === "none") return undefined;
-    if (this.#nextStored !== undefined && compareBytes(key, this.#nextStored) < 0) return undefined;
-    this.#nextStored = undefined;
-    const stored = this.#reader.get("newest", key);
-    this.#missingCount = stored === undefined ? this.#missingCount + 1 : 0;
-    if (this.#missingCount < missingMin) return stored;
-    this.#missingCount = 0;
-    this.#nextStored = "none";
-    this.#reader.scan("newest", { start: key, end: undefined }, (next) => {
-      this.#nextStored = Buffer.from(next);
-      return false;
-    });
-    return undefined;
   }
 
   get rowCount(): number {
@@ -92,7 +68,7 @@ export class FlushPlan {
   /** Adds this key's versions, given the newest, and its row if that took long to make. Keys come in their order. */
   add(newest: OverlayVersion, row?: Buffer): void {
     const { key, batch } = newest;
-    const stored = this.#findStored(key);
+    const stored = this.#stored.get(key);
     if (stored === undefined) {
       this.#addVersions(newest, undefined, row);
       return;
@@ -124,7 +100,6 @@ export class FlushPlan {
   /** Adds the versions of a run, wherever its keys lie. */
   addRun(run: VersionRun): void {
     const marks = runMayBeStored(this.#reader, run.writes);
-    this.#nextStored = undefined;
     for (let from = 0; from < marks.length; from++) {
       const marked = marks.indexOf(1, from);
       this.#addNew(run, from, marked === -1 ? marks.length : marked);

@@ -119,9 +119,13 @@ export class OverlayLayer implements RunChanges {
     return this.#runs.count === 0 ? single : new MergedCursor(single, this.#runs.before(key), true);
   }
 
-  /** The keys that are in no run. */
-  singles(): VersionCursor {
-    return this.#versions.from("");
+  /** The keys that are in no run, from this one on. */
+  singles(start = ""): VersionCursor {
+    return this.#versions.from(start);
+  }
+
+  runsWithin(start: string, end: string | undefined): Iterable<VersionRun> {
+    return this.#runs.within(start, end);
   }
 
   runs(): Iterable<VersionRun> {

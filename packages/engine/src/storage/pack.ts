@@ -2,7 +2,7 @@
 import { keyAfter } from "#base/bytes.ts";
 import { keyBytesMax } from "#base/keys.ts";
 import { seedOf, xxh32 } from "#base/xxh32.ts";
-import { RowEnds, rowEndBytes, stampBytes, type Stamp } from "./version-codec.ts";
+import { RowEnds, rowEndBytes, stampBytes, stampOf, type Stamp } from "./version-codec.ts";
 import type { WriteRun } from "./write-run.ts";
 
 /**
@@ -123,7 +123,12 @@ export class PackReader {
   #entries = 0;
   #prefix = 0;
   #sumAt = 0;
+  /** Made when the first row is verified here. */
+  #ends: RowEnds | undefined;
   count = 0;
+  /** The halves of the timestamp that all its rows have. */
+  high = 0;
+  low = 0;
 
   /** False if it is damaged. */
   load(end: Uint8Array, value: Buffer): boolean {
@@ -145,6 +150,9 @@ export class PackReader {
     this.#directory = directory;
     this.#entries = entries;
     this.#sumAt = sumAt;
+    this.#ends = undefined;
+    this.high = view.getUint32(directory + 4);
+    this.low = view.getUint32(directory + 8);
     this.#prefix = view.getUint16(directory + 2, true);
     copyWords(view, 2, 2 + this.#prefix, keySlot);
     copyWords(view, directory + 4, entries, rowSlot);
@@ -165,6 +173,26 @@ export class PackReader {
     const end = this.#rowEnd(index);
     copyWords(this.#view, start, end, rowSlot + stampBytes);
     return this.#slot(this.#rowViews, rowSlot, stampBytes + end - start);
+  }
+
+  /** False for a tombstone, and for a row that does not match its checksum. `key` is the row's. */
+  hasIntactValue(index: number, key: Uint8Array): boolean {
+    this.#ends ??= new RowEnds(stampOf(this.#slot(this.#rowViews, rowSlot, stampBytes)));
+    return this.#ends.hasIntactValue(key, this.#view, this.#rowStart(index), this.#rowEnd(index));
+  }
+
+  /** The bytes that the places of values are in. Lent until the next pack is loaded. */
+  get source(): Uint8Array {
+    return this.#bytes;
+  }
+
+  /** Behind the row's flags. */
+  valueStart(index: number): number {
+    return this.#rowStart(index) + 1;
+  }
+
+  valueEnd(index: number): number {
+    return this.#rowEnd(index) - sumBytes;
   }
 
   /** The first row whose key is at or above this one; `count` if there is none. */

@@ -1,4 +1,6 @@
 import { keyString } from "#base/bytes.ts";
+import type { Span } from "#base/ids.ts";
+import { NearbyReader } from "./nearby-reader.ts";
 import type { OrderedRange, OrderedReader, TableName } from "./ordered-store.ts";
 import { keyOf, PackDirectory } from "./pack-directory.ts";
 import { PackReader } from "./pack.ts";
@@ -6,6 +8,19 @@ import type { Stretch } from "./stretches.ts";
 import { lostRows } from "./version-codec.ts";
 
 type Visit = (key: Buffer, value: Buffer) => boolean;
+/**
+ * Is offered the rows [from, to) of a pack, which no other row hides or lies between. Returns how far it has taken them, or
+ * undefined if the scan has had enough. The others are visited one by one.
+ */
+export type VisitPacked = (pack: PackReader, from: number, to: number) => number | undefined;
+
+interface Visitor {
+  readonly visit: Visit;
+  readonly visitPacked?: VisitPacked | undefined;
+}
+
+/** After so many offers in a row of which nothing was taken, the rest of the rows is not offered. */
+const refusalsMax = 2;
 
 /** Readers of packs that no scan is using. There are as many as scans were ever inside each other. */
 const spareReaders: PackReader[] = [];
@@ -35,19 +50,27 @@ export class PackedReader implements OrderedReader {
     const name = keyString(key);
     const place = this.directory.from(name);
     if (place === undefined || name < place.start) return undefined;
-    if (place !== this.#loaded) {
-      this.#loaded = undefined;
-      if (!this.load(place, this.#pack)) return lostRows;
-      this.#loaded = place;
-    }
-    const index = this.#pack.indexOf(key);
-    return index === -1 ? undefined : this.#pack.rowAt(index);
+    const pack = this.#open(place);
+    if (pack === undefined) return lostRows;
+    const index = pack.indexOf(key);
+    return index === -1 ? undefined : pack.rowAt(index);
+  }
+
+  /** For many keys of `newest`, until the next write. */
+  nearby(): NearbyReader {
+    const open = (place: Stretch) => this.#open(place);
+    return new NearbyReader({ tables: this.#tables, directory: this.directory, open });
   }
 
   scan(table: TableName, range: OrderedRange, visit: Visit): void {
     if (table !== "newest") this.#tables.scan(table, range, visit);
-    else if (range.reverse === true) this.#scanDown(range, visit);
-    else this.#scanUp(range, visit);
+    else if (range.reverse === true) this.#scanDown(range, { visit });
+    else this.#scanUp(range, { visit });
+  }
+
+  /** A forward scan of `newest` that expects to go through many packs. */
+  scanInBulk(span: Span, visit: Visit, visitPacked: VisitPacked): void {
+    this.#scanUp(span, { visit, visitPacked });
   }
 
   /** False if the pack is damaged. */
@@ -57,22 +80,47 @@ export class PackedReader implements OrderedReader {
     return value !== undefined && pack.load(key, value);
   }
 
-  #scanUp({ start: first, end }: OrderedRange, visit: Visit): void {
+  #open(place: Stretch): PackReader | undefined {
+    if (place !== this.#loaded) {
+      this.#loaded = undefined;
+      if (!this.load(place, this.#pack)) return undefined;
+      this.#loaded = place;
+    }
+    return this.#pack;
+  }
+
+  #scanUp({ start: first, end }: OrderedRange, visitor: Visitor): void {
     const endName = end === undefined ? undefined : keyString(end);
     let start = first;
     let place = this.directory.from(keyString(start));
+    /** No row lies by itself from `start` up to this name. One look for it saves one for each pack. */
+    let singlesFrom = "";
     while (place !== undefined && (endName === undefined || place.start < endName)) {
       const isLast = endName !== undefined && endName <= place.end;
       const partEnd = isLast && end !== undefined ? end : keyOf(place.end);
-      if (!this.#scanWith(place, { start, end: partEnd }, visit) || isLast) return;
+      const hasSingles = singlesFrom < place.end;
+      if (!this.#scanWith(place, { start, end: partEnd }, visitor, hasSingles) || isLast) return;
       start = partEnd;
+      if (hasSingles && visitor.visitPacked !== undefined) {
+        singlesFrom = this.#firstSingle({ start, end });
+      }
       // A scan of a large table would push out the places of all others.
       place = this.directory.from(place.end, { remembers: false });
     }
-    this.#tables.scan("newest", { start, end }, visit);
+    this.#tables.scan("newest", { start, end }, visitor.visit);
   }
 
-  #scanDown({ start, end: last }: OrderedRange, visit: Visit): void {
+  /** Its name; one above all names if there is none. */
+  #firstSingle(range: OrderedRange): string {
+    let name = "\uffff";
+    this.#tables.scan("newest", range, (key) => {
+      name = keyString(key);
+      return false;
+    });
+    return name;
+  }
+
+  #scanDown({ start, end: last }: OrderedRange, visitor: Visitor): void {
     const startName = keyString(start);
     let end = last;
     let endName = end === undefined ? undefined : keyString(end);
@@ -81,47 +129,45 @@ export class PackedReader implements OrderedReader {
       const place = this.directory.before(endName) ?? lowest;
       const isLast = place.start <= startName;
       const partStart = isLast ? start : keyOf(place.start);
-      if (!this.#scanWith(place, { start: partStart, end, reverse: true }, visit) || isLast) return;
+      if (!this.#scanWith(place, { start: partStart, end, reverse: true }, visitor, true) || isLast)
+        return;
       end = partStart;
       endName = place.start;
     }
-    this.#tables.scan("newest", { start, end, reverse: true }, visit);
+    this.#tables.scan("newest", { start, end, reverse: true }, visitor.visit);
   }
 
   /** Scans a range in which no other pack lies. False if the visitor has had enough. */
-  #scanWith(place: Stretch, range: OrderedRange, visit: Visit): boolean {
+  #scanWith(place: Stretch, range: OrderedRange, visitor: Visitor, hasSingles: boolean): boolean {
     const pack = spareReaders.pop() ?? new PackReader();
     try {
       return this.load(place, pack)
-        ? this.#merge(pack, range, visit)
-        : this.#scanLost(place, range, visit);
+        ? this.#merge(pack, range, visitor, hasSingles)
+        : this.#scanLost(place, range, visitor.visit);
     } finally {
       spareReaders.push(pack);
     }
   }
 
-  #merge(pack: PackReader, range: OrderedRange, visit: Visit): boolean {
+  #merge(pack: PackReader, range: OrderedRange, visitor: Visitor, hasSingles: boolean): boolean {
     const low = pack.from(range.start);
     const high = Math.max(low, range.end === undefined ? pack.count : pack.from(range.end));
     const step = range.reverse === true ? -1 : 1;
     const stop = step === 1 ? high : low - 1;
     let at = step === 1 ? low : high - 1;
-    const goesOn = this.#scanSingles(range, (lentKey, lentRow) => {
-      let key = lentKey;
-      let row = lentRow;
-      for (; at !== stop; at += step) {
-        const order = pack.compare(at, key) * step;
-        if (order === 0) at += step;
-        if (order >= 0) break;
-        // The visitor may read other tables.
-        if (key === lentKey) [key, row] = [Buffer.from(key), Buffer.from(row)];
-        if (!visit(pack.keyAt(at), pack.rowAt(at))) return false;
-      }
-      return visit(key, row);
-    });
-    if (!goesOn) return false;
-    for (; at !== stop; at += step) if (!visit(pack.keyAt(at), pack.rowAt(at))) return false;
-    return true;
+    const visitSingle: Visit = (lentKey, lentRow) => {
+      const from = at;
+      let order = -1;
+      while (at !== stop && (order = pack.compare(at, lentKey) * step) < 0) at += step;
+      const to = at;
+      if (order === 0) at += step;
+      if (from === to) return visitor.visit(lentKey, lentRow);
+      // The visitor may read other tables.
+      const [key, row] = [Buffer.from(lentKey), Buffer.from(lentRow)];
+      return visitRows(pack, from, to, visitor) && visitor.visit(key, row);
+    };
+    if (hasSingles && !this.#scanSingles(range, visitSingle)) return false;
+    return visitRows(pack, at, stop, visitor);
   }
 
   #scanLost(place: Stretch, range: OrderedRange, visit: Visit): boolean {
@@ -144,4 +190,21 @@ export class PackedReader implements OrderedReader {
     this.#tables.scan("newest", range, (key, row) => (goesOn = visit(key, row)));
     return goesOn;
   }
+}
+
+/** From one row of the pack up or down to another, without that. False if the visitor has had enough. */
+function visitRows(pack: PackReader, from: number, to: number, visitor: Visitor): boolean {
+  const { visit, visitPacked } = visitor;
+  const step = from < to ? 1 : -1;
+  let refusals = 0;
+  for (let at = from; at !== to; at += step) {
+    if (visitPacked !== undefined && refusals < refusalsMax) {
+      const next = visitPacked(pack, at, to);
+      if (next === undefined || next === to) return next === to;
+      refusals = next === at ? refusals + 1 : 0;
+      at = next;
+    }
+    if (!visit(pack.keyAt(at), pack.rowAt(at))) return false;
+  }
+  return true;
 }

@@ -1,5 +1,6 @@
 import { keyAfter } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
+import type { PackReader } from "./pack.ts";
 import { roomFor, type Block } from "./row-blocks.ts";
 import type { ScanRequest, ScanResult, ScanRow } from "./store-reader.ts";
 import {
@@ -25,6 +26,11 @@ export interface Collector {
    * damaged.
    */
   copy(key: Buffer, row: Buffer): boolean;
+  /**
+   * Like `copy`, for the rows [from, to) of a pack, in a forward scan. Returns how far it got: it stops when it is done, and
+   * before a row that it leaves to `copy`.
+   */
+  copyPacked?(pack: PackReader, from: number, to: number): number;
   /** Tombstones up to this time are left out. */
   passOver(high: number, low: number): void;
 }

@@ -2,11 +2,13 @@ import { compareBytes, equalBytes, keyAfter, keyString } from "#base/bytes.ts";
 import { isBefore, laterTimestamp, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { keyBytesMax } from "#base/keys.ts";
-import { DeletedRuns, TombstoneWalk } from "./deleted-runs.ts";
+import { DeletedRuns, isAbove, TombstoneWalk } from "./deleted-runs.ts";
 import type { Integrity } from "./integrity.ts";
-import type { KeptBlocks } from "./kept-blocks.ts";
-import type { OrderedReader } from "./ordered-store.ts";
+import { hasKeysIn, type KeptBlocks } from "./kept-blocks.ts";
+import type { NearbyReader } from "./nearby-reader.ts";
 import { OverlayMerge, versionAt, type OverlayLayer, type OverlayVersion } from "./overlay.ts";
+import { keyOf } from "./pack-directory.ts";
+import type { PackedReader, VisitPacked } from "./packed-reader.ts";
 import { copyRow, RowCollector, type Collector } from "./row-collector.ts";
 import { roomFor } from "./row-blocks.ts";
 import type { Stretch } from "./stretches.ts";
@@ -84,6 +86,12 @@ export interface StoredChange {
   readonly rest: Span | undefined;
 }
 
+/** What can be asked of single keys. */
+export type KeyReads = Pick<StoreReader, "get" | "read">;
+
+/** For fewer keys a reader of their own is not worth it. */
+const manyKeysMin = 32;
+
 /**
  * Reads from the layers and the backend. The layers have the newest versions of a key, the backend the
  * others. So the first version from the top that is old enough is the right one.
@@ -92,13 +100,14 @@ export interface StoredChange {
  * wrong too, so it is unclear which version is the right one.
  */
 export class StoreReader {
-  readonly #backend: OrderedReader;
+  readonly #backend: PackedReader;
   readonly #integrity: Integrity;
   readonly #blocks: KeptBlocks;
   readonly #deleted = new DeletedRuns();
   #layers: readonly OverlayLayer[] = [];
+  #nearby: NearbyReader | undefined;
 
-  constructor(backend: OrderedReader, integrity: Integrity, blocks: KeptBlocks) {
+  constructor(backend: PackedReader, integrity: Integrity, blocks: KeptBlocks) {
     this.#backend = backend;
     this.#integrity = integrity;
     this.#blocks = blocks;
@@ -124,17 +133,33 @@ export class StoreReader {
     this.#deleted.clear();
   }
 
+  /** A reader that is quicker for these keys, most so in their order. It knows no others, and is for this turn only. */
+  forKeys(keys: readonly Uint8Array[]): KeyReads {
+    let [first] = keys;
+    if (first === undefined || keys.length < manyKeysMin) return this;
+    let last = first;
+    for (const key of keys) {
+      if (compareBytes(key, last) > 0) last = key;
+      else if (compareBytes(key, first) < 0) first = key;
+    }
+    const [start, end] = [keyString(first), keyString(keyAfter(last))];
+    const reader = new StoreReader(this.#backend, this.#integrity, this.#blocks);
+    reader.#layers = this.#layers.filter((layer) => hasKeysIn(layer, start, end));
+    reader.#nearby = this.#backend.nearby();
+    return reader;
+  }
+
   get(key: Uint8Array, timestamp: Timestamp): Uint8Array | undefined {
     const version = this.#overlayVersion(key, timestamp);
     if (version !== undefined) return version.value;
-    const row = key.length > keyBytesMax ? undefined : this.#backend.get("newest", key);
+    const row = this.#row(key);
     if (row === undefined) return undefined;
-    const isAbove = isRowAbove(row, timestampHigh(timestamp), timestampLow(timestamp));
-    if (!isAbove && !isNewestTombstone(row)) {
+    const isLater = isRowAbove(row, timestampHigh(timestamp), timestampLow(timestamp));
+    if (!isLater && !isNewestTombstone(row)) {
       return copyValue(key, row) ?? this.#integrity.refuse(key);
     }
     if (!isNewestIntact(key, row)) this.#integrity.refuse(key);
-    return isAbove ? this.#historic(key, timestamp)?.value : undefined;
+    return isLater ? this.#historic(key, timestamp)?.value : undefined;
   }
 
   read(key: Uint8Array, timestamp: Timestamp, uncertaintyLimit: Timestamp): PointRead {
@@ -263,13 +288,13 @@ export class StoreReader {
     return collector.finish();
   }
 
-  /** Gives the collector the rows of the span until it is done. */
-  collect(request: ScanSnapshot, collector: Collector): void {
+  /** Gives the collector the rows of the span until it is done. It may see to the newest layers itself, and name the others. */
+  collect(request: ScanSnapshot, collector: Collector, layers = this.#layers): void {
     const { span, timestamp, uncertaintyLimit } = request;
     const reverse = request.reverse === true;
     const high = timestampHigh(timestamp);
     const low = timestampLow(timestamp);
-    const overlay = new OverlayMerge(this.#layers, {
+    const overlay = new OverlayMerge(layers, {
       start: keyString(span.start),
       end: span.end === undefined ? undefined : keyString(span.end),
       reverse,
@@ -343,10 +368,19 @@ export class StoreReader {
       collector.take(kept, this.#historic(kept, timestamp)?.value);
       return !collector.isDone;
     };
+    const visitPacked: VisitPacked = (pack, from, to) => {
+      if (walk.isInRun || isAbove(pack, { high, low })) return from;
+      const end = overlay.key === undefined ? to : Math.min(to, pack.from(keyOf(overlay.key)));
+      if (end <= from) return from;
+      const next = collector.copyPacked?.(pack, from, end) ?? from;
+      return collector.isDone ? undefined : next;
+    };
+    const isBulk = !reverse && collector.copyPacked !== undefined;
     while (left !== undefined) {
       const part: Span = left;
       left = undefined;
-      this.#backend.scan("newest", { ...part, reverse }, visit);
+      if (isBulk) this.#backend.scanInBulk(part, visit, visitPacked);
+      else this.#backend.scan("newest", { ...part, reverse }, visit);
     }
     const bound = reverse ? span.start : span.end;
     if (!collector.isDone && walk.isInRun && bound !== undefined) walk.end(bound);
@@ -373,9 +407,14 @@ export class StoreReader {
   }
 
   /** The key's row of `newest`; no key longer than the longest is stored. */
-  #stored(key: Uint8Array): Buffer | undefined {
+  #row(key: Uint8Array): Buffer | undefined {
     if (key.length > keyBytesMax) return undefined;
-    const row = this.#backend.get("newest", key);
+    return this.#nearby === undefined ? this.#backend.get("newest", key) : this.#nearby.get(key);
+  }
+
+  /** The same, with its checksum verified. */
+  #stored(key: Uint8Array): Buffer | undefined {
+    const row = this.#row(key);
     if (row !== undefined && !isNewestIntact(key, row)) this.#integrity.refuse(key);
     return row;
   }

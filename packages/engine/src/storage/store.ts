@@ -24,6 +24,7 @@ import { isDiskFull } from "./room.ts";
 import { readInstallations, runInstallation } from "./snapshot-installation.ts";
 import {
   StoreReader,
+  type KeyReads,
   type PointRead,
   type ScanRequest,
   type ScanResult,
@@ -359,6 +360,11 @@ export class Store {
    */
   read(key: Uint8Array, timestamp: Timestamp, uncertaintyLimit: Timestamp): PointRead {
     return this.#reader.read(key, timestamp, uncertaintyLimit);
+  }
+
+  /** `get` and `read` for these keys, in this turn. */
+  forKeys(keys: readonly Uint8Array[]): KeyReads {
+    return this.#reader.forKeys(keys);
   }
 
   /** The newest version of the key, tombstones included: for conflict checks. */

@@ -101,7 +101,7 @@ export function encodeNewest(
   return bytes;
 }
 
-/** Makes what follows the stamp in rows of `newest` with checksums. */
+/** Makes and verifies what follows the stamp in rows of `newest` with checksums. */
 export class RowEnds {
   readonly #high: number;
   readonly #low: number;
@@ -139,15 +139,35 @@ export class RowEnds {
     for (let byte = valueStart; byte < valueEnd; byte++) bytes[end++] = source[byte] ?? 0;
     const keyStart = writes.keyStart(index);
     const seed = seedOf(source, this.#high, keyStart, keyStart + writes.keyLength(index));
-    // The checksum begins with the tag, which borrows the bytes before the row for that long.
+    view.setInt32(end, this.#sum(view, at, end, seed), true);
+    return end + checksumBytes;
+  }
+
+  /**
+   * Whether what lies from `at` to `end` is the intact end of a row with a value, and not a tombstone. The view has at least a
+   * tag's length before `at`.
+   */
+  hasIntactValue(
+    key: Uint8Array,
+    view: DataView<ArrayBufferLike>,
+    at: number,
+    end: number,
+  ): boolean {
+    const sumAt = end - checksumBytes;
+    if (sumAt <= at || view.getUint8(at) !== checksumFlags) return false;
+    return this.#sum(view, at, sumAt, seedOf(key, this.#high)) === view.getInt32(sumAt, true);
+  }
+
+  /** The checksum begins with the tag, which borrows the bytes before the row for that long. */
+  #sum(view: DataView<ArrayBufferLike>, at: number, end: number, keySeed: number): number {
     const tagAt = at - transactionTagBytes;
     const borrowedHigh = view.getInt32(tagAt);
     const borrowedLow = view.getInt32(tagAt + 4);
     this.#putTag(view, tagAt);
-    view.setUint32(end, xxh32InView(view, tagAt, end, seed ^ this.#low), true);
+    const sum = xxh32InView(view, tagAt, end, keySeed ^ this.#low) | 0;
     view.setInt32(tagAt, borrowedHigh);
     view.setInt32(tagAt + 4, borrowedLow);
-    return end + checksumBytes;
+    return sum;
   }
 
   #putTag(view: DataView<ArrayBufferLike>, at: number): void {

@@ -29,6 +29,16 @@ export class VersionRuns {
     for (const [, run] of this.#runs.entries()) yield run;
   }
 
+  /** What they have from one key up to another, in key order. */
+  *within(start: string, end: string | undefined): IterableIterator<VersionRun> {
+    for (const cursor = this.#runs.from(start); cursor.next();) {
+      const { batch, writes: all } = cursor.value;
+      if (end !== undefined && all.first >= end) return;
+      const writes = all.slice(all.from(start), end === undefined ? all.count : all.from(end));
+      if (writes !== undefined) yield { batch, writes };
+    }
+  }
+
   overlaps({ first, last }: WriteRun): boolean {
     const cursor = this.#runs.from(first);
     return cursor.next() && cursor.value.writes.first <= last;

@@ -126,6 +126,19 @@ export class WriteRun {
     return start === 0 ? 0 : this.#places[index * placesEach + 3]! - start;
   }
 
+  /** Below zero if the write's key is below the one that lies in these bytes. */
+  compareKey(index: number, other: Uint8Array, otherStart: number, otherLength: number): number {
+    const bytes = this.#bytes;
+    const start = this.keyStart(index);
+    const length = this.keyLength(index);
+    const shared = Math.min(length, otherLength);
+    for (let at = 0; at < shared; at++) {
+      const difference = bytes[start + at]! - other[otherStart + at]!;
+      if (difference !== 0) return difference;
+    }
+    return length - otherLength;
+  }
+
   /** The first write whose key is at or above this one; `count` if there is none. */
   from(name: string): number {
     let low = 0;

@@ -1,0 +1,136 @@
+// oxlint-disable typescript/no-non-null-assertion -- every index is in bounds, and these loops see each row of a table
+import { keyBytesMax } from "#base/keys.ts";
+import type { BlockBuilder, BlockColumn, RowExtractor } from "./block-columns.ts";
+import type { PackReader } from "./pack.ts";
+import { scanKeysMax, type Collector } from "./row-collector.ts";
+import type { ScanResult } from "./store-reader.ts";
+import {
+  isNewestIntact,
+  isNewestTombstone,
+  newestHeaderBytes,
+  newestValueEnd,
+} from "./version-codec.ts";
+import type { WriteRun } from "./write-run.ts";
+
+/** The row that passes it is the last one of its block. */
+export const blockBytesMax = 1024 * 1024;
+
+/** A collector that also takes rows by the hundred, without an object for each. */
+export interface BulkCollector extends Collector {
+  copyPacked(pack: PackReader, from: number, to: number): number;
+  /** Takes the writes [from, to), or as many as it has room for. */
+  takeRun(writes: WriteRun, from: number, to: number): void;
+}
+
+/** The keys of runs are lent to builders from here, where there is a view of every length. */
+const keyBytes = Buffer.allocUnsafeSlow(keyBytesMax);
+const keyViews = Array.from<Buffer | undefined>({ length: keyBytesMax + 1 });
+
+function lentKey(writes: WriteRun, index: number): Buffer {
+  const { source } = writes;
+  const start = writes.keyStart(index);
+  const length = writes.keyLength(index);
+  for (let at = 0; at < length; at++) keyBytes[at] = source[start + at]!;
+  return (keyViews[length] ??= keyBytes.subarray(0, length));
+}
+
+/** Gives the rows of a scan to a builder, up to the limits of a block. */
+export class BlockCollector implements BulkCollector {
+  /** Undefined: no column is wanted, so rows are only counted. */
+  readonly #builder: BlockBuilder | undefined;
+  readonly #rowsMax: number;
+  readonly #keysMax: number;
+  readonly #bytesMax: number;
+  #bytes = 0;
+  #keysSeen = 0;
+  rowCount = 0;
+  /** Only newest versions that are in the backend were met. */
+  isAsStored = true;
+  newestHigh = 0;
+  newestLow = 0;
+  /** Set when the limit was reached. */
+  lastKey: Uint8Array | undefined;
+  uncertain: ScanResult["uncertain"];
+
+  /** For the columns at these places of the extractor's names. Without a limit of rows there is no other. */
+  constructor(extractor: RowExtractor, places: readonly number[], rowsMax: number) {
+    this.#builder = places.length === 0 ? undefined : extractor.begin(places);
+    this.#rowsMax = rowsMax;
+    this.#keysMax = rowsMax === Infinity ? Infinity : scanKeysMax;
+    this.#bytesMax = rowsMax === Infinity ? Infinity : blockBytesMax;
+  }
+
+  get isDone(): boolean {
+    return this.lastKey !== undefined || this.uncertain !== undefined;
+  }
+
+  finish(): readonly BlockColumn[] {
+    return this.#builder?.finish() ?? [];
+  }
+
+  take(key: Uint8Array, value: Uint8Array | undefined): void {
+    this.isAsStored = false;
+    if (value !== undefined) this.#add(key, value, 0, value.length);
+    if (this.#isFull) this.lastKey = key;
+  }
+
+  takeRun(writes: WriteRun, from: number, to: number): void {
+    this.isAsStored = false;
+    const builder = this.#builder;
+    for (let at = from; at < to; at++) {
+      const start = writes.valueStart(at);
+      if (start !== 0) {
+        const length = writes.valueLength(at);
+        builder?.add(lentKey(writes, at), writes.source, start, start + length);
+        this.rowCount++;
+        this.#bytes += length;
+      }
+      if (!this.#isFull) continue;
+      this.lastKey = Buffer.from(writes.keyAt(at));
+      return;
+    }
+  }
+
+  copy(key: Buffer, row: Buffer): boolean {
+    if (!isNewestIntact(key, row)) return false;
+    this.passOver(row.readUInt32BE(0), row.readUInt32BE(4));
+    if (!isNewestTombstone(row)) this.#add(key, row, newestHeaderBytes, newestValueEnd(row));
+    if (this.#isFull) this.lastKey = Buffer.from(key);
+    return true;
+  }
+
+  copyPacked(pack: PackReader, from: number, to: number): number {
+    this.passOver(pack.high, pack.low);
+    const { source } = pack;
+    for (let at = from; at < to; at++) {
+      const key = pack.keyAt(at);
+      if (!pack.hasIntactValue(at, key)) return at;
+      this.#add(key, source, pack.valueStart(at), pack.valueEnd(at));
+      if (!this.#isFull) continue;
+      this.lastKey = Buffer.from(key);
+      return at + 1;
+    }
+    return to;
+  }
+
+  passOver(high: number, low: number): void {
+    if (high < this.newestHigh || (high === this.newestHigh && low <= this.newestLow)) return;
+    this.newestHigh = high;
+    this.newestLow = low;
+  }
+
+  #add(key: Uint8Array, bytes: Uint8Array, start: number, end: number): void {
+    this.#builder?.add(key, bytes, start, end);
+    this.rowCount++;
+    this.#bytes += end - start;
+  }
+
+  /** Called once for each key. */
+  get #isFull(): boolean {
+    return (
+      ++this.#keysSeen >= this.#keysMax ||
+      this.rowCount >= this.#rowsMax ||
+      this.#bytes >= this.#bytesMax
+    );
+  }
+}

@@ -1,0 +1,210 @@
+import { expect, test } from "vitest";
+import { keyString } from "#base/bytes.ts";
+import type { Timestamp } from "#base/hlc.ts";
+import type { Span } from "#base/ids.ts";
+import { SimClock } from "#runtime/sim/sim-clock.ts";
+import { SimDisk } from "#runtime/sim/sim-disk.ts";
+import { SimRandom } from "#runtime/sim/sim-random.ts";
+import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import { textExtractor, textsOf } from "#testing/text-extractor.ts";
+import type { BlockResult } from "./block-scan.ts";
+import { MemoryStore, MemoryTables } from "./memory-store.ts";
+import { keyOf } from "./pack-directory.ts";
+import type { StoreOptions } from "./store-options.ts";
+import { Store } from "./store.ts";
+import { decodeRunBatch, encodeWriteBatch } from "./write-batch.ts";
+import type { WriteRun } from "./write-run.ts";
+
+// Rows in bulk, as loads and large updates leave them in runs and packs, against a list of what was written.
+
+type Writes = readonly (readonly [name: string, value: string | undefined])[];
+
+const keyCount = 300;
+const tag = keyOf("its tag.");
+const at = (wallMs: number): Timestamp => ({ wallMs, logical: 0 });
+/** In the order of the numbers, and of several lengths. */
+const nameOf = (number: number) => `k${String(number).padStart(3, "0")}${"+".repeat(number % 3)}`;
+
+function batchOf(writes: Writes, time: number) {
+  const made = writes.map(([name, value]) => ({
+    key: keyOf(name),
+    value: value === undefined ? undefined : keyOf(value),
+  }));
+  return { timestamp: at(time), tag, writes: made };
+}
+
+function runOf(writes: Writes): WriteRun {
+  const run = decodeRunBatch(encodeWriteBatch(batchOf(writes, 0)), 1);
+  if (run === undefined) throw new Error("the writes make no run");
+  return run.writes;
+}
+
+class Twins {
+  readonly clock: SimClock;
+  readonly store: Store;
+  readonly random: SimRandom;
+  /** Each batch at the time of its place, counted from 1. */
+  readonly batches: Writes[] = [];
+
+  private constructor(clock: SimClock, store: Store, random: SimRandom) {
+    this.clock = clock;
+    this.store = store;
+    this.random = random;
+  }
+
+  static async open(seed: number, tables: MemoryTables, options: StoreOptions): Promise<Twins> {
+    const [clock, random] = [new SimClock(), new SimRandom(seed)];
+    const disk = new SimDisk(clock.time, random).attach();
+    const opened = Store.open(
+      simRuntime(seed, { clock, random }),
+      disk,
+      new MemoryStore(clock, tables),
+      {
+        format: 2,
+        writesPacks: true,
+        ...options,
+      },
+    );
+    return new Twins(clock, await clock.run(opened), random);
+  }
+
+  someWrites(countMax: number): Writes {
+    const { random } = this;
+    const [first, stride] = [random.integer(keyCount), random.pick([1, 1, 2, 7])];
+    const removals = random.pick([0, 0, 0.1, 1]);
+    const padding = "x".repeat(random.pick([0, 10, 300]));
+    return Array.from({ length: 1 + random.integer(countMax) }, (_, step) => first + step * stride)
+      .filter((number) => number < keyCount)
+      .map((number) => {
+        const value = `${number} of ${this.batches.length}${padding}`;
+        return [nameOf(number), random.chance(removals) ? undefined : value];
+      });
+  }
+
+  apply(writes: Writes, isRun: boolean): void {
+    const time = this.batches.push(writes);
+    const batch = batchOf(writes, time);
+    const what = isRun ? { runBatches: [{ ...batch, writes: runOf(writes) }] } : { batch };
+    this.store.apply({ rangeId: 1, appliedIndex: time, ...what });
+  }
+
+  rowsAt(time: number, intents: Writes = []): ReadonlyMap<string, string | undefined> {
+    return new Map([...this.batches.slice(0, time).flat(), ...intents]);
+  }
+
+  checkBlocks(): void {
+    const { random, store, batches } = this;
+    const time = random.chance(0.7) ? batches.length : random.integer(batches.length + 1);
+    const limit = time + random.pick([0, 0, 1]);
+    const start = random.chance(0.5) ? "k" : nameOf(random.integer(keyCount / 2));
+    const end = random.chance(0.5) ? "l" : nameOf(keyCount / 2 + random.integer(keyCount / 2));
+    const isInside = ([name]: Writes[number]) => name >= start && name < end;
+    const intents = random.chance(0.5) ? this.someWrites(100).filter(isInside) : [];
+    const names = random.chance(0.3) ? [] : (["keys", "values"] as const);
+    const wanted = {
+      timestamp: at(time),
+      uncertaintyLimit: limit > time ? at(limit) : undefined,
+      extractor: textExtractor(names),
+      isCut: false,
+    };
+    const isUncertain = batches.slice(time, limit).flat().some(isInside);
+    const found = { rowCount: 0, rows: [] as string[] };
+    for (
+      let rest: Span | undefined = { start: keyOf(start), end: keyOf(end) };
+      rest !== undefined;
+    ) {
+      const request = { ...wanted, span: rest };
+      const from = keyString(rest.start);
+      const left = intents.filter(([name]) => name >= from);
+      const runs = left.length === 0 ? [] : [...runOf(left).parts(9, Infinity)];
+      const kept: BlockResult | undefined =
+        left.length === 0 ? store.blocks.find(request) : undefined;
+      const part: BlockResult = kept ?? store.blocks.scan(request, runs);
+      if (part.uncertain !== undefined) {
+        expect(isUncertain).toBe(true);
+        return;
+      }
+      expect(part.block.rowCount).toBeLessThanOrEqual(store.blocks.rowsMax);
+      const [keys = [], values = []] = part.block.columns.map(textsOf);
+      found.rowCount += part.block.rowCount;
+      found.rows.push(...keys.map((name, place) => `${name}=${values[place]}`));
+      ({ rest } = part);
+    }
+    expect(isUncertain).toBe(false);
+    const rows = [...this.rowsAt(time, intents)]
+      .filter((row) => isInside(row) && row[1] !== undefined)
+      .map(([name, value]) => `${name}=${value}`)
+      .sort();
+    expect(found.rowCount).toBe(rows.length);
+    expect(found.rows.join()).toBe(names.length === 0 ? "" : rows.join());
+  }
+
+  checkKeys(): void {
+    const { random, batches } = this;
+    const time = random.integer(batches.length + 1);
+    const first = random.integer(keyCount);
+    const order = random.pick([1, 1, -1, 0]);
+    const names = Array.from({ length: 80 }, (_, step) =>
+      nameOf(order === 0 ? random.integer(keyCount) : Math.abs(first + order * step)),
+    );
+    const keys = names.map(keyOf);
+    const reads = this.store.forKeys(keys);
+    const [rows, next] = [this.rowsAt(time), new Map(batches[time])];
+    const found = keys.map((key) => {
+      const { value, uncertain } = reads.read(key, at(time), at(time + 1));
+      const plain = reads.get(key, at(time));
+      return `${value && keyString(value)} ${plain && keyString(plain)} ${uncertain !== undefined}`;
+    });
+    const expected = names.map((name) => `${rows.get(name)} ${rows.get(name)} ${next.has(name)}`);
+    expect(found.join()).toBe(expected.join());
+  }
+}
+
+test("blocks and reads of many keys have what was written, in whatever runs, layers and packs it lies", async () => {
+  let packCount = 0;
+  for (let seed = 0; seed < 24; seed++) {
+    const tables = new MemoryTables();
+    const options = {
+      blockRowsMax: [5, 33, 500][seed % 3] ?? 1,
+      runWritesMin: 16,
+      flushRowsMax: 40,
+    };
+    const twins = await Twins.open(seed, tables, options);
+    const { random, clock, store } = twins;
+    for (let step = 0; step < 25; step++) {
+      const isRun = random.chance(seed % 2 === 0 ? 1 : 0.7);
+      twins.apply(twins.someWrites(isRun ? 150 : 3), isRun);
+      // A flush that is under way leaves several layers, and some of their versions in the backend, too.
+      if (random.chance(0.5)) void store.flush();
+      await clock.time.runFor(random.pick([0, 0, 3, 200]));
+      twins.checkBlocks();
+      twins.checkBlocks();
+      twins.checkKeys();
+    }
+    packCount += tables.tables.pack.size;
+  }
+  expect(packCount).toBeGreaterThan(100);
+}, 60_000);
+
+test("a count notices each changed bit of a pack", async () => {
+  const tables = new MemoryTables();
+  const twins = await Twins.open(1, tables, { runWritesMin: 1 });
+  twins.apply(
+    [1, 2, 3].map((number) => [nameOf(number), "a value"]),
+    true,
+  );
+  await twins.clock.run(twins.store.flush());
+  const [[end, pack] = ["", Buffer.alloc(0)]] = tables.tables.pack.entries();
+  expect(pack.length).toBeGreaterThan(0);
+  const span = { start: keyOf("k"), end: undefined };
+  const request = { span, timestamp: at(1), extractor: textExtractor([]), isCut: false };
+  expect(twins.store.blocks.scan(request).block.rowCount).toBe(3);
+  for (let bit = 0; bit < pack.length * 8; bit++) {
+    const changed = Buffer.from(pack);
+    changed[bit >> 3] = (changed[bit >> 3] ?? 0) ^ (1 << (bit % 8));
+    tables.tables.pack.set(end, changed);
+    expect(() => twins.store.blocks.scan(request), `bit ${bit}`).toThrow(
+      expect.objectContaining({ condition: "data_corrupted" }),
+    );
+  }
+});

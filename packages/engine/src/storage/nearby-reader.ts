@@ -1,0 +1,90 @@
+import { compareBytes, keyString } from "#base/bytes.ts";
+import type { OrderedReader } from "./ordered-store.ts";
+import { keyOf, type PackDirectory } from "./pack-directory.ts";
+import type { PackReader } from "./pack.ts";
+import type { Stretch } from "./stretches.ts";
+import { lostRows } from "./version-codec.ts";
+
+/** After so many keys in a row without a row by itself, it pays to find out where the next one is. */
+const missesMin = 16;
+
+/** Keys from `start` up to `end` that something is known of; without an end, all behind the start. */
+interface Gap {
+  readonly start: Uint8Array;
+  readonly end: Uint8Array | undefined;
+}
+
+function liesIn(key: Uint8Array, gap: Gap | undefined): boolean {
+  if (gap === undefined || compareBytes(key, gap.start) < 0) return false;
+  return gap.end === undefined || compareBytes(key, gap.end) < 0;
+}
+
+export interface NearbyParts {
+  readonly tables: OrderedReader;
+  readonly directory: PackDirectory;
+  /** Returns a reader that has the pack, until it is called for another. Undefined if the pack is damaged. */
+  readonly open: (place: Stretch) => PackReader | undefined;
+}
+
+/**
+ * Finds the rows of `newest` for many keys. It remembers what lies around the last one, so keys that come in their order
+ * mostly need no look at the disk. Any order is right. It must not be used after a write to `newest`.
+ */
+export class NearbyReader {
+  readonly #parts: NearbyParts;
+  #withoutSingles: Gap | undefined;
+  #misses = 0;
+  #missesMax = missesMin;
+  /** Looks that `#withoutSingles` has saved. */
+  #saved = missesMin;
+  /** These keys lie in the span of this pack, or of none. */
+  #around: (Gap & { readonly place: Stretch | undefined }) | undefined;
+
+  constructor(parts: NearbyParts) {
+    this.#parts = parts;
+  }
+
+  /** As `PackedReader.get`. */
+  get(key: Uint8Array): Buffer | undefined {
+    const row = this.#single(key);
+    if (row !== undefined) return row;
+    const place = this.#placeOf(key);
+    if (place === undefined) return undefined;
+    const pack = this.#parts.open(place);
+    if (pack === undefined) return lostRows;
+    const index = pack.indexOf(key);
+    return index === -1 ? undefined : pack.rowAt(index);
+  }
+
+  #single(key: Uint8Array): Buffer | undefined {
+    if (liesIn(key, this.#withoutSingles)) {
+      this.#saved++;
+      return undefined;
+    }
+    const { tables } = this.#parts;
+    const row = tables.get("newest", key);
+    this.#misses = row === undefined ? this.#misses + 1 : 0;
+    if (this.#misses < this.#missesMax) return row;
+    // Where such rows lie between the keys, the search costs more than it saves.
+    this.#missesMax = this.#saved >= missesMin ? missesMin : 2 * this.#missesMax;
+    this.#misses = 0;
+    this.#saved = 0;
+    let end: Uint8Array | undefined;
+    tables.scan("newest", { start: key, end: undefined }, (next) => {
+      end = Buffer.from(next);
+      return false;
+    });
+    this.#withoutSingles = { start: Buffer.from(key), end };
+    return undefined;
+  }
+
+  #placeOf(key: Uint8Array): Stretch | undefined {
+    if (liesIn(key, this.#around)) return this.#around?.place;
+    const name = keyString(key);
+    const next = this.#parts.directory.from(name);
+    const place = next !== undefined && next.start <= name ? next : undefined;
+    const end = place?.end ?? next?.start;
+    this.#around = { start: keyOf(name), end: end === undefined ? undefined : keyOf(end), place };
+    return place;
+  }
+}

@@ -1,0 +1,112 @@
+import type { BulkCollector } from "./block-collector.ts";
+import type { PackReader } from "./pack.ts";
+import type { ScanResult } from "./store-reader.ts";
+import { isNewestIntact } from "./version-codec.ts";
+import type { WriteRun } from "./write-run.ts";
+
+/**
+ * Lays runs over what a forward scan finds: a write takes the place of the row with its key. Keys are compared where they
+ * lie, so no object is made of a write. Several of these may stand before one collector, the newest runs next to it.
+ */
+export class RunsOver implements BulkCollector {
+  readonly #collector: BulkCollector;
+  readonly #runs: readonly WriteRun[];
+  #runIndex = 0;
+  /** The next write that has not been given away; undefined after the last run. */
+  #run: WriteRun | undefined;
+  #at = 0;
+
+  /** The runs are in key order, and within the span of the scan. */
+  constructor(collector: BulkCollector, runs: readonly WriteRun[]) {
+    this.#collector = collector;
+    this.#runs = runs;
+    [this.#run] = runs;
+  }
+
+  get isDone(): boolean {
+    return this.#collector.isDone;
+  }
+
+  get uncertain(): ScanResult["uncertain"] {
+    return this.#collector.uncertain;
+  }
+
+  set uncertain(uncertain: ScanResult["uncertain"]) {
+    this.#collector.uncertain = uncertain;
+  }
+
+  take(key: Uint8Array, value: Uint8Array | undefined): void {
+    if (this.#makeWay(key, 0, key.length)) this.#collector.take(key, value);
+  }
+
+  copy(key: Buffer, row: Buffer): boolean {
+    // The scan goes by the timestamp and the flags of a hidden row, too.
+    if (!this.#makeWay(key, 0, key.length)) return isNewestIntact(key, row);
+    return this.#collector.copy(key, row);
+  }
+
+  copyPacked(pack: PackReader, from: number, to: number): number {
+    const collector = this.#collector;
+    const last = pack.keyAt(to - 1);
+    if (this.#liesBehind(last, 0, last.length)) return collector.copyPacked(pack, from, to);
+    let at = from;
+    for (; at < to && !collector.isDone; at++) {
+      const key = pack.keyAt(at);
+      if (this.#makeWay(key, 0, key.length) && collector.copyPacked(pack, at, at + 1) === at) break;
+    }
+    return at;
+  }
+
+  takeRun(writes: WriteRun, from: number, to: number): void {
+    const collector = this.#collector;
+    const { source } = writes;
+    if (this.#liesBehind(source, writes.keyStart(to - 1), writes.keyLength(to - 1))) {
+      collector.takeRun(writes, from, to);
+      return;
+    }
+    for (let at = from; at < to && !collector.isDone; at++) {
+      const isShown = this.#makeWay(source, writes.keyStart(at), writes.keyLength(at));
+      if (isShown) collector.takeRun(writes, at, at + 1);
+    }
+  }
+
+  passOver(high: number, low: number): void {
+    this.#collector.passOver(high, low);
+  }
+
+  /** Call it when the scan is over: gives away the writes behind its last row. */
+  finish(): void {
+    for (let run = this.#run; run !== undefined && !this.isDone; run = this.#run) {
+      this.#give(run, run.count);
+    }
+  }
+
+  /** Whether all writes that are left come after the key. */
+  #liesBehind(bytes: Uint8Array, start: number, length: number): boolean {
+    return this.#run === undefined || this.#run.compareKey(this.#at, bytes, start, length) > 0;
+  }
+
+  /** Gives away the writes up to the key. False if one of them has that key, or if the collector is done. */
+  #makeWay(bytes: Uint8Array, start: number, length: number): boolean {
+    for (let run = this.#run; run !== undefined; run = this.#run) {
+      let to = this.#at;
+      let order = -1;
+      while (order < 0 && to < run.count) {
+        order = run.compareKey(to, bytes, start, length);
+        if (order <= 0) to++;
+      }
+      if (to > this.#at) this.#give(run, to);
+      if (order === 0 || this.#collector.isDone) return false;
+      if (order > 0) break;
+    }
+    return true;
+  }
+
+  #give(run: WriteRun, to: number): void {
+    this.#collector.takeRun(run, this.#at, to);
+    this.#at = to;
+    if (to < run.count) return;
+    this.#run = this.#runs[++this.#runIndex];
+    this.#at = 0;
+  }
+}
