@@ -221,16 +221,18 @@ export class IntentRuns {
   /** The run between whose first and last key this one lies. */
   #around(name: string): IntentRun | undefined {
     if (!this.#hulls.mayHave(name)) return undefined;
-    const gap = this.#gap;
-    if (gap !== undefined && name >= gap.start && (gap.end === undefined || name < gap.end)) {
-      return undefined;
-    }
     const run = this.#from(name, nameAfter(name), []);
     return run !== undefined && run.writes.first <= name ? run : undefined;
   }
 
   /** The first run that ends at or behind the key. One that begins at `end` or later may be left out. */
-  #from(name: string, end: string, passedOver: readonly TransactionId[]): IntentRun | undefined {
+  #from(key: string, end: string, passedOver: readonly TransactionId[]): IntentRun | undefined {
+    // Runs that are removed and not flushed yet lie in a gap by the thousand. Each read there would pass them again.
+    const gap = this.#gap;
+    const isInGap =
+      gap !== undefined && key >= gap.start && (gap.end === undefined || key < gap.end);
+    const name = isInGap ? gap.end : key;
+    if (name === undefined || (isInGap && name >= end)) return undefined;
     const recent = this.#recent;
     if (recent !== undefined && recent.writes.first <= name && name <= recent.writes.last) {
       if (!isAmong(passedOver, recent.transaction.id)) return recent;
@@ -254,8 +256,9 @@ export class IntentRuns {
         found = decodeIntentRun(row);
         return false;
       });
-      if (passedOver.length === 0)
-        this.#gap = { start: name, end: gaveUpAt ?? found?.writes.first };
+      if (passedOver.length === 0) {
+        this.#gap = { start: isInGap ? gap.start : name, end: gaveUpAt ?? found?.writes.first };
+      }
     }
     this.#recent = found ?? recent;
     return found;
