@@ -11,7 +11,7 @@ import type { BlockResult } from "./block-scan.ts";
 import { MemoryStore, MemoryTables } from "./memory-store.ts";
 import { keyOf } from "./pack-directory.ts";
 import type { StoreOptions } from "./store-options.ts";
-import { Store } from "./store.ts";
+import { Store, type RangeStatistics } from "./store.ts";
 import { decodeRunBatch, encodeWriteBatch } from "./write-batch.ts";
 import type { WriteRun } from "./write-run.ts";
 
@@ -92,6 +92,11 @@ class Twins {
     return new Map([...this.batches.slice(0, time).flat(), ...intents]);
   }
 
+  liveRows(): RangeStatistics {
+    const live = [...this.rowsAt(this.batches.length)].filter(([, value]) => value !== undefined);
+    return { liveKeys: live.length, liveBytes: live.flat().join("").length };
+  }
+
   checkBlocks(): void {
     const { random, store, batches } = this;
     const time = random.chance(0.7) ? batches.length : random.integer(batches.length + 1);
@@ -108,6 +113,8 @@ class Twins {
       isCut: false,
     };
     const isUncertain = batches.slice(time, limit).flat().some(isInside);
+    const laid = intents.length === 0 ? [] : [...runOf(intents).parts(20, Infinity)];
+    let largest = 0;
     const found = { rowCount: 0, rows: [] as string[] };
     for (
       let rest: Span | undefined = { start: keyOf(start), end: keyOf(end) };
@@ -115,22 +122,22 @@ class Twins {
     ) {
       const request = { ...wanted, span: rest };
       const from = keyString(rest.start);
-      const left = intents.filter(([name]) => name >= from);
-      const runs = left.length === 0 ? [] : [...runOf(left).parts(9, Infinity)];
+      const runs = laid.flatMap((run) => run.slice(run.from(from)) ?? []);
       const kept: BlockResult | undefined =
-        left.length === 0 ? store.blocks.find(request) : undefined;
+        runs.length === 0 ? store.blocks.find(request) : undefined;
       const part: BlockResult = kept ?? store.blocks.scan(request, runs);
       if (part.uncertain !== undefined) {
         expect(isUncertain).toBe(true);
         return;
       }
-      expect(part.block.rowCount).toBeLessThanOrEqual(store.blocks.rowsMax);
+      largest = Math.max(largest, part.block.rowCount);
       const [keys = [], values = []] = part.block.columns.map(textsOf);
       found.rowCount += part.block.rowCount;
       found.rows.push(...keys.map((name, place) => `${name}=${values[place]}`));
       ({ rest } = part);
     }
     expect(isUncertain).toBe(false);
+    expect(largest).toBeLessThanOrEqual(store.blocks.rowsMax);
     const rows = [...this.rowsAt(time, intents)]
       .filter((row) => isInside(row) && row[1] !== undefined)
       .map(([name, value]) => `${name}=${value}`)
@@ -165,7 +172,7 @@ test("blocks and reads of many keys have what was written, in whatever runs, lay
   for (let seed = 0; seed < 24; seed++) {
     const tables = new MemoryTables();
     const options = {
-      blockRowsMax: [5, 33, 500][seed % 3] ?? 1,
+      blockRowsMax: [11, 33, 500][seed % 3] ?? 1,
       runWritesMin: 16,
       flushRowsMax: 40,
     };
@@ -207,4 +214,79 @@ test("a count notices each changed bit of a pack", async () => {
       expect.objectContaining({ condition: "data_corrupted" }),
     );
   }
+});
+
+/** All keys from one number up to another. */
+function rewritten(from: number, to: number, value: string | undefined): Writes {
+  return Array.from({ length: to - from }, (_, step) => [nameOf(from + step), value]);
+}
+
+test("rows that all change stay in packs, whether they grow, shrink or go", async () => {
+  const tables = new MemoryTables();
+  const twins = await Twins.open(1, tables, { runWritesMin: 8, flushRowsMax: 200 });
+  for (const value of ["x".repeat(40), "y".repeat(90), "z".repeat(20), undefined]) {
+    twins.apply(rewritten(0, keyCount, value), true);
+    await twins.clock.run(twins.store.flush());
+    expect(tables.tables.newest.size).toBe(0);
+    expect(tables.tables.history.size).toBe((twins.batches.length - 1) * keyCount);
+    expect(twins.store.statistics(1)).toEqual(twins.liveRows());
+    for (let time = 0; time < 5; time++) twins.checkKeys();
+  }
+});
+
+test("packs that are replaced lose nothing in a crash, wherever it interrupts the flush", async () => {
+  let replayed = 0;
+  for (let seed = 0; seed < 20; seed++) {
+    const tables = new MemoryTables();
+    const options = { runWritesMin: 16, flushRowsMax: 30 };
+    const log: Writes[] = [];
+    for (let life = 0; life < 4; life++) {
+      const twins = await Twins.open(4 * seed + life, tables, options);
+      const { random, clock, store } = twins;
+      twins.batches.push(...log.slice(0, store.appliedIndex(1)));
+      for (let step = 0; step < 3; step++) {
+        const [from, to] = [random.pick([0, 0, 0, 45]), random.pick([120, 120, 77])];
+        const value = random.chance(0.2)
+          ? undefined
+          : `${log.length}`.repeat(random.pick([90, 200]));
+        log.push(
+          random.chance(0.2) ? [[nameOf(random.integer(120)), value]] : rewritten(from, to, value),
+        );
+      }
+      replayed += log.length - twins.batches.length - 3;
+      for (const writes of log.slice(twins.batches.length)) {
+        twins.apply(writes, writes.length > 1);
+        store.flush().catch(() => {});
+        await clock.time.runFor(random.between(0, 12));
+      }
+      twins.checkBlocks();
+      twins.checkKeys();
+      if (life === 3) {
+        await clock.run(store.flush());
+        expect(store.statistics(1)).toEqual(twins.liveRows());
+        expect(tables.tables.history.size).toBe(log.flat().length - twins.rowsAt(log.length).size);
+        for (let time = 0; time < 3; time++) twins.checkBlocks();
+      }
+      tables.crash();
+    }
+  }
+  expect(replayed).toBeGreaterThan(20);
+}, 60_000);
+
+test("a damaged row stays damaged when all rows of its pack change", async () => {
+  const tables = new MemoryTables();
+  const twins = await Twins.open(1, tables, { runWritesMin: 8 });
+  const { clock, store } = twins;
+  twins.apply(rewritten(0, 10, "old"), true);
+  await clock.run(store.flush());
+  for (const [end, pack] of tables.tables.pack.entries()) {
+    const changed = Buffer.from(pack);
+    changed.write("odd", changed.lastIndexOf("old"));
+    tables.tables.pack.set(end, changed);
+  }
+  twins.apply(rewritten(0, 10, "new"), true);
+  await clock.run(store.flush());
+  expect(store.get(keyOf(nameOf(8)), at(1))).toEqual(keyOf("old"));
+  expect(store.get(keyOf(nameOf(9)), at(2))).toEqual(keyOf("new"));
+  expect(() => store.get(keyOf(nameOf(9)), at(1))).toThrow("does not match its checksum");
 });

@@ -3,11 +3,13 @@ import { isBefore, logicalMax, zeroTimestamp, type Timestamp } from "#base/hlc.t
 import type { RangeId } from "#base/ids.ts";
 import type { Integrity } from "./integrity.ts";
 import type { NearbyReader } from "./nearby-reader.ts";
-import type { OverlayVersion } from "./overlay.ts";
+import type { OverlayBatch, OverlayVersion } from "./overlay.ts";
+import { findReplacements } from "./pack-replacement.ts";
 import { packableCount, PackWriter, type StoredPack } from "./pack.ts";
 import type { PackedBatch, PackedStore } from "./packed-store.ts";
 import type { RangeStatistics } from "./store.ts";
 import { runMayBeStored } from "./stored-keys.ts";
+import type { Stretch } from "./stretches.ts";
 import { versionOf, type VersionRun } from "./version-runs.ts";
 import {
   encodeHistory,
@@ -23,6 +25,7 @@ import {
   withNewestChecksum,
   type StoredVersion,
 } from "./version-codec.ts";
+import type { WriteRun } from "./write-run.ts";
 
 interface Row {
   readonly table: "newest" | "history";
@@ -42,6 +45,7 @@ export class FlushPlan {
   readonly #reader: PackedStore;
   readonly #rows: Row[] = [];
   readonly #packs: StoredPack[] = [];
+  readonly #retired: Stretch[] = [];
   readonly #packWriter = new PackWriter();
   readonly #changes = new Map<RangeId, { liveKeys: number; liveBytes: number }>();
 
@@ -86,19 +90,62 @@ export class FlushPlan {
       );
       if (!isBefore(timestamp, batch.timestamp)) return;
     }
+    this.#moveToHistory(key, stored, timestamp, batch.rangeId);
+    this.#addVersions(newest, timestamp, row);
+  }
+
+  /** Key and row are only lent. */
+  #moveToHistory(key: Uint8Array, stored: Buffer, timestamp: Timestamp, rangeId: RangeId): void {
     if (!isNewestTombstone(stored)) {
-      const change = this.#changeOf(batch.rangeId);
+      const change = this.#changeOf(rangeId);
       change.liveKeys--;
       change.liveBytes -= key.length + newestValueBytes(stored);
     }
     const summed = this.#integrity.format > 1 ? withNewestChecksum(key, stored) : undefined;
     const value = Buffer.from((summed ?? stored).subarray(timestampBytes));
     this.#rows.push({ table: "history", key: historyKey(key, timestamp), value });
-    this.#addVersions(newest, timestamp, row);
   }
 
   /** Adds the versions of a run, wherever its keys lie. */
   addRun(run: VersionRun): void {
+    const { batch, writes } = run;
+    let at = 0;
+    for (const { from, to, places } of findReplacements(this.#reader, run)) {
+      this.#addAmongStored(batch, writes.slice(at, from));
+      for (const place of places) this.#retire(place, batch.rangeId);
+      this.#addInFreeSpan(run, from, to);
+      at = to;
+    }
+    this.#addAmongStored(batch, writes.slice(at));
+  }
+
+  /** Moves all rows of a pack to the history. */
+  #retire(place: Stretch, rangeId: RangeId): void {
+    const pack = this.#reader.packAt(place);
+    assert(pack !== undefined, "a pack that was intact is not");
+    const timestamp = readTimestamp(pack.rowAt(0));
+    for (let index = 0; index < pack.count; index++) {
+      this.#moveToHistory(pack.keyAt(index), pack.rowAt(index), timestamp, rangeId);
+    }
+    this.#retired.push(place);
+  }
+
+  /** The writes [from, to), between which nothing stays stored. */
+  #addInFreeSpan(run: VersionRun, from: number, to: number): void {
+    for (let at = from; at < to;) {
+      const count = packableCount(run.writes, at, to);
+      if (count < this.#reader.packRowsMin) {
+        this.#addVersions(versionOf(run, at++), undefined, undefined);
+        continue;
+      }
+      this.#addPack(run, at, at + count);
+      at += count;
+    }
+  }
+
+  #addAmongStored(batch: OverlayBatch, writes: WriteRun | undefined): void {
+    if (writes === undefined) return;
+    const run = { batch, writes };
     const marks = runMayBeStored(this.#reader, run.writes);
     for (let from = 0; from < marks.length; from++) {
       const marked = marks.indexOf(1, from);
@@ -142,6 +189,7 @@ export class FlushPlan {
 
   put(batch: PackedBatch): void {
     for (const { table, key, value } of this.#rows) batch.put(table, key, value);
+    for (const place of this.#retired) batch.removePack(place);
     for (const pack of this.#packs) batch.putPack(pack);
   }
 

@@ -37,28 +37,46 @@ function rowCount({ tables }: World, table: "newest" | "history"): number {
   return [...tables.tables[table].entries()].length;
 }
 
-test("a pack goes once its rows are all replaced or deleted, and nobody can read them any more", async () => {
-  const { store, time, tables } = await openWorld();
-  store.startPacking();
-  const keys = Array.from({ length: 20 }, (_, number) => Buffer.from(`key ${number + 10}`));
-  const write = async (wallMs: number, valueOf: (number: number) => Buffer | undefined) => {
-    const writes = keys.map((key, number) => ({ key, value: valueOf(number) }));
-    const batch = decodeRunBatch(
-      encodeWriteBatch({ timestamp: at(wallMs), tag: new Uint8Array(8), writes }),
-      1,
+// A run puts a new pack in the place of the old one. Other writes hide its rows.
+test.each([
+  { how: "one by one", packCount: 0 },
+  { how: "in a run", packCount: 1 },
+])(
+  "rows of a pack that are all replaced or deleted $how go once nobody can read them",
+  async ({ how, packCount }) => {
+    const world = await openWorld();
+    const { store, time, tables } = world;
+    store.startPacking();
+    const keys = Array.from({ length: 20 }, (_, number) => Buffer.from(`key ${number + 10}`));
+    const write = async (wallMs: number, valueOf: (number: number) => Buffer | undefined) => {
+      const writes = keys.map((key, number) => ({ key, value: valueOf(number) }));
+      const batch = { timestamp: at(wallMs), tag: new Uint8Array(8), writes };
+      const isRun = wallMs !== 2 || how === "in a run";
+      const run = isRun ? decodeRunBatch(encodeWriteBatch(batch), 1) : undefined;
+      store.apply({
+        rangeId: 1,
+        appliedIndex: wallMs,
+        ...(run ? { runBatches: [run] } : { batch }),
+      });
+      await time.run(store.flush());
+    };
+    await write(1, () => Buffer.from("first"));
+    await write(2, (number) => (number % 2 === 0 ? Buffer.from("second") : undefined));
+    await time.run(collectGarbage(store, everything, at(1)));
+    expect(tables.tables.pack.size).toBe(1);
+    await time.run(collectGarbage(store, everything, at(2)));
+    expect(tables.tables.pack.size).toBe(packCount);
+    const { rows } = store.scan({ span: everything, timestamp: at(2) });
+    expect(rows.map(({ value }) => Buffer.from(value).toString())).toEqual(
+      Array(10).fill("second"),
     );
-    store.apply({ rangeId: 1, appliedIndex: wallMs, runBatches: batch && [batch] });
-    await time.run(store.flush());
-  };
-  await write(1, () => Buffer.from("first"));
-  await write(2, (number) => (number % 2 === 0 ? Buffer.from("second") : undefined));
-  await time.run(collectGarbage(store, everything, at(1)));
-  expect(tables.tables.pack.size).toBe(1);
-  await time.run(collectGarbage(store, everything, at(2)));
-  expect(tables.tables.pack.size).toBe(0);
-  const { rows } = store.scan({ span: everything, timestamp: at(2) });
-  expect(rows.map(({ value }) => Buffer.from(value).toString())).toEqual(Array(10).fill("second"));
-});
+    await write(3, () => undefined);
+    await time.run(collectGarbage(store, everything, at(3), { withLoneTombstones: true }));
+    expect(tables.tables.pack.size + rowCount(world, "newest") + rowCount(world, "history")).toBe(
+      0,
+    );
+  },
+);
 
 test("a grouped key gives back its key", () => {
   fc.assert(

@@ -9,9 +9,11 @@ import { IntentEncoder } from "./intent.ts";
 import { encodeIntentRun } from "./intent-runs.ts";
 import type { Integrity } from "./integrity.ts";
 import type { OverlayLayer, OverlayVersion } from "./overlay.ts";
+import { countUpToPack } from "./pack-replacement.ts";
 import type { PackedStore } from "./packed-store.ts";
 import { putApplied, putState, type RangeRecord } from "./range-records.ts";
 import { encodeNewestInSlices, wholeValueBytesMax } from "./version-codec.ts";
+import type { WriteRun } from "./write-run.ts";
 
 export interface LayerFlusherParts {
   readonly clock: Clock;
@@ -67,7 +69,7 @@ export class LayerFlusher {
       else if (this.#isSliceOver) await this.#yield();
     }
     for (const { batch, writes: all } of layer.runs()) {
-      for (const writes of all.parts(Math.min(this.#rowsMax, sliceRows), sliceBytes)) {
+      for (const writes of this.#slicesOf(all)) {
         plan.addRun({ batch, writes });
         if (plan.rowCount >= this.#rowsMax) plan = await this.#writeEarly(layer, plan);
         else if (this.#isSliceOver) await this.#yield();
@@ -75,6 +77,19 @@ export class LayerFlusher {
     }
     const locks = await this.#encodeIntents(layer);
     await this.#writePart(layer, plan, locks);
+  }
+
+  /** A pack is only replaced if one slice has all its keys. */
+  *#slicesOf(all: WriteRun): Generator<WriteRun> {
+    for (let rest: WriteRun | undefined = all; rest !== undefined;) {
+      const [most = rest]: Iterable<WriteRun> = rest.parts(
+        Math.min(this.#rowsMax, sliceRows),
+        sliceBytes,
+      );
+      const count = countUpToPack(this.#parts.backend, rest, most.count);
+      yield most.slice(0, count) ?? most;
+      rest = rest.slice(count);
+    }
   }
 
   /** Writes a part that is not the last one, and begins the next. */

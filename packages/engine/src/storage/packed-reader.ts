@@ -50,7 +50,7 @@ export class PackedReader implements OrderedReader {
     const name = keyString(key);
     const place = this.directory.from(name);
     if (place === undefined || name < place.start) return undefined;
-    const pack = this.#open(place);
+    const pack = this.packAt(place);
     if (pack === undefined) return lostRows;
     const index = pack.indexOf(key);
     return index === -1 ? undefined : pack.rowAt(index);
@@ -58,7 +58,7 @@ export class PackedReader implements OrderedReader {
 
   /** For many keys of `newest`, until the next write. */
   nearby(): NearbyReader {
-    const open = (place: Stretch) => this.#open(place);
+    const open = (place: Stretch) => this.packAt(place);
     return new NearbyReader({ tables: this.#tables, directory: this.directory, open });
   }
 
@@ -73,6 +73,11 @@ export class PackedReader implements OrderedReader {
     this.#scanUp(span, { visit, visitPacked });
   }
 
+  /** Whether any row of `newest` lies by itself there. */
+  hasSinglesIn({ start, end }: Stretch): boolean {
+    return start < end && this.#firstSingle({ start: keyOf(start), end: keyOf(end) }) < end;
+  }
+
   /** False if the pack is damaged. */
   protected load({ end }: Stretch, pack: PackReader): boolean {
     const key = keyOf(end);
@@ -80,7 +85,8 @@ export class PackedReader implements OrderedReader {
     return value !== undefined && pack.load(key, value);
   }
 
-  #open(place: Stretch): PackReader | undefined {
+  /** Lent until another pack is asked for, or a key of one. Undefined if the pack is damaged. */
+  packAt(place: Stretch): PackReader | undefined {
     if (place !== this.#loaded) {
       this.#loaded = undefined;
       if (!this.load(place, this.#pack)) return undefined;

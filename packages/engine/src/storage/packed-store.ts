@@ -8,8 +8,10 @@ import type { Stretch } from "./stretches.ts";
 import { cutBound } from "./version-codec.ts";
 
 export interface PackedBatch extends OrderedBatch {
-  /** No other pack has a key of its span, and none of its keys has a row yet. */
+  /** No other pack has a key of its span, and none of its keys has a row yet, but for packs that this batch removes. */
   putPack(pack: StoredPack): void;
+  /** Removes the pack with this span, and so its rows. */
+  removePack(place: Stretch): void;
   /** Gives back the room of the key's row in a pack, if another row hides it. */
   removeHidden(key: Uint8Array): void;
 }
@@ -57,6 +59,7 @@ export class PackedStore extends PackedReader implements OrderedStore {
         const added: StoredPack[] = [];
         const removed: Uint8Array[] = [];
         const hidden: Uint8Array[] = [];
+        const replaced: Stretch[] = [];
         fill({
           put: (table, key, value) => batch.put(table, key, value),
           remove: (table, key) => {
@@ -64,11 +67,13 @@ export class PackedStore extends PackedReader implements OrderedStore {
             if (table === "newest") removed.push(key);
           },
           putPack: (pack) => void added.push(pack),
+          removePack: (place) => void replaced.push(place),
           removeHidden: (key) => void hidden.push(key),
         });
         // A fill may run again when the write has taken place, and would then find nothing left to change.
         if (changes === undefined) {
           changes = this.#without([...removed, ...hidden.filter((key) => this.#isHidden(key))]);
+          for (const { end } of replaced) changes.set(end, undefined);
           for (const { end, value } of added) changes.set(keyString(end), value);
           if (changes.size > 0) this.directory.changing(changes.keys());
         }
