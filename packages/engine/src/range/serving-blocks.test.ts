@@ -1,0 +1,173 @@
+import { expect, test } from "vitest";
+import { assert } from "#base/assert.ts";
+import { keyString } from "#base/bytes.ts";
+import type { Span } from "#base/ids.ts";
+import { SimClock } from "#runtime/sim/sim-clock.ts";
+import { SimDisk } from "#runtime/sim/sim-disk.ts";
+import { SimRandom } from "#runtime/sim/sim-random.ts";
+import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import { MemoryStore, MemoryTables } from "#storage/memory-store.ts";
+import type { OrderedRange, TableName } from "#storage/ordered-store.ts";
+import { Store } from "#storage/store.ts";
+import { decodeRunBatch, encodeWriteBatch } from "#storage/write-batch.ts";
+import { rowsOf, wholeRows } from "#testing/text-extractor.ts";
+import type { TransactionOutcome } from "./range-requests.ts";
+import { ReadsAmongIntents } from "./reads-among-intents.ts";
+import { ServingBlocks } from "./serving-blocks.ts";
+
+const at = (wallMs: number) => ({ wallMs, logical: 0 });
+const nameOf = (number: number) => `k${1_000 + number}`;
+const tag = Buffer.alloc(8);
+
+/** Rows are written at 1, and intents are laid at 2. By the first byte of a transaction's id. */
+const outcomes: readonly (TransactionOutcome | undefined)[] = [
+  { kind: "committed", timestamp: at(3) },
+  { kind: "committed", timestamp: at(5) },
+  { kind: "aborted" },
+  undefined,
+];
+
+class CountingStore extends MemoryStore {
+  runsSeen = 0;
+
+  override scan(
+    table: TableName,
+    range: OrderedRange,
+    visit: (key: Buffer, value: Buffer) => boolean,
+  ): void {
+    super.scan(table, range, (key, value) => {
+      if (table === "run") this.runsSeen++;
+      return visit(key, value);
+    });
+  }
+}
+
+async function openWorld(blockRowsMax: number) {
+  const clock = new SimClock();
+  const disk = new SimDisk(clock.time, new SimRandom(1)).attach();
+  const backend = new CountingStore(clock, new MemoryTables());
+  const options = { format: 2, writesPacks: true, runWritesMin: 2, blockRowsMax } as const;
+  const store = await clock.run(Store.open(simRuntime(1, { clock }), disk, backend, options));
+  const among = new ReadsAmongIntents(store, { outcomeOf: (id) => outcomes[id[0] ?? 0] });
+  const blocks = new ServingBlocks(store, among);
+  /** All rows; or those before the answer that is none, and its kind. */
+  const scan = (time: number, limit = time): string[] => {
+    const found: string[] = [];
+    for (
+      let span: Span | undefined = { start: Buffer.from("k"), end: Buffer.from("l") };
+      span !== undefined;
+    ) {
+      const limits = { rowsMax: 0, bytesMax: Infinity, uncertaintyLimit: at(limit) };
+      const request = {
+        kind: "scan",
+        reverse: false,
+        timestamp: at(time),
+        extractor: wholeRows,
+        ...limits,
+      } as const;
+      const answer = blocks.scan({ ...request, span }, at(time));
+      if (answer?.kind !== "rows") return [...found, answer?.kind ?? ""];
+      found.push(
+        ...rowsOf(answer).map(({ key, value }) => `${keyString(key)}=${keyString(value)}`),
+      );
+      span = answer.rest;
+    }
+    return found;
+  };
+  return { store, backend, scan, flush: () => clock.run(store.flush()) };
+}
+
+function runOf(rows: readonly (readonly [string, string | undefined])[]) {
+  const writes = rows.map(([name, value]) => ({
+    key: Buffer.from(name),
+    value: value === undefined ? undefined : Buffer.from(value),
+  }));
+  const run = decodeRunBatch(encodeWriteBatch({ timestamp: at(1), tag, writes }), 1);
+  assert(run !== undefined, "the writes make no run");
+  return run.writes;
+}
+
+function laidBy(number: number) {
+  const times = { startTimestamp: at(1), expiration: at(9) };
+  const transaction = {
+    id: Buffer.alloc(16, number),
+    anchorKey: Buffer.from("k"),
+    label: "",
+    ...times,
+  };
+  return { timestamp: at(2), transaction };
+}
+
+test("blocks among intents show those of the transactions that have committed, and ask about those that may have", async () => {
+  const ends = new Set<string>();
+  for (let seed = 0; seed < 75; seed++) {
+    const random = new SimRandom(seed);
+    const { store, scan, flush } = await openWorld(random.pick([3, 10, 100]));
+    let appliedIndex = 0;
+    const apply = (what: Partial<Parameters<Store["apply"]>[0]>) =>
+      store.apply({ rangeId: 1, appliedIndex: ++appliedIndex, ...what });
+    const share = random.pick([0.05, 0.5, 1]);
+    const names = Array.from({ length: 80 }, (_, number) => nameOf(number));
+    const stored = names.filter((_, number) => number === 40 || random.chance(share));
+    apply({
+      runBatches: [{ timestamp: at(1), tag, writes: runOf(stored.map((name) => [name, "old"])) }],
+    });
+    const intents = new Map<
+      string,
+      { readonly owner: number; readonly value: string | undefined }
+    >();
+    for (let first = 0; first < names.length; first += 10) {
+      const owner = random.chance(0.6) ? 0 : random.integer(seed % 3 === 0 ? 4 : 3);
+      const rows = names
+        .slice(first, first + 10)
+        .filter((_, step) => step === 5 || random.chance(0.8))
+        .map((name) => [name, random.chance(0.2) ? undefined : `of ${owner}`] as const);
+      const writes = runOf(rows);
+      if (random.chance(0.2)) continue;
+      for (const [name, value] of rows) intents.set(name, { owner, value });
+      const singles = rows.map((_, index) => ({
+        key: writes.keyAt(index),
+        intent: { ...writes.at(index), ...laidBy(owner) },
+      }));
+      apply(random.chance(0.85) ? { run: { ...laidBy(owner), writes } } : { intents: singles });
+    }
+    if (random.chance(0.7)) await flush();
+    // Later scans find the blocks that earlier ones have kept.
+    for (let round = 0; round < 6; round++) {
+      const time = random.pick([1, 3, 4, 5, 6]);
+      const limit = time === 4 ? 5 : time;
+      const expected: string[] = [];
+      const stops = new Set<string>();
+      for (const name of names) {
+        const intent = intents.get(name);
+        if (intent?.owner === 3 && time > 1) stops.add("intents");
+        if (intent?.owner === 1 && limit > time) stops.add("uncertain");
+        const isSeen = intent !== undefined && time >= ([3, 5][intent.owner] ?? Infinity);
+        const value = isSeen ? intent.value : stored.includes(name) ? "old" : undefined;
+        if (value !== undefined && stops.size === 0) expected.push(`${name}=${value}`);
+      }
+      const found = scan(time, limit);
+      const stop = stops.size === 0 ? "rows" : (found.pop() ?? "");
+      ends.add(stop);
+      expect(stops.size === 0 || stops.has(stop)).toBe(true);
+      expect(found.join()).toBe(
+        (stop === "rows" ? expected : expected.slice(0, found.length)).join(),
+      );
+    }
+  }
+  expect([...ends].sort()).toEqual(["intents", "rows", "uncertain"]);
+});
+
+test("runs that are resolved and not flushed yet are passed once, and not for each block", async () => {
+  const { store, backend, scan, flush } = await openWorld(4);
+  const writes = runOf(Array.from({ length: 800 }, (_, number) => [nameOf(number), "new"]));
+  store.apply({ rangeId: 1, appliedIndex: 1, run: { ...laidBy(0), writes } });
+  await flush();
+  const resolved = writes.slice(0, 796) ?? writes;
+  const runBatches = [{ timestamp: at(3), tag, writes: resolved }];
+  store.apply({ rangeId: 1, appliedIndex: 2, removedRuns: [resolved], runBatches });
+  backend.runsSeen = 0;
+  expect(scan(3)).toHaveLength(800);
+  // There are 200 runs, and as many blocks.
+  expect(backend.runsSeen).toBeLessThan(600);
+});
