@@ -1,13 +1,15 @@
 import { assert } from "#base/assert.ts";
-import { compareBytes } from "#base/bytes.ts";
 import { isBefore, logicalMax, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { RangeId } from "#base/ids.ts";
 import type { Integrity } from "./integrity.ts";
-import type { OverlayVersion } from "./overlay.ts";
+import type { NearbyReader } from "./nearby-reader.ts";
+import type { OverlayBatch, OverlayVersion } from "./overlay.ts";
+import { findReplacements } from "./pack-replacement.ts";
 import { packableCount, PackWriter, type StoredPack } from "./pack.ts";
 import type { PackedBatch, PackedStore } from "./packed-store.ts";
 import type { RangeStatistics } from "./store.ts";
 import { runMayBeStored } from "./stored-keys.ts";
+import type { Stretch } from "./stretches.ts";
 import { versionOf, type VersionRun } from "./version-runs.ts";
 import {
   encodeHistory,
@@ -23,6 +25,7 @@ import {
   withNewestChecksum,
   type StoredVersion,
 } from "./version-codec.ts";
+import type { WriteRun } from "./write-run.ts";
 
 interface Row {
   readonly table: "newest" | "history";
@@ -30,8 +33,6 @@ interface Row {
   readonly value: Uint8Array;
 }
 
-/** So many new keys in a row let expect that more follow. */
-const missingMin = 16;
 /** To write a pack takes as long as to write so many rows. */
 const rowsPerPack = 8;
 
@@ -44,13 +45,11 @@ export class FlushPlan {
   readonly #reader: PackedStore;
   readonly #rows: Row[] = [];
   readonly #packs: StoredPack[] = [];
+  readonly #retired: Stretch[] = [];
   readonly #packWriter = new PackWriter();
   readonly #changes = new Map<RangeId, { liveKeys: number; liveBytes: number }>();
 
-  /** The stored key that comes next, if that is known. */
-  #nextStored: Uint8Array | "none" | undefined;
-  /** Keys in a row that were looked for in vain. */
-  #missingCount = 0;
+  readonly #stored: NearbyReader;
   readonly #integrity: Integrity;
   readonly #isReplaying: (rangeId: RangeId) => boolean;
 
@@ -61,28 +60,9 @@ export class FlushPlan {
     isReplaying: (rangeId: RangeId) => boolean,
   ) {
     this.#reader = reader;
+    this.#stored = reader.nearby();
     this.#integrity = integrity;
     this.#isReplaying = isReplaying;
-  }
-
-  /**
-   * The key's row of `newest`. Where new rows go in key order, each would be looked for in vain: after a few of them it
-   * is found out which stored key comes next, and those before it are not looked for.
-   */
-  #findStored(key: Uint8Array): Buffer | undefined {
-    if (this.#nextStored === "none") return undefined;
-    if (this.#nextStored !== undefined && compareBytes(key, this.#nextStored) < 0) return undefined;
-    this.#nextStored = undefined;
-    const stored = this.#reader.get("newest", key);
-    this.#missingCount = stored === undefined ? this.#missingCount + 1 : 0;
-    if (this.#missingCount < missingMin) return stored;
-    this.#missingCount = 0;
-    this.#nextStored = "none";
-    this.#reader.scan("newest", { start: key, end: undefined }, (next) => {
-      this.#nextStored = Buffer.from(next);
-      return false;
-    });
-    return undefined;
   }
 
   get rowCount(): number {
@@ -92,7 +72,7 @@ export class FlushPlan {
   /** Adds this key's versions, given the newest, and its row if that took long to make. Keys come in their order. */
   add(newest: OverlayVersion, row?: Buffer): void {
     const { key, batch } = newest;
-    const stored = this.#findStored(key);
+    const stored = this.#stored.get(key);
     if (stored === undefined) {
       this.#addVersions(newest, undefined, row);
       return;
@@ -110,21 +90,63 @@ export class FlushPlan {
       );
       if (!isBefore(timestamp, batch.timestamp)) return;
     }
+    this.#moveToHistory(key, stored, timestamp, batch.rangeId);
+    this.#addVersions(newest, timestamp, row);
+  }
+
+  /** Key and row are only lent. */
+  #moveToHistory(key: Uint8Array, stored: Buffer, timestamp: Timestamp, rangeId: RangeId): void {
     if (!isNewestTombstone(stored)) {
-      const change = this.#changeOf(batch.rangeId);
+      const change = this.#changeOf(rangeId);
       change.liveKeys--;
       change.liveBytes -= key.length + newestValueBytes(stored);
     }
     const summed = this.#integrity.format > 1 ? withNewestChecksum(key, stored) : undefined;
     const value = Buffer.from((summed ?? stored).subarray(timestampBytes));
     this.#rows.push({ table: "history", key: historyKey(key, timestamp), value });
-    this.#addVersions(newest, timestamp, row);
   }
 
   /** Adds the versions of a run, wherever its keys lie. */
   addRun(run: VersionRun): void {
+    const { batch, writes } = run;
+    let at = 0;
+    for (const { from, to, places } of findReplacements(this.#reader, run)) {
+      this.#addAmongStored(batch, writes.slice(at, from));
+      for (const place of places) this.#retire(place, batch.rangeId);
+      this.#addInFreeSpan(run, from, to);
+      at = to;
+    }
+    this.#addAmongStored(batch, writes.slice(at));
+  }
+
+  /** Moves all rows of a pack to the history. */
+  #retire(place: Stretch, rangeId: RangeId): void {
+    const pack = this.#reader.packAt(place);
+    assert(pack !== undefined, "a pack that was intact is not");
+    const timestamp = readTimestamp(pack.rowAt(0));
+    for (let index = 0; index < pack.count; index++) {
+      this.#moveToHistory(pack.keyAt(index), pack.rowAt(index), timestamp, rangeId);
+    }
+    this.#retired.push(place);
+  }
+
+  /** The writes [from, to), between which nothing stays stored. */
+  #addInFreeSpan(run: VersionRun, from: number, to: number): void {
+    for (let at = from; at < to;) {
+      const count = packableCount(run.writes, at, to);
+      if (count < this.#reader.packRowsMin) {
+        this.#addVersions(versionOf(run, at++), undefined, undefined);
+        continue;
+      }
+      this.#addPack(run, at, at + count);
+      at += count;
+    }
+  }
+
+  #addAmongStored(batch: OverlayBatch, writes: WriteRun | undefined): void {
+    if (writes === undefined) return;
+    const run = { batch, writes };
     const marks = runMayBeStored(this.#reader, run.writes);
-    this.#nextStored = undefined;
     for (let from = 0; from < marks.length; from++) {
       const marked = marks.indexOf(1, from);
       this.#addNew(run, from, marked === -1 ? marks.length : marked);
@@ -167,6 +189,7 @@ export class FlushPlan {
 
   put(batch: PackedBatch): void {
     for (const { table, key, value } of this.#rows) batch.put(table, key, value);
+    for (const place of this.#retired) batch.removePack(place);
     for (const pack of this.#packs) batch.putPack(pack);
   }
 
