@@ -1,4 +1,5 @@
 import { keyString } from "#base/bytes.ts";
+import { LoadedPacks } from "./loaded-packs.ts";
 import type { OrderedRange, OrderedReader, TableName } from "./ordered-store.ts";
 import { keyOf, PackDirectory } from "./pack-directory.ts";
 import { PackReader } from "./pack.ts";
@@ -21,8 +22,7 @@ export class PackedReader implements OrderedReader {
   readonly #tables: OrderedReader;
   protected readonly directory: PackDirectory;
   /** For single keys, which often come in order. */
-  readonly #pack = new PackReader();
-  #loaded: Stretch | undefined;
+  readonly #loaded = new LoadedPacks((place, pack) => this.load(place, pack));
 
   constructor(tables: OrderedReader) {
     this.#tables = tables;
@@ -35,13 +35,10 @@ export class PackedReader implements OrderedReader {
     const name = keyString(key);
     const place = this.directory.from(name);
     if (place === undefined || name < place.start) return undefined;
-    if (place !== this.#loaded) {
-      this.#loaded = undefined;
-      if (!this.load(place, this.#pack)) return lostRows;
-      this.#loaded = place;
-    }
-    const index = this.#pack.indexOf(key);
-    return index === -1 ? undefined : this.#pack.rowAt(index);
+    const pack = this.#loaded.at(place);
+    if (pack === undefined) return lostRows;
+    const index = pack.indexOf(key);
+    return index === -1 ? undefined : pack.rowAt(index);
   }
 
   scan(table: TableName, range: OrderedRange, visit: Visit): void {
