@@ -2,6 +2,7 @@ import { assert } from "#base/assert.ts";
 import { keyAfter } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
 import { isBefore } from "#base/hlc.ts";
+import type { Span } from "#base/ids.ts";
 import { indexSpan } from "#base/keys.ts";
 import type { KvClient, KvTransaction, QuietSpan } from "#kv/api.ts";
 import { firstUserOid, publicSchema, virtualSchemas } from "./builtin-objects.ts";
@@ -166,9 +167,8 @@ export class TransactionCatalog {
   }
 
   /** The same, without leave to write entries unchecked: for who fills an index. */
-  expectUnchanged({ id }: TableDescriptor): void {
-    const key = tableKey(id);
-    this.#transaction.watch({ start: key, end: keyAfter(key) });
+  expectUnchanged(table: TableDescriptor): void {
+    this.#transaction.watch(recordSpanOf(table));
   }
 
   /** The transaction's own schema changes so far, for ROLLBACK TO SAVEPOINT; undefined when there are none. */
@@ -387,4 +387,17 @@ export class TransactionCatalog {
   #putRecord(schema: SchemaDescriptor): void {
     this.#put(schemaKey(schema.id), encodeRecord(schema));
   }
+}
+
+/** Kept, because each transaction that writes asks for those of its tables, and of the tables that they refer to. */
+const recordSpans = new WeakMap<TableDescriptor, Span>();
+
+function recordSpanOf(table: TableDescriptor): Span {
+  let span = recordSpans.get(table);
+  if (span === undefined) {
+    const key = tableKey(table.id);
+    span = { start: key, end: keyAfter(key) };
+    recordSpans.set(table, span);
+  }
+  return span;
 }

@@ -11,6 +11,9 @@ export interface Seen {
 
 /** The conditions that a commit must check: one for each time, with its spans in order. */
 export function expectationsOf(seen: readonly Seen[], onlyRemovals = false): Expectation[] {
+  const [only] = seen;
+  if (only === undefined) return [];
+  if (seen.length === 1) return [{ since: only.since, spans: [only.span], onlyRemovals }];
   const expectations: { since: Timestamp; spans: Span[]; onlyRemovals: boolean }[] = [];
   const sorted = [...seen].sort(
     (a, b) => compareTimestamps(a.since, b.since) || compareBytes(a.span.start, b.span.start),

@@ -6,6 +6,7 @@ import { compareTimestamps, type Timestamp } from "#base/hlc.ts";
 import type { NodeId } from "#base/ids.ts";
 import type { TransactionId } from "#range/range-requests.ts";
 import { readOwners, writeOwners, type LockOwner, type LockStrength } from "#range/lock-owner.ts";
+import { tagName } from "#range/transaction-id.ts";
 import { CallFailed, type Calls } from "#runtime/calls.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import type { LockWait } from "./lock-reader.ts";
@@ -57,7 +58,7 @@ export class LockWaits {
   readonly #runtime: Runtime;
   readonly #calls: Calls;
   readonly #self: NodeId;
-  /** By id, in hexadecimal digits. */
+  /** By the names of their tags. */
   readonly #transactions = new Map<string, LockingTransaction>();
   #lastWait = 0;
   #deadlocks = 0;
@@ -83,12 +84,12 @@ export class LockWaits {
   }
 
   add(transaction: LockingTransaction): void {
-    this.#transactions.set(hex(transaction.owner.transactionId), transaction);
+    this.#transactions.set(tagName(transaction.owner.transactionId), transaction);
   }
 
   /** From now on, others may take over the transaction's locks. */
   remove({ owner }: LockingTransaction): void {
-    this.#transactions.delete(hex(owner.transactionId));
+    this.#transactions.delete(tagName(owner.transactionId));
   }
 
   waits(): readonly LockWait[] {
@@ -203,7 +204,7 @@ export class LockWaits {
   }
 
   #standingOf(id: TransactionId): Standing {
-    const transaction = this.#transactions.get(hex(id));
+    const transaction = this.#transactions.get(tagName(id));
     if (transaction === undefined) return { kind: "over" };
     const { wait, firstTimestamp } = transaction;
     if (wait === undefined) return { kind: "running" };

@@ -207,9 +207,13 @@ export class TransactionLocks {
 
   /** What the commit must check, except for keys that it writes and checks anyway. */
   expectations(isWritten: (key: Uint8Array) => boolean): readonly Expectation[] {
-    const open = (held: ReadonlyMap<string, Seen>) =>
-      [...held.values()].filter(({ span }) => !isWritten(span.start));
-    return [...expectationsOf(open(this.#unchanged)), ...expectationsOf(open(this.#kept), true)];
+    const open = (held: ReadonlyMap<string, Seen>, onlyRemovals: boolean) => {
+      const seen: Seen[] = [];
+      for (const one of held.values()) if (!isWritten(one.span.start)) seen.push(one);
+      return expectationsOf(seen, onlyRemovals);
+    };
+    if (this.#unchanged.size === 0) return open(this.#kept, true);
+    return open(this.#unchanged, false).concat(open(this.#kept, true));
   }
 
   /** The transaction has ended. The ranges of the committed writes in `written` know that already. */
@@ -247,7 +251,8 @@ export class TransactionLocks {
   }
 
   #askedSpans(): readonly Span[] {
-    return [...this.#asked.values()].sort((a, b) => compareBytes(a.start, b.start));
+    const spans = [...this.#asked.values()];
+    return spans.length > 1 ? spans.sort((a, b) => compareBytes(a.start, b.start)) : spans;
   }
 
   #note({ descriptor: { rangeId, span } }: RangeLocation, keys: readonly Uint8Array[]): void {

@@ -111,9 +111,11 @@ export function findRemoval(
   after: Timestamp,
 ): { readonly key: Uint8Array; readonly timestamp: Timestamp } | undefined {
   for (const { start: key } of keys) {
+    // Memory knows this for the last seconds, so the row is seldom read again.
+    if (!store.changes.hasNewer(key, after)) continue;
     const newest = store.newest(key);
     if (newest === undefined || newest.value !== undefined) continue;
-    if (isBefore(after, newest.timestamp)) return { key, timestamp: newest.timestamp };
+    return { key, timestamp: newest.timestamp };
   }
   return undefined;
 }

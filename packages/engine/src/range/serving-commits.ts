@@ -48,10 +48,7 @@ export class ServingCommits {
           writeKeys: writes.map(({ key }) => key),
           // Also check keys that the transaction had locked: a new leaseholder does not know the locks, and
           // others may have written.
-          readSpans:
-            expected.length === 0
-              ? readSpans
-              : [...readSpans, ...expected.flatMap(({ spans }) => spans)],
+          readSpans: expected.length === 0 ? readSpans : withExpected(readSpans, expected),
         },
         refuse: () => refuseWriter(range, request),
         clearance: () => this.#promises.clearance(writes),
@@ -142,6 +139,13 @@ export class ServingCommits {
     range.unlock(batch.tag);
     return response;
   }
+}
+
+/** A loop, because `flatMap` takes microseconds even for one span. */
+function withExpected(reads: readonly Span[], expected: readonly Expectation[]): readonly Span[] {
+  const all = reads.slice();
+  for (const { spans } of expected) for (const span of spans) all.push(span);
+  return all;
 }
 
 /** Returns undefined if the leaseholder may evaluate the request now. */

@@ -38,6 +38,45 @@ test("foreign keys are refused until the cluster's upgrade is finalised", async 
 
 const levels = ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"];
 
+test.each(levels)(
+  "a parent on the same node is locked against its removal, and nothing else: %s",
+  async (level) => {
+    const cluster = new SimCluster(6);
+    await cluster.bootstrap(1);
+    const { time } = cluster;
+    const client = await SqlClient.onNode(cluster, 1);
+    const [one, other] = [await client.connect(), await client.connect()];
+    const start = async (session: typeof one, text: string) =>
+      showResult(await runText(session, text));
+    const run = (session: typeof one, text: string) => time.run(start(session, text));
+    await run(
+      one,
+      "CREATE TABLE p (id int PRIMARY KEY, n int); CREATE TABLE c (p int REFERENCES p, q int REFERENCES p)",
+    );
+    await run(one, "INSERT INTO p VALUES (1), (2), (3)");
+    expect(await run(one, "INSERT INTO c VALUES (1, 4)")).toContain("Key (q)=(4) is not present");
+    const removing = "WITH gone AS (DELETE FROM p WHERE id = 3) INSERT INTO c VALUES (3)";
+    expect(await run(one, removing)).toContain("ERROR: 23503");
+    const begin = `BEGIN ISOLATION LEVEL ${level}`;
+    await run(one, begin);
+    expect(await run(one, "INSERT INTO c VALUES (1)")).toBe("INSERT 0 1");
+    expect(await run(other, "UPDATE p SET n = 1 WHERE id = 1")).toBe("UPDATE 1");
+    let deleted = "";
+    const deleting = start(other, "DELETE FROM p WHERE id = 1").then((text) => (deleted = text));
+    await time.runFor(1_000);
+    expect(deleted).toBe("");
+    expect(await run(one, "COMMIT")).toBe("COMMIT");
+    expect(await time.run(deleting)).toContain("ERROR: 23503");
+    // The other way round, the insert waits.
+    await run(one, begin);
+    expect(await run(one, "DELETE FROM p WHERE id = 2")).toBe("DELETE 1");
+    const inserting = start(other, "INSERT INTO c VALUES (2)");
+    await time.runFor(1_000);
+    expect(await run(one, "COMMIT")).toBe("COMMIT");
+    expect(await time.run(inserting)).toContain("Key (p)=(2) is not present");
+  },
+);
+
 describe("when the locks are lost with their leaseholder", () => {
   /** Runs the first statement in a block, the second after the crash of the node with the leases, then COMMIT. */
   async function meet(level: string, first: string, second: string): Promise<string> {

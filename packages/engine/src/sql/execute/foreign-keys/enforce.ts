@@ -11,10 +11,9 @@ import type {
   ParentEvent,
   ReferenceEvent,
   UniqueEvent,
-  KeyChanges,
 } from "./key-changes.ts";
 import { missingParent, mixedNulls, stillReferenced } from "./key-violation.ts";
-import { findMissing } from "./parent-search.ts";
+import { findMissing, keepParentsNow } from "./parent-search.ts";
 import type { Reference } from "./reference.ts";
 
 /*
@@ -40,18 +39,19 @@ export class UncheckedKeys extends Error {
  */
 export function finishWrites(run: StatementRun): Promise<void> | undefined {
   const { keyChanges } = run;
-  return keyChanges === undefined || keyChanges.isEmpty
+  const events = keyChanges === undefined || keyChanges.isEmpty ? undefined : keyChanges.take();
+  return events === undefined || keepParentsNow(run, events)
     ? run.writes.flush(run.transaction, run.pacer)
-    : finishWithKeys(run, keyChanges);
+    : finishWithKeys(run, events);
 }
 
-async function finishWithKeys(run: StatementRun, keyChanges: KeyChanges): Promise<void> {
+async function finishWithKeys(run: StatementRun, events: readonly KeyEvent[]): Promise<void> {
   const { transaction } = run;
   // What was written ahead cannot be taken back; the transaction ends with the statement.
   const before = run.bulk?.isStreaming === true ? undefined : transaction.savepoint();
   try {
     await run.writes.flush(transaction, run.pacer);
-    await enforceKeys(run, keyChanges.take(), false);
+    await enforceKeys(run, events, false);
   } catch (error) {
     if (before !== undefined && !transaction.isFinished) transaction.rollbackTo(before);
     throw error;

@@ -1,9 +1,36 @@
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { NamedKey } from "#sql/execute/statement-writes.ts";
+import type { KeyEvent } from "./key-changes.ts";
 import type { Reference } from "./reference.ts";
 
 /** Keys that are asked for in one go. More than that are only locked in a transaction that locks what it writes. */
 const keysMax = 1_000;
+/** More keys are cheaper to ask for together. */
+const keysNowMax = 8;
+const keptNow = { strength: "keyShare", conflict: "skip", onlyExistence: true } as const;
+
+/**
+ * The short way for a statement that has only made a few rows refer to others: true if this node could lock all their parents at
+ * once, as `findMissing` would. False: the events are still to be handled, and some of the parents may be locked.
+ */
+export function keepParentsNow(run: StatementRun, events: readonly KeyEvent[]): boolean {
+  const { transaction, catalog, writes } = run;
+  if (events.length > keysNowMax || run.bulk?.isStreaming === true) return false;
+  if (!catalog.isVerified) return false;
+  for (const event of events) {
+    if (event.kind !== "child" || event.parentKey === undefined) return false;
+    if (run.deferredKeys.isDeferred(event)) return false;
+    const { key, name } = event.parentKey;
+    if (writes.find(name) !== null || transaction.ownWrite(key) !== undefined) return false;
+  }
+  for (const event of events) {
+    if (event.kind !== "child" || event.parentKey === undefined) return false;
+    catalog.watch(event.reference.child);
+    catalog.watch(event.reference.parent);
+    if (transaction.lockNow(event.parentKey.key, keptNow)?.values[0] === undefined) return false;
+  }
+  return true;
+}
 
 /**
  * Of keys of the parent, those that it does not have; the others it keeps until this transaction has ended.
