@@ -9,6 +9,11 @@ const lockRowsMax = 3_000;
 const busyBytesMin = 16 * 1024;
 const busyIntervalsMax = 20;
 const flushRetryMs = 1_000;
+/**
+ * Of those limits, by the node's number. Replicas get the same writes, and would else all flush at the same time. Then a commit
+ * finds no majority that answers quickly.
+ */
+const limitShares = [2 / 3, 1, 5 / 6] as const;
 
 interface Flushes {
   readonly flush: () => Promise<void>;
@@ -22,6 +27,7 @@ export class FlushSchedule {
   readonly #flushes: Flushes;
   readonly #intervalMs: number;
   readonly #overlayBytesMax: number;
+  readonly #intervalsMax: number;
   #timer: Cancel | undefined;
   /** The last flush found no room. */
   #isStuck = false;
@@ -31,14 +37,16 @@ export class FlushSchedule {
     this.#runtime = runtime;
     this.#flushes = flushes;
     this.#intervalMs = options.flushIntervalMs ?? 500;
-    this.#overlayBytesMax = options.overlayBytesMax ?? 4 * 2 ** 20;
+    const share = limitShares[(options.nodeId ?? 1) % limitShares.length] ?? 1;
+    this.#overlayBytesMax = share * (options.overlayBytesMax ?? 4 * 2 ** 20);
+    this.#intervalsMax = Math.round(share * busyIntervalsMax);
   }
 
   /** Something was applied to the layer. */
   grew(layer: OverlayLayer): void {
     if (this.#flushes.isQueued()) return;
     if (layer.bytes >= this.#overlayBytesMax || layer.intentCount >= lockRowsMax) this.#flush();
-    else if (this.#timer === undefined) this.#flushWhenCalm(layer, busyIntervalsMax);
+    else if (this.#timer === undefined) this.#flushWhenCalm(layer, this.#intervalsMax);
   }
 
   /** A flush has begun, whoever asked for it. */

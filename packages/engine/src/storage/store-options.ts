@@ -21,7 +21,7 @@ export interface StoreOptions {
   /** Absent: the defaults. */
   readonly knobs?: Pick<KnobValues, "diskReserveBytes"> &
     Partial<Pick<KnobValues, "columnBytesMax">>;
-  /** Named where a full disk refuses a write; the client may be on another node. */
+  /** Named where a full disk refuses a write; the client may be on another node. Nodes also flush at different times. */
   readonly nodeId?: NodeId;
   /** The shared log, which needs disk space as well. */
   readonly log?: HeldLog;
