@@ -12,7 +12,7 @@ import type {
   ReferenceEvent,
   UniqueEvent,
 } from "./key-changes.ts";
-import { missingParent, mixedNulls, stillReferenced } from "./key-violation.ts";
+import { cannotActYet, missingParent, mixedNulls, stillReferenced } from "./key-violation.ts";
 import { findMissing, keepParentsNow } from "./parent-search.ts";
 import type { Reference } from "./reference.ts";
 
@@ -217,7 +217,12 @@ async function enforceGroup(
   if (changesRows(action)) {
     const found = await findReferring(run, reference, parents, false);
     run.rowLimits.checkFound(found.length);
-    if (found.length === 0) return undefined;
+    const [first] = found;
+    if (first === undefined) return undefined;
+    // The job may still fail, and could not take back what the action has done.
+    if (reference.isBeingAdded) {
+      return at(first.event, cannotActYet(reference, first.event.values, run.context));
+    }
     if (action === "cascade" && sample.after === undefined) {
       await deleteReferring(run, reference, found);
     } else {

@@ -51,6 +51,19 @@ export function stillReferenced(
   );
 }
 
+/** The same where the key's action would change those rows, if the job that adds the key were over. */
+export function cannotActYet(
+  reference: Reference,
+  parentValues: Row,
+  context: InputContext,
+): SqlError {
+  const { message, fields } = stillReferenced(reference, parentValues, context);
+  return new SqlError("foreign_key_violation", message, {
+    ...fields,
+    hint: "A job is adding the constraint, and its actions begin when that is over. SHOW JOBS tells how far it is.",
+  });
+}
+
 function shownKey(
   table: TableDescriptor,
   slots: readonly number[],

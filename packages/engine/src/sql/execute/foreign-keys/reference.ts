@@ -62,6 +62,11 @@ export class Reference {
     this.#toChild = parentTypes.map((oid, at) => equalValueIn(oid, childTypes[at] ?? 0));
   }
 
+  /** A job of several changes adds the key, and removes it again if any of them fails. */
+  get isBeingAdded(): boolean {
+    return this.child.successor?.newReferenceOids?.includes(this.key.oid) === true;
+  }
+
   /** The key of the parent's row that these values of a child name; undefined: there can be none. */
   parentKey(values: Row, context: EvalContext): NamedKey | undefined {
     const converted = convert(values, this.#toParent, context);

@@ -108,7 +108,9 @@ test("several actions of one statement are one job, and take place together or n
   );
   expect(await run("INSERT INTO t (id, x) VALUES (0, '') RETURNING v, y")).toContain("3 | 7");
   expect(await run("INSERT INTO t (id) VALUES (-100000)")).toContain("23502");
-  expect(await run("SHOW JOBS")).toMatch(/rewrite \| 6 CHANGES OF t \| succeeded/);
+  expect(await run("SHOW JOBS")).toContain(
+    "rewrite | ALTER COLUMN id TYPE bigint, ALTER COLUMN w TYPE numeric, ADD COLUMN y, ADD COLUMN z, SET NOT NULL x, SET DEFAULT v OF t | succeeded",
+  );
 });
 
 test.each([
@@ -171,6 +173,27 @@ test("what others do meanwhile cannot leave several changes half right", async (
   const emptied = `TRUNCATE t, u; ${again}; ${again.replace(" t ", " u ")}`;
   expect(await during("ADD UNIQUE (v)", emptied)).toEqual([ok, ok]);
   await check();
+});
+
+test("a foreign key changes no rows until the job that adds it is over", async () => {
+  const { time, run, connect } = await open(29);
+  await run("CREATE TABLE parents (id int PRIMARY KEY)");
+  await run("INSERT INTO parents SELECT generate_series(0, 50)");
+  const client = await connect(2);
+  const key = "ADD FOREIGN KEY (v) REFERENCES parents ON DELETE CASCADE ON UPDATE CASCADE";
+  const answered = client(`ALTER TABLE t ${key}, ADD UNIQUE (v)`);
+  while (!(await run("PAUSE JOB 1")).includes("PAUSE")) await time.runFor(1);
+  for (const text of ["DELETE FROM parents", "UPDATE parents SET id = -id"]) {
+    expect(await run(`${text} WHERE id = 7`)).toMatch(/ERROR: 23503 .*hint: A job is adding/s);
+  }
+  expect(await run("DELETE FROM parents WHERE id = 50")).toBe("DELETE 1");
+  await run("RESUME JOB 1");
+  expect(await time.run(answered)).toContain("ERROR: 23505");
+  const sevens = "SELECT id FROM t WHERE v = 7";
+  expect(await run(sevens)).toMatch(/\nSELECT 10$/);
+  expect(await run(`ALTER TABLE t ${key}, ADD UNIQUE (v, w)`)).toBe("ALTER TABLE");
+  expect(await run("DELETE FROM parents WHERE id = 7")).toBe("DELETE 1");
+  expect(await run(sevens)).toMatch(/\nSELECT 0$/);
 });
 
 test("what cannot be converted ends the job as in PostgreSQL, and leaves nothing", async () => {

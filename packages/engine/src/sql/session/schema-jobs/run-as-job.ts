@@ -5,17 +5,15 @@ import type { Span } from "#base/ids.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import { withSuccessor } from "#catalog/successor.ts";
 import { createJob, errorOf, type NewJob } from "#jobs/job-record.ts";
-import type { AlterTableStatement } from "#sql/bind/alter-table-statement.ts";
 import type { Statement } from "#sql/bind/statement.ts";
 import type { SchemaJobs } from "#sql/execute/schema-change.ts";
-import { replacedKey } from "#sql/execute/rewrite/rewrite-by-job.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { commitImplicit } from "#sql/session/autocommit.ts";
 import type { SessionState } from "#sql/session/session-state.ts";
-import { formatType } from "#sql/types/type.ts";
 import type { SchemaTarget } from "./background-work.ts";
 import type { ConstraintTarget } from "./constraint-job.ts";
 import type { IndexTarget } from "./index-job.ts";
+import { titleOf } from "./job-title.ts";
 
 /** How long a cancelled statement waits for its traces to be gone. They go anyway. */
 const undoneMsMax = 10_000;
@@ -28,7 +26,7 @@ export function schemaJobsOf(
 ): SchemaJobs | undefined {
   const { clusterVersion, schemaChangeJobRows } = state.engine.knobs;
   const { databaseId } = state;
-  const command = commandOf(statement);
+  const command = titleOf(statement);
   if (command === undefined || clusterVersion < 3) return undefined;
   // A release of before that took this job over would leave the check NOT VALID.
   const validatesCheck =
@@ -60,51 +58,6 @@ export function schemaJobsOf(
       await start(withSuccessor(table, successor), { kind: "rewrite", target });
     },
   };
-}
-
-/** Undefined: it does nothing that a job could do. */
-function commandOf(statement: Statement): string | undefined {
-  if (statement.kind === "createIndex") {
-    const { name, definition } = statement;
-    return `CREATE ${definition.unique ? "UNIQUE " : ""}INDEX ${name} ON`;
-  }
-  if (statement.kind !== "alterTable") return undefined;
-  const { table, actions } = statement;
-  const [action, ...others] = actions;
-  if (others.length > 0) {
-    if (table && replacedKey(table, actions)) return "DROP PRIMARY KEY, ADD PRIMARY KEY TO";
-    return `${actions.length} CHANGES OF`;
-  }
-  switch (action?.kind) {
-    case "addUnique":
-      return `ADD CONSTRAINT ${action.key.name} UNIQUE TO`;
-    case "addCheck":
-      return `ADD CONSTRAINT ${action.check.name} CHECK TO`;
-    case "addForeignKey":
-      return `ADD CONSTRAINT ${action.foreignKey.name} FOREIGN KEY TO`;
-    case "validateCheck":
-    case "validateForeignKey":
-      return `VALIDATE CONSTRAINT ${action.name} OF`;
-    case "setNotNull":
-      return `SET NOT NULL ${columnName(statement, action)} OF`;
-    case "alterType":
-      return `ALTER COLUMN ${columnName(statement, action)} TYPE ${formatType(action.type.type.oid)} OF`;
-    case "addPrimaryKey":
-      return "ADD PRIMARY KEY TO";
-    case "distributeKey":
-      return `PRIMARY KEY${action.hashBuckets === undefined ? "" : " USING HASH"} OF`;
-    case "addColumn":
-      return `ADD COLUMN ${action.column.name} TO`;
-    default:
-      return undefined;
-  }
-}
-
-function columnName(
-  { table }: AlterTableStatement,
-  { columnId }: { readonly columnId: number },
-): string {
-  return table?.columns.find(({ id }) => id === columnId)?.name ?? "";
 }
 
 /** Counts in a transaction of its own: the statement's could not lock the table later if these rows changed meanwhile. */
