@@ -41,9 +41,9 @@ export class BackgroundWork implements StatementPlace {
   readonly signal: AbortSignal;
   /** Describes its transactions to others that conflict with them. */
   readonly label: string;
+  readonly pacer: Pacer;
   readonly #catalogs: CatalogSource;
   readonly #state: SessionState;
-  readonly #pacer: Pacer;
   /** Turns under way whose work must not rest. */
   #busyTurns = 0;
   #restMs = 0;
@@ -54,7 +54,7 @@ export class BackgroundWork implements StatementPlace {
     this.signal = signal;
     this.label = record.description;
     this.#catalogs = engine.catalogStore.ofDatabase(databaseId);
-    this.#pacer = new Pacer(engine.runtime.clock, () => signal, this);
+    this.pacer = new Pacer(engine.runtime.clock, () => signal, this);
     const options = {
       user: record.user,
       database: this.#catalogs.latest.database.name,
@@ -68,7 +68,7 @@ export class BackgroundWork implements StatementPlace {
 
   /** For evaluating expressions; it reads and writes nothing. */
   newRun(): StatementRun {
-    return newRun(this.#state, [], { pacer: this.#pacer });
+    return newRun(this.#state, [], { pacer: this.pacer });
   }
 
   /** For reading rows and schema as they were. Ends the run from before it. */

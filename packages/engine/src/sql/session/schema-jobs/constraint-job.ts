@@ -15,6 +15,7 @@ import type { NewConstraint } from "#sql/execute/schema-change.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { SqlEngine } from "#sql/session/engine.ts";
 import { BackgroundWork, type SchemaTarget } from "./background-work.ts";
+import { estimateRows } from "./row-estimate.ts";
 
 export interface ConstraintTarget extends SchemaTarget {
   readonly constraint: NewConstraint;
@@ -53,6 +54,7 @@ export class ConstraintJob implements JobKind {
     const target = job.record.target as ConstraintTarget;
     const work = new BackgroundWork(engine, job);
     try {
+      await estimateRows(work, job);
       // The constraint is older than the job.
       await engine.runtime.clock.sleep(settledMs, job.signal);
       while (await work.inTurn(() => checkPiece(work, job, target), { onlyReads: true })) {

@@ -4,7 +4,7 @@ import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { TransactionCatalog } from "#catalog/transaction-catalog.ts";
 import type { JobRun } from "#jobs/job-run.ts";
-import type { BackgroundWork, SchemaTarget } from "./background-work.ts";
+import type { BackgroundWork } from "./background-work.ts";
 
 /** The rows that a job writes entries for, and the index that it writes them to, as the catalog has them at the moment. */
 export interface FillPlace {
@@ -40,19 +40,6 @@ export class FillProgress {
   constructor(work: BackgroundWork, job: JobRun) {
     this.#work = work;
     this.#job = job;
-  }
-
-  /** Ranges know how many records they hold, and not of which index, so this is only for those who wait. */
-  async estimate(): Promise<void> {
-    const { catalogStore, ranges } = this.#work.engine;
-    const { rowsTotal, target } = this.#job.record;
-    const table = catalogStore.latest.findTableById((target as SchemaTarget).tableId);
-    if (rowsTotal !== undefined || table === undefined || ranges === undefined) return;
-    const found = await ranges.rangesIn(indexSpan(table.id, table.primaryIndex.id)).catch(() => []);
-    const records = found.reduce((sum, { recordCount }) => sum + recordCount, 0);
-    const others = table.secondaryIndexes.filter(({ isBuilding }) => isBuilding !== true).length;
-    // A small table has its indexes in the same range.
-    if (records > 0) this.#job.expects(found.length > 1 ? records : records / (1 + others));
   }
 
   /** The rows that have no entries yet, by the checkpoint; undefined: all have. */

@@ -1,8 +1,13 @@
-import { expect, test } from "vitest";
-import type { KnobValues } from "#base/knobs.ts";
+import { expect, test, vi } from "vitest";
+import { defaultKnobValues, type KnobValues } from "#base/knobs.ts";
 import { indexSpan } from "#base/keys.ts";
+import { JobRun } from "#jobs/job-run.ts";
+import { SimDisk } from "#runtime/sim/sim-disk.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
+import { SpillSpace } from "#sql/execute/spill/spill-space.ts";
+import { createSessionFactory } from "#sql/session/session-factory.ts";
 import { openSplitTable, splitTableId } from "#testing/split-table.ts";
+import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
 
 const rowCount = 2_000;
 
@@ -127,6 +132,51 @@ test.each([1, 2, 3, 4, 5, 7])(
     expect(await checkIndexes()).toEqual(["i"]);
   },
 );
+
+test("entries that memory does not hold are sorted on the disk, in one piece", async () => {
+  const { cluster, time, run, checkIndexes, write } = await open(8);
+  const { kv, runtime } = cluster.node(1).running;
+  const knobs = {
+    ...defaultKnobValues(),
+    schemaChangeJobRows: 100,
+    schemaChangeSortBytesMax: 16_384,
+  };
+  const disk = new SimDisk(time, new SimRandom(8)).attach();
+  const spill = await time.run(SpillSpace.open({ disk, knobs, freeBytes: () => 2 ** 40 }));
+  const createFile = vi.spyOn(spill, "createFile");
+  const options = { kv, runtime, nodeId: 1, version: "0.1.0", knobs, spill };
+  const session = await new SqlClient(await createSessionFactory(options), 900).connect();
+  const create = async (text: string) => showResult(await time.run(runText(session, text)));
+  const stop = write([2, 3]);
+  expect(await create("CREATE UNIQUE INDEX i ON t (v DESC) INCLUDE (w)")).toBe("CREATE INDEX");
+  expect(await stop()).toEqual([]);
+  expect(createFile).toHaveBeenCalledTimes(1);
+  // The two rows lie far apart, so their entries meet only when the sorted parts are merged.
+  await run("INSERT INTO t VALUES (-900000, -900000, 77), (900000, 900000, 77)");
+  expect(
+    await create("CREATE UNIQUE INDEX j ON t ((CASE w WHEN 77 THEN 0 ELSE id END))"),
+  ).toContain('23505 could not create unique index "j"');
+  expect(createFile).toHaveBeenCalledTimes(2);
+  expect(await checkIndexes()).toEqual(["i"]);
+  expect([spill.bytes, await time.run(disk.list("temporary"))]).toEqual([0, []]);
+});
+
+test.each([
+  "CREATE INDEX i ON t (w)",
+  "ALTER TABLE t ADD CHECK (w >= 0)",
+  "ALTER TABLE t ALTER w TYPE text",
+])("%s: the job knows how many rows there are before it is through", async (text) => {
+  const { time, run, connect } = await open(9);
+  // Neither statistics nor the sizes of ranges know of these.
+  await run("ANALYZE t");
+  await run(`INSERT INTO t SELECT -g, -g, 0 FROM generate_series(1, 300) g`);
+  const reached = vi.spyOn(JobRun.prototype, "reached");
+  const expects = vi.spyOn(JobRun.prototype, "expects");
+  await time.run((await connect(2))(text));
+  expect(expects.mock.calls[0]).toEqual([rowCount + 300]);
+  expect(expects).toHaveBeenCalledBefore(reached);
+  vi.restoreAllMocks();
+});
 
 test("duplicates end the job: the client hears of them, and nothing is left", async () => {
   const { time, run, checkIndexes, leftovers, write } = await open(3);

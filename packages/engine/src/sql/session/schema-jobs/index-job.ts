@@ -15,6 +15,7 @@ import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { SqlEngine } from "#sql/session/engine.ts";
 import { BackgroundWork, type SchemaTarget } from "./background-work.ts";
 import { FillProgress, RowsMoved, type FillPlace } from "./fill-progress.ts";
+import { estimateRows } from "./row-estimate.ts";
 
 /** The index that a job fills. Other schema changes may give it another id, and its table another name. */
 export interface IndexTarget extends SchemaTarget {
@@ -102,7 +103,7 @@ class IndexBuild {
   }
 
   async run(): Promise<void> {
-    await this.#progress.estimate();
+    await estimateRows(this.#work, this.#job);
     for (;;) {
       try {
         await this.#fill();
@@ -129,6 +130,7 @@ class IndexBuild {
       );
       try {
         const piece = await this.#read(span, entries, report);
+        if (piece.rest === undefined) this.#job.expects(rowsBefore + piece.rows);
         await this.#write(piece, report);
         this.#progress.reached(piece.filler, piece.rest, rowsBefore + piece.rows);
         span = piece.rest;

@@ -19,6 +19,7 @@ import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { SqlEngine } from "#sql/session/engine.ts";
 import { BackgroundWork, type SchemaTarget } from "./background-work.ts";
 import { FillProgress, RowsMoved } from "./fill-progress.ts";
+import { estimateRows } from "./row-estimate.ts";
 
 /** A piece is one transaction: few enough that nobody waits long for it, and many enough for it to be worth one. */
 const pieceRows = 2_000;
@@ -91,7 +92,7 @@ class RowCopying {
   }
 
   async run(): Promise<void> {
-    await this.#progress.estimate();
+    await estimateRows(this.#work, this.#job);
     for (let isAgain = false; ; isAgain = true) {
       try {
         await this.#fill(isAgain);
