@@ -65,3 +65,15 @@ test("on a node whose clients feel nothing of it, a job takes longer turns withi
   }
   expect([throttle.tasks(4_000), throttle.sliceMs]).toEqual([4, 2]);
 });
+
+test("a job that has read at full effort begins to write with care", () => {
+  const throttle = new JobThrottle();
+  for (let nowMs = 0, workMs = 500; nowMs < 4_000; nowMs++) {
+    throttle.finished(nowMs - 5, nowMs);
+    if (nowMs >= workMs) workMs = nowMs + 10 + throttle.restMs(10, nowMs, "reading");
+  }
+  expect([throttle.restMs(10, 4_000, "reading"), throttle.sliceMs]).toEqual([0, 2]);
+  expect([throttle.restMs(10, 4_001, "writing"), throttle.tasks(4_001)]).toEqual([10, 1]);
+  // Another job that reads meanwhile holds back as much, since nobody can tell who does the harm.
+  expect(throttle.restMs(10, 4_002, "reading")).toBe(10);
+});

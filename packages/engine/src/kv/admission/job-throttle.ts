@@ -1,5 +1,12 @@
+/**
+ * Work that only reads takes turns with the statements of its node, which makes all of them a little slower. Writes also fill the
+ * logs and stores of all replicas, which makes a few statements of any node much slower.
+ */
+export type JobWork = "reading" | "writing";
+
 /** Statements should take about this many times as long beside jobs as without them. */
-const slowdownWanted = 1.5;
+const slowdownWanted = { reading: 1.8, writing: 1.5 } as const;
+const firstEfforts = { reading: 1, writing: 1 / 2 } as const;
 /** Weight of a statement in the mean: it follows the last hundred or so. */
 const weight = 0.01;
 /** After so long without a statement, nobody is there whom a job could disturb. */
@@ -12,7 +19,7 @@ const periodMsMax = 6_000;
 const quietMsMin = 300;
 const quietMsMax = 1_000;
 const restMsMax = 1_000;
-const effort = { min: 1 / 9, first: 1 / 2, max: 4 } as const;
+const effort = { min: 1 / 9, max: 4 } as const;
 /** One look changes the effort by no more than these factors. */
 const change = { min: 1 / 2, max: 3 } as const;
 /** How long a job holds the event loop, up to an effort of 1. */
@@ -28,6 +35,8 @@ const tasksMax = 4;
  * Below 1, the effort is the share of the time in which a job works. Above, it takes longer turns and has several pieces under way:
  * on a busy node it mostly waits for its turn.
  *
+ * Reading and writing each have their effort: what clients bear of the one says nothing of the other.
+ *
  * The means are of logarithms, so that a few long statements among short ones do not hide what happens to the others.
  */
 export class JobThrottle {
@@ -42,7 +51,9 @@ export class JobThrottle {
   #sinceMs = -Infinity;
   /** Nobody works before this time. */
   #quietEndMs = -Infinity;
-  #effort: number = effort.first;
+  readonly #efforts: Record<JobWork, number> = { ...firstEfforts };
+  /** Of the present stretch of work, or the last one: writing, if any job has written in it. */
+  #work: JobWork = "writing";
   #periodMs = periodMsMin;
 
   /** A client's statement is over. */
@@ -50,7 +61,9 @@ export class JobThrottle {
     if (!this.#isQuiet && nowMs - this.#workedAtMs > workOverMs) {
       this.#turn(true, nowMs);
       // The next job may be of another kind.
-      this.#effort = Math.min(this.#effort, effort.first);
+      for (const work of ["reading", "writing"] as const) {
+        this.#efforts[work] = Math.min(this.#efforts[work], firstEfforts[work]);
+      }
       this.#periodMs = periodMsMin;
       this.#beside = { sum: 0, count: 0 };
     }
@@ -64,9 +77,14 @@ export class JobThrottle {
     }
   }
 
-  /** How many pieces of its work a job may have under way. */
+  /** How many writes a job may have under way. */
   tasks(nowMs: number): number {
-    return this.#hasOthers(nowMs) ? clamp(Math.round(this.#effort), 1, tasksMax) : tasksMax;
+    if (!this.#hasOthers(nowMs)) return tasksMax;
+    return clamp(Math.round(this.#efforts.writing), 1, tasksMax);
+  }
+
+  get #effort(): number {
+    return this.#efforts[this.#work];
   }
 
   /** How long a job may hold the event loop. */
@@ -80,12 +98,18 @@ export class JobThrottle {
   }
 
   /** How long to rest after so much work; 0 while nobody else is there. */
-  restMs(workedMs: number, nowMs: number): number {
+  restMs(workedMs: number, nowMs: number, work: JobWork = "writing"): number {
     this.#workedAtMs = nowMs;
     if (!this.#hasOthers(nowMs)) return 0;
     if (nowMs < this.#quietEndMs) return this.#quietEndMs - nowMs;
     if (this.#isQuiet) {
       this.#adjust();
+      this.#work = work;
+      this.#turn(false, nowMs);
+    } else if (work === "writing" && this.#work === "reading") {
+      this.#work = work;
+      this.#beside = { sum: 0, count: 0 };
+      this.#periodMs = 2 * periodMsMin;
       this.#turn(false, nowMs);
     } else if (nowMs - this.#sinceMs >= this.#periodMs) {
       const statementMs = Math.exp(this.#beside.sum / Math.max(1, this.#beside.count));
@@ -109,9 +133,9 @@ export class JobThrottle {
     this.#beside = { sum: 0, count: 0 };
     if (this.#alone === undefined || count === 0) return;
     const harm = Math.exp(sum / count - this.#alone) - 1;
-    const factor = harm <= 0 ? change.max : (slowdownWanted - 1) / harm;
+    const factor = harm <= 0 ? change.max : (slowdownWanted[this.#work] - 1) / harm;
     const wanted = this.#effort * clamp(factor, change.min, change.max);
-    this.#effort = clamp(wanted, effort.min, effort.max);
+    this.#efforts[this.#work] = clamp(wanted, effort.min, effort.max);
     this.#periodMs = Math.min(periodMsMax, this.#periodMs * 2);
   }
 }

@@ -4,6 +4,7 @@ import type { TableDescriptor } from "#catalog/descriptor.ts";
 import { schemaRecordsSpan } from "#catalog/record.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import { TransactionCatalog } from "#catalog/transaction-catalog.ts";
+import type { JobWork } from "#kv/admission/job-throttle.ts";
 import type { BeginOptions, KvTransaction } from "#kv/api.ts";
 import type { JobRun } from "#jobs/job-run.ts";
 import { retryTransaction } from "#kv/retry-transaction.ts";
@@ -86,12 +87,12 @@ export class BackgroundWork implements StatementPlace {
 
   /** For rests in the middle of work. */
   restMs(workedMs: number): number {
-    return this.#busyTurns > 0 ? 0 : this.#restMsFor(workedMs);
+    return this.#busyTurns > 0 ? 0 : this.#restMsFor(workedMs, "reading");
   }
 
-  #restMsFor(workedMs: number): number {
+  #restMsFor(workedMs: number, work: JobWork): number {
     const { admission, runtime } = this.engine;
-    this.#restMs += admission.jobs.restMs(workedMs, runtime.clock.monotonicMs());
+    this.#restMs += admission.jobs.restMs(workedMs, runtime.clock.monotonicMs(), work);
     if (this.#restMs < restMsMin) return 0;
     const restMs = this.#restMs;
     this.#restMs = 0;
@@ -135,7 +136,10 @@ export class BackgroundWork implements StatementPlace {
       this.#busyTurns -= busyTurns;
       admission.leave("background");
     }
-    const restMs = this.#restMsFor(clock.monotonicMs() - startMs);
+    const restMs = this.#restMsFor(
+      clock.monotonicMs() - startMs,
+      onlyReads ? "reading" : "writing",
+    );
     if (restMs > 0) await clock.sleep(restMs, this.signal);
     return result;
   }
