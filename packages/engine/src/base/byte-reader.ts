@@ -20,6 +20,11 @@ export class ByteReader {
     this.#offset = offset;
   }
 
+  /** What `offset` counts in. */
+  get source(): Uint8Array {
+    return this.#buffer;
+  }
+
   get offset(): number {
     return this.#offset;
   }

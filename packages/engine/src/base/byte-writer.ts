@@ -1,5 +1,5 @@
 import { assert } from "./assert.ts";
-import { pooledBytesMax, pooledCopy } from "./bytes.ts";
+import { copyStart, pooledBytesMax, pooledCopy } from "./bytes.ts";
 import type { Timestamp } from "./hlc.ts";
 import { pieceBytesMin, type Pieces } from "./pieces.ts";
 
@@ -159,6 +159,17 @@ export class ByteWriter {
     return this;
   }
 
+  /** Like `raw` for a part of the bytes, without a view of it. */
+  rawPart(bytes: Uint8Array, start: number, end: number): this {
+    if (end - start > 2 * shortLength) return this.raw(bytes.subarray(start, end));
+    this.#reserve(end - start);
+    const buffer = this.#buffer;
+    let length = this.#length;
+    for (let at = start; at < end; at++) buffer[length++] = bytes[at] ?? 0;
+    this.#length = length;
+    return this;
+  }
+
   bytes(bytes: Uint8Array): this {
     this.varint(bytes.length);
     return this.raw(bytes);
@@ -267,6 +278,12 @@ export class ByteWriter {
     }
     other.#reserve(length);
     for (let at = 0; at < length; at++) other.#buffer[other.#length++] = this.#buffer[at] ?? 0;
+  }
+
+  /** The same into bytes that have room for it. */
+  copyInto(target: Uint8Array, at: number): void {
+    if (this.#keptBytes > 0) target.set(this.view(), at);
+    else copyStart(this.#buffer, this.#length, target, at);
   }
 
   /** Returns what was written, without a copy unless long bytes were kept. Valid until the next write or reset. */

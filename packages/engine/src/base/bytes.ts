@@ -71,7 +71,17 @@ export const pooledBytesMax = 1024;
 /** A copy of the first bytes in Node's pool of small buffers. */
 export function pooledCopy(source: Uint8Array, length: number): Buffer {
   const copy = Buffer.allocUnsafe(length);
-  if (length > 4 * shortBytes) copy.set(source.subarray(0, length));
-  else for (let at = 0; at < length; at++) copy[at] = source[at] ?? 0;
+  copyStart(source, length, copy, 0);
   return copy;
+}
+
+/** Copies the first bytes of the source to a place in the target. */
+export function copyStart(
+  source: Uint8Array,
+  length: number,
+  target: Uint8Array,
+  to: number,
+): void {
+  if (length > 4 * shortBytes) target.set(source.subarray(0, length), to);
+  else for (let at = 0; at < length; at++) target[to + at] = source[at] ?? 0;
 }

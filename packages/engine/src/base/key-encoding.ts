@@ -1,6 +1,6 @@
 import { assert } from "./assert.ts";
 import { MalformedBytes } from "./byte-reader.ts";
-import { pooledCopy } from "./bytes.ts";
+import { copyStart, pooledCopy } from "./bytes.ts";
 
 /**
  * Order-preserving encodings of key columns. Comparing two keys as bytes gives PostgreSQL's order of their
@@ -78,6 +78,16 @@ export class KeyWriter {
     this.#reserve(bytes.length);
     this.#buffer.set(bytes, this.#length);
     this.#length += bytes.length;
+    return this;
+  }
+
+  /** Like `raw` for the bytes from this one on, without a view of them. */
+  rawFrom(bytes: Uint8Array, start: number): this {
+    this.#reserve(bytes.length - start);
+    const buffer = this.#buffer;
+    let length = this.#length;
+    for (let at = start; at < bytes.length; at++) buffer[length++] = bytes[at] ?? 0;
+    this.#length = length;
     return this;
   }
 
@@ -272,6 +282,11 @@ export class KeyWriter {
   /** Like `finish`, see ByteWriter.finishPooled. */
   finishPooled(): Uint8Array {
     return pooledCopy(this.#buffer, this.#length);
+  }
+
+  /** Copies the key into bytes that have room for it. */
+  copyInto(target: Uint8Array, at: number): void {
+    copyStart(this.#buffer, this.#length, target, at);
   }
 
   /** The key without a copy: valid until the next call. */

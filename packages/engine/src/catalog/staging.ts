@@ -5,6 +5,7 @@ import type { Timestamp } from "#base/hlc.ts";
 import { firstStagedIndexId } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
 import type { FilledEntry, KvClient, KvTransaction } from "#kv/api.ts";
+import { fillWritesOf } from "#kv/fill-builder.ts";
 import { retryTransaction } from "#kv/retry-transaction.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import { indexesOf } from "./descriptor.ts";
@@ -92,10 +93,12 @@ export class Staging {
 
   /** Writes keys that were not written before. Returns the key of a unique entry that has another value. */
   async fill(entries: readonly FilledEntry[]): Promise<Uint8Array | undefined> {
+    if (entries.length === 0) return undefined;
     const { kv, signal } = this.#options;
+    const writes = fillWritesOf(entries);
     for (;;) {
       const unchanged = { span: stagingSpan, at: this.#seenAt };
-      const outcome = await kv.fill(entries, { since: kv.now(), unchanged, label, signal });
+      const outcome = await kv.fill(writes, { since: kv.now(), unchanged, label, signal });
       if (outcome.kind !== "changed") return outcome.kind === "filled" ? undefined : outcome.key;
       await this.#reading(async (transaction) => {
         await this.requireKept(transaction);

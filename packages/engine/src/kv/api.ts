@@ -1,8 +1,10 @@
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
+import type { FillWrites } from "#range/fill-writes.ts";
 import type { LockStrength } from "#range/lock-owner.ts";
 import type { RowBlock, RowExtractor } from "#range/range-requests.ts";
 
+export type { FillWrites } from "#range/fill-writes.ts";
 export type { LockStrength } from "#range/lock-owner.ts";
 export type { BlockBuilder, BlockColumn, RowBlock, RowExtractor } from "#range/range-requests.ts";
 
@@ -26,7 +28,7 @@ export interface KvClient {
    * it after that. So it is only for keys that everybody has kept up to date since then. Calls may overlap and be
    * repeated.
    */
-  fill(entries: readonly FilledEntry[], options: FillOptions): Promise<FillOutcome>;
+  fill(writes: FillWrites, options: FillOptions): Promise<FillOutcome>;
 }
 
 /** A write that the transaction itself has not seen. */

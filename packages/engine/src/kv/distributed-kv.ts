@@ -10,7 +10,7 @@ import type { Calls } from "#runtime/calls.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import type {
   BeginOptions,
-  FilledEntry,
+  FillWrites,
   FillOptions,
   FillOutcome,
   KvClient,
@@ -131,8 +131,8 @@ export class DistributedKv implements KvClient {
     return this.#hlc.now();
   }
 
-  fill(entries: readonly FilledEntry[], options: FillOptions): Promise<FillOutcome> {
-    return fill(this.#node, entries, options);
+  fill(writes: FillWrites, options: FillOptions): Promise<FillOutcome> {
+    return fill(this.#node, writes, options);
   }
 
   /** Ends searches for a leaseholder with 57P01. */

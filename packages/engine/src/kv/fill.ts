@@ -1,11 +1,12 @@
 import { assert } from "#base/assert.ts";
 import { isBefore } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
-import { commitTagBytes, type CommitWrite } from "#range/range-requests.ts";
-import type { FilledEntry, FillOptions, FillOutcome, QuietSpan } from "./api.ts";
+import type { FillWrites } from "#range/fill-writes.ts";
+import { commitTagBytes } from "#range/range-requests.ts";
+import type { FillOptions, FillOutcome, QuietSpan } from "./api.ts";
 import type { TransactionNode } from "./commit-plan.ts";
-import type { Moved } from "./router.ts";
-import { isMoved, overRanges, partsOfKeys, spanCovering, type RangePart } from "./over-ranges.ts";
+import type { Moved, Router } from "./router.ts";
+import { isMoved, overRanges, type RangePart } from "./over-ranges.ts";
 
 /** Pause when a promise or somebody's lock stands in the way. */
 const pauseMs = 20;
@@ -13,17 +14,12 @@ const pauseMs = 20;
 /** See KvClient. */
 export async function fill(
   node: TransactionNode,
-  entries: readonly FilledEntry[],
+  writes: FillWrites,
   options: FillOptions,
 ): Promise<FillOutcome> {
-  const writes = entries.map(({ key, value, isUnique }) => ({
-    key,
-    value,
-    mustBeAbsent: isUnique,
-  }));
   const outcomes = await overRanges(
-    writes,
-    (items) => partsOfKeys(node.router, items, ({ key }) => key, options.signal),
+    [writes],
+    (items) => partsOfWrites(node.router, items, options.signal),
     (part) => fillInOneRange(node, part, options),
   );
   return outcomes.find(({ kind }) => kind !== "filled") ?? filled;
@@ -31,20 +27,40 @@ export async function fill(
 
 const filled: FillOutcome = { kind: "filled" };
 
+/** Each part has one item. */
+async function partsOfWrites(
+  router: Router,
+  items: readonly FillWrites[],
+  signal: AbortSignal,
+): Promise<readonly RangePart<FillWrites>[]> {
+  const parts: RangePart<FillWrites>[] = [];
+  for (const writes of items) {
+    for (let from = 0; from < writes.length;) {
+      const { key } = writes.at(from);
+      const location = router.find(key) ?? (await router.locate(key, signal));
+      const { end } = location.descriptor.span;
+      const to = end === undefined ? writes.length : writes.countBelow(end);
+      parts.push({ location, items: [writes.slice(from, to)] });
+      from = to;
+    }
+  }
+  return parts;
+}
+
 async function fillInOneRange(
   node: TransactionNode,
-  { items: writes, location }: RangePart<CommitWrite>,
+  { items: [writes], location }: RangePart<FillWrites>,
   { since, unchanged, label, signal }: FillOptions,
 ): Promise<FillOutcome | Moved> {
   const { router, resolver, runtime } = node;
-  const [first] = writes;
-  assert(first !== undefined, "nothing to fill");
+  assert(writes !== undefined, "nothing to fill");
+  const within = writes.run.span;
   const tag = runtime.random.bytes(commitTagBytes);
   for (;;) {
     const { changedAt, until } = await lastingPromise(node, unchanged.span, signal);
     if (isBefore(unchanged.at, changedAt)) return { kind: "changed" };
     const request = { kind: "fill", tag, since, writes, notAfter: until, label } as const;
-    const answer = await router.execute(first.key, request, { signal, location });
+    const answer = await router.execute(within.start, request, { signal, location });
     if (isMoved(answer)) return answer;
     switch (answer.kind) {
       case "committed":
@@ -56,15 +72,13 @@ async function fillInOneRange(
       case "blocked":
         await runtime.clock.sleep(pauseMs, signal);
         break;
-      case "intents": {
-        const within = spanCovering(writes);
+      case "intents":
         await resolver.resolveIntents(
           answer.intents,
           { kind: "writer", holds: undefined },
           { signal, within },
         );
         break;
-      }
       default:
         assert(false, `a fill was answered with ${answer.kind}`);
     }

@@ -40,6 +40,7 @@ import {
   writeOptionalTimestamp,
   writeSpans,
 } from "./codec-parts.ts";
+import { readManyFills, writeManyFills } from "./fill-codec.ts";
 
 /** A request to a range on another node, with the sender's clock. */
 export interface RequestEnvelope {
@@ -113,7 +114,7 @@ export function encodeRequest({ clock, rangeId, request }: RequestEnvelope): Pie
     case "fill":
       writer.raw(request.tag).timestamp(request.since).timestamp(request.notAfter);
       writer.string(request.label);
-      writeWrites(writer, request.writes);
+      writeFills(writer, request.writes);
       break;
     case "close":
       writeSpan(writer, request.span);
@@ -227,7 +228,7 @@ function readRequest(reader: ByteReader): RangeRequest {
         since: reader.timestamp(),
         notAfter: reader.timestamp(),
         label: reader.string(),
-        writes: readWrites(reader),
+        writes: readFills(reader),
       };
     case "close":
       return { kind, span: readSpan(reader), timestamp: reader.timestamp() };
@@ -314,6 +315,7 @@ export function writesBytes(
   { writes }: CommitRequest | FillRequest | PrewriteRequest,
   bytesOf: (value: Uint8Array) => number = piecesLength,
 ): number {
+  if ("run" in writes) return writes.run.encodedBytes + 8 * writes.length;
   let bytes = 0;
   for (const { key, value } of writes) {
     bytes += key.length + (value === undefined ? 0 : bytesOf(value)) + 10;
@@ -341,9 +343,19 @@ function writeWrites(writer: ByteWriter, writes: readonly CommitWrite[]): void {
   }
 }
 
-function readWrites(reader: ByteReader): readonly CommitWrite[] {
+function writeFills(writer: ByteWriter, writes: FillRequest["writes"]): void {
+  if (!("run" in writes)) writeWrites(writer, writes);
+  else if (!writeManyFills(writer, writes)) writeWrites(writer, writes.list());
+}
+
+function readFills(reader: ByteReader): FillRequest["writes"] {
+  const count = reader.varint();
+  return readManyFills(reader, count) ?? readWrites(reader, count);
+}
+
+function readWrites(reader: ByteReader, count = reader.varint()): readonly CommitWrite[] {
   const writes: CommitWrite[] = [];
-  for (let count = reader.varint(); count > 0; count--) {
+  while (writes.length < count) {
     const bits = reader.u8();
     if (bits > (mustBeAbsentBit | sinceBit)) throw new MalformedBytes("what is said of a write");
     const mustBeAbsent = (bits & mustBeAbsentBit) !== 0;

@@ -4,6 +4,7 @@ import type { RowBlock, RowExtractor } from "#storage/block-columns.ts";
 import type { TransactionId, TransactionMeta } from "#storage/intent.ts";
 import { transactionTagBytes, type KeyWrite, type TransactionTag } from "#storage/write-batch.ts";
 import type { LeasePosition } from "./closed-timestamp-frames.ts";
+import type { FillWrites } from "./fill-writes.ts";
 import type { LockOwner, LockStrength } from "./lock-owner.ts";
 import type { RangeDescriptor } from "./range-descriptor.ts";
 
@@ -192,8 +193,8 @@ export interface FillRequest {
   readonly tag: TransactionTag;
   /** The time of the data that the writes follow from. */
   readonly since: Timestamp;
-  /** In key order; a key occurs once; not empty. None is in the catalog. */
-  readonly writes: readonly CommitWrite[];
+  /** In key order; a key occurs once; not empty. None is in the catalog. A few come as a list from another node. */
+  readonly writes: FillWrites | readonly CommitWrite[];
   /** Nothing is written after this time. */
   readonly notAfter: Timestamp;
   /** As in CommitRequest. */

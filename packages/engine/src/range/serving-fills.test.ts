@@ -28,7 +28,7 @@ function fill(
   };
 }
 
-async function valuesOf(range: RangeTransactions, names: string): Promise<string> {
+async function valuesOf(range: RangeTransactions, names: Iterable<string>): Promise<string> {
   const found = await Promise.all(
     [...names].map(async (name) => {
       const answer = await range.send(range.get(name, range.now()));
@@ -53,6 +53,19 @@ test("a fill leaves alone what others have written or removed since", async () =
   await range.send(range.commit({ f: undefined }));
   expect(await range.send(fill(range, since, entries))).toMatchObject({ kind: "committed" });
   expect(await valuesOf(range, "abcdef")).toBe("new new theirs theirs - -");
+});
+
+test("among many entries, a fill writes just those that nobody has written since", async () => {
+  const range = await RangeTransactions.start(6);
+  const names = Array.from({ length: 200 }, (_, at) => String(1_000 + at));
+  const isTheirs = (at: number) => at === 0 || at === 199 || at % 70 < 2;
+  const since = range.now();
+  const theirs = names.filter((_, at) => isTheirs(at));
+  await range.send(range.commit(Object.fromEntries(theirs.map((name) => [name, "theirs"]))));
+  await range.send(fill(range, since, Object.fromEntries(names.map((name) => [name, "new"]))));
+  expect(await valuesOf(range, names)).toBe(
+    names.map((_, at) => (isTheirs(at) ? "theirs" : "new")).join(" "),
+  );
 });
 
 test("what was read before a fill stays as it was", async () => {
@@ -107,9 +120,9 @@ test("a fill writes nothing when the lease ends while it looks at its keys", asy
     return isBefore(timestamp, end);
   });
   const { store, hlc } = range.node;
-  vi.spyOn(store, "mayHaveVersions").mockImplementationOnce((keys) => {
+  vi.spyOn(store, "mayHaveVersions").mockImplementationOnce(({ count }) => {
     hlc.receive(addMs(hlc.now(), 5));
-    return new Uint8Array(keys.length);
+    return new Uint8Array(count);
   });
   const request = fill(range, range.now(), { a: "new" });
   expect(await range.send(request)).toMatchObject({ kind: "notLeaseholder" });

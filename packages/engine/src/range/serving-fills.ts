@@ -1,15 +1,16 @@
 import { equalBytes } from "#base/bytes.ts";
 import { isBefore } from "#base/hlc.ts";
+import type { Span } from "#base/ids.ts";
 import { hasStagedIndexId } from "#base/keys.ts";
 import type { Cancellation } from "#runtime/calls.ts";
 import type { Store } from "#storage/store.ts";
-import { encodeWriteBatch, type KeyWrite } from "#storage/write-batch.ts";
+import { encodeRunsAsBatch } from "#storage/write-batch.ts";
 import { encodeWriteCommand } from "./command.ts";
-import { hasIntentsAmong } from "./evaluate.ts";
+import { FillWrites, type FillWrite } from "./fill-writes.ts";
 import { intentsOnKeys } from "./intent-checks.ts";
 import type { Latch } from "./latches.ts";
-import type { CommitWrite, FillRequest, RangeResponse } from "./range-requests.ts";
-import { spanOfKeys, type ServedRange } from "./served-range.ts";
+import type { FillRequest, RangeResponse } from "./range-requests.ts";
+import type { ServedRange } from "./served-range.ts";
 import { underLatch } from "./under-latch.ts";
 
 /**
@@ -30,75 +31,85 @@ export class ServingFills {
     this.#range = range;
   }
 
+  /** Latches the keys between its own, too: those are few, and one span costs far less than a thousand keys. */
   fill(request: FillRequest, signal: Cancellation | undefined): Promise<RangeResponse> {
-    const range = this.#range;
-    const writeKeys = request.writes.map(({ key }) => key);
+    const writes = FillWrites.of(request.writes);
+    const { span } = writes.run;
     return underLatch(
-      range,
-      { keys: { writeKeys }, refuse: () => this.#refuse(request, writeKeys), signal },
-      (latch) => this.#fillUnderLatch(request, latch),
+      this.#range,
+      { keys: { writeSpans: [span] }, refuse: () => this.#refuse(request, span), signal },
+      (latch) => this.#fillUnderLatch(request, writes, latch),
     );
   }
 
-  #refuse(
-    { since, writes }: FillRequest,
-    writeKeys: readonly Uint8Array[],
-  ): RangeResponse | undefined {
+  #refuse({ since }: FillRequest, span: Span): RangeResponse | undefined {
     const range = this.#range;
     const { hlc } = range.node;
     if (!hlc.receive(since)) return { kind: "busy", reason: "clock" };
     const refusal = range.refusal(hlc.now());
     if (refusal !== undefined) return refusal;
-    if (!writes.every(({ key }) => range.holdsKey(key))) {
-      return range.mismatch(spanOfKeys(writeKeys));
-    }
+    if (!range.holdsSpan(span)) return range.mismatch([span]);
     // A deletion since then may have been forgotten.
     return range.tooOld(since);
   }
 
-  async #fillUnderLatch(request: FillRequest, latch: Latch): Promise<RangeResponse> {
+  async #fillUnderLatch(
+    request: FillRequest,
+    writes: FillWrites,
+    latch: Latch,
+  ): Promise<RangeResponse> {
     const range = this.#range;
     const { store, hlc } = range.node;
-    const { tag, label, writes, notAfter } = request;
-    const intents = hasIntentsAmong(store, writes)
-      ? intentsOnKeys(store, writes, undefined)
-      : undefined;
+    const { tag, label, notAfter } = request;
+    const hasIntents = store.intentCount > 0 && store.intentsIn(writes.run.span, 1).length > 0;
+    const intents = hasIntents ? intentsOnKeys(store, writes.list(), undefined) : undefined;
     if (intents !== undefined) return intents;
-    const missing: KeyWrite[] = [];
-    const mayHaveVersions = store.mayHaveVersions(latch.writeKeys);
-    for (const [at, write] of writes.entries()) {
-      const state = mayHaveVersions[at] === 0 ? "missing" : stateOf(write, request, store);
+    const missing: FillWrites[] = [];
+    const marks = store.mayHaveVersions(writes.run);
+    let from = 0;
+    for (let at = marks.indexOf(1); at !== -1; at = marks.indexOf(1, at + 1)) {
+      const write = writes.at(at);
+      const state = stateOf(write, request, store);
       if (state === "taken") {
         return range.refuse({ kind: "keyExists", key: write.key }, { id: tag, label });
       }
-      if (state === "missing") missing.push(write);
+      if (state === "missing") continue;
+      if (from < at) missing.push(writes.slice(from, at));
+      from = at + 1;
     }
+    if (from < writes.length) missing.push(writes.slice(from));
     const timestamp = hlc.now();
     // The next leaseholder may serve above the end of this lease.
     const refusal = range.refusal(timestamp);
     if (refusal !== undefined) return refusal;
     if (isBefore(notAfter, timestamp)) return { kind: "tooLate", timestamp };
     if (missing.length === 0) return { kind: "committed", timestamp };
-    // Whoever stages an index has locked its table, and nobody else knows these keys.
-    const isStaged = writes.every(({ key }) => hasStagedIndexId(key));
-    const blocked = isStaged ? undefined : range.blocked(tag, writes);
+    const blocked = this.#blocked(tag, missing);
     if (blocked !== undefined) return blocked;
-    store.ensureSpace(missing);
+    store.ensureSpace(missing.map((part) => part.at(0)));
     latch.evaluatedAt(timestamp);
-    const batch = { timestamp, tag, writes: missing };
-    const encoded = encodeWriteBatch(batch);
-    const failure = await range.propose((place) => encodeWriteCommand(place, encoded), batch);
+    const runs = missing.map(({ run }) => run);
+    const encoded = encodeRunsAsBatch({ timestamp, tag }, runs);
+    const failure = await range.propose((place) => encodeWriteCommand(place, encoded));
     if (failure !== undefined) return failure;
     range.count("writes");
-    range.count("rowsWritten", missing.length);
+    for (const { count } of runs) range.count("rowsWritten", count);
     const response: RangeResponse = { kind: "committed", timestamp };
     range.recent.remember(tag, response, label);
     return response;
   }
+
+  #blocked(tag: Uint8Array, parts: readonly FillWrites[]): RangeResponse | undefined {
+    if (this.#range.locks.count === 0) return undefined;
+    const list = parts.flatMap((part) => part.list());
+    // Whoever stages an index has locked its table, and nobody else knows these keys.
+    const isStaged = list.every(({ key }) => hasStagedIndexId(key));
+    return isStaged ? undefined : this.#range.blocked(tag, list);
+  }
 }
 
 function stateOf(
-  { key, value, mustBeAbsent }: CommitWrite,
+  { key, value, mustBeAbsent }: FillWrite,
   { since }: FillRequest,
   store: Store,
 ): "right" | "missing" | "taken" {

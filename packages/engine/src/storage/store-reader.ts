@@ -10,7 +10,7 @@ import { OverlayMerge, versionAt, type OverlayLayer, type OverlayVersion } from 
 import { copyRow, RowCollector, type Collector } from "./row-collector.ts";
 import { roomFor } from "./row-blocks.ts";
 import type { Stretch } from "./stretches.ts";
-import { mayBeStored } from "./stored-keys.ts";
+import { runMayBeStored } from "./stored-keys.ts";
 import {
   cutBound,
   decodeHistory,
@@ -30,6 +30,7 @@ import {
   type StoredVersion,
 } from "./version-codec.ts";
 import type { TransactionTag } from "./write-batch.ts";
+import type { WriteRun } from "./write-run.ts";
 
 /** A version of a key. */
 export interface Version {
@@ -220,20 +221,14 @@ export class StoreReader {
     return isFound;
   }
 
-  /** For keys in their order, 0 for each that surely has no version. */
-  mayHaveVersions(keys: readonly Uint8Array[]): Uint8Array {
-    const marks = mayBeStored(this.#backend, keys);
-    const [first, last] = [keys[0], keys.at(-1)];
-    if (first === undefined || last === undefined) return marks;
-    const end = keyString(last);
+  /** 0 for each write whose key surely has no version. */
+  mayHaveVersions(writes: WriteRun): Uint8Array {
+    const marks = runMayBeStored(this.#backend, writes);
     for (const layer of this.#layers) {
-      let at = 0;
       let met = 0;
-      for (const cursor = layer.from(keyString(first)); cursor.next() && cursor.key <= end;) {
-        if (++met > keys.length) return marks.fill(1);
-        const { key } = cursor.value;
-        while (compareBytes(keys[at] ?? last, key) < 0) at++;
-        marks[at] = 1;
+      for (const cursor = layer.from(writes.first); cursor.next() && cursor.key <= writes.last;) {
+        if (++met > writes.count) return marks.fill(1);
+        marks[writes.from(cursor.key)] = 1;
       }
     }
     return marks;

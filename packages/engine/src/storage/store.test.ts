@@ -290,8 +290,15 @@ function checkReads(world: World): void {
     expect(store.mayHaveIntents(span)).toBe(true);
   }
 
-  const asked = [...new Set([key, ...bounds])].sort((a, b) => (a < b ? -1 : 1));
-  for (const [place, mark] of store.mayHaveVersions(asked.map(bytes)).entries()) {
+  const asked = [...new Set([key, ...bounds])].filter((one) => one !== "");
+  asked.sort((a, b) => (a < b ? -1 : 1));
+  const writer = new ByteWriter();
+  appendWrites(
+    writer,
+    asked.map((one) => ({ key: bytes(one), value: undefined })),
+  );
+  const run = WriteRun.read(writer.view(), asked.length);
+  for (const [place, mark] of run === undefined ? [] : store.mayHaveVersions(run).entries()) {
     if (mark === 0) expect(naive.versions.has(asked[place] ?? "")).toBe(false);
   }
 

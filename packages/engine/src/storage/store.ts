@@ -379,9 +379,9 @@ export class Store {
     return this.#reader.hasVersionsIn(span);
   }
 
-  /** For keys in their order, 0 for each that surely has no version. */
-  mayHaveVersions(keys: readonly Uint8Array[]): Uint8Array {
-    return this.#reader.mayHaveVersions(keys);
+  /** 0 for each write whose key surely has no version. */
+  mayHaveVersions(writes: WriteRun): Uint8Array {
+    return this.#reader.mayHaveVersions(writes);
   }
 
   /** The time of the latest version in the span; zero when there is none. Looks at all of the span's keys. */

@@ -41,6 +41,18 @@ export function encodeWriteBatch(batch: WriteBatch): Uint8Array {
   return writer.view();
 }
 
+/** The same for writes that are encoded already. The runs follow each other in key order. */
+export function encodeRunsAsBatch(
+  { timestamp, tag }: Omit<WriteBatch, "writes">,
+  runs: readonly WriteRun[],
+): Uint8Array {
+  const writer = new ByteWriter(runs.reduce((sum, run) => sum + run.encodedBytes, 32));
+  writer.u8(formatVersion).timestamp(timestamp).raw(tag);
+  writer.varint(runs.reduce((sum, run) => sum + run.count, 0));
+  for (const run of runs) writer.raw(run.encoded);
+  return writer.view();
+}
+
 /**
  * For a batch that is too large to encode in one go: `appendInSlices` encodes its writes. `roomBefore` is the number
  * of bytes to leave free in front.

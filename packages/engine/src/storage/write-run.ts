@@ -41,7 +41,7 @@ export class WriteRun {
    * Undefined if these are not the writes for a run: none, not in order, or with a long value. Throws MalformedBytes
    * unless the bytes are so many writes.
    */
-  static read(bytes: Uint8Array, count: number): WriteRun | undefined {
+  static read(bytes: Uint8Array, count: number, lengthMax = valueBytesMax): WriteRun | undefined {
     if (count === 0 || count > bytes.length) return undefined;
     const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
     const reader = new ByteReader(buffer);
@@ -52,7 +52,7 @@ export class WriteRun {
       reader.skip(keyLength);
       places[at + 1] = reader.offset;
       const length = reader.varint();
-      if (length > valueBytesMax || keyLength === 0 || keyLength > keyBytesMax) return undefined;
+      if (length > lengthMax || keyLength === 0 || keyLength > keyBytesMax) return undefined;
       if (length > 0) {
         places[at + 2] = reader.offset;
         reader.skip(length - 1);

@@ -6,7 +6,7 @@ import type { Span } from "#base/ids.ts";
 import type {
   BeginOptions,
   CommitOutcome,
-  FilledEntry,
+  FillWrites,
   FillOptions,
   FillOutcome,
   KeyValue,
@@ -63,7 +63,7 @@ export class MemoryKv implements KvClient {
   }
 
   fill(
-    entries: readonly FilledEntry[],
+    writes: FillWrites,
     { since, unchanged }: Pick<FillOptions, "since" | "unchanged">,
   ): Promise<FillOutcome> {
     const { start, end } = spanText(unchanged.span);
@@ -71,13 +71,15 @@ export class MemoryKv implements KvClient {
       const changed = versions.at(-1)?.sequence ?? 0;
       if (changed > unchanged.at.wallMs) return Promise.resolve({ kind: "changed" });
     }
+    const entries = writes.list();
     const missing = entries.filter(({ key }) => {
       const newest = this.versions.get(keyText(key))?.at(-1);
       return newest === undefined || newest.sequence <= since.wallMs;
     });
-    const taken = entries.find(({ key, value, isUnique }) => {
+    const taken = entries.find(({ key, value, mustBeAbsent }) => {
       const there = this.versions.get(keyText(key))?.at(-1)?.value;
-      return isUnique && there !== undefined && !equalBytes(there, value);
+      if (!mustBeAbsent || there === undefined) return false;
+      return value === undefined || !equalBytes(there, value);
     });
     if (taken !== undefined) return Promise.resolve({ kind: "keyExists", key: taken.key });
     this.write(missing.map(({ key, value }) => [keyText(key), value]));

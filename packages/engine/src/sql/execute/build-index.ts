@@ -2,12 +2,12 @@ import { equalBytes } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
 import { indexSpan } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
-import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
+import { readsColumn, type IndexDescriptor, type TableDescriptor } from "#catalog/descriptor.ts";
 import type { KvTransaction } from "#kv/api.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { keyText } from "./constraint-errors.ts";
 import { tableCodec } from "./row-codec.ts";
-import type { IndexCodec, StoredEntry, StoredRow, TableCodec } from "./row-codec.ts";
+import type { IndexCodec, RowDecoder, StoredRow, TableCodec } from "./row-codec.ts";
 import type { SortedEntries } from "./spill/sorted-entries.ts";
 import type { StatementRun } from "./statement-run.ts";
 import { termsPerStep } from "./index-entries.ts";
@@ -16,6 +16,7 @@ import { termsPerStep } from "./index-entries.ts";
 const batchRows = 500;
 /** Rows whose entries are made before others may have their turn. */
 const rowsPerStep = 50;
+const noColumnId = -1;
 
 export interface ReadRows {
   readonly rows: number;
@@ -29,6 +30,8 @@ export class IndexFiller {
   readonly index: IndexDescriptor;
   readonly #codec: TableCodec;
   readonly #indexCodec: IndexCodec;
+  /** Leaves null in the columns that the index does not need. */
+  readonly #decoder: RowDecoder;
   /** Only for evaluating expressions, for texts of errors, and for its memory. */
   readonly #run: StatementRun;
 
@@ -37,6 +40,12 @@ export class IndexFiller {
     this.index = index;
     this.#codec = tableCodec(table);
     this.#indexCodec = this.#codec.indexCodec(index.id);
+    const isPlain = (index.expressions ?? []).length === 0 && index.predicate === undefined;
+    this.#decoder = isPlain
+      ? this.#codec.decoder(
+          table.columns.map(({ id }) => (readsColumn(index, id) ? id : noColumnId)),
+        )
+      : this.#codec.rowDecoder;
     this.#run = run;
   }
 
@@ -69,10 +78,12 @@ export class IndexFiller {
 
   /** Returns a promise only for a row with many terms. */
   #add({ key, value }: StoredRow, entries: SortedEntries): Promise<void> | undefined {
-    const values = this.#valuesOf(this.#codec.rowDecoder.decode(key, value));
+    const values = this.#valuesOf(this.#decoder.decode(key, value));
     if (values === undefined) return undefined;
-    if (this.#indexCodec.terms !== undefined) return this.#addTerms(values, key, entries);
-    entries.add(this.#codec.indexEntry(this.#indexCodec, values, key));
+    const codec = this.#indexCodec;
+    if (codec.terms !== undefined) return this.#addTerms(values, key, entries);
+    if (codec.buckets > 0) entries.add(this.#codec.indexEntry(codec, values, key));
+    else entries.addWritten(this.#codec.writeEntry(codec, values, key));
     return undefined;
   }
 
@@ -93,7 +104,7 @@ export class IndexFiller {
    * Writes the present entry of a row whose entry was found to be another row's. Throws 23505 if both rows have that key;
    * otherwise one of them has changed meanwhile.
    */
-  async settle(transaction: KvTransaction, { value }: StoredEntry): Promise<void> {
+  async settle(transaction: KvTransaction, value: Uint8Array): Promise<void> {
     const key = this.#codec.primaryKeyOfEntry(this.#indexCodec, value);
     const stored = await transaction.get(key);
     if (stored === undefined) return;

@@ -1,6 +1,7 @@
 import { assert } from "#base/assert.ts";
+import type { EntryPlace } from "#kv/fill-builder.ts";
 import { sortSteps, stepLength, type Steps } from "#sql/types/steps.ts";
-import type { StoredEntry } from "./row-codec.ts";
+import type { StoredEntry, WrittenEntry } from "./row-codec.ts";
 
 const blockBits = 20;
 const blockBytes = 2 ** blockBits;
@@ -17,7 +18,7 @@ const digitValues = 4_096;
 /** Entries that one step of such a pass moves. */
 const digitStepLength = 50_000;
 /** Entries that are looked up in one go. */
-const fetchLength = 256;
+export const fetchLength = 256;
 
 /** Places of entries, each with its prefix. */
 interface Prefixed {
@@ -56,7 +57,25 @@ export class EntrySorter {
 
   /** Copies the entry. */
   add({ key, value, isUnique }: StoredEntry): void {
-    const length = headBytes + key.length + value.length;
+    const block = this.#reserve(key.length, value.length, isUnique);
+    const keyEnd = this.#taken - value.length;
+    copyInto(block, key, keyEnd - key.length);
+    copyInto(block, value, keyEnd);
+    this.#narrowCommon(block, keyEnd - key.length, keyEnd);
+  }
+
+  /** The same for one that is still in its writers. */
+  addWritten({ key, value, isUnique }: WrittenEntry): void {
+    const block = this.#reserve(key.length, value.length, isUnique);
+    const keyEnd = this.#taken - value.length;
+    key.copyInto(block, keyEnd - key.length);
+    value.copyInto(block, keyEnd);
+    this.#narrowCommon(block, keyEnd - key.length, keyEnd);
+  }
+
+  /** Writes the head of an entry. Returns the block whose last taken bytes are for its key and its value. */
+  #reserve(keyLength: number, valueLength: number, isUnique: boolean): Buffer {
+    const length = headBytes + keyLength + valueLength;
     let block = this.#blocks.at(-1);
     if (block === undefined || this.#taken + length > block.length) {
       assert(this.#blocks.length < blocksMax, "more entries are sorted than have a place");
@@ -65,12 +84,10 @@ export class EntrySorter {
       this.#taken = 0;
     }
     const at = this.#taken;
-    block[at] = key.length;
-    block[at + 1] = key.length >>> 8;
-    for (let byte = 0; byte < 4; byte++) block[at + 2 + byte] = value.length >>> (8 * byte);
+    block[at] = keyLength;
+    block[at + 1] = keyLength >>> 8;
+    for (let byte = 0; byte < 4; byte++) block[at + 2 + byte] = valueLength >>> (8 * byte);
     block[at + 6] = isUnique ? 1 : 0;
-    copyInto(block, key, at + headBytes);
-    copyInto(block, value, at + headBytes + key.length);
     this.#taken += length;
     this.#bytes += length + placeBytes;
     if (this.#count === this.#places.length) {
@@ -79,9 +96,14 @@ export class EntrySorter {
       this.#places = more;
     }
     this.#places[this.#count++] = (this.#blocks.length - 1) * blockBytes + at;
-    const common = this.#common ?? Uint8Array.from(key);
+    return block;
+  }
+
+  #narrowCommon(block: Buffer, start: number, end: number): void {
+    const common = this.#common ?? Uint8Array.from(block.subarray(start, end));
+    const sharedMax = Math.min(common.length, end - start);
     let shared = 0;
-    while (shared < common.length && common[shared] === key[shared]) shared++;
+    while (shared < sharedMax && common[shared] === block[start + shared]) shared++;
     this.#common = shared === common.length ? common : common.subarray(0, shared);
   }
 
@@ -125,22 +147,31 @@ export class EntrySorter {
     }
   }
 
-  /** In sorted order each entry misses the processor's cache. In a short loop those misses overlap. */
-  #fetch(places: Uint32Array): StoredEntry[] {
+  /** Shows the entries at these few places without views of them. */
+  visit(places: Uint32Array, visit: (entry: EntryPlace) => void): void {
+    // In sorted order each entry misses the processor's cache. In a short loop those misses overlap.
     const keyLengths = new Uint16Array(places.length);
     for (let at = 0; at < places.length; at++) keyLengths[at] = this.#keyLengthAt(places[at] ?? 0);
-    const entries: StoredEntry[] = [];
     for (let at = 0; at < places.length; at++) {
       const place = places[at] ?? 0;
-      const block = this.#blockAt(place);
+      const bytes = this.#blockAt(place);
       const head = offsetOf(place);
-      const keyEnd = head + headBytes + (keyLengths[at] ?? 0);
-      entries.push({
-        key: block.subarray(head + headBytes, keyEnd),
-        value: block.subarray(keyEnd, keyEnd + block.readUInt32LE(head + 2)),
-        isUnique: block[head + 6] === 1,
-      });
+      const start = head + headBytes;
+      const keyEnd = start + (keyLengths[at] ?? 0);
+      const end = keyEnd + bytes.readUInt32LE(head + 2);
+      visit({ bytes, start, keyEnd, end, isUnique: bytes[head + 6] === 1 });
     }
+  }
+
+  #fetch(places: Uint32Array): StoredEntry[] {
+    const entries: StoredEntry[] = [];
+    this.visit(places, ({ bytes, start, keyEnd, end, isUnique }) => {
+      entries.push({
+        key: bytes.subarray(start, keyEnd),
+        value: bytes.subarray(keyEnd, end),
+        isUnique,
+      });
+    });
     return entries;
   }
 

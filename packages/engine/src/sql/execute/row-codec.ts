@@ -167,6 +167,13 @@ export interface StoredEntry extends StoredRow {
   readonly isUnique: boolean;
 }
 
+/** An entry that is still in the writers of its table's codec: valid until that makes another key or value. */
+export interface WrittenEntry {
+  readonly key: KeyWriter;
+  readonly value: ByteWriter;
+  readonly isUnique: boolean;
+}
+
 /** A row as two byte strings. */
 export interface StoredRow {
   readonly key: Uint8Array;
@@ -293,6 +300,11 @@ export class TableCodec {
   }
 
   #finishValue(writer: ByteWriter): Uint8Array {
+    this.#requireValueFits(writer);
+    return writer.finishPooled();
+  }
+
+  #requireValueFits(writer: ByteWriter): void {
     if (writer.length > rowBytesMax) {
       throw new SqlError(
         "program_limit_exceeded",
@@ -300,7 +312,6 @@ export class TableCodec {
         { hint: "Divide large values over several rows." },
       );
     }
-    return writer.finishPooled();
   }
 
   /**
@@ -325,27 +336,36 @@ export class TableCodec {
 
   /** The entry of a secondary index for a row whose primary key this is. `values`: from `IndexCodec.valuesOf`. */
   indexEntry(codec: IndexCodec, values: Row, primaryKey: Uint8Array): StoredEntry {
-    const suffix = primaryKey.subarray(this.primary.prefix.length);
-    const writer = this.#keyWriter.reset(codec.start);
-    codec.writeColumns(writer, values);
-    const { unique, nullsNotDistinct } = codec.index;
-    const isUnique = unique && (nullsNotDistinct === true || !codec.hasNull(values));
-    if (!isUnique) writer.raw(suffix);
-    const value = codec.covers ? this.#coveringValue(codec, values, suffix) : suffix;
-    return { key: finishKey(writer, codec), value, isUnique };
+    const { key, value, isUnique } = this.writeEntry(codec, values, primaryKey);
+    return { key: codec.finish(key), value: value.finishPooled(), isUnique };
   }
 
-  /** The primary key with its length, and a row's value that has the covered columns alone. */
-  #coveringValue({ index }: IndexCodec, row: Row, suffix: Uint8Array): Uint8Array {
+  /** The same without any copy. The key of an index with buckets lacks its bucket. */
+  writeEntry(codec: IndexCodec, values: Row, primaryKey: Uint8Array): WrittenEntry {
+    const start = Math.min(this.primary.prefix.length, primaryKey.length);
+    const key = this.#keyWriter.reset(codec.start);
+    codec.writeColumns(key, values);
+    const { unique, nullsNotDistinct } = codec.index;
+    const isUnique = unique && (nullsNotDistinct === true || !codec.hasNull(values));
+    if (!isUnique) key.rawFrom(primaryKey, start);
+    // With INCLUDE: the primary key with its length, and a row's value that has the covered columns alone.
+    const value = this.#valueWriter.reset();
+    if (codec.covers) value.varint(primaryKey.length - start);
+    value.rawPart(primaryKey, start, primaryKey.length);
+    if (codec.covers) this.#writeValue(value, values, this.#coveredBy(codec));
+    this.#requireValueFits(value);
+    requireKeyFits(key, codec);
+    return { key, value, isUnique };
+  }
+
+  #coveredBy({ index }: IndexCodec): readonly StoredColumn[] {
     let covered = this.#covered.get(index.id);
     if (covered === undefined) {
       const ids = new Set([...index.columnIds, ...(index.includedColumnIds ?? [])]);
       covered = this.#columns.filter(({ id }) => ids.has(id));
       this.#covered.set(index.id, covered);
     }
-    const writer = this.#valueWriter.reset().varint(suffix.length).raw(suffix);
-    this.#writeValue(writer, row, covered);
-    return this.#finishValue(writer);
+    return covered;
   }
 
   /** What an entry of an index that covers them says of a row's columns. */
@@ -486,13 +506,17 @@ export function missingDatum({ type, missingValue }: ColumnDescriptor): Datum {
 }
 
 function finishKey(writer: KeyWriter, codec: IndexCodec): Uint8Array {
+  requireKeyFits(writer, codec);
+  return codec.finish(writer);
+}
+
+function requireKeyFits(writer: KeyWriter, codec: IndexCodec): void {
   if (writer.length > keyBytesMax) {
     throw new SqlError(
       "program_limit_exceeded",
       `index row size ${writer.length} exceeds maximum ${keyBytesMax} for index "${codec.index.name}"`,
     );
   }
-  return codec.finish(writer);
 }
 
 const codecs = new WeakMap<TableDescriptor, TableCodec>();

@@ -30,8 +30,9 @@ test.each([
     } while (await entries.makeRoom());
     expect(entries.count).toBe(250 * pieces);
     const sorted: string[] = [];
-    for await (const block of entries.blocks())
-      sorted.push(...block.map(({ value }) => hex(value)));
+    for await (const writes of entries.requests()) {
+      sorted.push(...writes.list().map(({ value = new Uint8Array(0) }) => hex(value)));
+    }
     expect(sorted).toEqual(keys.sort());
     await entries.close();
     expect([bytes, spill.bytes, files()]).toEqual([0, 0, []]);

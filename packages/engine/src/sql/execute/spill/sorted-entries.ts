@@ -1,7 +1,9 @@
 import { isSqlError } from "#base/errors.ts";
-import { EntrySorter } from "#sql/execute/entry-sorter.ts";
+import type { FillWrites } from "#kv/api.ts";
+import { FillBuilder, type EntryPlace } from "#kv/fill-builder.ts";
+import { EntrySorter, fetchLength } from "#sql/execute/entry-sorter.ts";
 import { inSteps } from "#sql/execute/pacer.ts";
-import type { StoredEntry } from "#sql/execute/row-codec.ts";
+import type { StoredEntry, WrittenEntry } from "#sql/execute/row-codec.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { SpillFile } from "./spill-space.ts";
 import { blocksOf, mergeEntries, spillEntries, type EntryBlocks } from "./spilled-entries.ts";
@@ -31,6 +33,11 @@ export class SortedEntries {
     this.count++;
   }
 
+  addWritten(entry: WrittenEntry): void {
+    this.#sorter.addWritten(entry);
+    this.count++;
+  }
+
   /** To be asked after some entries. False: no more should be added. */
   async makeRoom(): Promise<boolean> {
     const { bytes } = this.#sorter;
@@ -47,9 +54,33 @@ export class SortedEntries {
     }
   }
 
-  /** All of them in the order of their keys, some at a time. Once. */
-  async *blocks(): AsyncGenerator<readonly StoredEntry[]> {
-    yield* mergeEntries([...this.#spilled, blocksOf(await this.#inMemory())]);
+  /** All of them in the order of their keys, in parts that each make one request. Once. */
+  async *requests(): AsyncGenerator<FillWrites> {
+    const builder = new FillBuilder();
+    const full: FillWrites[] = [];
+    const keep = (writes: FillWrites | undefined): void => {
+      if (writes !== undefined) full.push(writes);
+    };
+    if (this.#spilled.length === 0) {
+      const places = await inSteps(this.#sorter.sort(), this.#run.pacer);
+      const add = (entry: EntryPlace): void => keep(builder.add(entry));
+      for (let from = 0; from < places.length; from += fetchLength) {
+        this.#sorter.visit(places.subarray(from, from + fetchLength), add);
+        if (full.length > 0) yield* full.splice(0);
+      }
+    } else {
+      for await (const block of mergeEntries([
+        ...this.#spilled,
+        blocksOf(await this.#inMemory()),
+      ])) {
+        for (const entry of block) {
+          const writes = builder.addEntry(entry);
+          if (writes !== undefined) yield writes;
+        }
+      }
+    }
+    keep(builder.take());
+    yield* full;
   }
 
   async close(): Promise<void> {

@@ -8,8 +8,8 @@ import { schemaRecordsSpan } from "#catalog/record.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { JobKind } from "#jobs/job-runner.ts";
 import type { JobRun } from "#jobs/job-run.ts";
+import type { FillWrites } from "#kv/api.ts";
 import { IndexFiller, type ReadRows } from "#sql/execute/build-index.ts";
-import type { StoredEntry } from "#sql/execute/row-codec.ts";
 import { SortedEntries } from "#sql/execute/spill/sorted-entries.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { SqlEngine } from "#sql/session/engine.ts";
@@ -22,9 +22,6 @@ export interface IndexTarget extends SchemaTarget {
   readonly indexOid: number;
 }
 
-/** One request to a range: little enough that it holds no node's event loop for more than a moment. */
-const requestEntriesMax = 1_000;
-const requestBytesMax = 256 * 1024;
 /** Of a row, so much counts as done once it is read. */
 const readShare = 1 / 3;
 
@@ -158,7 +155,7 @@ class IndexBuild {
     const failures: unknown[] = [];
     let written = 0;
     try {
-      for await (const request of requestsOf(entries)) {
+      for await (const request of entries.requests()) {
         const writing = this.#work
           .inTurn(() => this.#writeEntries(piece, request))
           .then(() => {
@@ -182,24 +179,23 @@ class IndexBuild {
     if (failures.length > 0) throw failures[0];
   }
 
-  async #writeEntries(piece: Piece, entries: readonly StoredEntry[]): Promise<void> {
+  async #writeEntries(piece: Piece, writes: FillWrites): Promise<void> {
     const { kv } = this.#work.engine;
     const { label, signal } = this.#work;
-    for (let left = entries; left.length > 0;) {
+    const parts = [writes];
+    for (let left = parts.pop(); left !== undefined; left = parts.pop()) {
       const unchanged = { span: schemaRecordsSpan, at: piece.verifiedAt };
       const outcome = await kv.fill(left, { since: piece.since, unchanged, label, signal });
-      switch (outcome.kind) {
-        case "filled":
-          return;
-        case "changed":
-          await this.#verify(piece);
-          break;
-        case "keyExists": {
-          const taken = left.find(({ key }) => equalBytes(key, outcome.key));
-          assert(taken !== undefined, "the key is one of the request's");
-          await this.#settle(taken);
-          left = left.filter((entry) => entry !== taken);
-        }
+      if (outcome.kind === "changed") {
+        await this.#verify(piece);
+        parts.push(left);
+      } else if (outcome.kind === "keyExists") {
+        const at = left.countBelow(outcome.key);
+        const { key, value } = left.at(at);
+        assert(equalBytes(key, outcome.key) && value !== undefined, "the key is the request's");
+        await this.#settle(value);
+        if (at + 1 < left.length) parts.push(left.slice(at + 1));
+        if (at > 0) parts.push(left.slice(0, at));
       }
     }
   }
@@ -219,15 +215,15 @@ class IndexBuild {
     }
   }
 
-  /** For an entry of a unique index whose key has another one: looks at both rows as they are now. */
-  async #settle(entry: StoredEntry): Promise<void> {
+  /** For the value of a unique entry whose key has another one: looks at both rows as they are now. */
+  async #settle(value: Uint8Array): Promise<void> {
     for (;;) {
       const { transaction, catalog } = this.#work.begin({ isolation: "repeatableRead" });
       try {
         const filler = this.#fillerIn(await catalog.reload());
         this.#progress.requireRowsOf(filler.table);
         catalog.expectUnchanged(filler.table);
-        await filler.settle(transaction, entry);
+        await filler.settle(transaction, value);
         await transaction.commit();
         return;
       } catch (error) {
@@ -270,27 +266,6 @@ class IndexBuild {
   get #target(): IndexTarget {
     return this.#job.record.target as IndexTarget;
   }
-}
-
-/** The entries in the order of their keys, in parts that each make one request. */
-async function* requestsOf(entries: SortedEntries): AsyncGenerator<readonly StoredEntry[]> {
-  let request: StoredEntry[] = [];
-  let bytes = 0;
-  for await (const block of entries.blocks()) {
-    for (const entry of block) {
-      const before = request.at(-1);
-      // Two rows with one key of a unique index: the second request finds the first one's entry.
-      const isRepeated = before !== undefined && equalBytes(before.key, entry.key);
-      if (isRepeated || request.length >= requestEntriesMax || bytes >= requestBytesMax) {
-        yield request;
-        request = [];
-        bytes = 0;
-      }
-      request.push(entry);
-      bytes += entry.key.length + entry.value.length;
-    }
-  }
-  if (request.length > 0) yield request;
 }
 
 function findTarget(snapshot: CatalogSnapshot, target: IndexTarget): FillPlace | undefined {
