@@ -47,6 +47,24 @@ test("an even load is divided in the middle", () => {
   expect(Number(Buffer.from(division?.key ?? []).toString())).toBeLessThan(650);
 });
 
+test("the checks of foreign keys are no reason to part rows from their parents", () => {
+  const sampler = new LoadSampler(7);
+  const owner = { transactionId: new Uint8Array(16), nodeId: 1, processId: 1, label: "" };
+  const lock = {
+    kind: "lock",
+    owner,
+    savepoints: 0,
+    conflict: "skip",
+    waitMs: 0,
+    ended: [],
+  } as const;
+  for (const strength of ["keyShare", "update"] as const) {
+    for (let n = 0; n < 1_000; n++) sampler.note({ ...lock, strength, keys: [key(n)] });
+    sampler.turn(1_000);
+    expect(sampler.divide()?.kind).toBe(strength === "update" ? "key" : undefined);
+  }
+});
+
 test("what was asked for long ago does not count", () => {
   const sampler = new LoadSampler(7);
   load(sampler, 60, 1_000, (n) => (n * 7_919) % 1_000);

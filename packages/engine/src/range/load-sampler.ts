@@ -42,6 +42,8 @@ export class LoadSampler {
   note(request: RangeRequest): void {
     // A scan in columns comes in hundreds of requests that cost little, and a split would not make them fewer.
     if (request.kind === "scan" && request.extractor !== undefined) return;
+    // These are the checks of foreign keys. A split between the rows and their parents would make each commit one across ranges.
+    if (request.kind === "lock" && request.strength === "keyShare") return;
     if (++this.#requests % sampledOneIn === 0) this.#look(request);
   }
 
