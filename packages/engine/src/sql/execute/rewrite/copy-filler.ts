@@ -34,7 +34,7 @@ export interface FilledPiece {
 
 export interface FillOptions {
   readonly rowsMax: number;
-  /** Otherwise a unique key that exists is left to the commit to find. */
+  /** Otherwise only the entries of new keys are looked for, and others are written over what is there. */
   readonly looks: boolean;
   /** The transaction's. */
   readonly snapshot: CatalogSnapshot;
@@ -95,15 +95,17 @@ export class CopyFiller {
         for (const entry of copy.entries) entries.push({ copy, entry });
         await this.#pace();
       }
-      const found = looks ? await transaction.getMany(entries.map(({ entry }) => entry.key)) : [];
+      // A unique entry is looked for in any case. As an insert, it would go through after a writer has removed it.
+      const isAsked = ({ isUnique }: IndexEntry): boolean => looks || isUnique;
+      const asked = entries.filter(({ entry }) => isAsked(entry)).map(({ entry }) => entry.key);
+      const found = (asked.length === 0 ? [] : await transaction.getMany(asked)).values();
       for (const [at, { copy, entry }] of entries.entries()) {
         if (at % termsPerStep === 0) await this.#pace();
-        const there = found[at];
-        if (there !== undefined) {
-          if (entry.isUnique && !this.#isOwn(entry, there, copy))
-            throw this.#duplicate(entry, copy);
-        } else if (entry.isUnique && !looks) transaction.insert(entry.key, entry.value);
-        else transaction.put(entry.key, entry.value);
+        const there = isAsked(entry) ? found.next().value : undefined;
+        if (there === undefined) transaction.put(entry.key, entry.value);
+        else if (entry.isUnique && !this.#isOwn(entry, there, copy)) {
+          throw this.#duplicate(entry, copy);
+        }
       }
       rows += chunk.rows.length;
       ({ rest } = chunk);

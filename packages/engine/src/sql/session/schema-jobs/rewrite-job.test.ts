@@ -2,6 +2,7 @@ import { expect, test, vi } from "vitest";
 import { indexSpan, tableSpan } from "#base/keys.ts";
 import { garbageSpan, readGarbageKey } from "#catalog/record.ts";
 import { JobThrottle } from "#kv/admission/job-throttle.ts";
+import { CopyFiller } from "#sql/execute/rewrite/copy-filler.ts";
 import { entriesOf, openSplitTable, showEntry, splitTableId } from "#testing/split-table.ts";
 
 const rowCount = 500;
@@ -173,6 +174,27 @@ test("what others do meanwhile cannot leave several changes half right", async (
   const emptied = `TRUNCATE t, u; ${again}; ${again.replace(" t ", " u ")}`;
   expect(await during("ADD UNIQUE (v)", emptied)).toEqual([ok, ok]);
   await check();
+});
+
+test("a row that is deleted while its piece is under way gets no copy", async () => {
+  const { time, run, connect } = await openSplitTable({
+    seed: 31,
+    statements: ["CREATE TABLE t (id int)", "INSERT INTO t SELECT generate_series(1, 150)"],
+    knobs: { schemaChangeJobRows: 100 },
+  });
+  const [client, other] = [await connect(2), await connect(3)];
+  const fill = vi.spyOn(CopyFiller.prototype, "fill");
+  fill.mockImplementationOnce(async function (this: CopyFiller, ...given) {
+    fill.mockRestore();
+    const piece = await this.fill(...given);
+    expect(await other("DELETE FROM t WHERE id = 7")).toBe("DELETE 1");
+    return piece;
+  });
+  let answer = "";
+  void client("ALTER TABLE t ADD PRIMARY KEY (id)").then((text) => (answer = text));
+  await time.runFor(5_000);
+  expect(answer).toBe("ALTER TABLE");
+  expect(await run("SELECT id FROM t")).toMatch(/\nSELECT 149$/);
 });
 
 test("a foreign key changes no rows until the job that adds it is over", async () => {
