@@ -1,6 +1,7 @@
 "use client";
 
 import type { OperationState } from "@holo-fusion/admin-api/operation";
+import { classNames } from "@holo-fusion/ui/class-names";
 import { Progress } from "@holo-fusion/ui/progress";
 import type { Tone } from "@holo-fusion/ui/shape";
 import type { Operation } from "../../cluster/operations.ts";
@@ -14,8 +15,13 @@ import {
 import { useLive } from "../live/live.tsx";
 
 /** How far an operation has come, when it last moved, and what holds it. */
-export function OperationProgress({ operation }: { operation: Operation }) {
-  const { nowMs } = useLive();
+export function OperationProgress({
+  operation,
+  problemClassName,
+}: {
+  operation: Operation;
+  problemClassName?: string;
+}) {
   const { progress, totalUnits, doneUnits, unit } = operation;
   const parts = [
     capitalise(operation.phase),
@@ -42,16 +48,25 @@ export function OperationProgress({ operation }: { operation: Operation }) {
         </span>
       )}
       <span className="text-small text-ink-2">{parts.join(" · ")}</span>
-      {(operation.state === "stuck" || operation.problem !== "") && (
-        <span className="text-small">
-          <b className="font-semibold text-warn-fg">
-            {operation.state === "stuck" &&
-              `No progress for ${formatDuration(nowMs - operation.lastProgressAtMs)}. `}
-          </b>
-          {operation.problem} <span className="text-ink-2">{operation.remedy}</span>
-        </span>
-      )}
+      <span className={classNames("empty:hidden", problemClassName)}>
+        <OperationProblem operation={operation} />
+      </span>
     </div>
+  );
+}
+
+/** What holds an operation or has ended it, and what helps; nothing while all is well. */
+export function OperationProblem({ operation }: { operation: Operation }) {
+  const { nowMs } = useLive();
+  if (operation.state !== "stuck" && operation.problem === "") return null;
+  return (
+    <span className="block text-small font-normal">
+      <b className="font-semibold text-warn-fg">
+        {operation.state === "stuck" &&
+          `No progress for ${formatDuration(nowMs - operation.lastProgressAtMs)}. `}
+      </b>
+      {operation.problem} <span className="text-ink-2">{operation.remedy}</span>
+    </span>
   );
 }
 

@@ -7,7 +7,7 @@ import type { ClusterAction } from "../../cluster/actions.ts";
 import type { Operation } from "../../cluster/operations.ts";
 import { formatDuration, formatTime, type TimeFormat } from "../../format/format.ts";
 import { PlanButton } from "../plan/plan-provider.tsx";
-import { OperationProgress } from "./operation-progress.tsx";
+import { OperationProblem, OperationProgress } from "./operation-progress.tsx";
 
 /** Operations with their progress and what can be done to each; what is stuck comes first. */
 export function OperationsTable({
@@ -36,17 +36,21 @@ export function OperationsTable({
       <tbody>
         {operations.map((operation) => (
           <Row key={operation.id}>
-            <RowHeader className="min-w-48 py-2 whitespace-normal">
+            <RowHeader className="min-w-48 py-2 wrap-anywhere whitespace-normal">
               {operation.title}
               <span className="block text-small font-normal">
                 <Objects operation={operation} />
+              </span>
+              {/* On a phone, only this column is seen whole without scrolling. */}
+              <span className="small:hidden">
+                <OperationProblem operation={operation} />
               </span>
             </RowHeader>
             <Cell>
               <Badge kind={stateShapes[operation.state]}>{operation.state}</Badge>
             </Cell>
             <Cell className="min-w-60">
-              <OperationProgress operation={operation} />
+              <OperationProgress operation={operation} problemClassName="max-small:hidden" />
             </Cell>
             <Cell className="whitespace-nowrap">
               {formatDuration(time.nowMs - operation.startedAtMs)} ago
