@@ -1,5 +1,6 @@
 import { keyString } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
+import { LoadedPacks } from "./loaded-packs.ts";
 import { NearbyReader } from "./nearby-reader.ts";
 import type { OrderedRange, OrderedReader, TableName } from "./ordered-store.ts";
 import { keyOf, PackDirectory } from "./pack-directory.ts";
@@ -36,8 +37,7 @@ export class PackedReader implements OrderedReader {
   readonly #tables: OrderedReader;
   protected readonly directory: PackDirectory;
   /** For single keys, which often come in order. */
-  readonly #pack = new PackReader();
-  #loaded: Stretch | undefined;
+  readonly #loaded = new LoadedPacks((place, pack) => this.load(place, pack));
 
   constructor(tables: OrderedReader) {
     this.#tables = tables;
@@ -87,12 +87,7 @@ export class PackedReader implements OrderedReader {
 
   /** Lent until another pack is asked for, or a key of one. Undefined if the pack is damaged. */
   packAt(place: Stretch): PackReader | undefined {
-    if (place !== this.#loaded) {
-      this.#loaded = undefined;
-      if (!this.load(place, this.#pack)) return undefined;
-      this.#loaded = place;
-    }
-    return this.#pack;
+    return this.#loaded.at(place);
   }
 
   #scanUp({ start: first, end }: OrderedRange, visitor: Visitor): void {
