@@ -18,7 +18,9 @@ import {
   type CommitResult,
   type TransactionNode,
 } from "./commit-plan.ts";
+import { NeighbourChecks } from "./neighbour-checks.ts";
 import { isMoved, partsOfKeys } from "./over-ranges.ts";
+import { refreshBasis } from "./refresh.ts";
 import { outcomeUnknown } from "./router.ts";
 import { lowerBound } from "./write-buffer.ts";
 
@@ -41,7 +43,7 @@ const renewalsMax = 2;
 
 /**
  * Commits a transaction: with one request and one log entry if a single range holds all its writes and all reads that no
- * promise covers, otherwise across ranges. Splits and merges can change this on the way.
+ * promise covers, or if this node serves that range and those of the other reads. Otherwise across ranges. Splits and merges can change this on the way.
  */
 export async function commitTransaction(
   node: TransactionNode,
@@ -68,7 +70,38 @@ export async function commitTransaction(
       current = { ...current, ...(await current.renewBasis()) };
     } else if (result.kind !== "moved") return result;
   }
-  return commitAcrossRanges(node, current);
+  return (await commitAmongNeighbours(node, current)) ?? commitAcrossRanges(node, current);
+}
+
+/** Undefined: it has not taken place in this way, and will not. */
+async function commitAmongNeighbours(
+  node: TransactionNode,
+  plan: CommitPlan,
+): Promise<CommitResult | undefined> {
+  const checks = NeighbourChecks.of(node.router, plan);
+  if (checks === undefined) return undefined;
+  try {
+    const result = await commitInOneRange(node, checks.ownPlan, checks.holdAt);
+    switch (result.kind) {
+      case "committed":
+        node.hlc.forward(result.timestamp);
+        return result;
+      case "keyExists": {
+        // Report the existing key only if the snapshot is still valid.
+        const { label, signal } = plan;
+        const options = { to: node.hlc.now(), holds: undefined, label, signal };
+        return (await refreshBasis(node, plan, options)) ?? result;
+      }
+      case "moved":
+      case "pushed":
+      case "tooLate":
+        return checks.conflict;
+      default:
+        return result;
+    }
+  } finally {
+    checks.close();
+  }
 }
 
 type OneRangeResult =
@@ -79,11 +112,15 @@ type OneRangeResult =
   /** Only a commit across ranges can commit below the transaction that was pushed. */
   | { readonly kind: "pushed" };
 
-async function commitInOneRange(node: TransactionNode, plan: CommitPlan): Promise<OneRangeResult> {
+async function commitInOneRange(
+  node: TransactionNode,
+  plan: CommitPlan,
+  mayCommitAt?: CommitRequest["mayCommitAt"],
+): Promise<OneRangeResult> {
   const { router, resolver, hlc } = node;
   const { writes, signal, trace } = plan;
   const first = firstWrite(writes);
-  const request = commitRequest(plan);
+  const request = commitRequest(plan, mayCommitAt);
   // Each attempt checks all writes again, which costs a long commit more than any intents that it need not have met.
   let reach = writes.length > longPlanWrites ? writes.length : writesInReach;
   for (let waits = 0; ; waits++) {
@@ -194,7 +231,10 @@ async function findEarlier(node: TransactionNode, plan: CommitPlan): Promise<One
   }
 }
 
-function commitRequest(plan: CommitPlan): CommitRequest {
+function commitRequest(
+  plan: CommitPlan,
+  mayCommitAt?: CommitRequest["mayCommitAt"],
+): CommitRequest {
   return {
     kind: "commit",
     tag: plan.id.subarray(0, commitTagBytes),
@@ -206,7 +246,8 @@ function commitRequest(plan: CommitPlan): CommitRequest {
     deadline: plan.startTimestamp,
     isRepeated: false,
     label: plan.label,
-    notAfter: plan.guard?.until,
+    notAfter: mayCommitAt === undefined ? plan.guard?.until : zeroTimestamp,
+    mayCommitAt,
   };
 }
 

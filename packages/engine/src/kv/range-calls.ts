@@ -7,6 +7,7 @@ import type {
   LockRequest,
   RangeRequest,
   RangeResponse,
+  RefreshRequest,
   ScanRequest,
 } from "#range/range-requests.ts";
 import type { HlcClock } from "#range/hlc-clock.ts";
@@ -58,7 +59,7 @@ export class RangeCalls {
    */
   executeNow(
     rangeId: RangeId,
-    request: GetRequest | ScanRequest | LockRequest,
+    request: GetRequest | ScanRequest | LockRequest | RefreshRequest,
   ): RangeResponse | undefined {
     let response: RangeResponse | Promise<RangeResponse>;
     try {

@@ -1,6 +1,6 @@
 import { SqlError } from "#base/errors.ts";
 import { showTimestamp, type Timestamp } from "#base/hlc.ts";
-import type { NodeId } from "#base/ids.ts";
+import type { NodeId, RangeId } from "#base/ids.ts";
 import type { RangeDirectory } from "#cluster/range-directory.ts";
 import type { RangeLocation, RangeQuery } from "#cluster/range-locations.ts";
 import type {
@@ -10,6 +10,7 @@ import type {
   RangeRefusal,
   RangeRequest,
   RangeResponse,
+  RefreshRequest,
   ScanRequest,
 } from "#range/range-requests.ts";
 import { containsKey, type RangeDescriptor } from "#range/range-descriptor.ts";
@@ -165,6 +166,16 @@ export class Router {
     if (response === undefined || isRefusal(response) || response.kind === "tooOld")
       return undefined;
     return response;
+  }
+
+  /** Whether this node is known to hold the lease. */
+  isHere({ leaseholder }: RangeLocation): boolean {
+    return leaseholder === this.#options.self;
+  }
+
+  /** The answer of a range on this node, whatever it is; undefined if that would have to wait. */
+  refreshNow(rangeId: RangeId, request: RefreshRequest): RangeResponse | undefined {
+    return this.#options.calls.executeNow(rangeId, request);
   }
 
   /** Lets other work run if `executeNow` would refuse a scan because of what was answered in this turn. */

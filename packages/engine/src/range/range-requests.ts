@@ -178,6 +178,11 @@ export interface CommitRequest {
    * remembered, so the commit may be sent again.
    */
   readonly notAfter: Timestamp | undefined;
+  /**
+   * Takes the place of `notAfter`, and is asked in the turn in which the commit gets its timestamp. It does not travel to other
+   * nodes, so whoever relies on it sets a `notAfter` that has passed.
+   */
+  readonly mayCommitAt?: ((timestamp: Timestamp) => boolean) | undefined;
 }
 
 /**

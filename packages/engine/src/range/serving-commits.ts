@@ -109,9 +109,10 @@ export class ServingCommits {
     const timestamp = range.node.hlc.now();
     const refusal = range.refusal(timestamp);
     if (refusal !== undefined) return refusal;
-    if (request.notAfter !== undefined && isBefore(request.notAfter, timestamp)) {
-      return { kind: "tooLate", timestamp };
-    }
+    const { notAfter, mayCommitAt } = request;
+    const isInTime =
+      mayCommitAt?.(timestamp) ?? (notAfter === undefined || !isBefore(notAfter, timestamp));
+    if (!isInTime) return { kind: "tooLate", timestamp };
     const blocked = range.blocked(request.tag, request.writes);
     if (blocked !== undefined) return blocked;
     // Readers at or above the timestamp wait for the latch from here on.

@@ -1,3 +1,4 @@
+import type { Eventual } from "#base/and-then.ts";
 import { isSqlError } from "#base/errors.ts";
 import { addMs, isBefore, laterTimestamp, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
@@ -122,25 +123,27 @@ export class ServingReads {
     return known;
   }
 
-  async refresh(request: RefreshRequest, signal: Cancellation | undefined): Promise<RangeResponse> {
+  /** Answers at once when no write is under way there, and memory knows what has changed. */
+  refresh(request: RefreshRequest, signal: Cancellation | undefined): Eventual<RangeResponse> {
     const range = this.#range;
     const { hlc, store } = range.node;
     const { spans, from, to, transactionId, label, later = [], onlyRemovals } = request;
     if (!hlc.receive(to)) return { kind: "busy", reason: "clock" };
-    for (;;) {
-      const refusal = range.refusal(laterTimestamp(hlc.now(), to));
-      if (refusal !== undefined) return refusal;
-      if (!spans.every((span) => range.holdsSpan(span))) return range.mismatch(spans);
-      const writer = spans
-        .map((span) => range.latches.findWriterInSpan(span, to))
-        .find((latch) => latch !== undefined);
-      if (writer === undefined) break;
-      await writer.released();
-      if (signal?.aborted === true) return { kind: "busy", reason: "deadline" };
+    const refusal = this.#refusalOfRefresh(request);
+    if (refusal !== undefined) return refusal;
+    for (const span of spans) {
+      const writer = range.latches.findWriterInSpan(span, to);
+      if (writer === undefined) continue;
+      return writer
+        .released()
+        .then(() =>
+          signal?.aborted === true
+            ? { kind: "busy", reason: "deadline" }
+            : this.refresh(request, signal),
+        );
     }
     const tooOld = range.tooOld(from);
     if (tooOld !== undefined) return tooOld;
-    const { term } = range.replica.raft;
     const reader = { id: transactionId, label };
     const seen = onlyRemovals
       ? undefined
@@ -156,20 +159,30 @@ export class ServingReads {
       if (ahead?.kind === "change") return range.conflict(ahead, "read", reader);
       if (ahead !== undefined) return ahead;
     }
-    // Nothing comes to be at or below `to` any more: there is time to look at what was flushed long ago.
     const unseen = spans.filter((_, at) => seen !== undefined && seen[at] === undefined);
-    for (const span of unseen) {
-      const earlier = await store.changes.findNewerSlowly(span, from);
+    return unseen.length === 0 ? { kind: "refreshed" } : this.#refreshSlowly(request, unseen);
+  }
+
+  /** Nothing comes to be at or below `to` any more: there is time to look at what was flushed long ago. */
+  async #refreshSlowly(request: RefreshRequest, spans: readonly Span[]): Promise<RangeResponse> {
+    const range = this.#range;
+    const { term } = range.replica.raft;
+    const reader = { id: request.transactionId, label: request.label };
+    for (const span of spans) {
+      const earlier = await range.node.store.changes.findNewerSlowly(span, request.from);
       if (earlier !== undefined) return range.conflict(earlier, "read", reader);
     }
     // It held all the time if it holds now: the spans, and the lease in the same term.
-    if (unseen.length > 0) {
-      const refusal = range.refusal(laterTimestamp(hlc.now(), to));
-      if (refusal !== undefined) return refusal;
-      if (range.replica.raft.term !== term) return range.notLeaseholder();
-      if (!spans.every((span) => range.holdsSpan(span))) return range.mismatch(spans);
-    }
-    return { kind: "refreshed" };
+    const refusal = this.#refusalOfRefresh(request);
+    if (refusal !== undefined) return refusal;
+    return range.replica.raft.term === term ? { kind: "refreshed" } : range.notLeaseholder();
+  }
+
+  #refusalOfRefresh({ spans, to }: RefreshRequest): RangeResponse | undefined {
+    const range = this.#range;
+    const refusal = range.refusal(laterTimestamp(range.node.hlc.now(), to));
+    if (refusal !== undefined) return refusal;
+    return spans.every((span) => range.holdsSpan(span)) ? undefined : range.mismatch(spans);
   }
 
   /** An answer from what is closed, whoever holds the lease; undefined when that is not enough. */

@@ -31,6 +31,7 @@ export function withDirectReads(
   };
   const options = {
     handle,
+    allowHalfOpen: accepted.allowHalfOpen,
     onread: { buffer: readBuffer, callback },
     pauseOnCreate: true,
     highWaterMark: accepted.writableHighWaterMark,
