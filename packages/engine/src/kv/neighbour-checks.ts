@@ -79,7 +79,7 @@ export class NeighbourChecks {
     const { guard, label } = this.ownPlan;
     if (this.#isClosed || (guard !== undefined && isBefore(guard.until, to))) return false;
     for (const { rangeId, since: from, spans, onlyRemovals } of this.#checks) {
-      const answer = this.#router.refreshNow(rangeId, {
+      const answer = this.#router.executeHere(rangeId, {
         kind: "refresh",
         spans,
         from,

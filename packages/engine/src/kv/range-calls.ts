@@ -9,6 +9,7 @@ import type {
   RangeResponse,
   RefreshRequest,
   ScanRequest,
+  UnlockRequest,
 } from "#range/range-requests.ts";
 import type { HlcClock } from "#range/hlc-clock.ts";
 import type { NodeReplicas } from "#range/node-replicas.ts";
@@ -59,7 +60,7 @@ export class RangeCalls {
    */
   executeNow(
     rangeId: RangeId,
-    request: GetRequest | ScanRequest | LockRequest | RefreshRequest,
+    request: GetRequest | ScanRequest | LockRequest | RefreshRequest | UnlockRequest,
   ): RangeResponse | undefined {
     let response: RangeResponse | Promise<RangeResponse>;
     try {

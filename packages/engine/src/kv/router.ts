@@ -12,6 +12,7 @@ import type {
   RangeResponse,
   RefreshRequest,
   ScanRequest,
+  UnlockRequest,
 } from "#range/range-requests.ts";
 import { containsKey, type RangeDescriptor } from "#range/range-descriptor.ts";
 import { onAbandoned } from "#runtime/calls.ts";
@@ -174,7 +175,10 @@ export class Router {
   }
 
   /** The answer of a range on this node, whatever it is; undefined if that would have to wait. */
-  refreshNow(rangeId: RangeId, request: RefreshRequest): RangeResponse | undefined {
+  executeHere(
+    rangeId: RangeId,
+    request: RefreshRequest | UnlockRequest,
+  ): RangeResponse | undefined {
     return this.#options.calls.executeNow(rangeId, request);
   }
 

@@ -222,10 +222,21 @@ export class TransactionLocks {
     const { router } = this.#node;
     const spans = this.#askedSpans().filter((span) => {
       // If the range has been divided since, whoever waits there asks this node, and learns that it is over.
-      const range = router.find(span.start)?.descriptor.span ?? span;
-      return !written.some(({ key }) => containsKey(range, key));
+      const location = router.find(span.start);
+      const range = location?.descriptor.span ?? span;
+      if (written.some(({ key }) => containsKey(range, key))) return false;
+      return location === undefined || !this.#unlockHere(location, span);
     });
     if (spans.length > 0) void this.#unlock(spans, 0);
+  }
+
+  /** False: the range is on another node, or has changed. */
+  #unlockHere(location: RangeLocation, span: Span): boolean {
+    const { router } = this.#node;
+    if (!router.isHere(location)) return false;
+    const { transactionId } = this.#transaction.owner;
+    const request = { kind: "unlock", transactionId, spans: [span], savepoints: 0 } as const;
+    return router.executeHere(location.descriptor.rangeId, request)?.kind === "unlocked";
   }
 
   /** If a range does not answer, others will release its locks. */
