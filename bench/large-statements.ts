@@ -127,6 +127,18 @@ export const largeStatements: readonly LargeStatement[] = [
         list(200, (at) => `${at}\t${"y".repeat(100_000)}\t\\N\n`, ""),
       ),
   },
+  text(
+    "patterns that backtrack",
+    () =>
+      String.raw`SELECT count(*) FROM points WHERE repeat('a', 60) || body || 'é' ~ '^(\w+ ?)*@'`,
+  ),
+  text("NULLIF in NULLIF, 200 times", () => {
+    return `SELECT max(${"nullif(".repeat(200)}id${list(200, (at) => `, ${at})`, "")}) FROM points`;
+  }),
+  text(
+    "200 rows that each hash 5 MB",
+    () => "SELECT max(md5(repeat('x', 5000000 + g))) FROM generate_series(1, 200) g",
+  ),
   text("5,000 statements in one text", () => list(5_000, (at) => `SELECT ${at}`, ";")),
 ];
 
