@@ -7,12 +7,10 @@ import { defineConfig } from "vitest/config";
  * - Some open real stores. An environment of lmdb that is left open, as after a failed write, hangs the process in which its
  *   memory is collected.
  * - One asks the parser's library for tokens, which fails once another test has made the parser run out of stack.
- * - One sets how V8 runs regular expressions, which says nothing to those that it knows already.
  */
 const isolated = [
   "packages/engine/src/{node,storage,testing/golden}/**/*.test.ts",
   "packages/engine/src/sql/parse/tokens.test.ts",
-  "packages/engine/src/testing/linear-regex.test.ts",
 ];
 
 const unit = {

@@ -35,6 +35,8 @@ export class QuietSpans {
   #leaseSequence = 0;
   /** After a merge: the other range's leaseholder may have given promises until promiseMsMax after this. */
   #absorbedAt: Timestamp | undefined;
+  /** The waits of writers for promises to run out. They may have no latch yet. */
+  readonly #waits = new Set<Promise<void>>();
 
   constructor(range: ServedRange) {
     this.#range = range;
@@ -52,9 +54,9 @@ export class QuietSpans {
       const refusal = range.refusal(now);
       if (refusal !== undefined) return refusal;
       if (!range.holdsSpan(span)) return range.mismatch([span]);
-      const writer = range.latches.findAnyWriterInSpan(span);
-      if (writer !== undefined) {
-        await writer.released();
+      const [writing = range.latches.findAnyWriterInSpan(span)?.released()] = this.#waits;
+      if (writing !== undefined) {
+        await writing;
         if (signal?.aborted === true) return { kind: "busy", reason: "deadline" };
         continue;
       }
@@ -68,9 +70,12 @@ export class QuietSpans {
     }
   }
 
-  /** Undefined if a writer of these keys need not wait for promises. Call it under the keys' latch. */
+  /** Undefined if a writer of these keys need not wait for promises. That lasts only under the keys' latch. */
   clearance(writes: Keys): Promise<void> | undefined {
-    return this.#concern(writes) ? this.#runOut(writes) : undefined;
+    if (!this.#concern(writes) || this.#leftMs(writes) === 0) return undefined;
+    const wait = this.#runOut(writes).finally(() => this.#waits.delete(wait));
+    this.#waits.add(wait);
+    return wait;
   }
 
   /** Whether any of these keys, which are in order, could lie in a promised span. */
@@ -82,13 +87,17 @@ export class QuietSpans {
 
   /** Resolves when the clock is above every promise about the keys. */
   async #runOut(writes: Keys): Promise<void> {
-    const { hlc, runtime } = this.#range.node;
-    for (;;) {
-      const until = this.#until(writes);
-      const now = hlc.now();
-      if (until === undefined || isBefore(until, now)) return;
-      await runtime.clock.sleep(Math.max(1, until.wallMs - now.wallMs + 1));
+    const { clock } = this.#range.node.runtime;
+    for (let leftMs = this.#leftMs(writes); leftMs > 0; leftMs = this.#leftMs(writes)) {
+      await clock.sleep(leftMs);
     }
+  }
+
+  #leftMs(writes: Keys): number {
+    const until = this.#until(writes);
+    const now = this.#range.node.hlc.now();
+    if (until === undefined || isBefore(until, now)) return 0;
+    return Math.max(1, until.wallMs - now.wallMs + 1);
   }
 
   /** Call it when the keys are written at or below the timestamp. */

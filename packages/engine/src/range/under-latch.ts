@@ -11,7 +11,10 @@ export interface LatchedWrite {
    * after every wait, because the lease, the span and the clock may have changed meanwhile.
    */
   readonly refuse: () => RangeResponse | undefined;
-  /** What the write must wait for besides other requests, while it holds its latch. */
+  /**
+   * What the write must wait for besides other requests. It waits without its latch first, so that those who only check its keys
+   * go on meanwhile, and under the latch if there is something again.
+   */
   readonly clearance?: () => Promise<void> | undefined;
   readonly signal?: Cancellation | undefined;
 }
@@ -27,6 +30,13 @@ export async function underLatch(
 ): Promise<RangeResponse> {
   const early = refuse();
   if (early !== undefined) return early;
+  const ahead = clearance?.();
+  if (ahead !== undefined) {
+    await ahead;
+    if (signal?.aborted === true) return { kind: "busy", reason: "deadline" };
+    const late = refuse();
+    if (late !== undefined) return late;
+  }
   const latch = latches.acquire(keys);
   const hasWaited = !latch.isGranted;
   try {

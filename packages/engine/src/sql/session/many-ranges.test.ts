@@ -12,7 +12,7 @@ const firstTableId = 16384;
  * Three nodes, and sessions on two of them. Catalog, table `a` and table `b` are in three ranges; in that
  * of `b`, rows and an index.
  */
-async function open() {
+async function open(splitAtTables = [firstTableId, firstTableId + 1]) {
   const cluster = new SimCluster(31);
   await cluster.bootstrap(3);
   const { time } = cluster;
@@ -36,7 +36,7 @@ async function open() {
   await run(1, "CREATE TABLE a (id int PRIMARY KEY, v int)");
   await run(1, "CREATE TABLE b (id int PRIMARY KEY, v int UNIQUE)");
   const { splits } = cluster.node(1).running.cluster;
-  for (const id of [firstTableId, firstTableId + 1]) {
+  for (const id of splitAtTables) {
     const outcome = await time.run(splits.splitAt(tablePrefix(id)));
     expect(outcome.kind).toBe("done");
   }
@@ -155,4 +155,29 @@ test("a read of the past is planned again with its catalog, and stays at its tim
   expect(await run(2, `SELECT count(*) FROM a ${past}`)).toContain("5");
   expect(await run(2, `SELECT w FROM a ${past}`)).toContain("42703");
   expect(await run(2, `BEGIN ${past}; SELECT count(*) FROM a ${past}; COMMIT`)).toContain("5");
+});
+
+test("writers in the catalog's range do not wait with a schema change for the end of promises", async () => {
+  const { time, run, connect } = await open([firstTableId + 1]);
+  let [isOver, slowestMs] = [false, 0];
+  const write = async (table: string) => {
+    const session = await connect(3);
+    while (!isOver) {
+      const startMs = time.nowMs;
+      const { error } = await runText(session, `UPDATE ${table} SET v = v + 10 WHERE id = 1`);
+      expect(error).toBeUndefined();
+      slowestMs = Math.max(slowestMs, time.nowMs - startMs);
+    }
+  };
+  // The writer of b is the one that needs promises.
+  const writing = Promise.all([write("a"), write("b")]);
+  await time.runFor(300);
+  slowestMs = 0;
+  const startMs = time.nowMs;
+  await run(1, "ALTER TABLE a ADD w int");
+  expect(time.nowMs - startMs).toBeGreaterThan(250);
+  await time.runFor(200);
+  isOver = true;
+  await time.run(writing);
+  expect(slowestMs).toBeLessThan(120);
 });
