@@ -18,6 +18,7 @@ import { ColumnScan } from "./columns/column-scan.ts";
 import { compileExpression } from "./compile-expression.ts";
 import type { ExpressionCompiler } from "./compile-expression.ts";
 import { compileSubquery } from "./compile-subquery.ts";
+import { mayDouble, withCheckedParts } from "./doubling-values.ts";
 import type { Evaluator } from "./frame.ts";
 import { HashJoinOperator } from "./hash-join-operator.ts";
 import { LateralJoinOperator, LookupJoinOperator, NestedLoopOperator } from "./join-operator.ts";
@@ -94,7 +95,8 @@ export class PlanCompiler implements ExpressionCompiler {
 
   readonly expression = (expression: Expression): Compiled => {
     const before = this.#suspensionCount;
-    const evaluate = compileExpression(expression, this);
+    const plain = compileExpression(expression, this);
+    const evaluate = mayDouble(expression) ? withCheckedParts(plain) : plain;
     return { evaluate, suspends: this.#suspensionCount > before, rowWork: rowWorkOf(expression) };
   };
 

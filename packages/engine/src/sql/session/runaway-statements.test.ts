@@ -55,6 +55,19 @@ test.each([
     `WITH q0 AS (SELECT 1 a), ${levels((name, twice) => `${name} AS NOT MATERIALIZED (${twice})`, ",")} TABLE q${depth}`,
     "1",
   ],
+  [
+    "documents that hold one twice",
+    nested(
+      "SELECT to_jsonb(repeat('x', id * 9999)) s FROM t",
+      (x) => `SELECT jsonb_build_array(s, s) s FROM (${x}) u`,
+    ),
+    "54000",
+  ],
+  [
+    "rows that hold one twice",
+    nested("SELECT repeat('x', id * 9999) s FROM t", (x) => `SELECT ROW(s, s) s FROM (${x}) u`),
+    "54000",
+  ],
   ["BETWEEN", value((x) => `(${x} BETWEEN 1 AND 2)::int`), "54001"],
   ["rows in IN", value((x) => `((${x}, 1) IN ((1, 1), (2, 2)))::int`), "54001"],
   ["rows beside subqueries", value((x) => `((1, 1) = (SELECT ${x}, 1))::int`), "54001"],
@@ -83,6 +96,7 @@ test.each([
   ["SELECT hashbpchar(repeat(' ', 1000000) || 'x') <> 0", "t"],
   ["SELECT repeat('a', 200000) LIKE '%' || repeat('a', 100000) || '_b'", "54001"],
   [`SELECT ${objects} @> ${objects}`, "t"],
+  ["SELECT array_fill(repeat('x', 1000000), ARRAY[1000000])::text", "54000"],
   ["SELECT round(ln(1e-16000))", "-36841"],
 ])("%s", async (text, expected) => {
   expect(await answer(text)).toBe(expected);

@@ -18,6 +18,7 @@ import {
 } from "./define.ts";
 import type { CallTypes, ScalarFunction } from "./function.ts";
 import { getType } from "./type.ts";
+import { checkParts } from "./value-parts.ts";
 
 function elementOidOf(call: CallTypes, argument: number): number {
   return getType(call.argTypes[argument] ?? 0).elementOid;
@@ -243,6 +244,7 @@ function fill(
   const count = dimensions.reduce((product, one) => product * one.length, 1);
   if (dimensions.length === 0 || count <= 0) return arrayOf(elementOid, []);
   checkArraySize(count);
+  checkParts(value, count);
   return new SqlArray(
     elementOid,
     Array.from({ length: count }, () => value),
