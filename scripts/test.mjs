@@ -7,7 +7,7 @@ import { bold, dim, green, installPackages, red, root, run, seconds, tool } from
 
 const usage = `Usage: npm test [-- STEP ...]
 
-Runs every step, or those named: check unit simulation build compat process nemesis browser.
+Runs every step, or those named: check unit build compat simulation process nemesis browser.
   --seeds N     simulated runs in the step "simulation" (default 20)
   --minutes N   how long the step "nemesis" hurts real nodes (default 1.5)
   --help        this text
@@ -132,7 +132,7 @@ const steps = {
     }
   },
   simulation: (tally) =>
-    counted(tally, run(tool("tsx"), ["packages/engine/sim/main.ts", "--seeds", seeds])),
+    counted(tally, run("nice", [tool("tsx"), "packages/engine/sim/main.ts", "--seeds", seeds])),
   build: (tally) =>
     counted(tally, run(tool("turbo"), ["run", "build", "--output-logs=errors-only"])),
   compat,
@@ -141,13 +141,13 @@ const steps = {
   browser,
 };
 
-/** The simulation uses one processor and simulated time, so that a build beside it changes nothing for it. */
+/** The simulation has a time of its own, so it can take what the tests of real processes leave while they wait. */
 const order = [
   ["check"],
   ["unit"],
-  ["simulation", "build"],
+  ["build"],
   ["compat"],
-  ["process"],
+  ["simulation", "process"],
   ["nemesis"],
   ["browser"],
 ];
