@@ -70,6 +70,17 @@ async function whileBusy<T>(body: () => Promise<T>): Promise<T> {
 
 const provocations: readonly Provocation[] = [
   {
+    code: "2201B",
+    what: "a pattern whose backreferences can match in countless ways",
+    provoke: () => refusal(String.raw`SELECT repeat('a', 100 * id) ~ '(a*)*\1b' FROM t`),
+  },
+  {
+    code: "54001",
+    what: "BETWEENs that each double the one inside",
+    provoke: () =>
+      refusal(`SELECT ${"(".repeat(40)}n${" BETWEEN 1 AND 2)::int".repeat(40)} FROM t`),
+  },
+  {
     code: "23505",
     what: "a document that a unique index holds already",
     async provoke() {
