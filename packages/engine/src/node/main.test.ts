@@ -322,6 +322,8 @@ test("a folder in use by a living process is refused; the lock of a dead one is 
   const data = folder();
   const other = spawn("sleep", ["60"]);
   try {
+    // In the middle of its exec a process has no command line, like one that is ending.
+    while (readFileSync(`/proc/${other.pid}/cmdline`, "utf8") === "");
     const ticks = readFileSync(`/proc/${other.pid}/stat`, "utf8").split(") ")[1]?.split(" ")[19];
     mkdirSync(data, { recursive: true });
     writeFileSync(join(data, "process.lock"), `${other.pid} ${ticks}\n`);
