@@ -89,8 +89,9 @@ test.each([
 
 test("several actions of one statement are one job, and take place together or not at all", async () => {
   const { time, run, check, write } = await open(17);
+  // The writers insert even numbers, also after the change, so the converted ones must be odd to stay unique.
   const actions =
-    "ALTER id TYPE bigint, ALTER w TYPE numeric USING w * 2, ALTER v SET DEFAULT 3, ADD y int NOT NULL DEFAULT 7, ADD z text";
+    "ALTER id TYPE bigint, ALTER w TYPE numeric USING w * 2 + 1, ALTER v SET DEFAULT 3, ADD y int NOT NULL DEFAULT 7, ADD z text";
   await run("UPDATE t SET x = NULL WHERE id = 300; UPDATE u SET x = NULL WHERE id = 300");
   expect(await run(`ALTER TABLE t ${actions}, ALTER x SET NOT NULL`)).toContain(
     'ERROR: 23502 column "x" of relation "t" contains null values',
