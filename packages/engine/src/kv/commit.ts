@@ -43,7 +43,8 @@ const renewalsMax = 2;
 
 /**
  * Commits a transaction: with one request and one log entry if a single range holds all its writes and all reads that no
- * promise covers, or if this node serves that range and those of the other reads. Otherwise across ranges. Splits and merges can change this on the way.
+ * promise covers, or if this node serves that range and those of the other reads. Otherwise across ranges. Splits and
+ * merges can change this on the way.
  */
 export async function commitTransaction(
   node: TransactionNode,

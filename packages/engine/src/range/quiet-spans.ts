@@ -54,7 +54,9 @@ export class QuietSpans {
       const refusal = range.refusal(now);
       if (refusal !== undefined) return refusal;
       if (!range.holdsSpan(span)) return range.mismatch([span]);
-      const [writing = range.latches.findAnyWriterInSpan(span)?.released()] = this.#waits;
+      // A writer that waits has no latch yet, and a new promise would keep it waiting for ever.
+      const [waiting] = this.#waits;
+      const writing = waiting ?? range.latches.findAnyWriterInSpan(span)?.released();
       if (writing !== undefined) {
         await writing;
         if (signal?.aborted === true) return { kind: "busy", reason: "deadline" };
