@@ -1,6 +1,9 @@
 import { expect, test } from "vitest";
 import { Trial } from "../testing/trial.ts";
 import { planOf, quickPlan } from "../testing/plans.ts";
+import { advance } from "./advance.ts";
+import { gateDefinitions } from "./gate-definitions.ts";
+import { drainGraceMs } from "./limits.ts";
 import type { NodeObservation } from "./observation.ts";
 import type { ReleaseFault } from "./simulator.ts";
 import type { Run } from "./run.ts";
@@ -32,6 +35,37 @@ test("one click upgrades every node; finalising is for a person", async () => {
   await trial.until(driver, ["completed"]);
   expect(trial.cluster.nodes.map(({ clusterVersion }) => clusterVersion)).toEqual([2, 2, 2]);
   expect((await trial.store.load("r"))?.state).toBe("completed");
+});
+
+test("finalising waits for figures from after the last drain, and then stays possible", async () => {
+  const plan = quickPlan({ policy: { clusterSoakMs: 600_000 } });
+  // F1 is left out: it remembers the node that was down, and would hide what the others say meanwhile.
+  const gates = [
+    ...plan.gates.filter(({ id }) => id !== "F1"),
+    ...gateDefinitions.filter(({ ignoresDrains }) => ignoresDrains === true),
+  ];
+  const trial = new Trial({ ...plan, gates });
+  const driver = await trial.start();
+  // What is measured between Resume and the return of the leases makes the gates green for a while.
+  await trial.clock.pass(300_000, () => driver.status.run.nodes[2]?.step === "joining");
+  await trial.within(driver.command("kim", { kind: "stop" }));
+  await trial.within(driver.command("kim", { kind: "resume" }));
+  expect(await trial.until(driver, ["soaking"], 60_000)).toMatchObject({ state: "soaking" });
+  await trial.within(driver.command("kim", { kind: "skipSoak", reason: "nobody uses it" }));
+  const undrainedAtMs = driver.status.run.log.findLast(
+    ({ what }) => what.kind === "effect" && what.effect.action.kind === "undrain",
+  )?.atMs;
+
+  const isPossible = () => {
+    const command = { kind: "finalise", approver: "ana" } as const;
+    const event = { kind: "command", by: "kim", command, atMs: trial.clock.nowMs() } as const;
+    return advance(driver.status.run, event).refusal === undefined;
+  };
+  await trial.clock.pass(60_000, isPossible);
+  expect(isPossible()).toBe(true);
+  expect(trial.clock.nowMs() - (undrainedAtMs ?? Infinity)).toBeGreaterThanOrEqual(drainGraceMs);
+  await trial.clock.pass(120_000, () => !isPossible());
+  expect(isPossible()).toBe(true);
 });
 
 /** Fault, what names the cause, and how long its gate looks before it decides. */

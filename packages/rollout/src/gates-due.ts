@@ -28,11 +28,7 @@ export function gatesDue(run: Run): readonly GateQuestion[] {
       if (gate.stage !== stage) continue;
       due.push(
         node === undefined
-          ? {
-              gate,
-              sinceMs: run.judgedFromMs,
-              ignored: gate.ignoresDrains === true ? drains(run) : none,
-            }
+          ? aboutCluster(run, gate)
           : {
               gate,
               node: node.node,
@@ -76,6 +72,17 @@ export function gatesDue(run: Run): readonly GateQuestion[] {
       break;
   }
   return due;
+}
+
+function aboutCluster(run: Run, gate: GateDefinition): GateQuestion {
+  const ignored = gate.ignoresDrains === true ? drains(run) : none;
+  // Figures from before a drain keep a gate green only until they are too old, which may be before new ones count. The
+  // step without a way back does not rest on them: it would be offered, and refused a moment later.
+  const sinceMs =
+    run.state === "awaitingFinalise"
+      ? Math.max(run.judgedFromMs, ...ignored.map(({ toMs }) => toMs))
+      : run.judgedFromMs;
+  return { gate, sinceMs, ignored };
 }
 
 function askAboutNode(

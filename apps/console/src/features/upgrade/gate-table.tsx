@@ -94,7 +94,10 @@ export function GateTable({
                 </Cell>
                 <Cell numeric className="text-ink-2">
                   {formatDuration(
-                    verdict === undefined ? gate.windowMs : verdict.toMs - verdict.fromMs,
+                    // Samples may count only from a time that is still to come.
+                    verdict === undefined
+                      ? gate.windowMs
+                      : Math.max(0, verdict.toMs - verdict.fromMs),
                   )}
                 </Cell>
                 <Cell className="min-w-32 text-small text-ink-2">
