@@ -102,7 +102,7 @@ const themes = ["light", "dark"] as const;
 
 /**
  * Looks at the open page at laptop and phone width in both themes: no grave finding of axe, no
- * sideways scrolling, one picture each among the test's results.
+ * sideways scrolling. With HOLO_E2E_PICTURES=1 it leaves a picture of each among the test's results.
  */
 export async function survey(page: Page, info: TestInfo, name: string): Promise<void> {
   for (const theme of themes) {
@@ -117,6 +117,7 @@ export async function survey(page: Page, info: TestInfo, name: string): Promise<
         () => document.documentElement.scrollWidth - window.innerWidth,
       );
       expect(overflow, `${name} at ${width} px scrolls sideways`).toBeLessThanOrEqual(0);
+      if (process.env["HOLO_E2E_PICTURES"] !== "1") continue;
       await page.screenshot({
         path: info.outputPath(`${name}-${theme}-${width}.png`),
         fullPage: true,

@@ -42,7 +42,7 @@ function docsNameWhatExists() {
 }
 
 const steps = [
-  ["format", () => run(tool("prettier"), ["--check", "--log-level", "warn", "."], { quiet: true })],
+  ["format", () => run(tool("oxfmt"), ["--check"], { quiet: true })],
   [
     "lint",
     () =>
@@ -67,10 +67,12 @@ async function take([name, step]) {
 }
 
 await installPackages();
-// The first one takes as long as all others together, on one core.
-const [longest, ...others] = steps;
-const taken = take(longest);
-for (const step of others) await take(step);
-await taken;
+// Two at a time: most of them use one core.
+const waiting = steps.values();
+await Promise.all(
+  [1, 2].map(async () => {
+    for (const step of waiting) await take(step);
+  }),
+);
 if (failed > 0) console.log(bold(red(`${failed} of ${steps.length} checks failed`)));
 process.exitCode = failed === 0 ? 0 : 1;

@@ -1,4 +1,4 @@
-// npm run e2e: the browser tests alone; arguments go to Playwright.
+// npm run e2e: the browser tests alone; arguments go to Playwright. Unlike npm test it leaves pictures of the pages.
 import { findChromium } from "./lib/debian.mjs";
 import { installPackages, run, tool } from "./lib/run.mjs";
 
@@ -14,6 +14,6 @@ const built = await run(tool("turbo"), ["run", "build", "--output-logs=errors-on
 process.exitCode =
   built === 0
     ? await run(tool("playwright"), ["test", ...process.argv.slice(2)], {
-        env: { HOLO_CHROMIUM: chromium },
+        env: { HOLO_E2E_PICTURES: "1", HOLO_CHROMIUM: chromium },
       })
     : built;

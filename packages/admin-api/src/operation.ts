@@ -4,7 +4,13 @@ import type { Provenance } from "./topology.ts";
 
 /** `stuck`: no progress for longer than it should take; `problem` says why. `unknown`: of a later release. */
 export type OperationState =
-  "running" | "stuck" | "paused" | "done" | "failed" | "cancelled" | "unknown";
+  | "running"
+  | "stuck"
+  | "paused"
+  | "done"
+  | "failed"
+  | "cancelled"
+  | "unknown";
 
 /** Something that takes time: a merge, a move, a drain, a decommission, a bulk insert or a job. */
 export interface Operation {

@@ -10,7 +10,8 @@ const stepMs = 10_000;
  * longer than that would always be to a question that nobody asks any more.
  */
 export type AskedTime =
-  { readonly fromMs: number; readonly toMs: number } | { readonly lastMs: number };
+  | { readonly fromMs: number; readonly toMs: number }
+  | { readonly lastMs: number };
 
 /** Pure. */
 export function momentsOf(

@@ -316,7 +316,8 @@ const standoutRatio = 2;
 /** What has changed most, harm before other changes; undefined when nothing has doubled or halved. Pure. */
 export function standoutOf(charts: readonly Chart[]): Standout | undefined {
   let worst:
-    { readonly standout: Standout; readonly isHarm: boolean; readonly ratio: number } | undefined;
+    | { readonly standout: Standout; readonly isHarm: boolean; readonly ratio: number }
+    | undefined;
   for (const chart of charts) {
     const lastMs = chart.points.at(-1)?.atMs ?? 0;
     chart.lines.forEach((line, index) => {

@@ -16,7 +16,13 @@ export const boardNames = [
 export type BoardName = (typeof boardNames)[number];
 
 export type Unit =
-  "perSecond" | "seconds" | "millis" | "bytes" | "bytesPerSecond" | "count" | "cores";
+  | "perSecond"
+  | "seconds"
+  | "millis"
+  | "bytes"
+  | "bytesPerSecond"
+  | "count"
+  | "cores";
 
 export type LinePlan = {
   readonly name: string;

@@ -19,7 +19,8 @@ export interface RememberedEvidence extends Omit<Evidence, "nodes" | "topology">
     readonly answer?: (Partial<NodeAnswer> & { readonly node: Node }) | undefined;
   })[];
   readonly topology?:
-    { readonly topology: RememberedTopology; readonly receivedAtMs: number } | undefined;
+    | { readonly topology: RememberedTopology; readonly receivedAtMs: number }
+    | undefined;
 }
 
 type RememberedTopology = Partial<Topology> &

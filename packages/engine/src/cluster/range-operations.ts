@@ -66,7 +66,11 @@ export interface PlacementEvent {
   /** By the wall clock of the node that tells of it. */
   readonly atMs: number;
   readonly kind:
-    "moveStarted" | "moveFinished" | "moveAborted" | "leaseTransferred" | "leaseAcquired";
+    | "moveStarted"
+    | "moveFinished"
+    | "moveAborted"
+    | "leaseTransferred"
+    | "leaseAcquired";
   readonly cause: MoveCause | LeaseCause;
   /** Nodes of the voters, or the one leaseholder, before and after. */
   readonly from: readonly NodeId[];

@@ -92,7 +92,7 @@ function row(knob: Knob<unknown>): readonly string[] {
   ];
 }
 
-/** As prettier lays tables out. */
+/** As the formatter lays tables out. */
 function table(rows: readonly (readonly string[])[]): string {
   const all = [["Variable", "Default", "Values", "Changes", "Meaning"], ...rows];
   const widths = (all[0] ?? []).map((_, column) =>

@@ -260,7 +260,8 @@ export interface EndRequest {
 }
 
 export type TransactionOutcome =
-  { readonly kind: "committed"; readonly timestamp: Timestamp } | { readonly kind: "aborted" };
+  | { readonly kind: "committed"; readonly timestamp: Timestamp }
+  | { readonly kind: "aborted" };
 
 export type TransactionState =
   | TransactionOutcome

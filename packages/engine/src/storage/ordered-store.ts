@@ -3,7 +3,14 @@
  * records, and what a snapshot that is on its way has brought.
  */
 export type TableName =
-  "newest" | "pack" | "history" | "lock" | "run" | "range" | "node" | "staging";
+  | "newest"
+  | "pack"
+  | "history"
+  | "lock"
+  | "run"
+  | "range"
+  | "node"
+  | "staging";
 
 export const tableNames: readonly TableName[] = [
   "newest",

@@ -54,7 +54,8 @@ export async function postgres(schema: string): Promise<Side> {
       notices = [];
       try {
         const answer = (await client.query({ text, rowMode: "array" })) as unknown as
-          Result | Result[];
+          | Result
+          | Result[];
         const last = Array.isArray(answer) ? answer.at(-1) : answer;
         return [...notices, ...showRows(text, last?.rows ?? []), tagOf(last)];
       } catch (error) {

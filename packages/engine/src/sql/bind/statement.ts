@@ -290,7 +290,8 @@ export interface CreateExtensionStatement {
   readonly name: string;
   /** Undefined: it is there, and IF NOT EXISTS was said. */
   readonly created:
-    { readonly schema: string; readonly version: string; readonly comment: string } | undefined;
+    | { readonly schema: string; readonly version: string; readonly comment: string }
+    | undefined;
 }
 
 /** ALTER EXTENSION … SET SCHEMA. */
@@ -393,7 +394,10 @@ export interface CommentStatement {
 
 /** Serializable is what every level gives; the name is kept for SHOW. */
 export type IsolationLevel =
-  "read uncommitted" | "read committed" | "repeatable read" | "serializable";
+  | "read uncommitted"
+  | "read committed"
+  | "repeatable read"
+  | "serializable";
 
 export interface TransactionModes {
   readonly isolation: IsolationLevel | undefined;
@@ -490,7 +494,8 @@ export interface ShowRangesStatement {
   readonly kind: "showRanges";
   /** Undefined: of the whole keyspace. */
   readonly of:
-    { readonly table: TableDescriptor; readonly index: IndexDescriptor | undefined } | undefined;
+    | { readonly table: TableDescriptor; readonly index: IndexDescriptor | undefined }
+    | undefined;
   readonly row: readonly Expression[] | undefined;
 }
 

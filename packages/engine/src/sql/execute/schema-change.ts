@@ -42,7 +42,10 @@ export interface SchemaChangeOptions {
   readonly notice: (
     message: string,
     condition?:
-      "duplicate_table" | "duplicate_schema" | "duplicate_object" | "successful_completion",
+      | "duplicate_table"
+      | "duplicate_schema"
+      | "duplicate_object"
+      | "successful_completion",
     detail?: string,
   ) => void;
 }

@@ -35,7 +35,8 @@ class PostgresTarget implements IsolationTarget {
       if (isEnding) await client.query("SET deadlock_timeout = '10ms'");
       try {
         const answer = (await client.query({ text, rowMode: "array" })) as unknown as
-          Result | Result[];
+          | Result
+          | Result[];
         const results = Array.isArray(answer) ? answer : [answer];
         return showStep(
           results.map((result) => ({ rows: result.rows, tag: tagOf(result) })),

@@ -39,7 +39,8 @@ export interface SharedStatement {
 export type PlansByShape = Pick<SharedPlans, "find" | "learn">;
 
 export type FoundText =
-  { readonly literals: TextLiterals; readonly shared: SharedStatement | undefined } | undefined;
+  | { readonly literals: TextLiterals; readonly shared: SharedStatement | undefined }
+  | undefined;
 
 /**
  * Plans of a node for texts that differ only in their constants, so that these need not be parsed.

@@ -1,7 +1,12 @@
 import type { TransactionStage } from "#kv/api.ts";
 
 export type StatementStage =
-  "parse" | "bind" | "plan" | "admission wait" | "write" | TransactionStage;
+  | "parse"
+  | "bind"
+  | "plan"
+  | "admission wait"
+  | "write"
+  | TransactionStage;
 
 /**
  * The classes of admission control. `other` is for schema changes and statements about the session itself.

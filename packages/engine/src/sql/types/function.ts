@@ -168,4 +168,7 @@ export interface WindowFunction extends FunctionSignature {
 }
 
 export type SqlFunction =
-  ScalarFunction | AggregateFunction | SetReturningFunction | WindowFunction;
+  | ScalarFunction
+  | AggregateFunction
+  | SetReturningFunction
+  | WindowFunction;

@@ -33,7 +33,8 @@ export function overlapCheck(
 
 /** Undefined: nothing is known of the period. */
 function inOrder([a, b]: readonly [End, End]):
-  { readonly start: bigint; readonly end: End } | undefined {
+  | { readonly start: bigint; readonly end: End }
+  | undefined {
   if (a === null) return b === null ? undefined : { start: b, end: null };
   return b === null || a <= b ? { start: a, end: b } : { start: b, end: a };
 }

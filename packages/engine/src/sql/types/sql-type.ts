@@ -164,7 +164,15 @@ export interface ValueCodec<T extends Datum = Datum> {
 
 /** How a column's value stands in a row; `nested`: its codec's bytes behind their length. */
 export type ColumnLayout =
-  "boolean" | "integer" | "bigint" | "int64" | "float" | "date" | "text" | "bytes" | "nested";
+  | "boolean"
+  | "integer"
+  | "bigint"
+  | "int64"
+  | "float"
+  | "date"
+  | "text"
+  | "bytes"
+  | "nested";
 
 export interface TypeModifier<T extends Datum> {
   /** The modifier that `type(arguments…)` gives; there is at least one argument. */

@@ -5,7 +5,10 @@ import type { SkippedObjects } from "#sql/bind/statement.ts";
 
 /** Statements about views. */
 export type ViewStatement =
-  CreateViewStatement | AlterViewStatement | DropViewStatement | RefreshViewStatement;
+  | CreateViewStatement
+  | AlterViewStatement
+  | DropViewStatement
+  | RefreshViewStatement;
 
 /** CREATE [OR REPLACE] VIEW. The schema exists, and the query is ready to be stored. */
 export interface CreateViewStatement extends Pick<

@@ -9,7 +9,8 @@ import { writeSpilledRow } from "./spilled-datum.ts";
 const blockBytes = 32 * 1024;
 
 type Block =
-  Uint8Array | { readonly file: SpillFile; readonly offset: number; readonly length: number };
+  | Uint8Array
+  | { readonly file: SpillFile; readonly offset: number; readonly length: number };
 
 /**
  * A list of rows as bytes, in blocks. These are in memory until they are moved to a spill file, which may hold others

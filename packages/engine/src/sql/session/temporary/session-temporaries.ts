@@ -23,7 +23,8 @@ export class SessionTemporaries {
   /** Whether the schema may exist. */
   #isUsed = false;
   #changing:
-    { readonly in: CatalogSnapshot; readonly tables: readonly TableDescriptor[] } | undefined;
+    | { readonly in: CatalogSnapshot; readonly tables: readonly TableDescriptor[] }
+    | undefined;
   #path: { readonly of: readonly string[]; readonly path: readonly string[] } | undefined;
 
   constructor(
