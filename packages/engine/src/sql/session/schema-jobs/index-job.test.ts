@@ -38,7 +38,7 @@ async function open(seed: number, knobs: Partial<KnobValues> = {}) {
 
   /** Sessions that change rows all the time, some of them in blocks. Stops with the errors that they saw. */
   const write = (nodeIds: readonly number[]) =>
-    table.keepWriting(nodeIds, 5, (number, session) => {
+    table.keepWriting(nodeIds, 10, (number, session) => {
       const id = 1 + ((number * 7919 + session * 1_777) % rowCount);
       const own = (session + 1) * 100_000 + number;
       const texts = [

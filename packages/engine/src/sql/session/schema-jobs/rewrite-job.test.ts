@@ -51,7 +51,7 @@ async function open(seed: number) {
 
   /** Sessions that change rows of both tables in the same way all the time. Stops with the errors that they saw. */
   const write = (nodeIds: readonly number[]) => {
-    const { stop } = table.keepWriting(nodeIds, 10, (number, session) => {
+    const { stop } = table.keepWriting(nodeIds, 20, (number, session) => {
       const id = 1 + ((number * 7919 + session * 1_777) % rowCount);
       const own = (session + 1) * 100_000 + number;
       const changes = [
