@@ -22,7 +22,7 @@ import { NeighbourChecks } from "./neighbour-checks.ts";
 import { isMoved, partsOfKeys } from "./over-ranges.ts";
 import { refreshBasis } from "./refresh.ts";
 import { outcomeUnknown } from "./router.ts";
-import { lowerBound } from "./write-buffer.ts";
+import { lowerBound } from "./sorted-writes.ts";
 
 const longPlanWrites = 10_000;
 

@@ -24,8 +24,40 @@ test("a span has the writes that a plain map has there, through savepoints and t
     expect(found.map(({ key, value }) => `${String(key)},${String(value)}`).join(" ")).toBe(
       expected.sort().join(" "),
     );
-    if (!isTaken) continue;
+    if (!isTaken) {
+      const asked = pickName();
+      expect(buffer.find(Buffer.from(asked))?.value?.toString()).toBe(naive.get(asked));
+      expect(buffer.count).toBe(naive.size);
+      continue;
+    }
     savepoints = [];
     for (const { key } of found) naive.delete(String(key));
   }
+});
+
+test("many writes come out in key order, and none is left after a rollback", () => {
+  const random = new SimRandom(2);
+  const buffer = new WriteBuffer();
+  const mark = buffer.savepoint();
+  const names = new Set<string>();
+  // As the rows of a table with an index: ascending keys, and between them those in no order.
+  for (let row = 10_000; row < 13_000; row++) {
+    for (const name of [`a${row}`, `b${random.integer(5_000)}`]) {
+      buffer.set(Buffer.from(name), Buffer.from("v"), false);
+      names.add(name);
+    }
+  }
+  expect(buffer.sorted().map(({ key }) => String(key))).toEqual([...names].sort());
+  expect(buffer.bytes).toBe([...names].join("v").length + 1);
+  buffer.rollbackTo(mark);
+  expect([buffer.sorted(), buffer.count, buffer.bytes]).toEqual([[], 0, 0]);
+});
+
+test("a key that is written again keeps the conditions of its first write", () => {
+  const buffer = new WriteBuffer();
+  const key = Buffer.from("k");
+  const since = { wallMs: 7, logical: 0 };
+  buffer.set(key, Buffer.from("first"), true, since);
+  buffer.set(key, undefined, false, { wallMs: 9, logical: 0 });
+  expect(buffer.sorted()).toEqual([{ key, value: undefined, mustBeAbsent: true, since }]);
 });

@@ -1,8 +1,8 @@
 import { andThen, type Eventual } from "#base/and-then.ts";
-import type { DeletePlan, ModifyPlan, UpdatePlan } from "#sql/bind/query-plan.ts";
+import type { DeletePlan, ModifyPlan, QueryPlan, UpdatePlan } from "#sql/bind/query-plan.ts";
 import { unreachable } from "#base/assert.ts";
 import { generatedFrom } from "#catalog/changed-table.ts";
-import { isReferable } from "#catalog/descriptor.ts";
+import { isReferable, type TableDescriptor } from "#catalog/descriptor.ts";
 import type { Frame } from "./frame.ts";
 import type { PlanCompiler } from "./compile-plan.ts";
 import { InsertOperator } from "./insert-operator.ts";
@@ -47,6 +47,7 @@ class TargetRows {
   readonly #lock: LockRequest;
   /** The source has locked the rows already. */
   readonly #isLocked: boolean;
+  readonly #mayRepeat: boolean;
 
   constructor(
     plan: UpdatePlan | DeletePlan,
@@ -60,6 +61,7 @@ class TargetRows {
     const source = compiler.lockingOperator(plan.source, { ...this.#lock, isImplicit: true });
     this.#source = source.operator;
     this.#isLocked = source.locks;
+    this.#mayRepeat = !findsRowsOnce(plan.source);
   }
 
   /** The operator that gives the found rows to `change`, and gives what that returns. */
@@ -75,15 +77,15 @@ class TargetRows {
 
   async *#run(frame: Frame, change: Change): AsyncGenerator<Batch> {
     const { run } = frame;
-    const seen = new Set<string>();
+    const seen = this.#mayRepeat ? new Set<string>() : undefined;
     for await (const batch of this.#source.run(frame)) {
       const found: Found[] = [];
       for (const source of batch) {
         const finding = this.#found(source, run);
         const one = finding instanceof Promise ? await finding : finding;
         // A row that a join finds twice is changed once: by the first match.
-        if (seen.has(one.encoded.primary.name)) continue;
-        seen.add(one.encoded.primary.name);
+        if (seen?.has(one.encoded.primary.name) === true) continue;
+        seen?.add(one.encoded.primary.name);
         found.push(one);
       }
       const returned = await change(await this.#locked(found, run), frame);
@@ -128,8 +130,9 @@ class RowUpdate {
 
   constructor(plan: UpdatePlan, compiler: PlanCompiler) {
     this.#plan = plan;
-    this.#writer = new TableWriter(plan.table, plan.checks, compiler.expression);
-    const strength = changesKey(plan) ? "update" : "noKeyUpdate";
+    const changed = changedColumnIds(plan);
+    this.#writer = new TableWriter(plan.table, plan.checks, compiler.expression, changed);
+    const strength = hasKeyAmong(plan.table, changed) ? "update" : "noKeyUpdate";
     const targets = new TargetRows(plan, compiler, this.#writer, strength);
     this.operator = targets.operator((found, frame) => this.#change(found, frame));
     this.#slots = plan.assignments.map((assignment) =>
@@ -180,14 +183,24 @@ class RowUpdate {
   }
 }
 
+/** Those that are assigned to, and those that are generated from them. */
+function changedColumnIds({ table, assignments }: UpdatePlan): readonly number[] {
+  return assignments.flatMap(({ columnId }) => [
+    columnId,
+    ...generatedFrom(table, columnId).map(({ id }) => id),
+  ]);
+}
+
 /** As in PostgreSQL, a key here is anything that other rows may refer to: the columns of any unique index. */
-function changesKey({ table, assignments }: UpdatePlan): boolean {
+function hasKeyAmong(table: TableDescriptor, columnIds: readonly number[]): boolean {
   const unique = [table.primaryIndex, ...table.secondaryIndexes].filter(isReferable);
-  const isKey = (columnId: number): boolean =>
-    unique.some((index) => index.columnIds.includes(columnId));
-  return assignments.some(
-    ({ columnId }) => isKey(columnId) || generatedFrom(table, columnId).some(({ id }) => isKey(id)),
-  );
+  return unique.some((index) => index.columnIds.some((id) => columnIds.includes(id)));
+}
+
+/** A scan finds each row once, whatever is done with it afterwards row by row. */
+function findsRowsOnce(source: QueryPlan): boolean {
+  const isRowByRow = source.kind === "project" || source.kind === "filter";
+  return isRowByRow ? findsRowsOnce(source.input) : source.kind === "scan";
 }
 
 class RowDeletion {

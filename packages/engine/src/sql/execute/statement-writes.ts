@@ -7,12 +7,11 @@ export interface NamedKey {
   readonly name: string;
 }
 
-interface PendingWrite {
-  readonly key: Uint8Array;
+interface PendingWrite extends NamedKey {
   /** Undefined: the key is removed. */
-  readonly value: Uint8Array | undefined;
+  value: Uint8Array | undefined;
   /** The statement has not checked whether the key exists: the commit will. */
-  readonly isBlind: boolean;
+  isBlind: boolean;
 }
 
 /**
@@ -21,16 +20,14 @@ interface PendingWrite {
  * Uniqueness is checked against both.
  */
 export class StatementWrites {
-  /** By key as latin1 text. */
-  #writes: Map<string, PendingWrite> | undefined;
-
-  get size(): number {
-    return this.#writes?.size ?? 0;
-  }
+  /** Of several writes of a key, the last counts. */
+  #writes: PendingWrite[] = [];
+  /** The last write of each key. It is made for the first question: most UPDATEs and DELETEs have none. */
+  #byName: Map<string, PendingWrite> | undefined;
 
   /** The pending value; undefined when removed; null when the statement has not touched the key. */
   find(name: string): Uint8Array | undefined | null {
-    const write = this.#writes?.get(name);
+    const write = this.#lastOf(name);
     return write === undefined ? null : write.value;
   }
 
@@ -40,7 +37,7 @@ export class StatementWrites {
 
   /** A key that must not exist; false when this statement has written it already. */
   insertBlind(key: NamedKey, value: Uint8Array): boolean {
-    const pending = this.#writes?.get(key.name);
+    const pending = this.#lastOf(key.name);
     if (pending?.value !== undefined) return false;
     this.#write(key, value, pending === undefined);
     return true;
@@ -52,21 +49,22 @@ export class StatementWrites {
 
   /** Forgets everything: it reaches the ranges in another way. */
   clear(): void {
-    this.#writes = undefined;
+    this.#writes = [];
+    this.#byName = undefined;
   }
 
-  /** Hands everything over, in the order of first writing. */
+  /** Hands everything over, in the order of writing. */
   flush(transaction: KvTransaction, pacer: Pacer): Promise<void> | undefined {
     const writes = this.#writes;
-    if (writes === undefined) return undefined;
-    if (writes.size > pacer.batchRows) return this.#flushMany(writes.values(), transaction, pacer);
-    for (const write of writes.values()) handOver(write, transaction);
-    this.#writes = undefined;
+    if (writes.length === 0) return undefined;
+    if (writes.length > pacer.batchRows) return this.#flushMany(writes, transaction, pacer);
+    for (const write of writes) handOver(write, transaction);
+    this.clear();
     return undefined;
   }
 
   async #flushMany(
-    writes: Iterable<PendingWrite>,
+    writes: readonly PendingWrite[],
     transaction: KvTransaction,
     pacer: Pacer,
   ): Promise<void> {
@@ -78,12 +76,27 @@ export class StatementWrites {
       const pause = pacer.pace();
       if (pause !== undefined) await pause;
     }
-    this.#writes = undefined;
+    this.clear();
   }
 
-  #write(key: NamedKey, value: Uint8Array | undefined, isBlind: boolean): void {
-    this.#writes ??= new Map();
-    this.#writes.set(key.name, { key: key.key, value, isBlind });
+  #lastOf(name: string): PendingWrite | undefined {
+    if (this.#byName === undefined) {
+      this.#byName = new Map();
+      for (const write of this.#writes) this.#byName.set(write.name, write);
+    }
+    return this.#byName.get(name);
+  }
+
+  #write({ key, name }: NamedKey, value: Uint8Array | undefined, isBlind: boolean): void {
+    const last = this.#byName?.get(name);
+    if (last !== undefined) {
+      last.value = value;
+      last.isBlind = isBlind;
+      return;
+    }
+    const write = { key, name, value, isBlind };
+    this.#writes.push(write);
+    this.#byName?.set(name, write);
   }
 }
 

@@ -1,7 +1,8 @@
 import { andThen, type Eventual } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
 import { equalBytes } from "#base/bytes.ts";
-import type { ColumnDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
+import { readsColumn } from "#catalog/descriptor.ts";
+import type { ColumnDescriptor, IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { TableCheck } from "#sql/bind/query-plan.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
@@ -128,14 +129,16 @@ export class TableWriter {
     readonly isOfView: boolean;
   }[];
 
+  /** With `changedColumnIds`, the writer is only for updates that leave all other columns as they are. */
   constructor(
     table: TableDescriptor,
     checks: readonly TableCheck[],
     compile: (expression: Expression) => Compiled,
+    changedColumnIds?: readonly number[],
   ) {
     this.table = table;
     this.codec = tableCodec(table);
-    this.#indexes = new IndexEntries(this.codec);
+    this.#indexes = new IndexEntries(this.codec, indexesToKeep(table, changedColumnIds));
     this.#generated = GeneratedColumns.of(table);
     this.#copies = TableCopies.of(table);
     this.#compile = compile;
@@ -403,6 +406,21 @@ export class TableWriter {
     const index = entry === undefined ? this.table.primaryIndex : entry.codec.index;
     return uniqueViolation(this.table, index, encoded.row, run);
   }
+}
+
+/** The indexes whose entries may change with the columns. Every entry has the primary key in it. */
+function indexesToKeep(
+  table: TableDescriptor,
+  changedColumnIds: readonly number[] | undefined,
+): readonly IndexCodec[] {
+  const { secondary } = tableCodec(table);
+  // A job's copies get their terms together with those of their rows.
+  if (changedColumnIds === undefined || table.successor !== undefined) return secondary;
+  // Every update computes all generated columns anew.
+  const generatedIds = table.columns.flatMap(({ id, generated }) => (generated ? [id] : []));
+  const ids = [...changedColumnIds, ...generatedIds];
+  const changes = (index: IndexDescriptor) => ids.some((id) => readsColumn(index, id));
+  return changes(table.primaryIndex) ? secondary : secondary.filter(({ index }) => changes(index));
 }
 
 /** A row's entry in the index at this place; undefined: a partial index has none. */
