@@ -142,7 +142,7 @@ export interface ExplainOptions {
   readonly costs: boolean;
   readonly timing: boolean;
   readonly summary: boolean;
-  readonly format: "text" | "json";
+  readonly format: "text" | "json" | "xml" | "yaml";
 }
 
 export interface CreateTableStatement {

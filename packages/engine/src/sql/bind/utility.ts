@@ -365,8 +365,8 @@ function explainOptions(nodes: readonly Node[]): ExplainOptions {
 
 function explainFormat(element: DefElem | undefined): ExplainOptions["format"] {
   const format = element === undefined ? "text" : optionText(element).toLowerCase();
-  if (format === "text" || format === "json") return format;
-  if (format === "xml" || format === "yaml") throw notSupported(`EXPLAIN (FORMAT ${format})`);
+  if (format === "text" || format === "json" || format === "xml" || format === "yaml")
+    return format;
   throw new SqlError(
     "invalid_parameter_value",
     `unrecognized value for EXPLAIN option "format": "${format}"`,

@@ -2,7 +2,8 @@ import type { ExplainOptions } from "#sql/bind/statement.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
 import { nameTypesInSql } from "#sql/types/type-names.ts";
-import { explainJson } from "./explain-json.ts";
+import { explainDocument } from "./explain-document.ts";
+import { documentFormats } from "./explain-formats.ts";
 import { describePlan, type ExplainNode } from "./explain-node.ts";
 import { explainText } from "./explain-text.ts";
 
@@ -41,7 +42,7 @@ export interface ExplainRun {
 export type RowEstimate = (plan: QueryPlan) => number;
 
 /**
- * The rows of EXPLAIN: one per line in the text format, one with the whole document in JSON.
+ * The rows of EXPLAIN: one per line in the text format, one with the whole document in the others.
  * `figures.run` is present for ANALYZE. The context has the names of types that users have made.
  */
 export function explain(
@@ -52,9 +53,9 @@ export function explain(
 ): readonly string[] {
   const described = describePlan(plan, options);
   const root = context === undefined ? described : withTypeNames(described, context);
-  return options.format === "json"
-    ? [explainJson(root, options, figures)]
-    : explainText(root, options, figures);
+  return options.format === "text"
+    ? explainText(root, options, figures)
+    : [documentFormats[options.format](explainDocument(root, options, figures))];
 }
 
 function withTypeNames(node: ExplainNode, context: InputContext): ExplainNode {
