@@ -35,6 +35,8 @@ export const sqlStates = {
   invalid_argument_for_power_function: { code: "2201F", retry: "never" },
   invalid_argument_for_width_bucket_function: { code: "2201G", retry: "never" },
   invalid_row_count_in_limit_clause: { code: "2201W", retry: "never" },
+  invalid_tablesample_argument: { code: "2202H", retry: "never" },
+  invalid_tablesample_repeat: { code: "2202G", retry: "never" },
   invalid_row_count_in_result_offset_clause: { code: "2201X", retry: "never" },
   character_not_in_repertoire: { code: "22021", retry: "never" },
   invalid_parameter_value: { code: "22023", retry: "never" },

@@ -14,6 +14,7 @@ import type { LockingClause } from "./locking.ts";
 import { lookupRelation } from "./lookup-relation.ts";
 import type { QueryPlan } from "./query-plan.ts";
 import { Scope } from "./scope.ts";
+import { bindTableSample } from "./table-sample.ts";
 import { typeRef } from "./type-ref.ts";
 import { viewItem } from "./views/view-item.ts";
 import { constructName } from "./statement-name.ts";
@@ -69,7 +70,7 @@ function bindItem(level: FromLevel, node: Node): FromItem {
       ? bindFromFunction(level, node.RangeFunction)
       : bindRangeVar(level, view);
   }
-  if ("RangeTableSample" in node) throw notSupported("TABLESAMPLE");
+  if ("RangeTableSample" in node) return bindTableSample(level, node.RangeTableSample);
   throw notSupported(constructName(node));
 }
 

@@ -228,6 +228,9 @@ function findItem(nodes: readonly Node[], name: string): Node | undefined {
       if ((alias ?? usingAlias)?.aliasname === name) return node;
     } else if ("RangeVar" in node) {
       if ((node.RangeVar.alias?.aliasname ?? node.RangeVar.relname) === name) return node;
+    } else if ("RangeTableSample" in node) {
+      const { relation } = node.RangeTableSample;
+      if (relation !== undefined && findItem([relation], name) !== undefined) return relation;
     } else if ("RangeSubselect" in node) {
       if (node.RangeSubselect.alias?.aliasname === name) return node;
     } else if ("RangeFunction" in node && functionName(node.RangeFunction) === name) {
