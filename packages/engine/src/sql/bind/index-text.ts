@@ -49,6 +49,11 @@ export function indexExpressionsText(index: IndexDescriptor): string | undefined
   return index.expressions && listed(index.expressions.map(({ sql }) => sql));
 }
 
+/** The same without the parentheses that are there for certainty's sake alone. */
+export function prettyIndexExpressions(table: TableDescriptor, index: IndexDescriptor): string {
+  return listed(expressionsOf(table, index).expressions.map((one) => deparse(one, prettyStyle)));
+}
+
 /** The condition of a partial index. */
 export function indexPredicateText(
   table: TableDescriptor,

@@ -1,20 +1,18 @@
 import { SqlError, isSqlError } from "#base/errors.ts";
 import { builtinOids, roleName } from "#catalog/builtin-objects.ts";
-import { indexesOf } from "#catalog/descriptor.ts";
 import { namesOf } from "#catalog/relations.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
-import { prettyGeneration } from "#sql/bind/generated-column.ts";
-import { indexPartText, indexPredicateText } from "#sql/bind/index-text.ts";
+import { indexPartText } from "#sql/bind/index-text.ts";
 import { findFunctionByOid } from "#sql/execute/function-oids.ts";
 import { statementContext } from "#sql/execute/statement-context.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import {
+  anyarray,
   bool,
   int2,
   int4,
-  int8,
   name,
   nullableScalar,
   oid,
@@ -25,7 +23,7 @@ import {
   text,
   typeOf,
 } from "#sql/types/define.ts";
-import type { EvalContext, SqlFunction } from "#sql/types/function.ts";
+import type { EvalContext, SetReturningFunction, SqlFunction } from "#sql/types/function.ts";
 import { shownFunctionByOid } from "#sql/types/io-functions.ts";
 import {
   findType,
@@ -33,6 +31,7 @@ import {
   formatType,
   formatUnambiguousType,
   getType,
+  itemTypeOf,
 } from "#sql/types/type.ts";
 import { userTypeOf } from "#sql/types/user-type.ts";
 import { accessListFunctions } from "./access-lists.ts";
@@ -41,6 +40,7 @@ import {
   findConstraint,
   columnNames,
   indexDefinition,
+  prettyExpression,
   withNames,
 } from "./definition-text.ts";
 import { domainCheckDefinition } from "./domain-rows.ts";
@@ -51,15 +51,14 @@ import { privilegeFunctions } from "./privilege-functions.ts";
 import { schemaFunctions, sessionFunctions } from "./session-functions.ts";
 import { functionResultOid } from "./type-rows.ts";
 import { sequenceFunctions } from "./sequence-functions.ts";
+import { sizeFunctions } from "./size-functions.ts";
 import { splitName } from "./split-name.ts";
 import { toolFunctions } from "./tool-functions.ts";
 import { isColumnUpdatable, relationChanges } from "./view-information.ts";
 import { viewFunctions } from "./view-functions.ts";
-import { byExecutor } from "#sql/types/waiting-function.ts";
 import { encodingNames, encodingNumber } from "./conversion-rows.ts";
 
 const stable = { volatility: "stable" } as const;
-const volatile = { volatility: "volatile" } as const;
 const pgNodeTree = typeOf(oids.pgNodeTree);
 const regtype = typeOf(oids.regtype);
 const regnamespace = typeOf(oids.regnamespace);
@@ -102,8 +101,10 @@ const definitionFunctions: readonly SqlFunction[] = [
     [pgNodeTree, oid, bool],
     text,
     (expression, relation, isPretty, context) =>
-      (isPretty ? prettyExpression(String(expression), relation, context) : undefined) ??
-      withNames(String(expression), context),
+      withNames(
+        isPretty ? prettyExpression(String(expression), relation, context) : String(expression),
+        context,
+      ),
     stable,
   ),
   scalar(
@@ -128,8 +129,6 @@ const definitionFunctions: readonly SqlFunction[] = [
     (id, column, isPretty, context) => indexText(id, column, isPretty, context),
     stable,
   ),
-  scalar("pg_get_ruledef", [oid], text, () => null, stable),
-  scalar("pg_get_ruledef", [oid, bool], text, () => null, stable),
   scalar("pg_get_triggerdef", [oid], text, () => null, stable),
   scalar("pg_get_triggerdef", [oid, bool], text, () => null, stable),
   scalar("pg_get_statisticsobjdef_columns", [oid], text, () => null, stable),
@@ -203,33 +202,19 @@ function indexText(
   isPretty: boolean,
   context: EvalContext,
 ): string | null {
-  for (const table of statementContext(context).snapshot.tables) {
-    const index = indexesOf(table).find((one) => one.oid === id);
-    if (index === undefined) continue;
-    if (column === 0) {
-      const shownName = isPretty ? context.catalog.relationName(table.id) : undefined;
-      return withNames(indexDefinition(table, index, shownName), context);
-    }
-    const at = column - 1;
-    if (at >= 0 && at < index.columnIds.length) {
-      return withNames(indexPartText(table, index, at, isPretty), context);
-    }
-    const included = index.includedColumnIds?.[at - index.columnIds.length];
-    return included === undefined ? "" : (columnNames(table, [included])[0] ?? "");
+  const relation = statementContext(context).snapshot.findRelationById(id);
+  if (relation?.kind !== "index") return null;
+  const { table, index } = relation;
+  if (column === 0) {
+    const shownName = isPretty ? context.catalog.relationName(table.id) : undefined;
+    return withNames(indexDefinition(table, index, shownName), context);
   }
-  return null;
-}
-
-/** The condition of a partial index, or what a column is generated from, as `\d` shows it; undefined: it is neither. */
-function prettyExpression(sql: string, id: number, context: EvalContext): string | undefined {
-  const table = statementContext(context).snapshot.findTableById(id);
-  const index = table?.secondaryIndexes.find(({ predicate }) => predicate?.sql === sql);
-  const column = table?.columns.find(({ generated }) => generated?.sql === sql);
-  const text =
-    table &&
-    ((index && indexPredicateText(table, index, true)) ??
-      (column && prettyGeneration(table, column)));
-  return text && withNames(text, context);
+  const at = column - 1;
+  if (at >= 0 && at < index.columnIds.length) {
+    return withNames(indexPartText(table, index, at, isPretty), context);
+  }
+  const included = index.includedColumnIds?.[at - index.columnIds.length];
+  return included === undefined ? "" : (columnNames(table, [included])[0] ?? "");
 }
 
 function functionResult(id: number, context: EvalContext): string | null {
@@ -471,34 +456,39 @@ function orNull(find: () => number | undefined): number | null {
   return find() ?? null;
 }
 
-const sizeFunctions: readonly SqlFunction[] = [
-  ...["pg_relation_size", "pg_table_size", "pg_indexes_size", "pg_total_relation_size"].map(
-    (functionName) => byExecutor(functionName, [regclass], int8),
-  ),
-  byExecutor("pg_relation_size", [regclass, text], int8),
-  byExecutor("pg_database_size", [oid], int8),
-  byExecutor("pg_database_size", [name], int8),
-  scalar("pg_tablespace_size", [oid], int8, () => null, volatile),
-  scalar("pg_size_pretty", [int8], text, prettySize),
-  scalar("pg_tablespace_location", [oid], text, () => "", stable),
-  scalar("pg_relation_filenode", [regclass], oid, (id) => id, stable),
-];
+/** Items with their places from 1: how JDBC reads the columns of an index. */
+function expandArrayOf(itemOid: number): SetReturningFunction {
+  return setReturning(
+    "_pg_expandarray",
+    [anyarray],
+    record,
+    ({ items }) => items.map((item, at) => [item, at + 1]),
+    {
+      columns: [
+        { name: "x", typeOid: itemOid },
+        { name: "n", typeOid: oids.int4 },
+      ],
+    },
+  );
+}
 
-const sizeUnits = ["bytes", "kB", "MB", "GB", "TB", "PB"] as const;
+const expandArray: SetReturningFunction = {
+  ...expandArrayOf(oids.anyelement),
+  specialise: ({ argTypes }) => ({
+    ...expandArrayOf(itemTypeOf(argTypes[0] ?? 0) ?? oids.anyelement),
+    argTypes,
+  }),
+};
 
-/** A unit is used up to 10 × 1024 of it, and the last step rounds half up. */
-function prettySize(bytes: bigint): string {
-  const limit = 10n * 1024n;
-  const magnitude = (value: bigint): bigint => (value < 0n ? -value : value);
-  if (magnitude(bytes) < limit) return `${bytes} bytes`;
-  let size = bytes / 512n;
-  let unit = 1;
-  while (unit < sizeUnits.length - 1 && magnitude(size) >= limit * 2n - 1n) {
-    size /= 1024n;
-    unit++;
-  }
-  const rounded = (size + (size < 0n ? -1n : 1n)) / 2n;
-  return `${rounded} ${sizeUnits[unit] ?? ""}`;
+/** Each `name=value` as a row. A name alone has no value. */
+function optionRows(options: Datum): Iterable<readonly Datum[]> {
+  const items = options instanceof SqlArray ? options.items : [];
+  return items
+    .filter((item) => typeof item === "string")
+    .map((item) => {
+      const at = item.indexOf("=");
+      return at === -1 ? [item, null] : [item.slice(0, at), item.slice(at + 1)];
+    });
 }
 
 /** Functions whose answer is about the type of their argument's catalog entry. */
@@ -520,26 +510,10 @@ const miscellaneousFunctions: readonly SqlFunction[] = [
       id !== context.catalog.findNamespace("pg_temp"),
     stable,
   ),
-  ...(
-    [
-      [oids.int2vector, oids.int2],
-      [oids.oidvector, oids.oid],
-      [oids.int2Array, oids.int2],
-      [oids.int4Array, oids.int4],
-      [oids.oidArray, oids.oid],
-      [oids.textArray, oids.text],
-    ] as const
-  ).map(([arrayOid, typeOid]) =>
-    setReturning("_pg_expandarray", [typeOf(arrayOid)], record, expandArray, {
-      columns: [
-        { name: "x", typeOid },
-        { name: "n", typeOid: oids.int4 },
-      ],
-    }),
-  ),
+  expandArray,
   // No table is a partition of another.
   setReturning("pg_partition_ancestors", [typeOf(oids.regclass)], typeOf(oids.regclass), () => []),
-  setReturning("pg_options_to_table", [typeOf(oids.textArray)], text, () => [], {
+  setReturning("pg_options_to_table", [typeOf(oids.textArray)], record, optionRows, {
     ...stable,
     columns: [
       { name: "option_name", typeOid: oids.text },
@@ -547,11 +521,6 @@ const miscellaneousFunctions: readonly SqlFunction[] = [
     ],
   }),
 ];
-
-/** Items with their places from 1: how JDBC reads the columns of an index. */
-function expandArray(items: Datum): Iterable<readonly Datum[]> {
-  return items instanceof SqlArray ? items.items.map((item, at) => [item, at + 1]) : [];
-}
 
 /** What SQL can ask of the catalog, the session and the server. */
 export const catalogFunctions: readonly SqlFunction[] = [

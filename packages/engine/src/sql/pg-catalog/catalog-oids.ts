@@ -12,10 +12,16 @@ export const catalogOids = {
   pgDatabase: 1262,
 } as const;
 
+/** The query of a view is a rule to PostgreSQL, which has an oid of its own: this and that of the view together. */
+export const firstRuleOid = 2_000_000_000;
+
+/** So many oids are set aside for the defaults of each table. */
+export const defaultOidsEach = 2_048;
+
 /** A default is found by its table and column; its oid only has to be its own. */
 export function defaultOid(
   table: { readonly id: number },
   column: { readonly id: number },
 ): number {
-  return (table.id * 2_048 + column.id) % 2 ** 32;
+  return (table.id * defaultOidsEach + column.id) % 2 ** 32;
 }

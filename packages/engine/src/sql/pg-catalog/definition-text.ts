@@ -10,9 +10,16 @@ import { isPrimaryKey, isUniqueIndex } from "#catalog/descriptor.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import { constraintsOf, type Constraint } from "#catalog/table-constraints.ts";
 import { prettyCheckText } from "#sql/bind/check-text.ts";
-import { indexPartText, indexPredicateText } from "#sql/bind/index-text.ts";
-import type { StatementContext } from "#sql/execute/statement-context.ts";
+import { prettyGeneration } from "#sql/bind/generated-column.ts";
+import {
+  indexExpressionsText,
+  indexPartText,
+  indexPredicateText,
+  prettyIndexExpressions,
+} from "#sql/bind/index-text.ts";
+import { statementContext, type StatementContext } from "#sql/execute/statement-context.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
+import type { EvalContext } from "#sql/types/function.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
 import { nameTypesInSql } from "#sql/types/type-names.ts";
 
@@ -122,6 +129,20 @@ function withoutOuterParentheses(sql: string): string {
   return sql.slice(1, -1);
 }
 
+/** A stored expression of a table as `\d` shows it. One that the table does not have stays as it is. */
+export function prettyExpression(sql: string, tableId: number, context: EvalContext): string {
+  const table = statementContext(context).snapshot.findTableById(tableId);
+  if (table === undefined) return sql;
+  for (const index of table.secondaryIndexes) {
+    if (index.predicate?.sql === sql) return indexPredicateText(table, index, true) ?? sql;
+    if (indexExpressionsText(index) === sql) return prettyIndexExpressions(table, index);
+  }
+  const check = table.checks.find(({ conditionSql }) => conditionSql === sql);
+  if (check !== undefined) return prettyCheckText(table, check);
+  const column = table.columns.find(({ generated }) => generated?.sql === sql);
+  return (column && prettyGeneration(table, column)) ?? sql;
+}
+
 const matchWords = { simple: "", full: " MATCH FULL" } as const;
 
 export const actionWords: Readonly<Record<ForeignKeyAction, string>> = {
@@ -155,12 +176,16 @@ function foreignKeyDefinition(
   ].join("");
 }
 
+/** Tools ask for the definition or the comment of every constraint in one statement. */
+const constraintsByOid = new WeakMap<CatalogSnapshot, ReadonlyMap<number, Constraint>>();
+
 export function findConstraint(snapshot: CatalogSnapshot, oid: number): Constraint | undefined {
-  for (const table of snapshot.tables) {
-    const constraint = constraintsOf(table).find((one) => one.oid === oid);
-    if (constraint !== undefined) return constraint;
+  let byOid = constraintsByOid.get(snapshot);
+  if (byOid === undefined) {
+    byOid = new Map(snapshot.tables.flatMap(constraintsOf).map((one) => [one.oid, one]));
+    constraintsByOid.set(snapshot, byOid);
   }
-  return undefined;
+  return byOid.get(oid);
 }
 
 /** References are to names as the search path of the context shows them. */

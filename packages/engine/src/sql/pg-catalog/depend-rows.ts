@@ -1,6 +1,7 @@
 import { readsColumn, type TableDescriptor } from "#catalog/descriptor.ts";
 import { constraintsOf, type Constraint } from "#catalog/table-constraints.ts";
 import { defaultsBySequence } from "#sql/execute/sequences/change-sequences.ts";
+import { findType } from "#sql/types/type.ts";
 import { rowArrayOid, rowTypeOid, userTypeOf, userTypeOid } from "#sql/types/user-type.ts";
 import { catalogOids, defaultOid } from "./catalog-oids.ts";
 import { extensionDependRows } from "./extension-rows.ts";
@@ -28,6 +29,10 @@ function* dependRows(source: RowSource): Generator<NamedRow> {
   const { snapshot, tables } = source;
   for (const table of tables) {
     yield depends([pgClass, table.id], "n", [pgNamespace, table.schemaId]);
+    for (const { id, type, domain } of visibleColumns(table)) {
+      if (domain !== undefined || findType(type.oid)?.extension === undefined) continue;
+      yield depends([pgClass, table.id, id], "n", [pgType, type.oid]);
+    }
     yield* defaultDependRows(table);
     yield* indexDependRows(table);
     for (const constraint of constraintsOf(table)) yield* constraintDependRows(constraint);

@@ -137,6 +137,12 @@ export function domainRelationRows(
         };
       }
     },
+    *domain_udt_usage({ snapshot }) {
+      for (const domain of snapshot.types) {
+        if (domain.kind !== "domain") continue;
+        yield { ...typeFacts(snapshot, domain.over.oid, -1), ...nameOf(domain) };
+      }
+    },
     *domain_constraints(source) {
       for (const [domain, { name }] of checksOf(source)) {
         yield {

@@ -119,7 +119,14 @@ export function* extensionDependRows({ snapshot, context }: RowSource): Generato
   for (const [oid, fn] of functionsWithOids(functionsUnder(snapshot, builtIn))) {
     functionOids.set(fn, oid);
   }
-  for (const { extension } of created) {
+  for (const { schema, extension } of created) {
+    yield {
+      classid: catalogOids.pgExtension,
+      objid: extension.oid,
+      refclassid: catalogOids.pgNamespace,
+      refobjid: schema.id,
+      deptype: "n",
+    };
     for (const type of builtinTypes) {
       if (type.extension !== extension.name || type.elementOid !== 0) continue;
       yield { classid: catalogOids.pgType, objid: type.oid, ...depends(extension.oid) };

@@ -4,7 +4,7 @@ import { oids } from "#sql/types/builtin-types.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import { formatText } from "#sql/types/text-format.ts";
 import { findType } from "#sql/types/type.ts";
-import { catalogOids } from "./catalog-oids.ts";
+import { catalogOids, defaultOid, defaultOidsEach, firstRuleOid } from "./catalog-oids.ts";
 import { findConstraint } from "./definition-text.ts";
 
 /** An object as pg_depend names it. */
@@ -30,15 +30,19 @@ export function describeObject(
       const found = snapshot.findRelationById(oid);
       const table = snapshot.findTableById(oid);
       if (part !== 0) {
-        const { columns } = table ?? snapshot.findViewById(oid) ?? {};
+        const columns =
+          found?.kind === "composite"
+            ? found.type.attributes
+            : (table ?? snapshot.findViewById(oid))?.columns;
         const name = columns?.find(({ id }) => id === part)?.name;
         return name && `column ${name} of ${relation(oid)}`;
       }
       if (found?.kind === "virtual") {
         return named(found.table.isView ? "view" : "table", catalog.relationName(oid));
       }
+      if (found?.kind === "composite") return named("composite type", catalog.relationName(oid));
       const kind = table?.materialized === undefined ? found?.kind : "materialized view";
-      return named(kind ?? "composite type", catalog.relationName(oid));
+      return kind && named(kind, catalog.relationName(oid));
     }
     case catalogOids.pgType:
       return named("type", catalog.typeName(oid) ?? findType(oid)?.displayName);
@@ -50,8 +54,19 @@ export function describeObject(
       return named("schema", catalog.namespaceName(oid));
     case catalogOids.pgConstraint: {
       const found = findConstraint(snapshot, oid);
-      return found && `constraint ${found.name} on ${relation(found.table.id)}`;
+      if (found !== undefined) return `constraint ${found.name} on ${relation(found.table.id)}`;
+      const checks = snapshot.types.flatMap((type) => (type.kind === "domain" ? type.checks : []));
+      return named("constraint", checks.find((check) => check.oid === oid)?.name);
     }
+    case catalogOids.pgAttrdef:
+      for (const owner of [...snapshot.tables, ...snapshot.views]) {
+        const id = (oid - defaultOid(owner, { id: 0 })) >>> 0;
+        if (id > 0 && id < defaultOidsEach)
+          return named("default value for", relation(owner.id, id));
+      }
+      return undefined;
+    case catalogOids.pgRewrite:
+      return named("rule _RETURN on", relation(oid - firstRuleOid));
     case catalogOids.pgExtension: {
       const found = createdExtensions(snapshot).find(({ extension }) => extension.oid === oid);
       return named("extension", found?.extension.name);

@@ -26,6 +26,10 @@ function* systemTables({ snapshot }: RowSource): Generator<NamedRow> {
   for (const table of snapshot.virtualTables.all) if (!table.isView) yield nameOf(table);
 }
 
+function sequences({ snapshot }: RowSource): Iterable<NamedRow> {
+  return snapshot.sequences.map(nameOf);
+}
+
 function* allTables(source: RowSource): Generator<NamedRow> {
   yield* userTables(source);
   yield* systemTables(source);
@@ -199,6 +203,8 @@ export const statisticsRows: RelationRows = {
   pg_stat_user_indexes: countedIndexes,
   pg_statio_all_indexes: indexes,
   pg_statio_user_indexes: indexes,
+  pg_statio_all_sequences: sequences,
+  pg_statio_user_sequences: sequences,
   pg_stat_database: databases,
   pg_stat_database_conflicts: conflicts,
   pg_stat_archiver: nothingArchived,

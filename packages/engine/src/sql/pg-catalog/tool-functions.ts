@@ -1,4 +1,3 @@
-import { SqlError } from "#base/errors.ts";
 import { statementContext } from "#sql/execute/statement-context.ts";
 import { usageFunctions } from "#sql/execute/usage/usage-functions.ts";
 import { oids } from "#sql/types/builtin-types.ts";
@@ -34,21 +33,6 @@ const typeFactColumns: Readonly<Record<string, string>> = {
   _pg_numeric_scale: "numeric_scale",
   _pg_datetime_precision: "datetime_precision",
 };
-
-const byteUnits = ["bytes", "kb", "mb", "gb", "tb", "pb"];
-
-function sizeInBytes(size: string): bigint {
-  const [, number = "", unit = ""] = /^\s*([-+\d.]*(?:e[-+]?\d+)?)(.*)$/is.exec(size) ?? [];
-  const power = unit.trim() === "" ? 0 : byteUnits.indexOf(unit.trim().toLowerCase());
-  if (number === "" || Number.isNaN(Number(number)) || power === -1) {
-    throw new SqlError("invalid_parameter_value", `invalid size: "${size}"`);
-  }
-  const bytes = Number(number) * 1_024 ** power;
-  if (Math.abs(bytes) >= 2 ** 63) {
-    throw new SqlError("numeric_value_out_of_range", "bigint out of range");
-  }
-  return BigInt(Math.sign(bytes) * Math.round(Math.abs(bytes)));
-}
 
 /** Takes a row of pg_attribute and that of its type, and gives a field of the one or, for a domain, of the other. */
 function trueTypeFunction(
@@ -88,7 +72,6 @@ export const toolFunctions: readonly SqlFunction[] = [
   ),
   trueTypeFunction("_pg_truetypid", oid, { own: "atttypid", ofDomain: "typbasetype" }),
   trueTypeFunction("_pg_truetypmod", int4, { own: "atttypmod", ofDomain: "typtypmod" }),
-  scalar("pg_size_bytes", [text], int8, sizeInBytes),
   scalar("oidvectortypes", [typeOf(oids.oidvector)], text, (list) =>
     list instanceof SqlArray ? list.items.map((one) => formatType(Number(one))).join(", ") : null,
   ),

@@ -1,7 +1,10 @@
 import { SqlError } from "#base/errors.ts";
+import { namesOf } from "#catalog/relations.ts";
 import { statementContext } from "#sql/execute/statement-context.ts";
 import { bool, int4, oid, scalar, text } from "#sql/types/define.ts";
 import type { EvalContext, SqlFunction } from "#sql/types/function.ts";
+import { quoteIdentifier } from "#sql/types/object-names.ts";
+import { firstRuleOid } from "./catalog-oids.ts";
 import { splitName } from "./split-name.ts";
 import { definitionOf } from "./view-definition.ts";
 
@@ -39,7 +42,22 @@ export const viewFunctions: readonly SqlFunction[] = [
     (name, isPretty, context) => definition(oidOfName(name, context), isPretty, context),
     stable,
   ),
+  scalar("pg_get_ruledef", [oid], text, (id, context) => ruleText(id, false, context), stable),
+  scalar("pg_get_ruledef", [oid, bool], text, ruleText, stable),
 ];
+
+/** The only rules are those that stand for the queries of views. */
+function ruleText(id: number, isPretty: boolean, context: EvalContext): string | null {
+  const statement = statementContext(context);
+  const viewId = id - firstRuleOid;
+  const relation = statement.snapshot.findRelationById(viewId);
+  const query = definitionOf(relation, isPretty, statement);
+  if (relation === undefined || query === null) return null;
+  const { schema, name } = namesOf(relation);
+  const shown = isPretty ? context.catalog.relationName(viewId) : undefined;
+  const view = shown ?? `${quoteIdentifier(schema)}.${quoteIdentifier(name)}`;
+  return `CREATE RULE "_RETURN" AS\n    ON SELECT TO ${view} DO INSTEAD ${query}`;
+}
 
 function definition(id: number, isPretty: boolean, context: EvalContext): string | null {
   const statement = statementContext(context);

@@ -7,7 +7,7 @@ import { bindCatalogOf } from "#sql/execute/bind-catalog-of.ts";
 import { queryOf, queryOwners, type QueryOwner } from "#sql/execute/views/lost-views.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { typesIn, userTypeOf } from "#sql/types/user-type.ts";
-import { catalogOids, defaultOid } from "./catalog-oids.ts";
+import { catalogOids, defaultOid, firstRuleOid } from "./catalog-oids.ts";
 import { viewDefinition } from "./view-definition.ts";
 import { arrayValue } from "./virtual-relation.ts";
 import type { NamedRow, RelationRows, RowSource } from "./virtual-relation.ts";
@@ -61,9 +61,8 @@ export function* viewDescriptionRows({ snapshot }: RowSource): Generator<NamedRo
   }
 }
 
-/** The query of a view is a rule to PostgreSQL, which has an oid of its own. */
 function ruleOid({ view }: QueryOwner): number {
-  return 2_000_000_000 + view.id;
+  return firstRuleOid + view.id;
 }
 
 /** Views need their schemas, their rules the views, and whatever the query reads. */

@@ -304,7 +304,18 @@ export function toUtc(zone: TimeZone, localMicros: bigint): bigint {
   );
 }
 
-/** The zones that can be set, without the other spellings that are understood as well. */
+/** Intl lists places by the names that they had first, and no zones that are offsets alone. */
+const unlistedZones = `
+Africa/Asmara America/Argentina/Buenos_Aires America/Argentina/Catamarca America/Argentina/Cordoba
+America/Argentina/Jujuy America/Argentina/Mendoza America/Atikokan America/Indiana/Indianapolis
+America/Kentucky/Louisville America/Nuuk Asia/Ho_Chi_Minh Asia/Kathmandu Asia/Kolkata Asia/Yangon Atlantic/Faroe
+Europe/Kyiv Pacific/Chuuk Pacific/Kanton Pacific/Pohnpei Etc/GMT Etc/UTC GMT UTC
+`;
+
+/** The zones that can be set, without most of the other spellings that are understood as well. */
 export function timeZoneNames(): readonly string[] {
-  return [...new Set([...Intl.supportedValuesOf("timeZone"), "UTC"])];
+  const offsets = (sign: string, length: number): string[] =>
+    Array.from({ length }, (_, at) => `Etc/GMT${sign}${at + 1}`);
+  const others = [...unlistedZones.trim().split(/\s+/), ...offsets("+", 12), ...offsets("-", 14)];
+  return [...new Set([...Intl.supportedValuesOf("timeZone"), ...others])];
 }

@@ -32,6 +32,8 @@ CREATE INDEX ON members (nick, plain);
 SELECT nick FROM members WHERE nick = 'ANN' AND plain = 'x';
 ALTER TABLE members ALTER plain TYPE citext;
 SELECT count(*) FROM members WHERE plain = 'x';
+SELECT objsubid, deptype FROM pg_depend WHERE objid = 'members'::regclass AND refobjid = 'citext'::regtype ORDER BY 1;
+SELECT deptype FROM pg_depend JOIN pg_extension e ON e.oid = objid AND extnamespace = refobjid WHERE extname = 'citext';
 DROP EXTENSION citext;
 DROP EXTENSION citext CASCADE;
 SELECT 'a'::citext;

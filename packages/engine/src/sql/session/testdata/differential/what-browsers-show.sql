@@ -28,3 +28,22 @@ SELECT pg_get_function_arguments(669), pg_get_function_result(669);
 CREATE VIEW by_key AS SELECT h.id, h.seats, count(*) FROM halls h JOIN shows s ON s.hall = h.id GROUP BY h.id;
 CREATE VIEW by_all AS SELECT id, seats FROM halls GROUP BY id, seats;
 SELECT ev_class::regclass::text, conname, deptype FROM pg_depend JOIN pg_rewrite r ON r.oid = objid JOIN pg_constraint k ON k.oid = refobjid WHERE conrelid = 'halls'::regclass;
+-- Stored expressions and rules as people read them.
+CREATE TABLE stalls (sign varchar(9) DEFAULT 'x' CHECK (length(sign) > 0 AND sign <> 'y'), width int);
+CREATE INDEX by_sign ON stalls (lower(sign), (width + 1));
+CREATE VIEW wide WITH (security_barrier = true) AS SELECT sign FROM stalls WHERE width > 2;
+SELECT pg_get_expr(conbin, conrelid, true) FROM pg_constraint WHERE conrelid = 'stalls'::regclass;
+SELECT pg_get_expr(indexprs, indrelid, true) FROM pg_index WHERE indrelid = 'stalls'::regclass;
+SELECT pg_get_ruledef(oid, true), replace(pg_get_ruledef(oid), current_schema, ''), pg_get_ruledef(0) FROM pg_rewrite WHERE ev_class = 'wide'::regclass;
+SELECT o.* FROM pg_class, pg_options_to_table(reloptions || '{alone,a=b=c}') o WHERE oid = 'wide'::regclass;
+-- Everything that depends on something has a description.
+CREATE TYPE spot AS (tone tone);
+SELECT pg_describe_object(classid, objid, objsubid) FROM pg_depend WHERE refobjid IN ('stalls'::regclass, 'badge'::regtype, 'tone'::regtype, 'spot'::regtype) ORDER BY 1;
+SELECT udt_name, domain_name FROM information_schema.domain_udt_usage WHERE domain_schema = current_schema;
+SELECT relname FROM pg_statio_user_sequences WHERE schemaname = current_schema;
+SELECT x, n, pg_typeof(x)::text FROM information_schema._pg_expandarray('{5000000000}'::int8[]);
+SELECT (information_schema._pg_expandarray('{low}'::tone[])).x;
+SELECT name FROM pg_timezone_names WHERE name IN ('Asia/Kolkata', 'Europe/Kyiv', 'Etc/GMT-14', 'GMT') ORDER BY 1;
+-- A sum of sizes is a numeric.
+SELECT pg_size_pretty(sum(pg_total_relation_size(oid))) > '' FROM pg_class WHERE oid = 'stalls'::regclass;
+SELECT pg_size_pretty(size) FROM unnest('{0.50,10239.9,10240,-10752.5,1e7,1e30,NaN,-Infinity}'::numeric[]) size;
