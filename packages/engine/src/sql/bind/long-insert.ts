@@ -7,7 +7,7 @@ import { assignTo } from "./assign-to.ts";
 import { bindAssigned, isNeverGiven } from "./assignment.ts";
 import type { Expression } from "./expression.ts";
 import { LongRows } from "./long-rows.ts";
-import { computedValue, plainDatum, stepValues } from "./long-values.ts";
+import { callsFunction, computedValue, plainDatum, stepValues } from "./long-values.ts";
 import type { LongValuesPlan } from "./query-plan.ts";
 import type { BindContext } from "./bind-context.ts";
 import { typeRef } from "./type-ref.ts";
@@ -57,6 +57,7 @@ function* rowsOf(
       const assigned = assignTo(environment, column, bound);
       value = computedValue(assigned, evalContext);
       if (value === undefined) expressions.set(at, assigned);
+      else if (callsFunction(assigned)) yield;
     }
     values.push(value);
   }

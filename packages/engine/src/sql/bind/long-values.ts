@@ -47,3 +47,10 @@ export function computedValue(expression: Expression, context: EvalContext): Dat
     throw error;
   }
 }
+
+/** Whether it does more than convert a constant, so that computing it may take any time. */
+export function callsFunction(expression: Expression): boolean {
+  if (expression.kind !== "call") return false;
+  const isCast = expression.syntax === "cast" || expression.syntax === "relabel";
+  return !isCast || expression.args.some(callsFunction);
+}

@@ -6,6 +6,7 @@ import { mapPlanExpressions } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import { SqlRecord } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
+import type { Steps } from "#sql/types/steps.ts";
 
 /**
  * Computes what does not depend on rows, parameters or settings. A computation that fails is
@@ -13,6 +14,24 @@ import type { EvalContext } from "#sql/types/function.ts";
  */
 export function foldConstants(plan: QueryPlan, context: EvalContext): QueryPlan {
   return mapPlanExpressions(plan, 0, (expression) => foldExpression(expression, context));
+}
+
+/** Expressions that have nothing to compute are gone over in one step, up to this many. */
+const stepExpressions = 64;
+
+/** The same; a step ends with each expression in which something was computed, which may have taken any time. */
+export function* foldInSteps(plan: QueryPlan, context: EvalContext): Steps<QueryPlan> {
+  const expressions: Expression[] = [];
+  mapPlanExpressions(plan, 0, (expression) => (expressions.push(expression), expression));
+  let isChanged = false;
+  for (const [at, expression] of expressions.entries()) {
+    const folded = foldExpression(expression, context);
+    expressions[at] = folded;
+    isChanged ||= folded !== expression;
+    if (folded !== expression || at % stepExpressions === stepExpressions - 1) yield;
+  }
+  let next = 0;
+  return isChanged ? mapPlanExpressions(plan, 0, (same) => expressions[next++] ?? same) : plan;
 }
 
 export function foldExpression(expression: Expression, context: EvalContext): Expression {

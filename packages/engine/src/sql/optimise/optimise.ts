@@ -7,7 +7,7 @@ import { choosePaths, type PathOptions } from "./choose-paths.ts";
 import { dropKnownNotNull } from "./drop-known-not-null.ts";
 import { elideSorts } from "./elide-sorts.ts";
 import { RowEstimator, type EstimatorContext } from "./estimate-rows.ts";
-import { foldConstants } from "./fold-constants.ts";
+import { foldInSteps } from "./fold-constants.ts";
 import { dropImplied } from "./index-conditions.ts";
 import { inlineCtes } from "./inline-ctes.ts";
 import { mapSubqueryPlans } from "./map-subquery-plans.ts";
@@ -34,7 +34,7 @@ export function optimise(plan: QueryPlan, context: OptimiserContext): QueryPlan 
 /** The same; a step is one pass over one query level. */
 export function* optimiseInSteps(plan: QueryPlan, context: OptimiserContext): Steps<QueryPlan> {
   const estimator = new RowEstimator(context);
-  const folded = foldConstants(plan, context.evalContext);
+  const folded = yield* foldInSteps(plan, context.evalContext);
   yield;
   return yield* optimiseLevel(inlineCtes(folded), estimator, context);
 }

@@ -117,7 +117,8 @@ async function bindAndPlan(
   const query = await withStatistics(state, (statistics) => {
     const context = { statistics, evalContext: bindCatalog.evalContext };
     const planning = PlannedQuery.inSteps(bound, statement, version, context);
-    return pacer === undefined ? allSteps(planning) : inSteps(planning, pacer);
+    // A short text, too, may have costly constants, or views with much behind them.
+    return inSteps(planning, pacer ?? state.newPacer());
   });
   state.trace.add("plan", planMs);
   if (pacer !== undefined) await pacer.pace();
