@@ -10,7 +10,7 @@ import { CatalogStore } from "#catalog/store.ts";
 import type { KeyValue, ScanChunk } from "#kv/api.ts";
 import { IndexEntries, type IndexEntry } from "#sql/execute/index-entries.ts";
 import { tableCodec } from "#sql/execute/row-codec.ts";
-import type { StatementRun } from "#sql/execute/statement-run.ts";
+import { noRun } from "#sql/execute/index-values.ts";
 import { allSteps } from "#sql/types/steps.ts";
 import { SimCluster } from "./sim-cluster.ts";
 import { runText, showResult, SqlClient } from "./sql-client.ts";
@@ -127,8 +127,6 @@ export async function openSplitTable({ seed, statements, knobs = {} }: SplitTabl
 export function entriesOf(table: TableDescriptor, rows: readonly KeyValue[]): IndexEntry[] {
   const codec = tableCodec(table);
   const indexes = new IndexEntries(codec);
-  // Expressions of indexes ask nothing of their statement.
-  const noRun = undefined as unknown as StatementRun;
   return rows.flatMap(({ key, value }) => {
     const row = codec.rowDecoder.decode(key, value);
     const entries = [...indexes.of(row, key, noRun)];

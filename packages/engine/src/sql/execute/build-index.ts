@@ -11,11 +11,11 @@ import type { IndexCodec, RowDecoder, StoredRow, TableCodec } from "./row-codec.
 import type { SortedEntries } from "./spill/sorted-entries.ts";
 import type { StatementRun } from "./statement-run.ts";
 import { termsPerStep } from "./index-entries.ts";
+import { rowTicks } from "./ticks.ts";
+import { eachPaced } from "./each-paced.ts";
 
 /** Rows that are read in one go. */
 const batchRows = 500;
-/** Rows whose entries are made before others may have their turn. */
-const rowsPerStep = 50;
 const noColumnId = -1;
 
 export interface ReadRows {
@@ -67,7 +67,8 @@ export class IndexFiller {
       for (const row of chunk.rows) {
         const adding = this.#add(row, entries);
         if (adding !== undefined) await adding;
-        const pause = rows++ % rowsPerStep === 0 ? pacer.pace() : undefined;
+        rows++;
+        const pause = pacer.paceAfter(rowTicks);
         if (pause !== undefined) await pause;
       }
       ({ rest } = chunk);
@@ -144,9 +145,12 @@ export class IndexFiller {
     counts: (row: StoredRow) => boolean,
   ): Promise<number> {
     let count = 0;
+    const add = (row: StoredRow): void => {
+      if (counts(row)) count++;
+    };
     for (let rest: Span | undefined = span; rest !== undefined;) {
       const chunk = await transaction.scan(rest, { rowsMax: batchRows });
-      for (const row of chunk.rows) if (counts(row)) count++;
+      await eachPaced(chunk.rows, this.#run.pacer, add);
       ({ rest } = chunk);
       const pause = this.#run.pacer.pace();
       if (pause !== undefined) await pause;

@@ -1,9 +1,11 @@
 import { assert } from "#base/assert.ts";
+import type { Call } from "#sql/bind/expression.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { EvalContext, ScalarFunction } from "#sql/types/function.ts";
 import { suspend } from "./frame.ts";
 import type { Evaluator, Frame } from "./frame.ts";
 import type { WaitingFunction } from "./waiting-functions.ts";
+import { ticksOf, ticksOfCall } from "./ticks.ts";
 
 /** A function call: the shapes that matter have no array of arguments and no loop. */
 export function compileCall(fn: ScalarFunction, args: readonly Evaluator[]): Evaluator {
@@ -16,6 +18,57 @@ export function compileCall(fn: ScalarFunction, args: readonly Evaluator[]): Eva
   }
   if (args.length === 0) return (_row, frame) => fn.evaluate(noArguments, frame.context);
   return fn.strict ? strictMany(fn, args) : laxMany(fn, args);
+}
+
+/** A call that takes or gives values of any size. It tells the pacer of its work, which only it can see. */
+export function compileCountedCall(call: Call, args: readonly Evaluator[]): Evaluator {
+  const { fn } = call;
+  const { strict, unary, binary } = fn;
+  const ticks = ticksOfCall(call);
+  const [first, second] = args;
+  if (args.length === 1 && first !== undefined && unary !== undefined) {
+    return (row, frame) => {
+      const value = first(row, frame);
+      if (strict && value === null) return null;
+      const result = unary(value, frame.context);
+      frame.run.pacer.count(ticks + ticksOf(value) + ticksOf(result));
+      return result;
+    };
+  }
+  if (args.length === 2 && first !== undefined && second !== undefined && binary !== undefined) {
+    return (row, frame) => {
+      const a = first(row, frame);
+      const b = second(row, frame);
+      if (strict && (a === null || b === null)) return null;
+      const result = binary(a, b, frame.context);
+      frame.run.pacer.count(ticks + ticksOf(a) + ticksOf(b) + ticksOf(result));
+      return result;
+    };
+  }
+  return (row, frame) => {
+    const values: Datum[] = [];
+    let hasNull = false;
+    let sum = ticks;
+    for (const argument of args) {
+      const value = argument(row, frame);
+      if (value === null) hasNull = true;
+      sum += ticksOf(value);
+      values.push(value);
+    }
+    if (strict && hasNull) return null;
+    const result = fn.evaluate(values, frame.context);
+    frame.run.pacer.count(sum + ticksOf(result));
+    return result;
+  };
+}
+
+/** For the operand of what compares values without being a call: counts `ticks`, and its size. */
+export function counted(operand: Evaluator, ticks: number): Evaluator {
+  return (row, frame) => {
+    const value = operand(row, frame);
+    frame.run.pacer.count(ticks + ticksOf(value));
+    return value;
+  };
 }
 
 const noArguments: readonly Datum[] = [];

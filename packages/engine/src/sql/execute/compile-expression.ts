@@ -18,10 +18,18 @@ import { oids } from "#sql/types/builtin-types.ts";
 import { SqlArray, SqlRecord } from "#sql/types/datum.ts";
 import { completeRecord } from "#sql/types/record-fields.ts";
 import { compileArrayConstructor, compileSubscript } from "./compile-array.ts";
-import { binaryOperator, compileCall, compileWaiting, evaluateAll } from "./compile-call.ts";
+import {
+  binaryOperator,
+  compileCall,
+  compileCountedCall,
+  compileWaiting,
+  counted,
+  evaluateAll,
+} from "./compile-call.ts";
 import { compileArraySet, compileInSet } from "./compile-membership.ts";
 import type { Evaluator, Frame } from "./frame.ts";
 import { waitingFunctions } from "./waiting-functions.ts";
+import { callTicks, isOfAnySize } from "./ticks.ts";
 
 /** What compiling an expression needs of the rest of the executor. */
 export interface ExpressionCompiler {
@@ -66,14 +74,16 @@ export function compileExpression(
       if (expression.syntax === "relabel" && only !== undefined) return compile(only);
       const { domain } = expression.result;
       if (expression.syntax === "domain" && only !== undefined && domain !== undefined) {
-        return compileDomain(compile(only), domain);
+        return compileDomain(counted(compile(only), callTicks), domain);
       }
       const waiting = waitingFunctions.get(expression.fn.name);
       if (waiting !== undefined) {
         compiler.noteSuspension();
         return compileWaiting(waiting, expression.args.map(compile));
       }
-      return compileCall(expression.fn, expression.args.map(compile));
+      const isCounted = isOfAnySize(expression) || expression.args.some(isOfAnySize);
+      const args = expression.args.map(compile);
+      return isCounted ? compileCountedCall(expression, args) : compileCall(expression.fn, args);
     }
     case "and":
       return compileAnd(expression.args.map(compile));
@@ -91,7 +101,7 @@ export function compileExpression(
     case "booleanTest":
       return compileBooleanTest(expression, compile(expression.arg));
     case "distinct":
-      return compileDistinct(expression, compile);
+      return compileDistinct(expression, comparing(compile));
     case "case":
       if (expression.operand === undefined) return compileCase(expression, compile);
       return compileCaseOf(compile(expression.operand), expression, compiler);
@@ -101,7 +111,7 @@ export function compileExpression(
     case "coalesce":
       return compileCoalesce(expression.args.map(compile));
     case "minMax":
-      return compileMinMax(expression, expression.args.map(compile));
+      return compileMinMax(expression, expression.args.map(comparing(compile)));
     case "in":
       return compileInList(expression, compile);
     case "arrayComparison":
@@ -123,7 +133,7 @@ export function compileExpression(
         new SqlRecord(evaluateAll(fields, row, frame), typeOids, names, typeOid);
     }
     case "rowComparison":
-      return compileRowComparison(expression, compile);
+      return compileRowComparison(expression, comparing(compile));
     case "subscript":
       return compileSubscript(expression, compile);
     case "field": {
@@ -141,6 +151,12 @@ export function compileExpression(
     default:
       return unreachable(expression);
   }
+}
+
+/** Compiles operands that are compared. That takes no longer than the shorter is long, so constants need not be counted. */
+function comparing(compile: (part: Expression) => Evaluator): (part: Expression) => Evaluator {
+  return (part) =>
+    isOfAnySize(part) && part.kind !== "constant" ? counted(compile(part), 0) : compile(part);
 }
 
 function compileOuter(depth: number, slot: number): Evaluator {
@@ -291,7 +307,7 @@ function compileMinMax(expression: MinMax, args: readonly Evaluator[]): Evaluato
 }
 
 function compileInList(expression: InList, compile: (part: Expression) => Evaluator): Evaluator {
-  const argument = compile(expression.arg);
+  const argument = comparing(compile)(expression.arg);
   const equals = binaryOperator(expression.equals);
   const { negated } = expression;
   const bySet = compileInSet(expression, argument, compile);
@@ -314,8 +330,8 @@ function compileArrayComparison(
   expression: ArrayComparison,
   compile: (part: Expression) => Evaluator,
 ): Evaluator {
-  const left = compile(expression.left);
-  const array = compile(expression.array);
+  const left = comparing(compile)(expression.left);
+  const array = counted(compile(expression.array), callTicks);
   const operator = binaryOperator(expression.operator);
   const { strict } = expression.operator;
   const decisive = expression.quantifier === "any";

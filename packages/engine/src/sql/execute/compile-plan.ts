@@ -69,6 +69,8 @@ export function compileScalar(expression: Expression): Compiled {
 /** State that the compilers of plan nodes share. */
 export class PlanCompiler implements ExpressionCompiler {
   #suspensionCount = 0;
+  /** The expression whose parts are being compiled. */
+  #whole: { readonly expression: Expression; isRepeatable: boolean | undefined } | undefined;
   readonly #scanLocks = new Map<QueryPlan, ScanLock>();
   readonly #columnScans = new Set<QueryPlan>();
   readonly #drainedScans = new Set<QueryPlan>();
@@ -95,7 +97,10 @@ export class PlanCompiler implements ExpressionCompiler {
 
   readonly expression = (expression: Expression): Compiled => {
     const before = this.#suspensionCount;
+    const outer = this.#whole;
+    this.#whole = { expression, isRepeatable: undefined };
     const plain = compileExpression(expression, this);
+    this.#whole = outer;
     const evaluate = mayDouble(expression) ? withCheckedParts(plain) : plain;
     return { evaluate, suspends: this.#suspensionCount > before, rowWork: rowWorkOf(expression) };
   };
@@ -110,7 +115,10 @@ export class PlanCompiler implements ExpressionCompiler {
       expression.test === undefined ? undefined : compileExpression(expression.test, this);
     const operator = this.operator(expression.plan);
     this.#suspensionCount++;
-    return compileSubquery(expression, operator, operands, test);
+    const whole = this.#whole;
+    const isRepeatable = (): boolean =>
+      whole !== undefined && (whole.isRepeatable ??= !callsVolatile(whole.expression));
+    return compileSubquery(expression, operator, operands, test, isRepeatable);
   }
 
   noteSuspension(): void {

@@ -5,6 +5,7 @@ import { hashKeyFor } from "#sql/types/compare.ts";
 import type { HashKey } from "#sql/types/compare.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { SqlRecord } from "#sql/types/datum.ts";
+import { allSteps, type Steps } from "#sql/types/steps.ts";
 import { arrayOf, stackArrays } from "./compile-array.ts";
 import { evaluateAll } from "./compile-call.ts";
 import { Frame, suspend } from "./frame.ts";
@@ -12,22 +13,25 @@ import type { Evaluator } from "./frame.ts";
 import { rowBytes } from "./memory-account.ts";
 import { collectRows } from "./operator.ts";
 import type { Operator } from "./operator.ts";
+import { inSteps } from "./pacer.ts";
 import { SubqueryResult } from "./subquery-results.ts";
+import { rowTicks } from "./ticks.ts";
 
 /**
  * A query inside an expression. The evaluator answers from the results that are there and
  * suspends when they are not: correlated results belong to one row of one frame, uncorrelated
- * ones to the statement.
+ * ones to the statement. `isRepeatable`: whether nobody could tell that the whole expression is evaluated once more.
  */
 export function compileSubquery(
   expression: Subquery,
   operator: Operator,
   operands: readonly Evaluator[],
   test: Evaluator | undefined,
+  isRepeatable: () => boolean,
 ): Evaluator {
   if (expression.mode === "any" || expression.mode === "all") {
     assert(test !== undefined, "ANY and ALL have a test");
-    return compileQuantified(expression, operator, operands, test);
+    return compileQuantified(expression, operator, operands, test, isRepeatable);
   }
   const reduce = (rowFrame: Frame, row: Row): Promise<Datum> =>
     singleResult(expression, operator, new Frame(rowFrame.run, rowFrame, row));
@@ -109,26 +113,33 @@ function compileQuantified(
   operator: Operator,
   operands: readonly Evaluator[],
   test: Evaluator,
+  isRepeatable: () => boolean,
 ): Evaluator {
   const decisive = expression.mode === "any";
   const hashKey = decisive && !expression.isCorrelated ? equalityHash(expression) : undefined;
 
-  const decide = (values: readonly Datum[], held: QuantifiedRows, frame: Frame): Datum => {
+  /** Undefined: the rows have to be tested one by one. */
+  const lookUp = (values: Row, held: QuantifiedRows): Datum | undefined => {
     if (held.rows.length === 0) return !decisive;
-    if (hashKey !== undefined && held.keys !== undefined) {
-      const value = values[0] ?? null;
-      if (value === null) return null;
-      if (held.keys.has(hashKey(value))) return true;
-      return held.hasNull ? null : false;
-    }
+    if (hashKey === undefined || held.keys === undefined) return undefined;
+    const value = values[0] ?? null;
+    if (value === null) return null;
+    if (held.keys.has(hashKey(value))) return true;
+    return held.hasNull ? null : false;
+  };
+
+  /** A step ends when it is the turn of others. */
+  function* testSteps(values: Row, { rows }: QuantifiedRows, frame: Frame): Steps<Datum> {
+    const { pacer } = frame.run;
     let result: Datum = !decisive;
-    for (const candidate of held.rows) {
+    for (const candidate of rows) {
       const outcome = test([...values, ...candidate], frame);
       if (outcome === decisive) return decisive;
       if (outcome === null) result = null;
+      if (pacer.isDueAfter(rowTicks)) yield;
     }
     return result;
-  };
+  }
 
   const load = async (frame: Frame): Promise<QuantifiedRows> => {
     const { rows } = await collectRows(operator, frame, rowBytes);
@@ -150,16 +161,32 @@ function compileQuantified(
       const values = evaluateAll(operands, row, frame);
       return suspend(async () => {
         const held = await load(new Frame(frame.run, frame, row));
-        frame.keepSubqueryResult(expression, row, decide(values, held, frame));
+        const result = await inSteps(testSteps(values, held, frame), frame.run.pacer);
+        frame.keepSubqueryResult(expression, row, result);
       });
     };
   }
   const kept = new SubqueryResult<QuantifiedRows>(expression);
   return (row, frame) => {
     const held = kept.find(frame);
-    if (held !== undefined) return decide(evaluateAll(operands, row, frame), held, frame);
+    if (held === undefined) {
+      return suspend(async () => {
+        kept.keep(frame, await load(new Frame(frame.run, frame, row)));
+      });
+    }
+    const known = hashKey === undefined ? frame.subqueryResult(held, row) : undefined;
+    if (known !== undefined) return known;
+    const values = evaluateAll(operands, row, frame);
+    const found = lookUp(values, held);
+    if (found !== undefined) return found;
+    const steps = testSteps(values, held, frame);
+    const step = steps.next();
+    if (step.done === true) return step.value;
+    // When it is the turn of others is a matter of chance, and must not show in any result.
+    if (!isRepeatable()) return allSteps(steps);
     return suspend(async () => {
-      kept.keep(frame, await load(new Frame(frame.run, frame, row)));
+      await frame.run.pacer.pace();
+      frame.keepSubqueryResult(held, row, await inSteps(steps, frame.run.pacer));
     });
   };
 }

@@ -2,6 +2,7 @@ import type { Datum, Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import type { NamedRows } from "./with-operators.ts";
 import type { StatementRun } from "./statement-run.ts";
+import { callTicks } from "./ticks.ts";
 
 /** A scalar expression made into a function of its input row. Never waits; see SuspendedSubquery. */
 export type Evaluator = (row: Row, frame: Frame) => Datum;
@@ -97,6 +98,9 @@ async function evaluateAfter(
   frame: Frame,
 ): Promise<Datum> {
   await suspended.settle();
+  // One expression may have thousands of subqueries, none of which gives a whole batch.
+  const pause = frame.run.pacer.paceAfter(callTicks);
+  if (pause !== undefined) await pause;
   return evaluate(evaluator, row, frame);
 }
 

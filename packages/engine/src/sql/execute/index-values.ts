@@ -53,3 +53,6 @@ export const neverWaits = {
   subquery: (): Evaluator => () => null,
   noteSuspension: (): void => undefined,
 };
+
+/** Expressions of indexes and domains ask nothing of a statement, except that it counts their work. */
+export const noRun = { pacer: { count: () => undefined } } as unknown as StatementRun;

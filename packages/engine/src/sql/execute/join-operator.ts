@@ -6,6 +6,7 @@ import { batchRowsMax, collectRows, evaluateOne, joinedRow } from "./operator.ts
 import type { Batch, Compiled, Operator } from "./operator.ts";
 import type { RowMaker } from "./operator.ts";
 import type { ScanOperator } from "./scan-operator.ts";
+import { rowTicks } from "./ticks.ts";
 
 export interface JoinParts {
   readonly type: JoinPlan["type"];
@@ -81,6 +82,7 @@ export class NestedLoopOperator implements Operator {
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
     const { left, right, condition } = this.#parts;
+    const { pacer } = frame.run;
     const output = new JoinOutput(this.#parts);
     const inner = await collectRows(right, frame, rowBytes);
     const isMatched = new Uint8Array(inner.rows.length);
@@ -91,6 +93,8 @@ export class NestedLoopOperator implements Operator {
           const rightRow = inner.rows[at] ?? [];
           const joined = joinedRow(leftRow, rightRow);
           if (condition !== undefined) {
+            const pause = pacer.paceAfter(condition.rowWork);
+            if (pause !== undefined) await pause;
             const verdict = condition.suspends
               ? await evaluateOne(condition, joined, frame)
               : condition.evaluate(joined, frame);
@@ -103,7 +107,7 @@ export class NestedLoopOperator implements Operator {
         }
         if (!hasMatch) output.unmatchedLeft(leftRow);
         if (output.isFull) yield output.take();
-        const pause = frame.run.pacer.pace();
+        const pause = pacer.paceAfter(rowTicks + inner.rows.length);
         if (pause !== undefined) await pause;
       }
     }

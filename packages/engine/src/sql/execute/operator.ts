@@ -25,16 +25,30 @@ export type RunSingle = (frame: Frame) => Eventual<readonly Row[]>;
 
 /** A compiled expression, and whether evaluating it may throw SuspendedSubquery. */
 export interface Compiled {
+  /** Never pauses: a loop that calls it, and not `evaluateOne`, has to call `paceAfter` for each row. */
   readonly evaluate: Evaluator;
   readonly suspends: boolean;
   /** See `rowWorkOf`. */
   readonly rowWork: number;
 }
 
-export function evaluateOne(expression: Compiled, row: Row, frame: Frame): Datum | Promise<Datum> {
+/** Others get their turn first if that is due, so a loop around this needs no pacing of its own. */
+export function evaluateOne(expression: Compiled, row: Row, frame: Frame): Eventual<Datum> {
+  const pause = frame.run.pacer.paceAfter(expression.rowWork);
+  if (pause !== undefined) return evaluateAfter(pause, expression, row, frame);
   return expression.suspends
     ? evaluate(expression.evaluate, row, frame)
     : expression.evaluate(row, frame);
+}
+
+async function evaluateAfter(
+  pause: Promise<void>,
+  expression: Compiled,
+  row: Row,
+  frame: Frame,
+): Promise<Datum> {
+  await pause;
+  return evaluate(expression.evaluate, row, frame);
 }
 
 /** The rows for which the condition is true. */
@@ -59,22 +73,22 @@ async function filterWaiting(
 ): Promise<readonly Row[]> {
   const kept: Row[] = [];
   for (const row of batch) {
-    const result = evaluate(condition.evaluate, row, frame);
+    const result = evaluateOne(condition, row, frame);
     if ((result instanceof Promise ? await result : result) === true) kept.push(row);
-    const pause = frame.run.pacer.pace();
-    if (pause !== undefined) await pause;
   }
   return kept;
 }
 
 /** A list of expressions over one row, as operators need them for keys, projections and values. */
 export class RowMaker {
+  readonly #expressions: readonly Compiled[];
   readonly #evaluators: readonly Evaluator[];
   readonly suspends: boolean;
   readonly rowWork: number;
 
   constructor(expressions: readonly Compiled[]) {
     this.rowWork = expressions.reduce((sum, { rowWork }) => sum + rowWork, 0);
+    this.#expressions = expressions;
     this.#evaluators = expressions.map((expression) => expression.evaluate);
     this.suspends = expressions.some((expression) => expression.suspends);
   }
@@ -83,7 +97,7 @@ export class RowMaker {
     return this.#evaluators.length;
   }
 
-  /** Only when it does not suspend. */
+  /** Only when it does not suspend. Like `Compiled.evaluate`, it never pauses. */
   makeSync(row: Row, frame: Frame): Datum[] {
     // Do not use push: a growing array reserves 17 places with its first item, three times what a row needs.
     return this.#evaluators.map((evaluator) => evaluator(row, frame));
@@ -100,30 +114,56 @@ export class RowMaker {
     return hasNull;
   }
 
+  /** As with `evaluateOne`, others may get their turn before each value. */
   make(row: Row, frame: Frame): Eventual<Datum[]> {
-    return this.suspends ? this.#makeWaiting(row, frame) : this.makeSync(row, frame);
+    const expressions = this.#expressions;
+    const made = new Array<Datum>(expressions.length);
+    if (this.suspends) return this.#makeRest(made, 0, row, frame);
+    const { pacer } = frame.run;
+    for (let at = 0; at < expressions.length; at++) {
+      const expression = expressions[at] as Compiled;
+      const pause = pacer.paceAfter(expression.rowWork);
+      if (pause !== undefined) return this.#makeRest(made, at, row, frame, pause);
+      made[at] = expression.evaluate(row, frame);
+    }
+    return made;
   }
 
-  async #makeWaiting(row: Row, frame: Frame): Promise<Datum[]> {
-    const made: Datum[] = [];
-    for (const evaluator of this.#evaluators) made.push(await evaluate(evaluator, row, frame));
+  async #makeRest(
+    made: Datum[],
+    from: number,
+    row: Row,
+    frame: Frame,
+    pause?: Promise<void>,
+  ): Promise<Datum[]> {
+    if (pause !== undefined) await pause;
+    for (let at = from; at < made.length; at++) {
+      const value = evaluateOne(this.#expressions[at] as Compiled, row, frame);
+      made[at] = value instanceof Promise ? await value : value;
+    }
     return made;
   }
 
   makeBatch(batch: Batch, frame: Frame): Eventual<Datum[][]> {
-    if (this.suspends) return this.#makeBatchWaiting(batch, frame);
-    if (batch.length <= 1) return batch.map((row) => this.makeSync(row, frame));
-    const made: Datum[][] = [];
-    const rest = eachPaced(batch, frame.run.pacer, (row) => made.push(this.makeSync(row, frame)));
-    return rest?.then(() => made) ?? made;
-  }
-
-  async #makeBatchWaiting(batch: Batch, frame: Frame): Promise<Datum[][]> {
     const made: Datum[][] = [];
     for (const row of batch) {
-      made.push(await this.make(row, frame));
-      const pause = frame.run.pacer.pace();
-      if (pause !== undefined) await pause;
+      const making = this.make(row, frame);
+      if (making instanceof Promise) return this.#makeBatchAfter(making, made, batch, frame);
+      made.push(making);
+    }
+    return made;
+  }
+
+  async #makeBatchAfter(
+    next: Promise<Datum[]>,
+    made: Datum[][],
+    batch: Batch,
+    frame: Frame,
+  ): Promise<Datum[][]> {
+    made.push(await next);
+    while (made.length < batch.length) {
+      const making = this.make(batch[made.length] ?? [], frame);
+      made.push(making instanceof Promise ? await making : making);
     }
     return made;
   }

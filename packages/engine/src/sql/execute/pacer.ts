@@ -1,6 +1,7 @@
 import type { Clock } from "#runtime/ports.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { batchRowsMax } from "./operator.ts";
+import { lookTicksMax, lookTicksMin } from "./ticks.ts";
 
 /** Longest stretch of work before other sessions get their turn, in milliseconds. */
 const sliceMs = 2;
@@ -30,7 +31,7 @@ export type AsideReason = "lock" | "client" | "time";
 
 /**
  * Keeps a long statement from blocking the event loop, and ends it when it is cancelled. Operators call
- * `pace` once per batch, and in loops with much work per row. Long statements and background statements work
+ * `pace` once per batch; `paceAfter` is cheap enough for each row and each expression. Long statements and background statements work
  * in smaller steps. Background statements also pause while others run.
  */
 export class Pacer {
@@ -41,6 +42,10 @@ export class Pacer {
   #sliceStartMs: number;
   #sliceMs = sliceMs;
   #workedMs = 0;
+  /** From one look at the clock to the next, and what is left of them. */
+  #lookTicks = lookTicksMin;
+  #ticksLeft = lookTicksMin;
+  #firstLookMs: number | undefined;
 
   constructor(clock: Clock, signal: () => AbortSignal, place: StatementPlace) {
     this.#clock = clock;
@@ -65,6 +70,7 @@ export class Pacer {
     this.#signal().throwIfAborted();
     const workedMs = this.#clock.monotonicMs() - this.#sliceStartMs;
     if (workedMs < (this.place.sliceMs ?? this.#sliceMs)) return undefined;
+    this.#ticksLeft = this.#lookTicks = lookTicksMin;
     this.#workedMs += workedMs;
     if (this.#workedMs >= longMs) this.#sliceMs = politeSliceMs;
     if (this.place.isBackground) {
@@ -72,6 +78,31 @@ export class Pacer {
       if (restMs > 0) return this.#continueAfter(this.#clock.sleep(restMs, this.#signal()));
     }
     return this.#continueAfter(this.#letOthersRun(workedMs));
+  }
+
+  /** Counts work, by whoever cannot wait; the next `paceAfter` makes up for it. See ticks.ts. */
+  count(ticks: number): void {
+    this.#ticksLeft -= ticks;
+  }
+
+  /** Counts work, and does what `pace` does once enough of it has come together. */
+  paceAfter(ticks: number): Promise<void> | undefined {
+    return this.isDueAfter(ticks) ? this.pace() : undefined;
+  }
+
+  /** Counts work, and says whether to call `pace` now. */
+  isDueAfter(ticks: number): boolean {
+    return (this.#ticksLeft -= ticks) <= 0 && this.#look();
+  }
+
+  #look(): boolean {
+    const nowMs = this.#clock.monotonicMs();
+    if (this.#firstLookMs === undefined) this.#firstLookMs = nowMs;
+    else this.#lookTicks = Math.min(2 * this.#lookTicks, lookTicksMax);
+    this.#ticksLeft = this.#lookTicks;
+    // A statement about one row may have spent its slice waiting for that row's lock, and is not to pause while it has it.
+    const workedMs = nowMs - Math.max(this.#sliceStartMs, this.#firstLookMs);
+    return workedMs >= (this.place.sliceMs ?? this.#sliceMs);
   }
 
   /** A wait that the statement itself asks for. */

@@ -12,6 +12,7 @@ import { batchRowsMax, evaluateOne, filterBatch } from "./operator.ts";
 import type { Batch, Compiled, Operator, RowMaker, RunSingle } from "./operator.ts";
 import { rowOrder } from "./row-order.ts";
 import { BatchBuilder } from "./set-operators.ts";
+import { callTicks, ticksOf } from "./ticks.ts";
 
 export class ValuesOperator implements Operator {
   readonly #rows: readonly RowMaker[];
@@ -26,9 +27,8 @@ export class ValuesOperator implements Operator {
   async *run(frame: Frame): AsyncGenerator<Batch> {
     let rows: Row[] = [];
     for (const maker of this.#rows) {
-      rows.push(
-        maker.suspends ? await maker.make(frame.row, frame) : maker.makeSync(frame.row, frame),
-      );
+      const making = maker.make(frame.row, frame);
+      rows.push(making instanceof Promise ? await making : making);
       if (rows.length < batchRowsMax) continue;
       yield rows;
       rows = [];
@@ -105,6 +105,7 @@ export type SetItem =
 /** The rows of a set function for one input row; none on a null argument of a strict one. */
 function setRows(fn: SetReturningFunction, args: Row, frame: Frame): Iterator<Row> {
   if (fn.strict && args.includes(null)) return [][Symbol.iterator]();
+  frame.run.pacer.count(args.reduce<number>((sum, value) => sum + ticksOf(value), callTicks));
   return fn.rows(args, frame.run.context)[Symbol.iterator]();
 }
 

@@ -136,11 +136,8 @@ export class RangeMaker {
   async #lists(frame: Frame): Promise<readonly (readonly Datum[])[]> {
     const lists: (readonly Datum[])[] = [];
     for (const alternative of this.#alternatives) {
-      lists.push(
-        alternative.suspends
-          ? await alternative.make(frame.row, frame)
-          : alternative.makeSync(frame.row, frame),
-      );
+      const making = alternative.make(frame.row, frame);
+      lists.push(making instanceof Promise ? await making : making);
     }
     return lists;
   }

@@ -14,6 +14,7 @@ import type { IndexCodec, StoredEntry } from "./row-codec.ts";
 import type { SchemaChangeOptions } from "./schema-change.ts";
 import type { StatementRun } from "./statement-run.ts";
 import { holdOffSchemaChanges, isLarger, tableRows, type Size } from "./table-rows.ts";
+import { rowTicks } from "./ticks.ts";
 
 /** Less is not worth staging, however much the transaction has written. */
 const stagedBytesMin = 64 * 1024;
@@ -182,7 +183,7 @@ function putEntries(
     const terms = inSteps(putTerms(codec.termEntries(indexCodec, values, key), add), run.pacer);
     return terms.then(() => putEntries(stored, indexCodecs.slice(at + 1), place));
   }
-  return entries.endRow();
+  return entries.endRow() ?? run.pacer.paceAfter(rowTicks);
 }
 
 function* putTerms(

@@ -26,6 +26,7 @@ import { requireDomain } from "./user-types/domain-rules.ts";
 import type { NamedKey } from "./statement-writes.ts";
 import { changedCopies, changedKeys, TableCopies } from "./rewrite/table-copies.ts";
 import type { EncodedCopy } from "./rewrite/table-copies.ts";
+import { rowTicks } from "./ticks.ts";
 
 /**
  * Memory of a pending write in addition to its bytes: two buffers, its name, and its entries here and in the
@@ -194,8 +195,17 @@ export class TableWriter {
     }
   }
 
-  /** Returns a promise only for a row with long values or terms: others have their turn in between. */
+  /**
+   * Returns a promise only for a row with long values or terms, or when it is the turn of others. Every row that is written
+   * passes here, so this also makes up for the work of generated columns, domains and indexes, which cannot wait.
+   */
   encode(row: Row, run: StatementRun): EncodedRow | Promise<EncodedRow> {
+    const pause = run.pacer.paceAfter(rowTicks);
+    if (pause === undefined) return this.#encodeWhole(row, run);
+    return pause.then(() => this.#encodeWhole(row, run));
+  }
+
+  #encodeWhole(row: Row, run: StatementRun): EncodedRow | Promise<EncodedRow> {
     const steps = this.codec.valueSteps(row);
     if (steps === undefined) return this.#encode(row, run, this.codec.value(row));
     return inSteps(steps, run.pacer).then((value) => this.#encode(row, run, value));
@@ -203,7 +213,9 @@ export class TableWriter {
 
   /** The same for a row that is there: its value is not needed to change or to remove it. */
   encodeKeys(row: Row, run: StatementRun): EncodedRow | Promise<EncodedRow> {
-    return this.#encode(row, run, noValue);
+    const pause = run.pacer.paceAfter(rowTicks);
+    if (pause === undefined) return this.#encode(row, run, noValue);
+    return pause.then(() => this.#encode(row, run, noValue));
   }
 
   #encode(row: Row, run: StatementRun, value: Uint8Array): EncodedRow | Promise<EncodedRow> {

@@ -25,6 +25,7 @@ import type { ResultSink } from "./protocol.ts";
 import { newRun, readOnlyError, startQuery } from "./run-query.ts";
 import type { SessionState } from "./session-state.ts";
 import { withStatistics } from "./statistics/with-statistics.ts";
+import { rowTicks } from "#sql/execute/ticks.ts";
 
 /**
  * COPY … FROM STDIN: this one statement inserts all rows or none. Large loads are intended, so only their
@@ -98,6 +99,8 @@ class ClientRows implements Operator, RowSource {
       batchBytes += part?.length ?? 0;
       const rows = input.rows(part);
       for (;;) {
+        const turn = run.pacer.paceAfter(rowTicks);
+        if (turn !== undefined) await turn;
         try {
           const step = rows.next();
           if (step.done === true) break;

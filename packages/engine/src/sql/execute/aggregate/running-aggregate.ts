@@ -9,6 +9,7 @@ import { rowOrder } from "#sql/execute/row-order.ts";
 import { RowSorter } from "#sql/execute/row-sorter.ts";
 import type { CompiledAggregate } from "./compiled-aggregate.ts";
 import { newGroupStates, resultOf, type GroupStates } from "./group-states.ts";
+import { rowTicks } from "#sql/execute/ticks.ts";
 
 /**
  * One aggregate in all groups of a run.
@@ -103,7 +104,7 @@ export class RunningAggregate {
       const group = groups[at] ?? -1;
       const row = rows[at] ?? [];
       if (group < 0) continue;
-      const pause = frame.run.pacer.pace();
+      const pause = frame.run.pacer.paceAfter(rowTicks);
       if (pause !== undefined) await pause;
       if (filter !== undefined && (await evaluateOne(filter, row, frame)) !== true) continue;
       const values = args.suspends ? await args.make(row, frame) : args.makeSync(row, frame);

@@ -98,7 +98,10 @@ class ColumnAggregateOperator implements Operator {
     const maySpill = this.#byRows !== undefined && run.spill?.isOpen === true;
     for await (const { block, selection } of this.#scan.measured(frame)) {
       groups.find(block, selection);
-      for (const state of states) blockBytes += state.add(block, selection, groups.groupOf, frame);
+      for (const state of states) {
+        const adding = state.add(block, selection, groups.groupOf, frame);
+        blockBytes += adding instanceof Promise ? await adding : adding;
+      }
       // The groups of one block may be more than a small limit allows.
       if (maySpill && blockBytes > (run.memory.bytesMax - run.memory.bytes) / 2) return undefined;
       memory.grow(blockBytes);

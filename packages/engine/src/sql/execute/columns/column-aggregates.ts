@@ -1,3 +1,4 @@
+import type { Eventual } from "#base/and-then.ts";
 import type { AggregateCall, Expression } from "#sql/bind/expression.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { newGroupStates, type GroupStates } from "#sql/execute/aggregate/group-states.ts";
@@ -16,6 +17,7 @@ import {
 } from "./column-filter.ts";
 import { Selection } from "./selection.ts";
 import type { ColumnBlock } from "./table-columns.ts";
+import { rowTicks } from "#sql/execute/ticks.ts";
 
 /** One aggregate of a plan over columns; it has no state of a run. */
 export interface ColumnAggregate {
@@ -70,14 +72,22 @@ export class AggregateColumn {
   }
 
   /** Returns the bytes that the accumulators hold on to, for the caller to count. */
-  add(block: ColumnBlock, all: Selection, groupOf: Uint32Array, frame: Frame): number {
-    const { call, filter, slot } = this.#aggregate;
-    let selection = all;
-    if (filter !== undefined) {
-      selection = this.#own;
-      selection.takeFrom(all);
-      filter(block, selection, frame);
-    }
+  add(block: ColumnBlock, all: Selection, groupOf: Uint32Array, frame: Frame): Eventual<number> {
+    const { filter } = this.#aggregate;
+    if (filter === undefined) return this.#add(block, all, groupOf, frame);
+    const own = this.#own;
+    own.takeFrom(all);
+    const add = (): Eventual<number> => this.#add(block, own, groupOf, frame);
+    return filter(block, own, frame)?.then(add) ?? add();
+  }
+
+  #add(
+    block: ColumnBlock,
+    selection: Selection,
+    groupOf: Uint32Array,
+    frame: Frame,
+  ): Eventual<number> {
+    const { call, slot } = this.#aggregate;
     if (call.args.length === 0 && this.states.addNumbers !== undefined) {
       const { rows, count } = selection;
       this.states.addNumbers({ rows, count, groupOf, values: noValues });
@@ -162,20 +172,35 @@ export class AggregateColumn {
     return extremes;
   }
 
-  #addRows(block: ColumnBlock, selection: Selection, groupOf: Uint32Array, frame: Frame): number {
+  #addRows(
+    block: ColumnBlock,
+    selection: Selection,
+    groupOf: Uint32Array,
+    frame: Frame,
+    from = 0,
+  ): Eventual<number> {
     const { call, args, slots } = this.#aggregate;
     const { strict, keepsArguments } = call.fn;
     const { run } = frame;
     const { rows, count } = selection;
     const row: Datum[] = block.columns.map(() => null);
     let bytes = 0;
-    for (let at = 0; at < count; at++) {
+    for (let at = from; at < count; at++) {
       const place = rows[at] ?? 0;
       const values: Row = args.makeSync(fillRow(row, slots, block, place), frame);
-      if (strict && values.includes(null)) continue;
-      if (keepsArguments) bytes += rowBytes(values);
-      this.states.add(groupOf[place] ?? 0, values, run.context);
+      if (!strict || !values.includes(null)) {
+        if (keepsArguments) bytes += rowBytes(values);
+        this.states.add(groupOf[place] ?? 0, values, run.context);
+      }
+      const pause = run.pacer.paceAfter(rowTicks);
+      if (pause === undefined) continue;
+      const rest = this.#addRows.bind(this, block, selection, groupOf, frame, at + 1);
+      return pause.then(rest).then(plus(bytes));
     }
     return bytes;
   }
+}
+
+function plus(some: number): (more: number) => number {
+  return (more) => some + more;
 }

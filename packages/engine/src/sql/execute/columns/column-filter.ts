@@ -10,8 +10,12 @@ import { datumAt, type NumberColumn } from "./column.ts";
 import type { Selection } from "./selection.ts";
 import type { ColumnBlock } from "./table-columns.ts";
 
-/** Leaves those rows of the block in the selection for which a condition is true. */
-export type ColumnFilter = (block: ColumnBlock, selection: Selection, frame: Frame) => void;
+/** Leaves those rows of the block in the selection for which a condition is true. Undefined: it is done, without a pause. */
+export type ColumnFilter = (
+  block: ColumnBlock,
+  selection: Selection,
+  frame: Frame,
+) => Promise<void> | undefined;
 
 /** Undefined: the condition has to wait for something, such as a subquery, or is too long for a block of rows in one go. */
 export function compileColumnFilter(
@@ -27,8 +31,16 @@ export function compileColumnFilter(
   }
   const [only] = filters;
   if (filters.length === 1 && only !== undefined) return only;
+  return filters.reduceRight(both);
+}
+
+function both(second: ColumnFilter, first: ColumnFilter): ColumnFilter {
+  const rest: ColumnFilter = (block, selection, frame) =>
+    selection.count > 0 ? second(block, selection, frame) : undefined;
   return (block, selection, frame) => {
-    for (const filter of filters) if (selection.count > 0) filter(block, selection, frame);
+    const filtering = first(block, selection, frame);
+    if (filtering === undefined) return rest(block, selection, frame);
+    return filtering.then(() => rest(block, selection, frame));
   };
 }
 
@@ -61,32 +73,39 @@ function rowByRow(condition: Expression, evaluate: Evaluator): ColumnFilter {
   const slots = slotsOf(condition);
   const [only] = slots;
   const isOfOneColumn = slots.length === 1 && !callsVolatile(condition);
+  const rowWork = rowWorkOf(condition);
   return (block, selection, frame) => {
     const row: Datum[] = block.columns.map(() => null);
+    const { pacer } = frame.run;
     const { rows, count } = selection;
     const column = isOfOneColumn && only !== undefined ? block.columns[only] : undefined;
-    let kept = 0;
-    if (column?.kind === "texts") {
-      // The same text has the same answer: 1 for true, 2 for anything else.
-      const answers = new Uint8Array(column.texts.length);
-      for (let at = 0; at < count; at++) {
-        const place = column.places[rows[at] ?? 0] ?? 0;
-        let answer = answers[place];
-        if (answer === 0) {
-          answer = evaluate(fillRow(row, slots, block, rows[at] ?? 0), frame) === true ? 1 : 2;
-          answers[place] = answer;
-        }
-        if (answer === 1) rows[kept++] = rows[at] ?? 0;
-      }
-    } else {
-      for (let at = 0; at < count; at++) {
+    const texts = column?.kind === "texts" ? column : undefined;
+    // The same text has the same answer: 1 for true, 2 for anything else.
+    const answers = texts === undefined ? noAnswers : new Uint8Array(texts.texts.length);
+    const filterFrom = (from: number, keptBefore: number): Promise<void> | undefined => {
+      let kept = keptBefore;
+      for (let at = from; at < count; at++) {
         const place = rows[at] ?? 0;
-        if (evaluate(fillRow(row, slots, block, place), frame) === true) rows[kept++] = place;
+        const text = texts === undefined ? 0 : (texts.places[place] ?? 0);
+        const known = texts === undefined ? 0 : answers[text];
+        if (known !== 0) {
+          if (known === 1) rows[kept++] = place;
+          continue;
+        }
+        const passes = evaluate(fillRow(row, slots, block, place), frame) === true;
+        if (passes) rows[kept++] = place;
+        if (texts !== undefined) answers[text] = passes ? 1 : 2;
+        const pause = pacer.paceAfter(rowWork);
+        if (pause !== undefined) return pause.then(filterFrom.bind(undefined, at + 1, kept));
       }
-    }
-    selection.count = kept;
+      selection.count = kept;
+      return undefined;
+    };
+    return filterFrom(0, 0);
   };
 }
+
+const noAnswers = new Uint8Array(0);
 
 type Test = (column: NumberColumn, limit: number, selection: Selection) => void;
 
@@ -209,11 +228,13 @@ function comparison(
     const values = stored?.kind === "decimals" ? stored.coefficients : stored;
     const number = stored?.kind === "decimals" ? atScale(limit, stored.scale) : exactNumber(limit);
     if (limit === null) selection.count = 0;
-    else if (values?.kind !== "numbers" || number === undefined) otherwise(block, selection, frame);
-    else {
+    else if (values?.kind !== "numbers" || number === undefined) {
+      return otherwise(block, selection, frame);
+    } else {
       if (values.nulls !== undefined) dropNulls(values.nulls, selection);
       test(values, number, selection);
     }
+    return undefined;
   };
 }
 

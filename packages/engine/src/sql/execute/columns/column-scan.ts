@@ -73,7 +73,8 @@ export class ColumnScan {
       reads.rows += block.rowCount;
       selection.takeAll(block.rowCount);
       if (this.#filter !== undefined) {
-        this.#filter(block, selection, frame);
+        const filtering = this.#filter(block, selection, frame);
+        if (filtering !== undefined) await filtering;
         noteRowsRemoved(run, this.#plan, block.rowCount - selection.count);
       }
       if (selection.count > 0) yield { block, selection };

@@ -13,6 +13,7 @@ import type { Datum } from "#sql/types/datum.ts";
 import { userTypeOf } from "#sql/types/user-type.ts";
 import { columnsHolding } from "./composite-values.ts";
 import { compileDomainCheck, domainsBelow } from "./domain-rules.ts";
+import { eachPaced } from "#sql/execute/each-paced.ts";
 
 export async function createDomain(
   { domain }: CreateDomainStatement,
@@ -96,12 +97,14 @@ async function requireOfRows(
   for (const { table, column } of users) {
     const slot = table.columns.indexOf(column);
     for await (const rows of tableRows(table, run)) {
-      if (!rows.some(({ row }) => breaks(row[slot] ?? null))) continue;
-      const { schemaName: schema, name } = table;
-      throw new SqlError(condition, `column "${column.name}" of table "${name}" ${problem}`, {
-        schema,
-        table: name,
-        column: column.name,
+      await eachPaced(rows, run.pacer, ({ row }) => {
+        if (!breaks(row[slot] ?? null)) return;
+        const { schemaName: schema, name } = table;
+        throw new SqlError(condition, `column "${column.name}" of table "${name}" ${problem}`, {
+          schema,
+          table: name,
+          column: column.name,
+        });
       });
     }
   }

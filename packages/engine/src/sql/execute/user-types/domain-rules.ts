@@ -5,11 +5,12 @@ import type { DomainCheck, DomainDescriptor } from "#catalog/user-type.ts";
 import { bindStoredCheck, hasRows } from "#sql/bind/domain-check.ts";
 import { compileExpression } from "#sql/execute/compile-expression.ts";
 import { Frame, type Evaluator } from "#sql/execute/frame.ts";
-import { neverWaits } from "#sql/execute/index-values.ts";
+import { neverWaits, noRun } from "#sql/execute/index-values.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { SqlArray, type Datum } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import { userTypeOf, userTypeOid } from "#sql/types/user-type.ts";
+import { callTicks, ticksOf } from "#sql/execute/ticks.ts";
 
 interface CompiledCheck {
   readonly name: string;
@@ -17,9 +18,6 @@ interface CompiledCheck {
   readonly snapshot: CatalogSnapshot | undefined;
   readonly condition: Evaluator;
 }
-
-/** Conditions ask nothing of a statement. They are also looked at before it runs, when its literals are read. */
-const noRun = undefined as unknown as StatementRun;
 
 const compiled = new WeakMap<DomainCheck, CompiledCheck>();
 
@@ -52,8 +50,9 @@ export function domainsBelow(
 export function requireDomain(
   domainOid: number,
   datum: Datum,
-  { catalog, context }: Pick<StatementRun, "catalog" | "context">,
+  { catalog, context, pacer }: Pick<StatementRun, "catalog" | "context" | "pacer">,
 ): void {
+  pacer.count(callTicks + ticksOf(datum));
   requireDomainOf(catalog.snapshot, domainOid, datum, context);
 }
 
@@ -87,6 +86,7 @@ function requireValue(
       dataType,
     });
   }
+  // Conditions are also looked at before a statement runs, when its literals are read. So callers count their work.
   const frame = new Frame(noRun, undefined, [], context);
   for (const one of domains) {
     for (const check of one.checks) {
