@@ -1,8 +1,11 @@
 import type { Steps } from "#sql/types/steps.ts";
 import { LexemeReader } from "./lexeme-reader.ts";
 
-/** What stands between the terms of a chain. Commas count only in `IN (…)` and `ARRAY[…]`. */
-export type Link = "or" | "and" | "when" | ",";
+/** Lists whose terms stand between commas: the items of `IN (…)` and `ARRAY[…]`, and what follows these three words. */
+type CommaLink = "," | "select" | "with" | "values";
+
+/** What stands between the terms of a chain. */
+export type Link = "or" | "and" | "when" | "union" | CommaLink;
 
 /** Whole terms from the middle of a chain: its link stands right before `start` and right after `end`. */
 export interface Stretch {
@@ -23,7 +26,9 @@ const ending: ReadonlySet<string> = new Set(
 
 /** The chains between two brackets, or between CASE and END. */
 interface Level {
-  readonly kind: "case" | "list" | "other";
+  readonly isCase: boolean;
+  /** The list that a comma continues; undefined: none that is taken in stretches. */
+  comma: CommaLink | undefined;
   /** Of each chain that is going on: the terms since its last stretch. */
   readonly open: Map<Link, { readonly start: number; nextStart: number }>;
   /** The next AND belongs to a BETWEEN. */
@@ -32,20 +37,24 @@ interface Level {
 
 /**
  * Finds stretches of `lengthMin` to three times as many characters in the long chains of a text, such as programs
- * write them: `a = 1 OR a = 2 OR …`, `CASE WHEN … WHEN …`, `IN ((1, 2), (3, 4), …)`. They come in order and do not
+ * write them: `a = 1 OR a = 2 OR …`, `CASE WHEN … WHEN …`, `IN ((1, 2), (3, 4), …)`, `WITH a AS (…), b AS (…), …`. They come in order and do not
  * overlap. This reads lexemes only, and may be wrong: the grammar has the last word.
  */
 export function* findStretches(text: string, lengthMin: number): Steps<readonly Stretch[]> {
   const reader = new LexemeReader(text);
   const stretches: Stretch[] = [];
   const around: Level[] = [];
-  let level = newLevel("other");
-  const enter = (kind: Level["kind"]): void => {
+  let level = newLevel(false);
+  const enter = (inner: Level): void => {
     around.push(level);
-    level = newLevel(kind);
+    level = inner;
   };
   const leave = (): void => {
-    level = around.pop() ?? newLevel("other");
+    level = around.pop() ?? newLevel(false);
+  };
+  const beginList = (comma: CommaLink | undefined): void => {
+    if (level.comma !== undefined) level.open.delete(level.comma);
+    level.comma = comma;
   };
   const endConditions = (): void => {
     level.open.delete("and");
@@ -74,23 +83,34 @@ export function* findStretches(text: string, lengthMin: number): Steps<readonly 
     } else if (word === "or") {
       level.open.delete("and");
       meet(word);
-    } else if (word === "when" || reader.isSign(",")) {
+    } else if (word === "when") {
       endConditions();
-      if (level.kind === (word === "when" ? "case" : "list")) meet(word === "when" ? word : ",");
+      if (level.isCase) meet(word);
+    } else if (reader.isSign(",")) {
+      endConditions();
+      if (level.comma !== undefined) meet(level.comma);
     } else if (word === "between") level.isBetween = true;
-    else if (word === "case") enter("case");
-    else if (word === "end" && level.kind === "case") leave();
-    else if (ending.has(word) || reader.isSign(";")) {
-      if (word === "then") endConditions();
-      else level = newLevel(level.kind === "case" ? "case" : "other");
-    } else if (reader.isSign("(") || reader.isSign("[")) {
-      enter(before === "in" || before === "array" ? "list" : "other");
+    else if (word === "case") enter(newLevel(true));
+    else if (word === "end" && level.isCase) leave();
+    else if (reader.isSign(";")) level = newLevel(level.isCase);
+    else if (ending.has(word)) {
+      endConditions();
+      level.isBetween = false;
+      if (word !== "then") level.open.delete("when");
+      if (word !== "as") beginList(word === "select" ? word : undefined);
+      if (word === "union") meet(word);
+    } else if (word === "values") beginList(word);
+    // WITH also stands in TIMESTAMP WITH TIME ZONE, and FROM in IS DISTINCT FROM.
+    else if (word === "with" && !before.startsWith("time")) beginList(word);
+    else if (word === "from" && before !== "distinct") beginList(undefined);
+    else if (reader.isSign("(") || reader.isSign("[")) {
+      enter(newLevel(false, before === "in" || before === "array" ? "," : undefined));
     } else if (reader.isSign(")") || reader.isSign("]")) leave();
     before = word;
   }
   return stretches;
 }
 
-function newLevel(kind: Level["kind"]): Level {
-  return { kind, open: new Map(), isBetween: false };
+function newLevel(isCase: boolean, comma?: CommaLink): Level {
+  return { isCase, comma, open: new Map(), isBetween: false };
 }

@@ -1,4 +1,4 @@
-import type { Node, ParseResult } from "libpg-query";
+import type { Node, ParseResult, SelectStmt } from "libpg-query";
 import type { Steps } from "#sql/types/steps.ts";
 import { parseTree, treeSteps, type GrammarResult } from "./grammar.ts";
 import { findStretches, type Link, type Stretch } from "./chain-stretches.ts";
@@ -12,7 +12,14 @@ const forms: Readonly<Record<Link, { head: string; tail: string; standIn: string
   and: { head: "SELECT 1 AND ", tail: "", standIn: " $1" },
   when: { head: "SELECT CASE WHEN ", tail: "\nEND", standIn: " $1 THEN 1" },
   ",": { head: "SELECT 1 IN (", tail: "\n)", standIn: " $1" },
+  select: { head: "SELECT 1, ", tail: "", standIn: " $1" },
+  values: { head: "VALUES (1), ", tail: "", standIn: "($1)" },
+  with: { head: "WITH a AS (SELECT), ", tail: "\nSELECT", standIn: " a AS (SELECT)" },
+  union: { head: "SELECT UNION ", tail: "", standIn: " SELECT $1" },
 };
+
+/** The field of a query that has the terms of such a list. */
+const listFields = { select: "targetList", values: "valuesLists", with: "withClause" } as const;
 
 /** The fields of a tree that hold places in the text, in bytes; -1 is no place. */
 const placeFields: ReadonlySet<string> = new Set([
@@ -26,6 +33,7 @@ const placeFields: ReadonlySet<string> = new Set([
 
 interface Terms {
   readonly link: Link;
+  /** Of a UNION there is one: its queries, behind one more that stands for all before them. */
   readonly nodes: readonly Node[];
 }
 
@@ -38,7 +46,11 @@ export function* treeInParts(text: string, lengthMin = stretchLengthMin): Steps<
   const termsByPlace = new Map<number, Terms>();
   const rest: string[] = [];
   /** Characters that the rest has more than the text, in front of each stand-in's end. */
-  const surpluses: { readonly restEnd: number; readonly characters: number }[] = [];
+  const surpluses: {
+    readonly restStart: number;
+    readonly restEnd: number;
+    readonly characters: number;
+  }[] = [];
   let [copied, bytes, characters] = [0, 0, 0];
   for (const stretch of yield* findStretches(text, lengthMin)) {
     const between = text.slice(copied, stretch.start);
@@ -55,7 +67,11 @@ export function* treeInParts(text: string, lengthMin = stretchLengthMin): Steps<
     termsByPlace.set(startByte + 1, { link, nodes });
     [copied, bytes] = [stretch.end, startByte + ownBytes];
     characters += characterCount(between) + ownBytes;
-    surpluses.push({ restEnd: characters, characters: ownBytes - characterCount(own) });
+    surpluses.push({
+      restStart: characters - ownBytes,
+      restEnd: characters,
+      characters: ownBytes - characterCount(own),
+    });
   }
   if (termsByPlace.size === 0) return yield* treeSteps(text);
   const result = yield* treeSteps([...rest, text.slice(copied)].join(""));
@@ -66,7 +82,10 @@ export function* treeInParts(text: string, lengthMin = stretchLengthMin): Steps<
   const { message, position } = result.error;
   if (position === undefined) return result;
   // The error may be a stand-in's.
-  if (message.includes('"$1"')) return yield* treeSteps(text);
+  const isInStandIn = surpluses.some(
+    ({ restStart, restEnd }) => position > restStart && position <= restEnd + 1,
+  );
+  if (isInStandIn || message.includes('"$1"')) return yield* treeSteps(text);
   const before = surpluses.filter(({ restEnd }) => restEnd < position);
   const surplus = before.reduce((sum, each) => sum + each.characters, 0);
   return { error: { message, position: position - surplus } };
@@ -80,28 +99,46 @@ function characterCount(text: string): number {
 function termsOf(text: string, stretch: Stretch, startByte: number): readonly Node[] | undefined {
   const { link, start, end } = stretch;
   const { head, tail } = forms[link];
-  const value = onlyValueOf(parseTree(head + text.slice(start, end) + tail).tree);
-  const nodes = value && chainOf(value, link);
-  if (nodes === undefined) return undefined;
-  const terms = link === "or" || link === "and" ? nodes.slice(1) : nodes;
-  shiftPlaces(terms, startByte - head.length);
+  const query = onlyQueryOf(parseTree(head + text.slice(start, end) + tail).tree);
+  const terms = query && termsIn(query, link);
+  if (terms !== undefined) shiftPlaces(terms, startByte - head.length);
   return terms;
 }
 
-/** The expression of `SELECT expression`. */
-function onlyValueOf(tree: ParseResult | undefined): Node | undefined {
+function onlyQueryOf(tree: ParseResult | undefined): SelectStmt | undefined {
   const [first, second] = tree?.stmts ?? [];
-  if (first?.stmt === undefined || second !== undefined || !("SelectStmt" in first.stmt)) {
+  // A statement has a length if a semicolon ends it.
+  if (first?.stmt === undefined || first.stmt_len !== undefined || second !== undefined)
     return undefined;
+  return "SelectStmt" in first.stmt ? first.stmt.SelectStmt : undefined;
+}
+
+/** What the query of a form has besides its head. */
+function termsIn(query: SelectStmt, link: Link): readonly Node[] | undefined {
+  const hasOnly = (...fields: readonly string[]): boolean =>
+    Object.keys(query).every(
+      (name) => name === "op" || name === "limitOption" || fields.includes(name),
+    );
+  if (link === "union") return hasOnly("all", "larg", "rarg") ? [{ SelectStmt: query }] : undefined;
+  if (link === "select" || link === "values" || link === "with") {
+    const fields = link === "with" ? query.withClause : query;
+    return hasOnly(listFields[link]) ? listOf(fields ?? {}, link)?.slice(1) : undefined;
   }
-  const { targetList = [], limitOption: _, op: __, ...clauses } = first.stmt.SelectStmt;
-  const [target] = targetList;
-  if (target === undefined || targetList.length > 1 || Object.keys(clauses).length > 0) {
-    return undefined;
-  }
-  return "ResTarget" in target && target.ResTarget.name === undefined
-    ? target.ResTarget.val
-    : undefined;
+  const [target, other] = query.targetList ?? [];
+  if (target === undefined || other !== undefined || !hasOnly("targetList")) return undefined;
+  const value =
+    "ResTarget" in target && target.ResTarget.name === undefined ? target.ResTarget.val : undefined;
+  const nodes = value && chainOf(value, link);
+  return link === "or" || link === "and" ? nodes?.slice(1) : nodes;
+}
+
+/** A query, or its WITH clause. The sides of a UNION are not wrapped in a node, so these are known by their fields. */
+type Lists = Pick<SelectStmt, "targetList" | "valuesLists"> & { readonly ctes?: Node[] };
+
+function listOf(fields: Lists, link: Link): Node[] | undefined {
+  if (link === "select") return fields.targetList;
+  if (link === "values") return fields.valuesLists;
+  return link === "with" ? fields.ctes : undefined;
 }
 
 /** The terms of a node, if it is a chain of that link. */
@@ -131,11 +168,12 @@ function shiftPlaces(nodes: readonly Node[], bytes: number): void {
   }
 }
 
-const links: readonly Link[] = ["or", "and", "when", ","];
+const links: readonly Link[] = ["or", "and", "when", ",", "select", "values", "with"];
 
 /** Puts the terms where their stand-ins are. False if one of those is no term of such a chain. */
 function* graft(tree: ParseResult, termsByPlace: ReadonlyMap<number, Terms>): Steps<boolean> {
   const chains: { readonly link: Link; readonly nodes: Node[] }[] = [];
+  const unions: SelectStmt[] = [];
   // Long chains of operators nest too deep for a recursion.
   const ahead: unknown[] = [tree.stmts];
   for (let count = 1; ahead.length > 0; count++) {
@@ -143,12 +181,21 @@ function* graft(tree: ParseResult, termsByPlace: ReadonlyMap<number, Terms>): St
     const value = ahead.pop();
     if (typeof value !== "object" || value === null) continue;
     for (const link of links) {
-      const nodes = chainOf(value as Node, link);
+      const nodes = chainOf(value as Node, link) ?? listOf(value, link);
       if (nodes !== undefined) chains.push({ link, nodes });
     }
+    if ("rarg" in value && "op" in value && value.op === "SETOP_UNION")
+      unions.push(value as SelectStmt);
     for (const inner of Object.values(value) as readonly unknown[]) ahead.push(inner);
   }
   let found = 0;
+  for (const union of unions) {
+    const [target] = union.rarg?.targetList ?? [];
+    const terms = target && termsByPlace.get(standInPlace(target) - "SELECT ".length);
+    const [queries] = terms?.link === "union" ? terms.nodes : [];
+    if (queries === undefined || !("SelectStmt" in queries)) continue;
+    if (graftUnion(union, queries.SelectStmt)) found++;
+  }
   for (const { link, nodes } of chains) {
     for (const node of nodes.splice(0)) {
       const terms = termsByPlace.get(standInPlace(node));
@@ -168,8 +215,25 @@ function* graft(tree: ParseResult, termsByPlace: ReadonlyMap<number, Terms>): St
   return found === termsByPlace.size;
 }
 
+/** Makes `before UNION stand-in` into `before UNION queries`. False if it is more than that. */
+function graftUnion(union: SelectStmt, queries: SelectStmt): boolean {
+  const { larg, rarg: _, op: __, limitOption: ___, ...clauses } = union;
+  if (larg === undefined || Object.keys(clauses).length > 0) return false;
+  let first = queries;
+  while (first.larg?.larg !== undefined) first = first.larg;
+  first.larg = larg;
+  // The fields keep the order that the grammar gives them.
+  for (const name of Object.keys(union)) Reflect.deleteProperty(union, name);
+  Object.assign(union, queries);
+  return true;
+}
+
 /** -1 for what cannot be one. */
 function standInPlace(node: Node): number {
-  const inner = "CaseWhen" in node ? node.CaseWhen.expr : node;
+  if ("CommonTableExpr" in node) return node.CommonTableExpr.location ?? -1;
+  let inner: Node | undefined = node;
+  if ("CaseWhen" in node) inner = node.CaseWhen.expr;
+  else if ("ResTarget" in node) inner = node.ResTarget.val;
+  else if ("List" in node) inner = node.List.items?.[0];
   return inner !== undefined && "ParamRef" in inner ? (inner.ParamRef.location ?? -1) : -1;
 }
