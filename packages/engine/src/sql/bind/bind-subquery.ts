@@ -14,6 +14,12 @@ import { arrayOf, boolType, typeOfColumn, typeRef } from "./type-ref.ts";
 
 /** EXISTS, IN, ANY, ALL, ARRAY and scalar subqueries. */
 export function bindSubquery(context: BindContext, node: SubLink): Expression {
+  const { environment, scope } = context;
+  environment.kept?.noteTrace();
+  return environment.bindOnce(node, { parent: scope }, () => bindLink(context, node));
+}
+
+function bindLink(context: BindContext, node: SubLink): Expression {
   const { environment } = context;
   const position = environment.position(node.location);
   const plan = bindSubqueryPlan(context, node.subselect, position);

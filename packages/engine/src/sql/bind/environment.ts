@@ -187,13 +187,17 @@ export class Environment {
   }
 
   bindQuery(select: SelectStmt, request: QueryRequest): QueryPlan {
-    const { kept } = this;
     this.expansion.add(nodesOfQuery);
-    kept?.noteTrace();
-    if (kept === undefined || request.parent !== undefined || request.ctes !== undefined) {
-      return this.#binders.query(this, select, request);
-    }
-    return kept.bindClosed(select, () => this.#binders.query(this, select, request));
+    this.kept?.noteTrace();
+    return this.bindOnce(select, request, () => this.#binders.query(this, select, request));
+  }
+
+  /** A query of a long statement is bound by one attempt, and found by the later ones. */
+  bindOnce<Result>(node: object, { parent, ctes }: QueryRequest, bind: () => Result): Result {
+    const { kept, expansion } = this;
+    if (kept === undefined) return bind();
+    const isClosed = parent === undefined && ctes === undefined;
+    return kept.bindQuery(node, { parent, isClosed, expansion }, bind);
   }
 
   bindModification(node: Node, request: QueryRequest): Modification {

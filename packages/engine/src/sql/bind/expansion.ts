@@ -24,6 +24,10 @@ export class Expansion {
     this.#nodesMax = nodesMin + nodesEach * textLength;
   }
 
+  get nodes(): number {
+    return this.#nodes;
+  }
+
   /** The statement is bound from its beginning. */
   restart(): void {
     this.#nodes = 0;

@@ -1,7 +1,8 @@
-import type { Node, SelectStmt } from "#sql/parse/ast.ts";
+import type { Node } from "#sql/parse/ast.ts";
 import { someExpression } from "./expression-walk.ts";
 import type { Expression } from "./expression.ts";
-import type { QueryPlan } from "./query-plan.ts";
+import type { Expansion } from "./expansion.ts";
+import type { Scope } from "./scope.ts";
 
 /** An expression is large if it takes so many attempts. */
 const largeAttempts = 4;
@@ -17,17 +18,47 @@ interface Visit {
   bound: Expression | undefined;
 }
 
+/** A query without any expression takes about as long to bind as so many nodes of one. */
+const queryNodes = 4;
+
+interface QueryVisit {
+  /** The last attempt that came here. */
+  attempt: number;
+  /** Undefined while it is being bound, and if it has left more behind than can be done again. */
+  kept: KeptQuery | undefined;
+}
+
+interface KeptQuery {
+  readonly result: unknown;
+  /** What it has added to the statement's expansion. */
+  readonly nodes: number;
+  /** Of the scopes around it, from the innermost on, as it has left them. */
+  readonly marks: readonly Pick<Scope, "isReferenced" | "isPassed">[];
+}
+
+/** Where a query stands. */
+export interface QueryPlace {
+  readonly parent: Scope | undefined;
+  /** It sees no scope and no WITH query around it. */
+  readonly isClosed: boolean;
+  readonly expansion: Expansion;
+}
+
 /**
- * The expressions of a long statement, from one attempt at binding it to the next: see LongWork.
+ * The expressions and queries of a long statement, from one attempt at binding it to the next: see LongWork.
  *
  * - Each attempt binds about `nodesAtOnce` new nodes, or as many as it had to bind again. So all attempts together take a
  *   multiple of one at most.
- * - Only those are kept that leave nothing behind in a scope: no aggregate, subquery or column of an outer query.
+ * - Only expressions are kept that leave nothing behind in a scope: no aggregate, subquery or column of an outer query.
+ * - A query is kept with the marks that it has left on the scopes around it. It is not kept if it has given one of them an
+ *   aggregate, or may read a recursive query whose mentions are being counted.
+ * - A WITH query has the same id in all attempts, since queries that are kept name it by that.
  * - A node that one attempt meets twice may mean two things, and is kept for the first.
  */
 export class KeptExpressions {
   readonly #visits = new Map<Node, Visit>();
-  readonly #plans = new Map<SelectStmt, { readonly plan: QueryPlan; attempt: number }>();
+  readonly #queries = new Map<object, QueryVisit>();
+  readonly #cteIds = new Map<object, number>();
   readonly #nodesAtOnce: number;
   readonly #endAttempt: () => never;
   #attempt = 0;
@@ -35,6 +66,7 @@ export class KeptExpressions {
   #nodesAgain = 0;
   #traces = 0;
   #isSuspended = false;
+  #recursiveSteps = 0;
 
   constructor(nodesAtOnce: number, endAttempt: () => never) {
     this.#nodesAtOnce = nodesAtOnce;
@@ -62,13 +94,51 @@ export class KeptExpressions {
     }
   }
 
-  /** For a query that sees no scope and no WITH query around it, and so leaves nothing behind. */
-  bindClosed(select: SelectStmt, bind: () => QueryPlan): QueryPlan {
-    const known = this.#plans.get(select);
-    if (this.#isSuspended || known?.attempt === this.#attempt) return this.without(bind);
-    const plan = known?.plan ?? bind();
-    this.#plans.set(select, { plan, attempt: this.#attempt });
-    return plan;
+  cteId(cte: object, newId: () => number): number {
+    if (this.#isSuspended) return newId();
+    const id = this.#cteIds.get(cte) ?? newId();
+    this.#cteIds.set(cte, id);
+    return id;
+  }
+
+  /** For the part of a recursive query that reads the query itself. */
+  inRecursiveStep<Result>(bind: () => Result): Result {
+    this.#recursiveSteps++;
+    try {
+      return bind();
+    } finally {
+      this.#recursiveSteps--;
+    }
+  }
+
+  /** `node` is a query, a subquery or a WITH query, and always gives the same type of result. */
+  bindQuery<Result>(node: object, place: QueryPlace, bind: () => Result): Result {
+    let visit = this.#queries.get(node);
+    if (this.#isSuspended || visit?.attempt === this.#attempt) return this.without(bind);
+    if (visit === undefined) {
+      this.#addNew(queryNodes);
+      visit = { attempt: 0, kept: undefined };
+      this.#queries.set(node, visit);
+    } else if (visit.kept === undefined) this.#nodesAgain++;
+    visit.attempt = this.#attempt;
+    const { expansion, isClosed } = place;
+    const scopes = scopesFrom(place.parent);
+    if (visit.kept !== undefined) {
+      const { result, nodes, marks } = visit.kept;
+      expansion.add(nodes);
+      for (const [at, scope] of scopes.entries()) Object.assign(scope, marks[at]);
+      return result as Result;
+    }
+    const [nodesBefore, pendingBefore] = [expansion.nodes, pendingCount(scopes)];
+    const result = bind();
+    if (isClosed || (this.#recursiveSteps === 0 && pendingCount(scopes) === pendingBefore)) {
+      visit.kept = {
+        result,
+        nodes: isClosed ? 0 : expansion.nodes - nodesBefore,
+        marks: scopes.map(({ isReferenced, isPassed }) => ({ isReferenced, isPassed })),
+      };
+    }
+    return result;
   }
 
   bind(node: Node, bind: () => Expression): Expression {
@@ -79,9 +149,7 @@ export class KeptExpressions {
       return this.without(bind);
     }
     if (visit === undefined) {
-      // Nodes that the binder makes up are new in every attempt. The limit grows, so that one gets past them.
-      const limit = this.#nodesAtOnce * (1 + this.#attempt / 32);
-      if (this.#newNodes++ >= Math.max(limit, this.#nodesAgain)) this.#endAttempt();
+      this.#addNew(1);
       visit = { attempt: 0, before: this.#visits.size, bound: undefined };
       this.#visits.set(node, visit);
     } else if (visit.bound === undefined) this.#nodesAgain++;
@@ -98,6 +166,23 @@ export class KeptExpressions {
     if (isLarge && this.#nodesAgain < nestedLargeMax) this.#endAttempt();
     return bound;
   }
+
+  #addNew(nodes: number): void {
+    // Nodes that the binder makes up are new in every attempt. The limit grows, so that one gets past them.
+    const limit = this.#nodesAtOnce * (1 + this.#attempt / 32);
+    if (this.#newNodes >= Math.max(limit, this.#nodesAgain)) this.#endAttempt();
+    this.#newNodes += nodes;
+  }
+}
+
+function scopesFrom(innermost: Scope | undefined): readonly Scope[] {
+  const scopes: Scope[] = [];
+  for (let scope = innermost; scope !== undefined; scope = scope.parent) scopes.push(scope);
+  return scopes;
+}
+
+function pendingCount(scopes: readonly Scope[]): number {
+  return scopes.reduce((sum, { pending }) => sum + pending.length, 0);
 }
 
 function isPending(expression: Expression): boolean {

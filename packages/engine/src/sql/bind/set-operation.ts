@@ -68,7 +68,10 @@ function bindOperation(level: QueryLevel, outermost: SelectStmt): QueryPlan {
     bindSide(level, select.rarg),
   );
   for (const next of outer.toReversed()) {
-    plan = combine(level, next, plan, bindSide(level, next.rarg));
+    const left = plan;
+    const bind = (): SetOperationPlan => combine(level, next, left, bindSide(level, next.rarg));
+    // The outermost is kept by whoever has asked for it, with its ORDER BY.
+    plan = next === outermost ? bind() : level.environment.bindOnce(next, level.request, bind);
   }
   return outer.length < longUnionMin ? plan : balanced(plan);
 }

@@ -3,7 +3,7 @@ import type { CommonTableExpr, SelectStmt, WithClause } from "#sql/parse/ast.ts"
 import { oids } from "#sql/types/builtin-types.ts";
 import { formatType } from "#sql/types/type.ts";
 import { coerceColumns } from "./coerce-columns.ts";
-import { CteFrame } from "./cte-frame.ts";
+import { CteFrame, type Cte } from "./cte-frame.ts";
 import { nameParts } from "./environment.ts";
 import type { Environment, QueryRequest } from "./environment.ts";
 import type { OutputColumn, QueryPlan, WithPlan } from "./query-plan.ts";
@@ -33,9 +33,12 @@ export function bindWith(
       });
     }
     names.add(name);
-    ctes.push(
-      bindCte(environment, cte, { frame, request: inner, recursive: clause.recursive === true }),
+    const place = { frame, request: inner, recursive: clause.recursive === true };
+    const { bound, seen } = environment.bindOnce(cte, inner, () =>
+      bindCte(environment, cte, place),
     );
+    frame.set(seen);
+    ctes.push(bound);
   }
   const body = bindBody(inner);
   return { kind: "with", ctes, body, columns: body.columns };
@@ -47,14 +50,19 @@ interface CtePlace {
   readonly recursive: boolean;
 }
 
-function bindCte(environment: Environment, cte: CommonTableExpr, place: CtePlace): BoundCte {
+function bindCte(
+  environment: Environment,
+  cte: CommonTableExpr,
+  place: CtePlace,
+): { readonly bound: BoundCte; readonly seen: Cte } {
   const name = cte.ctename ?? "";
   const query = cte.ctequery;
   const position = environment.position(cte.location);
   if (cte.search_clause !== undefined) throw notSupported("SEARCH", { position });
   if (cte.cycle_clause !== undefined) throw notSupported("CYCLE", { position });
   if (query === undefined) throw notSupported("WITH query");
-  const id = environment.newCteId();
+  const newId = (): number => environment.newCteId();
+  const id = environment.kept?.cteId(cte, newId) ?? newId();
   const request: QueryRequest = {
     parent: place.request.parent,
     ctes: place.frame,
@@ -79,14 +87,14 @@ function bindCte(environment: Environment, cte: CommonTableExpr, place: CtePlace
     isReadable = modification.returnsRows;
     plan = renamed(environment, modification.plan, cte);
   }
-  place.frame.set({ id, name, columns: plan.columns, isReadable, onReference: undefined });
+  const seen = { id, name, columns: plan.columns, isReadable, onReference: undefined };
   const materialized =
     cte.ctematerialized === "CTEMaterializeAlways"
       ? true
       : cte.ctematerialized === "CTEMaterializeNever"
         ? false
         : undefined;
-  return { id, name, plan, materialized };
+  return { bound: { id, name, plan, materialized }, seen };
 }
 
 /** Gives the columns the names that WITH name (a, b) lists. */
@@ -173,7 +181,9 @@ function bindRecursive(
       }
     },
   });
-  const step = environment.bindQuery(rarg, { ...place.request, keepUnknown: true });
+  const bindStep = (): QueryPlan =>
+    environment.bindQuery(rarg, { ...place.request, keepUnknown: true });
+  const step = environment.kept?.inRecursiveStep(bindStep) ?? bindStep();
   if (step.columns.length !== columns.length) {
     throw new SqlError("syntax_error", "each UNION query must have the same number of columns");
   }

@@ -75,6 +75,36 @@ test.each([
     [["2"]],
   ],
   [
+    "an aggregate of the outer query in its first subquery",
+    `SELECT (SELECT sum(t.n)) + ${chain(300, () => "(SELECT 1 WHERE 1 = 1 AND 2 = 2)", "+")} FROM t`,
+    [["310"]],
+  ],
+  [
+    "a lateral subquery before many others",
+    `SELECT l.n FROM t, LATERAL (SELECT t.n) l WHERE ${chain(300, (at) => `id IN (SELECT 1 - ${at} WHERE true)`, "OR")}`,
+    [["10"]],
+  ],
+  [
+    "WITH queries that are read by subqueries of later ones",
+    `WITH q0 AS (SELECT 0 a), ${chain(300, (at) => `q${at + 1} AS (SELECT (SELECT ${at} + a FROM q0) a)`, ",")} TABLE q300`,
+    [["299"]],
+  ],
+  [
+    "a long step of a recursive query",
+    `WITH RECURSIVE r (a) AS (SELECT 1 UNION ALL SELECT a + 1 FROM (TABLE r) s WHERE ${chain(300, (at) => `a = (SELECT 2 - ${at})`, "OR")}) SELECT max(a) FROM r`,
+    [["3"]],
+  ],
+  [
+    "a second mention of a recursive query, far behind the first",
+    `WITH RECURSIVE r (a) AS (SELECT 1 UNION ALL SELECT a FROM (TABLE r) s WHERE ${chain(300, (at) => `a = (SELECT 2 - ${at})`, "OR")} OR EXISTS (TABLE r)) TABLE r`,
+    "42P19",
+  ],
+  [
+    "two constants that cannot be computed",
+    `SELECT 1 / 0, ${chain(600, () => "(SELECT 2147483647 + 1)", ",")}`,
+    "22012",
+  ],
+  [
     "pairs in IN",
     `SELECT id FROM t WHERE (id, s) IN (${chain(3_000, (at) => `(${at}, 'y')`, ",")})`,
     [["2"]],
