@@ -1,6 +1,8 @@
 import { assert, unreachable } from "#base/assert.ts";
+import { isSqlError } from "#base/errors.ts";
 import type { Expression, SortKey, Subquery, WindowCall } from "#sql/bind/expression.ts";
 import { callsVolatile, someExpression } from "#sql/bind/expression-walk.ts";
+import { inputsOf, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type {
   AggregatePlan,
   InsertPlan,
@@ -12,6 +14,7 @@ import type {
   WithPlan,
 } from "#sql/bind/query-plan.ts";
 import type { SetReturningFunction } from "#sql/types/function.ts";
+import type { Steps } from "#sql/types/steps.ts";
 import { AggregateOperator } from "./aggregate/aggregate-operator.ts";
 import { columnAggregate } from "./columns/column-aggregate-operator.ts";
 import { ColumnScan } from "./columns/column-scan.ts";
@@ -52,8 +55,43 @@ import type { CompiledWindowCall } from "./window-operator.ts";
 import { CteScanOperator, RecursiveOperator, WithOperator } from "./with-operators.ts";
 
 /** Makes a plan into operators, once per plan; the result may be run any number of times. */
-export function compilePlan(plan: QueryPlan): Operator {
-  return new PlanCompiler().operator(plan);
+export function compilePlan(plan: QueryPlan, parts?: CompiledParts): Operator {
+  return new PlanCompiler(parts).operator(plan);
+}
+
+/** The operators of subqueries and WITH queries. Nothing around these has a say in how they are compiled. */
+export type CompiledParts = ReadonlyMap<QueryPlan, Operator>;
+
+/** Does most of the work of `compilePlan` beforehand for a statement that has thousands of them, one in each step. */
+export function* compileParts(plan: QueryPlan): Steps<CompiledParts> {
+  const parts = new Map<QueryPlan, Operator>();
+  try {
+    yield* compileInner(plan, parts);
+  } catch (error) {
+    // A constant that cannot be computed matters when the query runs, and only if it is the first.
+    if (!isSqlError(error)) throw error;
+  }
+  return parts;
+}
+
+function* compileInner(plan: QueryPlan, parts: Map<QueryPlan, Operator>): Steps<void> {
+  const inner: QueryPlan[] = [];
+  const noteSubquery = (one: Expression): boolean => {
+    if (one.kind === "subquery") inner.push(one.plan);
+    return false;
+  };
+  const ahead = [plan];
+  for (let next = ahead.pop(); next !== undefined; next = ahead.pop()) {
+    mapOwnExpressions(next, (expression) => (someExpression(expression, noteSubquery), expression));
+    if (next.kind === "with") for (const cte of next.ctes) inner.push(cte.plan);
+    ahead.push(...(next.kind === "with" ? [next.body] : inputsOf(next)));
+  }
+  for (const part of inner) {
+    if (parts.has(part)) continue;
+    yield* compileInner(part, parts);
+    parts.set(part, compilePlan(part, parts));
+    yield;
+  }
 }
 
 /** An insert whose rows do not come from its plan, as for COPY. */
@@ -76,6 +114,11 @@ export class PlanCompiler implements ExpressionCompiler {
   readonly #drainedScans = new Set<QueryPlan>();
   readonly #skippedRows = new Map<QueryPlan, Compiled>();
   readonly #uncheckedScans = new Set<QueryPlan>();
+  readonly #parts: CompiledParts | undefined;
+
+  constructor(parts?: CompiledParts) {
+    this.#parts = parts;
+  }
 
   operator(plan: QueryPlan): Operator {
     return new MeasuredOperator(plan, this.#compile(plan));
@@ -113,7 +156,7 @@ export class PlanCompiler implements ExpressionCompiler {
     const operands = expression.operands.map((operand) => compileExpression(operand, this));
     const test =
       expression.test === undefined ? undefined : compileExpression(expression.test, this);
-    const operator = this.operator(expression.plan);
+    const operator = this.#part(expression.plan);
     this.#suspensionCount++;
     const whole = this.#whole;
     const isRepeatable = (): boolean =>
@@ -123,6 +166,10 @@ export class PlanCompiler implements ExpressionCompiler {
 
   noteSuspension(): void {
     this.#suspensionCount++;
+  }
+
+  #part(plan: QueryPlan): Operator {
+    return this.#parts?.get(plan) ?? this.operator(plan);
   }
 
   #optional(expression: Expression | undefined): Compiled | undefined {
@@ -268,7 +315,7 @@ export class PlanCompiler implements ExpressionCompiler {
     return new WithOperator(
       plan.ctes.map((cte) => ({
         id: cte.id,
-        operator: this.operator(cte.plan),
+        operator: this.#part(cte.plan),
         changesData: cte.plan.kind === "modify",
       })),
       this.operator(plan.body),

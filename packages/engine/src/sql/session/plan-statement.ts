@@ -120,6 +120,7 @@ async function bindAndPlan(
     // A short text, too, may have costly constants, or views with much behind them.
     return inSteps(planning, pacer ?? state.newPacer());
   });
+  if (pacer !== undefined) await inSteps(query.compileAhead(), pacer);
   state.trace.add("plan", planMs);
   if (pacer !== undefined) await pacer.pace();
   if (query.isReusable && version !== undefined) {

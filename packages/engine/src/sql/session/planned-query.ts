@@ -5,7 +5,7 @@ import type { Expression } from "#sql/bind/expression.ts";
 import { inputsOf, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type { BoundStatement, QueryStatement } from "#sql/bind/statement.ts";
 import type { ModifyPlan, OutputColumn, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
-import { compilePlan } from "#sql/execute/compile-plan.ts";
+import { compileParts, compilePlan, type CompiledParts } from "#sql/execute/compile-plan.ts";
 import { refersToItself } from "#sql/execute/foreign-keys/reference.ts";
 import type { Operator } from "#sql/execute/operator.ts";
 import { compilePointStatement } from "#sql/execute/point-program.ts";
@@ -58,6 +58,7 @@ export class PlannedQuery {
   readonly point: PointProgram | undefined;
   readonly #statistics: PlanStatistics;
   readonly #guessed: Guessed | undefined;
+  #parts: CompiledParts | undefined;
   #operator: Operator | undefined;
   #onlyInserts: boolean | undefined;
 
@@ -138,8 +139,13 @@ export class PlannedQuery {
     return plan.kind === "values";
   }
 
+  /** For a long statement, so that `operator` has little left to do. */
+  *compileAhead(): Steps<void> {
+    this.#parts = yield* compileParts(this.plan);
+  }
+
   get operator(): Operator {
-    this.#operator ??= compilePlan(this.plan);
+    this.#operator ??= compilePlan(this.plan, this.#parts);
     return this.#operator;
   }
 }
