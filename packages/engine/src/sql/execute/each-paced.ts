@@ -11,7 +11,16 @@ export function eachPaced<Item>(
   for (let at = from; at < rows.length; at++) {
     visit(rows[at] as Item, at);
     const pause = pacer.paceAfter(rowTicks);
-    if (pause !== undefined) return pause.then(() => eachPaced(rows, pacer, visit, at + 1));
+    if (pause !== undefined) return restAfter(pause, rows, pacer, visit, at + 1);
   }
   return undefined;
+}
+
+/** A closure in the loop above would have its variables allocated for each row. */
+async function restAfter<Item>(
+  pause: Promise<void>,
+  ...rest: Parameters<typeof eachPaced<Item>>
+): Promise<void> {
+  await pause;
+  return eachPaced(...rest);
 }

@@ -87,7 +87,7 @@ export class Pacer {
 
   /** Counts work, and does what `pace` does once enough of it has come together. */
   paceAfter(ticks: number): Promise<void> | undefined {
-    return this.isDueAfter(ticks) ? this.pace() : undefined;
+    return (this.#ticksLeft -= ticks) <= 0 && this.#look() ? this.pace() : undefined;
   }
 
   /** Counts work, and says whether to call `pace` now. */
