@@ -29,13 +29,16 @@ import {
 import { compileArraySet, compileInSet } from "./compile-membership.ts";
 import type { Evaluator, Frame } from "./frame.ts";
 import { waitingFunctions } from "./waiting-functions.ts";
-import { callTicks, isOfAnySize } from "./ticks.ts";
+import { compileLongCall } from "./long-calls.ts";
+import { callTicks, isOfAnySize, ticksOfCall } from "./ticks.ts";
 
 /** What compiling an expression needs of the rest of the executor. */
 export interface ExpressionCompiler {
   subquery(expression: Subquery): Evaluator;
   /** Called for every other expression that may suspend its evaluation. */
   noteSuspension(): void;
+  /** Called for a call that can go in steps; says whether it is to. Absent: none is. */
+  takesSteps?(): boolean;
 }
 
 /** Holds the operand of a CASE while its branches are evaluated, which no other run can interrupt. */
@@ -83,7 +86,11 @@ export function compileExpression(
       }
       const isCounted = isOfAnySize(expression) || expression.args.some(isOfAnySize);
       const args = expression.args.map(compile);
-      return isCounted ? compileCountedCall(expression, args) : compileCall(expression.fn, args);
+      const { fn } = expression;
+      if (fn.steps !== undefined && compiler.takesSteps?.() === true) {
+        return compileLongCall(fn, fn.steps, args, ticksOfCall(expression));
+      }
+      return isCounted ? compileCountedCall(expression, args) : compileCall(fn, args);
     }
     case "and":
       return compileAnd(expression.args.map(compile));

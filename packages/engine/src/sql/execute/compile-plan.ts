@@ -104,11 +104,26 @@ export function compileScalar(expression: Expression): Compiled {
   return new PlanCompiler().expression(expression);
 }
 
+class WholeExpression {
+  readonly #expression: Expression;
+  #isRepeatable: boolean | undefined;
+  hasSteps = false;
+
+  constructor(expression: Expression) {
+    this.#expression = expression;
+  }
+
+  /** Nobody could tell that it is evaluated once more. */
+  get isRepeatable(): boolean {
+    return (this.#isRepeatable ??= !callsVolatile(this.#expression));
+  }
+}
+
 /** State that the compilers of plan nodes share. */
 export class PlanCompiler implements ExpressionCompiler {
   #suspensionCount = 0;
   /** The expression whose parts are being compiled. */
-  #whole: { readonly expression: Expression; isRepeatable: boolean | undefined } | undefined;
+  #whole: WholeExpression | undefined;
   readonly #scanLocks = new Map<QueryPlan, ScanLock>();
   readonly #columnScans = new Set<QueryPlan>();
   readonly #drainedScans = new Set<QueryPlan>();
@@ -141,11 +156,13 @@ export class PlanCompiler implements ExpressionCompiler {
   readonly expression = (expression: Expression): Compiled => {
     const before = this.#suspensionCount;
     const outer = this.#whole;
-    this.#whole = { expression, isRepeatable: undefined };
+    const whole = new WholeExpression(expression);
+    this.#whole = whole;
     const plain = compileExpression(expression, this);
     this.#whole = outer;
     const evaluate = mayDouble(expression) ? withCheckedParts(plain) : plain;
-    return { evaluate, suspends: this.#suspensionCount > before, rowWork: rowWorkOf(expression) };
+    const suspends = this.#suspensionCount > before;
+    return { evaluate, suspends, hasSteps: whole.hasSteps, rowWork: rowWorkOf(expression) };
   };
 
   maker(expressions: readonly Expression[]): RowMaker {
@@ -154,14 +171,22 @@ export class PlanCompiler implements ExpressionCompiler {
 
   subquery(expression: Subquery): Evaluator {
     const operands = expression.operands.map((operand) => compileExpression(operand, this));
+    const whole = this.#whole;
+    // The test is made for many rows in one evaluation of the whole, so none of its calls may go in steps.
+    this.#whole = undefined;
     const test =
       expression.test === undefined ? undefined : compileExpression(expression.test, this);
+    this.#whole = whole;
     const operator = this.#part(expression.plan);
     this.#suspensionCount++;
-    const whole = this.#whole;
-    const isRepeatable = (): boolean =>
-      whole !== undefined && (whole.isRepeatable ??= !callsVolatile(whole.expression));
+    const isRepeatable = (): boolean => whole?.isRepeatable === true;
     return compileSubquery(expression, operator, operands, test, isRepeatable);
+  }
+
+  takesSteps(): boolean {
+    if (this.#whole?.isRepeatable !== true) return false;
+    this.#whole.hasSteps = true;
+    return true;
   }
 
   noteSuspension(): void {

@@ -18,6 +18,8 @@ export class Frame {
   readonly row: Row;
   /** The settings that functions go by. */
   readonly context: EvalContext;
+  /** Set while an expression is evaluated whose calls may go in steps. */
+  longCalls: LongCalls | undefined;
   /** Results of correlated subqueries for the one row that is being evaluated in this frame. */
   #resultsRow: Row | undefined;
   #results: Map<object, Datum> | undefined;
@@ -102,6 +104,35 @@ async function evaluateAfter(
   const pause = frame.run.pacer.paceAfter(callTicks);
   if (pause !== undefined) await pause;
   return evaluate(evaluator, row, frame);
+}
+
+/** The results of the calls that have gone in steps, for one evaluation of an expression: see long-calls.ts. */
+export interface LongCalls {
+  results: Map<object, Datum> | undefined;
+}
+
+/** For an expression that has such calls, and of which nobody can tell how often it is evaluated. */
+export function evaluateInSteps(
+  evaluator: Evaluator,
+  row: Row,
+  frame: Frame,
+): Datum | Promise<Datum> {
+  const calls: LongCalls = { results: undefined };
+  try {
+    return attempt(evaluator, row, frame, calls);
+  } catch (error) {
+    if (!(error instanceof SuspendedSubquery)) throw error;
+    return evaluateAfter(error, attempt.bind(undefined, evaluator, row, frame, calls), row, frame);
+  }
+}
+
+function attempt(evaluator: Evaluator, row: Row, frame: Frame, calls: LongCalls): Datum {
+  frame.longCalls = calls;
+  try {
+    return evaluator(row, frame);
+  } finally {
+    frame.longCalls = undefined;
+  }
 }
 
 /** Leaves the evaluation of the present row until `settle` has brought the result. */

@@ -1,7 +1,7 @@
 import type { Eventual } from "#base/and-then.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { eachPaced } from "./each-paced.ts";
-import { evaluate } from "./frame.ts";
+import { evaluate, evaluateInSteps } from "./frame.ts";
 import type { Evaluator, Frame } from "./frame.ts";
 
 /** Rows between two operators: never empty, and never changed once handed on. */
@@ -28,6 +28,8 @@ export interface Compiled {
   /** Never pauses: a loop that calls it, and not `evaluateOne`, has to call `paceAfter` for each row. */
   readonly evaluate: Evaluator;
   readonly suspends: boolean;
+  /** Under `evaluateOne`, its calls on long values go in steps. */
+  readonly hasSteps?: boolean;
   /** See `rowWorkOf`. */
   readonly rowWork: number;
 }
@@ -36,6 +38,11 @@ export interface Compiled {
 export function evaluateOne(expression: Compiled, row: Row, frame: Frame): Eventual<Datum> {
   const pause = frame.run.pacer.paceAfter(expression.rowWork);
   if (pause !== undefined) return evaluateAfter(pause, expression, row, frame);
+  return evaluateNow(expression, row, frame);
+}
+
+function evaluateNow(expression: Compiled, row: Row, frame: Frame): Eventual<Datum> {
+  if (expression.hasSteps === true) return evaluateInSteps(expression.evaluate, row, frame);
   return expression.suspends
     ? evaluate(expression.evaluate, row, frame)
     : expression.evaluate(row, frame);
@@ -48,7 +55,7 @@ async function evaluateAfter(
   frame: Frame,
 ): Promise<Datum> {
   await pause;
-  return evaluate(expression.evaluate, row, frame);
+  return evaluateNow(expression, row, frame);
 }
 
 /** The rows for which the condition is true. */
@@ -57,7 +64,8 @@ export function filterBatch(
   batch: Batch,
   frame: Frame,
 ): Eventual<readonly Row[]> {
-  if (condition.suspends) return filterWaiting(condition, batch, frame);
+  if (condition.suspends || condition.hasSteps === true)
+    return filterWaiting(condition, batch, frame);
   const test = condition.evaluate;
   const kept: Row[] = [];
   const rest = eachPaced(batch, frame.run.pacer, (row) => {
@@ -124,7 +132,14 @@ export class RowMaker {
       const expression = expressions[at] as Compiled;
       const pause = pacer.paceAfter(expression.rowWork);
       if (pause !== undefined) return this.#makeRest(made, at, row, frame, pause);
-      made[at] = expression.evaluate(row, frame);
+      if (expression.hasSteps !== true) {
+        made[at] = expression.evaluate(row, frame);
+        continue;
+      }
+      const value = evaluateInSteps(expression.evaluate, row, frame);
+      if (value instanceof Promise)
+        return this.#makeRest(made, at + 1, row, frame, put(value, made, at));
+      made[at] = value;
     }
     return made;
   }
@@ -178,6 +193,10 @@ export class RowMaker {
     }
     return made;
   }
+}
+
+async function put(value: Promise<Datum>, row: Datum[], slot: number): Promise<void> {
+  row[slot] = await value;
 }
 
 /** All rows of an operator, counted against the statement's memory; the caller gives them back. */

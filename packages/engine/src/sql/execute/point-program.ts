@@ -3,7 +3,8 @@ import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { PointSelect, PointStatement } from "#sql/plan/point-statement.ts";
 import type { Row } from "#sql/types/datum.ts";
-import { compileExpression } from "./compile-expression.ts";
+import { longValueMin } from "#sql/types/text-steps.ts";
+import { compileExpression, type ExpressionCompiler } from "./compile-expression.ts";
 import type { Evaluator, Frame } from "./frame.ts";
 import { writeKeyColumn } from "./key-datum.ts";
 import type { RowDecoder, TableCodec } from "./row-codec.ts";
@@ -21,8 +22,15 @@ export class PointProgram {
   readonly #filter: Evaluator | undefined;
   readonly #projections: readonly Evaluator[];
   readonly #writer = new KeyWriter();
+  #hasSteps = false;
 
-  constructor(statement: PointSelect, compile: (expression: Expression) => Evaluator) {
+  constructor(statement: PointSelect, compiler: Omit<ExpressionCompiler, "takesSteps">) {
+    const takesSteps = (): boolean => {
+      this.#hasSteps = true;
+      return false;
+    };
+    const compile = (expression: Expression): Evaluator =>
+      compileExpression(expression, { ...compiler, takesSteps });
     this.table = statement.table;
     this.#codec = tableCodec(statement.table);
     this.#key = statement.key.map(compile);
@@ -44,6 +52,11 @@ export class PointProgram {
     return this.#codec.primary.finish(writer);
   }
 
+  /** Whether a stored row is better left to operators, which make calls on long values in steps. */
+  isTooLong(value: Uint8Array | undefined): boolean {
+    return this.#hasSteps && value !== undefined && value.length >= longValueMin;
+  }
+
   /** The result row; undefined when the filter drops it. */
   row(key: Uint8Array, value: Uint8Array, frame: Frame): Row | undefined {
     const stored = this.#decoder.decode(key, value);
@@ -61,16 +74,14 @@ export class PointProgram {
 export function compilePointStatement(statement: PointStatement): PointProgram | undefined {
   if (statement.kind !== "pointSelect") return undefined;
   let suspends = false;
-  const compile = (expression: Expression): Evaluator =>
-    compileExpression(expression, {
-      subquery() {
-        suspends = true;
-        return () => null;
-      },
-      noteSuspension() {
-        suspends = true;
-      },
-    });
-  const program = new PointProgram(statement, compile);
+  const program = new PointProgram(statement, {
+    subquery() {
+      suspends = true;
+      return () => null;
+    },
+    noteSuspension() {
+      suspends = true;
+    },
+  });
   return suspends ? undefined : program;
 }

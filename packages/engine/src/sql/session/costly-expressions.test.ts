@@ -19,6 +19,8 @@ class WorkClock extends SimClock {
   #callsInTurn = 0;
   calls = 0;
   callsInTurnMax = 0;
+  /** How much later each look at the clock finds it. */
+  lookMs = 0;
   onTurn: (() => void) | undefined;
 
   work(): void {
@@ -33,7 +35,7 @@ class WorkClock extends SimClock {
   }
 
   override monotonicMs(): number {
-    return this.#nowMs;
+    return (this.#nowMs += this.lookMs);
   }
 
   override yield(): Promise<void> {
@@ -254,4 +256,50 @@ test("pauses show in no result", async () => {
   const drawn = async (pattern: string): Promise<unknown> =>
     run(`SELECT setseed(0); SELECT random() + (v ~ ANY (SELECT ${pattern} FROM t))::int FROM one`);
   expect(await drawn("v")).toEqual(await drawn("'quick'::text"));
+});
+
+/** The first value, and how many turns others get if all work takes long. */
+async function withTurns(text: string, before: string): Promise<readonly [unknown, number]> {
+  await run(`BEGIN; ${before}`);
+  let turns = 0;
+  clock.lookMs = 2;
+  clock.onTurn = () => turns++;
+  try {
+    const { error, results } = await runText(session, text);
+    return [error?.code ?? results.at(-1)?.rows[0]?.[0], turns];
+  } finally {
+    clock.lookMs = 0;
+    clock.restart();
+    await run("ROLLBACK");
+  }
+}
+
+/** A hundred pieces. */
+const long = `${empty("")}; INSERT INTO u VALUES (1, repeat('ab ', 1100000))`;
+
+test.each([
+  ["SELECT length(upper(v)) FROM u WHERE id = 1", "3300000"],
+  ["SELECT left(replace(upper(v), 'B ', '') || (SELECT u.id), 3) FROM u", "AAA"],
+  ["SELECT id FROM u WHERE id > 0 AND upper(v) LIKE 'AB%'", "1"],
+  ["UPDATE u SET v = upper(v) RETURNING left(v, 2)", "AB"],
+  ["SELECT CASE upper(v) WHEN 'x' THEN 1 ELSE 1 / (id - 1) END FROM u", "22012"],
+  ["SELECT length(('[' || repeat('1,', id * 150000) || '1]')::jsonb::text) FROM u", "450003"],
+])("a call on a long value goes in steps: %s", async (text, expected) => {
+  const [value, turns] = await withTurns(text, long);
+  expect(value).toBe(expected);
+  expect(turns).toBeGreaterThan(100);
+});
+
+test("a call beside a volatile one is made in one go, so that this is made once", async () => {
+  const drawn = (text: string) =>
+    withTurns(`SELECT setseed(0); SELECT random() + 0 * length(${text}) FROM u`, long);
+  expect((await drawn("upper(v)"))[0]).toBe((await drawn("v"))[0]);
+});
+
+test("crypt gives others their turn", async () => {
+  const [, turns] = await withTurns(
+    "SELECT crypt('', gen_salt('bf', 7))",
+    "CREATE EXTENSION pgcrypto",
+  );
+  expect(turns).toBeGreaterThan(100);
 });

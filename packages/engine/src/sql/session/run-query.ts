@@ -184,7 +184,7 @@ export async function runQuery(
   }
 }
 
-/** The short way for a read by primary key. Undefined: the plan is out of date, take the long way. */
+/** The short way for a read by primary key. Undefined: the plan is out of date or the row too long, take the long way. */
 async function runPoint(
   state: SessionState,
   query: PlannedQuery,
@@ -203,6 +203,7 @@ async function runPoint(
     } else {
       const reading = run.get(key);
       const value = reading instanceof Promise ? await reading : reading;
+      if (point.isTooLong(value)) return undefined;
       run.countPointRead(point.table, value !== undefined);
       if (value !== undefined) row = point.row(key, value, frame);
     }
@@ -238,6 +239,7 @@ export function runPointNow(
     const found = key === undefined ? undefined : run.getNow(key);
     if (key === undefined || found === undefined) return false;
     const value = found[0];
+    if (point.isTooLong(value)) return false;
     isFound = value !== undefined;
     const row = value === undefined ? undefined : point.row(key, value, frame);
     // pg_notify needs a commit.

@@ -9,6 +9,8 @@ import { parseText, formatText } from "./text-format.ts";
 import { builtinTypes, findType, formatType, getType, isTrueArrayType } from "./type.ts";
 import type { SqlType } from "./type.ts";
 import { typmodCoercion } from "./typmod.ts";
+import { largeTextSteps } from "./large-text.ts";
+import { parseTextInSteps } from "./long-input.ts";
 
 export type { CastContext } from "./cast-table.ts";
 
@@ -171,6 +173,7 @@ export function bindCast(
     volatility: castVolatility(sourceOid, target.oid),
     evaluate: (args, evalContext) => unary(args[0] ?? null, evalContext),
     unary,
+    steps: fit === undefined ? castSteps(sourceOid, target.oid) : undefined,
     binary: undefined,
     specialise: undefined,
   };
@@ -189,4 +192,16 @@ function castVolatility(sourceOid: number, targetOid: number): "immutable" | "st
   if (isText(target) && source.text.dependsOn !== "nothing") return "stable";
   const usesZone = source.oid === oids.timestamptz || target.oid === oids.timestamptz;
   return usesZone && source !== target ? "stable" : "immutable";
+}
+
+/** Documents are read and written in steps here as they are on their way from and to a client. */
+function castSteps(sourceOid: number, targetOid: number): ScalarFunction["steps"] {
+  if (sourceOid === oids.text && (targetOid === oids.json || targetOid === oids.jsonb)) {
+    return ([text], context) => parseTextInSteps(targetOid, String(text), context);
+  }
+  if (sourceOid !== oids.jsonb || targetOid !== oids.text) return undefined;
+  return function* ([datum = null], context) {
+    const steps = largeTextSteps(datum, String);
+    return steps === undefined ? formatText(sourceOid, datum, context) : yield* steps;
+  };
 }

@@ -3,6 +3,7 @@ import { SqlError } from "#base/errors.ts";
 import { bytea, int4, int8, name, scalar, text, uuid } from "./define.ts";
 import type { ScalarFunction } from "./function.ts";
 import { parseBytea, parseHex } from "./scalar-text.ts";
+import { eachPiece } from "./text-steps.ts";
 import { decodeText } from "./utf8.ts";
 import { uuidOfVersion } from "./uuid-bytes.ts";
 
@@ -62,6 +63,20 @@ function decode(source: string, format: string): Uint8Array {
 
 function digest(algorithm: string, bytes: Uint8Array | string): Buffer {
   return createHash(algorithm).update(bytes).digest();
+}
+
+/** Gives steps to a function that is named after its algorithm. */
+function hashing(fn: ScalarFunction): ScalarFunction {
+  return {
+    ...fn,
+    *steps([value]) {
+      const hash = createHash(fn.name);
+      yield* eachPiece(value instanceof Uint8Array ? value : String(value), (piece) =>
+        hash.update(piece),
+      );
+      return fn.returnType === text.oid ? hash.digest("hex") : hash.digest();
+    },
+  };
 }
 
 function checkIndex(index: number | bigint, length: number): number {
@@ -127,12 +142,11 @@ export const byteFunctions: readonly ScalarFunction[] = [
   }),
   scalar("encode", [bytea, text], text, encode),
   scalar("decode", [text, text], bytea, decode),
-  scalar("md5", [text], text, (value) => digest("md5", value).toString("hex")),
-  scalar("md5", [bytea], text, (value) => digest("md5", value).toString("hex")),
-  scalar("sha224", [bytea], bytea, (value) => digest("sha224", value)),
-  scalar("sha256", [bytea], bytea, (value) => digest("sha256", value)),
-  scalar("sha384", [bytea], bytea, (value) => digest("sha384", value)),
-  scalar("sha512", [bytea], bytea, (value) => digest("sha512", value)),
+  hashing(scalar("md5", [text], text, (value) => digest("md5", value).toString("hex"))),
+  hashing(scalar("md5", [bytea], text, (value) => digest("md5", value).toString("hex"))),
+  ...["sha224", "sha256", "sha384", "sha512"].map((algorithm) =>
+    hashing(scalar(algorithm, [bytea], bytea, (value) => digest(algorithm, value))),
+  ),
   scalar(
     "get_byte",
     [bytea, int4],

@@ -35,6 +35,7 @@ import { formatMessage } from "./format-function.ts";
 import { quoteIdentifier, quoteLiteral } from "./object-names.ts";
 import { formatText } from "./text-format.ts";
 import { trimTrailingSpaces, utf8Length } from "./text-order.ts";
+import { betweenCharacters, betweenOccurrences, betweenWords, inPieces } from "./text-steps.ts";
 
 function negativeLength(): SqlError {
   return new SqlError("substring_error", "negative substring length not allowed");
@@ -167,8 +168,12 @@ const pieces: readonly ScalarFunction[] = [
     scalar(one, [text, int4, int4], text, substring),
   ]),
   ...(["position", "strpos"] as const).map((one) => scalar(one, [text, text], int4, position)),
-  scalar("replace", [text, text, text], text, (source, from, to) =>
-    from === "" ? source : replaceParts(source, from, to),
+  inPieces(
+    scalar("replace", [text, text, text], text, (source, from, to) =>
+      from === "" ? source : replaceParts(source, from, to),
+    ),
+    betweenOccurrences,
+    { checksLength: true },
   ),
   scalar("split_part", [text, text, int4], text, splitPart),
   scalar("left", [text, int4], text, left),
@@ -178,8 +183,10 @@ const pieces: readonly ScalarFunction[] = [
   ),
   scalar("overlay", [text, text, int4, int4], text, overlay),
   scalar("starts_with", [text, text], bool, (source, prefix) => source.startsWith(prefix)),
-  scalar("translate", [text, text, text], text, translateCharacters),
-  scalar("reverse", [text], text, reverseCharacters),
+  inPieces(scalar("translate", [text, text, text], text, translateCharacters), betweenCharacters),
+  inPieces(scalar("reverse", [text], text, reverseCharacters), betweenCharacters, {
+    isReversed: true,
+  }),
   scalar("repeat", [text, int4], text, repeat),
 ];
 
@@ -217,9 +224,15 @@ function readUnicodeEscapes(source: string): string {
 }
 
 const cases: readonly ScalarFunction[] = [
-  scalar("lower", [text], text, (source) => source.toLowerCase()),
-  scalar("upper", [text], text, (source) => source.toUpperCase()),
-  scalar("initcap", [text], text, capitalise),
+  inPieces(
+    scalar("lower", [text], text, (source) => source.toLowerCase()),
+    betweenWords,
+  ),
+  inPieces(
+    scalar("upper", [text], text, (source) => source.toUpperCase()),
+    betweenCharacters,
+  ),
+  inPieces(scalar("initcap", [text], text, capitalise), betweenWords),
   scalar("unistr", [text], text, readUnicodeEscapes),
   scalar("ascii", [text], int4, (source) => source.codePointAt(0) ?? 0),
   scalar("chr", [int4], text, characterOf),

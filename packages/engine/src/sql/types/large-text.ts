@@ -19,18 +19,18 @@ export function largeTextSteps(
 }
 
 /** It has so many parts that it is worked on in steps. */
-export function isLarge(value: JsonValue): boolean {
-  return countParts(value, 0) > stepLength;
+export function isLarge(value: JsonValue, partsMax = stepLength): boolean {
+  return countParts(value, 0, partsMax) > partsMax;
 }
 
 /** Stops counting soon after it is clear that there are many. */
-function countParts(value: JsonValue, before: number): number {
+function countParts(value: JsonValue, before: number, partsMax: number): number {
   const isArray = isJsonArray(value);
   if (!isArray && !isJsonObject(value)) return before;
   let count = before + (isArray ? value.length : value.size);
   for (const item of value.values()) {
-    if (count > stepLength) break;
-    if (typeof item === "object" && item !== null) count = countParts(item, count);
+    if (count > partsMax) break;
+    if (typeof item === "object" && item !== null) count = countParts(item, count, partsMax);
   }
   return count;
 }
