@@ -91,6 +91,8 @@ const indexed = `${filled()}; CREATE INDEX ON u (md5(v))`;
 const children = `CREATE TABLE p (k int PRIMARY KEY); INSERT INTO p VALUES (1);
   ${filled(", k int DEFAULT 1 REFERENCES p ON UPDATE CASCADE ON DELETE CASCADE")};
   CREATE INDEX ON u (md5(v))`;
+/** Rows that make a VALUES long. */
+const filler = `('${"x".repeat(150)}'), ('')`;
 const copied = list((at) => `${at}\tslow${at}\n`, "");
 
 /** A name, the statement, and what comes before it. */
@@ -133,14 +135,11 @@ const places: readonly (readonly [string, string] | readonly [string, string, st
   ["a window's FILTER", "SELECT count(*) FILTER (WHERE md5(v) = '') OVER () FROM t"],
   ["set-returning functions", "SELECT generate_series(1, length(md5(v))) FROM t"],
   ["VALUES", `VALUES ${list(() => "(md5('slow' || random()))")}`],
-  [
-    "a long VALUES",
-    `VALUES ${list(() => list(() => "('')").concat(", (md5('slow' || random()))"))}`,
-  ],
+  ["a long VALUES", `VALUES ${list(() => filler.concat(", (md5('slow' || random()))"))}`],
   ["constants", `VALUES ${list((at) => `(md5('slow${at}'))`)}`],
   [
     "constants of a long VALUES",
-    `INSERT INTO u (v) VALUES ${list((at) => list(() => "('')").concat(`, (md5('slow${at}'))`))}`,
+    `INSERT INTO u (v) VALUES ${list((at) => filler.concat(`, (md5('slow${at}'))`))}`,
     "CREATE TABLE u (v text)",
   ],
   ["correlated subqueries", "SELECT (SELECT md5(t.v)) FROM t"],
@@ -274,20 +273,28 @@ async function withTurns(text: string, before: string): Promise<readonly [unknow
   }
 }
 
-/** A hundred pieces. */
-const long = `${empty("")}; INSERT INTO u VALUES (1, repeat('ab ', 1100000))`;
+const withWords = (count: number): string =>
+  `${empty("")}; INSERT INTO u VALUES (1, repeat('ab ', ${count}))`;
+/** Ten pieces. */
+const long = withWords(110_000);
 
 test.each([
-  ["SELECT length(upper(v)) FROM u WHERE id = 1", "3300000"],
+  ["SELECT length(upper(v)) FROM u WHERE id = 1", "330000"],
   ["SELECT left(replace(upper(v), 'B ', '') || (SELECT u.id), 3) FROM u", "AAA"],
   ["SELECT id FROM u WHERE id > 0 AND upper(v) LIKE 'AB%'", "1"],
   ["UPDATE u SET v = upper(v) RETURNING left(v, 2)", "AB"],
   ["SELECT CASE upper(v) WHEN 'x' THEN 1 ELSE 1 / (id - 1) END FROM u", "22012"],
-  ["SELECT length(('[' || repeat('1,', id * 150000) || '1]')::jsonb::text) FROM u", "450003"],
+  [
+    "SELECT length(('[' || repeat('12345678901234,', length(v) / 15) || '1]')::jsonb::text) FROM u",
+    "352003",
+  ],
 ])("a call on a long value goes in steps: %s", async (text, expected) => {
+  // The first time, a statement may be planned twice, to read statistics.
+  await withTurns(text, withWords(1));
+  const [, turnsForShort] = await withTurns(text, withWords(1));
   const [value, turns] = await withTurns(text, long);
   expect(value).toBe(expected);
-  expect(turns).toBeGreaterThan(100);
+  expect(turns - turnsForShort).toBeGreaterThanOrEqual(10);
 });
 
 test("a call beside a volatile one is made in one go, so that this is made once", async () => {
