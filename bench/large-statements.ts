@@ -33,6 +33,14 @@ function largeJson(bytes: number): string {
   });
 }
 
+/** Takes some milliseconds for each row of `points`. */
+const costly = (value: string): string => `md5(repeat(${value}, 100000))`;
+
+/** Statements in a transaction that is rolled back. */
+function undone(name: string, make: () => string): LargeStatement {
+  return text(name, () => `BEGIN; ${make()}; ROLLBACK`);
+}
+
 /** Over the tables of `setUp`; each leaves them as they were. */
 export const largeStatements: readonly LargeStatement[] = [
   text(
@@ -138,6 +146,42 @@ export const largeStatements: readonly LargeStatement[] = [
   text(
     "200 rows that each hash 5 MB",
     () => "SELECT max(md5(repeat('x', 5000000 + g))) FROM generate_series(1, 200) g",
+  ),
+  text("costly rows in a filter", () => `SELECT count(*) FROM points WHERE ${costly("body")} = ''`),
+  text("costly rows in an aggregate", () => `SELECT max(${costly("body")}) FROM points`),
+  text(
+    "costly rows in a join",
+    () =>
+      `SELECT count(*) FROM points a JOIN points b ON a.body = b.body AND ${costly("greatest(a.body, b.body)")} = ''`,
+  ),
+  text(
+    "costly rows in an UPDATE",
+    () =>
+      `INSERT INTO filled SELECT id, body FROM points; UPDATE filled SET body = ${costly("body")}`,
+  ),
+  undone(
+    "costly rows in a CHECK and an index",
+    () => `CREATE TABLE checked (body text CHECK (${costly("body")} <> ''));
+      INSERT INTO checked SELECT body FROM points; CREATE INDEX ON checked (${costly("body")})`,
+  ),
+  text("500 costly constants", () => `VALUES ${list(500, (at) => `(${costly(`'body ${at}'`)})`)}`),
+  undone(
+    "crypt of 12 rounds",
+    () => "CREATE EXTENSION pgcrypto; SELECT crypt('secret', gen_salt('bf', 12))",
+  ),
+  text(
+    "calls on a text of 15 MB",
+    () =>
+      "SELECT md5(initcap(translate(repeat(body || ' ', 2200000), 'o', 'a'))) FROM points WHERE id < 1",
+  ),
+  text(
+    "3,000 subqueries",
+    () => `SELECT ARRAY[${list(3_000, (at) => `(SELECT body FROM points WHERE id = ${at})`)}]`,
+  ),
+  text(
+    "3,000 WITH queries",
+    () =>
+      `WITH ${list(3_000, (at) => `q${at} AS (SELECT body FROM points WHERE id = ${at})`)} ${list(3_000, (at) => `TABLE q${at}`, " UNION ALL ")}`,
   ),
   text("5,000 statements in one text", () => list(5_000, (at) => `SELECT ${at}`, ";")),
 ];
