@@ -48,7 +48,7 @@ export function bindStatement(
 /** Nodes of expressions that are bound in one go: a few milliseconds. */
 const nodesAtOnce = 2_048;
 
-/** The same; long lists of values and the expressions of long queries are bound in steps, all else in the last one. */
+/** The same; long lists of values and the expressions and subqueries of long queries are bound in steps, all else in the last one. */
 export function* bindInSteps(
   statement: ParsedStatement,
   catalog: BindCatalog,
