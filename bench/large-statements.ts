@@ -165,10 +165,6 @@ export const largeStatements: readonly LargeStatement[] = [
       INSERT INTO checked SELECT body FROM points; CREATE INDEX ON checked (${costly("body")})`,
   ),
   text("500 costly constants", () => `VALUES ${list(500, (at) => `(${costly(`'body ${at}'`)})`)}`),
-  undone(
-    "crypt of 12 rounds",
-    () => "CREATE EXTENSION pgcrypto; SELECT crypt('secret', gen_salt('bf', 12))",
-  ),
   text(
     "calls on a text of 15 MB",
     () =>

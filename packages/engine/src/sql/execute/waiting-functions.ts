@@ -11,7 +11,6 @@ import { advisoryFunctions } from "./advisory/advisory-functions.ts";
 import { blockersOf } from "./lock-view.ts";
 import { sequenceFunctions } from "./sequences/sequence-functions.ts";
 import type { StopRequest } from "./session-view.ts";
-import { inSteps } from "./pacer.ts";
 import { hashPassword } from "./password-hash.ts";
 import { databaseBytes, relationBytes } from "./relation-size.ts";
 import { statementContext } from "./statement-context.ts";
@@ -55,10 +54,7 @@ export const waitingFunctions: ReadonlyMap<string, WaitingFunction> = new Map<
       fork === "main" ? relationBytes(Number(relation), "main", run) : sizeOfFork(fork),
   ],
   ["pg_export_snapshot", (_args, run) => exportSnapshot(run)],
-  [
-    "crypt",
-    ([password, salt], run) => inSteps(hashPassword(String(password), String(salt)), run.pacer),
-  ],
+  ["crypt", ([password, salt]) => hashPassword(String(password), String(salt))],
   ["pg_table_size", ([relation], run) => relationBytes(Number(relation), "main", run)],
   ["pg_indexes_size", ([relation], run) => relationBytes(Number(relation), "indexes", run)],
   ["pg_total_relation_size", ([relation], run) => relationBytes(Number(relation), "total", run)],

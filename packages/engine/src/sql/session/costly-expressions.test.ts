@@ -302,11 +302,3 @@ test("a call beside a volatile one is made in one go, so that this is made once"
     withTurns(`SELECT setseed(0); SELECT random() + 0 * length(${text}) FROM u`, long);
   expect((await drawn("upper(v)"))[0]).toBe((await drawn("v"))[0]);
 });
-
-test("crypt gives others their turn", async () => {
-  const [, turns] = await withTurns(
-    "SELECT crypt('', gen_salt('bf', 7))",
-    "CREATE EXTENSION pgcrypto",
-  );
-  expect(turns).toBeGreaterThan(100);
-});
