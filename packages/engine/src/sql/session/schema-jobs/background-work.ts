@@ -154,9 +154,9 @@ export class BackgroundWork implements StatementPlace {
   async readSettled<Result>(
     read: (settled: WorkTransaction & { readonly asOf: Timestamp }) => Promise<Result>,
   ): Promise<Result> {
-    const { kv, runtime } = this.engine;
-    const asOf = kv.now();
-    await runtime.clock.sleep(settledMs, this.signal);
+    const asOf = this.engine.kv.now();
+    // Otherwise the pacer would take the wait for work, and have the job rest as long again.
+    await this.pacer.sleep(settledMs);
     const begun = this.begin({ asOf, readOnly: true });
     try {
       return await read({ ...begun, asOf });
