@@ -130,6 +130,12 @@ const clusterFeatures: readonly ClusterFeature[] = [
     sentence:
       "Clients go on writing while one ALTER TABLE changes several columns and constraints of a large table.",
   },
+  {
+    clusterVersion: 6,
+    name: "More changes of keys as jobs",
+    sentence:
+      "Clients go on writing while a large table gets a numbered or deferrable key, or loses its primary key.",
+  },
 ];
 
 /** What comes with raising a cluster from one version to another. */

@@ -16,11 +16,13 @@ import { version, type Release } from "./version.ts";
  *   name the operators of citext, and jobs validate checks.
  * - 5: new rows that are neighbours are stored in packs. One job does any changes of a table together, and computes copies with
  *   enums, domains and random numbers.
+ * - 6: a job may write a table's rows twice, with hidden columns in between. At its end it drops what a CASCADE takes, and changes
+ *   the sequences of identities. Jobs build deferrable keys, and a foreign key says that a job still checks it.
  *
  * For a change of a format or message, add a version here, write the new form only where the cluster has reached it, tell
  * operators of it in admin-api's cluster-features.ts, and write its golden file (testing/golden/README.md).
  */
-export const clusterVersionNewest = 5;
+export const clusterVersionNewest = 6;
 
 /** Of the descriptions of tables, in a new cluster. Clusters of before are migrated to it (sql/session/metadata-migrations.ts). */
 export const metadataVersionNewest = 2;

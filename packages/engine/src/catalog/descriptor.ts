@@ -94,7 +94,30 @@ export interface TableSuccessor {
   readonly newReferenceOids?: readonly number[] | undefined;
   /** The keys that foreign keys over new columns will refer to. */
   readonly parents?: readonly { readonly tableId: number; readonly indexId: number }[] | undefined;
+  /**
+   * The successor that follows this one. This one then only gives the rows carriers (`carrierOf`), and its table looks to users
+   * as the present one does. This and all below: from cluster version 6 on.
+   */
+  readonly next?: TableSuccessor | undefined;
+  /** New columns whose values the present rows have in carriers. */
+  readonly carriedColumnIds?: readonly number[] | undefined;
+  /** Columns and keys that are dropped with CASCADE. What depends on them at the job's end goes with them. */
+  readonly cascadingColumnIds?: readonly number[] | undefined;
+  readonly cascadingIndexOids?: readonly number[] | undefined;
+  /** What happens to the sequences of identity columns at the job's end, in this order. */
+  readonly sequenceChanges?: readonly SequenceChange[] | undefined;
 }
+
+export type SequenceChange =
+  | { readonly kind: "create"; readonly sequence: SequenceDescriptor }
+  | { readonly kind: "drop"; readonly id: number }
+  | {
+      readonly kind: "alter";
+      readonly id: number;
+      readonly rules: Partial<SequenceDescriptor>;
+      /** The next number, in decimal. Absent: the numbers go on. */
+      readonly restart?: string | undefined;
+    };
 
 /** What a cast of a time to text, and the like, depends on besides its value. */
 export interface ConversionSettings {
@@ -107,8 +130,13 @@ export interface ColumnConversion extends StoredExpression {
   readonly columnId: number;
   /** Different values stay different, and satisfy what they did: an integer in a wider type. Absent: they may not. */
   readonly keepsValues?: true | undefined;
+  /**
+   * Each value is equal to the one that it comes from, or cannot be converted: a number that is not rounded. So foreign keys and
+   * deferrable keys go on holding. From cluster version 6 on, and only without `keepsValues`, which says more.
+   */
+  readonly staysEqual?: true | undefined;
   readonly isRandom?: true | undefined;
-  /** The enums and domains in it. */
+  /** The users' types in it. */
   readonly typeOids?: readonly number[] | undefined;
 }
 
@@ -142,7 +170,7 @@ export interface ColumnDescriptor {
   readonly generated?: StoredExpression | undefined;
   /**
    * Marks the hidden row id of a table without a primary key. It is not part of `*` or of INSERT, has column
-   * id 0, and is always the last column.
+   * id 0, and is always the last column. While a job runs, carriers (`carrierOf`) are hidden as well.
    */
   readonly hidden: boolean;
   readonly comment: string | undefined;
@@ -324,6 +352,8 @@ export interface ForeignKeyDescriptor {
   readonly initiallyDeferred: boolean;
   /** False: rows from before the constraint were not looked at. */
   readonly validated: boolean;
+  /** A job looks at those rows, and removes the constraint if one breaks it. From cluster version 6 on. */
+  readonly isChecking?: true | undefined;
 }
 
 /** The primary index first. */
@@ -336,6 +366,10 @@ export function isNamedIndex(table: TableDescriptor, index: IndexDescriptor): bo
   return !(index.isPrimary && hasHiddenKey(table));
 }
 
+export function isRowId({ hidden, id }: ColumnDescriptor): boolean {
+  return hidden && id === 0;
+}
+
 export function hasHiddenKey(table: TableDescriptor): boolean {
-  return table.columns.some((column) => column.hidden);
+  return table.columns.some(isRowId);
 }

@@ -3,7 +3,7 @@ import { KeyReader, KeyWriter } from "#base/key-encoding.ts";
 import { catalogKey, catalogSpan, prefixSpan } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
 import type { DatabaseDescriptor } from "./database.ts";
-import type { SchemaDescriptor, TableDescriptor } from "./descriptor.ts";
+import type { SchemaDescriptor, TableDescriptor, TableSuccessor } from "./descriptor.ts";
 import type { SequenceDescriptor } from "./sequence.ts";
 import type { TypeDescriptor } from "./user-type.ts";
 import type { ViewDescriptor } from "./view.ts";
@@ -184,7 +184,16 @@ function withAllMembers(record: TableDescriptor): TableDescriptor {
       missingValue: column.missingValue,
       comment: column.comment,
     })),
-    ...(successor && { successor: { ...successor, table: withAllMembers(successor.table) } }),
+    ...(successor && { successor: successorWithAllMembers(successor) }),
+  };
+}
+
+function successorWithAllMembers(successor: TableSuccessor): TableSuccessor {
+  const { table, next } = successor;
+  return {
+    ...successor,
+    table: withAllMembers(table),
+    ...(next && { next: successorWithAllMembers(next) }),
   };
 }
 

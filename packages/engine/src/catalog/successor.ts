@@ -3,12 +3,64 @@ import { indexSpan } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
 import type {
   CheckDescriptor,
+  ColumnDescriptor,
   ForeignKeyDescriptor,
   IndexDescriptor,
   TableDescriptor,
   TableSuccessor,
 } from "./descriptor.ts";
-import { indexesOf } from "./descriptor.ts";
+import { indexesOf, isRowId } from "./descriptor.ts";
+
+/**
+ * Columns that only a job has get ids that no table reaches. Rows keep such values until they are written again, as they do
+ * those of dropped columns, and no column of a user may ever find them.
+ */
+export const originColumnId = 2 ** 20;
+
+export function carrierId(columnId: number): number {
+  return originColumnId + 1 + columnId;
+}
+
+/**
+ * The hidden column in which the rows have the values of a new column before that is there. Writers have to find the entries
+ * of a row's copy from the row, so values that do not follow from it must be in it before a key can be made of them. Without a
+ * default, it has row ids.
+ */
+export function carrierOf({ id, name, type, defaultSql }: ColumnDescriptor): ColumnDescriptor {
+  return {
+    id: carrierId(id),
+    name,
+    type,
+    notNull: false,
+    defaultSql,
+    missingValue: undefined,
+    hidden: true,
+    comment: undefined,
+  };
+}
+
+export function isCarrier({ id }: ColumnDescriptor): boolean {
+  return id > originColumnId;
+}
+
+/** The row id stays last. */
+export function withCarriers(
+  table: TableDescriptor,
+  carriers: readonly ColumnDescriptor[],
+): TableDescriptor {
+  const others = table.columns.filter((column) => !isRowId(column));
+  return { ...table, columns: [...others, ...carriers, ...table.columns.filter(isRowId)] };
+}
+
+/** Whether a job fills an index of the table, or looks at its rows for a constraint. */
+export function hasOpenParts(table: TableDescriptor): boolean {
+  return (
+    table.secondaryIndexes.some(({ isBuilding }) => isBuilding === true) ||
+    table.columns.some(({ isCheckingNulls }) => isCheckingNulls === true) ||
+    table.checks.some(({ isChecking }) => isChecking === true) ||
+    (table.foreignKeys ?? []).some(({ isChecking, validated }) => isChecking === true && !validated)
+  );
+}
 
 /** The table from when a job begins to copy its rows. Ids of indexes are never used again, whatever becomes of the job. */
 export function withSuccessor(table: TableDescriptor, successor: TableSuccessor): TableDescriptor {
@@ -30,12 +82,19 @@ export function withSuccessor(table: TableDescriptor, successor: TableSuccessor)
 /** The table as it was before, when its job has failed. */
 export function withoutSuccessor({ successor, ...table }: TableDescriptor): TableDescriptor {
   const isOld = ({ oid }: ForeignKeyDescriptor) => !successor?.newReferenceOids?.includes(oid);
-  return { ...table, foreignKeys: table.foreignKeys?.filter(isOld) };
+  const columns = table.columns.filter((column) => !isCarrier(column));
+  return { ...table, columns, foreignKeys: table.foreignKeys?.filter(isOld) };
 }
 
 /** The table when its rows are the copies. */
-export function succeeded({ table, originColumnId }: TableSuccessor): TableDescriptor {
-  return { ...table, columns: table.columns.filter(({ id }) => id !== originColumnId) };
+export function succeeded(successor: TableSuccessor): TableDescriptor {
+  const { table, next } = successor;
+  if (next === undefined) {
+    return { ...table, columns: table.columns.filter(({ id }) => id !== successor.originColumnId) };
+  }
+  // TRUNCATE may have taken further ids since.
+  const { nextIndexId } = table;
+  return withSuccessor(table, { ...next, table: { ...next.table, nextIndexId } });
 }
 
 /** The indexes that have the copies in them. */
@@ -59,6 +118,13 @@ export function openColumnIds({
   return conversions
     .filter(({ keepsValues }) => keepsValues !== true)
     .map(({ columnId }) => columnId);
+}
+
+/** Columns in which a copy may have a value that is not equal to its row's. */
+export function unequalColumnIds({
+  conversions,
+}: Pick<TableSuccessor, "conversions">): readonly number[] {
+  return openColumnIds({ conversions: conversions.filter(({ staysEqual }) => !staysEqual) });
 }
 
 /** The checks that copies may break, although their rows do not. */
@@ -103,7 +169,7 @@ export function settledCopies(table: TableDescriptor): readonly Span[] {
 /** 55006 for a change that the table's successor does not know of. */
 export function requireNoSuccessor(before: TableDescriptor, after: TableDescriptor): void {
   if (before.successor === undefined || after.successor === undefined) return;
-  // TRUNCATE gives both the rows and the copies another place.
+  // TRUNCATE gives both the rows and the copies another place, and so does a job that goes on to the next successor.
   const isMoved = (one: TableDescriptor, other: TableDescriptor): boolean =>
     one.primaryIndex.id !== other.primaryIndex.id;
   if (isMoved(before, after) && isMoved(before.successor.table, after.successor.table)) return;

@@ -1,5 +1,6 @@
 import type { ColumnConversion, ColumnDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import { oids } from "#sql/types/builtin-types.ts";
+import { numericTypmod } from "#sql/types/typmod-packing.ts";
 import { userTypeOf } from "#sql/types/user-type.ts";
 import type { Call, Expression, TypeRef } from "./expression.ts";
 import { callsVolatile, someExpression } from "./expression-walk.ts";
@@ -53,12 +54,11 @@ function conversionTo(
   value: Expression,
 ): Omit<ColumnConversion, "columnIds"> | undefined {
   const typeOids = new Set<number>();
-  // The types of rows are tables and other types, whose changes nobody holds off.
-  const hasRows = someExpression(value, ({ kind, result: { type, domain = 0 } }) => {
+  someExpression(value, ({ result: { type, domain = 0 } }) => {
     for (const oid of [type.oid, domain]) if (userTypeOf(oid) !== undefined) typeOids.add(oid);
-    return kind === "row" || userTypeOf(type.oid)?.kind === "composite";
+    return false;
   });
-  if (hasRows || isMutable(value, isRepeatable)) return undefined;
+  if (isMutable(value, isRepeatable)) return undefined;
   return {
     columnId,
     sql,
@@ -91,13 +91,37 @@ export function storedConversion(
     if (one.kind === "column") slots.add(one.slot);
     return false;
   });
-  const isColumn = source.kind === "column" && source.name === column.name;
+  const casts = castsOf(column, value);
   const isWider = integers.indexOf(type.type.oid) > integers.indexOf(column.type.oid);
   const keepsValues =
-    isColumn && isWider && type.domain === undefined && integers.includes(column.type.oid);
+    isWider &&
+    type.domain === undefined &&
+    integers.includes(column.type.oid) &&
+    casts?.every((cast) => cast.type.oid === type.type.oid && cast.domain === undefined) === true;
+  const isExact = ({ type: { oid }, typmod }: TypeRef): boolean =>
+    (oid === column.type.oid && (typmod < 0 || typmod === column.type.typmod)) ||
+    // A comparison with NaN is false.
+    scaleOf({ oid, typmod }) >= scaleOf(column.type);
+  const staysEqual = !keepsValues && casts !== undefined && [...casts, type].every(isExact);
   return {
     ...conversion,
     columnIds: table.columns.filter((_, slot) => slots.has(slot)).map(({ id }) => id),
     ...(keepsValues && { keepsValues }),
+    ...(staysEqual && { staysEqual }),
   };
+}
+
+/** The types that the column's value goes through. Undefined: the expression is more than casts of the column. */
+function castsOf(column: ColumnDescriptor, value: Expression): readonly TypeRef[] | undefined {
+  if (value.kind === "column") return value.name === column.name ? [] : undefined;
+  if (value.kind !== "call" || !["cast", "relabel", "domain"].includes(value.syntax))
+    return undefined;
+  const before = value.args[0] && castsOf(column, value.args[0]);
+  return before && [...before, value.result];
+}
+
+/** The digits behind the point that the type keeps exactly; NaN for what is no exact number. */
+function scaleOf({ oid, typmod }: ColumnDescriptor["type"]): number {
+  if (integers.includes(oid)) return 0;
+  return oid === oids.numeric ? (numericTypmod(typmod)?.scale ?? Infinity) : NaN;
 }

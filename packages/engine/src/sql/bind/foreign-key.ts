@@ -118,15 +118,10 @@ export function bindForeignKey(
   }
   for (const [at, own] of columns.entries()) {
     const other = parentColumns[at] ?? "";
-    const from = typeOf(child, own);
-    const to = typeOf(parent.table, other);
-    if (canReferTo(from, to)) continue;
-    throw new SqlError(
-      "datatype_mismatch",
-      `foreign key constraint "${name}" cannot be implemented`,
-      {
-        detail: `Key columns "${own}" and "${other}" are of incompatible types: ${formatType(from)} and ${formatType(to)}.`,
-      },
+    requireReferable(
+      name,
+      { name: own, oid: typeOf(child, own) },
+      { name: other, oid: typeOf(parent.table, other) },
     );
   }
   return {
@@ -307,4 +302,22 @@ const actions: Readonly<Record<string, ForeignKeyAction>> = {
 
 function actionOf(letter: string | undefined): ForeignKeyAction {
   return actions[letter ?? "a"] ?? "noAction";
+}
+
+interface KeyColumn {
+  readonly name: string;
+  /** Of its type. */
+  readonly oid: number;
+}
+
+/** 42804 when the one column of a foreign key cannot refer to the other. */
+export function requireReferable(keyName: string, from: KeyColumn, to: KeyColumn): void {
+  if (canReferTo(from.oid, to.oid)) return;
+  throw new SqlError(
+    "datatype_mismatch",
+    `foreign key constraint "${keyName}" cannot be implemented`,
+    {
+      detail: `Key columns "${from.name}" and "${to.name}" are of incompatible types: ${formatType(from.oid)} and ${formatType(to.oid)}.`,
+    },
+  );
 }

@@ -88,7 +88,7 @@ export function tableItem(
       ...(column.domain !== undefined && { domain: column.domain }),
       name: column.name,
       tableId: table.id,
-      attributeNumber: column.id,
+      attributeNumber: column.hidden ? 0 : column.id,
     })),
   };
   return relationItem(environment, plan, {
@@ -158,7 +158,8 @@ export function relationItem(
     relationOid: relation.relationOid,
     relationName: relation.relationName,
     isScalarFunction: relation.isScalarFunction,
-    presence: columns.find((column) => column.attributeNumber === keyColumnId),
+    // Carriers have no number either, and come before the row id.
+    presence: columns.findLast((column) => column.attributeNumber === keyColumnId),
   };
   notes?.keepAlias(scopeRelation, table);
   return { plan, relations: relation.alias === "" ? [] : [scopeRelation], columns };

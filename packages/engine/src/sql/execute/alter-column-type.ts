@@ -6,13 +6,13 @@ import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { AlterTableAction } from "#sql/bind/alter-table-statement.ts";
 import type { AlterTableOptions } from "./alter-table.ts";
 import { compileScalar } from "./compile-plan.ts";
+import type { DropOptions } from "./drop-options.ts";
 import { requireCheck, requireNoNulls } from "./existing-rows.ts";
 import { validateForeignKey } from "./foreign-keys/define-key.ts";
 import { Frame } from "./frame.ts";
 import { evaluateOne } from "./operator.ts";
 import type { PlannedSuccessor } from "./rewrite/plan-successor.ts";
 import { rewriteByJob } from "./rewrite/rewrite-by-job.ts";
-import type { SchemaChangeOptions } from "./schema-change.ts";
 import { alterSequence } from "./sequences/change-sequences.ts";
 import { withNewIndexIds } from "./table-descriptors.ts";
 import { rewriteTable } from "./table-rewrite.ts";
@@ -56,7 +56,7 @@ export async function alterColumnType(
 export function withType(
   before: TableDescriptor,
   action: AlterTableAction & { readonly kind: "alterType" },
-  options: SchemaChangeOptions,
+  options: DropOptions,
 ): TableDescriptor {
   refuseUnderView(before, action.columnId, options);
   if (action.refusal !== undefined) throw action.refusal;
@@ -82,12 +82,10 @@ export function copiesWithType(
   before: TableDescriptor,
   table: TableDescriptor,
   { columnId, conversion, sequenceRules }: AlterTableAction & { readonly kind: "alterType" },
-  { run: { catalog } }: SchemaChangeOptions,
+  { run: { catalog } }: DropOptions,
 ): PlannedSuccessor | undefined {
   if (conversion === undefined) return undefined;
   const { keepsValues = false } = conversion;
-  // The numbers that a sequence has given out may be too large for a smaller type.
-  if (sequenceRules !== undefined && !keepsValues) return undefined;
   const [sequence] = catalog.snapshot.sequencesOf(before.id, columnId);
   const newKeys = indexesOf(table).filter(
     (index) => index.unique && !keepsValues && readsColumn(index, columnId),
@@ -96,16 +94,17 @@ export function copiesWithType(
     table,
     conversions: [conversion],
     newKeyOids: newKeys.map(({ oid }) => oid),
-    ...(sequence && sequenceRules && { sequence: { id: sequence.id, ...sequenceRules } }),
+    ...(sequence &&
+      sequenceRules &&
+      // The numbers that a sequence has given out may be too large for a smaller type.
+      (keepsValues
+        ? { sequence: { id: sequence.id, ...sequenceRules } }
+        : { sequenceChanges: [{ kind: "alter", id: sequence.id, rules: sequenceRules }] })),
   };
 }
 
 /** 0A000: the columns of views keep their types. */
-function refuseUnderView(
-  table: TableDescriptor,
-  columnId: number,
-  options: SchemaChangeOptions,
-): void {
+function refuseUnderView(table: TableDescriptor, columnId: number, options: DropOptions): void {
   const name = table.columns.find(({ id }) => id === columnId)?.name ?? "";
   const [first] = lostViews(options, [lostColumn(table.id, columnId, name)]);
   if (first === undefined) return;

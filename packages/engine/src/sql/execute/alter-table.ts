@@ -14,6 +14,7 @@ import {
   withoutIndex,
 } from "#catalog/changed-table.ts";
 import { constraintsOf } from "#catalog/table-constraints.ts";
+import { tableAfter } from "#sql/bind/alter-order.ts";
 import { columnsWithNames } from "#sql/bind/generated-column.ts";
 import { callsVolatile } from "#sql/bind/expression-walk.ts";
 import { indexesWithNames } from "#sql/bind/changed-indexes.ts";
@@ -24,8 +25,11 @@ import type { TableCheck } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { alterColumnType } from "./alter-column-type.ts";
 import { compileScalar } from "./compile-plan.ts";
-import { putForeignKey, validateForeignKey } from "./foreign-keys/define-key.ts";
-import { dropKeysTo, shownRelation } from "./foreign-keys/drop-referrers.ts";
+import {
+  putForeignKey,
+  requireReferableTypes,
+  validateForeignKey,
+} from "./foreign-keys/define-key.ts";
 import { requireCheck, requireNoNulls } from "./existing-rows.ts";
 import { Frame } from "./frame.ts";
 import { GeneratedColumns } from "./generated-columns.ts";
@@ -34,12 +38,12 @@ import { encodeMissing } from "./row-codec.ts";
 import {
   alterSequence,
   dropSequences,
-  lostDefaults,
   numberColumns,
   removeSequences,
 } from "./sequences/change-sequences.ts";
 import { changeByJob } from "./rewrite/change-by-job.ts";
-import { replacePrimaryKey, rewriteByJob, withNewKey } from "./rewrite/rewrite-by-job.ts";
+import { dropsPrimaryKey } from "./rewrite/plan-changes.ts";
+import { rewriteByJob, withNewKey } from "./rewrite/rewrite-by-job.ts";
 import { putWithNewIndex, takeOids } from "./schema-change.ts";
 import type { SchemaChangeOptions } from "./schema-change.ts";
 import {
@@ -51,12 +55,11 @@ import {
   withUnique,
 } from "./table-descriptors.ts";
 import type { OidSource } from "./table-descriptors.ts";
-import { lostPrimaryKey } from "./views/grouped-by-key.ts";
-import { lostColumn, lostViews } from "./views/lost-views.ts";
+import { dropDependentsOfColumn, dropDependentsOfKey } from "./table-dependents.ts";
 import { refuseRowHolders } from "./user-types/change-composites.ts";
 import { keepFields } from "./user-types/composite-values.ts";
 import { requireDomain } from "./user-types/domain-rules.ts";
-import { containsNulls, rewriteTable } from "./table-rewrite.ts";
+import { containsNulls, fillLastIndex, rewriteTable } from "./table-rewrite.ts";
 import { hasRows } from "./table-rows.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
 
@@ -75,12 +78,40 @@ export async function alterTable(
   for (const message of statement.notices) options.notice(message);
   let { table } = statement;
   if (table === undefined) return;
-  if ((await replacePrimaryKey(table, statement.actions, options)) !== undefined) return;
-  const isOne = isOneChange(statement.actions);
-  if (!isOne && (await changeByJob(table, statement.actions, options))) return;
+  requireTypesOfKeys(table, statement.actions, options);
+  const actions = withoutNeedless(table, statement.actions);
+  const isOne = isOneChange(actions) && !dropsPrimaryKey(table, actions);
+  if (!isOne && (await changeByJob(table, actions, options))) return;
   // A job for one of the changes would commit what those before it have done.
   const rest = isOne ? options : { ...options, jobs: undefined };
-  for (const action of statement.actions) table = await apply(table, action, rest);
+  for (const action of actions) table = await apply(table, action, rest);
+}
+
+/** As in PostgreSQL, foreign keys are looked at when all columns have their new types, and before any row is. */
+function requireTypesOfKeys(
+  before: TableDescriptor,
+  actions: readonly AlterTableAction[],
+  { run }: SchemaChangeOptions,
+): void {
+  const ids = actions.flatMap((action) => (action.kind === "alterType" ? action.columnId : []));
+  if (ids.length === 0) return;
+  const end = actions.findLastIndex(({ kind }) => kind === "alterType") + 1;
+  const typed = actions.slice(0, end).reduce(tableAfter, before);
+  requireReferableTypes(run.catalog.snapshot, typed, ids);
+}
+
+/** A deferrable primary key comes with SET NOT NULL for each of its columns. Where they are so already, it is one change. */
+function withoutNeedless(
+  table: TableDescriptor,
+  actions: readonly AlterTableAction[],
+): readonly AlterTableAction[] {
+  const isNeedless = (action: AlterTableAction): boolean =>
+    action.kind === "setNotNull" &&
+    table.columns.some(
+      ({ id, notNull, isCheckingNulls }) => id === action.columnId && notNull && !isCheckingNulls,
+    );
+  const left = actions.filter((action) => !isNeedless(action));
+  return left.length === 1 && left[0]?.kind === "addUnique" ? left : actions;
 }
 
 /** A column with constraints other than NOT NULL is several. */
@@ -101,22 +132,8 @@ async function apply(
       return addColumn(table, action, options);
     case "dropColumn": {
       const { columnId: id, cascade } = action;
-      const { name } = requireColumn(table, id);
-      const subject = `column ${name} of table ${shownRelation(options, table)}`;
-      const column = { kind: "column", id, name } as const;
-      const generated = generatedFrom(table, id).map((one) => {
-        const ofTable = `of table ${shownRelation(options, table)}`;
-        return { name: `column ${one.name} ${ofTable}`, needs: `column ${name} ${ofTable}` };
-      });
-      const defaults = lostDefaults(
-        options,
-        catalog.snapshot.sequencesOf(table.id, id),
-        (user) => user.table.id === table.id && user.column.id === id,
-      );
-      const views = lostViews(options, [lostColumn(table.id, id, subject)]);
-      const others = [...generated, ...defaults];
-      const request = { subject, cascade, others, views };
-      return dropColumn(dropKeysTo(options, table, column, request), id, options);
+      const left = dropDependentsOfColumn(options, table, requireColumn(table, id), cascade);
+      return dropColumn(left, id, options);
     }
     case "renameColumn":
       return catalog.putTable(renameColumn(table, action.columnId, action.name));
@@ -176,8 +193,11 @@ async function apply(
     case "addUnique": {
       const nextOid = await takeOids(options.run, 2);
       const replaced = table.secondaryIndexes.find(({ oid }) => oid === action.key.replacesOid);
-      if (replaced !== undefined) catalog.addGarbage(table.id, replaced.id);
-      return putWithNewIndex(withUnique(table, action.key, nextOid), options);
+      const changed = withUnique(table, action.key, nextOid);
+      if (replaced === undefined) return putWithNewIndex(changed, options);
+      // A job that fails could not bring the replaced index back.
+      catalog.addGarbage(table.id, replaced.id);
+      return fillLastIndex(changed, options);
     }
     case "adoptIndex": {
       const nextOid = await takeOids(options.run, 1);
@@ -408,7 +428,11 @@ async function addForeignKey(
   if (foreignKey.validated && jobs !== undefined && (await jobs.suit(before))) {
     const open = putForeignKey(run, before, { ...foreignKey, validated: false }, nextOid);
     const { oid } = requireForeignKey(open, foreignKey.name);
-    await jobs.checkRows(open, { kind: "foreignKey", oid, isNew: true });
+    const checking =
+      jobs.clusterVersion < 6
+        ? open
+        : changeForeignKey(open, foreignKey.name, { isChecking: true });
+    await jobs.checkRows(checking, { kind: "foreignKey", oid, isNew: true });
     return open;
   }
   const table = putForeignKey(run, before, foreignKey, nextOid);
@@ -539,13 +563,7 @@ async function dropConstraint(
     return catalog.putTable({ ...before, foreignKeys });
   }
   const key = indexesOf(before).find((one) => one.isConstraint && one.name === name);
-  const subject = `constraint ${name} on table ${shownRelation(options, before)}`;
-  const isPrimary = key !== undefined && key === before.primaryIndex;
-  const views = isPrimary ? lostViews(options, [lostPrimaryKey(options, before, subject)]) : [];
-  const table =
-    key === undefined
-      ? before
-      : dropKeysTo(options, before, { kind: "index", ...key }, { subject, cascade, views });
+  const table = key === undefined ? before : dropDependentsOfKey(options, before, key, cascade);
   if (table.checks.some((check) => check.name === name)) {
     return catalog.putTable({
       ...table,

@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import { equalBytes } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
 import { indexSpan } from "#base/keys.ts";
@@ -6,6 +7,7 @@ import { readsColumn, type IndexDescriptor, type TableDescriptor } from "#catalo
 import type { KvTransaction } from "#kv/api.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { keyText } from "./constraint-errors.ts";
+import { placeOfDeferrable } from "./index-place.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { IndexCodec, RowDecoder, StoredRow, TableCodec } from "./row-codec.ts";
 import type { SortedEntries } from "./spill/sorted-entries.ts";
@@ -137,6 +139,39 @@ export class IndexFiller {
       index.predicate === undefined ? () => true : needsEntry,
     );
     return wanted === (await this.#count(transaction, indexSpan(table.id, index.id), () => true));
+  }
+
+  /**
+   * Throws 23505 when two rows break a deferrable key, all of whose entries are there. Those of equal values are neighbours,
+   * and differ only in the primary keys behind them.
+   */
+  async requireDistinct(transaction: KvTransaction): Promise<void> {
+    const { table, index } = this;
+    const codec = this.#codec;
+    let last: Uint8Array | undefined;
+    let isSuspect = false;
+    for (let rest: Span | undefined = indexSpan(table.id, index.id); rest !== undefined;) {
+      const chunk = await transaction.scan(rest, { rowsMax: batchRows });
+      const suspects: Uint8Array[] = [];
+      for (const { key, value } of chunk.rows) {
+        const primaryKey = codec.primaryKeyOfEntry(this.#indexCodec, value);
+        const place = key.subarray(0, key.length - primaryKey.length + codec.primary.prefix.length);
+        const isSame = last !== undefined && equalBytes(last, place);
+        if (isSame && !isSuspect) suspects.push(primaryKey);
+        [last, isSuspect] = [place, isSame];
+      }
+      // Values with a null in them may repeat. One row tells for all that have the same.
+      const values = suspects.length === 0 ? [] : await transaction.getMany(suspects);
+      for (const [at, key] of suspects.entries()) {
+        const value = values[at];
+        assert(value !== undefined, "an entry names a row that is there");
+        const row = codec.rowDecoder.decode(key, value);
+        if (placeOfDeferrable(table, index, row) === undefined) continue;
+        throw duplicatedKey(table, index, keyText(table, index, row, this.#run));
+      }
+      ({ rest } = chunk);
+      await this.#run.pacer.pace();
+    }
   }
 
   async #count(

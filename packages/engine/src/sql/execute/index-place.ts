@@ -2,7 +2,7 @@ import { getBucket } from "#base/key-bucket.ts";
 import { KeyReader, KeyWriter } from "#base/key-encoding.ts";
 import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import { indexPartText } from "#sql/bind/index-text.ts";
-import type { Datum } from "#sql/types/datum.ts";
+import type { Datum, Row } from "#sql/types/datum.ts";
 import { writeKeyColumn } from "./key-datum.ts";
 import { tableCodec } from "./row-codec.ts";
 
@@ -69,4 +69,18 @@ export function placeColumns(
     // Cut within a column: what came before it stands.
   }
   return columns;
+}
+
+/** Where a UNIQUE constraint that is looked at later has the entries that may not repeat; undefined: it lets the row be. */
+export function placeOfDeferrable(
+  table: TableDescriptor,
+  index: IndexDescriptor,
+  row: Row,
+): Uint8Array | undefined {
+  if (index.deferrable === undefined) return undefined;
+  const values = index.columnIds.map(
+    (id) => row[table.columns.findIndex((column) => column.id === id)] ?? null,
+  );
+  const isFree = values.includes(null) && index.nullsNotDistinct !== true;
+  return isFree ? undefined : indexPlace(table, index, values);
 }

@@ -2,6 +2,7 @@ import { andThen, type Eventual } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
 import { tablePrefix } from "#base/keys.ts";
+import { isRowId } from "#catalog/descriptor.ts";
 import type { InsertPlan, OnConflict } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { Frame } from "./frame.ts";
@@ -54,7 +55,8 @@ export class InsertOperator implements Operator {
     this.#source = source;
     this.#writer = new TableWriter(plan.table, plan.checks, compiler.expression);
     this.#columns = plan.table.columns.map((column): ColumnSource => {
-      if (column.hidden) return { kind: "rowId" };
+      // Carriers are filled by the writer, which leaves LASTVAL alone.
+      if (column.hidden) return { kind: isRowId(column) ? "rowId" : "null" };
       const slot = plan.columnIds.indexOf(column.id);
       if (slot >= 0) return { kind: "source", slot };
       const given = plan.defaults.find((one) => one.columnId === column.id);

@@ -213,10 +213,12 @@ export async function putWithNewIndex(
   changed: TableDescriptor,
   options: SchemaChangeOptions,
 ): Promise<TableDescriptor> {
-  // Entries do not tell whether a constraint that may be broken for a while holds.
+  const { jobs } = options;
   const isDeferrable = changed.secondaryIndexes.at(-1)?.deferrable !== undefined;
-  if (!isDeferrable && options.jobs !== undefined && (await options.jobs.suit(changed))) {
-    await options.jobs.fillIndex(changed);
+  // A release of before that took the job over would not look for duplicates under a deferrable key.
+  const isKnown = jobs !== undefined && (!isDeferrable || jobs.clusterVersion >= 6);
+  if (isKnown && (await jobs.suit(changed))) {
+    await jobs.fillIndex(changed);
     return changed;
   }
   return fillLastIndex(changed, options);

@@ -168,14 +168,14 @@ export class TableWriter {
     }
   }
 
-  /** 23502, 23514, 44000. A check passes when it is true or null; that of a view, when it is true. */
-  check(row: Row, frame: Frame): Promise<void> | undefined {
+  /** 23502, 23514, 44000. A check passes when it is true or null; that of a view, when it is true. Fills carriers, too. */
+  check(row: Datum[], frame: Frame): Promise<void> | undefined {
     this.#checkNotNull(row, frame);
     const hasMore = this.#checks.length > 0 || this.#copies?.needPreparation === true;
     return hasMore ? this.#checkConditions(row, frame) : undefined;
   }
 
-  async #checkConditions(row: Row, frame: Frame): Promise<void> {
+  async #checkConditions(row: Datum[], frame: Frame): Promise<void> {
     if (this.#copies?.needPreparation === true)
       await this.#copies.prepare(row, frame.run, this.#compile);
     for (const { name, condition, isOfView } of this.#checks) {

@@ -125,7 +125,7 @@ function* sequenceDependRows({ snapshot }: RowSource): Generator<NamedRow> {
       yield depends(own, isIdentity ? "i" : "a", [pgClass, tableId, columnId]);
     }
     for (const { table, column } of defaults.get(id) ?? []) {
-      yield depends([pgAttrdef, defaultOid(table, column)], "n", own);
+      if (!column.hidden) yield depends([pgAttrdef, defaultOid(table, column)], "n", own);
     }
   }
 }

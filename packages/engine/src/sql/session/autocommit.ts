@@ -1,10 +1,12 @@
 import { UncheckedKeys } from "#sql/execute/foreign-keys/enforce.ts";
+import { JobInTheWay } from "#sql/execute/rewrite/rewrite-by-job.ts";
 import type { CommitOutcome } from "#kv/api.ts";
 import { attemptStart } from "#kv/retry-transaction.ts";
 import type { SystemTime } from "#sql/parse/system-time.ts";
 import { commitChecked } from "./deferred-checks.ts";
 import { complete } from "./notices.ts";
 import type { ResultSink } from "./protocol.ts";
+import { waitForTable } from "./schema-jobs/wait-for-table.ts";
 import { lockSchema } from "./schema-lock.ts";
 import type { SessionState } from "./session-state.ts";
 import type { SqlTransaction } from "./sql-transaction.ts";
@@ -40,7 +42,7 @@ async function attempt(
   systemTime: SystemTime | undefined,
 ): Promise<void> {
   const { runtime, retries } = state.engine;
-  const attempts = retries.statement();
+  let attempts = retries.statement();
   let mayInsertBlind = true;
   state.sequences.beginStatement();
   let writeCount = 0;
@@ -77,6 +79,14 @@ async function attempt(
       if (error instanceof UncheckedKeys) {
         mayInsertBlind = false;
         sink.restart();
+        continue;
+      }
+      if (error instanceof JobInTheWay) {
+        // It has sent nothing but notices.
+        if (!sink.hasFlushed) sink.restart();
+        await waitForTable(state, error.tableId);
+        // The wait was no conflict, and may have taken longer than all attempts may.
+        attempts = retries.statement();
         continue;
       }
       pauseMs = sink.hasFlushed ? undefined : attempts.pauseAfter(error);

@@ -20,6 +20,19 @@ const changesOfVersion5 = [
   "ALTER TABLE t ADD y uuid UNIQUE DEFAULT gen_random_uuid()",
 ];
 
+/** No parents are there. The job's record is written before it finds that. */
+const failing = "ALTER TABLE t ADD FOREIGN KEY (n) REFERENCES parents";
+
+const changesOfVersion6 = [
+  "CREATE TABLE children (id int REFERENCES t)",
+  "CREATE TABLE parents (id int PRIMARY KEY)",
+  failing,
+  "ALTER TABLE t ALTER id TYPE smallint",
+  "ALTER TABLE t DROP CONSTRAINT t_pkey CASCADE, ADD y serial UNIQUE",
+  "ALTER TABLE t DROP y CASCADE, ALTER n SET NOT NULL, ALTER id DROP IDENTITY",
+  "ALTER TABLE t ALTER id ADD GENERATED ALWAYS AS IDENTITY, ADD CHECK (id > 0)",
+];
+
 /** The records of the table while jobs write its rows anew, as this code writes them. */
 async function writeRecords(texts: readonly string[]): Promise<readonly string[]> {
   const kv = new MemoryKv();
@@ -28,7 +41,7 @@ async function writeRecords(texts: readonly string[]): Promise<readonly string[]
   const session = await client.connect();
   const run = async (text: string) => {
     const { error, results } = await runtime.clock.run(runText(session, text));
-    expect(error).toBeUndefined();
+    if (text !== failing) expect(error).toBeUndefined();
     return results;
   };
   await run("CREATE TABLE t (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, n int UNIQUE)");
@@ -38,7 +51,7 @@ async function writeRecords(texts: readonly string[]): Promise<readonly string[]
   const versions = kv.versions.get(keyText(tableKey(Number(found?.rows[0]?.[0])))) ?? [];
   return versions
     .map(({ value }) => Buffer.from(value ?? []).toString("utf8"))
-    .filter((record) => record.includes('"successor"'));
+    .filter((record) => /"(successor|isChecking)"/.test(record));
 }
 
 /** Those of the file, which this code has to write, too. */
@@ -77,5 +90,16 @@ test("the same for the changes that jobs do from cluster version 5 on", async ()
       conversions: [{ columnId: 4, isRandom: true }],
       seed: expect.stringMatching(/^.{44}$/) as unknown,
     },
+  ]);
+});
+
+test("the same for carriers, cascades and identities, from cluster version 6 on", async () => {
+  expect(await successorsIn("successors-v6.json", changesOfVersion6)).toMatchObject([
+    undefined,
+    { conversions: [{ staysEqual: true }], sequenceChanges: [{ kind: "alter" }] },
+    { defaultedColumnIds: [1_048_577, 1_048_580], next: { carriedColumnIds: [0, 3] } },
+    { carriedColumnIds: [0, 3], cascadingIndexOids: [expect.any(Number)] },
+    { cascadingColumnIds: [3], sequenceChanges: [{ kind: "drop" }] },
+    { sequenceChanges: [{ kind: "create" }] },
   ]);
 });

@@ -4,6 +4,7 @@ import type { ForeignKeyDescriptor, TableDescriptor } from "#catalog/descriptor.
 import { isReferable, indexesOf } from "#catalog/descriptor.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { TransactionCatalog } from "#catalog/transaction-catalog.ts";
+import { requireReferable } from "#sql/bind/foreign-key.ts";
 import type { ForeignKeyDefinition } from "#sql/bind/table-elements.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { RowCheck } from "#sql/execute/existing-rows.ts";
@@ -70,6 +71,32 @@ export function foreignKeyOf(
     initiallyDeferred,
     validated,
   };
+}
+
+/** 42804 when the types that these columns have in this version of the table do not suit a foreign key from or to it. */
+export function requireReferableTypes(
+  snapshot: CatalogSnapshot,
+  table: TableDescriptor,
+  columnIds: readonly number[],
+): void {
+  const own = (table.foreignKeys ?? []).map((key) => ({ child: table, key }));
+  const others = snapshot.referrersOf(table.id).filter(({ child }) => child.id !== table.id);
+  for (const { child, key } of [...own, ...others]) {
+    const parent = key.parentId === table.id ? table : snapshot.findTableById(key.parentId);
+    // The statement may drop the key that it refers to, and it with that.
+    const index = parent && indexesOf(parent).find(({ oid }) => oid === key.parentIndexOid);
+    if (!key.parentColumnIds.every((id) => index?.columnIds.includes(id))) continue;
+    for (const [at, id] of key.columnIds.entries()) {
+      const from = child.columns.find((column) => column.id === id);
+      const to = parent?.columns.find((column) => column.id === key.parentColumnIds[at]);
+      if (from === undefined || to === undefined) continue;
+      const isChanged =
+        (child === table && columnIds.includes(from.id)) ||
+        (parent === table && columnIds.includes(to.id));
+      if (!isChanged) continue;
+      requireReferable(key.name, { ...from.type, name: from.name }, { ...to.type, name: to.name });
+    }
+  }
 }
 
 function columnIdsOf(table: TableDescriptor, names: readonly string[]): readonly number[] {

@@ -2,7 +2,7 @@ import { SqlError } from "#base/errors.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { Referrer } from "#catalog/relations.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
-import type { SchemaChangeOptions } from "#sql/execute/schema-change.ts";
+import type { DropOptions } from "#sql/execute/drop-options.ts";
 import { removeOwner, shownOwner, type LostView } from "#sql/execute/views/lost-views.ts";
 
 /** A foreign key that cannot stay when something is dropped. */
@@ -22,7 +22,7 @@ export interface DropRequest {
 
 /** The name of a table or sequence in the words of PostgreSQL: with its schema, if that is not in the search path. */
 export function shownRelation(
-  { run }: SchemaChangeOptions,
+  { run }: DropOptions,
   { id, name }: { readonly id: number; readonly name: string },
 ): string {
   return run.context.catalog.relationName(id) ?? quoteIdentifier(name);
@@ -30,7 +30,7 @@ export function shownRelation(
 
 /** The foreign keys of other tables to these. Of what is dropped together, the last goes first. */
 export function dependentsOf(
-  options: SchemaChangeOptions,
+  options: DropOptions,
   tables: readonly TableDescriptor[],
 ): readonly Dependent[] {
   const ids = new Set(tables.map(({ id }) => id));
@@ -45,7 +45,7 @@ export function dependentsOf(
 
 /** Drops foreign keys and views with what they refer to. 2BP01 without CASCADE. */
 export function dropDependents(
-  options: SchemaChangeOptions,
+  options: DropOptions,
   dependents: readonly Dependent[],
   { subject, cascade, others = [], views = [] }: DropRequest,
 ): void {
@@ -87,7 +87,7 @@ export function dropDependents(
 
 /** The foreign keys to a column. Its own go with it. */
 export function dependentsOnColumn(
-  options: SchemaChangeOptions,
+  options: DropOptions,
   table: TableDescriptor,
   column: { readonly id: number; readonly name: string },
 ): readonly Dependent[] {
@@ -103,7 +103,7 @@ export function dependentsOnColumn(
 
 /** Drops the foreign keys to a column of the table, or to one of its indexes. Returns the table without its own. */
 export function dropKeysTo(
-  options: SchemaChangeOptions,
+  options: DropOptions,
   table: TableDescriptor,
   target:
     | { readonly kind: "column"; readonly id: number; readonly name: string }

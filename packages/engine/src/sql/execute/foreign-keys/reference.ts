@@ -62,9 +62,11 @@ export class Reference {
     this.#toChild = parentTypes.map((oid, at) => equalValueIn(oid, childTypes[at] ?? 0));
   }
 
-  /** A job of several changes adds the key, and removes it again if any of them fails. */
+  /** A job adds the key, and removes it again if it fails. */
   get isBeingAdded(): boolean {
-    return this.child.successor?.newReferenceOids?.includes(this.key.oid) === true;
+    const { oid, isChecking, validated } = this.key;
+    if (isChecking === true && !validated) return true;
+    return this.child.successor?.newReferenceOids?.includes(oid) === true;
   }
 
   /** The key of the parent's row that these values of a child name; undefined: there can be none. */

@@ -1,8 +1,8 @@
 import { SqlError } from "#base/errors.ts";
-import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
+import type { TableDescriptor } from "#catalog/descriptor.ts";
 import { duplicatedKey } from "#sql/execute/build-index.ts";
 import { keyText } from "#sql/execute/constraint-errors.ts";
-import { indexPlace } from "#sql/execute/index-place.ts";
+import { placeOfDeferrable } from "#sql/execute/index-place.ts";
 import { keyName, type IndexCodec, type StoredEntry } from "#sql/execute/row-codec.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { Row } from "#sql/types/datum.ts";
@@ -50,18 +50,4 @@ export class KeptEntries implements NewEntries {
   finish(): Promise<void> {
     return Promise.resolve();
   }
-}
-
-/** Where a UNIQUE constraint that is looked at later has the entries that may not repeat; undefined: it lets the row be. */
-export function placeOfDeferrable(
-  table: TableDescriptor,
-  index: IndexDescriptor,
-  row: Row,
-): Uint8Array | undefined {
-  if (index.deferrable === undefined) return undefined;
-  const values = index.columnIds.map(
-    (id) => row[table.columns.findIndex((column) => column.id === id)] ?? null,
-  );
-  const isFree = values.includes(null) && index.nullsNotDistinct !== true;
-  return isFree ? undefined : indexPlace(table, index, values);
 }

@@ -1,4 +1,3 @@
-import { SqlError } from "#base/errors.ts";
 import { readsColumn, indexesOf } from "#catalog/descriptor.ts";
 import type {
   ColumnDescriptor,
@@ -7,37 +6,75 @@ import type {
   TableSuccessor,
 } from "#catalog/descriptor.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
-import { checksToTest, openColumnIds } from "#catalog/successor.ts";
-import type { StatementRun } from "#sql/execute/statement-run.ts";
-import { refuseRowHolders } from "#sql/execute/user-types/change-composites.ts";
-import { domainsBelow } from "#sql/execute/user-types/domain-rules.ts";
-import { lostColumn, queryOf, queryOwners } from "#sql/execute/views/lost-views.ts";
+import {
+  carrierOf,
+  checksToTest,
+  originColumnId,
+  unequalColumnIds,
+  withCarriers,
+  withoutSuccessor,
+  withSuccessor,
+} from "#catalog/successor.ts";
+import type { TypeDescriptor } from "#catalog/user-type.ts";
+import { withNewIndexIds } from "#sql/execute/table-descriptors.ts";
 import { oids } from "#sql/types/builtin-types.ts";
+import type { EvalContext } from "#sql/types/function.ts";
 import { userTypeOf } from "#sql/types/user-type.ts";
 
 /** What a statement says of a successor. The rest follows from it. */
-export type PlannedSuccessor = Omit<
+export interface PlannedSuccessor extends Omit<
   TableSuccessor,
-  "originColumnId" | "settings" | "seed" | "typeIds" | "parents"
->;
+  "originColumnId" | "settings" | "seed" | "typeIds" | "parents" | "next" | "carriedColumnIds"
+> {
+  /** New columns that need carriers, by their ids, each with the default that fills it. */
+  readonly carried?: readonly ColumnDescriptor[];
+}
+
+export interface PlanOptions {
+  /** Without what the statement drops. */
+  readonly snapshot: CatalogSnapshot;
+  readonly context: EvalContext;
+  readonly clusterVersion: number;
+}
 
 /**
  * What a job can copy the rows of a table to while others change them. Undefined: something about the change has to be seen
- * at one time, so the statement does it all.
+ * at one time, or some node of the cluster could not do it, so the statement does it all.
  */
 export function planSuccessor(
   before: TableDescriptor,
-  planned: PlannedSuccessor,
-  { catalog: { snapshot }, context }: Pick<StatementRun, "catalog" | "context">,
+  { carried = [], ...asked }: PlannedSuccessor,
+  options: PlanOptions,
 ): TableSuccessor | undefined {
-  const { table, conversions, ...rest } = planned;
-  if (before.secondaryIndexes.some(({ isBuilding }) => isBuilding === true)) return undefined;
+  const { snapshot, clusterVersion } = options;
+  const planned = clusterVersion < 6 ? withoutEquality(asked) : asked;
   if (!keepsReferences(snapshot, before, planned)) return undefined;
-  const open = openColumnIds(planned);
-  // Entries do not tell whether a constraint that may be broken for a while holds.
+  const unequal = unequalColumnIds(planned);
+  // Writers count the entries of deferrable keys in the present table only.
   const isOpen = (index: IndexDescriptor): boolean =>
-    index.deferrable !== undefined && open.some((id) => readsColumn(index, id));
-  if (table.secondaryIndexes.some(isOpen)) return undefined;
+    index.deferrable !== undefined && unequal.some((id) => readsColumn(index, id));
+  if (planned.table.secondaryIndexes.some(isOpen)) return undefined;
+  const { types, hasRowsOfTables } = typesBelow(
+    snapshot,
+    planned.conversions.flatMap(({ typeOids = [] }) => typeOids),
+  );
+  // Nobody holds off the changes of those tables.
+  if (hasRowsOfTables) return undefined;
+  const last = completed(before, planned, options);
+  const successor = carried.length === 0 ? last : afterCarriers(before, last, carried);
+  return clusterVersion < versionNeeded(before, successor, types) ? undefined : successor;
+}
+
+function withoutEquality(planned: PlannedSuccessor): PlannedSuccessor {
+  return { ...planned, conversions: planned.conversions.map(({ staysEqual: _, ...rest }) => rest) };
+}
+
+function completed(
+  before: TableDescriptor,
+  planned: PlannedSuccessor,
+  { snapshot, context }: PlanOptions,
+): TableSuccessor {
+  const { table, conversions, ...rest } = planned;
   const { format, transactionTimestamp } = context;
   const typeIds = newTypeIds(snapshot, before, planned);
   const parents = lateParents(snapshot, before, planned);
@@ -55,7 +92,7 @@ export function planSuccessor(
   };
   if (!planned.newKeyOids.includes(table.primaryIndex.oid)) return successor;
   const origin: ColumnDescriptor = {
-    id: table.nextColumnId,
+    id: originColumnId,
     name: "origin",
     type: { oid: oids.bytea, typmod: -1 },
     notNull: false,
@@ -64,18 +101,44 @@ export function planSuccessor(
     hidden: true,
     comment: undefined,
   };
-  const columns = [...table.columns, origin];
+  return { ...successor, table: { ...table, columns: [...table.columns, origin] }, originColumnId };
+}
+
+/**
+ * A successor that only fills the carriers of these columns, with the one that is wanted behind it. New foreign keys are there,
+ * and types are held, from the beginning, so that the second finds them as they were planned.
+ */
+function afterCarriers(
+  before: TableDescriptor,
+  last: TableSuccessor,
+  carried: readonly ColumnDescriptor[],
+): TableSuccessor {
+  const { typeIds, newReferenceOids } = last;
+  const { foreignKeys, nextIndexId } = withSuccessor(before, last);
+  const carriers = carried.map(carrierOf);
+  const table = withCarriers({ ...withoutSuccessor(before), foreignKeys, nextIndexId }, carriers);
   return {
-    ...successor,
-    table: { ...table, columns, nextColumnId: table.nextColumnId + 1 },
-    originColumnId: origin.id,
+    table: withNewIndexIds(table),
+    conversions: [],
+    newKeyOids: [],
+    defaultedColumnIds: carriers.map(({ id }) => id),
+    typeIds,
+    newReferenceOids,
+    next: { ...last, carriedColumnIds: carried.map(({ id }) => id) },
   };
 }
 
-/** Whether a node of a release before cluster version 5 would write other copies, or fail to. */
-export function needsVersion5(before: TableDescriptor, successor: TableSuccessor): boolean {
-  const { seed, typeIds } = successor;
-  return (seed ?? typeIds) !== undefined || checksToTest(before, successor).length > 0;
+/** Below it, a node of an earlier release would write other copies, or fail to, or end the job otherwise. */
+function versionNeeded(
+  before: TableDescriptor,
+  successor: TableSuccessor,
+  convertedTypes: readonly TypeDescriptor[],
+): number {
+  const { next, cascadingColumnIds, cascadingIndexOids, sequenceChanges, seed, typeIds } =
+    successor;
+  if ((next ?? cascadingColumnIds ?? cascadingIndexOids ?? sequenceChanges) !== undefined) return 6;
+  if (convertedTypes.some(({ kind }) => kind === "composite")) return 6;
+  return (seed ?? typeIds) !== undefined || checksToTest(before, successor).length > 0 ? 5 : 3;
 }
 
 /** The users' types that the copies are computed with, or have columns of anew. */
@@ -90,12 +153,31 @@ function newTypeIds(
     ...table.columns.filter(isNew).flatMap(({ type, domain = 0 }) => [type.oid, domain]),
     ...conversions.flatMap((conversion) => conversion.typeOids ?? []),
   ];
-  const ids = typeOids.flatMap((oid) => {
-    const type = snapshot.findTypeById(userTypeOf(oid)?.id ?? 0);
-    if (type === undefined) return [];
-    return (type.kind === "domain" ? domainsBelow(snapshot, type) : [type]).map(({ id }) => id);
-  });
-  return [...new Set(ids)];
+  return typesBelow(snapshot, typeOids).types.map(({ id }) => id);
+}
+
+/** The users' types among these, and all that they are made of. */
+function typesBelow(
+  snapshot: CatalogSnapshot,
+  typeOids: readonly number[],
+): { readonly types: readonly TypeDescriptor[]; readonly hasRowsOfTables: boolean } {
+  const types = new Set<TypeDescriptor>();
+  let hasRowsOfTables = false;
+  const follow = (oid: number): void => {
+    const user = userTypeOf(oid);
+    if (user === undefined) return;
+    const type = snapshot.findTypeById(user.id);
+    hasRowsOfTables ||= type === undefined;
+    if (type === undefined || types.has(type)) return;
+    if (type.kind === "domain") follow(type.over.oid);
+    for (const { type: part, domain = 0 } of type.kind === "composite" ? type.attributes : []) {
+      follow(part.oid);
+      follow(domain);
+    }
+    types.add(type);
+  };
+  for (const oid of typeOids) follow(oid);
+  return { types: [...types], hasRowsOfTables };
 }
 
 /** Of foreign keys that come only with their new columns. */
@@ -113,13 +195,13 @@ function lateParents(
 }
 
 /** Whether foreign keys from and to the table hold for the copies because they hold for the rows. */
-function keepsReferences(
+export function keepsReferences(
   snapshot: CatalogSnapshot,
   before: TableDescriptor,
   successor: PlannedSuccessor,
 ): boolean {
   const { table } = successor;
-  const open = openColumnIds(successor);
+  const open = unequalColumnIds(successor);
   const areKept = (columnIds: readonly number[]): boolean =>
     !columnIds.some((columnId) => open.includes(columnId));
   const has = (one: TableDescriptor, indexOid: number): boolean =>
@@ -140,49 +222,4 @@ function keepsReferences(
         areKept(parentColumnIds) && has(before, parentIndexOid) && has(table, parentIndexOid),
     )
   );
-}
-
-/** Throws when something has been made, changed or dropped since that the successor does not suit. */
-export function requireSuitable(
-  snapshot: CatalogSnapshot,
-  table: TableDescriptor,
-  successor: TableSuccessor,
-): void {
-  const { conversions, parents = [] } = successor;
-  const isViewed = (columnId: number): boolean =>
-    queryOwners(snapshot).some((owner) =>
-      lostColumn(table.id, columnId, "").isNeededBy(queryOf(owner)),
-    );
-  const after = (id: number) => successor.table.columns.find((column) => column.id === id);
-  const isRetyped = ({ id, type }: ColumnDescriptor): boolean =>
-    conversions.some(({ columnId }) => columnId === id) ||
-    (after(id) ?? { type }).type.oid !== type.oid;
-  if (table.columns.some((column) => isRetyped(column) && isViewed(column.id))) {
-    throw new SqlError(
-      "feature_not_supported",
-      "cannot alter type of a column used by a view or rule",
-    );
-  }
-  const dropped = table.columns.filter(({ id, hidden }) => !hidden && after(id) === undefined);
-  if (dropped.length + conversions.length > 0) refuseRowHolders(snapshot, table);
-  const meanwhile = (what: string): SqlError =>
-    new SqlError(
-      "dependent_objects_still_exist",
-      `${what} while the table's rows were written anew`,
-    );
-  const viewed = dropped.find(({ id }) => isViewed(id));
-  if (viewed !== undefined) throw meanwhile(`a view of column "${viewed.name}" was made`);
-  if (!keepsReferences(snapshot, table, successor)) {
-    throw meanwhile(`a foreign key to table "${table.name}" was added`);
-  }
-  for (const { tableId, indexId } of parents) {
-    const parent = snapshot.findTableById(tableId);
-    if (parent !== undefined && indexesOf(parent).some(({ id }) => id === indexId)) continue;
-    throw meanwhile(`a table that "${table.name}" is to refer to was changed or dropped`);
-  }
-  const ownNames = indexesOf(table).map(({ name }) => name);
-  for (const { name } of indexesOf(successor.table)) {
-    if (ownNames.includes(name) || !snapshot.findRelation(table.schemaName, name)) continue;
-    throw new SqlError("duplicate_table", `relation "${name}" already exists`);
-  }
 }

@@ -11,9 +11,9 @@ import { EntrySorter } from "#sql/execute/entry-sorter.ts";
 import { inSteps } from "#sql/execute/pacer.ts";
 import { tableCodec } from "#sql/execute/row-codec.ts";
 import type { IndexCodec, StoredEntry, StoredRow, TableCodec } from "#sql/execute/row-codec.ts";
+import { placeOfDeferrable } from "#sql/execute/index-place.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { Row } from "#sql/types/datum.ts";
-import { placeOfDeferrable } from "./kept-entries.ts";
 import type { NewEntries } from "./new-entries.ts";
 
 /** One request to a range: little enough that it holds no node's event loop for more than a moment. */

@@ -2,7 +2,14 @@ import { assert } from "#base/assert.ts";
 import { equalBytes } from "#base/bytes.ts";
 import { isSqlError, type SqlError } from "#base/errors.ts";
 import type { ColumnDescriptor, TableDescriptor, TableSuccessor } from "#catalog/descriptor.ts";
-import { checksToTest, copiedIndexes, isNewKey, openColumnIds } from "#catalog/successor.ts";
+import {
+  carrierId,
+  checksToTest,
+  copiedIndexes,
+  isCarrier,
+  isNewKey,
+  openColumnIds,
+} from "#catalog/successor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { compileExpression } from "#sql/execute/compile-expression.ts";
@@ -68,6 +75,8 @@ export class TableCopies {
   readonly #defaulted: readonly Placed[];
   /** The defaults that the copy of a row gets. */
   readonly #defaults = new WeakMap<Row, readonly Datum[]>();
+  /** Of the present table. */
+  readonly #carriers: readonly Placed[];
   readonly #notNull: readonly Placed[];
   readonly #domains: readonly Placed[];
   readonly #checkNames: readonly string[];
@@ -88,6 +97,9 @@ export class TableCopies {
       generated !== undefined && before(id) === undefined;
     this.#generated = table.columns.some(isNew) ? GeneratedColumns.of(table) : undefined;
     this.#defaulted = placed(({ id }) => defaultedColumnIds.includes(id));
+    this.#carriers = from.columns.flatMap((column, slot) =>
+      isCarrier(column) ? [{ slot, column }] : [],
+    );
     const changedIds = openColumnIds(successor);
     this.#notNull = placed(({ id, notNull }) => {
       // A primary key cannot wait for the job that looks for nulls.
@@ -124,11 +136,18 @@ export class TableCopies {
   /** Whether `prepare` has to come before `encodeNew`. */
   get needPreparation(): boolean {
     const { typeIds = [] } = this.successor;
-    return this.#defaulted.length + this.#checkNames.length + typeIds.length > 0;
+    return (
+      this.#defaulted.length + this.#carriers.length + this.#checkNames.length + typeIds.length > 0
+    );
   }
 
-  /** For a row that is to be written. Throws where its copy cannot be. */
-  async prepare(row: Row, run: StatementRun, compile: Compile): Promise<void> {
+  /** For a row that is to be written: a new one gets values in its carriers. Throws where its copy cannot be. */
+  async prepare(row: Datum[], run: StatementRun, compile: Compile): Promise<void> {
+    const empty = this.#carriers.filter(({ slot }) => (row[slot] ?? null) === null);
+    if (empty.length > 0) {
+      const values = await takeDefaults(this.#from.table, empty, run, compile);
+      for (const [at, { slot }] of empty.entries()) row[slot] = values[at] ?? null;
+    }
     const broken = await this.test(row, run, compile);
     if (broken !== undefined) throw this.#violation(broken, this.copyOf(row, run), run);
   }
@@ -138,17 +157,10 @@ export class TableCopies {
    * waited for. Throws what domains do.
    */
   async test(row: Row, run: StatementRun, compile: Compile): Promise<BrokenRule | undefined> {
-    const { defaults, checks } = run.expressionsOf(this.successor.table);
+    const { table } = this.successor;
+    const { checks } = run.expressionsOf(table);
     const frame = new Frame(run, undefined, []);
-    const values = await run.sequences.aside(async () => {
-      const taken: Datum[] = [];
-      for (const { column } of this.#defaulted) {
-        const expression = defaults.get(column.id);
-        assert(expression !== undefined, `column ${column.name} has a default`);
-        taken.push(await evaluateOne(compiledOnce(expression, compile), [], frame));
-      }
-      return taken;
-    });
+    const values = await takeDefaults(table, this.#defaulted, run, compile);
     this.#defaults.set(row, values);
     const missing = this.#defaulted.find(({ column }, at) => column.notNull && values[at] === null);
     if (missing !== undefined) return { kind: "notNull", column: missing.column };
@@ -189,7 +201,9 @@ export class TableCopies {
       const conversion = conversions.get(column.id);
       if (conversion !== undefined) return compileExpression(conversion, neverWaits);
       if (column.id === this.successor.originColumnId) return (row: Row) => this.originOf(row);
-      const slot = from.columns.findIndex(({ id }) => id === column.id);
+      const isCarried = this.successor.carriedColumnIds?.includes(column.id) === true;
+      const sourceId = isCarried ? carrierId(column.id) : column.id;
+      const slot = from.columns.findIndex(({ id }) => id === sourceId);
       const missing = missingDatum(column);
       return slot === -1 ? () => missing : slot;
     });
@@ -261,6 +275,28 @@ export class TableCopies {
 }
 
 type Compile = (expression: Expression) => Compiled;
+
+/** The writer has not asked for them, so its LASTVAL stays as it is. */
+function takeDefaults(
+  table: TableDescriptor,
+  columns: readonly Placed[],
+  run: StatementRun,
+  compile: Compile,
+): Promise<readonly Datum[]> {
+  const { defaults } = run.expressionsOf(table);
+  const frame = new Frame(run, undefined, []);
+  return run.sequences.aside(async () => {
+    const taken: Datum[] = [];
+    for (const { column } of columns) {
+      const expression = defaults.get(column.id);
+      if (expression === undefined) {
+        assert(isCarrier(column), `column ${column.name} has a default`);
+        taken.push(run.rowIds.next());
+      } else taken.push(await evaluateOne(compiledOnce(expression, compile), [], frame));
+    }
+    return taken;
+  });
+}
 
 const compiled = new WeakMap<Expression, Compiled>();
 

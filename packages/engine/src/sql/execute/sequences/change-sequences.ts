@@ -11,6 +11,7 @@ import type {
   DropSequenceStatement,
 } from "#sql/bind/statement.ts";
 import type { ColumnDefinition } from "#sql/bind/table-elements.ts";
+import type { DropOptions } from "#sql/execute/drop-options.ts";
 import { dropDependents, shownRelation } from "#sql/execute/foreign-keys/drop-referrers.ts";
 import type { SchemaChangeOptions } from "#sql/execute/schema-change.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
@@ -56,7 +57,9 @@ function newSequence(
 /** A change of the rules throws away what nodes have taken by the old ones, as far as this node knows without a gap. */
 export async function alterSequence(
   statement: AlterSequenceStatement,
-  options: SchemaChangeOptions,
+  options: Pick<SchemaChangeOptions, "notice"> & {
+    readonly run: Pick<StatementRun, "catalog" | "transaction" | "sequences">;
+  },
 ): Promise<void> {
   for (const message of statement.notices) options.notice(message);
   const { sequence, change, restart } = statement;
@@ -84,14 +87,14 @@ export function restartSequence(run: StatementRun, sequence: SequenceDescriptor)
   putNext(run, sequence.id, BigInt(sequence.start));
 }
 
-function putNext(run: StatementRun, sequenceId: number, next: bigint): void {
+function putNext(run: Pick<StatementRun, "transaction">, sequenceId: number, next: bigint): void {
   const state = { last: next, isCalled: false, nodes: [] };
   run.transaction.put(stateKey(sequenceId), encodeState(state));
 }
 
 export function dropSequences(
   { sequences, cascade, notices }: DropSequenceStatement,
-  options: SchemaChangeOptions,
+  options: DropOptions,
 ): void {
   for (const message of notices) options.notice(message);
   const [only] = sequences.length === 1 ? sequences : [];
@@ -108,7 +111,7 @@ export function dropSequences(
 
 /** Without it, columns that took their default from it have none. */
 export function removeSequences(
-  { catalog }: Pick<StatementRun, "catalog">,
+  { catalog }: Pick<DropOptions["run"], "catalog">,
   sequences: readonly SequenceDescriptor[],
 ): void {
   if (sequences.length === 0) return;
@@ -157,7 +160,7 @@ function findDefaults(snapshot: CatalogSnapshot): DefaultsBySequence {
 
 /** What `dropDependents` has to know of the defaults that are lost with these sequences. */
 export function lostDefaults(
-  options: SchemaChangeOptions,
+  options: DropOptions,
   sequences: readonly SequenceDescriptor[],
   isDropped: (user: DefaultUse) => boolean = () => false,
 ): readonly { readonly name: string; readonly needs: string }[] {
@@ -184,10 +187,22 @@ export async function numberColumns(
   definitions: readonly Pick<ColumnDefinition, "name" | "numbering">[],
   run: StatementRun,
 ): Promise<TableDescriptor> {
+  const planned = await planNumbering(table, definitions, run);
+  for (const sequence of planned.sequences) run.catalog.putSequence(sequence);
+  return planned.table;
+}
+
+/** The same, but the sequences only have their ids yet. */
+export async function planNumbering(
+  table: TableDescriptor,
+  definitions: readonly Pick<ColumnDefinition, "name" | "numbering">[],
+  run: StatementRun,
+): Promise<{ readonly table: TableDescriptor; readonly sequences: readonly SequenceDescriptor[] }> {
+  const sequences: SequenceDescriptor[] = [];
   const numbered = definitions.flatMap(({ name, numbering }) =>
     numbering === undefined ? [] : [{ name, ...numbering }],
   );
-  if (numbered.length === 0) return table;
+  if (numbered.length === 0) return { table, sequences };
   const { catalog } = run;
   const schema = catalog.snapshot.findSchemaById(table.schemaId);
   assert(schema !== undefined, `table ${table.name} has a schema`);
@@ -197,9 +212,9 @@ export async function numberColumns(
     const column = table.columns.find((one) => one.name === name);
     assert(column !== undefined, `column ${name} was just made`);
     const owner = { tableId: table.id, columnId: column.id, isIdentity: identity !== undefined };
-    catalog.putSequence(newSequence(id, schema, sequenceName, rules, owner));
+    sequences.push(newSequence(id, schema, sequenceName, rules, owner));
     changed = changeColumn(changed, column.id, { defaultSql: nextvalDefault(id), identity });
     id++;
   }
-  return changed;
+  return { table: changed, sequences };
 }

@@ -1,7 +1,7 @@
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { StoredQuery, ViewDescriptor } from "#catalog/view.ts";
-import type { SchemaChangeOptions } from "#sql/execute/schema-change.ts";
+import type { DropOptions } from "#sql/execute/drop-options.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
 import { typesIn } from "#sql/types/user-type.ts";
 
@@ -38,10 +38,7 @@ export function queryOwners(snapshot: CatalogSnapshot): readonly QueryOwner[] {
   ].sort((one, other) => one.view.id - other.view.id);
 }
 
-export function shownOwner(
-  { run }: SchemaChangeOptions,
-  { kind, view: { id, name } }: QueryOwner,
-): string {
+export function shownOwner({ run }: DropOptions, { kind, view: { id, name } }: QueryOwner): string {
   return `${kind} ${run.context.catalog.relationName(id) ?? quoteIdentifier(name)}`;
 }
 
@@ -70,7 +67,7 @@ export function lostType(oids: readonly number[], name: string): LostObject {
  * PostgreSQL lists them. `isDropped` tells of views that go anyway.
  */
 export function lostViews(
-  options: SchemaChangeOptions,
+  options: DropOptions,
   objects: readonly LostObject[],
   isDropped: (owner: QueryOwner) => boolean = () => false,
 ): readonly LostView[] {
@@ -91,7 +88,7 @@ export function lostViews(
   return lost.reverse();
 }
 
-export function removeOwner({ run }: SchemaChangeOptions, owner: QueryOwner): void {
+export function removeOwner({ run }: DropOptions, owner: QueryOwner): void {
   if (owner.kind === "view") run.catalog.removeView(owner.view);
   else run.catalog.removeTable(owner.view);
 }

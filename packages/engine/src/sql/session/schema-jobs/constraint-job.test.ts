@@ -102,3 +102,23 @@ test("a primary key has no nulls, though a job that looked for them was cancelle
   expect(await time.run(answered)).toContain("ERROR: 57014");
   expect(await run("INSERT INTO notes VALUES (NULL)")).toContain("ERROR: 23502");
 });
+
+test("a foreign key changes no rows until its job has found it valid", async () => {
+  const { time, run, connect } = await open(25);
+  const client = await connect(2);
+  const add =
+    "ALTER TABLE orders ADD FOREIGN KEY (customer) REFERENCES customers ON DELETE CASCADE";
+  await run("INSERT INTO orders VALUES (0, 1000, 1)");
+  const answered = client(add);
+  while (!(await run("PAUSE JOB 1")).includes("PAUSE")) await time.runFor(20);
+  expect(await run("DELETE FROM customers WHERE id = 7")).toMatch(
+    /ERROR: 23503 .*hint: A job is adding/s,
+  );
+  await run("RESUME JOB 1");
+  expect(await time.run(answered)).toContain("ERROR: 23503");
+  expect(await run("DELETE FROM orders WHERE id = 0")).toBe("DELETE 1");
+  expect(await run("SELECT id FROM orders")).toMatch(/\nSELECT 100$/);
+  expect(await run(add)).toBe("ALTER TABLE");
+  expect(await run("DELETE FROM customers WHERE id = 7")).toBe("DELETE 1");
+  expect(await run("SELECT id FROM orders")).toMatch(/\nSELECT 95$/);
+});

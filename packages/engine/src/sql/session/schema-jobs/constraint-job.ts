@@ -174,7 +174,7 @@ function withChecked(table: TableDescriptor, constraint: NewConstraint): TableDe
       return {
         ...table,
         foreignKeys: table.foreignKeys.map((key) =>
-          key.oid === constraint.oid ? { ...key, validated: true } : key,
+          key.oid === constraint.oid ? { ...key, validated: true, isChecking: undefined } : key,
         ),
       };
   }

@@ -1,10 +1,10 @@
+import type { Eventual } from "#base/and-then.ts";
 import { indexSpan } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
 import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
-import type { TransactionCatalog } from "#catalog/transaction-catalog.ts";
 import type { JobRun } from "#jobs/job-run.ts";
-import type { BackgroundWork } from "./background-work.ts";
+import type { BackgroundWork, WorkTransaction } from "./background-work.ts";
 
 /** The rows that a job writes entries for, and the index that it writes them to, as the catalog has them at the moment. */
 export interface FillPlace {
@@ -24,6 +24,9 @@ interface FillCheckpoint {
   /** How many those are. Absent in checkpoints from before. */
   readonly rows?: number;
 }
+
+/** `incomplete`: the index has to be filled again, because its rows lie elsewhere now. */
+export type Published = "over" | "goesOn" | "incomplete";
 
 /** TRUNCATE, or another change that writes all rows anew, has put them elsewhere. */
 export class RowsMoved extends Error {
@@ -73,24 +76,20 @@ export class FillProgress {
     this.#job.reached(rows, checkpoint);
   }
 
-  /**
-   * Ends the job in one transaction with the change that lets readers have the index. False: it has to be filled again,
-   * because its rows lie elsewhere now.
-   */
+  /** Makes the change that lets readers have the index, in one transaction with the job's end if the change says so. */
   async publish<Place extends FillPlace>(
     placeIn: (snapshot: CatalogSnapshot) => Place,
-    change: (catalog: TransactionCatalog, place: Place) => void,
-  ): Promise<boolean> {
+    change: (work: WorkTransaction, place: Place) => Eventual<"over" | "goesOn">,
+  ): Promise<Published> {
     const { clock } = this.#work.engine.runtime;
-    let isValid = false;
+    let outcome: Published = "incomplete";
     await this.#work.changeCatalog(async (catalog, transaction) => {
       const place = placeIn(catalog.snapshot);
-      isValid = this.#checkpointOf(place)?.next === null;
-      if (!isValid) return;
-      change(catalog, place);
-      await this.#job.succeed(transaction, clock.wallMs());
+      const isValid = this.#checkpointOf(place)?.next === null;
+      outcome = isValid ? await change({ catalog, transaction }, place) : "incomplete";
+      if (outcome === "over") await this.#job.succeed(transaction, clock.wallMs());
     });
-    return isValid;
+    return outcome;
   }
 
   #checkpointOf({ table, index }: FillPlace): FillCheckpoint | undefined {

@@ -14,7 +14,7 @@ import { SortedEntries } from "#sql/execute/spill/sorted-entries.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { SqlEngine } from "#sql/session/engine.ts";
 import { BackgroundWork, type SchemaTarget } from "./background-work.ts";
-import { FillProgress, RowsMoved, type FillPlace } from "./fill-progress.ts";
+import { FillProgress, RowsMoved, type FillPlace, type Published } from "./fill-progress.ts";
 import { estimateRows } from "./row-estimate.ts";
 
 /** The index that a job fills. Other schema changes may give it another id, and its table another name. */
@@ -104,7 +104,8 @@ class IndexBuild {
     for (;;) {
       try {
         await this.#fill();
-        if ((await this.#isComplete()) && (await this.#publish())) return;
+        await this.#requireDistinct();
+        if ((await this.#isComplete()) && (await this.#publish()) === "over") return;
       } catch (error) {
         // Old versions are kept for less time than a piece took. Read again, it has less left to write.
         if (isSqlError(error) && error.condition === "snapshot_too_old") continue;
@@ -250,15 +251,28 @@ class IndexBuild {
     );
   }
 
-  #publish(): Promise<boolean> {
+  /**
+   * Looks for duplicates under a deferrable key at one time, when all entries are there. Who commits later has counted the
+   * entries of its values, and fails if one was filled in after that (`requireDistinct` of statements).
+   */
+  async #requireDistinct(): Promise<void> {
+    const filler = this.#filler;
+    if (filler?.index.deferrable === undefined) return;
+    await this.#work.readSettled(({ transaction }) =>
+      this.#work.inTurn(() => filler.requireDistinct(transaction), { onlyReads: true }),
+    );
+  }
+
+  #publish(): Promise<Published> {
     return this.#progress.publish(
       (snapshot) => requireTarget(snapshot, this.#target),
-      (catalog, { table, index }) => {
+      ({ catalog }, { table, index }) => {
         const { isBuilding: _, ...complete } = index;
         catalog.putTable({
           ...table,
           secondaryIndexes: table.secondaryIndexes.map((one) => (one === index ? complete : one)),
         });
+        return "over";
       },
     );
   }

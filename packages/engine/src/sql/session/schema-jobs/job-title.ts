@@ -1,7 +1,7 @@
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { AlterTableAction } from "#sql/bind/alter-table-statement.ts";
 import type { Statement } from "#sql/bind/statement.ts";
-import { replacedKey } from "#sql/execute/rewrite/rewrite-by-job.ts";
+import { replacesPrimaryKey } from "#sql/execute/rewrite/change-by-job.ts";
 import { formatType } from "#sql/types/type.ts";
 
 /** A title is one line in a list. */
@@ -22,7 +22,7 @@ export function titleOf(statement: Statement): string | undefined {
     const preposition = prepositions[action.kind];
     return preposition && `${changeText(action, nameOf)} ${preposition}`;
   }
-  if (table && replacedKey(table, actions)) return "DROP PRIMARY KEY, ADD PRIMARY KEY TO";
+  if (table && replacesPrimaryKey(table, actions)) return "DROP PRIMARY KEY, ADD PRIMARY KEY TO";
   const named = actions.slice(0, changesNamedMax).map((one) => changeText(one, nameOf));
   const more = actions.length - named.length;
   return `${named.join(", ")}${more > 0 ? ` AND ${more} MORE` : ""} OF`;
@@ -35,6 +35,8 @@ const prepositions: Partial<Record<AlterTableAction["kind"], string>> = {
   addForeignKey: "TO",
   addPrimaryKey: "TO",
   addColumn: "TO",
+  dropColumn: "OF",
+  dropConstraint: "OF",
   validateCheck: "OF",
   validateForeignKey: "OF",
   setNotNull: "OF",
@@ -75,6 +77,20 @@ function changeText(action: AlterTableAction, nameOf: (columnId: number) => stri
       return `DROP DEFAULT ${nameOf(action.columnId)}`;
     case "setOwner":
       return `OWNER TO ${action.owner}`;
+    case "addIdentity":
+      return `ADD IDENTITY ${nameOf(action.columnId)}`;
+    case "setIdentity":
+      return `SET IDENTITY ${nameOf(action.columnId)}`;
+    case "dropIdentity":
+      return `DROP IDENTITY ${nameOf(action.columnId)}`;
+    case "dropExpression":
+      return `DROP EXPRESSION ${nameOf(action.columnId)}`;
+    case "deferForeignKey":
+      return `ALTER CONSTRAINT ${action.name}`;
+    case "setLogged":
+      return action.isLogged ? "SET LOGGED" : "SET UNLOGGED";
+    case "checkForeignKeys":
+      return `${action.enabled ? "ENABLE" : "DISABLE"} TRIGGER`;
     default:
       // No job does these, so nobody sees this.
       return "ALTER";

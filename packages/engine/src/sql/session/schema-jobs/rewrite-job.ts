@@ -1,10 +1,8 @@
 import { isSqlError, SqlError } from "#base/errors.ts";
 import { tablePrefix } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
-import type { TableDescriptor, TableSuccessor } from "#catalog/descriptor.ts";
+import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
-import { indexesBeyond, succeeded, withoutSuccessor } from "#catalog/successor.ts";
-import type { TransactionCatalog } from "#catalog/transaction-catalog.ts";
 import type { JobKind } from "#jobs/job-runner.ts";
 import type { JobRun } from "#jobs/job-run.ts";
 import {
@@ -12,13 +10,11 @@ import {
   type FilledPiece,
   type FillOptions,
 } from "#sql/execute/rewrite/copy-filler.ts";
-import { renewParents } from "#sql/execute/foreign-keys/define-key.ts";
-import { requireSuitable } from "#sql/execute/rewrite/plan-successor.ts";
-import { removeSequences } from "#sql/execute/sequences/change-sequences.ts";
+import { giveUpSuccessor, succeed, type SucceededTable } from "#sql/execute/rewrite/succeed.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { SqlEngine } from "#sql/session/engine.ts";
 import { BackgroundWork, type SchemaTarget } from "./background-work.ts";
-import { FillProgress, RowsMoved } from "./fill-progress.ts";
+import { FillProgress, RowsMoved, type Published } from "./fill-progress.ts";
 import { estimateRows } from "./row-estimate.ts";
 
 /** A piece is one transaction: few enough that nobody waits long for it, and many enough for it to be worth one. */
@@ -32,6 +28,8 @@ const pieceRowsFirst = 200;
  * Copies the rows of a table to its successor, which writers keep up already, and then puts that in the table's place.
  *
  *   descriptor with successor ── pieces ── new keys: none is missing? ── the successor alone, and the job is over
+ *
+ * Where the successor has a next one, that follows in the same way. The descriptor says which of the two is under way.
  *
  * Either the copies or the old rows are left to the garbage collector, in one transaction with the job's end.
  */
@@ -62,9 +60,7 @@ export class RewriteJob implements JobKind {
     try {
       await work.changeCatalog(async (catalog, transaction) => {
         const table = catalog.snapshot.findTableById(tableId);
-        if (table?.successor !== undefined) {
-          replaceTable(catalog, table.successor.table, withoutSuccessor(table));
-        }
+        if (table !== undefined && hasSuccessor(table)) giveUpSuccessor(table, catalog);
         await job.fail(transaction, engine.runtime.clock.wallMs(), error);
       });
       engine.garbageLeft();
@@ -93,14 +89,17 @@ class RowCopying {
 
   async run(): Promise<void> {
     await estimateRows(this.#work, this.#job);
-    for (let isAgain = false; ; isAgain = true) {
+    for (let isAgain = false; ; this.#job.reached(0, undefined)) {
+      let outcome: Published = "incomplete";
       try {
         await this.#fill(isAgain);
-        if ((await this.#isComplete()) && (await this.#publish())) return;
+        if (await this.#isComplete()) outcome = await this.#publish();
       } catch (error) {
         if (!(error instanceof RowsMoved)) throw error;
       }
-      this.#job.reached(0, undefined);
+      if (outcome === "over") return;
+      if (outcome === "goesOn") this.#work.engine.garbageLeft();
+      isAgain = outcome === "incomplete";
     }
   }
 
@@ -162,26 +161,20 @@ class RowCopying {
   }
 
   /** Puts the successor in the table's place. */
-  #publish(): Promise<boolean> {
+  #publish(): Promise<Published> {
+    const { context, sequences } = this.#run;
     return this.#progress.publish(
       (snapshot) => {
         const table = requireSuccessor(snapshot, this.#tableId);
         return { table, index: table.successor.table.primaryIndex };
       },
-      (catalog, { table }) => {
-        const { successor } = table;
-        requireSuitable(catalog.snapshot, table, successor);
-        replaceTable(catalog, table, succeeded(successor));
-        const isLate = ({ oid }: { readonly oid: number }): boolean =>
-          table.foreignKeys?.some((key) => key.oid === oid) !== true;
-        renewParents(catalog, table, successor.table.foreignKeys?.filter(isLate) ?? []);
-        changeSequence(catalog, successor);
+      async ({ catalog, transaction }, { table }) => {
+        await succeed(table, { catalog, transaction, context, sequences });
+        return table.successor.next === undefined ? "over" : "goesOn";
       },
     );
   }
 }
-
-type SucceededTable = TableDescriptor & { readonly successor: TableSuccessor };
 
 /** Throws 42704 when somebody has dropped the table. */
 function requireSuccessor(snapshot: CatalogSnapshot, tableId: number): SucceededTable {
@@ -192,25 +185,4 @@ function requireSuccessor(snapshot: CatalogSnapshot, tableId: number): Succeeded
 
 function hasSuccessor(table: TableDescriptor): table is SucceededTable {
   return table.successor !== undefined;
-}
-
-/** Stores the one that stays, and gives up the indexes and sequences that only the other has. */
-function replaceTable(
-  catalog: TransactionCatalog,
-  gone: TableDescriptor,
-  kept: TableDescriptor,
-): void {
-  catalog.putTable(kept);
-  for (const { id } of indexesBeyond(gone, kept)) catalog.addGarbage(gone.id, id);
-  const sequences = gone.columns
-    .filter(({ id }) => !kept.columns.some((column) => column.id === id))
-    .flatMap(({ id }) => catalog.snapshot.sequencesOf(gone.id, id));
-  removeSequences({ catalog }, sequences);
-}
-
-/** Its type only gets wider, so the numbers that nodes have taken stay good. */
-function changeSequence(catalog: TransactionCatalog, { sequence: change }: TableSuccessor): void {
-  const sequence = catalog.snapshot.findSequenceById(change?.id ?? 0);
-  if (sequence === undefined) return;
-  catalog.putSequence({ ...sequence, ...change });
 }

@@ -12,6 +12,7 @@ const files = [
   "column-types-changed.sql",
   "schema-changes.sql",
   "changes-together.sql",
+  "keys-changed.sql",
   "generated-columns.sql",
   "types-and-keys.sql",
   "expression-indexes.sql",
