@@ -1,4 +1,4 @@
-import { expect } from "vitest";
+import { expect, vi } from "vitest";
 import { assert } from "#base/assert.ts";
 import { hex } from "#base/bytes.ts";
 import type { KnobValues } from "#base/knobs.ts";
@@ -7,6 +7,7 @@ import type { Span } from "#base/ids.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import { VirtualTables } from "#catalog/snapshot.ts";
 import { CatalogStore } from "#catalog/store.ts";
+import { JobRunner } from "#jobs/job-runner.ts";
 import type { KeyValue, ScanChunk } from "#kv/api.ts";
 import { IndexEntries, type IndexEntry } from "#sql/execute/index-entries.ts";
 import { tableCodec } from "#sql/execute/row-codec.ts";
@@ -59,6 +60,14 @@ export async function openSplitTable({ seed, statements, knobs = {} }: SplitTabl
   }
   await time.runFor(1_000);
 
+  /** Lets time pass until a statement has committed its job, which has not done anything yet. */
+  const untilJobBegins = async (): Promise<void> => {
+    const begin = vi.spyOn(JobRunner.prototype, "begin");
+    const hasBegun = await time.runUntil(() => begin.mock.calls.length > 0, 10_000);
+    begin.mockRestore();
+    expect(hasBegun, "a job begins").toBe(true);
+  };
+
   /** As the catalog has it now. */
   const readTable = async (): Promise<TableDescriptor> => {
     const transaction = cluster.kv(1).begin({ untracked: catalogSpan });
@@ -93,6 +102,12 @@ export async function openSplitTable({ seed, statements, knobs = {} }: SplitTabl
     let isOver = false;
     let count = 0;
     const errors: string[] = [];
+    /** By session, how many of its next pauses it leaves out. */
+    const hurried = nodeIds.map(() => 0);
+    const wakers = new Map<number, () => void>();
+    const wakeAll = () => {
+      for (const wake of wakers.values()) wake();
+    };
     const work = async (nodeId: number, session: number) => {
       const runHere = await connect(nodeId);
       for (let number = 1; !isOver; number++) {
@@ -103,7 +118,11 @@ export async function openSplitTable({ seed, statements, knobs = {} }: SplitTabl
           if (text.startsWith("BEGIN")) await runHere("ROLLBACK");
         }
         count++;
+        const left = hurried[session] ?? 0;
+        hurried[session] = Math.max(0, left - 1);
+        if (left > 0) continue;
         await new Promise<void>((resolve) => {
+          wakers.set(session, resolve);
           time.schedule(pauseMs, resolve);
         });
       }
@@ -112,6 +131,11 @@ export async function openSplitTable({ seed, statements, knobs = {} }: SplitTabl
     return {
       /** Texts that were run so far. */
       count: () => count,
+      /** Each session runs so many texts at once, without a pause between them. */
+      hurry: (texts: number): void => {
+        hurried.fill(texts - 1);
+        wakeAll();
+      },
       stop: async (): Promise<readonly string[]> => {
         isOver = true;
         await time.run(Promise.all(working));
@@ -120,7 +144,17 @@ export async function openSplitTable({ seed, statements, knobs = {} }: SplitTabl
       },
     };
   };
-  return { cluster, time, run, connect, read, readTable, checkIndexes, keepWriting };
+  return {
+    cluster,
+    time,
+    run,
+    connect,
+    read,
+    readTable,
+    checkIndexes,
+    keepWriting,
+    untilJobBegins,
+  };
 }
 
 /** What the table's indexes have for these rows. */

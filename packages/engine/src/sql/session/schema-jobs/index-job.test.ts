@@ -4,8 +4,10 @@ import { indexSpan } from "#base/keys.ts";
 import { JobRun } from "#jobs/job-run.ts";
 import { SimDisk } from "#runtime/sim/sim-disk.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
+import { IndexFiller } from "#sql/execute/build-index.ts";
 import { SpillSpace } from "#sql/execute/spill/spill-space.ts";
 import { createSessionFactory } from "#sql/session/session-factory.ts";
+import { writeBesideJobs } from "#testing/beside-jobs.ts";
 import { openSplitTable, splitTableId } from "#testing/split-table.ts";
 import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
 
@@ -38,7 +40,7 @@ async function open(seed: number, knobs: Partial<KnobValues> = {}) {
 
   /** Sessions that change rows all the time, some of them in blocks. Stops with the errors that they saw. */
   const write = (nodeIds: readonly number[]) =>
-    table.keepWriting(nodeIds, 10, (number, session) => {
+    writeBesideJobs(table, nodeIds, (number, session) => {
       const id = 1 + ((number * 7919 + session * 1_777) % rowCount);
       const own = (session + 1) * 100_000 + number;
       const texts = [
@@ -49,7 +51,7 @@ async function open(seed: number, knobs: Partial<KnobValues> = {}) {
         `BEGIN; UPDATE t SET w = w + 1, v = v + 500000 WHERE id = ${id + 2}; ROLLBACK`,
       ];
       return texts[number % texts.length] ?? "";
-    }).stop;
+    });
   return { ...table, checkIndexes, leftovers, write };
 }
 
@@ -60,6 +62,7 @@ test.each([
   "CREATE UNIQUE INDEX i ON t ((v + 1)) WHERE w > 3",
   "CREATE INDEX i ON t USING gin ((ARRAY[w, 7, v % 5]))",
   "ALTER TABLE t ADD CONSTRAINT i UNIQUE (v, w)",
+  "ALTER TABLE t ADD CONSTRAINT i UNIQUE (v) INCLUDE (w) DEFERRABLE",
 ])("%s: no writer notices, and the index is that of the rows", async (text) => {
   const { time, run, checkIndexes, write } = await open(text.length);
   const stop = write([1, 2, 3]);
@@ -107,7 +110,7 @@ test.each([1, 2, 3, 4, 5, 7])(
     const random = new SimRandom(seed);
     // Several pieces, so that one was read long before others are written.
     const table = await open(seed, { schemaChangeSortBytesMax: 32 * 1024 });
-    const { cluster, time, run, connect, checkIndexes, write } = table;
+    const { cluster, time, run, connect, checkIndexes, write, untilJobBegins } = table;
     const definition = random.pick([
       "INDEX i ON t (w, v)",
       "UNIQUE INDEX i ON t (v)",
@@ -117,7 +120,7 @@ test.each([1, 2, 3, 4, 5, 7])(
     const stopWriters = write([1, 2]);
     const stopDisturbing = disturb(table, random);
     void (await connect(3))(`CREATE ${definition}`);
-    while (!(await run("SHOW JOBS")).includes("running")) await time.runFor(1);
+    await untilJobBegins();
     if (random.chance(0.5)) {
       await time.runFor(random.integer(3_000));
       cluster.crash(3);
@@ -192,14 +195,52 @@ test("duplicates end the job: the client hears of them, and nothing is left", as
   expect(await leftovers()).toBe(0);
 });
 
+test("under a deferrable key, writers find the duplicates that they can see, and the job all others", async () => {
+  const { time, run, connect, checkIndexes, leftovers, untilJobBegins } = await open(10);
+  const [client, block] = [await connect(2), await connect(3)];
+  const add = "ALTER TABLE t ADD CONSTRAINT i UNIQUE (v) DEFERRABLE";
+  const begin = async (job: number) => {
+    const answered = client(add);
+    await untilJobBegins();
+    expect(await run(`PAUSE JOB ${job}`)).toBe("PAUSE JOB");
+    return { answered };
+  };
+  let { answered } = await begin(1);
+  // The older row has no entry yet.
+  expect(await run("INSERT INTO t VALUES (0, 7, 0)")).toBe("INSERT 0 1");
+  expect(await run("INSERT INTO t VALUES (-1, 7, 0)")).toContain("23505");
+  await run("RESUME JOB 1");
+  expect(await time.run(answered)).toContain(
+    '23505 could not create unique index "i"\ndetail: Key (v)=(7) is',
+  );
+  await time.runFor(5_000);
+  expect(await leftovers()).toBe(0);
+
+  // A block that has counted before the entry was there commits after the job has looked, and before the job's end.
+  await run("UPDATE t SET v = NULL WHERE id < 3");
+  ({ answered } = await begin(2));
+  expect(await time.run(block("BEGIN; INSERT INTO t VALUES (-1, 7, 0)"))).not.toContain("ERROR");
+  let committed = "";
+  const looking = vi.spyOn(IndexFiller.prototype, "requireDistinct");
+  looking.mockImplementationOnce(async function (this: IndexFiller, transaction) {
+    looking.mockRestore();
+    await this.requireDistinct(transaction);
+    committed = await block("COMMIT");
+  });
+  await run("RESUME JOB 2");
+  expect(await time.run(answered)).toBe("ALTER TABLE");
+  expect(committed).toContain("ERROR: 40001");
+  expect(await checkIndexes()).toEqual(["i"]);
+});
+
 test("a job waits while it is paused, and a cancelled one is undone", async () => {
-  const { time, run, connect, checkIndexes, leftovers } = await open(4);
+  const { time, run, connect, checkIndexes, leftovers, untilJobBegins } = await open(4);
   const client = await connect(2);
   let answer = "";
   const create = async (text: string) => {
     answer = "";
     const answered = client(text).then((result) => (answer = result));
-    while (!(await run("SHOW JOBS")).includes("running")) await time.runFor(1);
+    await untilJobBegins();
     return { answered };
   };
   let { answered } = await create("CREATE INDEX i ON t (w)");
@@ -228,11 +269,11 @@ test("a job waits while it is paused, and a cancelled one is undone", async () =
 });
 
 test("other schema changes go on meanwhile, and the index is that of the table as it is then", async () => {
-  const { time, run, connect, checkIndexes } = await open(5);
+  const { time, run, connect, checkIndexes, untilJobBegins } = await open(5);
   const client = await connect(2);
   const during = async (create: string, ...texts: readonly string[]) => {
     const answered = client(create);
-    while (!(await run("SHOW JOBS")).includes("running")) await time.runFor(1);
+    await untilJobBegins();
     const job = Number((await run("SHOW JOBS")).split("\n").at(-2)?.split(" ")[0]);
     await run(`PAUSE JOB ${job}`);
     await time.runFor(2_000);
@@ -243,7 +284,11 @@ test("other schema changes go on meanwhile, and the index is that of the table a
   const fill = "INSERT INTO t SELECT g, -g, g % 7 FROM generate_series(1, 500) g";
   expect(await during("CREATE UNIQUE INDEX i ON t (v)", "TRUNCATE t", fill)).toBe("CREATE INDEX");
   expect(await checkIndexes()).toEqual(["i"]);
-  const changes = ["ALTER TABLE t ADD x int DEFAULT 1", "ALTER TABLE t ALTER w TYPE text"];
+  // By itself, the second would wait for the index.
+  const changes = [
+    "ALTER TABLE t ADD x int DEFAULT 1",
+    "BEGIN; ALTER TABLE t ALTER w TYPE text; COMMIT",
+  ];
   expect(await during("CREATE INDEX j ON t (w)", ...changes)).toBe("CREATE INDEX");
   expect(await checkIndexes()).toEqual(["i", "j"]);
   expect(await during("CREATE INDEX k ON t (w)", "DROP INDEX k")).toContain(
@@ -255,11 +300,13 @@ test("other schema changes go on meanwhile, and the index is that of the table a
 test.each([0, 10, 20, 40, 80, 160])(
   "another node goes on after a crash, %i ms after the job began",
   async (afterMs) => {
-    const { cluster, time, run, connect, checkIndexes, write } = await open(100 + afterMs);
+    const { cluster, time, run, connect, checkIndexes, write, untilJobBegins } = await open(
+      100 + afterMs,
+    );
     const client = await connect(3);
     const stop = write([1, 2]);
     void client("CREATE INDEX i ON t (w) INCLUDE (v)");
-    while (!(await run("SHOW JOBS")).includes("running")) await time.runFor(1);
+    await untilJobBegins();
     await time.runFor(afterMs);
     cluster.crash(3);
     await time.runFor(500);

@@ -1,74 +1,8 @@
 import { expect, test, vi } from "vitest";
-import { indexSpan, tableSpan } from "#base/keys.ts";
-import { garbageSpan, readGarbageKey } from "#catalog/record.ts";
 import { JobThrottle } from "#kv/admission/job-throttle.ts";
 import { CopyFiller } from "#sql/execute/rewrite/copy-filler.ts";
-import { entriesOf, openSplitTable, showEntry, splitTableId } from "#testing/split-table.ts";
-
-const rowCount = 500;
-
-/** Two tables with the same rows. Only the first is changed by jobs. */
-async function open(seed: number) {
-  const columns = "(id int PRIMARY KEY, v int NOT NULL, w int UNIQUE, x text)";
-  const rows = `SELECT g, g % 50, g, g FROM generate_series(1, ${rowCount}) g`;
-  const table = await openSplitTable({
-    seed,
-    statements: [
-      `CREATE TABLE t ${columns}`,
-      `CREATE TABLE u ${columns}`,
-      "CREATE INDEX by_v ON t (v, x) INCLUDE (w)",
-      "CREATE INDEX odd ON t ((v + 1)) WHERE v % 2 = 1",
-      "CREATE INDEX parts ON t USING gin ((ARRAY[v, 7]))",
-      `INSERT INTO t ${rows}`,
-      `INSERT INTO u ${rows}`,
-    ],
-    knobs: { schemaChangeJobRows: 100 },
-  });
-  const { time, run, read } = table;
-
-  /** The table has the rows of the other one, each index has their entries, byte by byte, and nothing else is left of it. */
-  const check = async (shown = "id, v, w, x") => {
-    const difference = (one: string, other: string) =>
-      run(`SELECT ${shown} FROM ${one} EXCEPT ALL SELECT ${shown} FROM ${other}`);
-    expect(await difference("t", "u")).toMatch(/\nSELECT 0$/);
-    expect(await difference("u", "t")).toMatch(/\nSELECT 0$/);
-    await time.runFor(5_000);
-    const descriptor = await table.readTable();
-    expect(descriptor.successor).toBeUndefined();
-    const found = await read(indexSpan(splitTableId, descriptor.primaryIndex.id));
-    const expected = new Set([...found, ...entriesOf(descriptor, found)].map(showEntry));
-    // What is still to be removed has a record that says so.
-    const garbage = new Set<string>();
-    for (const { key } of await read(garbageSpan)) {
-      const { indexId = 0 } = readGarbageKey(key);
-      for (const one of await read(indexSpan(splitTableId, indexId))) garbage.add(showEntry(one));
-    }
-    const all = (await read(tableSpan(splitTableId))).map(showEntry);
-    const present = all.filter((one) => !garbage.has(one));
-    expect(present.filter((one) => !expected.has(one)).slice(0, 3)).toEqual([]);
-    expect(present.length).toBe(expected.size);
-  };
-
-  /** Sessions that change rows of both tables in the same way all the time. Stops with the errors that they saw. */
-  const write = (nodeIds: readonly number[]) => {
-    const { stop } = table.keepWriting(nodeIds, 20, (number, session) => {
-      const id = 1 + ((number * 7919 + session * 1_777) % rowCount);
-      const own = (session + 1) * 100_000 + number;
-      const changes = [
-        (name: string) => `INSERT INTO ${name} VALUES (${own}, ${number % 10}, ${own}, ${own})`,
-        (name: string) => `UPDATE ${name} SET (v, x) = (SELECT v + 1, x || 'x') WHERE id = ${id}`,
-        (name: string) => `DELETE FROM ${name} WHERE id = ${id}`,
-        (name: string) => `UPDATE ${name} SET id = -id, w = -w WHERE id = ${id + 1}`,
-      ];
-      const change = changes[number % changes.length];
-      return `WITH other AS (${change?.("u")}) ${change?.("t")}`;
-    });
-    // Once a column has another type, the texts may not suit it any more.
-    const isOfOldType = (error: string) => /ERROR: (42804|42883) /.test(error);
-    return async () => (await stop()).filter((error) => !isOfOldType(error));
-  };
-  return { ...table, check, write };
-}
+import { openSplitTable } from "#testing/split-table.ts";
+import { openTwinTables as open, rowCount } from "#testing/twin-tables.ts";
 
 test.each([
   ["v TYPE bigint", "id, v, w, x"],
@@ -143,14 +77,15 @@ test.each([
 });
 
 test("what others do meanwhile cannot leave several changes half right", async () => {
-  const { time, run, connect, check } = await open(23);
+  const { time, run, connect, check, untilJobBegins } = await open(23);
   const client = await connect(2);
   await run("CREATE TYPE mood AS ENUM ('sad', 'glad')");
   let job = 0;
   const during = async (actions: string, text: string) => {
     const answered = client(`ALTER TABLE t ADD CHECK (v >= 0), ${actions}`);
     job++;
-    while (!(await run(`PAUSE JOB ${job}`)).includes("PAUSE")) await time.runFor(1);
+    await untilJobBegins();
+    expect(await run(`PAUSE JOB ${job}`)).toBe("PAUSE JOB");
     await time.runFor(2_000);
     const answer = await run(text);
     await run(`RESUME JOB ${job}`);
@@ -199,13 +134,14 @@ test("a row that is deleted while its piece is under way gets no copy", async ()
 });
 
 test("a foreign key changes no rows until the job that adds it is over", async () => {
-  const { time, run, connect } = await open(29);
+  const { time, run, connect, untilJobBegins } = await open(29);
   await run("CREATE TABLE parents (id int PRIMARY KEY)");
   await run("INSERT INTO parents SELECT generate_series(0, 50)");
   const client = await connect(2);
   const key = "ADD FOREIGN KEY (v) REFERENCES parents ON DELETE CASCADE ON UPDATE CASCADE";
   const answered = client(`ALTER TABLE t ${key}, ADD UNIQUE (v)`);
-  while (!(await run("PAUSE JOB 1")).includes("PAUSE")) await time.runFor(1);
+  await untilJobBegins();
+  expect(await run("PAUSE JOB 1")).toBe("PAUSE JOB");
   for (const text of ["DELETE FROM parents", "UPDATE parents SET id = -id"]) {
     expect(await run(`${text} WHERE id = 7`)).toMatch(/ERROR: 23503 .*hint: A job is adding/s);
   }
@@ -283,13 +219,13 @@ test("a table without a primary key gets one when its rows can have it", async (
 });
 
 test("a job waits while it is paused, and a cancelled one is undone", async () => {
-  const { time, run, connect, check, write } = await open(4);
+  const { time, run, connect, check, write, untilJobBegins } = await open(4);
   const client = await connect(2);
   let answer = "";
   const begin = async (text: string) => {
     answer = "";
     const answered = client(text).then((result) => (answer = result));
-    while (!(await run("SHOW JOBS")).includes("running")) await time.runFor(1);
+    await untilJobBegins();
     return { answered };
   };
   const stop = write([1, 3]);
@@ -316,13 +252,14 @@ test("a job waits while it is paused, and a cancelled one is undone", async () =
 });
 
 test("meanwhile the table can be emptied or dropped, and not changed otherwise", async () => {
-  const { time, run, connect, check } = await open(5);
+  const { time, run, connect, check, untilJobBegins } = await open(5);
   const client = await connect(2);
   let job = 0;
   const during = async (change: string, ...texts: readonly string[]) => {
     const answered = client(change);
     job++;
-    while (!(await run(`PAUSE JOB ${job}`)).includes("PAUSE")) await time.runFor(1);
+    await untilJobBegins();
+    expect(await run(`PAUSE JOB ${job}`)).toBe("PAUSE JOB");
     await time.runFor(2_000);
     const answers: string[] = [];
     for (const text of texts) answers.push(await run(text));
@@ -353,11 +290,11 @@ test("meanwhile the table can be emptied or dropped, and not changed otherwise",
 test.each([0, 30, 80])(
   "another node goes on after a crash, %i ms after the job began",
   async (afterMs) => {
-    const { cluster, time, run, connect, check, write } = await open(100 + afterMs);
+    const { cluster, time, run, connect, check, write, untilJobBegins } = await open(100 + afterMs);
     const client = await connect(3);
     const stop = write([1, 2]);
     void client("ALTER TABLE t ALTER id TYPE bigint");
-    while (!(await run("SHOW JOBS")).includes("running")) await time.runFor(1);
+    await untilJobBegins();
     await time.runFor(afterMs);
     cluster.crash(3);
     await time.runFor(500);
@@ -370,11 +307,11 @@ test.each([0, 30, 80])(
 );
 
 test("a value that cannot be converted is refused, and can be removed", async () => {
-  const { time, run, connect } = await open(6);
+  const { time, run, connect, untilJobBegins } = await open(6);
   const client = await connect(2);
   await run(`UPDATE t SET x = 'no number' WHERE id = ${rowCount}`);
   const answered = client("ALTER TABLE t ALTER x TYPE int USING x::int");
-  while (!(await run("SHOW JOBS")).includes("running")) await time.runFor(1);
+  await untilJobBegins();
   await run("PAUSE JOB 1");
   const message = '22P02 invalid input syntax for type integer: "none"';
   expect(await run("UPDATE t SET x = 'none' WHERE id = 2")).toContain(message);
@@ -388,13 +325,13 @@ test("a value that cannot be converted is refused, and can be removed", async ()
 });
 
 test("a row can be removed although an index cannot have its copy", async () => {
-  const { time, run, connect, check } = await open(11);
+  const { time, run, connect, check, untilJobBegins } = await open(11);
   for (const name of ["t", "u"]) {
     await run(`CREATE INDEX ON ${name} USING gin ((ARRAY[1000 / (w + 1)]))`);
   }
   const client = await connect(2);
   const answered = client(`ALTER TABLE t ALTER w TYPE bigint USING w - ${rowCount + 1}`);
-  while (!(await run("SHOW JOBS")).includes("running")) await time.runFor(1);
+  await untilJobBegins();
   expect(await run("PAUSE JOB 3")).toBe("PAUSE JOB");
   expect(await run("INSERT INTO t VALUES (0, 0, 500, '')")).toContain("22012 division by zero");
   for (const name of ["t", "u"]) {
@@ -422,7 +359,7 @@ test("a job that has to rest for long keeps no transaction open meanwhile", asyn
 });
 
 test("times are converted as the session that asks for it would, whoever writes them", async () => {
-  const { time, run, connect } = await open(10);
+  const { time, run, connect, untilJobBegins } = await open(10);
   await run("CREATE TABLE z (id int PRIMARY KEY, at timestamp, day text)");
   await run(
     "INSERT INTO z SELECT g, timestamp '2024-07-01 12:00' + g * interval '1 day', '02/01/2024' FROM generate_series(1, 400) g",
@@ -433,7 +370,8 @@ test("times are converted as the session that asks for it would, whoever writes 
   for (const change of ["at TYPE timestamptz", "day TYPE date USING day::date"]) {
     const answered = client(`ALTER TABLE z ALTER ${change}`);
     job++;
-    while (!(await run(`PAUSE JOB ${job}`)).includes("PAUSE")) await time.runFor(1);
+    await untilJobBegins();
+    expect(await run(`PAUSE JOB ${job}`)).toBe("PAUSE JOB");
     if (job === 1) await run("INSERT INTO z VALUES (0, '2024-07-01 12:00', '03/01/2024')");
     else await run("UPDATE z SET day = '03/01/2024' WHERE id < 2");
     await run(`RESUME JOB ${job}`);
@@ -451,14 +389,15 @@ test("times are converted as the session that asks for it would, whoever writes 
 });
 
 test("foreign keys act on rows that are being copied, and go on afterwards", async () => {
-  const { time, run, connect, check } = await open(8);
+  const { time, run, connect, check, untilJobBegins } = await open(8);
   await run("CREATE TABLE p (id int PRIMARY KEY)");
   await run("INSERT INTO p SELECT generate_series(0, 60)");
   const reference = "FOREIGN KEY (v) REFERENCES p ON DELETE CASCADE ON UPDATE CASCADE";
   for (const name of ["t", "u"]) await run(`ALTER TABLE ${name} ADD ${reference}`);
   const client = await connect(2);
   const answered = client("ALTER TABLE t ALTER v TYPE bigint");
-  while (!(await run("PAUSE JOB 3")).includes("PAUSE")) await time.runFor(1);
+  await untilJobBegins();
+  expect(await run("PAUSE JOB 3")).toBe("PAUSE JOB");
   for (const text of ["DELETE FROM p WHERE id = 3", "UPDATE p SET id = 100 WHERE id = 4"]) {
     expect(await run(text)).toMatch(/ 1$/);
   }
