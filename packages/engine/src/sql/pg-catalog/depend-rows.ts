@@ -115,9 +115,9 @@ function* constraintDependRows(constraint: Constraint): Generator<NamedRow> {
 }
 
 /** A sequence goes with its column, and the default of a column needs the sequence that it names. */
-function* sequenceDependRows({ snapshot }: RowSource): Generator<NamedRow> {
+function* sequenceDependRows({ snapshot, sequences }: RowSource): Generator<NamedRow> {
   const defaults = defaultsBySequence(snapshot);
-  for (const { id, schemaId, ownedBy } of snapshot.sequences) {
+  for (const { id, schemaId, ownedBy } of sequences) {
     const own: Address = [pgClass, id];
     yield depends(own, "n", [pgNamespace, schemaId]);
     if (ownedBy !== undefined) {

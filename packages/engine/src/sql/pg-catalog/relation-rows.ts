@@ -100,7 +100,7 @@ function* classRows(source: RowSource, summaries: Summaries): Generator<NamedRow
   }
   for (const view of viewClassRows(source)) yield { ...classCommon, ...view };
   for (const type of compositeClassRows(source)) yield { ...classCommon, ...type };
-  for (const sequence of source.snapshot.sequences) {
+  for (const sequence of source.sequences) {
     yield {
       ...classCommon,
       oid: sequence.id,
@@ -241,7 +241,7 @@ function* attributeRows(source: RowSource): Generator<NamedRow> {
     const rows = attributes.map((one) => attribute(id, one.id, { ...one, notNull: false }));
     yield* withDropped(id, rows, lastAttributeId);
   }
-  for (const sequence of source.snapshot.sequences) {
+  for (const sequence of source.sequences) {
     yield* systemAttributesOf(sequence.id);
     yield* virtualAttributes(sequenceRelation(sequence));
   }
@@ -416,7 +416,7 @@ function* descriptionRows(source: RowSource): Generator<NamedRow> {
       description: schema.comment,
     };
   }
-  for (const { id, comment } of source.snapshot.sequences) {
+  for (const { id, comment } of source.sequences) {
     if (comment === undefined) continue;
     yield { objoid: id, classoid: catalogOids.pgClass, description: comment };
   }

@@ -6,8 +6,8 @@ import { formatType } from "#sql/types/type.ts";
 import type { NamedRow, RelationRows, RowSource } from "./virtual-relation.ts";
 
 /** Identity columns have sequences of their own, which information_schema does not list. */
-export function* sequenceRows({ snapshot }: RowSource): Generator<NamedRow> {
-  for (const sequence of snapshot.sequences) {
+export function* sequenceRows({ sequences }: RowSource): Generator<NamedRow> {
+  for (const sequence of sequences) {
     if (sequence.ownedBy?.isIdentity === true) continue;
     yield {
       sequence_catalog: databaseName,
@@ -50,8 +50,8 @@ export function identityFacts(
   };
 }
 
-function* definitionRows({ snapshot }: RowSource): Generator<NamedRow> {
-  for (const sequence of snapshot.sequences) {
+function* definitionRows({ sequences }: RowSource): Generator<NamedRow> {
+  for (const sequence of sequences) {
     yield {
       seqrelid: sequence.id,
       seqtypid: sequence.typeOid,
@@ -65,9 +65,9 @@ function* definitionRows({ snapshot }: RowSource): Generator<NamedRow> {
   }
 }
 
-async function viewRows({ snapshot, run }: RowSource): Promise<readonly NamedRow[]> {
-  const states = await run.sequences.read(snapshot.sequences, run);
-  return snapshot.sequences.map((sequence, at) => ({
+async function viewRows({ sequences, run }: RowSource): Promise<readonly NamedRow[]> {
+  const states = await run.sequences.read(sequences, run);
+  return sequences.map((sequence, at) => ({
     schemaname: sequence.schemaName,
     sequencename: sequence.name,
     sequenceowner: sequence.owner,

@@ -26,8 +26,8 @@ function* systemTables({ snapshot }: RowSource): Generator<NamedRow> {
   for (const table of snapshot.virtualTables.all) if (!table.isView) yield nameOf(table);
 }
 
-function sequences({ snapshot }: RowSource): Iterable<NamedRow> {
-  return snapshot.sequences.map(nameOf);
+function sequences(source: RowSource): Iterable<NamedRow> {
+  return source.sequences.map(nameOf);
 }
 
 function* allTables(source: RowSource): Generator<NamedRow> {

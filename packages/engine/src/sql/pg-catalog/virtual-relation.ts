@@ -1,4 +1,5 @@
 import type { TableDescriptor } from "#catalog/descriptor.ts";
+import type { SequenceDescriptor } from "#catalog/sequence.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { VirtualColumn, VirtualTableDescriptor } from "#catalog/virtual-table.ts";
 import type { StatementContext } from "#sql/execute/statement-context.ts";
@@ -14,6 +15,8 @@ export interface RowSource {
   readonly context: StatementContext;
   readonly snapshot: CatalogSnapshot;
   readonly tables: readonly TableDescriptor[];
+  /** Without those of columns that a job is still adding: a dump would give them to a column that is not there. */
+  readonly sequences: readonly SequenceDescriptor[];
   readonly run: Pick<
     StatementRun,
     "readLocks" | "readSessions" | "readUsage" | "pacer" | "sequences" | "transaction" | "catalog"

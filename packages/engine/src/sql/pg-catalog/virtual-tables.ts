@@ -76,6 +76,10 @@ async function makeRows(table: VirtualTableDescriptor, run: StatementRun): Promi
   if (maker === undefined) return [];
   const { snapshot } = run.catalog;
   const context = statementContext(run.context);
-  const rows = await maker({ context, snapshot, tables: snapshot.tables, run });
+  const sequences = snapshot.sequences.filter(({ ownedBy }) => {
+    const owner = ownedBy && snapshot.findTableById(ownedBy.tableId);
+    return owner?.columns.some(({ id }) => id === ownedBy?.columnId) !== false;
+  });
+  const rows = await maker({ context, snapshot, tables: snapshot.tables, sequences, run });
   return [...placeRows(table, rows, snapshot.database.name)];
 }

@@ -119,6 +119,11 @@ test("nobody sees a carrier, and a job that is cancelled or fails with carriers 
     "SELECT column_name FROM information_schema.columns WHERE table_name = '$' ORDER BY 1",
     "SELECT contype, conkey FROM pg_constraint WHERE conrelid = '$'::regclass ORDER BY 1",
     "SELECT objid FROM pg_depend WHERE classid = 'pg_attrdef'::regclass AND objid NOT IN (SELECT oid FROM pg_attrdef) AND '$' = 't'",
+    // A dump must not have the sequence of a column that is not there yet.
+    "SELECT count(*) FROM pg_class WHERE relname = '$_y_seq'",
+    "SELECT count(*) FROM pg_depend WHERE refobjid = '$'::regclass AND refobjsubid > 4",
+    "SELECT count(*) FROM pg_sequences WHERE sequencename = '$_y_seq'",
+    "SELECT count(one) FROM (VALUES (1), (-1)) keys (id) LEFT JOIN $ one USING (id)",
     "ANALYZE $",
   ]) {
     const found = await run(text.replaceAll("$", "t"));
