@@ -14,6 +14,11 @@ export interface IndexEntry extends StoredEntry, NamedKey {
 /** Makes a row's entries in GIN indexes, and gives them to `add`. */
 export type TermSteps = (add: (entry: IndexEntry) => void) => Steps<void>;
 
+interface IndexedValues {
+  readonly codec: IndexCodec;
+  readonly values: Row;
+}
+
 const noEntries: readonly IndexEntry[] = [];
 
 /** Makes the entries of rows in all secondary indexes of their table. */
@@ -51,22 +56,28 @@ export class IndexEntries {
    * made.
    */
   termsOf(row: Row, primaryKey: Uint8Array, run: StatementRun): TermSteps {
-    const found: { readonly codec: IndexCodec; readonly values: Row }[] = [];
+    const found: IndexedValues[] = [];
     for (const codec of this.#gin) {
       const values = codec.valuesOf(row, run);
       if (values !== undefined) found.push({ codec, values });
     }
-    const table = this.#codec;
-    return function* (add) {
-      let count = 0;
-      for (const { codec, values } of found) {
-        for (const entry of table.termEntries(codec, values, primaryKey)) {
-          // Also once for each row, since many rows with some terms take as long as one with many.
-          if (count++ % termsPerStep === 0) yield;
-          if (entry !== undefined) add(named(codec, entry));
-        }
+    return (add) => this.#termSteps(found, primaryKey, add);
+  }
+
+  /** A generator function that is made anew for each row would get a prototype and a hidden class of its own each time. */
+  *#termSteps(
+    found: readonly IndexedValues[],
+    primaryKey: Uint8Array,
+    add: (entry: IndexEntry) => void,
+  ): Steps<void> {
+    let count = 0;
+    for (const { codec, values } of found) {
+      for (const entry of this.#codec.termEntries(codec, values, primaryKey)) {
+        // Also once for each row, since many rows with some terms take as long as one with many.
+        if (count++ % termsPerStep === 0) yield;
+        if (entry !== undefined) add(named(codec, entry));
       }
-    };
+    }
   }
 }
 

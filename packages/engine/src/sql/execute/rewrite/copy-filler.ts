@@ -18,6 +18,7 @@ import { inSteps } from "#sql/execute/pacer.ts";
 import { tableCodec, type RowDecoder, type StoredRow } from "#sql/execute/row-codec.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { containsNulls } from "#sql/execute/table-rewrite.ts";
+import { rowTicks } from "#sql/execute/ticks.ts";
 import type { Row } from "#sql/types/datum.ts";
 import { TableCopies, type BrokenRule, type EncodedCopy } from "./table-copies.ts";
 
@@ -93,7 +94,8 @@ export class CopyFiller {
       for (const { row } of decoded) {
         const copy = await this.#copyOf(row, seen);
         for (const entry of copy.entries) entries.push({ copy, entry });
-        await this.#pace();
+        const pause = this.#run.pacer.paceAfter(rowTicks);
+        if (pause !== undefined) await pause;
       }
       // A unique entry is looked for in any case. As an insert, it would go through after a writer has removed it.
       const isAsked = ({ isUnique }: IndexEntry): boolean => looks || isUnique;
@@ -148,6 +150,7 @@ export class CopyFiller {
       if (seen.has(entry.name)) throw this.#duplicate(entry, made);
       seen.add(entry.name);
     }
+    if (!copies.hasTerms) return made;
     await inSteps(
       encoded.terms((entry) => entries.push(entry)),
       this.#run.pacer,
@@ -176,8 +179,9 @@ export class CopyFiller {
         const copy = this.#copies.encodeStored(this.#decoder.decode(key, value), this.#run);
         if (copy === undefined) continue;
         copy.entries.forEach(count);
-        await inSteps(copy.terms(count), this.#run.pacer);
-        await this.#pace();
+        if (this.#copies.hasTerms) await inSteps(copy.terms(count), this.#run.pacer);
+        const pause = this.#run.pacer.paceAfter(rowTicks);
+        if (pause !== undefined) await pause;
       }
     }
     for (const index of copiedIndexes(this.table)) {

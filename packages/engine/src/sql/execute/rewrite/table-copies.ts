@@ -133,6 +133,11 @@ export class TableCopies {
     return codec === this.codec.primary || this.codec.secondary.includes(codec);
   }
 
+  /** Whether the copies have entries in GIN indexes. */
+  get hasTerms(): boolean {
+    return this.#indexes.hasTerms;
+  }
+
   /** Whether `prepare` has to come before `encodeNew`. */
   get needPreparation(): boolean {
     const { typeIds = [] } = this.successor;
