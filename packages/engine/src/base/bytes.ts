@@ -43,7 +43,7 @@ export function keyAfter(key: Uint8Array): Uint8Array {
   return after;
 }
 
-/** The key as a latin1 string, which compares like its bytes: for ordered maps. */
+/** The key as a latin1 string, which compares like its bytes: what maps of keys are kept by. */
 export function keyString(key: Uint8Array): string {
   return Buffer.isBuffer(key)
     ? key.toString("latin1")

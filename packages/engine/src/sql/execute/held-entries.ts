@@ -1,13 +1,13 @@
 import { assert } from "#base/assert.ts";
 import { ByteReader } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
-import { equalBytes } from "#base/bytes.ts";
+import { equalBytes, keyString } from "#base/bytes.ts";
 import { isSqlError } from "#base/errors.ts";
 import type { NewWrite } from "#kv/api.ts";
 import type { NamedWrite } from "./chunk-writes.ts";
 import { EntrySorter } from "./entry-sorter.ts";
 import { inSteps } from "./pacer.ts";
-import { keyName, type IndexCodec, type StoredEntry, type StoredRow } from "./row-codec.ts";
+import type { IndexCodec, StoredEntry, StoredRow } from "./row-codec.ts";
 import type { SpillFile } from "./spill/spill-space.ts";
 import { blocksOf, mergeEntries, spillEntries, type EntryBlocks } from "./spill/spilled-entries.ts";
 import type { StatementRun } from "./statement-run.ts";
@@ -196,9 +196,9 @@ export class HeldEntries {
 
   #violation(codec: IndexCodec, entry: StoredEntry): unknown {
     const { row, number } = unpack(entry);
-    const primary = { ...row, name: keyName(row.key) };
+    const primary = { ...row, name: keyString(row.key) };
     const isPrimary = codec === this.#writer.codec.primary;
-    const entries = isPrimary ? [] : [{ ...entry, codec, name: keyName(entry.key) }];
+    const entries = isPrimary ? [] : [{ ...entry, codec, name: keyString(entry.key) }];
     const rows = [{ primary, entries, terms: [] }];
     return this.#writer.violationAt(entry.key, { rows, rowsBefore: number }, this.#run);
   }

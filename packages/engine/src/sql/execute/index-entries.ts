@@ -1,6 +1,7 @@
+import { keyString } from "#base/bytes.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { Steps } from "#sql/types/steps.ts";
-import { keyName, type IndexCodec, type StoredEntry, type TableCodec } from "./row-codec.ts";
+import type { IndexCodec, StoredEntry, TableCodec } from "./row-codec.ts";
 import type { StatementRun } from "./statement-run.ts";
 import type { NamedKey } from "./statement-writes.ts";
 
@@ -82,5 +83,5 @@ export class IndexEntries {
 }
 
 function named(codec: IndexCodec, { key, value, isUnique }: StoredEntry): IndexEntry {
-  return { codec, isUnique, key, name: keyName(key), value };
+  return { codec, isUnique, key, name: keyString(key), value };
 }

@@ -1,5 +1,6 @@
 import { andThen, type Eventual } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
+import { keyString } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
 import { tablePrefix } from "#base/keys.ts";
 import { isRowId } from "#catalog/descriptor.ts";
@@ -10,7 +11,6 @@ import { statementContext } from "./statement-context.ts";
 import { evaluateOne } from "./operator.ts";
 import type { Batch, Compiled, Operator, RowMaker, RunSingle } from "./operator.ts";
 import type { PlanCompiler } from "./compile-plan.ts";
-import { keyName } from "./row-codec.ts";
 import type { NamedKey } from "./statement-writes.ts";
 import { KeyView, TableWriter } from "./table-writer.ts";
 import type { IndexEntry } from "./index-entries.ts";
@@ -262,7 +262,7 @@ export class InsertOperator implements Operator {
         conflict.entry === undefined
           ? proposed.primary.key
           : this.#writer.codec.primaryKeyOfEntry(conflict.entry.codec, conflict.value);
-      const named: NamedKey = { key: primaryKey, name: keyName(primaryKey) };
+      const named: NamedKey = { key: primaryKey, name: keyString(primaryKey) };
       if (changed.has(named.name)) throw secondChange();
       const updated = await this.#updateExisting(named, proposed, view, frame);
       changed.add(named.name);

@@ -1,3 +1,4 @@
+import { keyString } from "#base/bytes.ts";
 import { KeyWriter } from "#base/key-encoding.ts";
 import type { LockRowsPlan, RowLock } from "#sql/bind/query-plan.ts";
 import type { Row } from "#sql/types/datum.ts";
@@ -5,7 +6,7 @@ import type { Frame } from "./frame.ts";
 import { writeKeyColumn } from "./key-datum.ts";
 import { batchRowsMax, evaluateOne } from "./operator.ts";
 import type { Batch, Compiled, Operator, RowMaker } from "./operator.ts";
-import { keyName, tableCodec } from "./row-codec.ts";
+import { tableCodec } from "./row-codec.ts";
 import type { TableCodec } from "./row-codec.ts";
 
 /** How many rows the LIMIT right above takes, so that no others are locked. */
@@ -76,7 +77,7 @@ export class LockRowsOperator implements Operator {
       const keys = new Map<string, Uint8Array>();
       const names = kept.map((row) => {
         const bytes = this.#key(codec, key.makeSync(row, frame));
-        const name = keyName(bytes);
+        const name = keyString(bytes);
         keys.set(name, bytes);
         return name;
       });

@@ -1,7 +1,7 @@
 import type { KvTransaction } from "#kv/api.ts";
 import type { Pacer } from "./pacer.ts";
 
-/** A key together with its name (`keyName`), which is made once per row. */
+/** A key together with its name (`keyString`), which is made once per row. */
 export interface NamedKey {
   readonly key: Uint8Array;
   readonly name: string;

@@ -1,6 +1,6 @@
 import { andThen, type Eventual } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
-import { equalBytes } from "#base/bytes.ts";
+import { equalBytes, keyString } from "#base/bytes.ts";
 import { readsColumn } from "#catalog/descriptor.ts";
 import type { ColumnDescriptor, IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { TableCheck } from "#sql/bind/query-plan.ts";
@@ -19,7 +19,7 @@ import type { Compiled } from "./operator.ts";
 import { GeneratedColumns } from "./generated-columns.ts";
 import { IndexEntries, termsPerStep, type IndexEntry } from "./index-entries.ts";
 import { inSteps } from "./pacer.ts";
-import { keyName, tableCodec } from "./row-codec.ts";
+import { tableCodec } from "./row-codec.ts";
 import type { IndexCodec, StoredRow, TableCodec } from "./row-codec.ts";
 import type { StatementRun } from "./statement-run.ts";
 import { requireDomain } from "./user-types/domain-rules.ts";
@@ -225,7 +225,7 @@ export class TableWriter {
       value === noValue ? this.#copies?.encodeStored(row, run) : this.#copies?.encodeNew(row, run);
     const encoded = {
       row,
-      primary: { key, name: keyName(key), value },
+      primary: { key, name: keyString(key), value },
       entries: copy === undefined ? own : [...own, ...copy.entries],
       copies: copy?.entries ?? noEntries,
       terms: noEntries,
@@ -393,7 +393,7 @@ export class TableWriter {
     { rows, rowsBefore }: { readonly rows: readonly StoredKeys[]; readonly rowsBefore: number },
     run: StatementRun,
   ): unknown {
-    const name = keyName(key);
+    const name = keyString(key);
     for (let at = rows.length - 1; at >= 0; at--) {
       const stored = rows[at];
       if (stored === undefined) continue;

@@ -1,7 +1,7 @@
+import { keyString } from "#base/bytes.ts";
 import { prefixSpan } from "#base/keys.ts";
 import { uniqueViolation } from "#sql/execute/constraint-errors.ts";
 import { indexPlace } from "#sql/execute/index-place.ts";
-import { keyName } from "#sql/execute/row-codec.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { UniqueEvent } from "./key-changes.ts";
 
@@ -25,7 +25,7 @@ export async function requireDistinct(
   for (const event of events) {
     const { table, index, values } = event;
     const key = indexPlace(table, index, values);
-    if (key !== undefined) byName.set(`${index.oid} ${keyName(key)}`, { event, key });
+    if (key !== undefined) byName.set(`${index.oid} ${keyString(key)}`, { event, key });
   }
   const wanted = [...byName.values()];
   for (let from = 0; from < wanted.length; from += keysAtOnce) {

@@ -1,4 +1,5 @@
 import { assert } from "#base/assert.ts";
+import { keyString } from "#base/bytes.ts";
 import { KeyWriter } from "#base/key-encoding.ts";
 import { prefixSpan } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
@@ -13,7 +14,7 @@ import type { Datum, Row } from "#sql/types/datum.ts";
 import { equalValueIn, type EqualValue } from "#sql/types/equal-value.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import { writeKeyColumn } from "#sql/execute/key-datum.ts";
-import { keyName, tableCodec } from "#sql/execute/row-codec.ts";
+import { tableCodec } from "#sql/execute/row-codec.ts";
 import type { IndexCodec } from "#sql/execute/row-codec.ts";
 import type { NamedKey } from "#sql/execute/statement-writes.ts";
 const noSuffix = new Uint8Array(0);
@@ -83,7 +84,7 @@ export class Reference {
     const key = this.#parentIndex.isPrimary
       ? codec.primaryKey(row)
       : codec.indexEntry(codec.indexCodec(this.#parentIndex.id), row, noSuffix).key;
-    return { key, name: keyName(key) };
+    return { key, name: keyString(key) };
   }
 
   isSameChildKey(left: Row, right: Row, context: EvalContext): boolean {

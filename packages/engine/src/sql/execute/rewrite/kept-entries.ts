@@ -1,9 +1,10 @@
+import { keyString } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import { duplicatedKey } from "#sql/execute/build-index.ts";
 import { keyText } from "#sql/execute/constraint-errors.ts";
 import { placeOfDeferrable } from "#sql/execute/index-place.ts";
-import { keyName, type IndexCodec, type StoredEntry } from "#sql/execute/row-codec.ts";
+import type { IndexCodec, StoredEntry } from "#sql/execute/row-codec.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { NewEntries } from "./new-entries.ts";
@@ -28,7 +29,7 @@ export class KeptEntries implements NewEntries {
     const run = this.#run;
     const claim = isUnique ? key : placeOfDeferrable(table, index, row);
     if (claim !== undefined) {
-      const name = keyName(claim);
+      const name = keyString(claim);
       if (this.#claimed.has(name)) {
         throw duplicatedKey(table, index, keyText(table, index, row, run));
       }

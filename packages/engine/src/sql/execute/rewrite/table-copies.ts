@@ -1,5 +1,5 @@
 import { assert } from "#base/assert.ts";
-import { equalBytes } from "#base/bytes.ts";
+import { equalBytes, keyString } from "#base/bytes.ts";
 import { isSqlError, type SqlError } from "#base/errors.ts";
 import type { ColumnDescriptor, TableDescriptor, TableSuccessor } from "#catalog/descriptor.ts";
 import {
@@ -24,7 +24,6 @@ import { IndexEntries, type IndexEntry, type TermSteps } from "#sql/execute/inde
 import { neverWaits } from "#sql/execute/index-values.ts";
 import { evaluateOne, type Compiled } from "#sql/execute/operator.ts";
 import {
-  keyName,
   missingDatum,
   tableCodec,
   type IndexCodec,
@@ -234,7 +233,7 @@ export class TableCopies {
     const { primary } = this.codec;
     const key = this.codec.primaryKey(copy);
     const isNew = ({ index }: IndexCodec): boolean => isNewKey(this.successor, index);
-    const own = { codec: primary, key, name: keyName(key), value, isUnique: isNew(primary) };
+    const own = { codec: primary, key, name: keyString(key), value, isUnique: isNew(primary) };
     const others = this.#indexes.of(copy, key, run);
     return {
       copy,
