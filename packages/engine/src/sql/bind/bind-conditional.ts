@@ -8,7 +8,7 @@ import type {
   RowExpr,
 } from "#sql/parse/ast.ts";
 import { oids } from "#sql/types/builtin-types.ts";
-import { formatType, getType, isArrayType, isTrueArrayType } from "#sql/types/type.ts";
+import { formatType, getType, isArrayType } from "#sql/types/type.ts";
 import { comparedFor } from "./case-operand.ts";
 import { someExpression } from "./expression-walk.ts";
 import { commonDomain, commonType } from "./common-type.ts";
@@ -18,7 +18,7 @@ import { coerceToBoolean, coerceType, resolveUnknown } from "./coerce.ts";
 import type { Expression, TypeRef } from "./expression.ts";
 import { operatorCall } from "./operator-call.ts";
 import type { BindContext } from "./bind-context.ts";
-import { arrayOf, recordRef, sameType, typeRef } from "./type-ref.ts";
+import { constructedFrom, recordRef, sameType, typeRef } from "./type-ref.ts";
 import { startOf } from "./start-of.ts";
 
 /** Brings alternatives of one value to one type. `construct` is the word for the error. */
@@ -168,9 +168,7 @@ export function bindArray(context: BindContext, node: A_ArrayExpr, targetOid?: n
     });
   }
   const unified = unify(context, items, "ARRAY");
-  const oid = unified.result.type.oid;
-  // ARRAY[ARRAY[1], ARRAY[2]] has one more dimension, not another type.
-  const result = isTrueArrayType(oid) ? typeRef(oid) : arrayOf(unified.result);
+  const result = constructedFrom(unified.result);
   return { kind: "array", items: unified.expressions, result, position };
 }
 

@@ -328,11 +328,12 @@ function subscript(
 
 /** A domain over arrays is not what its parts are of; a domain of the items is. */
 function resultOfSubscript(container: TypeRef, isSlice: boolean): TypeRef {
+  const { type, typmod, domain } = container;
+  if (domain === undefined && typmod >= 0)
+    return typeRef(isSlice ? type.oid : type.elementOid, typmod);
   if (!isSlice) return itemOf(container);
-  const { oid } = container.type;
-  return userTypeOf(container.domain ?? 0)?.isArray === true
-    ? { ...typeRef(oid), domain: container.domain }
-    : typeRef(oid);
+  const plain = typeRef(type.oid);
+  return userTypeOf(domain ?? 0)?.isArray === true ? { ...plain, domain } : plain;
 }
 
 /** A name is an array of 64 bytes to PostgreSQL, counted from 0: pg_dump looks at the first. */

@@ -1,7 +1,6 @@
 import { SqlError, notSupported } from "#base/errors.ts";
 import type { Node, SubLink } from "#sql/parse/ast.ts";
 import { oids } from "#sql/types/builtin-types.ts";
-import { isTrueArrayType } from "#sql/types/type.ts";
 import { bindExpression } from "./expression-binding.ts";
 import { compareRows } from "./row-comparison.ts";
 import { coerceArgument } from "./coerce.ts";
@@ -10,7 +9,7 @@ import type { Expression, Subquery, TypeRef } from "./expression.ts";
 import { hasOuterColumns } from "./outer-columns.ts";
 import type { QueryPlan } from "./query-plan.ts";
 import type { BindContext } from "./bind-context.ts";
-import { arrayOf, boolType, typeOfColumn, typeRef } from "./type-ref.ts";
+import { boolType, constructedFrom, typeOfColumn, typeRef } from "./type-ref.ts";
 
 /** EXISTS, IN, ANY, ALL, ARRAY and scalar subqueries. */
 export function bindSubquery(context: BindContext, node: SubLink): Expression {
@@ -32,9 +31,7 @@ function bindLink(context: BindContext, node: SubLink): Expression {
       return subquery("scalar", plan, column, position);
     }
     case "ARRAY_SUBLINK": {
-      const column = onlyColumn(plan, position);
-      const oid = column.type.oid;
-      const result = isTrueArrayType(oid) ? typeRef(oid) : arrayOf(column);
+      const result = constructedFrom(onlyColumn(plan, position));
       return subquery("array", plan, result, position);
     }
     case "ANY_SUBLINK":

@@ -1,6 +1,6 @@
 import type { ColumnDescriptor } from "#catalog/descriptor.ts";
 import { oids } from "#sql/types/builtin-types.ts";
-import { arrayTypeOf, getType } from "#sql/types/type.ts";
+import { arrayTypeOf, getType, isTrueArrayType } from "#sql/types/type.ts";
 import type { RecordField, SqlType } from "#sql/types/type.ts";
 import { userArrayOid, userTypeOf, userTypeOid } from "#sql/types/user-type.ts";
 import type { TypeRef } from "./expression.ts";
@@ -45,6 +45,13 @@ export function arrayOf({ type, domain }: TypeRef): TypeRef {
   const plain = typeRef(arrayTypeOf(type.oid));
   const { id, isArray } = userTypeOf(domain ?? 0) ?? { id: 0, isArray: true };
   return isArray ? plain : { ...plain, domain: userArrayOid("domain", id) };
+}
+
+/** What ARRAY makes of such items. Their modifier stays, and arrays give one more dimension, not another type. */
+export function constructedFrom(item: TypeRef): TypeRef {
+  const { type, typmod, domain } = item;
+  const array = isTrueArrayType(type.oid) ? typeRef(type.oid) : arrayOf(item);
+  return domain === undefined && typmod >= 0 ? typeRef(array.type.oid, typmod) : array;
 }
 
 /** The items of an array, which may be a domain's values. */

@@ -1,9 +1,10 @@
 import { SqlError } from "#base/errors.ts";
 import { withOperandInPlace } from "#sql/bind/case-operand.ts";
-import type { Case, Constant, Expression, Subquery } from "#sql/bind/expression.ts";
+import type { Case, Constant, Expression, MinMax, Subquery } from "#sql/bind/expression.ts";
 import { mapChildren, mapSubquery, someExpression } from "#sql/bind/expression-walk.ts";
 import { mapPlanExpressions } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
+import { comparatorFor } from "#sql/types/compare.ts";
 import { SqlRecord } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import type { Steps } from "#sql/types/steps.ts";
@@ -67,6 +68,8 @@ export function foldExpression(expression: Expression, context: EvalContext): Ex
       return foldCase(folded);
     case "coalesce":
       return foldCoalesce(folded);
+    case "minMax":
+      return foldMinMax(folded);
     default:
       return folded;
   }
@@ -177,6 +180,21 @@ function foldCoalesce(expression: Expression & { readonly kind: "coalesce" }): E
   if (first === undefined) return constant(expression, null);
   if (args.length === 1) return retyped(first, expression);
   return args.length === expression.args.length ? expression : { ...expression, args };
+}
+
+function foldMinMax(expression: MinMax): Expression {
+  const { args, which, result } = expression;
+  if (!args.every((arg) => arg.kind === "constant")) return expression;
+  const values = args.flatMap(({ value }) => (value === null ? [] : [value]));
+  const sign = which === "greatest" ? 1 : -1;
+  try {
+    const compare = comparatorFor(result.type.oid);
+    return constant(expression, values.toSorted((a, b) => sign * compare(b, a))[0] ?? null);
+  } catch (error) {
+    // Values without an order get their error where they are compared.
+    if (error instanceof SqlError) return expression;
+    throw error;
+  }
 }
 
 function retyped(expression: Expression, as: Expression): Expression {

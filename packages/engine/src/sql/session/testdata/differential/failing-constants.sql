@@ -94,3 +94,6 @@ UPDATE t SET a = 2/0 WHERE id = 2;
 UPDATE t SET a = 3/0 WHERE id = 3;
 UPDATE t SET a = 4/0 WHERE id = 4;
 UPDATE t SET a = 5/0 WHERE id = 5;
+UPDATE t SET n = greatest(1, NULL, 1000) WHERE a = -1;
+SELECT greatest(1.0, 1.00, NULL), least(1.00, 1.0, 2), least(NULL::int, NULL), 1 / least(0, 1) FROM t WHERE false;
+SELECT greatest(1.0, 1.00, NULL), least(1.00, 1.0, 2), least(NULL::int, NULL), greatest('a', 'b');

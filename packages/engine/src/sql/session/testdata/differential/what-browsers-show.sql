@@ -47,3 +47,8 @@ SELECT name FROM pg_timezone_names WHERE name IN ('Asia/Kolkata', 'Europe/Kyiv',
 -- A sum of sizes is a numeric.
 SELECT pg_size_pretty(sum(pg_total_relation_size(oid))) > '' FROM pg_class WHERE oid = 'stalls'::regclass;
 SELECT pg_size_pretty(size) FROM unnest('{0.50,10239.9,10240,-10752.5,1e7,1e30,NaN,-Infinity}'::numeric[]) size;
+-- An array keeps the modifier that all its items have.
+CREATE TABLE labels (short varchar(3), long varchar(9), price numeric(5, 2), many varchar(4)[]);
+CREATE VIEW label_lists AS SELECT ARRAY[short, short] a, (ARRAY[short])[1] b, ARRAY[short, long] c, ARRAY[many, many] d, ARRAY(SELECT price FROM labels) e, ARRAY[short, 'x'] f, many[1:2] g FROM labels;
+SELECT attname, format_type(atttypid, atttypmod) FROM pg_attribute WHERE attrelid = 'label_lists'::regclass ORDER BY attnum;
+INSERT INTO labels (many) SELECT ARRAY['longer'::varchar(9)];
