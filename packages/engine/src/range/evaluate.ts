@@ -105,18 +105,24 @@ function findChange(
   return undefined;
 }
 
-/** Like findChange, for spans of one key each in which only a deletion counts as a change. */
+/**
+ * Like findChange, for spans of one key each in which only a deletion counts as a change. With `upTo`, a key that has come back
+ * only after that time does not count as there.
+ */
 export function findRemoval(
   store: Store,
   keys: readonly Span[],
   after: Timestamp,
+  upTo?: Timestamp,
 ): { readonly key: Uint8Array; readonly timestamp: Timestamp } | undefined {
   for (const { start: key } of keys) {
     // Memory knows this for the last seconds, so the row is seldom read again.
     if (!store.changes.hasNewer(key, after)) continue;
     const newest = store.newest(key);
-    if (newest === undefined || newest.value !== undefined) continue;
-    return { key, timestamp: newest.timestamp };
+    if (newest === undefined) continue;
+    const isLater = upTo !== undefined && isBefore(upTo, newest.timestamp);
+    const isGone = newest.value === undefined || (isLater && store.get(key, upTo) === undefined);
+    if (isGone) return { key, timestamp: newest.timestamp };
   }
   return undefined;
 }

@@ -149,7 +149,7 @@ export class ServingReads {
       ? undefined
       : spans.map((span) => store.changes.findNewerLately(span, from));
     const change = onlyRemovals
-      ? findRemoval(store, spans, from)
+      ? findRemoval(store, spans, from, to)
       : seen?.find((each) => each?.change !== undefined)?.change;
     if (change !== undefined) return range.conflict(change, "read", reader);
     if (store.intentCount > 0) {
