@@ -1,12 +1,13 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { keyAfter } from "#base/bytes.ts";
 import { SimClock } from "#runtime/sim/sim-clock.ts";
 import { SimDisk } from "#runtime/sim/sim-disk.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryStore, MemoryTables } from "#storage/memory-store.ts";
 import { Store } from "#storage/store.ts";
-import { checkWrites } from "./evaluate.ts";
+import { checkWrites, findRemoval } from "./evaluate.ts";
 
 const names = Array.from({ length: 60 }, (_, n) => `k${String(n).padStart(2, "0")}`);
 const at = (wallMs: number) => ({ wallMs, logical: 0 });
@@ -71,4 +72,27 @@ test("an insert of many rows meets what each of them would meet", async () => {
       await clock.run(store.close());
     }),
   );
+});
+
+test("a kept key has to be there at the commit's timestamp, whatever is written later", async () => {
+  const clock = new SimClock();
+  const disk = new SimDisk(clock.time, new SimRandom(1)).attach();
+  const backend = new MemoryStore(clock, new MemoryTables());
+  const options = { knobs: { diskReserveBytes: 0 } };
+  const store = await clock.run(Store.open(simRuntime(1, { clock }), disk, backend, options));
+  const key = Buffer.from("parent");
+  const versions = [
+    [10, key],
+    [20, key],
+    [30, undefined],
+    [40, key],
+  ] as const;
+  for (const [wallMs, value] of versions) {
+    const batch = { timestamp: at(wallMs), tag: Buffer.alloc(8, wallMs), writes: [{ key, value }] };
+    store.apply({ rangeId: 1, appliedIndex: wallMs, batch });
+  }
+  const spans = [{ start: key, end: keyAfter(key) }];
+  const isGoneAt = (wallMs: number) => findRemoval(store, spans, at(15), at(wallMs)) !== undefined;
+  expect([25, 35, 45].map(isGoneAt)).toEqual([false, true, false]);
+  await clock.run(store.close());
 });
