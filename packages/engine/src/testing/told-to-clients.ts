@@ -101,20 +101,6 @@ export async function difference(
 ): Promise<string | undefined> {
   const expected = await oracle.run(text);
   const actual = await subject.run(ownText);
-  if (comparable(actual) === comparable(expected)) return undefined;
+  if (actual.join("\n") === expected.join("\n")) return undefined;
   return [text, "PostgreSQL:", ...expected, "HoloFusion:", ...actual].join("\n");
-}
-
-/**
- * Of several objects that keep a type from being changed, PostgreSQL names the first that it finds in pg_depend. That depends on
- * where other tests have left room there.
- */
-function comparable(answer: Answer): string {
-  return answer
-    .join("\n")
-    .replace(
-      /(used by a view or rule\n {2}detail: rule _RETURN on )(?:materialized )?view \S+/,
-      "$1a view",
-    )
-    .replace(/because column "[^"]+" uses it/, "because a column uses it");
 }

@@ -40,7 +40,8 @@ create or replace view post_list as select 1 as id;
 drop table articles;
 alter table users drop column tenant;
 alter table users drop column phone;
-alter table users alter column mail type varchar(20);
+-- Only one view reads this column: which of several PostgreSQL names depends on where pg_depend has room.
+alter table users alter column name type varchar(20);
 begin;
 create view within as select count(*) as n from users;
 select * from within;
