@@ -136,6 +136,12 @@ const clusterFeatures: readonly ClusterFeature[] = [
     sentence:
       "Clients go on writing while a large table gets a numbered or deferrable key, or loses its primary key.",
   },
+  {
+    clusterVersion: 7,
+    name: "Queries on several nodes",
+    sentence:
+      "A query over a whole table is filtered and added up by the nodes that lead its shards, several at a time.",
+  },
 ];
 
 /** What comes with raising a cluster from one version to another. */

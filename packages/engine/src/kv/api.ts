@@ -2,11 +2,18 @@ import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { FillWrites } from "#range/fill-writes.ts";
 import type { LockStrength } from "#range/lock-owner.ts";
-import type { RowBlock, RowExtractor } from "#range/range-requests.ts";
+import type { RowBlock, RowExtractor, TaskOutcome } from "#range/range-requests.ts";
 
+export { rowCountOf } from "#range/range-requests.ts";
 export type { FillWrites } from "#range/fill-writes.ts";
 export type { LockStrength } from "#range/lock-owner.ts";
-export type { BlockBuilder, BlockColumn, RowBlock, RowExtractor } from "#range/range-requests.ts";
+export type {
+  BlockBuilder,
+  BlockColumn,
+  RowBlock,
+  RowExtractor,
+  TaskOutcome,
+} from "#range/range-requests.ts";
 
 /**
  * The key-value client that SQL uses: transactions over one ordered keyspace. It hides where the ranges are,
@@ -29,7 +36,24 @@ export interface KvClient {
    * repeated.
    */
   fill(writes: FillWrites, options: FillOptions): Promise<FillOutcome>;
+  /** From now on, this node does the tasks that come with scans of other nodes. */
+  takeScanTasks(open: OpenScanTask): void;
 }
+
+/**
+ * What a leaseholder does with the rows of a scan, in place of sending them. It only saves work: where one of these gives
+ * up, the scan's node gets the rows themselves.
+ */
+export interface ScanTask {
+  readonly extractor: RowExtractor;
+  /** Takes the next rows. `full`: the outcome is large enough for one answer. */
+  add(chunk: ScanChunk): Promise<"more" | "full" | "givenUp">;
+  /** The outcome; undefined: it gives up. */
+  finish(): Uint8Array | undefined;
+}
+
+/** From what `ScanOptions.task` gave on another node. Undefined: this one cannot do it. */
+export type OpenScanTask = (task: Uint8Array, signal: AbortSignal) => ScanTask | undefined;
 
 /** A write that the transaction itself has not seen. */
 export interface NewWrite extends KeyValue {
@@ -188,6 +212,11 @@ export interface ScanOptions extends ReadOptions {
   readonly isLong?: boolean;
   /** The caller would rather have columns than rows. Where they cannot be had, it gets rows all the same. */
   readonly extractor?: RowExtractor;
+  /**
+   * The caller would rather have the outcome of a task, where another node leads the range. It is called only then, and may
+   * say that there is none. The caller may get rows all the same.
+   */
+  readonly task?: ((isFar: SpanPart["isFar"]) => Uint8Array | undefined) | undefined;
 }
 
 /** The part of a span that lies in one range, as far as this node knows. */
@@ -195,12 +224,16 @@ export interface SpanPart {
   readonly span: Span;
   /** This node has no replica of it, so each chunk takes a request to another. */
   readonly isFar: boolean;
+  /** Another node holds its lease. */
+  readonly isLedElsewhere: boolean;
 }
 
 export interface ScanChunk {
   readonly rows: readonly KeyValue[];
   /** The rows in columns; `rows` is empty then. */
   readonly block?: RowBlock;
+  /** What the scan's task has made of the rows; `rows` is empty then. */
+  readonly outcome?: TaskOutcome;
   /** The rest of the span, for the next scan; undefined when the scan is complete. */
   readonly rest: Span | undefined;
 }

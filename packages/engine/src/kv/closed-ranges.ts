@@ -4,6 +4,7 @@ import type { RangeId, Span } from "#base/ids.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
 import type { LeasePosition } from "#range/closed-timestamp-frames.ts";
 import type { TransactionNode } from "./commit-plan.ts";
+import { isFarFrom } from "./over-ranges.ts";
 import type { ExecuteOptions } from "./router.ts";
 
 interface ClosedRange {
@@ -32,11 +33,11 @@ export class ClosedRanges {
   ): Promise<LeasePosition | undefined> {
     const { coordinator, knobs } = this.#node;
     const self = coordinator.nodeId;
-    const { rangeId, generation, span, replicas } = location.descriptor;
+    const { rangeId, generation, span } = location.descriptor;
     const isElsewhere = location.leaseholder !== self;
     // Earlier releases do not know the request.
     if (!isElsewhere || knobs.clusterVersion < 3) return undefined;
-    if (!replicas.some(({ nodeId }) => nodeId === self)) return undefined;
+    if (isFarFrom(self, location)) return undefined;
     const known = this.#ranges.get(rangeId);
     const isKnown =
       known?.generation === generation && compareTimestamps(known.timestamp, timestamp) === 0;

@@ -15,6 +15,7 @@ import type {
   FillOutcome,
   KvClient,
   KvTransaction,
+  OpenScanTask,
 } from "./api.ts";
 import type { TransactionNode } from "./commit-plan.ts";
 import { Dispatcher } from "./dispatcher.ts";
@@ -28,6 +29,7 @@ import { retryTransaction } from "./retry-transaction.ts";
 import { Router } from "./router.ts";
 import { RemoteRequestLog } from "./remote-request-log.ts";
 import { QuietSpans } from "./quiet-spans.ts";
+import { ScanTasks } from "./scan-tasks.ts";
 import { Targets, type HeartbeatFeed, type TargetAddress } from "./targets.ts";
 import { Transaction } from "./transaction.ts";
 
@@ -56,6 +58,7 @@ export class DistributedKv implements KvClient {
   readonly #router: Router;
   readonly #resolver: IntentResolver;
   readonly #promises: QuietSpans;
+  readonly #tasks: ScanTasks;
   readonly #scans = { chunks: 0, duplicateRows: 0 };
   #tooLargeCount = 0;
   readonly #node: TransactionNode;
@@ -68,10 +71,21 @@ export class DistributedKv implements KvClient {
     this.retries = new RetryGovernor(runtime, knobs);
     this.served = new RemoteRequestLog(runtime, knobs);
     const { targets, retries, served } = this;
-    const rangeCalls = new RangeCalls({ runtime, hlc, calls, stores, targets, served, self });
+    const tasks = new ScanTasks(runtime, stores);
+    this.#tasks = tasks;
+    const rangeCalls = new RangeCalls({
+      runtime,
+      hlc,
+      calls,
+      stores,
+      targets,
+      served,
+      tasks,
+      self,
+    });
     const dispatcher = new Dispatcher({ runtime, hlc, calls: rangeCalls, targets });
     this.#router = new Router({ runtime, directory, calls: rangeCalls, dispatcher, retries, self });
-    this.#resolver = new IntentResolver(runtime, this.#router, stores.clearing);
+    this.#resolver = new IntentResolver(runtime, this.#router, stores.clearing, knobs);
     this.#promises = new QuietSpans(runtime, hlc, this.#router);
     const lockWaits = new LockWaits(runtime, calls, stores.nodeId);
     this.locks = {
@@ -133,6 +147,10 @@ export class DistributedKv implements KvClient {
 
   fill(writes: FillWrites, options: FillOptions): Promise<FillOutcome> {
     return fill(this.#node, writes, options);
+  }
+
+  takeScanTasks(open: OpenScanTask): void {
+    this.#tasks.take(open);
   }
 
   /** Ends searches for a leaseholder with 57P01. */

@@ -3,6 +3,7 @@ import { hex } from "#base/bytes.ts";
 import { isSqlError } from "#base/errors.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
+import type { KnobValues } from "#base/knobs.ts";
 import {
   intentsMax,
   type FoundIntent,
@@ -77,6 +78,7 @@ export class IntentResolver {
   readonly #runtime: Runtime;
   readonly #router: Router;
   readonly #pace: ClearingPace;
+  readonly #knobs: Pick<KnobValues, "clusterVersion">;
   /** By transaction, in hexadecimal digits. */
   #outcomes = new Map<string, TransactionOutcome>();
   #olderOutcomes = new Map<string, TransactionOutcome>();
@@ -98,10 +100,16 @@ export class IntentResolver {
   readonly #figures = { pushes: 0, resolves: 0, abandoned: 0 };
   #isClosed = false;
 
-  constructor(runtime: Runtime, router: Router, pace: ClearingPace) {
+  constructor(
+    runtime: Runtime,
+    router: Router,
+    pace: ClearingPace,
+    knobs: Pick<KnobValues, "clusterVersion">,
+  ) {
     this.#runtime = runtime;
     this.#router = router;
     this.#pace = pace;
+    this.#knobs = knobs;
     const { metrics } = runtime;
     metrics.observeCounter(
       "transaction_pushes",
@@ -258,7 +266,7 @@ export class IntentResolver {
 
   /**
    * Resolves when no intent of the transaction is left in the spans. `rest` is awaited between two requests to a
-   * range, and given the time that the first of them took.
+   * range, and given the time that the first of them took. Without it, somebody waits.
    */
   async resolve(
     transactionId: TransactionId,
@@ -267,6 +275,7 @@ export class IntentResolver {
     rest?: (tookMs: number) => Promise<void>,
   ): Promise<void> {
     const { clock } = this.#runtime;
+    const isAwaited = rest === undefined && this.#knobs.clusterVersion >= 7;
     await overRanges(
       spans,
       (items) => partsOfSpans(this.#router, items),
@@ -274,7 +283,13 @@ export class IntentResolver {
         let left = items;
         for (;;) {
           this.#figures.resolves++;
-          const request = { kind: "resolve", transactionId, outcome, spans: left } as const;
+          const request = {
+            kind: "resolve",
+            transactionId,
+            outcome,
+            spans: left,
+            isAwaited,
+          } as const;
           const start = left[0]?.start ?? location.descriptor.span.start;
           const startMs = clock.monotonicMs();
           const answer = await this.#router.execute(start, request);

@@ -74,10 +74,16 @@ export async function partsInOrder(
   signal?: AbortSignal,
 ): Promise<readonly SpanPart[]> {
   const parts = (await partsOfSpans(router, [span], signal)).flatMap(({ location, items }) => {
-    const isFar = !location.descriptor.replicas.some(({ nodeId }) => nodeId === self);
-    return items.map((item) => ({ span: item, isFar }));
+    const isFar = isFarFrom(self, location);
+    const isLedElsewhere = location.leaseholder !== self;
+    return items.map((item) => ({ span: item, isFar, isLedElsewhere }));
   });
   return parts.sort((one, other) => compareBytes(one.span.start, other.span.start));
+}
+
+/** Whether the node has no replica of the range. */
+export function isFarFrom(node: NodeId, { descriptor }: RangeLocation): boolean {
+  return !descriptor.replicas.some(({ nodeId }) => nodeId === node);
 }
 
 /**

@@ -8,6 +8,7 @@ import type { Calls } from "#runtime/calls.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { RangeCalls } from "./range-calls.ts";
 import { RemoteRequestLog } from "./remote-request-log.ts";
+import type { ScanTasks } from "./scan-tasks.ts";
 import type { Targets } from "./targets.ts";
 
 const get: GetRequest = {
@@ -29,6 +30,7 @@ function failing(execute: () => Promise<never>) {
     calls: { handle: () => undefined } as unknown as Calls,
     stores: { execute } as unknown as NodeReplicas,
     targets: {} as Targets,
+    tasks: {} as ScanTasks,
     self: 1,
     served: new RemoteRequestLog(runtime, { logMinDurationStatementMs: -1 }),
   });

@@ -18,6 +18,7 @@ import type { Runtime } from "#runtime/ports.ts";
 import { decodeRequest, encodeRequest } from "./request-codec.ts";
 import { decodeResponse, encodeResponse } from "./response-codec.ts";
 import type { RemoteRequestLog } from "./remote-request-log.ts";
+import type { ScanTasks } from "./scan-tasks.ts";
 import type { PendingRequest, TargetNode } from "./target-node.ts";
 import type { Targets } from "./targets.ts";
 
@@ -34,6 +35,7 @@ export interface RangeCallsOptions {
   readonly self: NodeId;
   /** Records what this node does for statements of other nodes. */
   readonly served: RemoteRequestLog;
+  readonly tasks: ScanTasks;
 }
 
 /** Why a request to another node got no answer. */
@@ -168,14 +170,14 @@ export class RangeCalls {
   }
 
   async #serve(from: NodeId, payload: Uint8Array, call: RunningCall): Promise<Pieces> {
-    const { runtime, hlc, stores, served } = this.#options;
+    const { runtime, hlc, stores, served, tasks } = this.#options;
     const startMs = runtime.clock.monotonicMs();
     const { clock, rangeId, request } = decodeRequest(payload);
     // To read thousands of writes took a while, and so will to look at them.
     if (payload.length > longPayloadBytes) await runtime.clock.yield();
     stores.replica(rangeId)?.origins.noteFrom(from);
     const response: RangeResponse = hlc.receive(clock)
-      ? await stores.execute(rangeId, request, call)
+      ? await (tasks.serve(rangeId, request, call) ?? stores.execute(rangeId, request, call))
       : { kind: "busy", reason: "clock" };
     if (call.execution !== "") {
       served.add(

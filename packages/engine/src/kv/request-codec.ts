@@ -68,7 +68,7 @@ const requestKinds = [
   "close",
 ] as const satisfies readonly RangeRequest["kind"][];
 
-/** Long values go along as they are. */
+/** Long values go along as they are. What later versions of the cluster add to a request stands at its end, or is absent. */
 export function encodeRequest({ clock, rangeId, request }: RequestEnvelope): Pieces {
   const writer = new ByteWriter(requestBytesExpected(request));
   writer.u8(formatVersion).timestamp(clock).varint(rangeId).u8(requestKinds.indexOf(request.kind));
@@ -85,6 +85,7 @@ export function encodeRequest({ clock, rangeId, request }: RequestEnvelope): Pie
       writeSpan(writer, request.span);
       writer.varint(request.rowsMax).varint(request.bytesMax).boolean(request.reverse);
       writePassedOver(writer, request);
+      if (request.task !== undefined) writer.bytes(request.task);
       break;
     case "refresh":
       writer
@@ -129,6 +130,7 @@ export function encodeRequest({ clock, rangeId, request }: RequestEnvelope): Pie
       writer.raw(request.transactionId);
       writeState(writer, request.outcome);
       writeSpans(writer, request.spans);
+      if (request.isAwaited === true) writer.boolean(true);
       break;
     case "forget":
       writer.raw(request.transactionId).bytes(request.anchorKey);
@@ -186,6 +188,7 @@ function readRequest(reader: ByteReader): RangeRequest {
         bytesMax: reader.varint(),
         reverse: reader.boolean(),
         ...readPassedOver(reader),
+        ...(reader.remaining > 0 && { task: reader.bytes() }),
       };
     case "refresh":
       return {
@@ -246,6 +249,7 @@ function readRequest(reader: ByteReader): RangeRequest {
         transactionId: readId(reader),
         outcome: readOutcome(reader),
         spans: readSpans(reader),
+        ...(reader.remaining > 0 && { isAwaited: reader.boolean() }),
       };
     case "forget":
       return { kind, transactionId: readId(reader), anchorKey: reader.bytes() };

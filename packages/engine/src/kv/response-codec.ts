@@ -93,6 +93,8 @@ export function encodeResponse({ clock, response }: ResponseEnvelope): Pieces {
       for (const { key, value } of response.rows) writer.bytes(key).keepBytes(value);
       writer.boolean(response.rest !== undefined);
       if (response.rest !== undefined) writeSpan(writer, response.rest);
+      if (response.outcome === undefined) break;
+      writer.varint(response.outcome.rowCount).keepBytes(response.outcome.bytes);
       break;
     case "committed":
     case "uncertain":
@@ -193,7 +195,9 @@ function readResponse(reader: ByteReader): RangeResponse {
         rows.push({ key, value: reader.bytes() });
       }
       const rest = reader.boolean() ? readSpan(reader) : undefined;
-      return { kind, timestamp, isCertain, rows, rest };
+      if (reader.remaining === 0) return { kind, timestamp, isCertain, rows, rest };
+      const outcome = { rowCount: reader.varint(), bytes: reader.bytes() };
+      return { kind, timestamp, isCertain, rows, rest, outcome };
     }
     case "committed":
     case "uncertain":

@@ -30,7 +30,14 @@ import type { CommitBasis, Conflict, TransactionNode } from "./commit-plan.ts";
 import { DistinctKeys } from "./distinct-keys.ts";
 import { IgnoredTransactions } from "./ignored-transactions.ts";
 import { leaseholderTimes } from "./leaseholder-times.ts";
-import { isEmptySpan, isMoved, overRanges, partsInOrder, partsOfKeys } from "./over-ranges.ts";
+import {
+  isEmptySpan,
+  isFarFrom,
+  isMoved,
+  overRanges,
+  partsInOrder,
+  partsOfKeys,
+} from "./over-ranges.ts";
 import { joinRest } from "./scan-rest.ts";
 import { refreshSpans } from "./refresh.ts";
 import type { Moved, RangeAnswer, Router } from "./router.ts";
@@ -311,9 +318,12 @@ export class TransactionSnapshot {
     const location = await this.#locateEnd(span, reverse);
     const part = clip(span, location.descriptor.span);
     let chunk: ScanChunk = { rows: [], rest: part };
-    // Columns show nothing of what the transaction itself has written.
-    const extractor = this.#buffer.within(part).length === 0 ? options.extractor : undefined;
-    const closed = options.isLong === true ? await this.#close(location) : undefined;
+    // Columns and tasks show nothing of what the transaction itself has written.
+    const isUnwritten = this.#buffer.within(part).length === 0;
+    const extractor = isUnwritten ? options.extractor : undefined;
+    const task = isUnwritten ? this.#taskFor(location, options) : undefined;
+    const mayFollow = options.isLong === true && task === undefined;
+    const closed = mayFollow ? await this.#close(location) : undefined;
     const answer = await this.#read(
       location,
       part.start,
@@ -324,6 +334,7 @@ export class TransactionSnapshot {
         bytesMax: options.bytesMax ?? scanBytesDefault,
         reverse,
         extractor,
+        task,
         ...snapshot,
         ...(closed !== undefined && { closed, mayFollow: true }),
       }),
@@ -340,6 +351,13 @@ export class TransactionSnapshot {
     if (isMoved(answer)) return { rows: [], rest: span };
     if (answer.kind !== "rows") throw unexpected(answer);
     return { ...chunk, rest: joinRest(span, part, chunk.rest, reverse) };
+  }
+
+  #taskFor(location: RangeLocation, { task }: ScanOptions): Uint8Array | undefined {
+    const { coordinator, knobs } = this.#node;
+    if (task === undefined || location.leaseholder === coordinator.nodeId) return undefined;
+    if (this.#time.timestamp === undefined || knobs.clusterVersion < 7) return undefined;
+    return task(isFarFrom(coordinator.nodeId, location));
   }
 
   async #close(location: RangeLocation): Promise<ClosedPlace | undefined> {

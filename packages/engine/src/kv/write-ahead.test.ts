@@ -260,6 +260,38 @@ describe("what is written ahead", () => {
     expect(await time.runUntil(() => intents(cluster) === 0, 60_000)).toBe(true);
   });
 
+  test("does not give way to scans where a writer waits for it", async () => {
+    const cluster = await twoRanges(72);
+    const { time } = cluster;
+    const putAll = (prefix: string, count: number) => {
+      const transaction = cluster.kv(3).begin();
+      for (let at = 0; at < count; at++) transaction.put(key(prefix + at), Buffer.from("new"));
+      return transaction;
+    };
+    await time.run(putAll("c", 200).commit());
+    let isOver = false;
+    const scanning = async () => {
+      while (!isOver)
+        await cluster
+          .kv(2)
+          .begin()
+          .scan({ start: key("c"), end: key("d") });
+    };
+    const changeMs = async (prefix: string) => {
+      const load = putAll(prefix, 10_000);
+      expect(await time.run(load.writeAhead(all))).toEqual(laid);
+      await time.run(load.commit());
+      const startedAtMs = time.nowMs;
+      expect((await time.run(putAll(prefix, 10_000).commit())).kind).toBe("committed");
+      return time.nowMs - startedAtMs;
+    };
+    const aloneMs = await changeMs("q");
+    const scans = scanning();
+    expect(await changeMs("r")).toBeLessThan(3 * aloneMs);
+    isOver = true;
+    await time.run(scans);
+  });
+
   test("keeps readers waiting once for half a second, and then no more", async () => {
     const cluster = await twoRanges(62);
     const { time } = cluster;

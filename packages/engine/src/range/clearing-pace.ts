@@ -34,7 +34,7 @@ export class ClearingPace {
     }
   }
 
-  /** How long a leaseholder pauses after so much work. A writer may be waiting for it when nobody scans. */
+  /** How long a leaseholder pauses after so much work. Before cluster version 7 it cannot tell whether a writer waits, so not unless somebody scans. */
   pauseMs(workedMs: number, nowMs: number): number {
     if (!this.#isBesideScans(nowMs)) return 0;
     return Math.min(pauseMsMax, workedMs * (Math.max(1, this.#sharers) / share.besideScans - 1));

@@ -93,6 +93,11 @@ export interface ScanRequest extends SnapshotRead {
    * not sent to others. Not in reverse.
    */
   readonly extractor?: RowExtractor | undefined;
+  /**
+   * What the leaseholder may do with the rows, in place of sending them: see kv/scan-tasks.ts. Only with a timestamp, not in
+   * reverse, and from cluster version 7 on.
+   */
+  readonly task?: Uint8Array | undefined;
   /** With `mayFollow`: what the leaseholder answered to a CloseRequest for this span. */
   readonly closed?: ClosedPlace | undefined;
 }
@@ -281,6 +286,8 @@ export interface ResolveRequest {
   readonly transactionId: TransactionId;
   readonly outcome: TransactionOutcome;
   readonly spans: readonly Span[];
+  /** A statement waits for this, so it does not give way to scans. From cluster version 7 on. */
+  readonly isAwaited?: boolean;
 }
 
 /** Removes the record after all intents are resolved. Answers `forgotten`, even if there was no record. */
@@ -397,9 +404,17 @@ export interface ScanResponse {
   readonly rows: readonly FoundRow[];
   /** The rows in columns; `rows` is empty then. */
   readonly block?: RowBlock;
+  /** What the request's task has made of the rows; `rows` is empty then. */
+  readonly outcome?: TaskOutcome;
   readonly rest: Span | undefined;
   readonly timestamp: Timestamp;
   readonly isCertain: boolean;
+}
+
+export interface TaskOutcome {
+  /** Of the rows that were read for it. */
+  readonly rowCount: number;
+  readonly bytes: Uint8Array;
 }
 
 export interface ClosedResponse {
@@ -415,8 +430,8 @@ export interface FinishedTransaction {
   readonly outcome: TransactionOutcome;
 }
 
-export function rowCountOf({ rows, block }: Pick<ScanResponse, "rows" | "block">): number {
-  return block === undefined ? rows.length : block.rowCount;
+export function rowCountOf(answer: Pick<ScanResponse, "rows" | "block" | "outcome">): number {
+  return answer.block?.rowCount ?? answer.outcome?.rowCount ?? answer.rows.length;
 }
 
 export interface FoundIntent {

@@ -26,7 +26,7 @@ const unflushedBytesMax = 8 * 2 ** 20;
 const flushWaitMs = 5;
 
 /** A request under way. */
-interface Resolving extends Pick<ResolveRequest, "transactionId" | "outcome"> {
+interface Resolving extends Pick<ResolveRequest, "transactionId" | "outcome" | "isAwaited"> {
   readonly refuse: () => RangeRefusal | undefined;
   readonly signal: Cancellation | undefined;
 }
@@ -59,7 +59,7 @@ export class ServingResolves {
   /** Resolves in slices. Each is one log entry and waits for requests on its keys. Stops after some time. */
   async resolve(request: ResolveRequest, signal: Cancellation | undefined): Promise<RangeResponse> {
     const range = this.#range;
-    const { transactionId, outcome, spans } = request;
+    const { transactionId, outcome, spans, isAwaited = false } = request;
     const { hlc } = range.node;
     if (outcome.kind === "committed" && !hlc.receive(outcome.timestamp)) {
       return { kind: "busy", reason: "clock" };
@@ -74,7 +74,7 @@ export class ServingResolves {
     range.finished.finished(transactionId, outcome);
     if (spans.length === 0) return { kind: "finished" };
     const { clearing } = range.node.memory;
-    const resolving = { transactionId, outcome, refuse, signal };
+    const resolving = { transactionId, outcome, isAwaited, refuse, signal };
     const answer = await clearing.shared(() => this.#resolveSpans(resolving, spans));
     // An aborted transaction may be about to retry, with another id and the same locks.
     if (answer.kind === "resolved" && answer.rest.length === 0 && outcome.kind === "committed") {
@@ -98,7 +98,7 @@ export class ServingResolves {
         if (failure !== undefined) return failure;
         left = rest;
         // A request that waits to write one of a few intents' keys is served by the first entry.
-        if (left !== undefined) await this.#pause(startMs, untilMs);
+        if (left !== undefined) await this.#pause(resolving, startMs, untilMs);
       }
     }
     return resolved;
@@ -183,12 +183,13 @@ export class ServingResolves {
     return failure ?? resolved;
   }
 
-  async #pause(startMs: number, untilMs: number): Promise<void> {
+  async #pause({ isAwaited }: Resolving, startMs: number, untilMs: number): Promise<void> {
     const { memory, runtime, store } = this.#range.node;
     const { clock } = runtime;
     while (store.unflushedBytes > unflushedBytesMax && clock.monotonicMs() <= untilMs) {
       await clock.sleep(flushWaitMs);
     }
+    if (isAwaited === true) return;
     const nowMs = clock.monotonicMs();
     const pauseMs = memory.clearing.pauseMs(nowMs - startMs, nowMs);
     if (pauseMs > 0) await clock.sleep(pauseMs);

@@ -58,6 +58,9 @@ export class MemoryKv implements KvClient {
     return undefined;
   }
 
+  /** There is no other node. */
+  takeScanTasks(): void {}
+
   now(): Timestamp {
     return { wallMs: this.sequence, logical: 0 };
   }
@@ -213,7 +216,7 @@ class MemoryTransaction implements KvTransaction, LockOwner {
   }
 
   divide(span: Span): Promise<readonly SpanPart[]> {
-    return Promise.resolve([{ span, isFar: false }]);
+    return Promise.resolve([{ span, isFar: false, isLedElsewhere: false }]);
   }
 
   scan(span: Span, options: ScanOptions = {}): Promise<ScanChunk> {

@@ -11,7 +11,7 @@ import { JobRunner } from "#jobs/job-runner.ts";
 import type { KeyValue, ScanChunk } from "#kv/api.ts";
 import { IndexEntries, type IndexEntry } from "#sql/execute/index-entries.ts";
 import { tableCodec } from "#sql/execute/row-codec.ts";
-import { noRun } from "#sql/execute/index-values.ts";
+import { unpaced } from "#sql/execute/index-values.ts";
 import { allSteps } from "#sql/types/steps.ts";
 import { SimCluster } from "./sim-cluster.ts";
 import { runText, showResult, SqlClient } from "./sql-client.ts";
@@ -163,8 +163,8 @@ export function entriesOf(table: TableDescriptor, rows: readonly KeyValue[]): In
   const indexes = new IndexEntries(codec);
   return rows.flatMap(({ key, value }) => {
     const row = codec.rowDecoder.decode(key, value);
-    const entries = [...indexes.of(row, key, noRun)];
-    allSteps(indexes.termsOf(row, key, noRun)((entry) => entries.push(entry)));
+    const entries = [...indexes.of(row, key, unpaced)];
+    allSteps(indexes.termsOf(row, key, unpaced)((entry) => entries.push(entry)));
     return entries;
   });
 }

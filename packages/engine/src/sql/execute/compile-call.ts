@@ -31,7 +31,7 @@ export function compileCountedCall(call: Call, args: readonly Evaluator[]): Eval
       const value = first(row, frame);
       if (strict && value === null) return null;
       const result = unary(value, frame.context);
-      frame.run.pacer.count(ticks + ticksOf(value) + ticksOf(result));
+      frame.pacer.count(ticks + ticksOf(value) + ticksOf(result));
       return result;
     };
   }
@@ -41,7 +41,7 @@ export function compileCountedCall(call: Call, args: readonly Evaluator[]): Eval
       const b = second(row, frame);
       if (strict && (a === null || b === null)) return null;
       const result = binary(a, b, frame.context);
-      frame.run.pacer.count(ticks + ticksOf(a) + ticksOf(b) + ticksOf(result));
+      frame.pacer.count(ticks + ticksOf(a) + ticksOf(b) + ticksOf(result));
       return result;
     };
   }
@@ -57,7 +57,7 @@ export function compileCountedCall(call: Call, args: readonly Evaluator[]): Eval
     }
     if (strict && hasNull) return null;
     const result = fn.evaluate(values, frame.context);
-    frame.run.pacer.count(sum + ticksOf(result));
+    frame.pacer.count(sum + ticksOf(result));
     return result;
   };
 }
@@ -66,7 +66,7 @@ export function compileCountedCall(call: Call, args: readonly Evaluator[]): Eval
 export function counted(operand: Evaluator, ticks: number): Evaluator {
   return (row, frame) => {
     const value = operand(row, frame);
-    frame.run.pacer.count(ticks + ticksOf(value));
+    frame.pacer.count(ticks + ticksOf(value));
     return value;
   };
 }

@@ -1,5 +1,7 @@
+import { assert } from "#base/assert.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
+import type { Pacer } from "./pacer.ts";
 import type { NamedRows } from "./with-operators.ts";
 import type { StatementRun } from "./statement-run.ts";
 import { callTicks } from "./ticks.ts";
@@ -7,12 +9,19 @@ import { callTicks } from "./ticks.ts";
 /** A scalar expression made into a function of its input row. Never waits; see SuspendedSubquery. */
 export type Evaluator = (row: Row, frame: Frame) => Datum;
 
+/** All that an expression needs unless it has parameters or waits for something. A statement's run is one. */
+export interface Evaluation {
+  readonly context: EvalContext;
+  readonly pacer: Pick<Pacer, "count" | "paceAfter">;
+}
+
 /**
  * The context of a running query level: the statement, and the rows of the enclosing queries. `outer` columns
  * of depth 1 read `row` of the frame that their plan was opened with.
  */
 export class Frame {
-  readonly run: StatementRun;
+  readonly #run: StatementRun | undefined;
+  readonly pacer: Evaluation["pacer"];
   readonly outer: Frame | undefined;
   /** The enclosing query's current row; empty at the top. */
   readonly row: Row;
@@ -26,15 +35,22 @@ export class Frame {
   #namedRows: Map<number, NamedRows> | undefined;
 
   constructor(
-    run: StatementRun,
+    run: StatementRun | Evaluation,
     outer: Frame | undefined,
     row: Row,
     context: EvalContext = run.context,
   ) {
-    this.run = run;
+    this.#run = "transaction" in run ? run : undefined;
+    this.pacer = run.pacer;
     this.outer = outer;
     this.row = row;
     this.context = context;
+  }
+
+  get run(): StatementRun {
+    const run = this.#run;
+    assert(run !== undefined, "an expression needs a statement where there is none");
+    return run;
   }
 
   setNamedRows(cteId: number, rows: NamedRows): void {
@@ -101,7 +117,7 @@ async function evaluateAfter(
 ): Promise<Datum> {
   await suspended.settle();
   // One expression may have thousands of subqueries, none of which gives a whole batch.
-  const pause = frame.run.pacer.paceAfter(callTicks);
+  const pause = frame.pacer.paceAfter(callTicks);
   if (pause !== undefined) await pause;
   return evaluate(evaluator, row, frame);
 }

@@ -1,8 +1,8 @@
 import { keyString } from "#base/bytes.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { Steps } from "#sql/types/steps.ts";
+import type { Evaluation } from "./frame.ts";
 import type { IndexCodec, StoredEntry, TableCodec } from "./row-codec.ts";
-import type { StatementRun } from "./statement-run.ts";
 import type { NamedKey } from "./statement-writes.ts";
 
 /** Terms of GIN indexes that are worked on in one go: a fraction of a millisecond. */
@@ -41,7 +41,7 @@ export class IndexEntries {
   }
 
   /** Those in `plain`, in its order. Partial indexes may have none. */
-  of(row: Row, primaryKey: Uint8Array, run: StatementRun): readonly IndexEntry[] {
+  of(row: Row, primaryKey: Uint8Array, run: Evaluation): readonly IndexEntry[] {
     if (this.plain.length === 0) return noEntries;
     const entries: IndexEntry[] = [];
     for (const codec of this.plain) {
@@ -56,7 +56,7 @@ export class IndexEntries {
    * Those of GIN indexes, which may be very many. What an index's expression throws is thrown here, and not when they are
    * made.
    */
-  termsOf(row: Row, primaryKey: Uint8Array, run: StatementRun): TermSteps {
+  termsOf(row: Row, primaryKey: Uint8Array, run: Evaluation): TermSteps {
     const found: IndexedValues[] = [];
     for (const codec of this.#gin) {
       const values = codec.valuesOf(row, run);

@@ -4,8 +4,7 @@ import { expressionsOf, indexContext } from "#sql/bind/index-binding.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { compileExpression } from "./compile-expression.ts";
 import { Frame } from "./frame.ts";
-import type { Evaluator } from "./frame.ts";
-import type { StatementRun } from "./statement-run.ts";
+import type { Evaluation, Evaluator } from "./frame.ts";
 
 const noRow: Row = [];
 
@@ -30,7 +29,7 @@ export class IndexValues {
    * The row, followed by the values of the index's expressions; undefined if the index has no entry for it. An expression
    * is computed only for rows that the index has: for others it may fail.
    */
-  of(row: Row, run: StatementRun): Row | undefined {
+  of(row: Row, run: Evaluation): Row | undefined {
     const frame = new Frame(run, undefined, noRow, indexContext);
     if (this.#predicate !== undefined && this.#predicate(row, frame) !== true) return undefined;
     if (this.#expressions.length === 0) return row;
@@ -54,5 +53,8 @@ export const neverWaits = {
   noteSuspension: (): void => undefined,
 };
 
-/** Expressions of indexes and domains ask nothing of a statement, except that it counts their work. */
-export const noRun = { pacer: { count: () => undefined } } as unknown as StatementRun;
+/** For expressions of indexes and domains whose work their caller counts. */
+export const unpaced: Evaluation = {
+  context: indexContext,
+  pacer: { count: () => undefined, paceAfter: () => undefined },
+};

@@ -36,7 +36,7 @@ export function compileLongCall(
         return suspendFor(call, steps([value], context), longCalls, frame);
       }
       const result = unary(value, context);
-      frame.run.pacer.count(ticks + ticksOf(value) + ticksOf(result));
+      frame.pacer.count(ticks + ticksOf(value) + ticksOf(result));
       return result;
     };
     return call;
@@ -59,7 +59,7 @@ export function compileLongCall(
       return suspendFor(call, steps(values, context), longCalls, frame);
     }
     const result = fn.evaluate(values, context);
-    frame.run.pacer.count(sum + ticksOf(result));
+    frame.pacer.count(sum + ticksOf(result));
     return result;
   };
   return call;

@@ -1,6 +1,6 @@
 import { compareBytes } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
-import type { KeyValue, ReadOptions, ScanChunk, ScanOptions } from "#kv/api.ts";
+import type { KeyValue, ScanChunk, ScanOptions } from "#kv/api.ts";
 
 /** Approximate number of rows kept for all buckets together. */
 const rowsHeldMax = 16_384;
@@ -22,7 +22,7 @@ export interface MergeOptions {
   readonly rowsWanted: number | undefined;
   readonly scan: (
     span: Span,
-    options: Required<Omit<ScanOptions, keyof ReadOptions | "extractor" | "isLong">>,
+    options: Required<Pick<ScanOptions, "rowsMax" | "bytesMax" | "reverse">>,
   ) => Promise<ScanChunk>;
 }
 

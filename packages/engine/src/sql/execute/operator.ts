@@ -36,7 +36,7 @@ export interface Compiled {
 
 /** Others get their turn first if that is due, so a loop around this needs no pacing of its own. */
 export function evaluateOne(expression: Compiled, row: Row, frame: Frame): Eventual<Datum> {
-  const pause = frame.run.pacer.paceAfter(expression.rowWork);
+  const pause = frame.pacer.paceAfter(expression.rowWork);
   if (pause !== undefined) return evaluateAfter(pause, expression, row, frame);
   return evaluateNow(expression, row, frame);
 }

@@ -11,10 +11,13 @@ const waitingBytesMax = 2 * 1024 * 1024;
 const statementBytesMin = 16 * rangesMax * waitingBytesMax;
 /** For each row beside its bytes. */
 const entryBytes = 200;
+/** With a replica here, a task pays while its outcome has no more than this for each row read, and this much besides. */
+const rowBytesMax = 2;
+const smallBytes = 16 * 1024;
 
 /**
- * The chunks of a span in the order of their keys. Ranges of which this node has no replica are read ahead, several at a
- * time, so that their nodes and this one work at once.
+ * The chunks of a span in the order of their keys. Ranges of which this node has no replica, and those whose leaseholders do
+ * the scan's task, are read ahead, several at a time, so that their nodes and this one work at once.
  *
  * It is for callers that take all chunks before the statement gives a row. So nothing is read that would not be anyway,
  * and no read is under way when the transaction goes on to something else.
@@ -25,36 +28,35 @@ export async function* readAhead(
   options: ScanOptions,
 ): AsyncGenerator<ScanChunk> {
   // The first read chooses the snapshot and verifies the catalog. Most spans end with it.
-  const first = await run.scan(span, options);
+  const first = await run.scan(span, { ...options, task: undefined });
   yield first;
   if (first.rest === undefined) return;
   const mayReadAhead = !run.pacer.place.isBackground && run.memory.bytesMax >= statementBytesMin;
   const parts = mayReadAhead
     ? await run.transaction.divide(first.rest)
-    : [{ span: first.rest, isFar: false }];
+    : [{ span: first.rest, isFar: false, isLedElsewhere: false }];
   const memory = new KeptBytes(run);
   const readers = parts.map((part) => new PartReader(part, run, options, memory));
-  const far = readers.filter(({ isFar }) => isFar);
-  let farDone = 0;
+  const ahead = readers.filter(({ isAhead }) => isAhead);
+  let aheadDone = 0;
   try {
     for (const reader of readers) {
-      for (const next of far.slice(farDone, farDone + rangesMax)) next.fill();
+      for (const next of ahead.slice(aheadDone, aheadDone + rangesMax)) next.fill();
       for (let chunk = await reader.take(); chunk !== undefined; chunk = await reader.take()) {
         yield chunk;
       }
-      if (reader.isFar) farDone++;
+      if (reader.isAhead) aheadDone++;
     }
   } finally {
-    await Promise.all(far.slice(farDone, farDone + rangesMax).map((reader) => reader.stop()));
+    await Promise.all(ahead.slice(aheadDone, aheadDone + rangesMax).map((reader) => reader.stop()));
     memory.release();
   }
 }
 
 /** Reads one part, with one request at a time: each says where the next begins. */
 class PartReader {
-  readonly isFar: boolean;
-  readonly #run: StatementRun;
-  readonly #options: ScanOptions;
+  readonly isAhead: boolean;
+  readonly #chunks: LongScan;
   readonly #memory: KeptBytes;
   #rest: Span | undefined;
   readonly #waiting: { readonly chunk: ScanChunk; readonly bytes: number }[] = [];
@@ -65,10 +67,9 @@ class PartReader {
   #isStopped = false;
 
   constructor(part: SpanPart, run: StatementRun, options: ScanOptions, memory: KeptBytes) {
-    this.isFar = part.isFar;
+    this.isAhead = part.isFar || (part.isLedElsewhere && options.task?.(false) !== undefined);
     this.#rest = part.span;
-    this.#run = run;
-    this.#options = { ...options, isLong: true };
+    this.#chunks = new LongScan(run, options);
     this.#memory = memory;
   }
 
@@ -85,8 +86,8 @@ class PartReader {
 
   /** Undefined after the last chunk. */
   async take(): Promise<ScanChunk | undefined> {
-    if (!this.isFar) {
-      const chunk = this.#rest && (await this.#run.scan(this.#rest, this.#options));
+    if (!this.isAhead) {
+      const chunk = this.#rest && (await this.#chunks.read(this.#rest));
       this.#rest = chunk?.rest;
       return chunk;
     }
@@ -107,8 +108,9 @@ class PartReader {
 
   async #read(rest: Span): Promise<void> {
     try {
-      const chunk = await this.#run.scan(rest, this.#options);
+      const chunk = await this.#chunks.read(rest);
       let bytes = entryBytes * (1 + (chunk.block?.rowCount ?? 0));
+      bytes += chunk.outcome?.bytes.length ?? 0;
       for (const { key, value } of chunk.rows) bytes += entryBytes + key.length + value.length;
       this.#rest = chunk.rest;
       this.#waiting.push({ chunk, bytes });
@@ -126,9 +128,43 @@ export async function* readInTurn(
   span: Span,
   options: ScanOptions,
 ): AsyncGenerator<ScanChunk> {
-  for (let rest: Span | undefined = span; rest !== undefined;) {
-    const chunk: ScanChunk = await run.scan(rest, { ...options, isLong: rest !== span });
-    ({ rest } = chunk);
+  let chunk = await run.scan(span, { ...options, task: undefined });
+  yield chunk;
+  if (chunk.rest === undefined) return;
+  const chunks = new LongScan(run, options);
+  while (chunk.rest !== undefined) {
+    chunk = await chunks.read(chunk.rest);
     yield chunk;
+  }
+}
+
+/** Reads the chunks behind a scan's first one. It stops sending the task once that was declined, or has not paid. */
+class LongScan {
+  readonly #run: StatementRun;
+  #options: ScanOptions;
+  /** Of the present chunk. */
+  #sent: { readonly isFar: boolean } | undefined;
+
+  constructor(run: StatementRun, options: ScanOptions) {
+    const task = (isFar: boolean): Uint8Array | undefined => {
+      const bytes = options.task?.(isFar);
+      this.#sent = bytes && { isFar };
+      return bytes;
+    };
+    this.#run = run;
+    this.#options = { ...options, isLong: true, task };
+  }
+
+  async read(rest: Span): Promise<ScanChunk> {
+    const chunk = await this.#run.scan(rest, this.#options);
+    const { outcome } = chunk;
+    const sent = this.#sent;
+    this.#sent = undefined;
+    if (sent === undefined) return chunk;
+    const hasPaid =
+      outcome !== undefined &&
+      (sent.isFar || outcome.bytes.length <= smallBytes + outcome.rowCount * rowBytesMax);
+    if (!hasPaid) this.#options = { ...this.#options, task: undefined };
+    return chunk;
   }
 }

@@ -9,13 +9,13 @@ import { expressionAt, placeOfExpression } from "#catalog/descriptor.ts";
 import type { ColumnDescriptor, IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { Steps } from "#sql/types/steps.ts";
+import type { Evaluation } from "./frame.ts";
 import { TermEntries } from "./gin/term-entries.ts";
 import { indexValues } from "./index-values.ts";
 import type { IndexValues } from "./index-values.ts";
 import { keyDatum, orderedKeyDatum, writeKeyColumn } from "./key-datum.ts";
 import type { KeyDatum } from "./key-datum.ts";
 import { isLongDatum, skipPayload, storedDatum, wire } from "./stored-datum.ts";
-import type { StatementRun } from "./statement-run.ts";
 import type { StoredDatum } from "./stored-datum.ts";
 
 /** First byte of every row value. */
@@ -146,7 +146,7 @@ export class IndexCodec {
   }
 
   /** The row with all that the keys are made of; undefined: the index has no entry for it. */
-  valuesOf(row: Row, run: StatementRun): Row | undefined {
+  valuesOf(row: Row, run: Evaluation): Row | undefined {
     return this.#values === undefined ? row : this.#values.of(row, run);
   }
 

@@ -105,7 +105,7 @@ export type SetItem =
 /** The rows of a set function for one input row; none on a null argument of a strict one. */
 function setRows(fn: SetReturningFunction, args: Row, frame: Frame): Iterator<Row> {
   if (fn.strict && args.includes(null)) return [][Symbol.iterator]();
-  frame.run.pacer.count(args.reduce<number>((sum, value) => sum + ticksOf(value), callTicks));
+  frame.pacer.count(args.reduce<number>((sum, value) => sum + ticksOf(value), callTicks));
   return fn.rows(args, frame.run.context)[Symbol.iterator]();
 }
 

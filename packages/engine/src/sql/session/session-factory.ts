@@ -26,6 +26,7 @@ import { RowLimits } from "#sql/execute/row-limits.ts";
 import { SequenceBlocks } from "#sql/execute/sequences/sequence-blocks.ts";
 import type { SessionView } from "#sql/execute/session-view.ts";
 import type { SpillSpace } from "#sql/execute/spill/spill-space.ts";
+import { scanTaskOpener } from "#sql/execute/tasks/served-task.ts";
 import { Usage } from "#sql/execute/usage/usage.ts";
 import { postgresEpochMicros } from "#sql/execute/statement-context.ts";
 import type { ServerFacts } from "#sql/execute/statement-context.ts";
@@ -157,6 +158,7 @@ class SqlSessions implements SqlSessionFactory {
       }),
     });
     const functions = builtinFunctionRegistry([catalogFunctions]);
+    kv.takeScanTasks(scanTaskOpener(runtime, functions));
     const { locks = noLockView, nodeId, peers } = options;
     this.everywhere = new ClusterSessions({ nodeId, registry: this.#registry, locks, peers });
     const now = (): bigint => runtime.clock.wallMicros() - postgresEpochMicros;

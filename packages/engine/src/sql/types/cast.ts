@@ -173,6 +173,7 @@ export function bindCast(
     volatility: castVolatility(sourceOid, target.oid),
     evaluate: (args, evalContext) => unary(args[0] ?? null, evalContext),
     unary,
+    isPlainCast: fit === undefined,
     steps: fit === undefined ? castSteps(sourceOid, target.oid) : undefined,
     binary: undefined,
     specialise: undefined,

@@ -72,6 +72,8 @@ export interface ScalarFunction extends FunctionSignature {
   readonly binary: ((left: Datum, right: Datum, context: EvalContext) => Datum) | undefined;
   /** Of a strict function: `evaluate` in steps, for a first argument that is long. */
   readonly steps?: ((args: readonly Datum[], context: EvalContext) => Steps<Datum>) | undefined;
+  /** It is the cast between its two types, and does nothing else. */
+  readonly isPlainCast?: boolean;
   /** For polymorphic functions: the function for one call's types. Resolution has already done it. */
   readonly specialise: ((call: CallTypes) => ScalarFunction) | undefined;
 }

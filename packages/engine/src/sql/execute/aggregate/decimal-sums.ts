@@ -1,7 +1,7 @@
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { NumericSum } from "#sql/types/functions-aggregate.ts";
 import { finiteNumeric, type Numeric } from "#sql/types/numeric.ts";
-import type { GroupStates } from "./group-states.ts";
+import type { GroupStates, PartialStates } from "./group-states.ts";
 
 /** Two numbers up to this size add up exactly. */
 const exactMax = 2 ** 52;
@@ -15,6 +15,13 @@ export class DecimalSums implements GroupStates {
   /** Of `small`; -1: it has nothing. */
   readonly #scales: number[] = [];
   readonly #large: (NumericSum | undefined)[] = [];
+  readonly parts: PartialStates = {
+    of: (group) => [this.#sumOf(group), this.#counts[group] ?? 0],
+    add: (group, [sum, count]) => {
+      this.#counts[group] = (this.#counts[group] ?? 0) + count;
+      if (count > 0) this.#largeOf(group).add(sum as Numeric);
+    },
+  };
 
   constructor(finish: (sum: Numeric, count: number) => Datum) {
     this.#finish = finish;
@@ -50,9 +57,12 @@ export class DecimalSums implements GroupStates {
 
   result(group: number): Datum {
     const count = this.#counts[group] ?? 0;
-    if (count === 0) return null;
+    return count === 0 ? null : this.#finish(this.#sumOf(group), count);
+  }
+
+  #sumOf(group: number): Numeric {
     this.#moveSmall(group);
-    return this.#finish(this.#largeOf(group).total, count);
+    return this.#largeOf(group).total;
   }
 
   #moveSmall(group: number): void {

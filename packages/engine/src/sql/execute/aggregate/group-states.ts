@@ -5,7 +5,7 @@ import type { Datum, Row } from "#sql/types/datum.ts";
 import type { Accumulator, AggregateFunction, EvalContext } from "#sql/types/function.ts";
 import { addFloats, average } from "#sql/types/functions-aggregate.ts";
 import { checkInt8, toFloat4 } from "#sql/types/number-conversion.ts";
-import { numericFromBigint } from "#sql/types/numeric.ts";
+import { numericFromBigint, type Numeric } from "#sql/types/numeric.ts";
 import { inSteps } from "#sql/execute/pacer.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { DecimalSums } from "./decimal-sums.ts";
@@ -36,6 +36,17 @@ export interface GroupStates {
   /** The same for the numeric of one row, as its coefficient and scale. */
   addDecimal?(group: number, coefficient: number, scale: number): void;
   result(group: number, run: StatementRun): Datum | Promise<Datum>;
+  /** Absent: the result depends on more than can be said of parts of the rows. */
+  readonly parts?: PartialStates;
+}
+
+/** What some rows of a group come to: a value, and how many rows went into it. It is sent between nodes. */
+export type PartialState = readonly [value: Datum, count: number];
+
+/** Adding the states of parts of the rows in their order gives the same result as adding the rows. */
+export interface PartialStates {
+  of(group: number): PartialState;
+  add(group: number, state: PartialState): void;
 }
 
 /** The results are those of the function's own accumulator. */
@@ -88,6 +99,12 @@ class Accumulators implements GroupStates {
 class Counts implements GroupStates {
   readonly groupBytes = 12;
   readonly #counts: number[] = [];
+  readonly parts: PartialStates = {
+    of: (group) => [null, this.#counts[group] ?? 0],
+    add: (group, [, count]) => {
+      this.#counts[group] = (this.#counts[group] ?? 0) + count;
+    },
+  };
 
   addGroup(): void {
     this.#counts.push(0);
@@ -120,6 +137,14 @@ class IntegerSums implements GroupStates {
   readonly #counts: number[] = [];
   readonly #small: number[] = [];
   readonly #large = new Map<number, bigint>();
+  readonly parts: PartialStates = {
+    // As a numeric, since the sum may have more than 64 bits.
+    of: (group) => [numericFromBigint(this.#sumOf(group)), this.#counts[group] ?? 0],
+    add: (group, [sum, count]) => {
+      this.#counts[group] = (this.#counts[group] ?? 0) + count;
+      this.#addLarge(group, (sum as Numeric).coefficient);
+    },
+  };
 
   constructor(finish: (sum: bigint, count: number) => Datum) {
     this.#finish = finish;
@@ -155,10 +180,13 @@ class IntegerSums implements GroupStates {
 
   result(group: number): Datum {
     const count = this.#counts[group] ?? 0;
-    if (count === 0) return null;
+    return count === 0 ? null : this.#finish(this.#sumOf(group), count);
+  }
+
+  #sumOf(group: number): bigint {
     const small = BigInt(this.#small[group] ?? 0);
     const large = this.#large.size === 0 ? undefined : this.#large.get(group);
-    return this.#finish(large === undefined ? small : large + small, count);
+    return large === undefined ? small : large + small;
   }
 
   #addLarge(group: number, value: bigint): void {
@@ -210,6 +238,10 @@ class Extremes implements GroupStates {
   readonly #compare: Comparator;
   readonly #sign: number;
   readonly #best: Datum[] = [];
+  readonly parts: PartialStates = {
+    of: (group) => [this.result(group), 0],
+    add: (group, [best]) => this.add(group, [best]),
+  };
 
   constructor(compare: Comparator, sign: -1 | 1) {
     this.#compare = compare;

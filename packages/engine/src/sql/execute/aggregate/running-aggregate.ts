@@ -104,7 +104,7 @@ export class RunningAggregate {
       const group = groups[at] ?? -1;
       const row = rows[at] ?? [];
       if (group < 0) continue;
-      const pause = frame.run.pacer.paceAfter(rowTicks);
+      const pause = frame.pacer.paceAfter(rowTicks);
       if (pause !== undefined) await pause;
       if (filter !== undefined && (await evaluateOne(filter, row, frame)) !== true) continue;
       const values = args.suspends ? await args.make(row, frame) : args.makeSync(row, frame);

@@ -157,7 +157,7 @@ export class AggregateColumn {
       const extreme = extremes[group] ?? 0;
       if (isMax ? value <= extreme : value >= extreme) continue;
       args[0] = datumOf(value, form);
-      this.states.add(group, args, frame.run.context);
+      this.states.add(group, args, frame.context);
       extremes[group] = value;
     }
   }
@@ -181,7 +181,7 @@ export class AggregateColumn {
   ): Eventual<number> {
     const { call, args, slots } = this.#aggregate;
     const { strict, keepsArguments } = call.fn;
-    const { run } = frame;
+    const { context, pacer } = frame;
     const { rows, count } = selection;
     const row: Datum[] = block.columns.map(() => null);
     let bytes = 0;
@@ -190,9 +190,9 @@ export class AggregateColumn {
       const values: Row = args.makeSync(fillRow(row, slots, block, place), frame);
       if (!strict || !values.includes(null)) {
         if (keepsArguments) bytes += rowBytes(values);
-        this.states.add(groupOf[place] ?? 0, values, run.context);
+        this.states.add(groupOf[place] ?? 0, values, context);
       }
-      const pause = run.pacer.paceAfter(rowTicks);
+      const pause = pacer.paceAfter(rowTicks);
       if (pause === undefined) continue;
       const rest = this.#addRows.bind(this, block, selection, groupOf, frame, at + 1);
       return pause.then(rest).then(plus(bytes));

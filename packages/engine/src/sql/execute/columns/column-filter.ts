@@ -76,7 +76,7 @@ function rowByRow(condition: Expression, evaluate: Evaluator): ColumnFilter {
   const rowWork = rowWorkOf(condition);
   return (block, selection, frame) => {
     const row: Datum[] = block.columns.map(() => null);
-    const { pacer } = frame.run;
+    const { pacer } = frame;
     const { rows, count } = selection;
     const column = isOfOneColumn && only !== undefined ? block.columns[only] : undefined;
     const texts = column?.kind === "texts" ? column : undefined;

@@ -1,6 +1,6 @@
 import type { Span } from "#base/ids.ts";
 import { prefixSpan } from "#base/keys.ts";
-import type { ReadOptions } from "#kv/api.ts";
+import { rowCountOf, type ReadOptions } from "#kv/api.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { ScanPlan } from "#sql/bind/query-plan.ts";
 import type { Frame } from "#sql/execute/frame.ts";
@@ -8,29 +8,30 @@ import { measureParts, noteRowsRemoved } from "#sql/execute/measure.ts";
 import type { Compiled } from "#sql/execute/operator.ts";
 import { readAhead, readInTurn } from "#sql/execute/read-ahead.ts";
 import { tableCodec } from "#sql/execute/row-codec.ts";
+import { decodeOutcome, type Outcome } from "#sql/execute/tasks/task-codec.ts";
+import { TaskMaker, type MadeTask } from "#sql/execute/tasks/task-maker.ts";
 import { compileColumnFilter, type ColumnFilter } from "./column-filter.ts";
 import { Selection } from "./selection.ts";
-import { TableColumns, type ColumnBlock } from "./table-columns.ts";
+import { TableColumns, type SelectedRows } from "./table-columns.ts";
 
-export interface SelectedRows {
-  readonly block: ColumnBlock;
-  /** Not empty. Valid until the next ones are asked for. */
-  readonly selection: Selection;
-}
-
-/** Reads a whole table in columns. The node keeps those of its own ranges as long as nobody writes there. */
+/**
+ * Reads a whole table in columns. The node keeps those of its own ranges as long as nobody writes there. Other nodes filter
+ * the rows of theirs where they can, and may group them.
+ */
 export class ColumnScan {
-  readonly #plan: ScanPlan;
+  readonly plan: ScanPlan;
   readonly #span: Span;
-  readonly #columns: TableColumns;
+  readonly columns: TableColumns;
+  readonly #tasks: TaskMaker;
   readonly #filter: ColumnFilter | undefined;
   readonly #reading: ReadOptions;
 
   private constructor(plan: ScanPlan, filter: ColumnFilter | undefined, reading: ReadOptions) {
     const codec = tableCodec(plan.table);
-    this.#plan = plan;
+    this.plan = plan;
     this.#span = prefixSpan(codec.primary.prefix);
-    this.#columns = new TableColumns(codec, plan.columnIds);
+    this.columns = new TableColumns(codec, plan.columnIds);
+    this.#tasks = new TaskMaker(plan);
     this.#filter = filter;
     this.#reading = reading;
   }
@@ -53,33 +54,74 @@ export class ColumnScan {
     return filter === undefined ? undefined : new ColumnScan(plan, filter, reading);
   }
 
-  /** For an aggregate that stands in for the scan's own operator, whose measures it keeps. */
-  measured(frame: Frame): AsyncIterable<SelectedRows> {
-    const parts = this.run(frame, true);
-    return measureParts(this.#plan, frame.run, parts, ({ selection }) => selection.count);
+  /** For an aggregate that stands in for the scan's own operator, whose measures it keeps. Outcomes are groups. */
+  measured(frame: Frame, tasks: TaskMaker): AsyncIterable<SelectedRows | Outcome> {
+    return measureParts(this.plan, frame.run, this.#parts(frame, true, tasks), (part) =>
+      "block" in part ? part.selection.count : part.passedCount,
+    );
   }
 
   /** `isDrained`: as `readAhead` asks. */
-  async *run(frame: Frame, isDrained: boolean): AsyncGenerator<SelectedRows> {
+  run(frame: Frame, isDrained: boolean): AsyncIterable<SelectedRows> {
+    // The scan's own tasks make no groups.
+    return this.#parts(frame, isDrained, this.#tasks) as AsyncIterable<SelectedRows>;
+  }
+
+  async *#parts(
+    frame: Frame,
+    isDrained: boolean,
+    tasks: TaskMaker,
+  ): AsyncGenerator<SelectedRows | Outcome> {
     const { run } = frame;
     const { pacer, transaction } = run;
-    const reads = run.usage.table(this.#plan.table.id).whole;
+    const { plan, columns } = this;
+    const reads = run.usage.table(plan.table.id).whole;
     reads.scans++;
     if (transaction.readTimestamp === undefined) await transaction.expectScans([this.#span]);
     const selection = new Selection();
-    const options = { ...this.#reading, rowsMax: pacer.readRows, extractor: this.#columns };
+    const lazy = new LazyTask(tasks, frame);
+    // Background work rests for the statements of its own node, and cannot for those of others.
+    const task = pacer.place.isBackground ? undefined : lazy.bytesFor;
+    const options = { ...this.#reading, rowsMax: pacer.readRows, extractor: columns, task };
     for await (const chunk of (isDrained ? readAhead : readInTurn)(run, this.#span, options)) {
-      const block = this.#columns.blockOf(chunk);
-      reads.rows += block.rowCount;
-      selection.takeAll(block.rowCount);
-      if (this.#filter !== undefined) {
-        const filtering = this.#filter(block, selection, frame);
+      const rowCount = rowCountOf(chunk);
+      const outcome = chunk.outcome && decodeOutcome(chunk.outcome.bytes);
+      reads.rows += rowCount;
+      if (outcome !== undefined && lazy.isGrouping) {
+        noteRowsRemoved(run, plan, rowCount - outcome.passedCount);
+        if (outcome.passedCount > 0) yield outcome;
+      } else {
+        const block = outcome ? columns.blockOfRows(outcome.rows) : columns.blockOf(chunk);
+        selection.takeAll(block.rowCount);
+        const filtering = outcome ? undefined : this.#filter?.(block, selection, frame);
         if (filtering !== undefined) await filtering;
-        noteRowsRemoved(run, this.#plan, block.rowCount - selection.count);
+        noteRowsRemoved(run, plan, rowCount - selection.count);
+        if (selection.count > 0) yield { block, selection };
       }
-      if (selection.count > 0) yield { block, selection };
       const pause = pacer.pace();
       if (pause !== undefined) await pause;
     }
   }
+}
+
+/** The task of one run, made when the scan first gets to a range of another node. */
+class LazyTask {
+  readonly #maker: TaskMaker;
+  readonly #frame: Frame;
+  #made: { readonly task: MadeTask | undefined } | undefined;
+
+  constructor(maker: TaskMaker, frame: Frame) {
+    this.#maker = maker;
+    this.#frame = frame;
+  }
+
+  get isGrouping(): boolean {
+    return this.#made?.task?.isGrouping === true;
+  }
+
+  /** All rows of some columns come sooner from a replica on this node. */
+  readonly bytesFor = (isFar: boolean): Uint8Array | undefined => {
+    const { task } = (this.#made ??= { task: this.#maker.make(this.#frame) });
+    return isFar || task?.isReducing === true ? task?.bytes : undefined;
+  };
 }

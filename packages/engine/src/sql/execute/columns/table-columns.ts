@@ -21,6 +21,12 @@ export interface ColumnBlock {
   readonly columns: readonly Column[];
 }
 
+export interface SelectedRows {
+  readonly block: ColumnBlock;
+  /** Not empty. Valid until the next ones are asked for. */
+  readonly selection: Selection;
+}
+
 /** Reads the wanted columns of a table, without a row in between. */
 export class TableColumns implements RowExtractor {
   readonly names: readonly string[];
@@ -38,11 +44,7 @@ export class TableColumns implements RowExtractor {
   }
 
   begin(places: readonly number[]): BlockBuilder {
-    const columns = places.map((place) => {
-      const column = this.#columns[place];
-      assert(column !== undefined, "a block has columns that nobody names");
-      return column;
-    });
+    const columns = places.map((place) => this.#columnAt(place));
     return new TableBlockBuilder(columns, this.#keyColumns, this.#keyOffset);
   }
 
@@ -52,6 +54,27 @@ export class TableColumns implements RowExtractor {
     const builder = this.begin([...this.names.keys()]);
     for (const { key, value } of rows) builder.add(key, value, 0, value.length);
     return asColumnBlock({ rowCount: rows.length, columns: builder.finish() });
+  }
+
+  /** The same of rows that begin with the values of these slots. The block has no other columns. */
+  blockOfRows(rows: readonly Row[], slots: Iterable<number> = this.names.keys()): ColumnBlock {
+    const columns: Column[] = [];
+    for (const [at, slot] of [...slots].entries()) {
+      const builder = builderOf(this.#columnAt(slot));
+      for (const row of rows) builder.datum(row[at] ?? null);
+      columns[slot] = builder.finish();
+    }
+    return { rowCount: rows.length, columns };
+  }
+
+  typeOidAt(slot: number): number {
+    return this.#columnAt(slot).typeOid;
+  }
+
+  #columnAt(slot: number): StoredColumn {
+    const column = this.#columns[slot];
+    assert(column !== undefined, "a block has columns that nobody names");
+    return column;
   }
 }
 

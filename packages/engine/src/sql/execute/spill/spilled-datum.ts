@@ -8,7 +8,8 @@ import { valueCodecFor } from "#sql/types/value-codec.ts";
 
 /**
  * How rows are written to a spill file: each value by the form that it has in memory, since a query's columns may have
- * types that no stored column has. Nothing reads these bytes but the process that has written them.
+ * types that no stored column has. Tasks of scans and their outcomes travel between nodes in the same form, so it
+ * changes only with the version of the cluster.
  */
 const form = {
   null: 0,

@@ -5,7 +5,7 @@ import type { DomainCheck, DomainDescriptor } from "#catalog/user-type.ts";
 import { bindStoredCheck, hasRows } from "#sql/bind/domain-check.ts";
 import { compileExpression } from "#sql/execute/compile-expression.ts";
 import { Frame, type Evaluator } from "#sql/execute/frame.ts";
-import { neverWaits, noRun } from "#sql/execute/index-values.ts";
+import { neverWaits, unpaced } from "#sql/execute/index-values.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { SqlArray, type Datum } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
@@ -87,7 +87,7 @@ function requireValue(
     });
   }
   // Conditions are also looked at before a statement runs, when its literals are read. So callers count their work.
-  const frame = new Frame(noRun, undefined, [], context);
+  const frame = new Frame(unpaced, undefined, [], context);
   for (const one of domains) {
     for (const check of one.checks) {
       const { name, condition } = compileDomainCheck(one, check, snapshot);
