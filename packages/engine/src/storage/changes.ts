@@ -1,7 +1,8 @@
 import { assert } from "#base/assert.ts";
-import { equalBytes, keyAfter, keyString } from "#base/bytes.ts";
+import { compareBytes, equalBytes, keyAfter, keyString } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
+import { tableIdOf, tableSpan } from "#base/keys.ts";
 import type { Clock } from "#runtime/ports.ts";
 import type { FlushedLayers } from "./flushed-layers.ts";
 import type { OverlayLayer, OverlayVersion } from "./overlay.ts";
@@ -45,7 +46,9 @@ export class Changes {
       if (version !== undefined) return isBefore(timestamp, version.batch.timestamp);
     }
     // What was flushed is not above its timestamp.
-    if (!isBefore(timestamp, this.#options.flushed.timestamp)) return false;
+    const { flushed } = this.#options;
+    if (!isBefore(timestamp, flushed.timestamp)) return false;
+    if (!isBefore(timestamp, flushed.timestampOf(tableIdOf(key)))) return false;
     return this.#options.reader.hasNewerStored(key, timestamp);
   }
 
@@ -61,7 +64,7 @@ export class Changes {
       return { key: span.start, timestamp: newest.timestamp };
     }
     const recent = this.#findNewerInLayers(span, timestamp);
-    if (recent !== undefined || !this.#isLongPast(timestamp)) return recent;
+    if (recent !== undefined || !this.#isLongPast(span, timestamp)) return recent;
     return this.#options.reader.findNewerStored(span, timestamp).change;
   }
 
@@ -71,7 +74,8 @@ export class Changes {
     timestamp: Timestamp,
   ): { readonly change: Change | undefined } | undefined {
     const isPoint = span.end !== undefined && equalBytes(span.end, keyAfter(span.start));
-    if (isPoint || !this.#isLongPast(timestamp)) return { change: this.findNewer(span, timestamp) };
+    if (isPoint || !this.#isLongPast(span, timestamp))
+      return { change: this.findNewer(span, timestamp) };
     const change = this.#findNewerInLayers(span, timestamp);
     return change === undefined ? undefined : { change };
   }
@@ -95,9 +99,14 @@ export class Changes {
     return undefined;
   }
 
-  /** Whether there may be flushed versions above it that no layer in memory has. */
-  #isLongPast(timestamp: Timestamp): boolean {
-    return isBefore(timestamp, this.#options.flushed.unseenTimestamp);
+  /** Whether the span may have flushed versions above it that no layer in memory has. */
+  #isLongPast({ start, end }: Span, timestamp: Timestamp): boolean {
+    const { flushed } = this.#options;
+    if (!isBefore(timestamp, flushed.unseenTimestamp)) return false;
+    const tableId = tableIdOf(start);
+    const tableEnd = tableId === undefined ? undefined : tableSpan(tableId).end;
+    const isOfOne = end !== undefined && tableEnd !== undefined && compareBytes(end, tableEnd) <= 0;
+    return !isOfOne || isBefore(timestamp, flushed.timestampOf(tableId));
   }
 
   #findNewerInLayers(span: Span, timestamp: Timestamp): Change | undefined {

@@ -1,4 +1,5 @@
 import { laterTimestamp, type Timestamp } from "#base/hlc.ts";
+import { tableIdOf } from "#base/keys.ts";
 import type { Cancel, Clock } from "#runtime/ports.ts";
 import type { OverlayLayer } from "./overlay.ts";
 
@@ -6,6 +7,8 @@ import type { OverlayLayer } from "./overlay.ts";
 const bytesMax = 8 * 2 ** 20;
 /** Few snapshots are older; an idle node gives the memory back. */
 const keptMsMax = 30_000;
+/** Beyond so many, all tables count as written at the latest time of any. */
+const tablesMax = 10_000;
 
 interface FlushedLayer {
   readonly layer: OverlayLayer;
@@ -21,17 +24,30 @@ export class FlushedLayers {
   #newestFirst: readonly OverlayLayer[] = [];
   #timestamp: Timestamp;
   #unseenTimestamp: Timestamp;
+  /** The latest flushed version of each table that was written after `#otherTablesTimestamp`. */
+  readonly #tableTimestamps = new Map<number, Timestamp>();
+  #otherTablesTimestamp: Timestamp;
   #timer: Cancel | undefined;
 
   constructor(clock: Clock, timestamp: Timestamp) {
     this.#clock = clock;
     this.#timestamp = timestamp;
     this.#unseenTimestamp = timestamp;
+    this.#otherTablesTimestamp = timestamp;
   }
 
   /** No flushed version is above this. */
   get timestamp(): Timestamp {
     return this.#timestamp;
+  }
+
+  /**
+   * No version of the table is above this, except in layers that have not been added. On a node at work something is flushed
+   * all the time, so this is what spares a long transaction from reading its keys again.
+   */
+  timestampOf(tableId: number | undefined): Timestamp {
+    if (tableId === undefined) return this.#timestamp;
+    return this.#tableTimestamps.get(tableId) ?? this.#otherTablesTimestamp;
   }
 
   /** Versions up to this are in the backend, or are about to be. */
@@ -50,12 +66,36 @@ export class FlushedLayers {
 
   add(layer: OverlayLayer): void {
     layer.keepVersionsOnly();
+    this.#noteTables(layer);
     this.#keep([{ layer, untilMs: this.#clock.monotonicMs() + keptMsMax }, ...this.#kept]);
     this.#dropOld();
   }
 
   close(): void {
     this.#timer?.();
+  }
+
+  #noteTables(layer: OverlayLayer): void {
+    const note = (tableId: number | undefined, timestamp: Timestamp): void => {
+      if (tableId === undefined) return;
+      this.#tableTimestamps.set(tableId, laterTimestamp(this.timestampOf(tableId), timestamp));
+    };
+    for (const cursor = layer.singles(); cursor.next();) {
+      note(tableIdOf(cursor.value.key), cursor.value.batch.timestamp);
+    }
+    for (const { writes, batch } of layer.runs()) {
+      const tableId = tableIdOf(writes.keyAt(0));
+      const isOfOne =
+        tableId !== undefined && tableId === tableIdOf(writes.keyAt(writes.count - 1));
+      const count = isOfOne ? 1 : writes.count;
+      for (let at = 0; at < count; at++) note(tableIdOf(writes.keyAt(at)), batch.timestamp);
+    }
+    if (this.#tableTimestamps.size > tablesMax) this.#forgetTables();
+  }
+
+  #forgetTables(): void {
+    this.#tableTimestamps.clear();
+    this.#otherTablesTimestamp = this.#timestamp;
   }
 
   #dropOld(): void {
@@ -83,6 +123,7 @@ export class FlushedLayers {
   forget(timestamp: Timestamp): void {
     this.raise(timestamp);
     this.#unseenTimestamp = this.#timestamp;
+    this.#forgetTables();
     this.#keep([]);
   }
 

@@ -541,8 +541,9 @@ export class Store {
     this.#intents.runs.flushed(layer.intentRuns);
     await this.#intents.flushed(layer.intents);
     this.#setLayers(this.#layers.filter((other) => other !== layer));
-    for (const handler of this.#flushHandlers) handler([...layer.applied.keys()]);
+    const rangeIds = [...layer.applied.keys()];
     this.#flushed.add(layer);
+    for (const handler of this.#flushHandlers) handler(rangeIds);
   }
 }
 
