@@ -36,6 +36,19 @@ SELECT count(*) FROM (SELECT ctid FROM keyed FOR UPDATE) t;
 INSERT INTO keyed VALUES (100, 'x') RETURNING ctid IS NOT NULL;
 DELETE FROM keyed WHERE id = 100 RETURNING ctid IS NOT NULL;
 
+-- With other keys.
+CREATE TABLE paired (word text, n numeric, v int, PRIMARY KEY (word, n));
+INSERT INTO paired SELECT repeat('a', g % 50), g / 50, g FROM generate_series(1, 2000) g;
+SELECT count(DISTINCT ctid), count(DISTINCT ctid::text::tid) FROM paired;
+DELETE FROM paired WHERE ctid IN (SELECT ctid FROM paired ORDER BY v LIMIT 1990);
+UPDATE paired SET v = 0 WHERE ctid = (SELECT ctid::text FROM paired WHERE v = 1995)::tid;
+SELECT v FROM paired ORDER BY v;
+SELECT count(*), count(b.ctid) FROM paired a LEFT JOIN paired b ON a.v = b.v + 1;
+CREATE TABLE named (id uuid PRIMARY KEY DEFAULT gen_random_uuid(), v int);
+INSERT INTO named (v) VALUES (1), (1), (2) RETURNING ctid IS NOT NULL;
+DELETE FROM named WHERE ctid NOT IN (SELECT min(ctid) FROM named GROUP BY v);
+SELECT v FROM named ORDER BY v;
+
 -- Where it cannot be.
 SELECT ctid FROM (SELECT 1) t;
 INSERT INTO keyed (ctid) VALUES ('(0,1)');
