@@ -292,6 +292,22 @@ describe("what is written ahead", () => {
     await time.run(scans);
   });
 
+  test("is resolved by the run where a writer meets one of its keys", async () => {
+    const cluster = await twoRanges(73);
+    const { time } = cluster;
+    const load = cluster.kv(3).begin();
+    for (let at = 10_000; at < 20_000; at++) load.put(key(`q${at}`), Buffer.from("loaded"));
+    expect(await time.run(load.writeAhead(all))).toEqual(laid);
+    await time.run(load.commit());
+    expect((await put(cluster, 2, "q17000", "changed")).kind).toBe("committed");
+    const { store } = cluster.node(cluster.leaseholder(2) ?? 0).running;
+    const isIntent = (name: string) => store.intentAt(key(name)) !== undefined;
+    expect(["q16000", "q18000"].map(isIntent)).toEqual([true, true]);
+    expect(["q16999", "q17001"].map(isIntent)).toContain(false);
+    const values = await time.run(cluster.kv(1).begin().getMany(["q17000", "q17001"].map(key)));
+    expect(values.map(text)).toEqual(["changed", "loaded"]);
+  });
+
   test("keeps readers waiting once for half a second, and then no more", async () => {
     const cluster = await twoRanges(62);
     const { time } = cluster;

@@ -59,7 +59,8 @@ export class ServingResolves {
   /** Resolves in slices. Each is one log entry and waits for requests on its keys. Stops after some time. */
   async resolve(request: ResolveRequest, signal: Cancellation | undefined): Promise<RangeResponse> {
     const range = this.#range;
-    const { transactionId, outcome, spans, isAwaited = false } = request;
+    const { transactionId, outcome, isAwaited = false } = request;
+    const spans = isAwaited ? this.#widened(request) : request.spans;
     const { hlc } = range.node;
     if (outcome.kind === "committed" && !hlc.receive(outcome.timestamp)) {
       return { kind: "busy", reason: "clock" };
@@ -81,6 +82,19 @@ export class ServingResolves {
       range.unlock(transactionId, range.replica.descriptor?.span);
     }
     return answer;
+  }
+
+  /**
+   * A writer of one row has the whole run around it resolved. To cut a key out of a run costs about as much, leaves rows that
+   * cannot be packed, and has the writers of the others each wait for a log entry, too.
+   */
+  #widened({ spans, transactionId }: ResolveRequest): readonly Span[] {
+    const [only] = spans;
+    if (only?.end === undefined || spans.length > 1 || !this.#range.holdsSpan(only)) return spans;
+    const run = this.#range.node.store.intentRunAround(only.start);
+    if (run === undefined || !equalBytes(run.transaction.id, transactionId)) return spans;
+    const { start, end = only.end } = run.writes.span;
+    return [{ start, end: compareBytes(end, only.end) > 0 ? end : only.end }];
   }
 
   async #resolveSpans(resolving: Resolving, spans: readonly Span[]): Promise<RangeResponse> {

@@ -100,7 +100,7 @@ export class IntentRuns {
   }
 
   at(name: string): Intent | undefined {
-    const run = this.#around(name);
+    const run = this.around(name);
     const index = run === undefined ? -1 : run.writes.indexOf(name);
     return run === undefined || index === -1 ? undefined : intentOf(run, index);
   }
@@ -159,7 +159,7 @@ export class IntentRuns {
 
   /** Afterwards no run has keys both below this one and from it on. */
   divideAt(name: string, changes: RunChanges): void {
-    const run = this.#around(name);
+    const run = this.around(name);
     const index = run?.writes.from(name) ?? 0;
     if (run !== undefined && index > 0) this.#cut(run, { from: index, to: index }, changes);
   }
@@ -219,7 +219,7 @@ export class IntentRuns {
   }
 
   /** The run between whose first and last key this one lies. */
-  #around(name: string): IntentRun | undefined {
+  around(name: string): IntentRun | undefined {
     if (!this.#hulls.mayHave(name)) return undefined;
     const run = this.#from(name, nameAfter(name), []);
     return run !== undefined && run.writes.first <= name ? run : undefined;

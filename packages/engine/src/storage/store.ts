@@ -282,6 +282,11 @@ export class Store {
     return this.#intents.within(span, max, passedOver, reverse);
   }
 
+  /** The whole run between whose first and last key this one lies. */
+  intentRunAround(key: Uint8Array): IntentRun | undefined {
+    return this.#intents.runs.around(keyString(key));
+  }
+
   /** The intents of the span that are in runs, in key order. Nothing may be applied while they are walked. */
   intentRunsIn(span: Span): Iterable<IntentRun> {
     return this.#intents.runs.within(span);
