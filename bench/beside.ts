@@ -16,7 +16,8 @@ the other's, as the median of the rounds.
   --enforce      exit 1 also where less than the wanted speed is reached
 `;
 
-const secondsWarmUp = 5;
+/** A node goes on compiling the code of a transaction block for most of this time. PostgreSQL only has to fill its caches. */
+const secondsWarmUp = { holo: 15, other: 5 };
 
 interface Result {
   readonly line: Line;
@@ -66,17 +67,20 @@ async function compare(
   await calm(holo);
   await work.arrange?.(holo);
   if (work.lines.some(({ unit }) => unit === "tps")) {
-    await work.measure(holo, secondsWarmUp);
-    await measureOther(other, secondsWarmUp);
+    await work.measure(holo, secondsWarmUp.holo);
+    await measureOther(other, secondsWarmUp.other);
   }
   const ours: (readonly number[])[] = [];
   const theirs: (readonly number[])[] = [];
   for (let round = 1; round <= options.rounds; round++) {
     process.stderr.write(`${work.name}: round ${round} of ${options.rounds}\n`);
+    // Neither is always the first, in case the machine gets faster or slower.
+    const isSecond = round % 2 === 0;
+    if (isSecond) theirs.push(await measureOther(other, options.seconds));
     if (work.restarts === true) await restart(holo);
     ours.push(await work.measure(holo, options.seconds));
     await calm(holo);
-    theirs.push(await measureOther(other, options.seconds));
+    if (!isSecond) theirs.push(await measureOther(other, options.seconds));
   }
   return work.lines.map((line, at) => {
     const own = ours.map((figures) => figures[at] ?? NaN);
