@@ -5,7 +5,7 @@
 export type JobWork = "reading" | "writing";
 
 /** Statements should take about this many times as long beside jobs as without them. */
-const slowdownWanted = { reading: 1.8, writing: 1.5 } as const;
+const slowdownWanted = { reading: 1.8, writing: 1.65 } as const;
 const firstEfforts = { reading: 1, writing: 1 / 2 } as const;
 /** Weight of a statement in the mean: it follows the last hundred or so. */
 const weight = 0.01;
