@@ -33,6 +33,7 @@ import { withPatience } from "#storage/room.ts";
 import { SharedLog } from "#storage/shared-log.ts";
 import { StoreLives } from "#storage/store-lives.ts";
 import { Store } from "#storage/store.ts";
+import { openWholeRowsTask } from "./text-extractor.ts";
 
 export interface SimClusterOptions {
   readonly logLimits?: LogLimits;
@@ -391,6 +392,8 @@ export class SimCluster {
       members: () => targetAddresses(cluster.view),
       knobs,
     });
+    // A SQL engine on the node replaces this with its own.
+    kv.takeScanTasks(openWholeRowsTask);
     // As a real one, that turns others away until it can answer them.
     this.network.connect(endpoint);
     const others = [...this.nodes.values()]

@@ -349,11 +349,14 @@ export class SimWorkload {
     const span = { start: encodeKey(start), end: encodeKey(end) };
     const rowsMax = random.chance(0.5) ? 1 + random.integer(4) : 0;
     if (rowsMax === 0) await this.#wait(node, transaction.expectScans([span]));
+    const isLong = random.chance(0.3);
+    // The tasks of long scans give up if the first key is there.
+    const task = reverse ? undefined : () => (isLong ? span.start.slice(-1) : new Uint8Array(0));
     const options = {
       reverse,
       rowsMax,
-      isLong: random.chance(0.3),
-      ...(rowsMax === 0 && random.chance(0.5) && { extractor: wholeRows }),
+      isLong,
+      ...(rowsMax === 0 && random.chance(0.5) && { extractor: wholeRows, task }),
     };
     const chunk: ScanChunk = await this.#wait(node, transaction.scan(span, options));
     const rows = rowsOf(chunk);

@@ -1,3 +1,4 @@
+import type { OpenScanTask, TaskOutcome } from "#kv/api.ts";
 import type { BlockColumn, RowBlock, RowExtractor } from "#storage/block-columns.ts";
 import type { ScanRow } from "#storage/store-reader.ts";
 
@@ -32,18 +33,39 @@ export function textsOf(column: BlockColumn | undefined): readonly string[] {
 
 export const wholeRows = textExtractor(["keys", "values"]);
 
-/** The rows of an answer to a scan with `wholeRows`, in whatever form they came. */
+/** A task whose outcome is all rows. Given a first byte, it gives up at a row whose key ends with that. */
+export const openWholeRowsTask: OpenScanTask = ([fatalByte]) => {
+  const pairs: (readonly [string, string])[] = [];
+  return {
+    extractor: wholeRows,
+    add(chunk) {
+      const rows = rowsOf(chunk);
+      for (const { key, value } of rows) pairs.push([text(key), text(value)]);
+      return Promise.resolve(rows.some(({ key }) => key.at(-1) === fatalByte) ? "givenUp" : "more");
+    },
+    finish: () => Buffer.from(JSON.stringify(pairs)),
+  };
+};
+
+/** The rows of an answer to a scan with `wholeRows` or their task, in whatever form they came. */
 export function rowsOf({
   rows,
   block,
+  outcome,
 }: {
   readonly rows: readonly ScanRow[];
   readonly block?: RowBlock | undefined;
+  readonly outcome?: TaskOutcome | undefined;
 }): readonly ScanRow[] {
+  if (outcome !== undefined) {
+    const pairs = JSON.parse(Buffer.from(outcome.bytes).toString()) as readonly [string, string][];
+    return pairs.map(rowOf);
+  }
   if (block === undefined) return rows;
   const [keys, values] = block.columns.map(textsOf);
-  return (keys ?? []).map((key, at) => ({
-    key: Buffer.from(key, "latin1"),
-    value: Buffer.from(values?.[at] ?? "", "latin1"),
-  }));
+  return (keys ?? []).map((key, at) => rowOf([key, values?.[at] ?? ""]));
+}
+
+function rowOf([key, value]: readonly [string, string]): ScanRow {
+  return { key: Buffer.from(key, "latin1"), value: Buffer.from(value, "latin1") };
 }
