@@ -39,6 +39,8 @@ export interface ExpressionCompiler {
   noteSuspension(): void;
   /** Called for a call that can go in steps; says whether it is to. Absent: none is. */
   takesSteps?(): boolean;
+  /** Parts of large expressions that were compiled beforehand. */
+  readonly compiled?: ReadonlyMap<Expression, Evaluator> | undefined;
 }
 
 /** Holds the operand of a CASE while its branches are evaluated, which no other run can interrupt. */
@@ -55,7 +57,8 @@ export function compileExpression(
   compiler: ExpressionCompiler,
   operand?: OperandCell,
 ): Evaluator {
-  const compile = (part: Expression): Evaluator => compileExpression(part, compiler, operand);
+  const compile = (part: Expression): Evaluator =>
+    compiler.compiled?.get(part) ?? compileExpression(part, compiler, operand);
   switch (expression.kind) {
     case "constant": {
       const { value } = expression;

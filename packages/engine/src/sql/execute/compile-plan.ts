@@ -1,7 +1,8 @@
 import { assert, unreachable } from "#base/assert.ts";
 import { isSqlError } from "#base/errors.ts";
+import { partsOf } from "#sql/bind/expression-parts.ts";
 import type { Expression, SortKey, Subquery, WindowCall } from "#sql/bind/expression.ts";
-import { callsVolatile, someExpression } from "#sql/bind/expression-walk.ts";
+import { callsVolatile, childrenOf, someExpression } from "#sql/bind/expression-walk.ts";
 import { inputsOf, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type {
   AggregatePlan,
@@ -59,12 +60,17 @@ export function compilePlan(plan: QueryPlan, parts?: CompiledParts): Operator {
   return new PlanCompiler(parts).operator(plan);
 }
 
-/** The operators of subqueries and WITH queries. Nothing around these has a say in how they are compiled. */
-export type CompiledParts = ReadonlyMap<QueryPlan, Operator>;
+/** What can be compiled by itself, since nothing around it has a say in how. */
+export interface CompiledParts {
+  /** Of subqueries and WITH queries. */
+  readonly operators: Map<QueryPlan, Operator>;
+  /** Of the parts of large expressions. */
+  readonly evaluators: Map<Expression, Evaluator>;
+}
 
-/** Does most of the work of `compilePlan` beforehand for a statement that has thousands of them, one in each step. */
+/** Does most of the work of `compilePlan` beforehand for a statement that has thousands of parts, one in each step. */
 export function* compileParts(plan: QueryPlan): Steps<CompiledParts> {
-  const parts = new Map<QueryPlan, Operator>();
+  const parts: CompiledParts = { operators: new Map(), evaluators: new Map() };
   try {
     yield* compileInner(plan, parts);
   } catch (error) {
@@ -74,24 +80,45 @@ export function* compileParts(plan: QueryPlan): Steps<CompiledParts> {
   return parts;
 }
 
-function* compileInner(plan: QueryPlan, parts: Map<QueryPlan, Operator>): Steps<void> {
+function* compileInner(plan: QueryPlan, parts: CompiledParts): Steps<void> {
   const inner: QueryPlan[] = [];
+  const expressions: Expression[] = [];
   const noteSubquery = (one: Expression): boolean => {
     if (one.kind === "subquery") inner.push(one.plan);
     return false;
   };
   const ahead = [plan];
   for (let next = ahead.pop(); next !== undefined; next = ahead.pop()) {
-    mapOwnExpressions(next, (expression) => (someExpression(expression, noteSubquery), expression));
+    mapOwnExpressions(next, (expression) => (expressions.push(expression), expression));
     if (next.kind === "with") for (const cte of next.ctes) inner.push(cte.plan);
     ahead.push(...(next.kind === "with" ? [next.body] : inputsOf(next)));
   }
+  for (const expression of expressions) {
+    someExpression(expression, noteSubquery);
+    for (const part of partsOf(expression)) {
+      compileAhead(part, parts.evaluators);
+      yield;
+    }
+  }
   for (const part of inner) {
-    if (parts.has(part)) continue;
+    if (parts.operators.has(part)) continue;
     yield* compileInner(part, parts);
-    parts.set(part, compilePlan(part, parts));
+    parts.operators.set(part, compilePlan(part, parts));
     yield;
   }
+}
+
+/** Leaves the part alone if it needs something of the expression around it, or has to tell it something. */
+function compileAhead(part: Expression, compiled: Map<Expression, Evaluator>): void {
+  const isBound = (one: Expression): boolean =>
+    !compiled.has(one) && (one.kind === "caseOperand" || childrenOf(one).some(isBound));
+  if (isBound(part)) return;
+  let isAlone = true;
+  const tell = (): false => (isAlone = false);
+  const subquery = (): Evaluator => (tell(), () => null);
+  const compiler = { compiled, subquery, noteSuspension: tell, takesSteps: tell };
+  const evaluator = compileExpression(part, compiler);
+  if (isAlone) compiled.set(part, evaluator);
 }
 
 /** An insert whose rows do not come from its plan, as for COPY. */
@@ -133,6 +160,10 @@ export class PlanCompiler implements ExpressionCompiler {
 
   constructor(parts?: CompiledParts) {
     this.#parts = parts;
+  }
+
+  get compiled(): ExpressionCompiler["compiled"] {
+    return this.#parts?.evaluators;
   }
 
   operator(plan: QueryPlan): Operator {
@@ -194,7 +225,7 @@ export class PlanCompiler implements ExpressionCompiler {
   }
 
   #part(plan: QueryPlan): Operator {
-    return this.#parts?.get(plan) ?? this.operator(plan);
+    return this.#parts?.operators.get(plan) ?? this.operator(plan);
   }
 
   #optional(expression: Expression | undefined): Compiled | undefined {

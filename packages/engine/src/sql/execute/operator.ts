@@ -69,6 +69,7 @@ export function filterBatch(
   const test = condition.evaluate;
   const kept: Row[] = [];
   const rest = eachPaced(batch, frame.run.pacer, (row) => {
+    frame.pacer.count(condition.rowWork);
     if (test(row, frame) === true) kept.push(row);
   });
   return rest?.then(() => kept) ?? kept;

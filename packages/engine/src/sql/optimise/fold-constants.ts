@@ -1,5 +1,6 @@
 import { SqlError } from "#base/errors.ts";
 import { withOperandInPlace } from "#sql/bind/case-operand.ts";
+import { partsOf } from "#sql/bind/expression-parts.ts";
 import type { Case, Constant, Expression, MinMax, Subquery } from "#sql/bind/expression.ts";
 import { mapChildren, mapSubquery, someExpression } from "#sql/bind/expression-walk.ts";
 import { mapPlanExpressions } from "#sql/bind/plan-walk.ts";
@@ -20,13 +21,19 @@ export function foldConstants(plan: QueryPlan, context: EvalContext): QueryPlan 
 /** Expressions that have nothing to compute are gone over in one step, up to this many. */
 const stepExpressions = 64;
 
-/** The same; a step ends with each expression in which something was computed, which may have taken any time. */
+/** The same; a step ends with each part of a large expression, and each expression in which something was computed: that may have taken any time. */
 export function* foldInSteps(plan: QueryPlan, context: EvalContext): Steps<QueryPlan> {
   const expressions: Expression[] = [];
   mapPlanExpressions(plan, 0, (expression) => (expressions.push(expression), expression));
   let isChanged = false;
   for (const [at, expression] of expressions.entries()) {
-    const folded = foldExpression(expression, context);
+    const parts = partsOf(expression);
+    const known = parts.length === 0 ? undefined : new Map<Expression, Expression>();
+    for (const part of parts) {
+      known?.set(part, foldExpression(part, context, known));
+      yield;
+    }
+    const folded = foldExpression(expression, context, known);
     expressions[at] = folded;
     isChanged ||= folded !== expression;
     if (folded !== expression || at % stepExpressions === stepExpressions - 1) yield;
@@ -35,8 +42,14 @@ export function* foldInSteps(plan: QueryPlan, context: EvalContext): Steps<Query
   return isChanged ? mapPlanExpressions(plan, 0, (same) => expressions[next++] ?? same) : plan;
 }
 
-export function foldExpression(expression: Expression, context: EvalContext): Expression {
-  const fold = (child: Expression): Expression => foldExpression(child, context);
+/** `known`: what parts of it have been folded into. */
+export function foldExpression(
+  expression: Expression,
+  context: EvalContext,
+  known?: ReadonlyMap<Expression, Expression>,
+): Expression {
+  const fold = (child: Expression): Expression =>
+    known?.get(child) ?? foldExpression(child, context, known);
   if (expression.kind === "constant" || expression.kind === "column") return expression;
   if (expression.kind === "subquery") {
     return mapSubquery(withoutUnusedValues(expression), fold, fold);

@@ -138,6 +138,10 @@ const places: readonly (readonly [string, string] | readonly [string, string, st
   ["a long VALUES", `VALUES ${list(() => filler.concat(", (md5('slow' || random()))"))}`],
   ["constants", `VALUES ${list((at) => `(md5('slow${at}'))`)}`],
   [
+    "constants of one large expression",
+    `SELECT id FROM t WHERE ${list((at) => `(v = md5('slow${at}') AND k = ${at})`, " OR ")}`,
+  ],
+  [
     "constants of a long VALUES",
     `INSERT INTO u (v) VALUES ${list((at) => filler.concat(`, (md5('slow${at}'))`))}`,
     "CREATE TABLE u (v text)",
@@ -237,6 +241,20 @@ test("of costly calls on short values that come after quick ones, sixteen at mos
   await attempt(`SELECT max(md5(${value})) FROM generate_series(1, 600) g`);
   expect(clock.callsInTurnMax).toBeLessThanOrEqual(16);
 });
+
+test.each([
+  ["a filter", (heavy: string) => `SELECT count(*) FROM t WHERE ${heavy}`],
+  ["an aggregate", (heavy: string) => `SELECT bool_or(${heavy}) FROM t`],
+])(
+  "others may have their turn after each row of %s with thousands of quick calls",
+  async (_, of) => {
+    const anyOf = (count: number) =>
+      of(Array.from({ length: count }, (_each, at) => `id + ${at} < k`).join(" OR "));
+    const [, turns] = await withTurns(anyOf(300), "");
+    const [, planningTurns] = await withTurns(anyOf(301), "DELETE FROM t");
+    expect(turns - planningTurns).toBeGreaterThanOrEqual(rowCount - 10);
+  },
+);
 
 test("pauses show in no result", async () => {
   const some = "md5(v) < 'slow3'";

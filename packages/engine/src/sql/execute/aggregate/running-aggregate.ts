@@ -65,7 +65,9 @@ export class RunningAggregate {
     const frame = this.#frame;
     const { strict } = this.#aggregate.call.fn;
     const values: Datum[] = [];
-    return eachPaced(rows, frame.run.pacer, (row, at) => {
+    const rowWork = args.rowWork + (filter?.rowWork ?? 0);
+    return eachPaced(rows, frame.pacer, (row, at) => {
+      frame.pacer.count(rowWork);
       const group = groups[at] ?? -1;
       if (group < 0 || (filter !== undefined && filter.evaluate(row, frame) !== true)) return;
       const hasNull = args.fill(row, frame, values);

@@ -1,0 +1,24 @@
+import { childrenOf } from "./expression-walk.ts";
+import type { Expression } from "./expression.ts";
+
+/** Nodes that a pass goes over in one step. */
+const stepNodes = 256;
+
+/**
+ * Divides a large expression, so that a pass over it can go in steps: it works on the parts in this order and remembers each
+ * result. What is left of any part, and of the whole, is then about `stepNodes` nodes or one long list of finished parts.
+ * A small expression has none.
+ */
+export function partsOf(expression: Expression): readonly Expression[] {
+  const parts: Expression[] = [];
+  const nodesLeft = (node: Expression): number => {
+    const children = childrenOf(node);
+    const sizes = children.map(nodesLeft);
+    const size = sizes.reduce((sum, one) => sum + one, 1);
+    if (size <= stepNodes) return size;
+    for (const [at, child] of children.entries()) if (sizes[at] !== 1) parts.push(child);
+    return Math.min(stepNodes, children.length + 1);
+  };
+  nodesLeft(expression);
+  return parts;
+}
