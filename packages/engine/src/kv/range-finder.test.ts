@@ -138,6 +138,26 @@ describe("ranges are found", () => {
     expect(await time.run(write)).toMatchObject({ outcome: { kind: "committed" } });
   });
 
+  /** Seed 401016: a node without replicas had last heard of a range when its only replica was on a node that died. */
+  test("where all replicas that are known are dead, and it lives on", async () => {
+    const cluster = new SimCluster(26, { knobs: { rebalanceEnabled: false } });
+    const { time } = cluster;
+    await cluster.bootstrap(3);
+    await cluster.start(4);
+    await time.runFor(3_500);
+    const old = cluster.node(1).running.stores.replica(1)?.descriptor;
+    assert(old !== undefined, "no replica on node 1");
+    const { runtime, kv, cluster: mind } = cluster.node(4).running;
+    forget(cluster, 4);
+    const replicas = old.replicas.slice(0, 1).map((replica) => ({ ...replica, nodeId: 9 }));
+    mind.directory.learn({ ...old, generation: old.generation - 1, replicas }, 0);
+    const write = retryTransaction(runtime, kv, (transaction) => {
+      transaction.put(tablePrefix(100_000), Buffer.from("1"));
+      return Promise.resolve();
+    });
+    expect(await time.run(write)).toMatchObject({ outcome: { kind: "committed" } });
+  });
+
   test("where what is known is of a range that was merged away, from nodes that have nothing", async () => {
     const cluster = await start(15);
     const { directory } = cluster.node(2).running.cluster;

@@ -77,7 +77,12 @@ export class FailedLookups {
         return false;
     }
     this.#nodes.add(node);
-    return this.#isMissing && serving(descriptor).every(({ nodeId }) => this.#nodes.has(nodeId));
+    return this.#isMissing && this.hasAskedAll(descriptor);
+  }
+
+  /** For the descriptor of the last `add`. */
+  hasAskedAll(descriptor: RangeDescriptor): boolean {
+    return serving(descriptor).every(({ nodeId }) => this.#nodes.has(nodeId));
   }
 }
 
@@ -163,7 +168,7 @@ export class RangeFinder {
   }
 
   /**
-   * All replicas that this node knows of have got nothing done for long. The range may have moved away from them
+   * All replicas that this node knows of have got nothing done for long, or cannot be reached. The range may have moved away from them
    * while this node could not hear of it. So the peers are asked, for the requests that come next.
    */
   seekElsewhere({ descriptor }: RangeLocation): void {

@@ -288,6 +288,8 @@ export class Router {
         this.#options.directory.forget(rangeId);
         doubts.add(location.descriptor);
         tried.clear();
+      } else if (isSilence(response) && vainAsks.hasAskedAll(location.descriptor)) {
+        this.#finder.seekElsewhere(location);
       }
       if (searchTime.refused(startMs, nowMs) > searchMs && (hasFailed || !isLedOn)) {
         const problem = unavailable(`range ${rangeId}`, lastProblem, searchMs);
@@ -399,6 +401,10 @@ function problemOf(response: Refusal, target: NodeId): string {
     default:
       return "its replicas disagree about its bounds";
   }
+}
+
+function isSilence({ kind }: Refusal): boolean {
+  return kind === "notReached" || kind === "noAnswer";
 }
 
 function isRead({ kind }: RangeRequest): boolean {
