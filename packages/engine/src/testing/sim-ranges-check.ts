@@ -102,16 +102,18 @@ export class SimRangesCheck {
       if (leaseCount !== held)
         return `node ${nodeId} counts ${leaseCount} leases, and holds ${held}`;
     }
+    // A replica that is missing is named first: some range is always a moment behind.
+    let behind: string | undefined;
     for (const { rangeId, generation, replicas } of byId.values()) {
       const indexes = replicas.map(({ nodeId }) => {
         const replica = this.#cluster.node(nodeId).life?.stores.replica(rangeId);
         return replica?.descriptor?.generation === generation ? replica.raft.appliedIndex : 0;
       });
-      if (new Set(indexes).size !== 1 || indexes.includes(0)) {
-        return `replicas of range ${rangeId} have applied ${indexes.join(", ")}`;
-      }
+      const state = `replicas of range ${rangeId} have applied ${indexes.join(", ")}`;
+      if (indexes.includes(0)) return state;
+      if (new Set(indexes).size !== 1) behind ??= state;
     }
-    return undefined;
+    return behind;
   }
 
   async #historyOf({ rangeId, span, replicas }: RangeDescriptor): Promise<VersionHistory> {

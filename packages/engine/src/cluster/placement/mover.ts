@@ -52,6 +52,8 @@ interface Move {
 
 const retryMsMin = 100;
 const retryMsMax = 5_000;
+/** These take three seconds, in which a node that was only late is heard again. */
+const handOverFailuresMax = 4;
 
 /**
  * Carries out moves of replicas, for the ranges whose leases this node holds. It computes each step from the
@@ -199,6 +201,9 @@ export class Mover {
       move.retryAtMonotonicMs = nowMs + retryMsMax;
     } else {
       failure = "no voter that stays can take the lease now";
+      // A move that waits for one would keep the range from being repaired, if one of them has died.
+      const isHopeless = !step.candidates.some((nodeId) => this.#canLead(nodeId));
+      if (isHopeless && move.failureCount >= handOverFailuresMax) this.#undo(move, failure);
     }
     if (failure === undefined) {
       move.detail = "";
@@ -245,10 +250,12 @@ export class Mover {
     // repaired.
     const { leaseholder } = move.order;
     if (move.phase !== "lease" || leaseholder === 0) return;
-    const store = this.#options.stores.find(leaseholder);
-    if (store === undefined || !canLead(store)) {
-      this.#undo(move, `node ${leaseholder} can hold no lease now`);
-    }
+    if (!this.#canLead(leaseholder)) this.#undo(move, `node ${leaseholder} can hold no lease now`);
+  }
+
+  #canLead(nodeId: NodeId): boolean {
+    const store = this.#options.stores.find(nodeId);
+    return store !== undefined && canLead(store);
   }
 
   #undo(move: Move, reason: string): void {

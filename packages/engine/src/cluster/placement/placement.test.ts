@@ -126,6 +126,27 @@ test("a move ends whose leaseholder to be can hold no lease", async () => {
   });
 });
 
+/** Seed 400142: such a move kept a dead replica from being replaced for three minutes. */
+test("a move away from the leaseholder ends if no voter that stays can hold a lease", async () => {
+  const cluster = await clusterOf(4);
+  const holder = cluster.leaseholder(1) ?? 0;
+  const others = [1, 2, 3, 4].filter((nodeId) => nodeId !== holder);
+  const { replicaOperations, nodeOperations } = operations(cluster, holder);
+  for (const nodeId of cluster.voters(1)) {
+    if (nodeId !== holder) await cluster.time.run(nodeOperations.drain(nodeId));
+  }
+  await cluster.time.runFor(2_000);
+  const outcome = await cluster.time.run(replicaOperations.relocate(1, { voters: others }));
+  expect(outcome.kind).toBe("done");
+  await cluster.time.runFor(8_000);
+  expect(await cluster.time.run(replicaOperations.moves())).toEqual([]);
+  const [latest] = await cluster.time.run(replicaOperations.placementHistory(1));
+  expect(latest).toMatchObject({
+    kind: "moveAborted",
+    detail: "no voter that stays can take the lease now",
+  });
+});
+
 test("a lease stays where it is sent after a move that had sent it elsewhere", async () => {
   const cluster = await clusterOf(3);
   const holder = cluster.leaseholder(1) ?? 0;
