@@ -4,6 +4,7 @@ import type { TableDescriptor } from "#catalog/descriptor.ts";
 import { hasHiddenKey } from "#catalog/descriptor.ts";
 import type { AlterTableCmd } from "#sql/parse/ast.ts";
 import type { AlterTableAction } from "./alter-table-statement.ts";
+import type { ForeignKeyDefinition } from "./table-elements.ts";
 
 /*
  * Several actions in one ALTER TABLE do not happen in the order they are written in: what is dropped goes first,
@@ -17,9 +18,12 @@ export function turnOf(command: AlterTableCmd): number {
     case "AT_DropConstraint":
     case "AT_DropNotNull":
     case "AT_DropExpression":
+    case "AT_DropIdentity":
       return 0;
+    case "AT_AddIdentity":
+      return 5;
     case "AT_ColumnDefault":
-      return command.def === undefined ? 0 : 6;
+      return command.def === undefined ? 0 : 5;
     case "AT_AlterColumnType":
       return 1;
     case "AT_AddColumn":
@@ -31,24 +35,25 @@ export function turnOf(command: AlterTableCmd): number {
         command.def !== undefined &&
         "Constraint" in command.def &&
         ["CONSTR_PRIMARY", "CONSTR_UNIQUE"].includes(command.def.Constraint.contype ?? "");
-      return isKey ? 4 : 5;
+      return isKey ? 4 : 6;
     }
     default:
       return 7;
   }
 }
 
-/** The table as the actions after this one find it, as far as their names are concerned. */
+/** The table as the actions after this one find it, as far as binding them depends on it. */
 export function tableAfter(table: TableDescriptor, action: AlterTableAction): TableDescriptor {
   switch (action.kind) {
     case "addColumn": {
-      const { name, type, notNull } = action.column;
+      const { name, type, notNull, defaultSql, numbering } = action.column;
       const column = {
         id: table.nextColumnId,
         name,
         type: { oid: type.type.oid, typmod: type.typmod },
         notNull,
-        defaultSql: undefined,
+        defaultSql: numbering === undefined ? defaultSql : "",
+        identity: numbering?.identity,
         missingValue: undefined,
         generated: action.column.generated && { sql: "", columnIds: [] },
         hidden: false,
@@ -64,7 +69,8 @@ export function tableAfter(table: TableDescriptor, action: AlterTableAction): Ta
         ],
         nextColumnId: table.nextColumnId + 1,
       };
-      return action.primaryKey === undefined ? withColumn : withKey(withColumn, [column.id]);
+      const keyed = action.primaryKey === undefined ? withColumn : withKey(withColumn, [column.id]);
+      return action.foreignKeys.reduce(withForeignKey, keyed);
     }
     case "dropColumn": {
       const { columnId } = action;
@@ -122,6 +128,11 @@ export function tableAfter(table: TableDescriptor, action: AlterTableAction): Ta
         ids.map((column) => column.id),
       );
     }
+    case "addForeignKey":
+      return withForeignKey(table, action.foreignKey);
+    case "setNotNull":
+    case "dropNotNull":
+      return changeColumn(table, action.columnId, { notNull: action.kind === "setNotNull" });
     case "setDefault":
       return changeColumn(table, action.columnId, { defaultSql: action.defaultSql });
     case "dropDefault":
@@ -156,7 +167,14 @@ function withoutKey(table: TableDescriptor): TableDescriptor {
 function withKey(table: TableDescriptor, columnIds: readonly number[]): TableDescriptor {
   return {
     ...table,
-    columns: table.columns.filter((column) => !column.hidden),
+    columns: table.columns
+      .filter((column) => !column.hidden)
+      .map((column) => (columnIds.includes(column.id) ? { ...column, notNull: true } : column)),
     primaryIndex: { ...table.primaryIndex, columnIds },
   };
+}
+
+function withForeignKey(table: TableDescriptor, key: ForeignKeyDefinition): TableDescriptor {
+  const places = { oid: 0, columnIds: [], parentId: 0, parentIndexOid: 0, parentColumnIds: [] };
+  return { ...table, foreignKeys: [...(table.foreignKeys ?? []), { ...key, ...places }] };
 }

@@ -84,7 +84,8 @@ export function bindAlterTable(
   const actions: AlterTableAction[] = [];
   let { table } = found;
   for (const command of commands.toSorted((left, right) => turnOf(left) - turnOf(right))) {
-    for (const action of bindCommand(environment, command, { table, names, notices, keyClause })) {
+    const context = { table, names, notices, keyClause, earlier: actions };
+    for (const action of bindCommand(environment, command, context)) {
       if (action.kind === "addColumn")
         refuseItself(environment, table, action.column.type.type.oid);
       if (action.kind === "alterType") refuseItself(environment, table, action.type.type.oid);
@@ -113,6 +114,8 @@ interface AlterContext {
   readonly names: ConstraintNames;
   readonly notices: string[];
   readonly keyClause: KeyClause | undefined;
+  /** The actions that happen before this one. */
+  readonly earlier: readonly AlterTableAction[];
 }
 
 function findColumn(table: TableDescriptor, name: string): ColumnDescriptor {

@@ -4,6 +4,7 @@ import type { AlterTableCmd, Node } from "#sql/parse/ast.ts";
 import type { ConstraintNames } from "./constraint-name.ts";
 import type { Environment } from "./environment.ts";
 import { bindNumbering, identityKind } from "./numbering.ts";
+import type { SequenceRules } from "./sequence-options.ts";
 import { bindSequenceOptions } from "./sequence-options.ts";
 import type { AlterTableAction } from "./alter-table-statement.ts";
 import { typeRef } from "./type-ref.ts";
@@ -17,6 +18,7 @@ export function bindIdentityChange(
     readonly table: TableDescriptor;
     readonly names: ConstraintNames;
     readonly notices: string[];
+    readonly earlier: readonly AlterTableAction[];
   },
 ): readonly AlterTableAction[] {
   const { table, names, notices } = context;
@@ -49,10 +51,27 @@ export function bindIdentityChange(
   const { rules, restart } = bindSequenceOptions(
     environment,
     options.filter((option) => generatedKind(option) === undefined),
-    { before: sequence, isIdentity: true },
+    { before: rulesLeftBy(context.earlier, column) ?? sequence, isIdentity: true },
   );
   const kind = options.map(generatedKind).find((one) => one !== undefined) ?? identity;
   return [{ kind: "setIdentity", columnId, identity: kind, rules, restart }];
+}
+
+/** Undefined: none of the actions makes or changes the column's sequence. */
+function rulesLeftBy(
+  actions: readonly AlterTableAction[],
+  { id, name }: ColumnDescriptor,
+): SequenceRules | undefined {
+  const rulesOf = (action: AlterTableAction): SequenceRules | undefined => {
+    if (action.kind === "addColumn") {
+      return action.column.name === name ? action.column.numbering?.rules : undefined;
+    }
+    if (!("columnId" in action) || action.columnId !== id) return undefined;
+    if (action.kind === "addIdentity") return action.numbering.rules;
+    if (action.kind === "alterType") return action.sequenceRules;
+    return action.kind === "setIdentity" ? action.rules : undefined;
+  };
+  return actions.map(rulesOf).findLast((rules) => rules !== undefined);
 }
 
 /** SET GENERATED comes as an option whose number is that of the letter. */
