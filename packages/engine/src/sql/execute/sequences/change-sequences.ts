@@ -70,6 +70,7 @@ export async function alterSequence(
     const { last } = await run.sequences.settle(sequence, run);
     requireWithin("RESTART", last, { ...sequence, ...change });
   }
+  if (restart !== undefined) await run.sequences.takeOver(sequence, run);
   const restarts = sequence.restarts + (changesNumbers ? 1 : 0);
   run.catalog.putSequence({ ...sequence, ...change, restarts });
   if (restart !== undefined) putNext(run, sequence.id, restart);

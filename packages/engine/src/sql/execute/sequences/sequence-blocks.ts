@@ -1,3 +1,4 @@
+import { isBefore, type Timestamp } from "#base/hlc.ts";
 import { schemaRecordsSpan } from "#catalog/record.ts";
 import type { SequenceDescriptor } from "#catalog/sequence.ts";
 import type { CatalogStore } from "#catalog/store.ts";
@@ -55,6 +56,8 @@ export class SequenceBlocks {
   readonly #taking = new Map<number, Promise<void>>();
   /** The last change of each sequence that is under way. They come one after the other, as their answers might not. */
   readonly #changing = new Map<number, Promise<unknown>>();
+  /** When the last of them was over. */
+  readonly #changedAt = new Map<number, Timestamp>();
 
   constructor(options: SequenceBlocksOptions) {
     this.#options = options;
@@ -149,11 +152,18 @@ export class SequenceBlocks {
     return result;
   }
 
+  /** Whether this node may have changed the sequence's state after that time. */
+  hasChangedAfter({ id }: SequenceDescriptor, timestamp: Timestamp): boolean {
+    const changedAt = this.#changedAt.get(id);
+    return changedAt !== undefined && isBefore(timestamp, changedAt);
+  }
+
   #inTurn<Result>({ id }: SequenceDescriptor, change: () => Promise<Result>): Promise<Result> {
     const before = this.#changing.get(id);
     const changed = before === undefined ? change() : before.then(change, change);
     this.#changing.set(id, changed);
     const forget = () => {
+      this.#changedAt.set(id, this.#options.kv.now());
       if (this.#changing.get(id) === changed) this.#changing.delete(id);
     };
     changed.then(forget, forget);

@@ -99,6 +99,7 @@ export class SessionSequences {
       );
     }
     if (user.catalog.hasChanged(sequence)) {
+      await this.takeOver(sequence, user);
       const state = { last: value, isCalled, nodes: [] };
       user.transaction.put(stateKey(sequence.id), encodeState(state));
     } else {
@@ -117,15 +118,26 @@ export class SessionSequences {
     const states = shared.length === 0 ? [] : await this.#blocks.read(shared);
     const known = new Map(shared.map((sequence, at) => [sequence, states[at]]));
     return Promise.all(
-      sequences.map(async (sequence) => known.get(sequence) ?? readOwn(sequence, user)),
+      sequences.map(async (sequence) => known.get(sequence) ?? this.settle(sequence, user)),
     );
   }
 
   /** Before its rules change: how far the sequence is, once this node has given back the numbers that it has left. */
-  settle(sequence: SequenceDescriptor, user: SequenceUser): Promise<SequenceState> {
-    return user.catalog.hasChanged(sequence)
-      ? readOwn(sequence, user)
-      : this.#blocks.giveBack(sequence);
+  async settle(sequence: SequenceDescriptor, user: SequenceUser): Promise<SequenceState> {
+    if (!user.catalog.hasChanged(sequence)) return this.#blocks.giveBack(sequence);
+    await this.takeOver(sequence, user);
+    return readOwn(sequence, user);
+  }
+
+  /**
+   * Call it before the transaction reads or writes the sequence's state. This node takes numbers and gives them back outside of it, also for its
+   * own statements. If that has happened since its snapshot, it moves that up: its commit would fail otherwise.
+   */
+  async takeOver(sequence: SequenceDescriptor, { transaction }: SequenceUser): Promise<void> {
+    const { readTimestamp } = transaction;
+    if (readTimestamp === undefined || !this.#blocks.hasChangedAfter(sequence, readTimestamp))
+      return;
+    await transaction.catchUp();
   }
 
   /** DISCARD SEQUENCES. */
@@ -145,6 +157,7 @@ export class SessionSequences {
   }
 
   async #nextOfOwn(sequence: SequenceDescriptor, user: SequenceUser): Promise<bigint> {
+    await this.takeOver(sequence, user);
     const { block, state } = takeBlock(sequence, await readOwn(sequence, user), 1, 0);
     user.transaction.put(stateKey(sequence.id), encodeState({ ...state, nodes: [] }));
     this.#remember(sequence, block.first);

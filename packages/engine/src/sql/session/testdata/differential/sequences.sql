@@ -212,3 +212,23 @@ CREATE VIEW numbered_view AS SELECT * FROM numbered;
 SELECT pg_get_serial_sequence('numbered', 'a'), pg_get_serial_sequence('numbered_view', 'id'), pg_get_serial_sequence('numbered_id_seq', 'last_value');
 SELECT pg_get_serial_sequence('numbered_view', 'nope');
 DROP TABLE numbered CASCADE;
+
+-- A block is not in the way of itself where its node takes numbers, or gives them back.
+CREATE TABLE renumbered (id serial PRIMARY KEY);
+BEGIN;
+INSERT INTO renumbered DEFAULT VALUES RETURNING id;
+ALTER SEQUENCE renumbered_id_seq RESTART 100;
+COMMIT;
+INSERT INTO renumbered DEFAULT VALUES RETURNING id;
+BEGIN;
+ALTER TABLE renumbered ALTER id TYPE bigint;
+ALTER SEQUENCE renumbered_id_seq AS bigint;
+INSERT INTO renumbered DEFAULT VALUES RETURNING id;
+COMMIT;
+INSERT INTO renumbered DEFAULT VALUES RETURNING id;
+BEGIN;
+ALTER SEQUENCE renumbered_id_seq INCREMENT 2;
+SELECT last_value FROM renumbered_id_seq;
+SELECT setval('renumbered_id_seq', 9000);
+COMMIT;
+INSERT INTO renumbered DEFAULT VALUES RETURNING id;
