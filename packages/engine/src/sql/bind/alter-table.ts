@@ -311,25 +311,27 @@ function bindAddColumn(
   if (command.def === undefined || !("ColumnDef" in command.def)) {
     throw notSupported("ADD COLUMN without a definition");
   }
-  const bound = bindColumnDefinition(environment, command.def.ColumnDef, names);
-  const { generation } = bound;
-  let { column } = bound;
-  if (table.columns.some((one) => one.name === column.name)) {
+  // First, so that IF NOT EXISTS does not mind what the definition names.
+  const { colname = "" } = command.def.ColumnDef;
+  if (table.columns.some((one) => one.name === colname)) {
     if (command.missing_ok === true) {
-      notices.push(`column "${column.name}" of relation "${table.name}" already exists, skipping`);
+      notices.push(`column "${colname}" of relation "${table.name}" already exists, skipping`);
       return [];
     }
     throw new SqlError(
       "duplicate_column",
-      `column "${column.name}" of relation "${table.name}" already exists`,
+      `column "${colname}" of relation "${table.name}" already exists`,
     );
   }
-  if (systemColumns.has(column.name)) {
+  if (systemColumns.has(colname)) {
     throw new SqlError(
       "duplicate_column",
-      `column name "${column.name}" conflicts with a system column name`,
+      `column name "${colname}" conflicts with a system column name`,
     );
   }
+  const bound = bindColumnDefinition(environment, command.def.ColumnDef, names);
+  const { generation } = bound;
+  let { column } = bound;
   const columns = [...namedColumns(table), column];
   if (generation !== undefined) {
     // The rows that are there get their values without a look at the domain.

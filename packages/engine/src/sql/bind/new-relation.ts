@@ -146,6 +146,12 @@ export function refuseTaken(environment: Environment, schema: string, name: stri
   }
 }
 
+/** The same in the words of SET SCHEMA. */
+export function refuseTakenInSchema(environment: Environment, schema: string, name: string): void {
+  if (environment.catalog.snapshot.findRelation(schema, name) === undefined) return;
+  throw new SqlError("duplicate_table", `relation "${name}" already exists in schema "${schema}"`);
+}
+
 /** Names of indexes and constraints made up by rule must not clash with a relation of the schema. */
 export function chooseRelationName(
   environment: Environment,

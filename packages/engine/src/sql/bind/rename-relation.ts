@@ -1,9 +1,10 @@
 import { SqlError, notSupported } from "#base/errors.ts";
+import { indexesOf, isNamedIndex } from "#catalog/descriptor.ts";
 import type { AlterObjectSchemaStmt, ObjectType, RangeVar, RenameStmt } from "#sql/parse/ast.ts";
 import type { Environment } from "./environment.ts";
 import { findRelation } from "./lookup-relation.ts";
 import { refuseTakenType, refuseTypeInSchema } from "./named-type.ts";
-import { refuseTaken, schemaToMoveTo } from "./new-relation.ts";
+import { refuseTaken, refuseTakenInSchema, schemaToMoveTo } from "./new-relation.ts";
 import { bindSequenceRename, bindSequenceSchema } from "./sequence.ts";
 import type { AlterTableAction, AlterTableStatement } from "./alter-table-statement.ts";
 import type { AlterSequenceStatement } from "./statement.ts";
@@ -52,6 +53,10 @@ export function bindRename(
         refuseTakenType(environment, table.schemaName, to);
         return { kind: "renameTable", name: to };
       case "OBJECT_TABCONSTRAINT":
+        // The index of a key gets the name, too.
+        if (indexesOf(table).some((index) => index.isConstraint && index.name === from)) {
+          refuseTaken(environment, table.schemaName, to);
+        }
         return { kind: "renameConstraint", from, to };
       default: {
         const column = table.columns.find((one) => one.name === from && !one.hidden);
@@ -139,8 +144,13 @@ export function bindSetSchema(
   );
   const isThere = schema === found.table.schemaName;
   if (!isThere) {
-    refuseTaken(environment, schema, found.table.name);
-    refuseTypeInSchema(environment, schema, found.table.name);
+    const { table } = found;
+    refuseTakenInSchema(environment, schema, table.name);
+    refuseTypeInSchema(environment, schema, table.name);
+    const indexes = indexesOf(table).filter((index) => isNamedIndex(table, index));
+    for (const { name } of [...indexes, ...environment.catalog.snapshot.sequencesOf(table.id)]) {
+      refuseTakenInSchema(environment, schema, name);
+    }
   }
   return {
     kind: "alterTable",

@@ -17,7 +17,12 @@ import {
   shownName,
   withoutPosition,
 } from "./lookup-relation.ts";
-import { placeNewRelation, refuseTaken, schemaToMoveTo } from "./new-relation.ts";
+import {
+  placeNewRelation,
+  refuseTaken,
+  refuseTakenInSchema,
+  schemaToMoveTo,
+} from "./new-relation.ts";
 import { bindRole } from "./role.ts";
 import { bindSequenceOptions } from "./sequence-options.ts";
 import type { AlterSequenceStatement, CreateSequenceStatement } from "./statement.ts";
@@ -150,7 +155,7 @@ export function bindSequenceSchema(
     );
   }
   const schema = schemaToMoveTo(environment, node.newschema ?? "", sequence.schemaName);
-  if (schema.id !== sequence.schemaId) refuseTaken(environment, schema.name, sequence.name);
+  if (schema.id !== sequence.schemaId) refuseTakenInSchema(environment, schema.name, sequence.name);
   const change = { schemaId: schema.id, schemaName: schema.name };
   return { kind: "alterSequence", ...found, change };
 }

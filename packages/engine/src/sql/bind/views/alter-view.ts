@@ -10,8 +10,8 @@ import type {
 } from "#sql/parse/ast.ts";
 import type { Environment } from "#sql/bind/environment.ts";
 import { findRelation, lookupRelation, shownName } from "#sql/bind/lookup-relation.ts";
-import { refuseTypeInSchema } from "#sql/bind/named-type.ts";
-import { refuseTaken, schemaToMoveTo } from "#sql/bind/new-relation.ts";
+import { refuseTakenType, refuseTypeInSchema } from "#sql/bind/named-type.ts";
+import { refuseTaken, refuseTakenInSchema, schemaToMoveTo } from "#sql/bind/new-relation.ts";
 import { bindRole } from "#sql/bind/role.ts";
 import { bindDefault } from "#sql/bind/table-definition.ts";
 import { typeRef } from "#sql/bind/type-ref.ts";
@@ -172,6 +172,7 @@ export function bindViewRename(environment: Environment, node: RenameStmt): Alte
   if (view === undefined) return { kind: "alterView", ...target, change: {} };
   if (!isColumn) {
     refuseTaken(environment, view.schemaName, to);
+    refuseTakenType(environment, view.schemaName, to);
     return { kind: "alterView", ...target, change: { name: to } };
   }
   if (!view.columns.some(({ name }) => name === from)) {
@@ -199,7 +200,7 @@ export function bindViewSchema(
   if (view === undefined) return { kind: "alterView", ...target, change: {} };
   const { id, name: schema } = schemaToMoveTo(environment, node.newschema ?? "", view.schemaName);
   if (schema !== view.schemaName) {
-    refuseTaken(environment, schema, view.name);
+    refuseTakenInSchema(environment, schema, view.name);
     refuseTypeInSchema(environment, schema, view.name);
   }
   return { kind: "alterView", ...target, change: { schemaId: id, schemaName: schema } };

@@ -27,3 +27,20 @@ SELECT conname FROM pg_constraint WHERE conrelid = 'new_place.items'::regclass O
 SELECT indexname FROM pg_indexes WHERE schemaname = 'new_place' ORDER BY indexname;
 INSERT INTO new_place.items (id) VALUES (1);
 DROP SCHEMA new_place CASCADE;
+
+-- A name is taken by whatever comes along with it.
+CREATE SCHEMA moved_to;
+CREATE TYPE taken_kind AS ENUM ('a');
+CREATE TABLE moving (id serial PRIMARY KEY, n int CONSTRAINT moving_positive CHECK (n > 0));
+CREATE VIEW moving_view AS SELECT id FROM moving;
+ALTER VIEW moving_view RENAME TO taken_kind;
+ALTER TABLE moving RENAME CONSTRAINT moving_pkey TO moving_view;
+ALTER TABLE moving RENAME CONSTRAINT moving_positive TO moving_view;
+CREATE TABLE moved_to.moving_pkey ();
+ALTER TABLE moving SET SCHEMA moved_to;
+ALTER TABLE moved_to.moving_pkey RENAME TO moving_id_seq;
+ALTER TABLE moving SET SCHEMA moved_to;
+DROP TABLE moved_to.moving_id_seq;
+ALTER TABLE moving SET SCHEMA moved_to;
+ALTER TABLE moved_to.moving ADD IF NOT EXISTS n no_such_type;
+DROP SCHEMA moved_to CASCADE;
