@@ -9,6 +9,7 @@ import {
   describeUse,
   domainsOver,
   keysTo,
+  lostColumns,
   lostUses,
   removeTypes,
   shownType,
@@ -38,8 +39,8 @@ interface DroppedObject {
   readonly id: number;
   readonly name: string;
   readonly users: readonly { readonly name: string; readonly needs: string }[];
-  /** As views may need it; absent: it is a relation. */
-  readonly lost?: readonly LostObject[];
+  /** As views may need it. */
+  readonly lost: readonly LostObject[];
 }
 
 function kindOf({ materialized }: TableDescriptor): string {
@@ -48,7 +49,7 @@ function kindOf({ materialized }: TableDescriptor): string {
 
 /** The views that are lost with an object, each before those that are lost with it in turn. */
 function viewsWith(
-  { name, lost = [] }: DroppedObject,
+  { name, lost }: DroppedObject,
   views: readonly LostView[],
   options: SchemaChangeOptions,
 ): DroppedObject["users"] {
@@ -86,6 +87,10 @@ async function dropSchema(
     [...tables, ...views].map((one) => [one.id, lostUses(options, [one], isUseInside)]),
   );
   const usesOf = (id: number) => (usesOfRows.get(id) ?? []).map((use) => describeUse(options, use));
+  const relation = (id: number, name: string) => {
+    const columns = lostColumns(options, usesOfRows.get(id) ?? []);
+    return { id, name, lost: [lostRelation(id, name), ...columns] };
+  };
   const uses = [...usesOfType.flatMap((one) => one.uses), ...[...usesOfRows.values()].flat()];
   const extensions = (schema.extensions ?? []).map((extension) => ({
     extension,
@@ -99,33 +104,33 @@ async function dropSchema(
       lost: lostWith({ schema, extension: one.extension }, options),
     })),
     ...tables.map((table) => ({
-      id: table.id,
-      name: `${kindOf(table)} ${shownRelation(options, table)}`,
+      ...relation(table.id, `${kindOf(table)} ${shownRelation(options, table)}`),
       users: [
         ...usesOf(table.id),
         ...lostDefaults(options, catalog.snapshot.sequencesOf(table.id), isInside),
       ],
     })),
     ...views.map((view) => ({
-      id: view.id,
-      name: `view ${shownRelation(options, view)}`,
+      ...relation(view.id, `view ${shownRelation(options, view)}`),
       users: usesOf(view.id),
     })),
     ...sequences.map((one) => ({
-      id: one.id,
-      name: `sequence ${shownRelation(options, one)}`,
+      ...relation(one.id, `sequence ${shownRelation(options, one)}`),
       users: lostDefaults(options, [one], isInside),
     })),
     ...usesOfType.map((one) => ({
       id: one.type.id,
       name: `type ${shownType(options, one.type)}`,
       users: one.uses.map((use) => describeUse(options, use)),
-      lost: [lostType(typeOids(one.type), `type ${shownType(options, one.type)}`)],
+      lost: [
+        lostType(typeOids(one.type), `type ${shownType(options, one.type)}`),
+        ...lostColumns(options, one.uses),
+      ],
     })),
   ].sort((left, right) => left.id - right.id);
   const lost = lostViews(
     options,
-    objects.toReversed().flatMap((one) => one.lost ?? lostRelation(one.id, one.name)),
+    objects.toReversed().flatMap((one) => one.lost),
     ({ view }) => isInSchema(view),
   );
   const others = objects.flatMap((one) => [

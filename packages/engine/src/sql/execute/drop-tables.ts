@@ -2,7 +2,7 @@ import type { DropTableStatement } from "#sql/bind/statement.ts";
 import { dependentsOf, dropDependents, shownRelation } from "./foreign-keys/drop-referrers.ts";
 import { removeTables, type SchemaChangeOptions } from "./schema-change.ts";
 import { lostDefaults } from "./sequences/change-sequences.ts";
-import { describeUse, lostUses, removeUse } from "./user-types/drop-types.ts";
+import { describeUse, lostColumns, lostUses, removeUse } from "./user-types/drop-types.ts";
 import { lostRelation, lostViews } from "./views/lost-views.ts";
 
 /** With what needs them, other columns that have the type of their rows among it. */
@@ -26,7 +26,7 @@ export async function dropTables(
     ),
   ];
   const lost = tables.map((one) => lostRelation(one.id, `table ${shownRelation(options, one)}`));
-  const views = lostViews(options, lost);
+  const views = lostViews(options, [...lost, ...lostColumns(options, uses)]);
   dropDependents(options, dependentsOf(options, tables), { subject, cascade, others, views });
   for (const use of uses) await removeUse(use, options);
   removeTables(tables, options.run);

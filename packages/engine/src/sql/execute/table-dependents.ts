@@ -4,7 +4,7 @@ import type { DropOptions } from "./drop-options.ts";
 import { dropKeysTo, shownRelation } from "./foreign-keys/drop-referrers.ts";
 import { lostDefaults } from "./sequences/change-sequences.ts";
 import { lostPrimaryKey } from "./views/grouped-by-key.ts";
-import { lostColumn, lostViews } from "./views/lost-views.ts";
+import { lostColumn, lostViews, type LostObject } from "./views/lost-views.ts";
 
 /*
  * Both drop the views and foreign keys that need a part of a table, or throw 2BP01 without CASCADE. They return the table without
@@ -14,9 +14,10 @@ import { lostColumn, lostViews } from "./views/lost-views.ts";
 export function dropDependentsOfColumn(
   options: DropOptions,
   table: TableDescriptor,
-  { id, name }: ColumnDescriptor,
+  column: ColumnDescriptor,
   cascade: boolean,
 ): TableDescriptor {
+  const { id, name } = column;
   const ofTable = `of table ${shownRelation(options, table)}`;
   const subject = `column ${name} ${ofTable}`;
   const generated = generatedFrom(table, id).map((one) => {
@@ -27,7 +28,7 @@ export function dropDependentsOfColumn(
     options.run.catalog.snapshot.sequencesOf(table.id, id),
     (user) => user.table.id === table.id && user.column.id === id,
   );
-  const views = lostViews(options, [lostColumn(table.id, id, subject)]);
+  const views = lostViews(options, lostWithColumn(options, table, column));
   const request = { subject, cascade, others: [...generated, ...defaults], views };
   return dropKeysTo(options, table, { kind: "column", id, name }, request);
 }
@@ -41,4 +42,15 @@ export function dropDependentsOfKey(
   const subject = `constraint ${key.name} on table ${shownRelation(options, table)}`;
   const views = key.isPrimary ? lostViews(options, [lostPrimaryKey(options, table, subject)]) : [];
   return dropKeysTo(options, table, { kind: "index", ...key }, { subject, cascade, views });
+}
+
+/** The column, and those that are generated from it. */
+export function lostWithColumn(
+  options: DropOptions,
+  table: TableDescriptor,
+  column: ColumnDescriptor,
+): readonly LostObject[] {
+  return [column, ...generatedFrom(table, column.id)].map(({ id, name }) =>
+    lostColumn(table.id, id, `column ${name} of table ${shownRelation(options, table)}`),
+  );
 }

@@ -1,5 +1,4 @@
 import { changeColumn } from "#catalog/changed-table.ts";
-import type { ColumnDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { DomainDescriptor, TypeDescriptor } from "#catalog/user-type.ts";
 import type { DropTypeStatement } from "#sql/bind/statement.ts";
 import { dropColumn } from "#sql/execute/alter-table.ts";
@@ -10,9 +9,10 @@ import {
   type Dependent,
 } from "#sql/execute/foreign-keys/drop-referrers.ts";
 import type { SchemaChangeOptions } from "#sql/execute/schema-change.ts";
+import { lostWithColumn } from "#sql/execute/table-dependents.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
 import { userArrayOid, userTypeOf, userTypeOid } from "#sql/types/user-type.ts";
-import { lostColumn, lostType, lostViews, type LostObject } from "#sql/execute/views/lost-views.ts";
+import { lostType, lostViews, type LostObject } from "#sql/execute/views/lost-views.ts";
 import { alterComposite } from "./change-composites.ts";
 import { usesOfTypes, type OwnedTypeUse, type TypeUse } from "./type-uses.ts";
 
@@ -31,7 +31,7 @@ export async function dropTypes(
   const others = [...domains, ...uses.map((use) => describeUse(options, use))];
   const views = lostViews(options, [
     ...all.map((type) => lostType(typeOids(type), `type ${shownType(options, type)}`)),
-    ...uses.flatMap((use) => (use.kind === "column" ? [lostUse(options, use)] : [])),
+    ...lostColumns(options, uses),
   ]);
   dropDependents(options, keys, { subject, cascade, others, views });
   await removeTypes(all, uses, options);
@@ -65,12 +65,13 @@ export function typeOids({ kind, id }: TypeDescriptor): readonly number[] {
 }
 
 /** A column goes with its type, and views of it go with the column. */
-function lostUse(
+export function lostColumns(
   options: SchemaChangeOptions,
-  { table, column }: { readonly table: TableDescriptor; readonly column: ColumnDescriptor },
-): LostObject {
-  const name = `column ${column.name} of table ${shownRelation(options, table)}`;
-  return lostColumn(table.id, column.id, name);
+  uses: readonly TypeUse[],
+): readonly LostObject[] {
+  return uses.flatMap((use) =>
+    use.kind === "column" ? lostWithColumn(options, use.table, use.column) : [],
+  );
 }
 
 export function shownType(

@@ -8,7 +8,12 @@ import type {
 } from "#sql/bind/views/view-statement.ts";
 import { dropDependents } from "#sql/execute/foreign-keys/drop-referrers.ts";
 import type { SchemaChangeOptions } from "#sql/execute/schema-change.ts";
-import { describeUse, lostUses, removeUse } from "#sql/execute/user-types/drop-types.ts";
+import {
+  describeUse,
+  lostColumns,
+  lostUses,
+  removeUse,
+} from "#sql/execute/user-types/drop-types.ts";
 import { lostRelation, lostViews, removeOwner, shownOwner } from "./lost-views.ts";
 
 export async function createView(
@@ -52,14 +57,17 @@ export async function dropViews(
   for (const message of notices) options.notice(message);
   const [only] = views.length === 1 ? views : [];
   const subject = only && shownOwner(options, only);
-  const lost = lostViews(
-    options,
-    views.map((one) => lostRelation(one.view.id, shownOwner(options, one))),
-    (owner) => views.some((one) => one.view.id === owner.view.id),
-  );
   const uses = lostUses(
     options,
     views.map(({ view }) => view),
+  );
+  const lost = lostViews(
+    options,
+    [
+      ...views.map((one) => lostRelation(one.view.id, shownOwner(options, one))),
+      ...lostColumns(options, uses),
+    ],
+    (owner) => views.some((one) => one.view.id === owner.view.id),
   );
   const others = uses.map((use) => describeUse(options, use));
   dropDependents(options, [], { subject, cascade, others, views: lost });
