@@ -33,8 +33,13 @@ export function textsOf(column: BlockColumn | undefined): readonly string[] {
 
 export const wholeRows = textExtractor(["keys", "values"]);
 
-/** A task whose outcome is all rows. Given a first byte, it gives up at a row whose key ends with that. */
-export const openWholeRowsTask: OpenScanTask = ([fatalByte]) => {
+/**
+ * A task whose outcome is all rows. Given a byte, it gives up at a row whose key ends with that. Longer tasks are those of a
+ * SQL engine, which it declines.
+ */
+export const openWholeRowsTask: OpenScanTask = (task) => {
+  if (task.length > 1) return undefined;
+  const [fatalByte] = task;
   const pairs: (readonly [string, string])[] = [];
   return {
     extractor: wholeRows,
