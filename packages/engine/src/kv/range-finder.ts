@@ -168,8 +168,8 @@ export class RangeFinder {
   }
 
   /**
-   * All replicas that this node knows of have got nothing done for long, or cannot be reached. The range may have moved away from them
-   * while this node could not hear of it. So the peers are asked, for the requests that come next.
+   * All replicas that this node knows of have got nothing done for long, or cannot be reached. The range may have moved
+   * away from them while this node could not hear of it. So the peers are asked, for the requests that come next.
    */
   seekElsewhere({ descriptor }: RangeLocation): void {
     const { directory } = this.#options;

@@ -34,7 +34,10 @@ export class ClearingPace {
     }
   }
 
-  /** How long a leaseholder pauses after so much work. Before cluster version 7 it cannot tell whether a writer waits, so not unless somebody scans. */
+  /**
+   * How long a leaseholder pauses after so much work. It pauses only beside scans, since before cluster version 7 it cannot tell
+   * whether a writer waits.
+   */
   pauseMs(workedMs: number, nowMs: number): number {
     if (!this.#isBesideScans(nowMs)) return 0;
     return Math.min(pauseMsMax, workedMs * (Math.max(1, this.#sharers) / share.besideScans - 1));
