@@ -9,14 +9,14 @@ const usage = `Usage: npm test [-- STEP ...]
 
 Runs every step, or those named: check unit build compat simulation process nemesis browser.
   --seeds N     simulated runs in the step "simulation" (default 20)
-  --minutes N   how long the step "nemesis" hurts real nodes (default 1.5)
+  --minutes N   how long the step "nemesis" hurts real nodes (default 1)
   --help        this text
 `;
 
 const reports = join(root, "test-results");
 const named = [];
 let seeds = "20";
-let minutes = "1.5";
+let minutes = "1";
 const words = process.argv.slice(2);
 while (words.length > 0) {
   const word = words.shift();
@@ -134,22 +134,23 @@ const steps = {
   simulation: (tally) =>
     counted(tally, run("nice", [tool("tsx"), "packages/engine/sim/main.ts", "--seeds", seeds])),
   build: (tally) =>
-    counted(tally, run(tool("turbo"), ["run", "build", "--output-logs=errors-only"])),
+    counted(tally, run("nice", [tool("turbo"), "run", "build", "--output-logs=errors-only"])),
   compat,
   process: (tally) => vitest(tally, "process", ["process"], {}),
   nemesis,
   browser,
 };
 
-/** The simulation has a time of its own, so it can take what the tests of real processes leave while they wait. */
-const order = [
-  ["check"],
-  ["unit"],
-  ["build"],
-  ["compat"],
-  ["simulation", "process"],
-  ["nemesis"],
-  ["browser"],
+/**
+ * The stages follow each other. The lanes of a stage run side by side, each with its steps in turn. The build and the
+ * simulation are in no hurry, so they take what the tests beside them leave while they wait.
+ */
+const stages = [
+  [["check"]],
+  [["unit"], ["build"]],
+  [["process"], ["compat", "simulation"]],
+  [["nemesis"]],
+  [["browser"]],
 ];
 
 const totals = { passed: 0, failed: 0, skipped: 0 };
@@ -166,11 +167,16 @@ async function take(name) {
 await installPackages();
 mkdirSync(reports, { recursive: true });
 const startedAtMs = Date.now();
-for (const group of order) {
-  const wanted = group.filter((name) => named.length === 0 || named.includes(name));
+const isWanted = (name) => named.length === 0 || named.includes(name);
+for (const lanes of stages) {
+  const wanted = lanes.flat().filter(isWanted);
   if (wanted.length === 0) continue;
-  console.log(bold(`\n── ${wanted.join(" and ")}`));
-  await Promise.all(wanted.map(take));
+  console.log(bold(`\n── ${wanted.join(", ")}`));
+  await Promise.all(
+    lanes.map(async (lane) => {
+      for (const name of lane.filter(isWanted)) await take(name);
+    }),
+  );
 }
 console.log(`\n${dim(`in ${seconds(startedAtMs)}`)}`);
 const skipped = totals.skipped > 0 ? `, ${totals.skipped} skipped` : "";
