@@ -106,8 +106,9 @@ async function killOnce(
       "SELECT 1 FROM pg_indexes WHERE indexname = 'measured_v'",
     );
     const differ = rowCount === 1 ? String(await differences(client)) : "no index";
+    // If the table's range was split meanwhile, the node waits for a snapshot of each part.
     await execute("bash", [join(root, "scripts/start_cluster.sh"), "--resume"], {
-      env: cluster.environment,
+      env: { ...cluster.environment, HOLO_FUSION_READY_TIMEOUT_SEC: "300" },
     });
     return [afterMs.toFixed(0), told, status, differ];
   });
