@@ -134,23 +134,22 @@ const steps = {
   simulation: (tally) =>
     counted(tally, run("nice", [tool("tsx"), "packages/engine/sim/main.ts", "--seeds", seeds])),
   build: (tally) =>
-    counted(tally, run("nice", [tool("turbo"), "run", "build", "--output-logs=errors-only"])),
+    counted(tally, run(tool("turbo"), ["run", "build", "--output-logs=errors-only"])),
   compat,
   process: (tally) => vitest(tally, "process", ["process"], {}),
   nemesis,
   browser,
 };
 
-/**
- * The stages follow each other. The lanes of a stage run side by side, each with its steps in turn. The build and the
- * simulation are in no hurry, so they take what the tests beside them leave while they wait.
- */
-const stages = [
-  [["check"]],
-  [["unit"], ["build"]],
-  [["process"], ["compat", "simulation"]],
-  [["nemesis"]],
-  [["browser"]],
+/** The simulation has a time of its own, so it can take what the tests of real processes leave while they wait. */
+const order = [
+  ["check"],
+  ["unit"],
+  ["build"],
+  ["compat"],
+  ["simulation", "process"],
+  ["nemesis"],
+  ["browser"],
 ];
 
 const totals = { passed: 0, failed: 0, skipped: 0 };
@@ -167,16 +166,11 @@ async function take(name) {
 await installPackages();
 mkdirSync(reports, { recursive: true });
 const startedAtMs = Date.now();
-const isWanted = (name) => named.length === 0 || named.includes(name);
-for (const lanes of stages) {
-  const wanted = lanes.flat().filter(isWanted);
+for (const group of order) {
+  const wanted = group.filter((name) => named.length === 0 || named.includes(name));
   if (wanted.length === 0) continue;
-  console.log(bold(`\n── ${wanted.join(", ")}`));
-  await Promise.all(
-    lanes.map(async (lane) => {
-      for (const name of lane.filter(isWanted)) await take(name);
-    }),
-  );
+  console.log(bold(`\n── ${wanted.join(" and ")}`));
+  await Promise.all(wanted.map(take));
 }
 console.log(`\n${dim(`in ${seconds(startedAtMs)}`)}`);
 const skipped = totals.skipped > 0 ? `, ${totals.skipped} skipped` : "";

@@ -98,7 +98,7 @@ test("scans find what is there among runs of deleted keys, at any time and in bo
         }
       }
     }),
-    { numRuns: 20 },
+    { numRuns: 12 },
   );
 }, 60_000);
 

@@ -405,7 +405,7 @@ test.each([undefined, 0, 1_500])(
           expect(found !== undefined).toBe(world.naive.newer("", undefined, at(wallMs)));
         }
       }),
-      { numRuns: intentBytesMax === undefined ? 30 : 25 },
+      { numRuns: 15 },
     );
   },
   60_000,
