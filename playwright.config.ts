@@ -33,6 +33,11 @@ export default defineConfig({
   projects: [
     // First, since it takes longest; real nodes would get in each other's way.
     { name: "cluster", testDir: "e2e/cluster", workers: 1 },
-    { name: "console", testDir: "e2e/console" },
+    // Without a graphics card each frame of a spinner is painted anew. The project above has the motion.
+    {
+      name: "console",
+      testDir: "e2e/console",
+      use: { contextOptions: { reducedMotion: "reduce" } },
+    },
   ],
 });

@@ -1,5 +1,9 @@
-import { AxeBuilder } from "@axe-core/playwright";
+import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { expect, type Locator, type Page, type TestInfo } from "@playwright/test";
+import type * as Axe from "axe-core";
+
+declare const axe: typeof Axe;
 
 export const admin = {
   name: "Mara Keller",
@@ -81,20 +85,29 @@ const mildRules = [
   "region",
 ];
 
+const axeSource = readFileSync(
+  createRequire(import.meta.url).resolve("axe-core/axe.min.js"),
+  "utf8",
+);
+
 /** Nothing that axe calls serious or critical; with a list of rules, by those rules. */
 export async function expectAccessible(page: Page, rules?: readonly string[]): Promise<void> {
-  // Without the selectors of all that is well, which take the longest.
-  const axe = new AxeBuilder({ page })
-    .options({ resultTypes: ["violations"] })
-    // In the page itself: the other way opens a second one each time, for frames that no page has.
-    .setLegacyMode();
-  const { violations } = await (
-    rules === undefined ? axe.disableRules(mildRules) : axe.withRules([...rules])
-  ).analyze();
-  const grave = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
-  expect(
-    grave.map(({ id, help, nodes }) => ({ id, help, where: nodes.map((node) => node.target) })),
-  ).toEqual([]);
+  // To load axe takes longer than to run it, so a document gets it once.
+  if (!(await page.evaluate(() => "axe" in window))) await page.evaluate(`${axeSource};0`);
+  const options: Axe.RunOptions = {
+    // Without the selectors of all that is well, which take the longest.
+    resultTypes: ["violations"],
+    ...(rules === undefined
+      ? { rules: Object.fromEntries(mildRules.map((rule) => [rule, { enabled: false }])) }
+      : { runOnly: [...rules] }),
+  };
+  const grave = await page.evaluate(async (given) => {
+    const { violations } = await axe.run(document, given);
+    return violations
+      .filter(({ impact }) => impact === "serious" || impact === "critical")
+      .map(({ id, help, nodes }) => ({ id, help, where: nodes.map((node) => node.target) }));
+  }, options);
+  expect(grave).toEqual([]);
 }
 
 const widths = [1440, 390];

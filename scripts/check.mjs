@@ -35,6 +35,15 @@ async function generatedCodeIsCurrent(workspace) {
   }
 }
 
+async function typesFit(workspace) {
+  if (workspace === "apps/console") {
+    // Next writes the types of the routes, into a folder that is not committed.
+    const written = await run(tool("next"), ["typegen", workspace], { quiet: true });
+    if (written !== 0) return written;
+  }
+  return run(tool("tsc"), ["--noEmit", "-p", workspace], { quiet: true });
+}
+
 function docsNameWhatExists() {
   const problems = checkDocs(root);
   for (const problem of problems) console.log(problem);
@@ -48,10 +57,7 @@ const steps = [
     () =>
       run(tool("oxlint"), ["--type-aware", "--max-warnings", "0", "--quiet", "."], { quiet: true }),
   ],
-  ...workspaces.map((workspace) => [
-    `types ${workspace}`,
-    () => run(tool("tsc"), ["--noEmit", "-p", workspace], { quiet: true }),
-  ]),
+  ...workspaces.map((workspace) => [`types ${workspace}`, () => typesFit(workspace)]),
   ["dead code", () => run(tool("knip"), ["--no-progress"], { quiet: true })],
   ["generated code of nodes", () => generatedCodeIsCurrent("packages/proto")],
   ["generated code for operators", () => generatedCodeIsCurrent("packages/admin-api")],

@@ -19,8 +19,14 @@ const config = {
   serverExternalPackages: ["@electric-sql/pglite", "@grpc/grpc-js", "fs-native-extensions", "pg"],
   turbopack: { root: join(import.meta.dirname, "..", "..") },
   devIndicators: false,
-  // Else a console that starts loads all its pages first, while an upgrade waits for its leader.
-  experimental: { preloadEntriesOnStart: false },
+  // `npm run check` has checked the types, those of the routes too.
+  typescript: { ignoreBuildErrors: true },
+  experimental: {
+    // Else a console that starts loads all its pages first, while an upgrade waits for its leader.
+    preloadEntriesOnStart: false,
+    // Most builds are the only one of their checkout, and to write the cache takes a fifth of the time.
+    turbopackFileSystemCacheForBuild: false,
+  },
   headers: async () => [
     {
       source: "/:path*",

@@ -3,6 +3,7 @@ import { execFile } from "node:child_process";
 import { existsSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { setFlagsFromString } from "node:v8";
 import { PGlite } from "@electric-sql/pglite";
 import { DurableFiles, secureFolder } from "./durable-files.ts";
 
@@ -29,6 +30,12 @@ const startParams = [
   ...Object.entries(settings).flatMap(([name, value]) => ["-c", `${name}=${value}`]),
 ];
 
+/**
+ * V8 compiles WebAssembly quickly at first, and then again with care. For tables this small the second time costs two
+ * seconds of processor time and 60 MB at each start, and gains nothing.
+ */
+const compileOnce = "--liftoff-only";
+
 /** What the machine lacks is no fault of the store. */
 const circumstances =
   /no space left|permission denied|operation not permitted|read-only|too many open files|out of memory|i\/o error/i;
@@ -41,6 +48,7 @@ export async function openEmbeddedStore(
   dataFolder: string,
   log: (line: string) => void,
 ): Promise<PGlite> {
+  setFlagsFromString(compileOnce);
   const folder = join(dataFolder, "store");
   if (!existsSync(folder) || readdirSync(folder).length === 0) await make(folder);
   try {
@@ -97,12 +105,13 @@ async function make(folder: string): Promise<void> {
   const unfinished = `${folder}-unfinished`;
   rmSync(unfinished, { recursive: true, force: true });
   const program = `
-    import { PGlite } from "@electric-sql/pglite";
+    import { setFlagsFromString } from "node:v8";
+import { PGlite } from "@electric-sql/pglite";
     const store = await PGlite.create(process.argv[1]);
     await store.close();`;
   await promisify(execFile)(
     process.execPath,
-    ["--input-type=module", "--eval", program, unfinished],
+    [compileOnce, "--input-type=module", "--eval", program, unfinished],
     { env: { ...process.env, NODE_OPTIONS: "" } },
   );
   secureFolder(unfinished);
