@@ -168,12 +168,18 @@ export class SnapshotSender {
     const id = ++this.#lastId;
     const options = { timeoutMs: callTimeoutMs, signal };
     await calls.call(to, snapshotMethods.begin, encodeSnapshotHeader(id, header), options);
-    for (let number = 0; ; number++) {
-      const chunk = await snapshot.next();
-      if (chunk === undefined) break;
+    let chunk = await snapshot.next();
+    for (let number = 0; chunk !== undefined; number++) {
       const payload = encodeSnapshotChunk(id, number, chunk);
       await this.#pace(payload.length);
-      await calls.call(to, snapshotMethods.chunk, payload, options);
+      // The next chunk is read while the receiver stores this one. Neither may outlast a failure of the other.
+      const [sent, read] = await Promise.allSettled([
+        calls.call(to, snapshotMethods.chunk, payload, options),
+        snapshot.next(),
+      ]);
+      if (read.status === "rejected") throw read.reason;
+      if (sent.status === "rejected") throw sent.reason;
+      chunk = read.value;
     }
     await calls.call(to, snapshotMethods.finish, encodeSnapshotId(id), {
       timeoutMs: finishTimeoutMs,

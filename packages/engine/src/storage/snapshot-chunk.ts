@@ -69,6 +69,7 @@ export function withChecksum(table: SnapshotTable, key: Uint8Array, value: Uint8
 }
 
 function asBuffer(bytes: Uint8Array): Buffer {
+  if (bytes instanceof Buffer) return bytes;
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
@@ -79,7 +80,7 @@ export function formatOfChunk(chunk: Uint8Array): number {
 /** Calls visit for each row of a chunk. Throws MalformedBytes. */
 export function readChunk(
   chunk: Uint8Array,
-  visit: (table: SnapshotTable, key: Uint8Array, value: Uint8Array) => void,
+  visit: (table: SnapshotTable, key: Uint8Array, value: Buffer) => void,
 ): void {
   const reader = new ByteReader(chunk);
   const format = reader.u8();
@@ -87,7 +88,7 @@ export function readChunk(
     throw new MalformedBytes(`snapshot chunk of format ${format}`);
   const table = snapshotTables[reader.u8()];
   if (table === undefined) throw new MalformedBytes("snapshot chunk of an unknown table");
-  while (!reader.isAtEnd) visit(table, reader.bytes(), reader.bytes());
+  while (!reader.isAtEnd) visit(table, reader.bytes(), asBuffer(reader.bytes()));
 }
 
 export function stagedChunkKey(rangeId: RangeId, number: number): Uint8Array {

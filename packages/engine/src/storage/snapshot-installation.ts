@@ -101,6 +101,7 @@ export async function runInstallation(
   const right = span.end === undefined ? undefined : backend.packFrom(cutBound(span.end));
   const taken = [left, right].flatMap((pack) => pack ?? []);
   const isFree = (key: Uint8Array): boolean => {
+    if (taken.length === 0) return true;
     const name = keyString(key);
     return taken.every(({ start, end }) => name < start || name >= end);
   };
@@ -114,9 +115,8 @@ export async function runInstallation(
     const chunk = Buffer.from(staged);
     await backend.write((batch) => {
       const packer = new RowPacker(batch, backend.packRowsMin);
-      readChunk(chunk, (table, key, value) => {
-        if (table !== "newest") return batch.put(table, key, value);
-        const row = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
+      readChunk(chunk, (table, key, row) => {
+        if (table !== "newest") return batch.put(table, key, row);
         if (isFree(key)) packer.put(key, row);
         else batch.put(table, key, row);
         maxTimestamp = laterTimestamp(maxTimestamp, readTimestamp(row));

@@ -246,12 +246,16 @@ export class SnapshotWriter {
 
 /** The rows of a chunk as they will lie in a store of this format. */
 function chunkAsStored(chunk: Uint8Array, format: StorageFormat): Uint8Array {
-  let writer: ByteWriter | undefined;
+  let lacksChecksums = false;
   readChunk(chunk, (table, key, value) => {
     if (damagedKey(table, key, value) !== undefined) {
       throw new MalformedBytes("a row of a snapshot does not match its checksum");
     }
-    if (format === 1) return;
+    lacksChecksums ||= format > 1 && withChecksum(table, key, value) !== value;
+  });
+  if (!lacksChecksums) return chunk;
+  let writer: ByteWriter | undefined;
+  readChunk(chunk, (table, key, value) => {
     writer ??= startChunk(table, chunk.length, format);
     writer.bytes(key).bytes(withChecksum(table, key, value));
   });
