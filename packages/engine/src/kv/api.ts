@@ -1,11 +1,11 @@
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
-import type { FillWrites } from "#range/fill-writes.ts";
+import type { EncodedWrites } from "#range/encoded-writes.ts";
 import type { LockStrength } from "#range/lock-owner.ts";
 import type { RowBlock, RowExtractor, TaskOutcome } from "#range/range-requests.ts";
 
 export { rowCountOf } from "#range/range-requests.ts";
-export type { FillWrites } from "#range/fill-writes.ts";
+export type { EncodedWrites } from "#range/encoded-writes.ts";
 export type { LockStrength } from "#range/lock-owner.ts";
 export type {
   BlockBuilder,
@@ -35,7 +35,7 @@ export interface KvClient {
    * it after that. So it is only for keys that everybody has kept up to date since then. Calls may overlap and be
    * repeated.
    */
-  fill(writes: FillWrites, options: FillOptions): Promise<FillOutcome>;
+  fill(writes: EncodedWrites, options: FillOptions): Promise<FillOutcome>;
   /** From now on, this node does the tasks that come with scans of other nodes. */
   takeScanTasks(open: OpenScanTask): void;
 }
@@ -54,12 +54,6 @@ export interface ScanTask {
 
 /** From what `ScanOptions.task` gave on another node. Undefined: this one cannot do it. */
 export type OpenScanTask = (task: Uint8Array, signal: AbortSignal) => ScanTask | undefined;
-
-/** A write that the transaction itself has not seen. */
-export interface NewWrite extends KeyValue {
-  /** Somebody's value of the key is a violation. */
-  readonly mustBeAbsent: boolean;
-}
 
 /** In key order; a key occurs once. */
 export interface FilledEntry extends KeyValue {
@@ -371,8 +365,8 @@ export interface KvTransaction {
   beginStatement(): void;
 
   /**
-   * Sends these writes, in key order, to their ranges as intents; or those that the transaction has inside the span, and
-   * frees their memory. Calls may overlap, in any order. From then on:
+   * Sends these writes, which remove nothing, to their ranges as intents; or those that the transaction has inside the span, and
+   * frees their memory. A group costs least where no other keys lie between its own. Calls may overlap, in any order. From then on:
    *
    * - The transaction no longer sees these writes.
    * - It must not write their keys again: `insert`, `put` and `remove` all lead to `keyExists`.
@@ -382,7 +376,7 @@ export interface KvTransaction {
    * Errors as for `commit`, also about earlier calls. After an error or `keyExists`, the transaction can only
    * be rolled back.
    */
-  writeAhead(what: Span | readonly NewWrite[]): Promise<WrittenAhead>;
+  writeAhead(what: Span | readonly EncodedWrites[]): Promise<WrittenAhead>;
 
   /**
    * Marks this point. `rollbackTo` drops all later writes, and releases locks that were taken or strengthened

@@ -167,7 +167,7 @@ class CommitAcrossRanges {
     const laid: Laid =
       writes.length === 0
         ? { kind: "laid", timestamp: laidAt }
-        : await intents.lay({ transaction: () => transaction, readTimestamp, writes });
+        : await intents.lay({ transaction: () => transaction, readTimestamp, groups: [writes] });
     switch (laid.kind) {
       case "stopped":
         // Another transaction has considered this one abandoned and aborted it.

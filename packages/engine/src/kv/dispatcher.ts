@@ -198,6 +198,7 @@ export function isFailure(kind: (RangeResponse | CallProblem)["kind"]): boolean 
   }
 }
 
-function isOfSystem({ writes: [first] }: WriteRequest): boolean {
+function isOfSystem({ writes }: WriteRequest): boolean {
+  const first = writes.at(0);
   return first !== undefined && isSystemKey(first.key);
 }

@@ -10,7 +10,7 @@ import type { Calls } from "#runtime/calls.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import type {
   BeginOptions,
-  FillWrites,
+  EncodedWrites,
   FillOptions,
   FillOutcome,
   KvClient,
@@ -145,7 +145,7 @@ export class DistributedKv implements KvClient {
     return this.#hlc.now();
   }
 
-  fill(writes: FillWrites, options: FillOptions): Promise<FillOutcome> {
+  fill(writes: EncodedWrites, options: FillOptions): Promise<FillOutcome> {
     return fill(this.#node, writes, options);
   }
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { joined } from "#base/pieces.ts";
-import { FillWrites } from "#range/fill-writes.ts";
+import { EncodedWrites } from "#range/encoded-writes.ts";
 import type { FillRequest } from "#range/range-requests.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
 import type { FilledEntry } from "./api.ts";
@@ -59,6 +59,6 @@ test.each([
   const encoded = encode(fillWritesOf(entries).slice(1));
   expect(encoded.equals(encode(listed(entries.slice(1))))).toBe(true);
   const { request } = decodeRequest(encoded);
-  const writes = request.kind === "fill" ? FillWrites.of(request.writes).list() : [];
+  const writes = request.kind === "fill" ? EncodedWrites.of(request.writes).list() : [];
   expect(writes).toEqual(listed(entries.slice(1)));
 });

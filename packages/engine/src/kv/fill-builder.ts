@@ -1,5 +1,5 @@
 import { ByteWriter } from "#base/byte-writer.ts";
-import { FillWrites } from "#range/fill-writes.ts";
+import { EncodedWrites } from "#range/encoded-writes.ts";
 import type { FilledEntry } from "./api.ts";
 
 /** One request to a range: little enough that it holds no node's event loop for more than a moment. */
@@ -16,8 +16,8 @@ export interface EntryPlace {
 }
 
 /** For entries that make one request, and are some. */
-export function fillWritesOf(entries: readonly FilledEntry[]): FillWrites {
-  return FillWrites.of(
+export function fillWritesOf(entries: readonly FilledEntry[]): EncodedWrites {
+  return EncodedWrites.of(
     entries.map(({ key, value, isUnique }) => ({ key, value, mustBeAbsent: isUnique })),
   );
 }
@@ -32,7 +32,7 @@ export class FillBuilder {
   #lastEnd = 0;
 
   /** Returns the entries before this one, if they make a request. The bytes must stay as they are until the next call. */
-  add({ bytes, start, keyEnd, end, isUnique }: EntryPlace): FillWrites | undefined {
+  add({ bytes, start, keyEnd, end, isUnique }: EntryPlace): EncodedWrites | undefined {
     const full = this.#beginWith(bytes, start, keyEnd);
     this.#writer.varint(keyEnd - start).rawPart(bytes, start, keyEnd);
     this.#writer.varint(end - keyEnd + 1).rawPart(bytes, keyEnd, end);
@@ -41,7 +41,7 @@ export class FillBuilder {
   }
 
   /** The same for an entry that is an object. */
-  addEntry({ key, value, isUnique }: FilledEntry): FillWrites | undefined {
+  addEntry({ key, value, isUnique }: FilledEntry): EncodedWrites | undefined {
     const full = this.#beginWith(key, 0, key.length);
     this.#writer
       .bytes(key)
@@ -52,15 +52,15 @@ export class FillBuilder {
   }
 
   /** The entries that are in no request yet; undefined if there are none. */
-  take(): FillWrites | undefined {
+  take(): EncodedWrites | undefined {
     if (this.#count === 0) return undefined;
-    const writes = FillWrites.read(this.#writer.finish(), this.#absences.slice(0, this.#count));
+    const writes = EncodedWrites.read(this.#writer.finish(), this.#absences.slice(0, this.#count));
     this.#writer.reset();
     this.#count = 0;
     return writes;
   }
 
-  #beginWith(bytes: Uint8Array, start: number, end: number): FillWrites | undefined {
+  #beginWith(bytes: Uint8Array, start: number, end: number): EncodedWrites | undefined {
     // Two rows with one key of a unique index: the second request finds the first one's entry.
     const isOver =
       this.#count >= entriesMax ||

@@ -1,12 +1,12 @@
 import { assert } from "#base/assert.ts";
 import { isBefore } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
-import type { FillWrites } from "#range/fill-writes.ts";
+import type { EncodedWrites } from "#range/encoded-writes.ts";
 import { commitTagBytes } from "#range/range-requests.ts";
 import type { FillOptions, FillOutcome, QuietSpan } from "./api.ts";
 import type { TransactionNode } from "./commit-plan.ts";
-import type { Moved, Router } from "./router.ts";
-import { isMoved, overRanges, type RangePart } from "./over-ranges.ts";
+import type { Moved } from "./router.ts";
+import { isMoved, overRanges, partsOfWrites, type RangePart } from "./over-ranges.ts";
 
 /** Pause when a promise or somebody's lock stands in the way. */
 const pauseMs = 20;
@@ -14,7 +14,7 @@ const pauseMs = 20;
 /** See KvClient. */
 export async function fill(
   node: TransactionNode,
-  writes: FillWrites,
+  writes: EncodedWrites,
   options: FillOptions,
 ): Promise<FillOutcome> {
   const outcomes = await overRanges(
@@ -27,29 +27,9 @@ export async function fill(
 
 const filled: FillOutcome = { kind: "filled" };
 
-/** Each part has one item. */
-async function partsOfWrites(
-  router: Router,
-  items: readonly FillWrites[],
-  signal: AbortSignal,
-): Promise<readonly RangePart<FillWrites>[]> {
-  const parts: RangePart<FillWrites>[] = [];
-  for (const writes of items) {
-    for (let from = 0; from < writes.length;) {
-      const { key } = writes.at(from);
-      const location = router.find(key) ?? (await router.locate(key, signal));
-      const { end } = location.descriptor.span;
-      const to = end === undefined ? writes.length : writes.countBelow(end);
-      parts.push({ location, items: [writes.slice(from, to)] });
-      from = to;
-    }
-  }
-  return parts;
-}
-
 async function fillInOneRange(
   node: TransactionNode,
-  { items: [writes], location }: RangePart<FillWrites>,
+  { items: [writes], location }: RangePart<EncodedWrites>,
   { since, unchanged, label, signal }: FillOptions,
 ): Promise<FillOutcome | Moved> {
   const { router, resolver, runtime } = node;

@@ -1,12 +1,18 @@
 import { assert } from "#base/assert.ts";
 import { isBefore, laterTimestamp, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { NodeId } from "#base/ids.ts";
-import type { CommitWrite, TransactionMeta, TransactionOutcome } from "#range/range-requests.ts";
+import { EncodedWrites } from "#range/encoded-writes.ts";
+import type {
+  CommitWrite,
+  PrewriteWrites,
+  TransactionMeta,
+  TransactionOutcome,
+} from "#range/range-requests.ts";
 import { labelOfWriter } from "#range/writer-labels.ts";
 import type { StatementTrace } from "./api.ts";
 import type { BatchSize } from "./batch-size.ts";
 import type { CommitResult, TransactionNode } from "./commit-plan.ts";
-import { spanCovering, partsOfKeys } from "./over-ranges.ts";
+import { partsOfKeys, partsOfWrites, spanCovering } from "./over-ranges.ts";
 import { KeyedLimiter } from "./keyed-limiter.ts";
 import { SpanSet } from "./span-set.ts";
 
@@ -47,16 +53,22 @@ export interface Part {
   readonly transaction: TransactionMeta;
   /** Undefined for a transaction that read nothing. */
   readonly readTimestamp: Timestamp | undefined;
-  /** In key order; a key occurs once; not empty. */
-  readonly writes: readonly CommitWrite[];
+  readonly writes: PrewriteWrites;
 }
 
 /**
  * The writes for several requests. The transaction's state is read when each of them is sent, however late
  * that is.
  */
-export interface Share extends Omit<Part, "transaction"> {
+export interface Share extends Pick<Part, "readTimestamp"> {
   readonly transaction: () => TransactionMeta;
+  /** No key is in two of them. They go side by side; of equal refusals, that of the first one is reported. */
+  readonly groups: readonly PrewriteWrites[];
+}
+
+interface Slice {
+  readonly leaseholder: NodeId;
+  readonly slice: PrewriteWrites;
 }
 
 /**
@@ -116,16 +128,12 @@ export class IntentWriter {
   }
 
   async #lay(
-    { writes, transaction, readTimestamp }: Share,
+    { groups, transaction, readTimestamp }: Share,
     isPartOfEarlier: boolean,
   ): Promise<Laid> {
-    const { router } = this.#node;
-    const { signal, batchSize } = this.#options;
-    const parts = await partsOfKeys(router, writes, ({ key }) => key, signal);
-    const slices = parts.flatMap(({ location: { leaseholder }, items }) =>
-      slicesOf(items, batchSize(leaseholder)).map((slice) => ({ leaseholder, slice })),
-    );
-    const laySlice = (slice: readonly CommitWrite[]) =>
+    const slices: Slice[] = [];
+    for (const writes of groups) slices.push(...(await this.#slicesOf(writes)));
+    const laySlice = (slice: PrewriteWrites) =>
       this.#laySlice({ transaction: transaction(), readTimestamp, writes: slice }, isPartOfEarlier);
     const answers = await Promise.allSettled(
       slices.map(({ leaseholder, slice }) =>
@@ -147,6 +155,24 @@ export class IntentWriter {
     return { kind: "laid", timestamp: latest };
   }
 
+  /** Divides the writes by their ranges, and into what one request takes. */
+  async #slicesOf(writes: PrewriteWrites): Promise<readonly Slice[]> {
+    const { router } = this.#node;
+    const { signal, batchSize } = this.#options;
+    if (writes instanceof EncodedWrites) {
+      const parts = await partsOfWrites(router, [writes], signal);
+      return parts.flatMap(({ location: { leaseholder }, items }) => {
+        const { rowsMax, bytesMax } = batchSize(leaseholder);
+        const slices = items.flatMap((item) => [...item.parts(rowsMax, bytesMax)]);
+        return slices.map((slice) => ({ leaseholder, slice }));
+      });
+    }
+    const parts = await partsOfKeys(router, writes, ({ key }) => key, signal);
+    return parts.flatMap(({ location: { leaseholder }, items }) =>
+      slicesOf(items, batchSize(leaseholder)).map((slice) => ({ leaseholder, slice })),
+    );
+  }
+
   async #laySlice(part: Part, isPartOfEarlier: boolean): Promise<Laid> {
     try {
       const laid = await this.#layInOneRange(part, isPartOfEarlier);
@@ -161,11 +187,10 @@ export class IntentWriter {
   async #layInOneRange(part: Part, isPartOfEarlier: boolean): Promise<Laid> {
     const { router, resolver, hlc, runtime } = this.#node;
     const { signal, trace, lockPatienceMs } = this.#options;
-    const { transaction, writes } = part;
+    const { transaction, readTimestamp, writes } = part;
     const { expiration } = transaction;
-    const [first] = writes;
     const hull = spanCovering(writes);
-    assert(first !== undefined && hull !== undefined, "a prewrite without writes");
+    assert(hull !== undefined, "a prewrite without writes");
     if (!isPartOfEarlier) this.#written.add(hull);
     const patientUntilMs = runtime.clock.monotonicMs() + lockPatienceMs;
     for (;;) {
@@ -174,7 +199,7 @@ export class IntentWriter {
       const now = hlc.now();
       if (!isBefore(now, expiration)) return { kind: "expired" };
       const answer = await router.execute(
-        first.key,
+        hull.start,
         { kind: "prewrite", ...part, deadline: expiration, isRepeated: false },
         { searchMs: expiration.wallMs - now.wallMs, untilSent: signal, trace },
       );
@@ -182,7 +207,10 @@ export class IntentWriter {
         case "prewritten":
           return { kind: "laid", timestamp: answer.timestamp };
         case "moved":
-          return this.#lay({ ...part, transaction: () => transaction }, true);
+          return this.#lay(
+            { groups: [writes], readTimestamp, transaction: () => transaction },
+            true,
+          );
         case "keyExists":
         case "conflict":
           return answer;

@@ -1,6 +1,7 @@
 import { compareBytes, keyAfter } from "#base/bytes.ts";
 import type { NodeId, Span } from "#base/ids.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
+import type { EncodedWrites } from "#range/encoded-writes.ts";
 import { clip, containsKey } from "#range/range-descriptor.ts";
 import type { SpanPart } from "./api.ts";
 import type { Moved, Router } from "./router.ts";
@@ -41,6 +42,26 @@ export async function partsOfKeys<Item>(
     last.items.push(item);
   }
   return [...parts.values()];
+}
+
+/** The same for encoded writes. Each part has one item. */
+export async function partsOfWrites(
+  router: Router,
+  items: readonly EncodedWrites[],
+  signal?: AbortSignal,
+): Promise<readonly RangePart<EncodedWrites>[]> {
+  const parts: RangePart<EncodedWrites>[] = [];
+  for (const writes of items) {
+    for (let from = 0; from < writes.length;) {
+      const { key } = writes.at(from);
+      const location = router.find(key) ?? (await router.locate(key, signal));
+      const { end } = location.descriptor.span;
+      const to = end === undefined ? writes.length : writes.countBelow(end);
+      parts.push({ location, items: [writes.slice(from, to)] });
+      from = to;
+    }
+  }
+  return parts;
 }
 
 /** Divides spans at the bounds of ranges. The spans must be sorted and must not overlap. */
@@ -114,9 +135,11 @@ export function isEmptySpan({ start, end }: Span): boolean {
 }
 
 /** The smallest span that contains these keys, which must be in order. */
-export function spanCovering(keys: readonly { readonly key: Uint8Array }[]): Span | undefined {
-  const first = keys[0];
-  const last = keys.at(-1);
+export function spanCovering(
+  keys: readonly { readonly key: Uint8Array }[] | EncodedWrites,
+): Span | undefined {
+  const first = keys.at(0);
+  const last = keys.at(keys.length - 1);
   if (first === undefined || last === undefined) return undefined;
   return { start: first.key, end: keyAfter(last.key) };
 }

@@ -40,7 +40,7 @@ import {
   writeOptionalTimestamp,
   writeSpans,
 } from "./codec-parts.ts";
-import { readManyFills, writeManyFills } from "./fill-codec.ts";
+import { readEncodedWrites, writeEncodedWrites } from "./encoded-writes-codec.ts";
 
 /** A request to a range on another node, with the sender's clock. */
 export interface RequestEnvelope {
@@ -110,12 +110,12 @@ export function encodeRequest({ clock, rangeId, request }: RequestEnvelope): Pie
       writeTransactionMeta(writer, request.transaction);
       writeOptionalTimestamp(writer, request.readTimestamp);
       writer.timestamp(request.deadline).boolean(request.isRepeated);
-      writeWrites(writer, request.writes);
+      writeManyWrites(writer, request.writes);
       break;
     case "fill":
       writer.raw(request.tag).timestamp(request.since).timestamp(request.notAfter);
       writer.string(request.label);
-      writeFills(writer, request.writes);
+      writeManyWrites(writer, request.writes);
       break;
     case "close":
       writeSpan(writer, request.span);
@@ -222,7 +222,7 @@ function readRequest(reader: ByteReader): RangeRequest {
         readTimestamp: readOptionalTimestamp(reader),
         deadline: reader.timestamp(),
         isRepeated: reader.boolean(),
-        writes: readWrites(reader),
+        writes: readManyWrites(reader),
       };
     case "fill":
       return {
@@ -231,7 +231,7 @@ function readRequest(reader: ByteReader): RangeRequest {
         since: reader.timestamp(),
         notAfter: reader.timestamp(),
         label: reader.string(),
-        writes: readFills(reader),
+        writes: readManyWrites(reader),
       };
     case "close":
       return { kind, span: readSpan(reader), timestamp: reader.timestamp() };
@@ -347,14 +347,14 @@ function writeWrites(writer: ByteWriter, writes: readonly CommitWrite[]): void {
   }
 }
 
-function writeFills(writer: ByteWriter, writes: FillRequest["writes"]): void {
+function writeManyWrites(writer: ByteWriter, writes: PrewriteRequest["writes"]): void {
   if (!("run" in writes)) writeWrites(writer, writes);
-  else if (!writeManyFills(writer, writes)) writeWrites(writer, writes.list());
+  else if (!writeEncodedWrites(writer, writes)) writeWrites(writer, writes.list());
 }
 
-function readFills(reader: ByteReader): FillRequest["writes"] {
+function readManyWrites(reader: ByteReader): PrewriteRequest["writes"] {
   const count = reader.varint();
-  return readManyFills(reader, count) ?? readWrites(reader, count);
+  return readEncodedWrites(reader, count) ?? readWrites(reader, count);
 }
 
 function readWrites(reader: ByteReader, count = reader.varint()): readonly CommitWrite[] {

@@ -5,7 +5,8 @@ import { isBefore, maxTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { tableSpan } from "#base/keys.ts";
 import { containsKey, containsSpan } from "#range/range-descriptor.ts";
-import type { CommitWrite } from "#range/range-requests.ts";
+import { EncodedWrites } from "#range/encoded-writes.ts";
+import type { PrewriteWrites, CommitWrite } from "#range/range-requests.ts";
 import { newTransactionId } from "#range/transaction-id.ts";
 import { WriterLabels } from "#range/writer-labels.ts";
 import type {
@@ -14,7 +15,6 @@ import type {
   Isolation,
   KvSavepoint,
   KvTransaction,
-  NewWrite,
   LockedKeys,
   LockOptions,
   ReadOptions,
@@ -317,10 +317,10 @@ export class Transaction implements KvTransaction {
     this.#locks?.rollbackTo(locks);
   }
 
-  async writeAhead(what: Span | readonly NewWrite[]): Promise<WrittenAhead> {
+  async writeAhead(what: Span | readonly EncodedWrites[]): Promise<WrittenAhead> {
     this.#expectWritable("write");
-    const writes = "start" in what ? this.#buffer.take(what) : this.#withSince(what);
-    if (writes.length === 0) return { kind: "laid" };
+    const groups = "start" in what ? groupsOf(this.#buffer.take(what)) : what;
+    if (groups.length === 0) return { kind: "laid" };
     const { signal, trace, firstAttempt } = this.#options;
     this.#ahead ??= new WriteAhead(this.#node, {
       id: this.#idAsBytes,
@@ -330,8 +330,9 @@ export class Transaction implements KvTransaction {
       trace,
     });
     const ahead = this.#ahead;
-    const isSnapshotChecked = this.#isolation !== "readCommitted";
-    const laid = await ahead.lay(writes, isSnapshotChecked ? this.#snapshot.timestamp : undefined);
+    // Under READ COMMITTED, buffered writes say for themselves since when their keys must be unchanged.
+    const isSnapshotChecked = this.#isolation !== "readCommitted" || !("start" in what);
+    const laid = await ahead.lay(groups, isSnapshotChecked ? this.#snapshot.timestamp : undefined);
     switch (laid.kind) {
       case "laid":
         return laid;
@@ -435,16 +436,6 @@ export class Transaction implements KvTransaction {
       : undefined;
   }
 
-  #withSince(writes: readonly NewWrite[]): readonly CommitWrite[] {
-    if (this.#isolation !== "readCommitted") return writes;
-    return writes.map(({ key, value, mustBeAbsent }) => ({
-      key,
-      value,
-      mustBeAbsent,
-      since: this.#sinceOf(key),
-    }));
-  }
-
   #write(key: Uint8Array, value: Uint8Array | undefined, mustBeAbsent: boolean): void {
     this.#expectWritable("write");
     this.#writers.wrote(key, this.#label);
@@ -540,4 +531,10 @@ function firstOf<Item>(items: readonly Item[]): Item {
   const [first] = items;
   assert(first !== undefined, "nothing to send");
   return first;
+}
+
+function groupsOf(writes: readonly CommitWrite[]): readonly PrewriteWrites[] {
+  if (writes.length === 0) return [];
+  const arePlain = writes.every(({ value, since }) => value !== undefined && since === undefined);
+  return [arePlain ? EncodedWrites.of(writes) : writes];
 }

@@ -1,7 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { addMs, laterTimestamp, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import { isSqlError } from "#base/errors.ts";
-import type { CommitWrite, TransactionId, TransactionMeta } from "#range/range-requests.ts";
+import type { PrewriteWrites, TransactionId, TransactionMeta } from "#range/range-requests.ts";
 import type { Cancel } from "#runtime/ports.ts";
 import type { StatementTrace } from "./api.ts";
 import type { TransactionNode } from "./commit-plan.ts";
@@ -98,10 +98,13 @@ export class WriteAhead {
     return this.#part(this.anchor.anchorKey, partMs);
   }
 
-  /** Lays the writes, which must be in key order and not empty. Calls may overlap. */
-  async lay(writes: readonly CommitWrite[], readTimestamp: Timestamp | undefined): Promise<Laid> {
-    this.#count += writes.length;
-    const laying = this.#lay(writes, readTimestamp);
+  /** Lays the writes of at least one group. Calls may overlap. */
+  async lay(
+    groups: readonly PrewriteWrites[],
+    readTimestamp: Timestamp | undefined,
+  ): Promise<Laid> {
+    for (const { length } of groups) this.#count += length;
+    const laying = this.#lay(groups, readTimestamp);
     this.#underWay.add(laying);
     try {
       const laid = await laying;
@@ -112,28 +115,32 @@ export class WriteAhead {
     }
   }
 
-  async #lay(writes: readonly CommitWrite[], readTimestamp: Timestamp | undefined): Promise<Laid> {
-    const [first] = writes;
-    assert(first !== undefined, "nothing to write ahead");
+  async #lay(
+    groups: readonly PrewriteWrites[],
+    readTimestamp: Timestamp | undefined,
+  ): Promise<Laid> {
+    const [writes, ...behind] = groups;
+    const first = writes?.at(0);
+    assert(writes !== undefined && first !== undefined, "nothing to write ahead");
     const transaction = () => this.nextPart();
     if (this.#first !== undefined) {
       if ((await this.#first).kind !== "laid") return { kind: "stopped" };
-      return this.intents.lay({ transaction, writes, readTimestamp });
+      return this.intents.lay({ transaction, groups, readTimestamp });
     }
     // Send the anchor first and alone, so that it exists and is renewed however long the others take.
     this.#arrivesMs = Math.ceil(arrivalMsPerKilobyte * ((first.value?.length ?? 0) / 1024));
     const anchor = this.#part(first.key, livesMs + this.#arrivesMs);
     this.#anchor = anchor;
     const startMs = this.#node.runtime.clock.monotonicMs();
-    this.#first = this.intents.lay({ transaction: () => anchor, writes: [first], readTimestamp });
+    this.#first = this.intents.lay({ transaction: () => anchor, groups: [[first]], readTimestamp });
     const laid = await this.#first;
     this.#noteDuration(startMs);
     if (laid.kind !== "laid") return laid;
     // This tells the anchor's range that the transaction is a bulk insert.
     this.#renewAfter(0);
-    const others = writes.slice(1);
+    const others = writes.length === 1 ? behind : [writes.slice(1), ...behind];
     if (others.length === 0) return laid;
-    const rest = await this.intents.lay({ transaction, writes: others, readTimestamp });
+    const rest = await this.intents.lay({ transaction, groups: others, readTimestamp });
     if (rest.kind !== "laid") return rest;
     return { kind: "laid", timestamp: laterTimestamp(laid.timestamp, rest.timestamp) };
   }

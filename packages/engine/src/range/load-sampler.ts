@@ -136,7 +136,7 @@ export class LoadSampler {
         return request.span.start;
       case "commit":
       case "prewrite": {
-        const write = request.writes[this.#below(request.writes.length)];
+        const write = request.writes.at(this.#below(request.writes.length));
         if (write === undefined) return undefined;
         this.#sampledBytes +=
           request.writes.length * (write.key.length + (write.value?.length ?? 0));

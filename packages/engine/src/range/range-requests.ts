@@ -4,7 +4,7 @@ import type { RowBlock, RowExtractor } from "#storage/block-columns.ts";
 import type { TransactionId, TransactionMeta } from "#storage/intent.ts";
 import { transactionTagBytes, type KeyWrite, type TransactionTag } from "#storage/write-batch.ts";
 import type { LeasePosition } from "./closed-timestamp-frames.ts";
-import type { FillWrites } from "./fill-writes.ts";
+import type { EncodedWrites } from "./encoded-writes.ts";
 import type { LockOwner, LockStrength } from "./lock-owner.ts";
 import type { RangeDescriptor } from "./range-descriptor.ts";
 
@@ -204,7 +204,7 @@ export interface FillRequest {
   /** The time of the data that the writes follow from. */
   readonly since: Timestamp;
   /** In key order; a key occurs once; not empty. None is in the catalog. A few come as a list from another node. */
-  readonly writes: FillWrites | readonly CommitWrite[];
+  readonly writes: EncodedWrites | readonly CommitWrite[];
   /** Nothing is written after this time. */
   readonly notAfter: Timestamp;
   /** As in CommitRequest. */
@@ -229,12 +229,14 @@ export interface PrewriteRequest {
   readonly transaction: TransactionMeta;
   /** Undefined for a transaction that read nothing. */
   readonly readTimestamp: Timestamp | undefined;
-  /** In key order; a key occurs once; not empty. */
-  readonly writes: readonly CommitWrite[];
+  readonly writes: PrewriteWrites;
   /** Not evaluated after this: the coordinator has given up by then. */
   readonly deadline: Timestamp;
   readonly isRepeated: boolean;
 }
+
+/** In key order; a key occurs once; not empty. Encoded ones remove no key. */
+export type PrewriteWrites = readonly CommitWrite[] | EncodedWrites;
 
 /**
  * Extends the expiration of a bulk insert to the one in `transaction`. Answers `prewritten` when that is

@@ -6,7 +6,7 @@ import type { Cancellation } from "#runtime/calls.ts";
 import type { Store } from "#storage/store.ts";
 import { encodeRunsAsBatch } from "#storage/write-batch.ts";
 import { encodeWriteCommand } from "./command.ts";
-import { FillWrites, type FillWrite } from "./fill-writes.ts";
+import { EncodedWrites, type CheckedWrite } from "./encoded-writes.ts";
 import { intentsOnKeys } from "./intent-checks.ts";
 import type { Latch } from "./latches.ts";
 import type { FillRequest, RangeResponse } from "./range-requests.ts";
@@ -33,7 +33,7 @@ export class ServingFills {
 
   /** Latches the keys between its own, too: those are few, and one span costs far less than a thousand keys. */
   fill(request: FillRequest, signal: Cancellation | undefined): Promise<RangeResponse> {
-    const writes = FillWrites.of(request.writes);
+    const writes = EncodedWrites.of(request.writes);
     const { span } = writes.run;
     return underLatch(
       this.#range,
@@ -55,7 +55,7 @@ export class ServingFills {
 
   async #fillUnderLatch(
     request: FillRequest,
-    writes: FillWrites,
+    writes: EncodedWrites,
     latch: Latch,
   ): Promise<RangeResponse> {
     const range = this.#range;
@@ -64,7 +64,7 @@ export class ServingFills {
     const hasIntents = store.intentCount > 0 && store.intentsIn(writes.run.span, 1).length > 0;
     const intents = hasIntents ? intentsOnKeys(store, writes.list(), undefined) : undefined;
     if (intents !== undefined) return intents;
-    const missing: FillWrites[] = [];
+    const missing: EncodedWrites[] = [];
     const marks = store.mayHaveVersions(writes.run);
     let from = 0;
     for (let at = marks.indexOf(1); at !== -1; at = marks.indexOf(1, at + 1)) {
@@ -99,7 +99,7 @@ export class ServingFills {
     return response;
   }
 
-  #blocked(tag: Uint8Array, parts: readonly FillWrites[]): RangeResponse | undefined {
+  #blocked(tag: Uint8Array, parts: readonly EncodedWrites[]): RangeResponse | undefined {
     if (this.#range.locks.count === 0) return undefined;
     const list = parts.flatMap((part) => part.list());
     // Whoever stages an index has locked its table, and nobody else knows these keys.
@@ -109,7 +109,7 @@ export class ServingFills {
 }
 
 function stateOf(
-  { key, value, mustBeAbsent }: FillWrite,
+  { key, value, mustBeAbsent }: CheckedWrite,
   { since }: FillRequest,
   store: Store,
 ): "right" | "missing" | "taken" {

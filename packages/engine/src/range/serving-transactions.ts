@@ -4,22 +4,18 @@ import { isBefore, type Timestamp } from "#base/hlc.ts";
 import { onAbandoned, type Cancellation } from "#runtime/calls.ts";
 import type { Intent, TransactionId, TransactionMeta } from "#storage/intent.ts";
 import type {
-  CommitWrite,
   EndRequest,
   ForgetRequest,
-  PrewriteRequest,
   PushRequest,
   RenewRequest,
   RangeRefusal,
   RangeResponse,
   TransactionOutcome,
 } from "./range-requests.ts";
-import { checkManyWrites, checkWrites, hasIntentsAmong, ownIntent } from "./evaluate.ts";
+import { ownIntent } from "./evaluate.ts";
 import type { Latch } from "./latches.ts";
-import { spanOfKeys, type ServedRange, type ServingNode } from "./served-range.ts";
-import { refuseWriter } from "./serving-commits.ts";
-import type { QuietSpans } from "./quiet-spans.ts";
-import { intentsPerCommand, writeTransactionCommand } from "./transaction-command.ts";
+import { spanOfKeys, type ServedRange } from "./served-range.ts";
+import { writeTransactionCommand } from "./transaction-command.ts";
 import { coordinatorOf, type CoordinatorFate } from "./transaction-id.ts";
 import { findRecord } from "./transaction-record.ts";
 import { underLatch } from "./under-latch.ts";
@@ -28,7 +24,7 @@ import { underLatch } from "./under-latch.ts";
 const lookAgainMs = 500;
 
 /**
- * One range's part in transactions across ranges.
+ * One range's part in transactions across ranges, once their intents are laid (ServingPrewrites).
  *
  * Only its intents show that a transaction is under way, and nothing records that it was aborted. Both follow
  * from its expiration: the anchor's leaseholder evaluates `end` only while its clock is before the
@@ -52,89 +48,9 @@ const lookAgainMs = 500;
  */
 export class ServingTransactions {
   readonly #range: ServedRange;
-  readonly #promises: QuietSpans;
 
-  constructor(range: ServedRange, promises: QuietSpans) {
+  constructor(range: ServedRange) {
     this.#range = range;
-    this.#promises = promises;
-  }
-
-  async prewrite(
-    request: PrewriteRequest,
-    signal: Cancellation | undefined,
-  ): Promise<RangeResponse> {
-    const range = this.#range;
-    return underLatch(
-      range,
-      {
-        keys: { writeKeys: request.writes.map(({ key }) => key) },
-        refuse: () => refuseWriter(range, request),
-        clearance: () => this.#promises.clearance(request.writes),
-        signal,
-      },
-      (latch) => this.#prewriteUnderLatch(request, latch),
-    );
-  }
-
-  async #prewriteUnderLatch(request: PrewriteRequest, latch: Latch): Promise<RangeResponse> {
-    const range = this.#range;
-    const { store, runtime, hlc } = range.node;
-    const { transaction, writes } = request;
-    if (range.finished.outcomeOf(transaction.id) !== undefined) return { kind: "finished" };
-    store.ensureSpace(writes);
-    const isLarge = writes.length > intentsPerCommand;
-    const { term } = range.replica.raft;
-    const verdict = isLarge
-      ? await checkManyWrites(store, request, runtime.clock)
-      : checkWrites(store, request, writes);
-    if (verdict !== undefined) return range.refuse(verdict, transaction);
-    const timestamp = hlc.now();
-    if (!isBefore(timestamp, transaction.expiration)) return { kind: "finished" };
-    const refusal = range.refusal(timestamp);
-    if (refusal !== undefined) return refusal;
-    const { missing, laidAt } = this.#withoutLaid(writes, transaction.id);
-    if (missing.length === 0) return { kind: "prewritten", timestamp: laidAt ?? timestamp };
-    const blocked = range.blocked(transaction.id, missing);
-    if (blocked !== undefined) return blocked;
-    // Readers at or above the timestamp wait for the latch from here on.
-    latch.evaluatedAt(timestamp);
-    this.#promises.written(missing, timestamp);
-    const underWay: ReturnType<ServedRange["propose"]>[] = [];
-    for (const part of partsOf(missing, range.node.knobs)) {
-      if (underWay.length > 0) await runtime.clock.yield();
-      // The checks are only valid under the lease of that time. Another leaseholder may have written since.
-      if (range.replica.raft.term !== term || range.refusal(hlc.now()) !== undefined) {
-        underWay.push(Promise.resolve(range.notLeaseholder()));
-        break;
-      }
-      const write = { transaction, timestamp, writes: part };
-      const isRun = part.length >= store.runWritesMin && range.node.knobs.clusterVersion >= 4;
-      const kind = isRun ? "prewriteRun" : "prewrite";
-      underWay.push(
-        range.propose((place) => writeTransactionCommand({ kind, ...place, ...write })),
-      );
-    }
-    const failures = await Promise.all(underWay);
-    const failure = failures.find((each) => each !== undefined);
-    if (failure !== undefined) return failure;
-    return { kind: "prewritten", timestamp };
-  }
-
-  /** A repeated request finds the intents of the first one, or some of them. They are older than now. */
-  #withoutLaid(
-    writes: readonly CommitWrite[],
-    id: TransactionId,
-  ): { readonly missing: readonly CommitWrite[]; readonly laidAt: Timestamp | undefined } {
-    const { store } = this.#range.node;
-    if (!hasIntentsAmong(store, writes)) return { missing: writes, laidAt: undefined };
-    let laidAt: Timestamp | undefined;
-    const missing = writes.filter(({ key }) => {
-      const own = ownIntent(store, key, id);
-      if (own === undefined) return true;
-      if (laidAt === undefined || isBefore(laidAt, own.timestamp)) laidAt = own.timestamp;
-      return false;
-    });
-    return { missing, laidAt };
   }
 
   async renew({ transaction }: RenewRequest): Promise<RangeResponse> {
@@ -382,20 +298,3 @@ export class ServingTransactions {
  */
 export const staleRecordMs = 60_000;
 const outcomeKnownMs = staleRecordMs / 2;
-
-/** Divides the writes into parts of about the size of one log entry. */
-function* partsOf(
-  writes: readonly CommitWrite[],
-  { proposalEntriesMax, proposalBytesMax }: ServingNode["knobs"],
-): IterableIterator<readonly CommitWrite[]> {
-  let from = 0;
-  let bytes = 0;
-  for (const [at, { key, value }] of writes.entries()) {
-    bytes += key.length + (value?.length ?? 0);
-    if (at + 1 - from < proposalEntriesMax && bytes < proposalBytesMax) continue;
-    yield writes.slice(from, at + 1);
-    from = at + 1;
-    bytes = 0;
-  }
-  if (from < writes.length) yield writes.slice(from);
-}

@@ -174,7 +174,7 @@ describe("a prewrite", () => {
     const late = range.prewrite(range.transaction(), { a: "2" }, { readTimestamp: snapshot });
     expect(await range.send(late)).toMatchObject({ kind: "conflict", other: "commit 1" });
     const insert = range.prewrite(range.transaction(), { a: "2" });
-    const writes = insert.writes.map((write) => ({ ...write, mustBeAbsent: true }));
+    const writes = [{ key: key("a"), value: key("2"), mustBeAbsent: true }];
     expect(await range.send({ ...insert, writes })).toEqual({ kind: "keyExists", key: key("a") });
     expect(range.node.stores.replica(1)?.conflicts.map(({ kind }) => kind)).toEqual([
       "write",

@@ -13,6 +13,7 @@ import {
 import { ServingCommits } from "./serving-commits.ts";
 import { ServingFills } from "./serving-fills.ts";
 import { ServingLocks } from "./serving-locks.ts";
+import { ServingPrewrites } from "./serving-prewrites.ts";
 import { ServingReads } from "./serving-reads.ts";
 import { ServingResolves } from "./serving-resolves.ts";
 import { ServingTransactions } from "./serving-transactions.ts";
@@ -31,6 +32,7 @@ export class Serving {
   readonly #reads: ServingReads;
   readonly #commits: ServingCommits;
   readonly #fills: ServingFills;
+  readonly #prewrites: ServingPrewrites;
   readonly #transactions: ServingTransactions;
   readonly #resolves: ServingResolves;
   readonly #promises: QuietSpans;
@@ -45,7 +47,8 @@ export class Serving {
     this.#fills = new ServingFills(range);
     this.#locks = new ServingLocks(range);
     this.#resolves = new ServingResolves(range, this.#promises);
-    this.#transactions = new ServingTransactions(range, this.#promises);
+    this.#prewrites = new ServingPrewrites(range, this.#promises);
+    this.#transactions = new ServingTransactions(range);
   }
 
   get figures(): ServedFigures {
@@ -82,7 +85,7 @@ export class Serving {
       case "fill":
         return this.#fills.fill(request, signal);
       case "prewrite":
-        return this.#transactions.prewrite(request, signal);
+        return this.#prewrites.prewrite(request, signal);
       case "renew":
         return this.#transactions.renew(request);
       case "end":

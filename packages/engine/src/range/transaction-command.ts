@@ -104,6 +104,14 @@ export function writeTransactionCommand(command: TransactionCommand): Uint8Array
   return writer.view();
 }
 
+/** The same bytes as a `prewriteRun`, from writes that have them already. */
+export function writeRunCommand({ run, ...place }: Omit<RunCommand, "kind">): Uint8Array {
+  const writer = new ByteWriter(512 + run.writes.encodedBytes).u8(1).u8(kinds.prewriteRun);
+  writer.varint(place.leaseSequence).varint(place.leaseAppliedIndex);
+  writeTransactionMeta(writer, run.transaction);
+  return writer.timestamp(run.timestamp).varint(run.writes.count).raw(run.writes.encoded).view();
+}
+
 interface Decided {
   readonly transactionId: TransactionId;
   readonly outcome: TransactionOutcome;

@@ -6,7 +6,7 @@ import type { Span } from "#base/ids.ts";
 import type {
   BeginOptions,
   CommitOutcome,
-  FillWrites,
+  EncodedWrites,
   FillOptions,
   FillOutcome,
   KeyValue,
@@ -16,7 +16,6 @@ import type {
   KvTransaction,
   LockedKeys,
   LockOptions,
-  NewWrite,
   ReadOptions,
   ScanChunk,
   ScanOptions,
@@ -66,7 +65,7 @@ export class MemoryKv implements KvClient {
   }
 
   fill(
-    writes: FillWrites,
+    writes: EncodedWrites,
     { since, unchanged }: Pick<FillOptions, "since" | "unchanged">,
   ): Promise<FillOutcome> {
     const { start, end } = spanText(unchanged.span);
@@ -107,7 +106,11 @@ interface Write {
   readonly before: Buffered | undefined;
 }
 
-function bufferedOf({ key, value, mustBeAbsent }: NewWrite): readonly [string, Buffered] {
+function bufferedOf({
+  key,
+  value,
+  mustBeAbsent,
+}: ReturnType<EncodedWrites["at"]>): readonly [string, Buffered] {
   return [keyText(key), { value, mustBeAbsent, since: Infinity }];
 }
 
@@ -341,8 +344,11 @@ class MemoryTransaction implements KvTransaction, LockOwner {
     return writes;
   }
 
-  async writeAhead(what: Span | readonly NewWrite[]): Promise<WrittenAhead> {
-    const writes = "start" in what ? this.#takeWithin(what) : what.map(bufferedOf);
+  async writeAhead(what: Span | readonly EncodedWrites[]): Promise<WrittenAhead> {
+    const writes =
+      "start" in what
+        ? this.#takeWithin(what)
+        : what.flatMap((group) => group.list().map(bufferedOf));
     await this.#async(() => undefined);
     for (const [key, buffered] of writes) {
       const isThere = this.#kv.versions.get(key)?.at(-1)?.value !== undefined;

@@ -1,6 +1,8 @@
+import { assert } from "#base/assert.ts";
+import { isSqlError } from "#base/errors.ts";
 import type { KnobValues } from "#base/knobs.ts";
 import type { Clock } from "#runtime/ports.ts";
-import { sortChunk } from "./chunk-writes.ts";
+import { Chunk, type ChunkTarget } from "./chunk.ts";
 import { ChunkSize } from "./chunk-size.ts";
 import { HeldEntries, type HeldPart } from "./held-entries.ts";
 import type { IngestJob } from "./ingest-jobs.ts";
@@ -12,6 +14,7 @@ import {
   type StoredKeys,
   type TableWriter,
 } from "./table-writer.ts";
+import { rowTicks } from "./ticks.ts";
 
 /** Chunks that wait for their ranges while the next one is made up. */
 const chunksUnderWayMax = 4;
@@ -56,19 +59,12 @@ export class BulkInsert {
   readonly #underWay = new Set<Promise<void>>();
   readonly #failures: unknown[] = [];
   #job: IngestJob | undefined;
-  #isStreaming = false;
   #givesWay = false;
-  #held: HeldEntries | undefined;
-  /**
-   * Rows in the order in which they were written. They are among the statement's writes, too, until the first chunk goes.
-   */
+  /** Rows from before the first chunk, in their order. They are among the statement's writes, too. */
   #kept: StoredKeys[] = [];
-  /** So many of them have left. */
-  #left = 0;
   /** Size of their keys and values. */
   #keptBytes = 0;
-  /** Rows of all chunks so far. */
-  #sentRows = 0;
+  #stream: Stream | undefined;
 
   constructor(options: BulkInsertOptions) {
     this.#options = options;
@@ -80,34 +76,38 @@ export class BulkInsert {
    * writes.
    */
   get isStreaming(): boolean {
-    return this.#isStreaming;
+    return this.#stream !== undefined;
   }
 
   /** Rows that may be written before room is to be made again; at least 1. */
   get room(): number {
-    return Math.max(1, this.#chunkRows - (this.#keptCount % this.#chunkRows));
+    return Math.max(1, this.#chunkRows - (this.#waitingRows % this.#chunkRows));
+  }
+
+  /** Room is to be made before the next row. */
+  get hasFullChunk(): boolean {
+    if (this.#waitingRows >= this.#chunkRows) return true;
+    const bytes = this.#stream?.chunk.bytes;
+    return bytes === undefined ? this.#isHeavy : bytes >= this.#options.knobs.bulkBatchBytesMax;
   }
 
   /** Call it before writing more rows. Returns undefined if there is no need to wait. */
   makeRoom(run: StatementRun, writer: TableWriter): Promise<void> | undefined {
-    if (this.#failures.length > 0) throw this.#failures[0];
-    if (this.#keptCount < this.#chunkRows && !this.#isHeavy) return undefined;
+    if (this.#failures.length > 0) return this.#fail();
+    if (!this.hasFullChunk) return undefined;
     if (this.#job === undefined) {
       this.#job = this.#options.begin(writer.table.name);
-      this.#job.made(this.#keptCount, this.#keptBytes);
+      this.#job.made(this.#kept.length, this.#keptBytes);
     }
     const isBusy = this.#options.isBusy();
-    if (!this.#isStreaming) {
-      const rowsMax = keptChunks * this.#options.knobs.bulkChunkRowsMax;
-      if (!this.#isHeavy && this.#keptCount < rowsMax) return undefined;
-      this.#isStreaming = true;
-      run.writes.clear();
-    }
+    const rowsMax = keptChunks * this.#options.knobs.bulkChunkRowsMax;
+    if (this.#stream === undefined && !this.#isHeavy && this.#kept.length < rowsMax)
+      return undefined;
     this.#givesWay = isBusy;
-    return this.#send(run, writer, this.#chunkRows);
+    return this.#stream === undefined ? this.#beginStream(run, writer) : this.#send(this.#stream);
   }
 
-  /** These rows are written: among the statement's writes, unless it `isStreaming`. */
+  /** These rows are among the statement's writes, since it is not streaming. */
   added(rows: readonly StoredKeys[]): void {
     let bytes = 0;
     for (const { primary, entries, terms } of rows) {
@@ -119,19 +119,30 @@ export class BulkInsert {
     this.#job?.made(rows.length, bytes);
   }
 
+  /** While it is streaming: the row leaves with the present chunk. */
+  send(row: StoredKeys): void {
+    assert(this.#stream !== undefined, "rows are sent before the first chunk");
+    const { run, writer, chunk } = this.#stream;
+    const bytes = chunk.add(row);
+    run.memory.grow(bytes);
+    run.usage.table(writer.table.id).inserted++;
+    this.#job?.made(1, bytes);
+  }
+
   /** Call it after the last row. Resolves when the ranges have everything that the commit does not carry. */
   async finish(run: StatementRun, writer: TableWriter): Promise<void> {
     // One row cannot be divided, and as the anchor of its transaction it would travel with each renewal.
-    if (this.#isHeavy && this.#keptCount > 1) await this.makeRoom(run, writer);
-    if (!this.#isStreaming) return;
-    await this.#send(run, writer, 1);
-    await this.#sendHeld(run);
+    if (this.#isHeavy && this.#kept.length > 1) await this.makeRoom(run, writer);
+    const stream = this.#stream;
+    if (stream === undefined) return;
+    if (stream.chunk.rowCount > 0) await this.#send(stream);
+    await this.#sendHeld(stream);
     await this.#allLaid();
   }
 
   /** Call it at the end, also after an error. */
   async close(): Promise<void> {
-    await this.#held?.close();
+    await this.#stream?.held.close();
   }
 
   get #chunkRows(): number {
@@ -140,54 +151,91 @@ export class BulkInsert {
     return Math.min(rows, this.#size.rows);
   }
 
-  get #keptCount(): number {
-    return this.#kept.length - this.#left;
+  /** Rows that are in no chunk that has left. */
+  get #waitingRows(): number {
+    return this.#stream?.chunk.rowCount ?? this.#kept.length;
   }
 
   get #isHeavy(): boolean {
     return this.#keptBytes >= keptRequests * this.#options.knobs.bulkBatchBytesMax;
   }
 
-  /** Chunk by chunk, until fewer rows than this are kept, and not too many bytes. */
-  async #send(run: StatementRun, writer: TableWriter, rowsMin: number): Promise<void> {
-    while (this.#keptCount >= rowsMin || this.#isHeavy) {
-      const held = this.#held;
-      if (held?.isFull === true && !(await held.spill())) await this.#sendHeld(run);
-      await this.#start(run, () => this.#lay(run, writer, this.#nextChunk()));
+  /** Moves the kept rows into chunks. */
+  async #beginStream(run: StatementRun, writer: TableWriter): Promise<void> {
+    const target = { run, writer, held: new HeldEntries(run, writer) };
+    const stream = { ...target, chunk: new Chunk(target) };
+    const kept = this.#kept;
+    this.#stream = stream;
+    this.#kept = [];
+    this.#keptBytes = 0;
+    run.writes.clear();
+    for (const row of kept) {
+      run.memory.shrink(storedCount(row) * writeOverheadBytes);
+      stream.chunk.add(row);
+      const pause = this.hasFullChunk ? this.#send(stream) : run.pacer.paceAfter(rowTicks);
+      if (pause !== undefined) await pause;
     }
   }
 
-  async #sendHeld(run: StatementRun): Promise<void> {
+  /** Begins to lay the present chunk. */
+  async #send(stream: Stream): Promise<void> {
+    const { run, held, chunk } = stream;
+    stream.chunk = new Chunk(stream, chunk);
+    await this.#start(run, () => this.#lay(run, chunk));
+    if (held.isFull && !(await held.spill())) await this.#sendHeld(stream);
+  }
+
+  async #sendHeld({ run, held }: Stream): Promise<void> {
     const limits = () => {
       this.#givesWay = this.#options.isBusy();
       return { count: this.#chunkRows, bytes: this.#options.knobs.bulkBatchBytesMax };
     };
-    for (const parts of this.#held?.indexes(limits) ?? []) {
+    for (const parts of held.indexes(limits)) {
       // A duplicate in the index before may have equal entries in this one, and a request has each key once.
       await this.#allLaid();
       for await (const part of parts) await this.#start(run, () => this.#layHeld(run, part));
     }
-    await this.#held?.close();
+    await held.close();
+  }
+
+  async #lay(run: StatementRun, chunk: Chunk): Promise<void> {
+    const { clock } = this.#options;
+    const { rowCount, bytes } = chunk;
+    const isFull = rowCount >= this.#size.rows;
+    const startMs = clock.monotonicMs();
+    const keyCount = await chunk.lay();
+    // How long a small one takes says nothing about large ones.
+    if (isFull && 2 * keyCount >= rowCount) this.#size.observed(clock.monotonicMs() - startMs);
+    this.#job?.laid(rowCount, bytes);
+    run.memory.shrink(bytes);
   }
 
   async #layHeld(run: StatementRun, { writes, violation }: HeldPart): Promise<void> {
     const { clock } = this.#options;
     const isFull = writes.length >= this.#size.rows;
     const startMs = clock.monotonicMs();
-    const written = await run.transaction.writeAhead(writes);
+    const written = await run.transaction.writeAhead([writes]);
     if (written.kind === "keyExists") throw violation(written.key);
     if (isFull) this.#size.observed(clock.monotonicMs() - startMs);
   }
 
   async #allLaid(): Promise<void> {
     await Promise.all(this.#underWay);
-    if (this.#failures.length > 0) throw this.#failures[0];
+    if (this.#failures.length > 0) await this.#fail();
+  }
+
+  /** A refused chunk stops the others with 40001, and they may be quicker to say so. */
+  async #fail(): Promise<never> {
+    const isReason = (error: unknown) =>
+      !isSqlError(error) || error.condition !== "serialization_failure";
+    if (!this.#failures.some(isReason)) await Promise.all(this.#underWay);
+    throw this.#failures.find(isReason) ?? this.#failures[0];
   }
 
   /** Waits until one more chunk may be under way, and begins to lay it. */
   async #start(run: StatementRun, lay: () => Promise<void>): Promise<void> {
     while (this.#underWay.size >= chunksUnderWayMax) await Promise.race(this.#underWay);
-    if (this.#failures.length > 0) throw this.#failures[0];
+    if (this.#failures.length > 0) await this.#fail();
     const pause = run.pacer.pace();
     if (pause !== undefined) await pause;
     const laying = lay()
@@ -208,57 +256,9 @@ export class BulkInsert {
     const tookMs = clock.monotonicMs() - startMs;
     await clock.sleep(Math.min(besideOthers.restMsMax, tookMs * besideOthers.rests));
   }
-
-  #nextChunk(): Chunk {
-    const { bulkBatchBytesMax } = this.#options.knobs;
-    let bytes = 0;
-    const rows: StoredKeys[] = [];
-    while (rows.length < this.#chunkRows && bytes < bulkBatchBytesMax) {
-      const row = this.#kept[this.#left];
-      if (row === undefined) break;
-      this.#left++;
-      bytes += storedBytes(row);
-      rows.push(row);
-    }
-    // Not with each chunk: there may be many more rows than one takes.
-    if (this.#left * 2 >= this.#kept.length) {
-      this.#kept = this.#kept.slice(this.#left);
-      this.#left = 0;
-    }
-    const count = rows.length;
-    this.#keptBytes -= bytes;
-    const rowsBefore = this.#sentRows;
-    this.#sentRows += count;
-    return { rows, rowsBefore, bytes, isFull: count >= this.#size.rows };
-  }
-
-  async #lay(
-    run: StatementRun,
-    writer: TableWriter,
-    { rows, rowsBefore, bytes, isFull }: Chunk,
-  ): Promise<void> {
-    const { clock } = this.#options;
-    const startMs = clock.monotonicMs();
-    const writes = (this.#held ??= new HeldEntries(run, writer)).takeFrom(rows, rowsBefore);
-    const duplicate = sortChunk(writes);
-    if (duplicate !== undefined) throw writer.violationAt(duplicate, { rows, rowsBefore }, run);
-    const written = writes.length === 0 ? undefined : await run.transaction.writeAhead(writes);
-    if (written?.kind === "keyExists") {
-      throw writer.violationAt(written.key, { rows, rowsBefore }, run);
-    }
-    // How long a small one takes says nothing about large ones.
-    if (isFull && 2 * writes.length >= rows.length)
-      this.#size.observed(clock.monotonicMs() - startMs);
-    this.#job?.laid(rows.length, bytes);
-    const writeCount = rows.reduce((sum, row) => sum + storedCount(row), 0);
-    run.memory.shrink(bytes + writeCount * writeOverheadBytes);
-  }
 }
 
-interface Chunk {
-  readonly rows: readonly StoredKeys[];
-  /** Rows of the statement in chunks before this one. */
-  readonly rowsBefore: number;
-  readonly bytes: number;
-  readonly isFull: boolean;
+interface Stream extends ChunkTarget {
+  /** The one that takes the next rows. */
+  chunk: Chunk;
 }

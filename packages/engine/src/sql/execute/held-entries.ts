@@ -1,10 +1,10 @@
 import { assert } from "#base/assert.ts";
 import { ByteReader } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
-import { equalBytes, keyString } from "#base/bytes.ts";
+import { equalBytes } from "#base/bytes.ts";
 import { isSqlError } from "#base/errors.ts";
-import type { NewWrite } from "#kv/api.ts";
-import type { NamedWrite } from "./chunk-writes.ts";
+import type { EncodedWrites } from "#kv/api.ts";
+import { fillWritesOf } from "#kv/fill-builder.ts";
 import { EntrySorter } from "./entry-sorter.ts";
 import { inSteps } from "./pacer.ts";
 import type { IndexCodec, StoredEntry, StoredRow } from "./row-codec.ts";
@@ -12,7 +12,7 @@ import type { SpillFile } from "./spill/spill-space.ts";
 import { blocksOf, mergeEntries, spillEntries, type EntryBlocks } from "./spill/spilled-entries.ts";
 import type { StatementRun } from "./statement-run.ts";
 import type { NamedKey } from "./statement-writes.ts";
-import type { StoredKeys, TableWriter } from "./table-writer.ts";
+import type { NumberedRow, TableWriter } from "./table-writer.ts";
 
 /** Of the statement's memory. */
 const shareMax = 0.25;
@@ -51,7 +51,7 @@ class HeldIndex {
 
 /** Writes in key order, and the error for one whose key is taken. */
 export interface HeldPart {
-  readonly writes: readonly NewWrite[];
+  readonly writes: EncodedWrites;
   readonly violation: (key: Uint8Array) => unknown;
 }
 
@@ -86,37 +86,22 @@ export class HeldEntries {
     );
   }
 
-  /** Copies the keys that have to wait, and returns the others. */
-  takeFrom(rows: readonly StoredKeys[], rowsBefore: number): NamedWrite[] {
-    const bytesBefore = this.#bytes;
-    const writes: NamedWrite[] = [];
-    const primaryIndex = this.#indexOf(this.#writer.codec.primary);
-    let number = rowsBefore;
-    const take = (index: HeldIndex, entry: StoredRow & NamedKey, owner?: StoredRow): void => {
-      const { key, name, value } = entry;
-      const isUnique = owner !== undefined;
-      if (index.takesTurn(entry) || (isUnique && owner.value.length > rowBytesMax)) {
-        writes.push({ key, name, value, mustBeAbsent: isUnique });
-        return;
-      }
-      const before = index.entries.bytes;
-      index.entries.add({
-        key,
-        value: isUnique ? this.#pack(entry, owner, number) : value,
-        isUnique,
-      });
-      this.#bytes += index.entries.bytes - before;
-    };
-    for (const { primary, entries, terms } of rows) {
-      take(primaryIndex, primary, primary);
-      for (const entry of entries) {
-        take(this.#indexOf(entry.codec), entry, entry.isUnique ? primary : undefined);
-      }
-      for (const term of terms) take(this.#indexOf(term.codec), term);
-      number++;
-    }
-    this.#run.memory.grow(this.#bytes - bytesBefore);
-    return writes;
+  /** Copies the entry if it has to wait; false if it is to go now. `owner`: its row, if the entry is unique. */
+  takes(
+    codec: IndexCodec,
+    entry: StoredRow & NamedKey,
+    rowNumber: number,
+    owner: StoredRow | undefined,
+  ): boolean {
+    const index = this.#indexOf(codec);
+    const isUnique = owner !== undefined;
+    if (index.takesTurn(entry) || (isUnique && owner.value.length > rowBytesMax)) return false;
+    const before = index.entries.bytes;
+    const value = isUnique ? this.#pack(entry, owner, rowNumber) : entry.value;
+    index.entries.add({ key: entry.key, value, isUnique });
+    this.#bytes += index.entries.bytes - before;
+    this.#run.memory.grow(index.entries.bytes - before);
+    return true;
   }
 
   /** Moves what is in memory to the disk. False if there is no room. */
@@ -181,11 +166,13 @@ export class HeldEntries {
 
   #partOf(codec: IndexCodec, entries: readonly StoredEntry[]): HeldPart {
     return {
-      writes: entries.map(({ key, value, isUnique }) => ({
-        key,
-        value: isUnique ? new ByteReader(value).bytes() : value,
-        mustBeAbsent: isUnique,
-      })),
+      writes: fillWritesOf(
+        entries.map(({ key, value, isUnique }) => ({
+          key,
+          value: isUnique ? new ByteReader(value).bytes() : value,
+          isUnique,
+        })),
+      ),
       violation: (taken) => {
         const entry = entries.find(({ key }) => equalBytes(key, taken));
         assert(entry !== undefined, "a key is said to exist that was not sent");
@@ -195,12 +182,7 @@ export class HeldEntries {
   }
 
   #violation(codec: IndexCodec, entry: StoredEntry): unknown {
-    const { row, number } = unpack(entry);
-    const primary = { ...row, name: keyString(row.key) };
-    const isPrimary = codec === this.#writer.codec.primary;
-    const entries = isPrimary ? [] : [{ ...entry, codec, name: keyString(entry.key) }];
-    const rows = [{ primary, entries, terms: [] }];
-    return this.#writer.violationAt(entry.key, { rows, rowsBefore: number }, this.#run);
+    return this.#writer.violationAt(codec, unpack(entry), this.#run);
   }
 
   /** value ‖ the row's number ‖ the row's key and value, unless the entry is the row */
@@ -226,10 +208,7 @@ export class HeldEntries {
   }
 }
 
-function unpack({ key, value, isUnique }: StoredEntry): {
-  readonly row: StoredRow;
-  readonly number: number;
-} {
+function unpack({ key, value, isUnique }: StoredEntry): NumberedRow {
   assert(isUnique, "an entry that need not be unique is said to exist");
   const reader = new ByteReader(value);
   const own = reader.bytes();

@@ -6,11 +6,13 @@ import { tablePrefix } from "#base/keys.ts";
 import { isRowId } from "#catalog/descriptor.ts";
 import type { InsertPlan, OnConflict } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
+import type { BulkInsert } from "./bulk-insert.ts";
 import type { Frame } from "./frame.ts";
 import { statementContext } from "./statement-context.ts";
 import { evaluateOne } from "./operator.ts";
 import type { Batch, Compiled, Operator, RowMaker, RunSingle } from "./operator.ts";
 import type { PlanCompiler } from "./compile-plan.ts";
+import type { StatementRun } from "./statement-run.ts";
 import type { NamedKey } from "./statement-writes.ts";
 import { KeyView, TableWriter } from "./table-writer.ts";
 import type { IndexEntry } from "./index-entries.ts";
@@ -110,30 +112,52 @@ export class InsertOperator implements Operator {
         const rowsMax = Math.min(run.pacer.batchRows, bulk?.room ?? Infinity);
         const isWhole = from === 0 && found.length <= rowsMax;
         const batch = isWhole ? found : found.slice(from, from + rowsMax);
-        from += batch.length;
-        const before = place.number;
-        const inserting = this.#insert(
-          batch,
-          isBlind || bulk?.isStreaming === true,
-          changed,
-          frame,
-          place,
-        );
-        const rows = await (run.rowSource === undefined
-          ? inserting
-          : inserting.catch((error: unknown) => {
-              throw run.rowSource?.explain(error, place.number, place.isStored);
-            }));
-        place.number = before + batch.length;
-        run.countAffected(this.#plan, rows.length);
-        if (this.#returning !== undefined && rows.length > 0) {
-          yield await this.#returning.makeBatch(rows, frame);
+        if (bulk?.isStreaming === true) {
+          const count = await explained(this.#stream(batch, bulk, frame, place), run, place);
+          from += count;
+          run.countAffected(this.#plan, count);
+        } else {
+          const before = place.number;
+          const inserting = this.#insert(batch, isBlind, changed, frame, place);
+          const rows = await explained(inserting, run, place);
+          from += batch.length;
+          place.number = before + batch.length;
+          run.countAffected(this.#plan, rows.length);
+          if (this.#returning !== undefined && rows.length > 0) {
+            yield await this.#returning.makeBatch(rows, frame);
+          }
         }
         const pause = run.pacer.pace();
         if (pause !== undefined) await pause;
       }
     }
     await bulk?.finish(run, this.#writer);
+  }
+
+  /** Gives rows to the present chunk of a bulk insert until that is full. Resolves to their number. */
+  async #stream(batch: Batch, bulk: BulkInsert, frame: Frame, place: RowPlace): Promise<number> {
+    const { run } = frame;
+    const writer = this.#writer;
+    const changes = run.changesOf(this.#plan.table);
+    const first = place.number;
+    for (const source of batch) {
+      place.isStored = false;
+      const row = this.#newRow(source, frame);
+      const made = row instanceof Promise ? await row : row;
+      writer.complete(made, run);
+      const checking = writer.check(made, frame);
+      if (checking !== undefined) await checking;
+      const encoding = writer.encode(made, run);
+      const one = encoding instanceof Promise ? await encoding : encoding;
+      place.isStored = true;
+      changes?.inserted(one, true);
+      bulk.send(one);
+      place.number++;
+      if (bulk.hasFullChunk) break;
+      // A long row counts as the work of copying it.
+      run.pacer.count(one.primary.value.length >> 4);
+    }
+    return place.number - first;
   }
 
   /** The rows that were inserted or, by ON CONFLICT, updated. */
@@ -168,14 +192,10 @@ export class InsertOperator implements Operator {
     place.isStored = true;
     if (isBlind) {
       const changes = frame.run.changesOf(this.#plan.table);
-      const isStreaming = frame.run.bulk?.isStreaming === true;
       for (const one of encoded) {
-        if (isStreaming) this.#writer.insertAhead(one, frame.run);
-        else {
-          const writing = this.#writer.insertBlind(one, frame.run);
-          if (writing !== undefined) await writing;
-        }
-        changes?.inserted(one, isStreaming);
+        const writing = this.#writer.insertBlind(one, frame.run);
+        if (writing !== undefined) await writing;
+        changes?.inserted(one);
         place.number++;
       }
     }
@@ -317,6 +337,18 @@ export class InsertOperator implements Operator {
     run.changesOf(this.#plan.table)?.updated(before, after);
     return after;
   }
+}
+
+/** Errors of a COPY name their line. */
+function explained<Result>(
+  work: Promise<Result>,
+  { rowSource }: StatementRun,
+  place: RowPlace,
+): Promise<Result> {
+  if (rowSource === undefined) return work;
+  return work.catch((error: unknown) => {
+    throw rowSource.explain(error, place.number, place.isStored);
+  });
 }
 
 function compileUpdate(plan: InsertPlan, compiler: PlanCompiler): CompiledUpdate | undefined {

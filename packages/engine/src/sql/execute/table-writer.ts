@@ -1,5 +1,4 @@
 import { andThen, type Eventual } from "#base/and-then.ts";
-import { assert } from "#base/assert.ts";
 import { equalBytes, keyString } from "#base/bytes.ts";
 import { readsColumn } from "#catalog/descriptor.ts";
 import type { ColumnDescriptor, IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
@@ -48,6 +47,12 @@ export interface EncodedRow {
 
 /** What of a row is stored. */
 export type StoredKeys = Pick<EncodedRow, "primary" | "entries" | "terms">;
+
+export interface NumberedRow {
+  readonly row: StoredRow;
+  /** How many rows of its statement came before it. */
+  readonly number: number;
+}
 
 /** Bytes of its keys and values. */
 export function storedBytes({ primary, entries, terms }: StoredKeys): number {
@@ -301,12 +306,6 @@ export class TableWriter {
     return this.#changeTerms(noEntries, encoded.terms, run);
   }
 
-  /** A row that leaves with a chunk of a bulk insert, without being among the statement's writes. */
-  insertAhead(encoded: EncodedRow, run: StatementRun): void {
-    run.memory.grow(storedBytes(encoded) + storedCount(encoded) * writeOverheadBytes);
-    run.usage.table(this.table.id).inserted++;
-  }
-
   /** Unique keys that a change of row newly occupies or gives up; to be loaded before `update`. */
   changedUniqueKeys(before: EncodedRow, after: EncodedRow): NamedKey[] {
     const keys: NamedKey[] = [];
@@ -387,29 +386,15 @@ export class TableWriter {
     return this.codec.rowDecoder.decode(stored.key, stored.value);
   }
 
-  /** 23505 for a key of these rows that was there before them, or before the last of them that has it. */
-  violationAt(
-    key: Uint8Array,
-    { rows, rowsBefore }: { readonly rows: readonly StoredKeys[]; readonly rowsBefore: number },
-    run: StatementRun,
-  ): unknown {
-    const name = keyString(key);
-    for (let at = rows.length - 1; at >= 0; at--) {
-      const stored = rows[at];
-      if (stored === undefined) continue;
-      const entry = stored.entries.find((each) => each.name === name);
-      if (entry === undefined && stored.primary.name !== name) continue;
-      const row = { ...stored, row: this.decode(stored.primary) };
-      // An entry of another index has the primary key in it: that is what is there twice.
-      const error = this.#violation(row, entry?.isUnique === true ? entry : undefined, run);
-      return run.rowSource?.explain(error, rowsBefore + at, true) ?? error;
-    }
-    assert(false, "a key is said to exist that no row has");
+  /** 23505 for a row of a bulk insert whose key in this index was there before it. */
+  violationAt(codec: IndexCodec, { row, number }: NumberedRow, run: StatementRun): unknown {
+    const error = this.#violation({ row: this.decode(row) }, { codec }, run);
+    return run.rowSource?.explain(error, number, true) ?? error;
   }
 
   #violation(
     encoded: Pick<EncodedRow, "row">,
-    entry: IndexEntry | undefined,
+    entry: Pick<IndexEntry, "codec"> | undefined,
     run: StatementRun,
   ): Error {
     if (entry !== undefined && this.#copies?.has(entry.codec) === true) {

@@ -266,7 +266,7 @@ export class TableCopies {
   }
 
   /** 23505 for a new key that another row has. */
-  keyViolation({ codec }: IndexEntry, row: Row, run: StatementRun): SqlError {
+  keyViolation({ codec }: Pick<IndexEntry, "codec">, row: Row, run: StatementRun): SqlError {
     return uniqueViolation(this.codec.table, codec.index, this.copyOf(row, run), run);
   }
 

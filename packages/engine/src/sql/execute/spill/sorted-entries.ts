@@ -1,5 +1,5 @@
 import { isSqlError } from "#base/errors.ts";
-import type { FillWrites } from "#kv/api.ts";
+import type { EncodedWrites } from "#kv/api.ts";
 import { FillBuilder, type EntryPlace } from "#kv/fill-builder.ts";
 import { EntrySorter, fetchLength } from "#sql/execute/entry-sorter.ts";
 import { inSteps } from "#sql/execute/pacer.ts";
@@ -55,10 +55,10 @@ export class SortedEntries {
   }
 
   /** All of them in the order of their keys, in parts that each make one request. Once. */
-  async *requests(): AsyncGenerator<FillWrites> {
+  async *requests(): AsyncGenerator<EncodedWrites> {
     const builder = new FillBuilder();
-    const full: FillWrites[] = [];
-    const keep = (writes: FillWrites | undefined): void => {
+    const full: EncodedWrites[] = [];
+    const keep = (writes: EncodedWrites | undefined): void => {
       if (writes !== undefined) full.push(writes);
     };
     if (this.#spilled.length === 0) {

@@ -8,7 +8,7 @@ import { schemaRecordsSpan } from "#catalog/record.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { JobKind } from "#jobs/job-runner.ts";
 import type { JobRun } from "#jobs/job-run.ts";
-import type { FillWrites } from "#kv/api.ts";
+import type { EncodedWrites } from "#kv/api.ts";
 import { IndexFiller, type ReadRows } from "#sql/execute/build-index.ts";
 import { SortedEntries } from "#sql/execute/spill/sorted-entries.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
@@ -180,7 +180,7 @@ class IndexBuild {
     if (failures.length > 0) throw failures[0];
   }
 
-  async #writeEntries(piece: Piece, writes: FillWrites): Promise<void> {
+  async #writeEntries(piece: Piece, writes: EncodedWrites): Promise<void> {
     const { kv } = this.#work.engine;
     const { label, signal } = this.#work;
     const parts = [writes];

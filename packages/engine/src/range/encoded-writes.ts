@@ -5,15 +5,15 @@ import { keyString } from "#base/bytes.ts";
 import { appendWrites, type KeyWrite } from "#storage/write-batch.ts";
 import { WriteRun } from "#storage/write-run.ts";
 
-export interface FillWrite extends KeyWrite {
+export interface CheckedWrite extends KeyWrite {
   readonly mustBeAbsent: boolean;
 }
 
 /**
- * The writes of a fill, in key order and already in the bytes that they have in a log entry. An index brings millions, and
- * objects for each would cost more than all else that its leaseholder does with them. Never empty.
+ * Writes in key order, already in the bytes that they have in a log entry. A load or an index brings millions, and objects for each
+ * would cost more than all else that their leaseholder does with them. Never empty.
  */
-export class FillWrites {
+export class EncodedWrites {
   readonly run: WriteRun;
   /** 1 for each write whose key may have no other value. */
   readonly #absences: Uint8Array;
@@ -24,27 +24,33 @@ export class FillWrites {
   }
 
   /** `encoded`: as appendWrites has them. Throws MalformedBytes unless there are some, and their keys ascend. */
-  static read(encoded: Uint8Array, absences: Uint8Array): FillWrites {
-    const run = WriteRun.read(encoded, absences.length, Infinity);
-    if (run === undefined) throw new MalformedBytes("the keys of a fill");
-    return new FillWrites(run, absences);
+  static read(encoded: Uint8Array, absences: Uint8Array): EncodedWrites {
+    const writes = EncodedWrites.ifAscending(encoded, absences);
+    if (writes === undefined) throw new MalformedBytes("the keys of writes do not ascend");
+    return writes;
   }
 
-  static of(writes: readonly FillWrite[] | FillWrites): FillWrites {
-    if (writes instanceof FillWrites) return writes;
+  /** Like `read`, but undefined in that case. */
+  static ifAscending(encoded: Uint8Array, absences: Uint8Array): EncodedWrites | undefined {
+    const run = WriteRun.read(encoded, absences.length, Infinity);
+    return run === undefined ? undefined : new EncodedWrites(run, absences);
+  }
+
+  static of(writes: readonly CheckedWrite[] | EncodedWrites): EncodedWrites {
+    if (writes instanceof EncodedWrites) return writes;
     let bytes = 0;
     for (const { key, value } of writes) bytes += key.length + (value?.length ?? 0) + 16;
     const writer = new ByteWriter(bytes);
     appendWrites(writer, writes);
     const absences = Uint8Array.from(writes, ({ mustBeAbsent }) => Number(mustBeAbsent));
-    return FillWrites.read(writer.view(), absences);
+    return EncodedWrites.read(writer.view(), absences);
   }
 
   get length(): number {
     return this.run.count;
   }
 
-  at(index: number): FillWrite {
+  at(index: number): CheckedWrite {
     const { run } = this;
     const mustBeAbsent = this.mustBeAbsent(index);
     return { key: run.keyAt(index), value: run.valueAt(index), mustBeAbsent };
@@ -55,8 +61,8 @@ export class FillWrites {
   }
 
   /** For the rare cases that need an object of each. */
-  list(): readonly FillWrite[] {
-    const writes: FillWrite[] = [];
+  list(): readonly CheckedWrite[] {
+    const writes: CheckedWrite[] = [];
     for (let at = 0; at < this.length; at++) writes.push(this.at(at));
     return writes;
   }
@@ -67,9 +73,17 @@ export class FillWrites {
   }
 
   /** The writes [from, to), which are some. */
-  slice(from: number, to: number = this.length): FillWrites {
+  slice(from: number, to: number = this.length): EncodedWrites {
     const run = this.run.slice(from, to);
-    assert(run !== undefined, "a fill without writes");
-    return new FillWrites(run, this.#absences.subarray(from, to));
+    assert(run !== undefined, "a slice without writes");
+    return new EncodedWrites(run, this.#absences.subarray(from, to));
+  }
+
+  /** Divides them as `WriteRun.parts` does. */
+  *parts(countMax: number, bytesMax: number): IterableIterator<EncodedWrites> {
+    let from = 0;
+    for (const run of this.run.parts(countMax, bytesMax)) {
+      yield new EncodedWrites(run, this.#absences.subarray(from, (from += run.count)));
+    }
   }
 }

@@ -1,0 +1,198 @@
+import type { Eventual } from "#base/and-then.ts";
+import { isBefore, type Timestamp } from "#base/hlc.ts";
+import { isSystemKey } from "#base/keys.ts";
+import type { Cancellation } from "#runtime/calls.ts";
+import type { TransactionId, TransactionMeta } from "#storage/intent.ts";
+import type { CommandPlace } from "./command.ts";
+import { EncodedWrites } from "./encoded-writes.ts";
+import { checkManyWrites, checkWrites, hasIntentsAmong, ownIntent } from "./evaluate.ts";
+import type { Latch } from "./latches.ts";
+import type { QuietSpans } from "./quiet-spans.ts";
+import type { CommitWrite, PrewriteRequest, RangeResponse } from "./range-requests.ts";
+import type { ServedRange, ServingNode } from "./served-range.ts";
+import { refuseWriter } from "./serving-commits.ts";
+import {
+  intentsPerCommand,
+  writeRunCommand,
+  writeTransactionCommand,
+} from "./transaction-command.ts";
+import { underLatch } from "./under-latch.ts";
+
+/** A prewrite with an object for each write. */
+interface ListedPrewrite extends PrewriteRequest {
+  readonly writes: readonly CommitWrite[];
+}
+
+/**
+ * Lays the intents of transactions across ranges, and of bulk inserts.
+ *
+ * Most writes of a load go to a vacant span: no key in it has a version or an intent. Nothing there can be in their way, so they
+ * stay in their bytes. Any others are checked one by one.
+ */
+export class ServingPrewrites {
+  readonly #range: ServedRange;
+  readonly #promises: QuietSpans;
+
+  constructor(range: ServedRange, promises: QuietSpans) {
+    this.#range = range;
+    this.#promises = promises;
+  }
+
+  prewrite(request: PrewriteRequest, signal: Cancellation | undefined): Promise<RangeResponse> {
+    const range = this.#range;
+    const { writes } = request;
+    if (writes instanceof EncodedWrites && this.#goesAsRuns(writes)) {
+      const ends = { ...request, writes: [writes.at(0), writes.at(writes.length - 1)] };
+      return underLatch(
+        range,
+        {
+          keys: { writeSpans: [writes.run.span] },
+          refuse: () => refuseWriter(range, ends),
+          signal,
+        },
+        (latch) =>
+          // Others may have written there while this one waited for them.
+          this.#goesAsRuns(writes)
+            ? this.#layRuns(request.transaction, writes, latch)
+            : this.#layChecked(listed(request), latch),
+      );
+    }
+    const each = listed(request);
+    return underLatch(
+      range,
+      {
+        keys: { writeKeys: each.writes.map(({ key }) => key) },
+        refuse: () => refuseWriter(range, each),
+        clearance: () => this.#promises.clearance(each.writes),
+        signal,
+      },
+      (latch) => this.#layChecked(each, latch),
+    );
+  }
+
+  /** Promises are about keys of the system, so those take the other way. */
+  #goesAsRuns({ run }: EncodedWrites): boolean {
+    const { store, knobs } = this.#range.node;
+    if (run.count < store.runWritesMin || knobs.clusterVersion < 4) return false;
+    const { span } = run;
+    if (isSystemKey(span.start) || store.hasVersionsIn(span)) return false;
+    return store.intentCount === 0 || store.intentsIn(span, 1).length === 0;
+  }
+
+  #layRuns(
+    transaction: TransactionMeta,
+    writes: EncodedWrites,
+    latch: Latch,
+  ): Eventual<RangeResponse> {
+    const range = this.#range;
+    const { store, hlc, knobs } = range.node;
+    if (range.finished.outcomeOf(transaction.id) !== undefined) return { kind: "finished" };
+    store.ensureSpace([writes.at(0)]);
+    const timestamp = hlc.now();
+    const refusal =
+      this.#refuseAt(timestamp, transaction) ??
+      (range.locks.count === 0 ? undefined : range.blocked(transaction.id, writes.list()));
+    if (refusal !== undefined) return refusal;
+    latch.evaluatedAt(timestamp);
+    return this.#propose(
+      writes.run.parts(knobs.proposalEntriesMax, knobs.proposalBytesMax),
+      (part, place) => writeRunCommand({ ...place, run: { transaction, timestamp, writes: part } }),
+      { term: range.replica.raft.term, timestamp },
+    );
+  }
+
+  async #layChecked(request: ListedPrewrite, latch: Latch): Promise<RangeResponse> {
+    const range = this.#range;
+    const { store, runtime, hlc, knobs } = range.node;
+    const { transaction, writes } = request;
+    if (range.finished.outcomeOf(transaction.id) !== undefined) return { kind: "finished" };
+    store.ensureSpace(writes);
+    const isLarge = writes.length > intentsPerCommand;
+    const { term } = range.replica.raft;
+    const verdict = isLarge
+      ? await checkManyWrites(store, request, runtime.clock)
+      : checkWrites(store, request, writes);
+    if (verdict !== undefined) return range.refuse(verdict, transaction);
+    const timestamp = hlc.now();
+    const refusal = this.#refuseAt(timestamp, transaction);
+    if (refusal !== undefined) return refusal;
+    const { missing, laidAt } = this.#withoutLaid(writes, transaction.id);
+    if (missing.length === 0) return { kind: "prewritten", timestamp: laidAt ?? timestamp };
+    const blocked = range.blocked(transaction.id, missing);
+    if (blocked !== undefined) return blocked;
+    // Readers at or above the timestamp wait for the latch from here on.
+    latch.evaluatedAt(timestamp);
+    this.#promises.written(missing, timestamp);
+    const encode = (part: readonly CommitWrite[], place: CommandPlace): Uint8Array => {
+      const isRun = part.length >= store.runWritesMin && knobs.clusterVersion >= 4;
+      const kind = isRun ? "prewriteRun" : "prewrite";
+      return writeTransactionCommand({ kind, ...place, transaction, timestamp, writes: part });
+    };
+    return this.#propose(partsOf(missing, knobs), encode, { term, timestamp });
+  }
+
+  #refuseAt(timestamp: Timestamp, { expiration }: TransactionMeta): RangeResponse | undefined {
+    return isBefore(timestamp, expiration) ? this.#range.refusal(timestamp) : { kind: "finished" };
+  }
+
+  /** One command for each part. `term`: in which the writes were checked. */
+  async #propose<Part>(
+    parts: Iterable<Part>,
+    encode: (part: Part, place: CommandPlace) => Uint8Array,
+    { term, timestamp }: { readonly term: number; readonly timestamp: Timestamp },
+  ): Promise<RangeResponse> {
+    const range = this.#range;
+    const { runtime, hlc } = range.node;
+    const underWay: ReturnType<ServedRange["propose"]>[] = [];
+    for (const part of parts) {
+      if (underWay.length > 0) await runtime.clock.yield();
+      // The checks are only valid under the lease of that time. Another leaseholder may have written since.
+      if (range.replica.raft.term !== term || range.refusal(hlc.now()) !== undefined) {
+        underWay.push(Promise.resolve(range.notLeaseholder()));
+        break;
+      }
+      underWay.push(range.propose((place) => encode(part, place)));
+    }
+    const failures = await Promise.all(underWay);
+    return failures.find((each) => each !== undefined) ?? { kind: "prewritten", timestamp };
+  }
+
+  /** A repeated request finds the intents of the first one, or some of them. They are older than now. */
+  #withoutLaid(
+    writes: readonly CommitWrite[],
+    id: TransactionId,
+  ): { readonly missing: readonly CommitWrite[]; readonly laidAt: Timestamp | undefined } {
+    const { store } = this.#range.node;
+    if (!hasIntentsAmong(store, writes)) return { missing: writes, laidAt: undefined };
+    let laidAt: Timestamp | undefined;
+    const missing = writes.filter(({ key }) => {
+      const own = ownIntent(store, key, id);
+      if (own === undefined) return true;
+      if (laidAt === undefined || isBefore(laidAt, own.timestamp)) laidAt = own.timestamp;
+      return false;
+    });
+    return { missing, laidAt };
+  }
+}
+
+function listed(request: PrewriteRequest): ListedPrewrite {
+  const { writes } = request;
+  return { ...request, writes: writes instanceof EncodedWrites ? writes.list() : writes };
+}
+
+/** Divides the writes into parts of about the size of one log entry. */
+function* partsOf(
+  writes: readonly CommitWrite[],
+  { proposalEntriesMax, proposalBytesMax }: ServingNode["knobs"],
+): IterableIterator<readonly CommitWrite[]> {
+  let from = 0;
+  let bytes = 0;
+  for (const [at, { key, value }] of writes.entries()) {
+    bytes += key.length + (value?.length ?? 0);
+    if (at + 1 - from < proposalEntriesMax && bytes < proposalBytesMax) continue;
+    yield writes.slice(from, at + 1);
+    from = at + 1;
+    bytes = 0;
+  }
+  if (from < writes.length) yield writes.slice(from);
+}

@@ -1,0 +1,113 @@
+import { assert } from "#base/assert.ts";
+import { equalBytes } from "#base/bytes.ts";
+import type { EncodedWrites } from "#kv/api.ts";
+import { WritesCollector } from "#kv/writes-collector.ts";
+import type { HeldEntries } from "./held-entries.ts";
+import type { IndexCodec, StoredRow } from "./row-codec.ts";
+import type { StatementRun } from "./statement-run.ts";
+import type { NamedKey } from "./statement-writes.ts";
+import { storedBytes, type StoredKeys, type TableWriter } from "./table-writer.ts";
+
+/** So that a chunk like the one before needs no more memory on its way. */
+const spareBytes = 16 * 1024;
+
+/** What the chunks of one bulk insert have in common. */
+export interface ChunkTarget {
+  readonly run: StatementRun;
+  readonly writer: TableWriter;
+  readonly held: HeldEntries;
+}
+
+/** The writes of a chunk to one index. */
+interface IndexWrites {
+  readonly writes: WritesCollector;
+  /** For each write, how many rows of the statement came before its own. */
+  readonly rowNumbers: number[];
+  /** The rows of the unique entries of a secondary index, by the entries' places. An error names their values. */
+  readonly owners: Map<number, StoredRow>;
+}
+
+/**
+ * Rows of a bulk insert that go to their ranges together. Keys that come out of order are held back instead.
+ *
+ * - A key is copied when it comes, so that its row's objects are gone before the next collection of garbage.
+ * - Only unique keys can be refused. Where a second row has the same primary key, its equal entries are held back.
+ */
+export class Chunk {
+  readonly #target: ChunkTarget;
+  readonly #byIndex = new Map<IndexCodec, IndexWrites>();
+  /** Of the chunk before, by index. */
+  readonly #bytesExpected: ReadonlyMap<IndexCodec, number>;
+  /** Rows of the statement before this chunk. */
+  readonly #rowsBefore: number;
+  rowCount = 0;
+  /** Of its rows' keys and values, whether they are held back or not. */
+  bytes = 0;
+
+  constructor(target: ChunkTarget, before?: Chunk) {
+    this.#target = target;
+    const indexes = before === undefined ? [] : [...before.#byIndex];
+    this.#bytesExpected = new Map(indexes.map(([codec, { writes }]) => [codec, writes.bytes]));
+    this.#rowsBefore = before === undefined ? 0 : before.#rowsBefore + before.rowCount;
+  }
+
+  /** Returns the bytes of the row's keys and values. */
+  add(stored: StoredKeys): number {
+    const { primary } = stored;
+    this.#add(this.#target.writer.codec.primary, primary, primary);
+    for (const entry of stored.entries) {
+      this.#add(entry.codec, entry, entry.isUnique ? primary : undefined);
+    }
+    for (const term of stored.terms) this.#add(term.codec, term, undefined);
+    const bytes = storedBytes(stored);
+    this.rowCount++;
+    this.bytes += bytes;
+    return bytes;
+  }
+
+  /** Resolves to the number of keys when the ranges have them. Throws 23505 for one that exists. */
+  async lay(): Promise<number> {
+    const groups: EncodedWrites[] = [];
+    for (const { writes } of this.#byIndex.values()) {
+      const sorted = writes.sorted();
+      if ("duplicate" in sorted) throw this.#violation(sorted.duplicate);
+      groups.push(sorted);
+    }
+    const written = await this.#target.run.transaction.writeAhead(groups);
+    if (written.kind === "keyExists") throw this.#violation(written.key);
+    return groups.reduce((sum, { length }) => sum + length, 0);
+  }
+
+  /** `owner`: the entry's row, if no other may have its key. */
+  #add(codec: IndexCodec, entry: StoredRow & NamedKey, owner: StoredRow | undefined): void {
+    const number = this.#rowsBefore + this.rowCount;
+    if (this.#target.held.takes(codec, entry, number, owner)) return;
+    const { writes, rowNumbers, owners } = this.#writesTo(codec);
+    if (owner !== undefined && owner !== entry) owners.set(writes.count, owner);
+    writes.add(entry, owner !== undefined);
+    rowNumbers.push(number);
+  }
+
+  #writesTo(codec: IndexCodec): IndexWrites {
+    let index = this.#byIndex.get(codec);
+    if (index === undefined) {
+      const writes = new WritesCollector((this.#bytesExpected.get(codec) ?? 0) + spareBytes);
+      this.#byIndex.set(codec, (index = { writes, rowNumbers: [], owners: new Map() }));
+    }
+    return index;
+  }
+
+  /** For the last row that has the key. */
+  #violation(key: Uint8Array): unknown {
+    const { writer, run } = this.#target;
+    for (const [codec, { writes, rowNumbers, owners }] of this.#byIndex) {
+      const list = writes.list();
+      const at = list.findLastIndex((write) => equalBytes(write.key, key));
+      const [write, number] = [list[at], rowNumbers[at]];
+      if (write === undefined || number === undefined) continue;
+      assert(write.mustBeAbsent, "an entry that need not be unique is said to exist");
+      return writer.violationAt(codec, { row: owners.get(at) ?? write, number }, run);
+    }
+    assert(false, "a key is said to exist that no row has");
+  }
+}
