@@ -2,6 +2,7 @@ import { assert } from "./assert.ts";
 import { copyStart, pooledBytesMax, pooledCopy } from "./bytes.ts";
 import type { Timestamp } from "./hlc.ts";
 import { pieceBytesMin, type Pieces } from "./pieces.ts";
+import { StartViews } from "./start-views.ts";
 
 const wallMsLowBits = 2 ** 14;
 const logicalRange = 2 ** 18;
@@ -16,7 +17,10 @@ const handedOverBytesMin = 256 * 1024;
 const shortLength = 24;
 
 /** Buffer takes a bigint apart with arithmetic, which makes several more of them. */
-const scratch = new DataView(new ArrayBuffer(8));
+const wide = BigInt64Array.of(1n);
+const wideBytes = new Uint8Array(wide.buffer);
+/** Where the processor has the lowest byte. */
+const wideOrder = wideBytes.indexOf(1);
 
 /** A long byte string that stands between what was written before and after it. */
 interface Kept {
@@ -43,6 +47,7 @@ export class ByteWriter {
   #isHandedOver = false;
   #kept: Kept[] = [];
   #keptBytes = 0;
+  #views: StartViews | undefined;
 
   constructor(bytesExpected = 128) {
     this.#buffer = Buffer.allocUnsafe(bytesExpected);
@@ -90,8 +95,9 @@ export class ByteWriter {
   i64(value: bigint): this {
     this.#reserve(8);
     assert(BigInt.asIntN(64, value) === value, "an integer does not fit 64 bits");
-    scratch.setBigInt64(0, value);
-    for (let at = 0; at < 8; at++) this.#buffer[this.#length++] = scratch.getUint8(at);
+    wide[0] = value;
+    const [buffer, end] = [this.#buffer, (this.#length += 8)];
+    for (let at = 0; at < 8; at++) buffer[end - 1 - at] = wideBytes[at ^ wideOrder] ?? 0;
     return this;
   }
 
@@ -290,6 +296,12 @@ export class ByteWriter {
   view(): Uint8Array {
     if (this.#keptBytes > 0) return Buffer.concat(this.#list(0));
     return this.#buffer.subarray(0, this.#length);
+  }
+
+  /** Like `view`, for a writer of very many short values: all of one length get the same object. */
+  lend(): Uint8Array {
+    if (this.#keptBytes > 0) return this.view();
+    return (this.#views ??= new StartViews()).of(this.#buffer, this.#length);
   }
 
   /** Returns what was written from `start` on, with long kept bytes as they were given. Valid as long as a view. */

@@ -1,6 +1,7 @@
 import { assert } from "./assert.ts";
 import { MalformedBytes } from "./byte-reader.ts";
 import { copyStart, pooledCopy } from "./bytes.ts";
+import { StartViews } from "./start-views.ts";
 
 /**
  * Order-preserving encodings of key columns. Comparing two keys as bytes gives PostgreSQL's order of their
@@ -61,6 +62,7 @@ function power256(exponent: number): number {
 export class KeyWriter {
   #buffer = Buffer.allocUnsafe(64);
   #length = 0;
+  #views: StartViews | undefined;
 
   /** Starts a new key, with this prefix. */
   reset(prefix?: Uint8Array): this {
@@ -75,6 +77,7 @@ export class KeyWriter {
 
   /** Bytes as they are: prefixes, or columns already encoded. */
   raw(bytes: Uint8Array): this {
+    if (bytes.length <= shortBytes) return this.rawFrom(bytes, 0);
     this.#reserve(bytes.length);
     this.#buffer.set(bytes, this.#length);
     this.#length += bytes.length;
@@ -292,6 +295,11 @@ export class KeyWriter {
   /** The key without a copy: valid until the next call. */
   view(): Uint8Array {
     return this.#buffer.subarray(0, this.#length);
+  }
+
+  /** Like `view`, for a writer of very many keys: all of one length get the same object. */
+  lend(): Uint8Array {
+    return (this.#views ??= new StartViews()).of(this.#buffer, this.#length);
   }
 
   /** The key as keyString makes it. */

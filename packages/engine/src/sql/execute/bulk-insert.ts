@@ -1,9 +1,12 @@
+import { andThen, type Eventual } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
 import { isSqlError } from "#base/errors.ts";
 import type { KnobValues } from "#base/knobs.ts";
 import type { Clock } from "#runtime/ports.ts";
+import type { Row } from "#sql/types/datum.ts";
 import { Chunk, type ChunkTarget } from "./chunk.ts";
 import { ChunkSize } from "./chunk-size.ts";
+import type { TableChanges } from "./foreign-keys/key-changes.ts";
 import { HeldEntries, type HeldPart } from "./held-entries.ts";
 import type { IngestJob } from "./ingest-jobs.ts";
 import type { StatementRun } from "./statement-run.ts";
@@ -107,8 +110,9 @@ export class BulkInsert {
     return this.#stream === undefined ? this.#beginStream(run, writer) : this.#send(this.#stream);
   }
 
-  /** These rows are among the statement's writes, since it is not streaming. */
+  /** Until it is streaming: these rows are among the statement's writes. */
   added(rows: readonly StoredKeys[]): void {
+    assert(this.#stream === undefined, "rows are kept after the first chunk");
     let bytes = 0;
     for (const { primary, entries, terms } of rows) {
       const kept = { primary, entries, terms };
@@ -119,14 +123,30 @@ export class BulkInsert {
     this.#job?.made(rows.length, bytes);
   }
 
-  /** While it is streaming: the row leaves with the present chunk. */
-  send(row: StoredKeys): void {
-    assert(this.#stream !== undefined, "rows are sent before the first chunk");
+  /**
+   * While it is streaming: gives a row that is complete and checked to the present chunk. Returns a promise only for a long row, or
+   * when it is the turn of others.
+   */
+  stream(row: Row, changes?: TableChanges): Eventual<void> {
+    assert(this.#stream !== undefined, "a row is streamed before the first chunk");
     const { run, writer, chunk } = this.#stream;
-    const bytes = chunk.add(row);
+    const bytesBefore = chunk.bytes;
+    // The checks of foreign keys keep the keys of rows.
+    if (changes === undefined && writer.isPlain(row)) {
+      chunk.addPlain(row);
+      return this.#streamed(run, chunk.bytes - bytesBefore);
+    }
+    return andThen(writer.encode(row, run), (encoded) => {
+      changes?.inserted(encoded, true);
+      chunk.add(encoded);
+      return this.#streamed(run, chunk.bytes - bytesBefore);
+    });
+  }
+
+  #streamed(run: StatementRun, bytes: number): Promise<void> | undefined {
     run.memory.grow(bytes);
-    run.usage.table(writer.table.id).inserted++;
     this.#job?.made(1, bytes);
+    return run.pacer.paceAfter(rowTicks + (bytes >> 4));
   }
 
   /** Call it after the last row. Resolves when the ranges have everything that the commit does not carry. */

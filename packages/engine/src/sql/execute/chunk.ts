@@ -1,12 +1,14 @@
 import { assert } from "#base/assert.ts";
-import { equalBytes } from "#base/bytes.ts";
+import { ByteWriter } from "#base/byte-writer.ts";
+import { equalBytes, pooledCopy } from "#base/bytes.ts";
+import { KeyWriter } from "#base/key-encoding.ts";
 import type { EncodedWrites } from "#kv/api.ts";
 import { WritesCollector } from "#kv/writes-collector.ts";
+import type { Row } from "#sql/types/datum.ts";
 import type { HeldEntries } from "./held-entries.ts";
-import type { IndexCodec, StoredRow } from "./row-codec.ts";
+import type { EntryWriters, IndexCodec, StoredRow } from "./row-codec.ts";
 import type { StatementRun } from "./statement-run.ts";
-import type { NamedKey } from "./statement-writes.ts";
-import { storedBytes, type StoredKeys, type TableWriter } from "./table-writer.ts";
+import type { StoredKeys, TableWriter } from "./table-writer.ts";
 
 /** So that a chunk like the one before needs no more memory on its way. */
 const spareBytes = 16 * 1024;
@@ -40,6 +42,8 @@ export class Chunk {
   readonly #bytesExpected: ReadonlyMap<IndexCodec, number>;
   /** Rows of the statement before this chunk. */
   readonly #rowsBefore: number;
+  /** For a row and for one of its entries at a time. All chunks of an insert have the same. */
+  readonly #writers: { readonly row: EntryWriters; readonly entry: EntryWriters };
   rowCount = 0;
   /** Of its rows' keys and values, whether they are held back or not. */
   bytes = 0;
@@ -49,20 +53,35 @@ export class Chunk {
     const indexes = before === undefined ? [] : [...before.#byIndex];
     this.#bytesExpected = new Map(indexes.map(([codec, { writes }]) => [codec, writes.bytes]));
     this.#rowsBefore = before === undefined ? 0 : before.#rowsBefore + before.rowCount;
+    this.#writers =
+      before === undefined ? { row: newWriters(), entry: newWriters() } : before.#writers;
   }
 
-  /** Returns the bytes of the row's keys and values. */
-  add(stored: StoredKeys): number {
-    const { primary } = stored;
+  add({ primary, entries, terms }: StoredKeys): void {
     this.#add(this.#target.writer.codec.primary, primary, primary);
-    for (const entry of stored.entries) {
+    for (const entry of entries)
       this.#add(entry.codec, entry, entry.isUnique ? primary : undefined);
-    }
-    for (const term of stored.terms) this.#add(term.codec, term, undefined);
-    const bytes = storedBytes(stored);
+    for (const term of terms) this.#add(term.codec, term, undefined);
     this.rowCount++;
-    this.bytes += bytes;
-    return bytes;
+  }
+
+  /** The same for a row that `TableWriter.isPlain`. It is encoded here, without a buffer for any of its keys and values. */
+  addPlain(row: Row): void {
+    const { run, writer } = this.#target;
+    const { codec } = writer;
+    const writers = this.#writers;
+    codec.writeRow(row, writers.row);
+    const primary = { key: codec.primary.lend(writers.row.key), value: writers.row.value.lend() };
+    this.#add(codec.primary, primary, primary);
+    let owner: StoredRow | undefined;
+    for (const index of codec.secondary) {
+      const values = index.valuesOf(row, run);
+      if (values === undefined) continue;
+      const { key, value, isUnique } = codec.writeEntry(index, values, primary.key, writers.entry);
+      if (isUnique) owner ??= { key: copyOf(primary.key), value: copyOf(primary.value) };
+      this.#add(index, { key: index.lend(key), value: value.lend() }, isUnique ? owner : undefined);
+    }
+    this.rowCount++;
   }
 
   /** Resolves to the number of keys when the ranges have them. Throws 23505 for one that exists. */
@@ -79,8 +98,9 @@ export class Chunk {
   }
 
   /** `owner`: the entry's row, if no other may have its key. */
-  #add(codec: IndexCodec, entry: StoredRow & NamedKey, owner: StoredRow | undefined): void {
+  #add(codec: IndexCodec, entry: StoredRow, owner: StoredRow | undefined): void {
     const number = this.#rowsBefore + this.rowCount;
+    this.bytes += entry.key.length + entry.value.length;
     if (this.#target.held.takes(codec, entry, number, owner)) return;
     const { writes, rowNumbers, owners } = this.#writesTo(codec);
     if (owner !== undefined && owner !== entry) owners.set(writes.count, owner);
@@ -110,4 +130,12 @@ export class Chunk {
     }
     assert(false, "a key is said to exist that no row has");
   }
+}
+
+function newWriters(): EntryWriters {
+  return { key: new KeyWriter(), value: new ByteWriter(256) };
+}
+
+function copyOf(bytes: Uint8Array): Uint8Array {
+  return pooledCopy(bytes, bytes.length);
 }

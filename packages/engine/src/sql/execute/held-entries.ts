@@ -1,8 +1,10 @@
 import { assert } from "#base/assert.ts";
 import { ByteReader } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
-import { equalBytes } from "#base/bytes.ts";
+import { compareBytes, equalBytes } from "#base/bytes.ts";
 import { isSqlError } from "#base/errors.ts";
+import { getBucket } from "#base/key-bucket.ts";
+import { KeyWriter } from "#base/key-encoding.ts";
 import type { EncodedWrites } from "#kv/api.ts";
 import { fillWritesOf } from "#kv/fill-builder.ts";
 import { EntrySorter } from "./entry-sorter.ts";
@@ -11,7 +13,6 @@ import type { IndexCodec, StoredEntry, StoredRow } from "./row-codec.ts";
 import type { SpillFile } from "./spill/spill-space.ts";
 import { blocksOf, mergeEntries, spillEntries, type EntryBlocks } from "./spill/spilled-entries.ts";
 import type { StatementRun } from "./statement-run.ts";
-import type { NamedKey } from "./statement-writes.ts";
 import type { NumberedRow, TableWriter } from "./table-writer.ts";
 
 /** Of the statement's memory. */
@@ -29,7 +30,7 @@ class HeldIndex {
   spilled: EntryBlocks[] = [];
   readonly #codec: IndexCodec;
   /** The greatest key that was not held, in each bucket. */
-  readonly #lastNames = new Map<string, string>();
+  readonly #lastKeys: (KeyWriter | undefined)[] = [];
   #count = 0;
   #lateCount = 0;
 
@@ -38,12 +39,13 @@ class HeldIndex {
   }
 
   /** Whether the key lies behind all that have gone, as most did. */
-  takesTurn({ name }: NamedKey): boolean {
-    const { buckets, start } = this.#codec;
-    const bucket = buckets === 0 ? "" : name.slice(0, start.length);
+  takesTurn(key: Uint8Array): boolean {
+    const { buckets, prefix } = this.#codec;
+    const bucket = buckets === 0 ? 0 : getBucket(key, prefix.length);
+    const last = (this.#lastKeys[bucket] ??= new KeyWriter());
     const wasAscending = this.#lateCount <= lateShareMax * this.#count++;
-    const isNext = wasAscending && name > (this.#lastNames.get(bucket) ?? "");
-    if (isNext) this.#lastNames.set(bucket, name);
+    const isNext = wasAscending && compareBytes(key, last.lend()) > 0;
+    if (isNext) last.reset(key);
     else this.#lateCount++;
     return isNext;
   }
@@ -89,13 +91,13 @@ export class HeldEntries {
   /** Copies the entry if it has to wait; false if it is to go now. `owner`: its row, if the entry is unique. */
   takes(
     codec: IndexCodec,
-    entry: StoredRow & NamedKey,
+    entry: StoredRow,
     rowNumber: number,
     owner: StoredRow | undefined,
   ): boolean {
     const index = this.#indexOf(codec);
     const isUnique = owner !== undefined;
-    if (index.takesTurn(entry) || (isUnique && owner.value.length > rowBytesMax)) return false;
+    if (index.takesTurn(entry.key) || (isUnique && owner.value.length > rowBytesMax)) return false;
     const before = index.entries.bytes;
     const value = isUnique ? this.#pack(entry, owner, rowNumber) : entry.value;
     index.entries.add({ key: entry.key, value, isUnique });

@@ -140,24 +140,21 @@ export class InsertOperator implements Operator {
     const writer = this.#writer;
     const changes = run.changesOf(this.#plan.table);
     const first = place.number;
+    place.isStored = false;
     for (const source of batch) {
-      place.isStored = false;
       const row = this.#newRow(source, frame);
       const made = row instanceof Promise ? await row : row;
       writer.complete(made, run);
       const checking = writer.check(made, frame);
       if (checking !== undefined) await checking;
-      const encoding = writer.encode(made, run);
-      const one = encoding instanceof Promise ? await encoding : encoding;
-      place.isStored = true;
-      changes?.inserted(one, true);
-      bulk.send(one);
+      const streaming = bulk.stream(made, changes);
+      if (streaming !== undefined) await streaming;
       place.number++;
       if (bulk.hasFullChunk) break;
-      // A long row counts as the work of copying it.
-      run.pacer.count(one.primary.value.length >> 4);
     }
-    return place.number - first;
+    const count = place.number - first;
+    run.usage.table(this.#plan.table.id).inserted += count;
+    return count;
   }
 
   /** The rows that were inserted or, by ON CONFLICT, updated. */

@@ -119,7 +119,15 @@ export class IndexCodec {
 
   /** The key that was written behind `start`, in its bucket. All columns must be there. */
   finish(writer: KeyWriter): Uint8Array {
-    const key = writer.finishPooled();
+    return this.#inBucket(writer.finishPooled());
+  }
+
+  /** The same without a copy: valid until the writer is used again. */
+  lend(writer: KeyWriter): Uint8Array {
+    return this.#inBucket(writer.lend());
+  }
+
+  #inBucket(key: Uint8Array): Uint8Array {
     if (this.buckets > 0) {
       setBucket(key, this.prefix.length, bucketOf(key, this.start.length, this.buckets));
     }
@@ -167,10 +175,13 @@ export interface StoredEntry extends StoredRow {
   readonly isUnique: boolean;
 }
 
-/** An entry that is still in the writers of its table's codec: valid until that makes another key or value. */
-export interface WrittenEntry {
+export interface EntryWriters {
   readonly key: KeyWriter;
   readonly value: ByteWriter;
+}
+
+/** An entry that is still in its writers: valid until they get another key or value. */
+export interface WrittenEntry extends EntryWriters {
   readonly isUnique: boolean;
 }
 
@@ -205,6 +216,7 @@ export class TableCodec {
   readonly #longColumns: readonly StoredColumn[];
   readonly #keyWriter = new KeyWriter();
   readonly #valueWriter = new ByteWriter(256);
+  readonly #writers: EntryWriters = { key: this.#keyWriter, value: this.#valueWriter };
   /** By index, what its entries have a copy of. */
   readonly #covered = new Map<number, readonly StoredColumn[]>();
   readonly #decoders = new Map<string, RowDecoder>();
@@ -253,6 +265,14 @@ export class TableCodec {
     return this.#finishValue(writer);
   }
 
+  /** `primaryKey` and `value` without a copy, and so without the key's bucket. Not for rows with long values. */
+  writeRow(row: Row, { key, value }: EntryWriters): void {
+    this.#writeValue(value.reset(), row, this.#columns);
+    this.#requireValueFits(value);
+    this.primary.writeColumns(key.reset(this.primary.start), row);
+    requireKeyFits(key, this.primary);
+  }
+
   #writeValue(writer: ByteWriter, row: Row, columns: readonly StoredColumn[]): void {
     writer.u8(rowFormat);
     let previousId = 0;
@@ -269,10 +289,12 @@ export class TableCodec {
 
   /** As `value`, in steps, for a row with long values; undefined: it has none. */
   valueSteps(row: Row): Steps<Uint8Array> | undefined {
-    for (const { slot } of this.#longColumns) {
-      if (isLongDatum(row[slot] ?? null)) return this.#valueSteps(row);
-    }
-    return undefined;
+    return this.hasLongValues(row) ? this.#valueSteps(row) : undefined;
+  }
+
+  hasLongValues(row: Row): boolean {
+    for (const { slot } of this.#longColumns) if (isLongDatum(row[slot] ?? null)) return true;
+    return false;
   }
 
   *#valueSteps(row: Row): Steps<Uint8Array> {
@@ -334,15 +356,20 @@ export class TableCodec {
   }
 
   /** The same without any copy. The key of an index with buckets lacks its bucket. */
-  writeEntry(codec: IndexCodec, values: Row, primaryKey: Uint8Array): WrittenEntry {
+  writeEntry(
+    codec: IndexCodec,
+    values: Row,
+    primaryKey: Uint8Array,
+    writers = this.#writers,
+  ): WrittenEntry {
     const start = Math.min(this.primary.prefix.length, primaryKey.length);
-    const key = this.#keyWriter.reset(codec.start);
+    const key = writers.key.reset(codec.start);
     codec.writeColumns(key, values);
     const { unique, nullsNotDistinct } = codec.index;
     const isUnique = unique && (nullsNotDistinct === true || !codec.hasNull(values));
     if (!isUnique) key.rawFrom(primaryKey, start);
     // With INCLUDE: the primary key with its length, and a row's value that has the covered columns alone.
-    const value = this.#valueWriter.reset();
+    const value = writers.value.reset();
     if (codec.covers) value.varint(primaryKey.length - start);
     value.rawPart(primaryKey, start, primaryKey.length);
     if (codec.covers) this.#writeValue(value, values, this.#coveredBy(codec));

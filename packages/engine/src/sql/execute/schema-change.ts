@@ -1,3 +1,4 @@
+import { andThen } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
 import { changeColumn, withoutIndex } from "#catalog/changed-table.ts";
@@ -14,6 +15,7 @@ import type {
   DropIndexStatement,
   TruncateStatement,
 } from "#sql/bind/statement.ts";
+import type { Row } from "#sql/types/datum.ts";
 import { compilePlan } from "./compile-plan.ts";
 import { putForeignKey } from "./foreign-keys/define-key.ts";
 import { dropKeysTo } from "./foreign-keys/drop-referrers.ts";
@@ -26,7 +28,6 @@ import type { OidSource, TableDefinition } from "./table-descriptors.ts";
 import { fillFromQuery, fillLastIndex } from "./table-rewrite.ts";
 import { hasRows } from "./table-rows.ts";
 import { storedBytes, TableWriter, writeOverheadBytes } from "./table-writer.ts";
-import type { EncodedRow } from "./table-writer.ts";
 
 /** What a schema change may do, and whom it tells of what it left out. */
 export interface SchemaChangeOptions {
@@ -143,26 +144,24 @@ export async function createTableAs(
   });
   let count = 0;
   const { bulk } = run;
+  const keep = (row: Row) =>
+    andThen(writer.encode(row, run), (encoded) => {
+      run.writes.put(encoded.primary, encoded.primary.value);
+      run.memory.grow(storedBytes(encoded) + writeOverheadBytes);
+      bulk?.added([encoded]);
+    });
   for await (const found of batches) {
-    for (let from = 0; from < found.length;) {
+    for (const source of found) {
       const sending = bulk?.makeRoom(run, writer);
       if (sending !== undefined) await sending;
-      const batch = found.slice(from, from + (bulk?.room ?? found.length));
-      const rows: EncodedRow[] = [];
-      for (const source of batch) {
-        const encoding = writer.encode([...source, run.rowIds.next()], run);
-        const row = encoding instanceof Promise ? await encoding : encoding;
-        rows.push(row);
-        if (bulk?.isStreaming !== true) run.writes.put(row.primary, row.primary.value);
-        run.memory.grow(storedBytes(row) + writeOverheadBytes);
-      }
-      bulk?.added(rows);
-      from += batch.length;
-      const pause = run.pacer.pace();
-      if (pause !== undefined) await pause;
+      const row = [...source, run.rowIds.next()];
+      const writing = bulk?.isStreaming === true ? bulk.stream(row) : keep(row);
+      if (writing !== undefined) await writing;
     }
     count += found.length;
     run.usage.table(table.id).inserted += found.length;
+    const pause = run.pacer.pace();
+    if (pause !== undefined) await pause;
   }
   await bulk?.finish(run, writer);
   await run.writes.flush(run.transaction, run.pacer);

@@ -200,6 +200,11 @@ export class TableWriter {
     }
   }
 
+  /** Whether all that is stored of the row is its value and at most one entry in each index, all made in one go. */
+  isPlain(row: Row): boolean {
+    return this.#copies === undefined && !this.#indexes.hasTerms && !this.codec.hasLongValues(row);
+  }
+
   /**
    * Returns a promise only for a row with long values or terms, or when it is the turn of others. Every row that is written
    * passes here, so this also makes up for the work of generated columns, domains and indexes, which cannot wait.

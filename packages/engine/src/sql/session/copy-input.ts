@@ -4,7 +4,11 @@ import type { InputContext } from "#sql/types/format-settings.ts";
 import { textParser } from "#sql/types/text-format.ts";
 import { placeCopyError, shortened, type CopyErrorSubject } from "./copy-error.ts";
 import { malformed } from "./copy-lines.ts";
-import { CopyReader } from "./copy-reader.ts";
+import { PlainLines } from "./copy-plain-lines.ts";
+import { CopyReader, type CopyFields } from "./copy-reader.ts";
+
+/** After a longer line, the next one is searched by V8, which passes over long values faster than a loop. */
+const plainLengthMax = 400;
 
 /** Rows out of what a client sends for a COPY. */
 export interface CopyInput {
@@ -23,13 +27,17 @@ export interface CopyInput {
 export class TextCopyInput implements CopyInput {
   readonly #statement: CopyFromStatement;
   readonly #parsers: readonly ((text: string) => Datum)[];
+  readonly #nulls: readonly Datum[];
   readonly #reader: CopyReader;
+  readonly #plain: PlainLines | undefined;
   line = "";
 
   constructor(statement: CopyFromStatement, context: InputContext, encoding: string) {
     this.#statement = statement;
     this.#parsers = statement.columns.map(({ type }) => textParser(type.oid, type.typmod, context));
+    this.#nulls = statement.columns.map(() => null);
     this.#reader = new CopyReader(statement.format, encoding);
+    this.#plain = PlainLines.of(statement.format);
   }
 
   get lineNumber(): number {
@@ -41,8 +49,9 @@ export class TextCopyInput implements CopyInput {
     try {
       for (const line of this.#reader.lines(piece)) {
         this.line = line;
-        if (header === false || !this.#reader.isAtStart) yield this.#row(line);
+        if (header === false || !this.#reader.isAtStart) yield this.#row(line, this.#fields(line));
         else if (header === "match") this.#checkHeader(line);
+        for (let row = this.#plainRow(); row !== undefined; row = this.#plainRow()) yield row;
       }
     } catch (error) {
       throw this.#placed(error);
@@ -50,33 +59,42 @@ export class TextCopyInput implements CopyInput {
     if (piece === undefined && header === "match" && this.#reader.isEmpty) this.#checkHeader("");
   }
 
-  #row(line: string): Row {
+  #plainRow(): Row | undefined {
+    const plain = this.#plain;
+    if (plain === undefined || this.line.length > plainLengthMax) return undefined;
+    const line = this.#reader.takePlain(plain);
+    if (line === undefined) return undefined;
+    this.line = line;
+    return this.#row(line, plain.fields);
+  }
+
+  #row(line: string, fields: CopyFields): Row {
     const { columns } = this.#statement;
-    const fields = this.#fields(line);
     // An empty line has one empty field, also when there are no columns to copy.
     if (fields.length > columns.length && !(columns.length === 0 && line === "")) {
       throw this.#placed(malformed("extra data after last expected column"), line);
     }
-    const row: Datum[] = [];
-    for (const { name } of columns) {
-      const field = fields[row.length];
+    const row = this.#nulls.slice();
+    for (let place = 0; place < row.length; place++) {
+      const field = fields[place];
       if (field === undefined) {
-        throw this.#placed(malformed(`missing data for column "${name}"`), line);
+        throw this.#placed(malformed(`missing data for column "${columns[place]?.name}"`), line);
       }
-      row.push(field === null ? null : this.#datum(field, row.length, name));
+      if (field !== null) row[place] = this.#datum(field, place);
     }
     return row;
   }
 
-  #datum(field: string, place: number, column: string): Datum {
+  #datum(field: string, place: number): Datum {
     try {
       return this.#parsers[place]?.(field) ?? null;
     } catch (error) {
+      const column = this.#statement.columns[place]?.name ?? "";
       throw this.#placed(error, { column, value: `: "${shortened(field)}"` });
     }
   }
 
-  #fields(line: string): readonly (string | null)[] {
+  #fields(line: string): CopyFields {
     try {
       return this.#reader.fields(line);
     } catch (error) {

@@ -1,5 +1,6 @@
 import { SqlError } from "#base/errors.ts";
 import type { CopyFormat } from "#sql/bind/copy-format.ts";
+import { notPlain, type PlainLines } from "./copy-plain-lines.ts";
 
 /** A line longer than this is refused, as a value of that size would be. */
 const lineLengthMax = 64 * 1024 * 1024;
@@ -47,6 +48,8 @@ export class CopyLines {
   #isLastPiece = false;
   #isEnded = false;
   #isInLine = false;
+  /** `cut` has just given a line, and the next one begins at #searched. */
+  #isBetweenLines = false;
   /**
    * Number of the line that was returned last, or that is being read. Line breaks inside quotes count too.
    */
@@ -77,11 +80,13 @@ export class CopyLines {
         this.count++;
         const line = this.#head + this.#rest.slice(start, cut.end);
         this.#head = "";
+        this.#searched = cut.next;
+        this.#isBetweenLines = !cut.isLast;
         yield line;
+        this.#isBetweenLines = false;
       }
       if (cut.isLast) return;
-      start = cut.next;
-      this.#searched = start;
+      start = this.#searched;
     }
     this.#head += this.#rest.slice(start, this.#searched);
     this.#rest = this.#rest.slice(this.#searched);
@@ -93,6 +98,20 @@ export class CopyLines {
     if (!isLastPiece || last === "") return;
     this.count++;
     yield last;
+  }
+
+  /** While `cut` waits behind a line: takes the next one from it, if that is plain. `plain` has its fields then. */
+  takePlain(plain: PlainLines): string | undefined {
+    const lineEnd = this.#lineEnd;
+    if (!this.#isBetweenLines || lineEnd === undefined) return undefined;
+    const [rest, start] = [this.#rest, this.#searched];
+    const end = plain.split(rest, start);
+    if (end === notPlain || rest[end] !== lineEnd[0]) return undefined;
+    if (lineEnd.length > 1 && rest[end + 1] !== lineEnd[1]) return undefined;
+    this.#searched = end + lineEnd.length;
+    this.lineNumber++;
+    this.count++;
+    return rest.slice(start, end);
   }
 
   #findTextEnd(): Cut | undefined {

@@ -2,6 +2,7 @@ import type { CopyFormat } from "#sql/bind/copy-format.ts";
 import { clientEncoding, utf8Pieces, type TextPieces } from "#sql/types/client-encoding.ts";
 import { decodeText } from "#sql/types/utf8.ts";
 import { CopyLines, malformed } from "./copy-lines.ts";
+import type { PlainLines } from "./copy-plain-lines.ts";
 
 /** The fields of one line; null where the line says NULL. */
 export type CopyFields = readonly (string | null)[];
@@ -42,6 +43,11 @@ export class CopyReader {
     const { text, error } = this.#pieces.decode(piece);
     const lines = this.#lines.cut(text, piece === undefined && error === undefined);
     return error === undefined ? lines : before(lines, error);
+  }
+
+  /** See CopyLines. */
+  takePlain(plain: PlainLines): string | undefined {
+    return this.#lines.takePlain(plain);
   }
 
   fields(line: string): CopyFields {

@@ -6,6 +6,7 @@ import type { CopyFormat } from "#sql/bind/copy-format.ts";
 import { keyLayouts, withKeyLayout, type KeyLayout } from "#testing/hash-keys.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 import { CollectingSink, SqlClient, runText } from "#testing/sql-client.ts";
+import { PlainLines } from "./copy-plain-lines.ts";
 import { CopyReader } from "./copy-reader.ts";
 import type { CopyFields } from "./copy-reader.ts";
 import { copyLine } from "./copy-writer.ts";
@@ -33,6 +34,59 @@ function readAll(format: CopyFormat, pieces: readonly Uint8Array[]): readonly Co
   }
   return rows;
 }
+
+test.each([
+  ["text", text],
+  ["text whose delimiter is in its null", { ...text, delimiter: "N", nullText: "" }],
+  ["text whose null is a backslash", { ...text, nullText: "\\" }],
+  ["csv", csv],
+  ["csv with an escape", { ...csv, escape: "\\", nullText: "N" }],
+  ["csv whose escape is its delimiter", { ...csv, escape: "," }],
+])("plain lines of %s are read as all others are, errors included", (_name, format) => {
+  let plainCount = 0;
+  const read = (pieces: readonly string[], plain: PlainLines | undefined): unknown[] => {
+    const reader = new CopyReader(format);
+    const seen: unknown[] = [];
+    try {
+      for (const piece of [...pieces.map((each) => Buffer.from(each)), undefined]) {
+        for (const line of reader.lines(piece)) {
+          seen.push([reader.lineNumber, line, reader.fields(line)]);
+          for (let next; (next = plain && reader.takePlain(plain)) !== undefined; plainCount++) {
+            seen.push([reader.lineNumber, next, plain?.fields]);
+          }
+        }
+      }
+    } catch (error) {
+      seen.push([reader.lineNumber, String(error)]);
+    }
+    return seen;
+  };
+  const { delimiter } = format;
+  const inputs = fc.constantFrom("\n", "\r\n", "\r").chain((end) => {
+    const common = fc.constantFrom(
+      "a",
+      "é",
+      "N",
+      "\\N",
+      '"a"',
+      '""',
+      delimiter,
+      delimiter,
+      end,
+      end,
+    );
+    const rare = fc.constantFrom("\\", ".", "\\.", '"', "\r", "\n");
+    const unit = fc.oneof({ arbitrary: common, weight: 9 }, { arbitrary: rare, weight: 1 });
+    return fc.array(fc.string({ unit, maxLength: 30, size: "max" }), { maxLength: 3 });
+  });
+  fc.assert(
+    fc.property(inputs, (pieces) => {
+      expect(read(pieces, PlainLines.of(format))).toEqual(read(pieces, undefined));
+    }),
+    { numRuns: 2_000 },
+  );
+  expect(plainCount).toBeGreaterThan(500);
+});
 
 test.each([
   ["text", text],

@@ -35,7 +35,8 @@ function fastDate(text: string): number | undefined {
 }
 
 interface FastTimestamp {
-  readonly localMicros: bigint;
+  readonly day: number;
+  readonly microOfDay: number;
   /** Seconds east; undefined when the text has none. */
   readonly offset: number | undefined;
 }
@@ -67,10 +68,10 @@ function fastTimestamp(text: string): FastTimestamp | undefined {
     const next = text.charCodeAt(at);
     if (next >= 48 && next <= 57) return undefined;
   }
-  const localMicros = joinTimestamp(day, (hour * 3600 + minute * 60 + second) * 1e6 + micros);
-  if (at === text.length) return { localMicros, offset: undefined };
+  const microOfDay = (hour * 3600 + minute * 60 + second) * 1e6 + micros;
+  if (at === text.length) return { day, microOfDay, offset: undefined };
   const sign = text.charCodeAt(at);
-  if (sign === 90 && at + 1 === text.length) return { localMicros, offset: 0 };
+  if (sign === 90 && at + 1 === text.length) return { day, microOfDay, offset: 0 };
   if (sign !== 43 && sign !== 45) return undefined;
   const hours = digits2(text, at + 1);
   if (hours < 0 || hours > 15) return undefined;
@@ -81,7 +82,7 @@ function fastTimestamp(text: string): FastTimestamp | undefined {
     if (minutes < 0 || minutes > 59) return undefined;
   }
   const magnitude = hours * 3600 + minutes * 60;
-  return { localMicros, offset: sign === 45 ? -magnitude : magnitude };
+  return { day, microOfDay, offset: sign === 45 ? -magnitude : magnitude };
 }
 
 /** Days from 2000-01-01; ±Infinity for the infinities. */
@@ -129,7 +130,7 @@ export function parseTime(text: string, context: InputContext): bigint {
 
 export function parseTimestamp(text: string, context: InputContext): bigint {
   const fast = fastTimestamp(text);
-  if (fast !== undefined) return fast.localMicros;
+  if (fast !== undefined) return joinTimestamp(fast.day, fast.microOfDay);
   const parts = parseParts(text, "timestamp", context);
   switch (parts.special) {
     case "infinity":
@@ -152,9 +153,8 @@ export function parseTimestamp(text: string, context: InputContext): bigint {
 export function parseTimestamptz(text: string, context: InputContext): bigint {
   const fast = fastTimestamp(text);
   if (fast !== undefined) {
-    return fast.offset === undefined
-      ? toUtc(getTimeZone(context.format.timeZone), fast.localMicros)
-      : fast.localMicros - BigInt(fast.offset) * microsPerSecondBig;
+    const micros = joinTimestamp(fast.day, fast.microOfDay - (fast.offset ?? 0) * 1e6);
+    return fast.offset === undefined ? toUtc(getTimeZone(context.format.timeZone), micros) : micros;
   }
   const parts = parseParts(text, "timestamp with time zone", context);
   switch (parts.special) {
