@@ -14,6 +14,9 @@ import type { MessageReader } from "./message-reader.ts";
 import type { Output } from "./output.ts";
 import type { ResultWriter } from "./result-writer.ts";
 
+/** Some drivers send these between Execute and Sync. They do nothing in the statement's transaction. */
+const withoutWork: ReadonlySet<number> = new Set([frontend.close, frontend.flush]);
+
 /**
  * The messages of the extended protocol between two Syncs, as calls of the session: Parse, Bind,
  * Describe, Execute, Close. What the session answers at once is answered at once here: a promise
@@ -118,7 +121,7 @@ export class ExtendedMessages {
     let outcome: boolean | Promise<boolean> | undefined;
     try {
       // Only a statement that is known to be the last of its batch may commit by itself.
-      const syncFollows = this.#reader.nextType === frontend.sync;
+      const syncFollows = this.#reader.nextTypeBehind(withoutWork) === frontend.sync;
       outcome = session.execute(portal, rowsMax, this.#results, syncFollows);
       if (outcome === false) writePortalSuspended(this.#output.writer);
     } finally {

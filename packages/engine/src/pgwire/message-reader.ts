@@ -105,9 +105,14 @@ export class MessageReader {
     return available >= 5 && available > this.#buffer.readUInt32BE(this.#at + 1);
   }
 
-  /** The type of the message after the present one, if its first byte is here; 0 otherwise. */
-  get nextType(): number {
-    return this.#at < this.#end ? (this.#buffer[this.#at] ?? 0) : 0;
+  /** The type of the first message after the present one that is of none of these types; 0 if its first byte is not here. */
+  nextTypeBehind(passedOver: ReadonlySet<number>): number {
+    for (let at = this.#at; at < this.#end; at += 1 + this.#buffer.readUInt32BE(at + 1)) {
+      const type = this.#buffer[at] ?? 0;
+      if (!passedOver.has(type)) return type;
+      if (at + 5 > this.#end) break;
+    }
+    return 0;
   }
 
   /** Moves to the next whole message. Throws MalformedMessage when the frame makes no sense. */

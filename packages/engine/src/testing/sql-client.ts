@@ -209,6 +209,31 @@ export async function runText(session: Session, text: string): Promise<TextResul
   }
 }
 
+/**
+ * The same by the extended protocol, as drivers do it that ask for a description first. A text that it cannot carry without
+ * values, or that has several statements, goes by the simple one.
+ */
+export async function runDescribedText(session: Session, text: string): Promise<TextResult> {
+  if (/;\s*\S/.test(text)) return runText(session, text);
+  let sink = new CollectingSink(session);
+  try {
+    await session.parse("", text, []);
+    const { parameterTypeOids, columns } = session.describeStatement("");
+    await session.sync();
+    if (parameterTypeOids.length > 0) return await runText(session, text);
+    sink = new CollectingSink(session, columns);
+    await session.bind({ portal: "", statement: "", parameterFormats: [], parameters: [] });
+    await session.execute("", 0, sink, true);
+    await session.sync();
+    return { results: sink.results, notices: sink.notices, error: undefined };
+  } catch (error) {
+    if (!isSqlError(error)) throw error;
+    session.failed();
+    await session.sync();
+    return { results: sink.results, notices: sink.notices, error };
+  }
+}
+
 /** Results, notices and the error of a text, one thing a line. */
 export function showResult(result: TextResult): string {
   const lines: string[] = [];

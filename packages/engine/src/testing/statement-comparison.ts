@@ -3,8 +3,12 @@ import { runText } from "./sql-client.ts";
 import { describeColumn, type OracleAnswer } from "./statement-oracle.ts";
 
 /** What one of our sessions says to a text, in the form of PostgreSQL's answer. */
-export async function answerOf(session: Session, text: string): Promise<OracleAnswer> {
-  const { results, error } = await runText(session, text);
+export async function answerOf(
+  session: Session,
+  text: string,
+  run = runText,
+): Promise<OracleAnswer> {
+  const { results, error } = await run(session, text);
   const { code, message } = error ?? { code: undefined, message: undefined };
   const last = error === undefined ? results.at(-1) : undefined;
   const columns = (last?.columns ?? []).map((name, at) =>

@@ -19,8 +19,8 @@ function strong(name: string): FoundName {
 function nameOf(node: Node | undefined): FoundName | undefined {
   if (node === undefined) return undefined;
   if ("ColumnRef" in node) {
-    const last = nameParts(node.ColumnRef.fields).at(-1);
-    return last === undefined || last === "*" ? undefined : strong(last);
+    const last = nameParts(node.ColumnRef.fields).findLast((part) => part !== "*");
+    return last === undefined ? undefined : strong(last);
   }
   if ("A_Indirection" in node) {
     const fields = (node.A_Indirection.indirection ?? []).filter((step) => "String" in step);

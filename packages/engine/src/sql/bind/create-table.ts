@@ -142,7 +142,8 @@ function bindForeignKeys(
   );
   const ofTable = constraints
     .filter((constraint) => constraint.contype === "CONSTR_FOREIGN")
-    .map((node) => bindForeignKey(environment, node, table, names));
+    // A new table has no row that could break it, so NOT VALID says nothing.
+    .map((node) => ({ ...bindForeignKey(environment, node, table, names), validated: true }));
   return [...ofColumns, ...ofTable];
 }
 

@@ -381,8 +381,9 @@ function findConflict(
   return undefined;
 }
 
+/** Never 0, and an `integer`: applications ask `xmax::text::int > 0` to tell an update from an insert. */
 function transactionId({ context }: Frame): number {
-  return Number(BigInt.asUintN(32, statementContext(context).transactionNumber()));
+  return Number(BigInt.asUintN(31, statementContext(context).transactionNumber())) || 1;
 }
 
 function secondChange(): SqlError {

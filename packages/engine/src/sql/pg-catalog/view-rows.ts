@@ -107,18 +107,19 @@ export function* viewDependRows({ snapshot, context }: RowSource): Generator<Nam
 }
 
 function* rewriteRows({ snapshot }: RowSource): Generator<NamedRow> {
-  for (const owner of queryOwners(snapshot)) {
-    yield {
-      oid: ruleOid(owner),
-      rulename: "_RETURN",
-      ev_class: owner.view.id,
-      ev_type: "1",
-      ev_enabled: "O",
-      is_instead: true,
-      ev_qual: "<>",
-      ev_action: queryOf(owner).sql,
-    };
-  }
+  const rule = (viewId: number, action: string): NamedRow => ({
+    oid: firstRuleOid + viewId,
+    rulename: "_RETURN",
+    ev_class: viewId,
+    ev_type: "1",
+    ev_enabled: "O",
+    is_instead: true,
+    ev_qual: "<>",
+    ev_action: action,
+  });
+  for (const owner of queryOwners(snapshot)) yield rule(owner.view.id, queryOf(owner).sql);
+  // The catalog's views have no query, but pgAdmin finds a view by its rule.
+  for (const { id, isView } of snapshot.virtualTables.all) if (isView) yield rule(id, "<>");
 }
 
 function* viewViewRows({ context, snapshot }: RowSource): Generator<NamedRow> {

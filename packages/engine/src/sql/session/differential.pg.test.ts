@@ -8,7 +8,7 @@ import { StatementOracle } from "#testing/statement-oracle.ts";
 import { oracleUrl } from "#testing/postgres-oracle.ts";
 import { RandomComparisons } from "#testing/random-comparisons.ts";
 import { RandomStatements } from "#testing/random-statements.ts";
-import { SqlClient } from "#testing/sql-client.ts";
+import { runDescribedText, runText, SqlClient } from "#testing/sql-client.ts";
 import type { Session } from "./protocol.ts";
 
 interface Pair {
@@ -29,7 +29,9 @@ async function openPair(name: string, keyLayout: KeyLayout): Promise<Pair> {
 
 async function compare(pair: Pair, text: string): Promise<void> {
   const expected = await pair.oracle.run(text);
-  const actual = await answerOf(pair.session, withKeyLayout(text, pair.keyLayout));
+  // The layout has nothing to do with the protocol, so two runs try both of each.
+  const run = pair.keyLayout === "USING HASH" ? runDescribedText : runText;
+  const actual = await answerOf(pair.session, withKeyLayout(text, pair.keyLayout), run);
   expect(comparable(text, actual)).toEqual(comparable(text, expected));
 }
 

@@ -44,6 +44,30 @@ const optimistic: ReadonlySet<string> = new Set([
   "DeleteStmt",
 ]);
 
+/** Statements that have parameters or rows to describe, so that Parse has to bind them. */
+const described: ReadonlySet<string> = new Set([
+  ...optimistic,
+  "MergeStmt",
+  "CreateTableAsStmt",
+  "DeclareCursorStmt",
+  "ExplainStmt",
+  "ExecuteStmt",
+  "FetchStmt",
+  "VariableShowStmt",
+  "CallStmt",
+  "RangeStmt",
+  "KnobStmt",
+  "JobStmt",
+]);
+
+/**
+ * As in PostgreSQL, other statements look at the catalog when they run. A driver may prepare all of a batch first, and an index
+ * for a table that the batch creates.
+ */
+export function isBoundByParse(parsed: ParsedStatement): boolean {
+  return described.has(nodeKind(parsed));
+}
+
 /** The grammar's name for the kind of a statement, as `SelectStmt`. */
 export function nodeKind(parsed: ParsedStatement): string {
   if (parsed.rangeStatement !== undefined) return "RangeStmt";

@@ -1,7 +1,9 @@
 import { expect, test, vi } from "vitest";
 import { CatalogStore } from "#catalog/store.ts";
+import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import { MemoryKv } from "#testing/memory-kv.ts";
 import { openSplitTable } from "#testing/split-table.ts";
-import { SqlClient } from "#testing/sql-client.ts";
+import { CollectingSink, SqlClient } from "#testing/sql-client.ts";
 
 test("queries are described without reading the catalog while it is promised, and never as it was", async () => {
   const { cluster, time, run } = await openSplitTable({
@@ -26,4 +28,19 @@ test("queries are described without reading the catalog while it is promised, an
     expect(await run(`ALTER TABLE t ADD c${width} int`)).toBe("ALTER TABLE");
   }
   reads.mockRestore();
+});
+
+test("a batch of schema changes can be prepared before any of them has run", async () => {
+  const session = await (await SqlClient.open(new MemoryKv(), simRuntime(1))).connect();
+  const texts = ["CREATE TEMP TABLE t (id int)", "CREATE INDEX ON t (id)", "DROP TABLE t"];
+  for (const [at, text] of texts.entries()) await session.parse(`s${at}`, text, []);
+  await session.sync();
+  const sink = new CollectingSink(session);
+  for (const at of [...texts.keys(), ...texts.keys()]) {
+    await session.bind({ portal: "", statement: `s${at}`, parameterFormats: [], parameters: [] });
+    await session.execute("", 0, sink);
+  }
+  await session.sync();
+  const tags = ["CREATE TABLE", "CREATE INDEX", "DROP TABLE"];
+  expect(sink.results.map(({ tag }) => tag)).toEqual([...tags, ...tags]);
 });

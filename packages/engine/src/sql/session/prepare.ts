@@ -3,7 +3,7 @@ import { tablePrefix } from "#base/keys.ts";
 import type { BoundStatement } from "#sql/bind/statement.ts";
 import type { OutputColumn } from "#sql/bind/query-plan.ts";
 import type { ParsedStatement } from "#sql/parse/parser.ts";
-import { planStatement } from "./plan-statement.ts";
+import { isBoundByParse, planStatement } from "./plan-statement.ts";
 import type { PlannedQuery } from "./planned-query.ts";
 import type { PreparedStatement } from "./prepared-statement.ts";
 import { requireSameColumns } from "./run-query.ts";
@@ -42,6 +42,12 @@ export async function prepareStatement(
     kind,
   });
   if (parsed === undefined) return prepared("empty", { parameterTypeOids: [], columns: undefined });
+  if (!isBoundByParse(parsed)) {
+    return prepared("utility", {
+      parameterTypeOids: request.parameterTypeOids,
+      columns: undefined,
+    });
+  }
   const planned = await planStatement(state, parsed, request.parameterTypeOids);
   if (planned.kind === "query") {
     const query = await withKnownShape(state, parsed, request.parameterTypeOids, planned.query);
@@ -49,7 +55,7 @@ export async function prepareStatement(
   }
   const { bound } = planned;
   const { parameterTypeOids } = bound;
-  return prepared(bound.statement.kind, { parameterTypeOids, columns: columnsOf(state, bound) });
+  return prepared("utility", { parameterTypeOids, columns: columnsOf(state, bound) });
 }
 
 /**

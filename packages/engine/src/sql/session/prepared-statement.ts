@@ -1,4 +1,3 @@
-import type { BoundStatement } from "#sql/bind/statement.ts";
 import type { OutputColumn } from "#sql/bind/query-plan.ts";
 import type { ParsedStatement } from "#sql/parse/parser.ts";
 import type { PlannedQuery } from "./planned-query.ts";
@@ -16,7 +15,7 @@ export interface PreparedStatement {
   planned: PlannedQuery | undefined;
   /** The catalog has changed, and the statement does not mean any longer what the client was told. */
   isOutdated: boolean;
-  readonly kind: BoundStatement["statement"]["kind"] | "empty";
+  readonly kind: "query" | "utility" | "empty";
   readonly preparedAt: bigint;
   /** By PREPARE rather than by the protocol. */
   readonly isFromSql: boolean;

@@ -428,11 +428,15 @@ export class SessionState {
     this.#end(transaction);
   }
 
-  /** Forgets a transaction that only planning has used; portals stay. */
+  /**
+   * Forgets a transaction that only planning has used; portals stay. All that it may have written is the schema of temporary
+   * tables, which the statement makes again when it runs.
+   */
   dropUnusedTransaction(): void {
     const { transaction } = this;
     if (transaction === undefined || transaction.isBlock || transaction.hasRunQuery) return;
-    this.abandonRead();
+    transaction.kv.rollback();
+    this.#end(transaction);
   }
 
   /** An error ended a statement: a block waits for ROLLBACK, an implicit transaction is gone. */

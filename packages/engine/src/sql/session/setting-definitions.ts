@@ -1,5 +1,6 @@
 import type { KnobValues } from "#base/knobs.ts";
 import { acceptedSettings } from "./accepted-settings.ts";
+import { serverFacts } from "./server-facts.ts";
 import { encodingName } from "#sql/types/client-encoding.ts";
 import { findTimeZone, fixedTimeZone } from "#sql/types/time-zone.ts";
 import {
@@ -521,6 +522,7 @@ export function settingDefinitions(defaults: SettingDefaults): readonly SettingD
     ),
     ...tcpSettings,
     ...acceptedSettings,
+    ...serverFacts,
     setting("temp_tablespaces", stringType, "", client, "Accepted; there are no tablespaces."),
     setting(
       "TimeZone",

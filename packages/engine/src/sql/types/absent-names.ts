@@ -12,7 +12,7 @@ const words = (text: string): ReadonlySet<string> => new Set(text.trim().split(/
 const functions = words(`
 _pg_index_position _pg_interval_type
 aclcontains
-aclinsert aclitemeq aclitemin aclitemout aclremove amvalidate any_in any_out anyarray_in anyarray_out anyarray_send
+aclinsert aclitemin aclitemout aclremove amvalidate any_in any_out anyarray_in anyarray_out anyarray_send
 anycompatible_in anycompatible_out anycompatiblearray_in anycompatiblearray_out anycompatiblearray_send
 anycompatiblemultirange_in anycompatiblemultirange_out anycompatiblenonarray_in anycompatiblenonarray_out
 anycompatiblerange_in anycompatiblerange_out anyelement_in anyelement_out anyenum_in anyenum_out anymultirange_in

@@ -59,6 +59,13 @@ export class BinaryReader {
     return this.#buffer.subarray(at, at + length);
   }
 
+  /** The bytes before the next zero, which is read too. */
+  terminated(): Buffer {
+    const bytes = this.bytes(this.#buffer.indexOf(0, this.#at) - this.#at);
+    this.#at++;
+    return bytes;
+  }
+
   rest(): Buffer {
     return this.bytes(this.remaining);
   }

@@ -165,5 +165,6 @@ export const comparisonOperators: readonly ScalarFunction[] = [
   scalar("<>", [typeOf(oids.xid), typeOf(oids.xid)], bool, (a, b) => a !== b),
   scalar("=", [typeOf(oids.xid), typeOf(oids.int4)], bool, (a, b) => a === b),
   scalar("<>", [typeOf(oids.xid), typeOf(oids.int4)], bool, (a, b) => a !== b),
+  scalar("=", [typeOf(oids.aclitem), typeOf(oids.aclitem)], bool, (a, b) => a === b),
   ...polymorphicComparisons(),
 ];

@@ -6,7 +6,8 @@ import type { SqlFunction } from "./function.ts";
  */
 const functions = `
 abbrev 598(869) 599(650) abs 1394(700) 1395(701) 1396(20) 1397(23) 1398(21) 1705(1700) acldefault 3943(18,26)
-aclexplode 1689(1034) aclitemin 1031(2275) aclitemout 1032(1033) acos 1601(701) acosd 2732(701) acosh 2466(701) age
+aclexplode 1689(1034) aclitemeq 1062(1033,1033)
+aclitemin 1031(2275) aclitemout 1032(1033) acos 1601(701) acosd 2732(701) acosh 2466(701) age
 1199(1184,1184) 1386(1184) 2058(1114,1114) 2059(1114) any_in 2294(2275) any_out 2295(2276) anyarray_out 2297(2277)
 anyarray_send 2503(2277) anycompatible_in 5086(2275) anycompatible_out 5087(5077) anycompatiblearray_in 5088(2275)
 anycompatiblearray_out 5089(5078) anycompatiblearray_recv 5090(2281) anycompatiblearray_send 5091(5078)

@@ -17,6 +17,5 @@ test("what can be sorted can be grouped, and keys are of what can be sorted", ()
     ({ order, hash, key }) =>
       (key !== undefined && order === undefined) || (order !== undefined && hash === undefined),
   );
-  // Roles' rights are compared by the system catalog alone.
-  expect(odd.map(({ name }) => name)).toEqual(["aclitem", "_aclitem", "_cstring"]);
+  expect(odd.map(({ name }) => name)).toEqual(["_cstring"]);
 });

@@ -1,7 +1,7 @@
 import { notSupported } from "#base/errors.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { defineType } from "#sql/types/sql-type.ts";
-import { textCodec, textOrder } from "./string-forms.ts";
+import { textCodec, textHash, textOrder } from "./string-forms.ts";
 
 /** What one role may do with an object. The system catalog alone has it. */
 export const aclitem = defineType<string>({
@@ -23,7 +23,7 @@ export const aclitem = defineType<string>({
   },
   binary: undefined,
   order: { ...textOrder, operators: "none" },
-  hash: undefined,
+  hash: textHash,
   key: undefined,
   value: textCodec,
   column: "nested",

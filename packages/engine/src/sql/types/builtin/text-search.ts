@@ -3,7 +3,13 @@ import { oids } from "#sql/types/builtin-types.ts";
 import { bool, int4, scalar } from "#sql/types/define.ts";
 import type { ArgType } from "#sql/types/define.ts";
 import type { ScalarFunction } from "#sql/types/function.ts";
-import { defineType, type SqlType } from "#sql/types/sql-type.ts";
+import { defineType, type BinaryForm, type SqlType } from "#sql/types/sql-type.ts";
+import {
+  lexemesBytes,
+  queryBytes,
+  readLexemes,
+  readQuery,
+} from "#sql/types/text-search/binary-forms.ts";
 import { formatLexemes, parseLexemes } from "#sql/types/text-search/lexemes.ts";
 import { matches } from "#sql/types/text-search/match.ts";
 import { formatQuery, parseQuery } from "#sql/types/text-search/query.ts";
@@ -33,7 +39,7 @@ function isMatch(vectorText: string, queryText: string): boolean {
 function searchType(
   names: { readonly name: string; readonly oid: number; readonly arrayOid: number },
   canonical: (text: string) => string,
-  more: Pick<SqlType, "operators" | "functions">,
+  more: Pick<SqlType, "operators" | "functions"> & { readonly binary: BinaryForm<string> },
 ): SqlType {
   const type: ArgType<string> = { oid: names.oid };
   const equality: readonly ScalarFunction[] = [
@@ -50,7 +56,11 @@ function searchType(
     storage: "x",
     ioPrefix: names.name,
     text: { parse: canonical, formatter: () => String, dependsOn: "nothing" },
-    binary: undefined,
+    // Read as text once more, so that it has the limits of a text.
+    binary: {
+      ...more.binary,
+      read: (reader, context) => canonical(more.binary.read(reader, context)),
+    },
     // For DISTINCT and GROUP BY. PostgreSQL's own order is by size, and means nothing.
     order: { ...textOrder, operators: "none", hasExtremes: false },
     hash: textHash,
@@ -66,6 +76,10 @@ export const tsvectorType = searchType(
   { name: "tsvector", oid: oids.tsvector, arrayOid: 3643 },
   (text) => bounded(formatLexemes(parseLexemes(bounded(text)))),
   {
+    binary: {
+      read: (reader) => formatLexemes(readLexemes(reader)),
+      write: (text) => lexemesBytes(parseLexemes(text)),
+    },
     operators: [scalar("@@", [vector, query], bool, isMatch)],
     functions: [scalar("length", [vector], int4, (text) => parseLexemes(text).size)],
   },
@@ -75,6 +89,10 @@ export const tsqueryType = searchType(
   { name: "tsquery", oid: oids.tsquery, arrayOid: 3645 },
   (text) => formatQuery(parseQuery(text)),
   {
+    binary: {
+      read: (reader) => formatQuery(readQuery(reader)),
+      write: (text) => queryBytes(parseQuery(text)),
+    },
     operators: [scalar("@@", [query, vector], bool, (wanted, words) => isMatch(words, wanted))],
     functions: [],
   },

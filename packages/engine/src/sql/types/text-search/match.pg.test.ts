@@ -1,6 +1,8 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { oracleUrl, PostgresOracle } from "#testing/postgres-oracle.ts";
+import { BinaryReader } from "#sql/types/binary-reader.ts";
+import { lexemesBytes, queryBytes, readLexemes, readQuery } from "./binary-forms.ts";
 import { formatLexemes, parseLexemes } from "./lexemes.ts";
 import { matches, neededWords } from "./match.ts";
 import { formatQuery, parseQuery } from "./query.ts";
@@ -48,4 +50,39 @@ test.skipIf(oracleUrl === undefined)("documents match queries as in PostgreSQL",
   } finally {
     await oracle.close();
   }
+});
+
+test.skipIf(oracleUrl === undefined)("binary forms are PostgreSQL's", async () => {
+  const oracle = await PostgresOracle.connect(oracleUrl ?? "");
+  const sent = async (type: string, text: string): Promise<Buffer> => {
+    const answer = await oracle.query(`SELECT encode(${type}send('${text}'), 'hex')`);
+    return Buffer.from("text" in answer ? (answer.text ?? "") : "", "hex");
+  };
+  try {
+    for (const [document, text] of [
+      ["é", ""],
+      ...fc.sample(fc.tuple(documents, queries(3)), 200),
+    ]) {
+      const [lexemes, query] = [parseLexemes(document ?? ""), parseQuery(text ?? "")];
+      const vectorBytes = await sent("tsvector", document ?? "");
+      expect(Buffer.from(lexemesBytes(lexemes))).toEqual(vectorBytes);
+      expect(readLexemes(new BinaryReader(vectorBytes))).toEqual(lexemes);
+      const theirs = await sent("tsquery", text ?? "");
+      expect(Buffer.from(queryBytes(query)), text).toEqual(theirs);
+      expect(readQuery(new BinaryReader(theirs))).toEqual(query);
+    }
+  } finally {
+    await oracle.close();
+  }
+});
+
+test.each([
+  ["an operator without operands", "00000001 0202", "an operand is missing"],
+  ["two words without an operator", "00000002 0100006100 0100006200", "behind its end"],
+  ["an unknown operator", "00000001 0209", "no known kind"],
+  ["a word without an end", "00000001 01000061", "insufficient data"],
+  ["more items than a query may have", "7fffffff", "may have"],
+])("a binary tsquery with %s is refused", (_, hex, message) => {
+  const bytes = Buffer.from(hex.replaceAll(" ", ""), "hex");
+  expect(() => readQuery(new BinaryReader(bytes))).toThrow(message);
 });

@@ -24,7 +24,7 @@ export type TextQuery = WordQuery | JoinedQuery | { readonly kind: "!"; readonly
 const priorities = { "|": 1, "&": 2, "<->": 3, "!": 4 } as const;
 
 /** Queries are followed by recursion. */
-const partsMax = 2_000;
+export const partsMax = 2_000;
 
 const bareWord = /(?:[^\s!&|()<:\\]|\\.)+/sy;
 const modifiers = /:[a-d*]*/iy;
