@@ -102,6 +102,13 @@ export interface LockOptions {
    * the snapshot, and the commit minds nothing but a removal. So others may go on changing the rest of the row.
    */
   readonly onlyExistence?: boolean;
+  /** Where the transaction has one snapshot, and its earlier reads keep that from moving: it stays, instead of 40001. */
+  readonly mayStay?: boolean;
+}
+
+export interface TableLockOptions extends Pick<LockOptions, "timeoutMs" | "mayStay"> {
+  /** Default `table`. */
+  readonly strength?: TableLockStrength;
 }
 
 export interface LockedKeys {
@@ -340,13 +347,13 @@ export interface KvTransaction {
 
   /**
    * Makes others wait that want to write or lock keys of the table, until this transaction ends. Existing
-   * locks of others do not matter. From then on, the transaction sees everything written to the table. Errors
+   * locks of others do not matter. From then on, the transaction sees everything written to the table, unless it `mayStay`. Errors
    * as for `lock`. Several transactions may have `tableShare` of a table at once.
    * `noKeyUpdate` only makes those wait that want to lock the table, too.
    *
    * Returns false if earlier reads are out of date, see `isStale`.
    */
-  lockTable(tableId: number, timeoutMs: number, strength?: TableLockStrength): Promise<boolean>;
+  lockTable(tableId: number, options: TableLockOptions): Promise<boolean>;
 
   /**
    * Moves the snapshot to the present, so that it shows what this node has written outside of the transaction. 40001 if
@@ -363,6 +370,9 @@ export interface KvTransaction {
    * fail with 40001, it may be undone and run again after this call, like a stale one.
    */
   beginStatement(): void;
+
+  /** The same at any level, for a transaction that has written nothing and shown nobody what it has read. Its locks stay. */
+  forgetReads(): void;
 
   /**
    * Sends these writes, which remove nothing, to their ranges as intents; or those that the transaction has inside the span, and

@@ -326,7 +326,7 @@ describe("a locked table", () => {
     const { time } = cluster;
     await time.run(put(cluster.kv(1), { a: "1", k: "1", x: "1" }));
     const holder = cluster.kv(1).begin(readCommitted);
-    expect(await time.run(holder.lockTable(tableId, 0))).toBe(true);
+    expect(await time.run(holder.lockTable(tableId, { timeoutMs: 0 }))).toBe(true);
     const reader = cluster.kv(2).begin(readCommitted);
     expect(text(await time.run(reader.get(key("x"))))).toBe("1");
     const [locker, second] = [cluster.kv(3).begin(readCommitted), cluster.kv(2).begin()];
@@ -336,7 +336,7 @@ describe("a locked table", () => {
       lock(locker, "k").then(() => {
         locker.rollback();
       }),
-      second.lockTable(tableId, 0).then(() => {
+      second.lockTable(tableId, { timeoutMs: 0 }).then(() => {
         second.rollback();
       }),
     ];
@@ -358,10 +358,14 @@ describe("a locked table", () => {
     const first = cluster.kv(1).begin(readCommitted);
     const second = cluster.kv(2).begin(readCommitted);
     const sole = cluster.kv(3).begin(readCommitted);
-    expect(await time.run(first.lockTable(tableId, 0, "tableShare"))).toBe(true);
-    expect(await time.run(second.lockTable(tableId, 0, "tableShare"))).toBe(true);
+    expect(await time.run(first.lockTable(tableId, { timeoutMs: 0, strength: "tableShare" }))).toBe(
+      true,
+    );
+    expect(
+      await time.run(second.lockTable(tableId, { timeoutMs: 0, strength: "tableShare" })),
+    ).toBe(true);
     const writing = put(cluster.kv(3), { x: "2" });
-    const locking = sole.lockTable(tableId, 0);
+    const locking = sole.lockTable(tableId, { timeoutMs: 0 });
     expect(await isDoneWithin(cluster, writing, 1_000)).toBe(false);
     first.rollback();
     expect(await isDoneWithin(cluster, writing, 1_000)).toBe(false);
@@ -389,7 +393,7 @@ describe("a locked table", () => {
       const holder = cluster.kv(2).begin({ isolation });
       // The snapshot is there before the lock, and has to follow.
       await time.run(holder.get(key("z")));
-      expect(await time.run(holder.lockTable(tableId, 0))).toBe(true);
+      expect(await time.run(holder.lockTable(tableId, { timeoutMs: 0 }))).toBe(true);
       const all = { start: key("a"), end: key("l") };
       expect((await time.run(holder.scan(all))).rest?.start).toEqual(key("h"));
       holder.watch(all);
@@ -406,7 +410,7 @@ describe("a locked table", () => {
   test("is free soon after its holder's node is gone", async () => {
     const cluster = await threeRanges(73);
     const { time } = cluster;
-    await time.run(cluster.kv(3).begin().lockTable(tableId, 0));
+    await time.run(cluster.kv(3).begin().lockTable(tableId, { timeoutMs: 0 }));
     const waiting = put(cluster.kv(2), { a: "1", k: "1" });
     expect(await isDoneWithin(cluster, waiting, 1_000)).toBe(false);
     cluster.crash(3);

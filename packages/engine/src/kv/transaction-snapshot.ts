@@ -148,11 +148,12 @@ export class TransactionSnapshot {
 
   /**
    * Makes visible what was locked: moves the snapshot there if it was written after that. False when what
-   * the statement has read does not allow it; a transaction of a single snapshot fails then.
+   * the statement has read does not allow it; a transaction of a single snapshot fails then, unless it `mayStay`.
    */
   async see(
     location: RangeLocation,
     answer: Pick<LockedResponse, "timestamp" | "isCertain" | "writtenAt">,
+    mayStay = false,
   ): Promise<boolean> {
     try {
       const { timestamp } = this.#time;
@@ -164,6 +165,7 @@ export class TransactionSnapshot {
     } catch (error) {
       const isStale = isSqlError(error) && error.condition === "serialization_failure";
       if (isStale && this.#options.isolation === "readCommitted") return false;
+      if (isStale && mayStay && this.#time.timestamp !== undefined) return true;
       throw error;
     }
   }

@@ -23,7 +23,7 @@ import type {
   SpanPart,
   QuietSpan,
   WrittenAhead,
-  TableLockStrength,
+  TableLockOptions,
 } from "./api.ts";
 import { commitBytesMax, tookTooLong, tooLarge } from "./commit-errors.ts";
 import { commitTransaction } from "./commit.ts";
@@ -222,7 +222,8 @@ export class Transaction implements KvTransaction {
           const older = (await snapshot.get(taken))[Symbol.iterator]();
           found = found.map((_, at) => (part.skipped.has(at) ? undefined : older.next().value));
         } else if (!onlyExistence) {
-          if (!(await snapshot.see(location, seen))) return { values, skipped, isStale: true };
+          if (!(await snapshot.see(location, seen, options.mayStay)))
+            return { values, skipped, isStale: true };
           // Another read has moved the snapshot past this time, so read again.
           if (snapshot.isPast(seen.timestamp)) continue;
           snapshot.trackKeys(taken);
@@ -280,14 +281,13 @@ export class Transaction implements KvTransaction {
 
   async lockTable(
     tableId: number,
-    timeoutMs: number,
-    strength: TableLockStrength = "table",
+    { timeoutMs, strength = "table", mayStay = false }: TableLockOptions,
   ): Promise<boolean> {
     const { router } = this.#node;
     const parts = await partsOfSpans(router, [tableSpan(tableId)], this.#options.signal);
     // Do not use the first key of a range: it may belong to a row that someone has locked.
     const keys = parts.flatMap(({ items }) => items.map(({ start }) => keyAfter(start)));
-    const options = { strength, conflict: "wait", timeoutMs } as const;
+    const options = { strength, conflict: "wait", timeoutMs, mayStay } as const;
     return !(await this.lock(keys, options)).isStale;
   }
 
@@ -304,6 +304,12 @@ export class Transaction implements KvTransaction {
     this.#expectOpen();
     const isRenewed = this.#isolation === "readCommitted" && this.#options.asOf === undefined;
     if (isRenewed) this.#snapshot.renew();
+  }
+
+  forgetReads(): void {
+    this.#expectOpen();
+    assert(this.writeCount === 0, "a transaction with writes forgets what they rest on");
+    this.#snapshot.renew();
   }
 
   savepoint(): KvSavepoint {

@@ -146,7 +146,7 @@ describe("what is written ahead", () => {
       else cluster.crash(3);
       const startMs = time.nowMs;
       const locking = cluster.kv(1).begin({ isolation: "readCommitted" });
-      await time.run(locking.lockTable(tableIdOf(key("a")) ?? 0, 30_000));
+      await time.run(locking.lockTable(tableIdOf(key("a")) ?? 0, { timeoutMs: 30_000 }));
       expect(time.nowMs - startMs).toBeLessThan(8_000);
       locking.rollback();
     },

@@ -307,7 +307,10 @@ class MemoryTransaction implements KvTransaction, LockOwner {
 
   beginStatement(): void {
     assert(!this.#isFinished, "the transaction is finished");
-    if (this.#isolation !== "readCommitted") return;
+    if (this.#isolation === "readCommitted") this.forgetReads();
+  }
+
+  forgetReads(): void {
     this.#readSequence = undefined;
     this.#points.clear();
     this.#spans.length = 0;

@@ -186,7 +186,10 @@ export class SimWorkload {
         const mayLock = locks && record.ahead.size === 0 && !this.#isHurrying;
         if (mayLock && random.chance(0.02)) {
           const timeoutMs = random.pick([300, 2_000]);
-          const hasLocked = await this.#wait(node, transaction.lockTable(workloadTable, timeoutMs));
+          const hasLocked = await this.#wait(
+            node,
+            transaction.lockTable(workloadTable, { timeoutMs: timeoutMs }),
+          );
           if (!hasLocked) {
             record.endStatement(transaction);
             transaction.beginStatement();

@@ -144,6 +144,8 @@ type Values = readonly (Uint8Array | undefined)[];
 interface TableLockOptions {
   readonly mayWait?: boolean;
   readonly mode?: TableLockMode;
+  /** The statement can do with the snapshot that it has, see LockOptions. */
+  readonly mayStay?: boolean;
 }
 
 /**
@@ -394,10 +396,14 @@ export class StatementRun {
    */
   async lockTable(
     table: TableDescriptor,
-    { mayWait = true, mode = "exclusive" }: TableLockOptions = {},
+    { mayWait = true, mode = "exclusive", mayStay = false }: TableLockOptions = {},
   ): Promise<void> {
     const timeoutMs = mayWait ? this.lockTimeoutMs : 1;
-    const locking = this.transaction.lockTable(table.id, timeoutMs, tableLocks[mode]);
+    const locking = this.transaction.lockTable(table.id, {
+      timeoutMs,
+      strength: tableLocks[mode],
+      mayStay,
+    });
     if (!(await this.pacer.place.releaseWhile("lock", locking))) throw new StaleRows();
   }
 

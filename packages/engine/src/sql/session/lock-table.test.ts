@@ -77,3 +77,46 @@ test("LOCK TABLE IN SHARE UPDATE EXCLUSIVE MODE keeps out others like it, and le
   await time.run(other("ROLLBACK"));
   await time.run(holder("COMMIT"));
 });
+
+const parentAndChild = `
+  CREATE TABLE p (id int PRIMARY KEY);
+  CREATE TABLE c (n int PRIMARY KEY, p int REFERENCES p ON DELETE CASCADE);
+  INSERT INTO p VALUES (1), (2);
+  INSERT INTO c VALUES (1, 1)`;
+
+// So sqitch keeps its registry, while psql runs a migration beside it.
+test.for(["SERIALIZABLE", "REPEATABLE READ"])(
+  "under %s, the locks of a cascade and of LOCK TABLE do not mind another schema change",
+  async (level) => {
+    const { time, holder, other } = await open(90);
+    await time.run(holder(parentAndChild));
+    await time.run(holder(`BEGIN ISOLATION LEVEL ${level}; UPDATE t SET v = 2`));
+    await time.run(other("CREATE TABLE unrelated (id int)"));
+    expect(await time.run(holder("DELETE FROM p WHERE id = 1"))).toContain("DELETE 1");
+    expect(await time.run(holder("LOCK TABLE t IN EXCLUSIVE MODE"))).toContain("LOCK TABLE");
+    expect(await time.run(holder("COMMIT"))).toBe("COMMIT");
+    expect(await time.run(other("SELECT * FROM c"))).toContain("SELECT 0");
+
+    // The snapshot stays, and so the cascade misses a row. The commit does not.
+    await time.run(holder(`BEGIN ISOLATION LEVEL ${level}; UPDATE t SET v = 3`));
+    await time.run(other("DROP TABLE unrelated"));
+    await time.run(other("INSERT INTO c VALUES (2, 2)"));
+    await time.runFor(1_000);
+    expect(await time.run(holder("DELETE FROM p WHERE id = 2"))).toContain("DELETE 1");
+    expect(await time.run(holder("COMMIT"))).toContain("ERROR: 40001");
+    expect(await time.run(other("SELECT * FROM p JOIN c ON c.p = p.id"))).toContain("SELECT 1");
+  },
+);
+
+test("a block that begins with its locks sees the migration that it has waited for", async () => {
+  const { time, holder, other } = await open(91);
+  await time.run(holder(parentAndChild));
+  await time.run(holder("BEGIN; LOCK TABLE t IN EXCLUSIVE MODE"));
+  await time.run(other("BEGIN; LOCK TABLE p IN EXCLUSIVE MODE"));
+  const locking = other("LOCK TABLE t IN EXCLUSIVE MODE");
+  await time.runFor(1_000);
+  await time.run(holder("CREATE TABLE added (v int); UPDATE t SET v = 7; COMMIT"));
+  expect(await time.run(locking)).toBe("LOCK TABLE");
+  expect(await time.run(other("INSERT INTO added SELECT v FROM t RETURNING v"))).toContain("\n7\n");
+  expect(await time.run(other("COMMIT"))).toBe("COMMIT");
+});

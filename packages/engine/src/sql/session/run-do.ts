@@ -48,7 +48,7 @@ export async function runDo(
 ): Promise<string> {
   const transaction = state.requireTransaction();
   transaction.isTextBlock = true;
-  transaction.hasRunQuery = true;
+  transaction.hasRun = "queries";
   await new BlockRun(state, sink, runUtility).block(block, undefined);
   return "DO";
 }

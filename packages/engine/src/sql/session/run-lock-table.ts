@@ -1,14 +1,17 @@
-import { SqlError } from "#base/errors.ts";
+import { isSqlError, SqlError } from "#base/errors.ts";
 import type { LockTableStatement } from "#sql/bind/statement.ts";
 import { StaleRows } from "#sql/execute/statement-run.ts";
 import type { Invocation } from "./invocation.ts";
 import { newRun } from "./run-query.ts";
 import type { SessionState } from "./session-state.ts";
 
-/** Tries under READ COMMITTED, each with a new snapshot. */
+/** Tries, each with a new snapshot. */
 const attemptsMax = 10;
 
-/** Keeps others from writing to the tables, and from locking their rows, until the transaction ends. */
+/**
+ * Keeps others from writing to the tables, and from locking their rows, until the transaction ends. As in PostgreSQL, a
+ * transaction that begins with its locks sees all that was committed before it got them; a later lock never fails for its snapshot.
+ */
 export async function runLockTable(
   state: SessionState,
   { tables, mayWait, mode: wanted }: LockTableStatement,
@@ -17,18 +20,23 @@ export async function runLockTable(
   const transaction = state.requireTransaction();
   // Nodes of before know no shared lock.
   const mode = wanted === "share" && state.engine.knobs.clusterVersion < 3 ? "exclusive" : wanted;
+  const { kv } = transaction;
+  const isAtStart = transaction.hasRun !== "queries" && kv.writeCount === 0;
   const run = newRun(state, parameters);
+  if (isAtStart) transaction.hasRun = "locks";
   try {
     for (const table of tables) {
       for (let attempt = 1; ; attempt++) {
         try {
-          await run.lockTable(table, { mayWait, mode });
+          await run.lockTable(table, { mayWait, mode, mayStay: !isAtStart });
           break;
         } catch (error) {
-          const isStale = error instanceof StaleRows;
-          if (!isStale || !transaction.isReadCommitted || attempt === attemptsMax) {
+          const isConflict = isSqlError(error) && error.condition === "serialization_failure";
+          const isStale = error instanceof StaleRows || (isAtStart && isConflict && !kv.isFinished);
+          if (!isStale || attempt === attemptsMax) {
             throw mayWait ? error : withoutWaiting(error, table.name);
           }
+          if (isAtStart) kv.forgetReads();
           transaction.beginStatement();
         }
       }

@@ -44,7 +44,7 @@ export function newRun(
   const { engine } = state;
   const transaction = state.requireTransaction();
   const locksWrites = options.locksWrites ?? transaction.locksWrites;
-  transaction.hasRunQuery = true;
+  transaction.hasRun = "queries";
   return new StatementRun({
     transaction: transaction.kv,
     catalog: transaction.catalog,

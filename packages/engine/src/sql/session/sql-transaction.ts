@@ -113,8 +113,8 @@ export class SqlTransaction {
   readonly memory: TransactionMemory;
   isReadOnly: boolean;
   isDeferrable: boolean;
-  /** A statement that reads or writes has run: the isolation level can no longer be set. */
-  hasRunQuery = false;
+  /** What it has run so far. After `locks`, which is LOCK TABLE, the client has still seen nothing of its snapshot. */
+  hasRun: "nothing" | "locks" | "queries" = "nothing";
   /** Protects the versions that a read of the past needs. Await it before the first read. */
   readonly protection: Promise<{ release(): Promise<void> }> | undefined;
   readonly #options: TransactionOptions;
@@ -159,6 +159,11 @@ export class SqlTransaction {
     this.kv = this.#begin();
     const { kv, catalogStore } = this.#options;
     this.catalog = new TransactionCatalog(catalogStore, this.kv, kv);
+  }
+
+  /** A statement that reads, writes or locks has run: the isolation level can no longer be set. */
+  get hasRunQuery(): boolean {
+    return this.hasRun !== "nothing";
   }
 
   /** Gives a statement of its own snapshot what was committed by now, rows and schema. */

@@ -41,7 +41,8 @@ export async function findReferring(
   for (const event of events) {
     if (!byKey.has(event.parentKey.name)) byKey.set(event.parentKey.name, event);
   }
-  if (childIndex === undefined && run.locksWrites) await run.lockTable(child);
+  // The commit finds rows that came after the snapshot, so a change of anything else that was read is no reason to fail.
+  if (childIndex === undefined && run.locksWrites) await run.lockTable(child, { mayStay: true });
   const isExact = childIndex?.places.length === reference.childSlots.length;
   const search = { run, reference, byKey, rowsMax: onlyOne && isExact ? 1 : 1_024 };
   const places = placesOf(run, reference, [...byKey.values()]);

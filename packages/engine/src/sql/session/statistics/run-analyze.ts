@@ -20,7 +20,7 @@ export async function runAnalyze(
   };
   if (!statistics.isEnabled) return tell("no statistics are kept until the upgrade is finalised");
   if (transaction.asOf !== undefined) return tell("no statistics are kept of the past");
-  transaction.hasRunQuery = true;
+  transaction.hasRun = "queries";
   const memory = new MemoryAccount(knobs, transaction.memory);
   const target = Number(state.settings.value("default_statistics_target"));
   const shared = { transaction: transaction.kv, pacer: state.newPacer(), memory, target };
