@@ -349,6 +349,7 @@ test.each([
   ["set log_level", "the value is missing"],
   ["set log_level debug info", 'set does not know what "info" is'],
   ["split 99", 'split does not know what "99" is'],
+  ["split --tabel t", "--tabel is not an option of split"],
   ["drain topology", "one command at a time: drain or topology"],
   ["set log_level debug --ttl 5", "expected a time such as 90s"],
   ["set log_level debug --guard m", "expected a metric and its bound"],

@@ -146,11 +146,11 @@ function findCommand(
   words: readonly string[],
   commands: readonly CommandForm[],
 ): { readonly command: CommandForm | undefined; readonly operands: readonly string[] } {
-  const takesValue = new Set(
-    [commonFlags, actionFlags, ...commands.map(({ flags }) => flags)].flatMap((flags) =>
-      Object.entries(flags).flatMap(([name, kind]) => (kind === "none" ? [] : [`--${name}`])),
-    ),
+  const flags = [commonFlags, actionFlags, ...commands.map((command) => command.flags)].flatMap(
+    (some) => Object.entries(some),
   );
+  const options = new Set(flags.map(([name]) => `--${name}`));
+  const takesValue = new Set(flags.flatMap(([name, kind]) => (kind === "none" ? [] : `--${name}`)));
   const operands: string[] = [];
   let found: CommandForm | undefined;
   for (let at = 0; at < words.length; at++) {
@@ -165,6 +165,9 @@ function findCommand(
       continue;
     }
     if (found !== undefined) {
+      const before = words[at - 1] ?? "";
+      // It is the value of an option that is misspelt, and that is what to complain about.
+      if (/^--[^=]+$/.test(before) && !options.has(before)) continue;
       const isCommand = commands.some(({ name }) => name === word);
       throw new UsageError(
         isCommand

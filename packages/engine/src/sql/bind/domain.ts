@@ -17,6 +17,7 @@ import type { AlterDomainStatement, CreateDomainStatement } from "./domain-state
 import { bindDefault } from "./table-definition.ts";
 import { bindTypeName } from "./type-name.ts";
 import { typeRef } from "./type-ref.ts";
+import { domainDefault } from "./stored-expression.ts";
 
 /** CREATE DOMAIN … AS type [DEFAULT …] [NOT NULL] [CHECK (…)] …. */
 export function bindCreateDomain(
@@ -78,9 +79,11 @@ export function bindCreateDomain(
     }
   }
   const bound = defaultNode && bindDefault(environment, { name, type }, defaultNode);
+  // As in PostgreSQL, it begins with the default of the domain that it is over, and keeps that.
+  const defaultSql = defaultNode ? bound?.sql : domainDefault(environment, type.domain);
   return {
     kind: "createDomain",
-    domain: { ...domain, notNull: nullability === true, defaultSql: bound?.sql },
+    domain: { ...domain, notNull: nullability === true, defaultSql },
   };
 }
 

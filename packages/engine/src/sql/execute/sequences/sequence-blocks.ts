@@ -42,6 +42,9 @@ export interface SequenceBlocksOptions {
   readonly nodeId: number;
 }
 
+/** Nobody tells a node of dropped sequences. Beyond so many, it forgets the one that it has not asked for longest. */
+const rememberedMax = 100_000;
+
 /**
  * The numbers of sequences, for all sessions of a node. It takes some at a time, in transactions of their own, so that
  * most numbers cost nothing. What is left when the node ends is never given out.
@@ -163,11 +166,20 @@ export class SequenceBlocks {
     const changed = before === undefined ? change() : before.then(change, change);
     this.#changing.set(id, changed);
     const forget = () => {
-      this.#changedAt.set(id, this.#options.kv.now());
+      this.#noteChange(id);
       if (this.#changing.get(id) === changed) this.#changing.delete(id);
     };
     changed.then(forget, forget);
     return changed;
+  }
+
+  #noteChange(id: number): void {
+    this.#changedAt.delete(id);
+    this.#changedAt.set(id, this.#options.kv.now());
+    const [oldest] = this.#changedAt.size > rememberedMax ? this.#changedAt.keys() : [];
+    if (oldest === undefined) return;
+    this.#changedAt.delete(oldest);
+    this.#held.delete(oldest);
   }
 
   #blockOf({ id, restarts }: SequenceDescriptor): HeldBlock | undefined {

@@ -148,3 +148,9 @@ SELECT column_name, column_default FROM information_schema.columns WHERE table_n
 CREATE DOMAIN unnamed AS named DEFAULT NULL;
 CREATE TABLE empty (id int, a unnamed);
 INSERT INTO empty (id) VALUES (1) RETURNING *;
+create domain first_five as int default 5;
+create domain second_five as first_five;
+alter domain first_five set default 6;
+create table fives (a second_five);
+insert into fives default values returning a;
+select typdefault from pg_type where typname = 'second_five' and typnamespace = current_schema()::regnamespace;
