@@ -312,7 +312,7 @@ function mapConstraint(
     anyOf === constraint.anyOf &&
     terms === constraint.terms
     ? constraint
-    : { equalities, lower, upper, points, anyOf, terms };
+    : { ...constraint, equalities, lower, upper, points, anyOf, terms };
 }
 
 function mapModify(modify: ModifyPlan, map: (expression: Expression) => Expression): ModifyPlan {

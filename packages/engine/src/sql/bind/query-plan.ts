@@ -67,6 +67,8 @@ export interface KeyConstraint {
   readonly upper?: KeyBound | undefined;
   readonly points?: readonly (readonly Expression[])[] | undefined;
   readonly anyOf?: Expression | undefined;
+  /** The column after the equalities, or points, is null. No bounds and no `anyOf` go with it. */
+  readonly isNull?: true;
   /** What the rows must all satisfy. They may be too many: the scan's filter has the conditions, too. */
   readonly terms?: readonly TermSearch[] | undefined;
 }

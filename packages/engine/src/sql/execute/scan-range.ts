@@ -59,6 +59,8 @@ export class RangeMaker {
   readonly #upper: { readonly values: RowMaker; readonly inclusive: boolean } | undefined;
   /** An array of values for the column after the equalities. */
   readonly #anyOf: Compiled | undefined;
+  /** The column after the equalities is null. */
+  readonly #isNull: boolean;
   readonly #writer = new KeyWriter();
 
   constructor(
@@ -78,6 +80,7 @@ export class RangeMaker {
         : { values: maker(keyBound.values), inclusive: keyBound.inclusive };
     this.#alternatives = (constraint?.points ?? [constraint?.equalities ?? []]).map(maker);
     this.#anyOf = constraint?.anyOf === undefined ? undefined : compile(constraint.anyOf);
+    this.#isNull = constraint?.isNull === true;
     this.#lower = bound(constraint?.lower);
     this.#upper = bound(constraint?.upper);
   }
@@ -257,6 +260,7 @@ export class RangeMaker {
     equalities: readonly Datum[],
     { lower, upper }: Bounds,
   ): Span | undefined {
+    if (this.#isNull) return prefixSpan(this.#write(start, [...equalities, null]).finish());
     const prefix = this.#write(start, equalities).finish();
     const isBackwards = this.#codec.isDescending(equalities.length);
     const [first, last] = isBackwards ? [upper, lower] : [lower, upper];

@@ -3,8 +3,9 @@ import type { IndexDescriptor } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { KeyBound, KeyConstraint, ScanPlan } from "#sql/bind/query-plan.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
+import { comparisonsOf } from "./implied-bounds.ts";
 import { hasAllRows, hasFewRows } from "./index-conditions.ts";
-import { keyComparison, pointsMax } from "./key-comparisons.ts";
+import { pointsMax } from "./key-comparisons.ts";
 import type { KeyComparison } from "./key-comparisons.ts";
 import { keyParts } from "./key-parts.ts";
 import type { KeyParts } from "./key-parts.ts";
@@ -28,7 +29,7 @@ export interface IndexMatch {
   readonly isUnique: boolean;
   readonly alternatives: number;
   /** Conditions that the constraint answers. */
-  readonly answered: ReadonlySet<Expression>;
+  readonly answered: ReadonlySet<Expression | undefined>;
 }
 
 /** Reads the scan through the index that its conditions narrow most, given its `indexMatches`. */
@@ -41,11 +42,17 @@ export function chooseIndex(scan: ScanPlan, [best]: readonly IndexMatch[]): Scan
     : useIndex(scan, best);
 }
 
-/** The indexes of the scan's table, the most useful first. Without GIN indexes, which have no order. */
-export function indexMatches(scan: ScanPlan): readonly IndexMatch[] {
+/**
+ * The indexes of the scan's table, the most useful first. Without GIN indexes, which have no order. `isWanted` says which
+ * comparisons may become keys.
+ */
+export function indexMatches(
+  scan: ScanPlan,
+  isWanted: (comparison: KeyComparison) => boolean = () => true,
+): readonly IndexMatch[] {
   const conditions = conjunctsOf(scan.filter);
   const comparisonsWith = (parts: KeyParts): readonly KeyComparison[] =>
-    conditions.flatMap((condition) => keyComparison(condition, parts) ?? []);
+    comparisonsOf(conditions, parts).filter(isWanted);
   const comparisons = comparisonsWith(keyParts(scan));
   return indexesOf(scan.table)
     .filter((index) => index.method !== "gin" && hasAllRows(scan, index))
@@ -65,6 +72,29 @@ export function useIndex(scan: ScanPlan, match: IndexMatch): ScanPlan {
     constraint: match.constraint,
     filter: allOf(conjunctsOf(scan.filter).filter((condition) => !match.answered.has(condition))),
   };
+}
+
+/**
+ * The match, narrowed to the rows that have null in the next column of its index; undefined if no condition asks for that.
+ * Only statistics can speak for it: `deleted_at IS NULL` holds for nearly all rows.
+ */
+export function withNullSearch(scan: ScanPlan, match: IndexMatch): IndexMatch | undefined {
+  const { index, constraint = { equalities: [] }, equalityCount } = match;
+  const columnId = index.columnIds[equalityCount];
+  const isOpen = !match.hasRange && constraint.anyOf === undefined && isOrdered(index);
+  if (columnId === undefined || !isOpen) return undefined;
+  const test = conjunctsOf(scan.filter).find(
+    (one) =>
+      one.kind === "nullTest" &&
+      !one.negated &&
+      // A row of nulls is null for this test, but not in the index.
+      one.arg.result.type.category !== "C" &&
+      one.arg.result.type.category !== "P" &&
+      keyParts(scan, index).idOf(one.arg) === columnId,
+  );
+  if (test === undefined) return undefined;
+  const answered = new Set([...match.answered, test]);
+  return { ...match, constraint: { ...constraint, isNull: true }, answered };
 }
 
 /** Higher is better. A secondary index costs a second read per row, so it must earn it. */
@@ -98,7 +128,7 @@ function unusable(index: IndexDescriptor): IndexMatch {
 }
 
 function matchIndex(index: IndexDescriptor, comparisons: readonly KeyComparison[]): IndexMatch {
-  const answered = new Set<Expression>();
+  const answered = new Set<Expression | undefined>();
   let alternatives: readonly (readonly Expression[])[] = [[]];
   let hasList = false;
   let equalityCount = 0;

@@ -11,6 +11,7 @@ import { allOf, conjunctsOf } from "./conjuncts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { fromRight, joinKey } from "./join-keys.ts";
 import type { JoinKey } from "./join-keys.ts";
+import type { KeyComparison } from "./key-comparisons.ts";
 import { shiftOuter } from "./shift-outer.ts";
 import { typeOfColumn } from "#sql/bind/type-ref.ts";
 
@@ -182,14 +183,13 @@ function asLookup(
     driven.set({ ...key.condition, args }, key);
   }
   const correlated: ScanPlan = { ...scan, filter: allOf([...own, ...driven.keys()]) };
-  const match = indexMatches(correlated).find(
+  // A lookup goes by equalities alone; other conditions on the key stay in its filter.
+  const match = indexMatches(correlated, givesOneValue).find(
     (candidate) =>
       candidate.equalityCount > 0 &&
-      !candidate.hasRange &&
-      candidate.alternatives === 1 &&
       // Looking into every bucket for each row would cost too much.
       (candidate.isUnique || candidate.index.hashBuckets === undefined) &&
-      [...candidate.answered].some((condition) => driven.has(condition)),
+      [...driven.keys()].some((condition) => candidate.answered.has(condition)),
   );
   if (match === undefined) return undefined;
   return {
@@ -199,4 +199,8 @@ function asLookup(
     condition: allOf(rest),
     keys: [],
   };
+}
+
+function givesOneValue({ operator, values }: KeyComparison): boolean {
+  return operator === "=" || (operator === "in" && values.length === 1);
 }

@@ -1,6 +1,6 @@
 import { inputsOf } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
-import { chooseIndex, indexMatches, useIndex } from "./choose-index.ts";
+import { chooseIndex, indexMatches, useIndex, withNullSearch } from "./choose-index.ts";
 import { isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { readCost, type ReadCost } from "./read-cost.ts";
@@ -33,11 +33,12 @@ export function chooseScan(scan: ScanPlan, estimator: RowEstimator, demand: Dema
   const matches = indexMatches(scan);
   const ranked = chooseIndex(scan, matches);
   if (isByWholeKeys(ranked) || ranked.constraint?.terms !== undefined) return ranked;
-  const usable = matches
+  const usable = [...matches, ...matches.flatMap((match) => withNullSearch(scan, match) ?? [])]
     .filter(({ constraint, index }) => constraint !== undefined || index.predicate !== undefined)
     .map((match) => useIndex(scan, match));
   const chosen = cheapestOf(usable, ranked, estimator, demand);
-  const plan = (chosen === scan && !demand.skipsLocked && splitAlternatives(scan)) || chosen;
+  const maySplit = chosen === scan && !demand.skipsLocked;
+  const plan = (maySplit && splitAlternatives(scan, demand.share === undefined)) || chosen;
   const mayReadAll = !demand.isWriting && demand.share === undefined;
   return plan !== scan && mayReadAll && isWholeCheaper(scan, plan, estimator) ? scan : plan;
 }

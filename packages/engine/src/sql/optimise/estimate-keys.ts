@@ -1,6 +1,8 @@
 import { indexesOf, type IndexDescriptor } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { KeyBound, KeyConstraint, ScanPlan } from "#sql/bind/query-plan.ts";
+import { impliedBounds } from "./implied-bounds.ts";
+import { keyParts } from "./key-parts.ts";
 import { knownItems, knownValue, type KnownRun } from "./known-values.ts";
 import {
   arrayLengthGuess,
@@ -37,6 +39,16 @@ export function isByWholeKeys(scan: ScanPlan): boolean {
   const { unique, columnIds } = indexOf(scan);
   const { length } = constraint.points?.[0] ?? constraint.equalities;
   return unique && length + (constraint.anyOf === undefined ? 0 : 1) === columnIds.length;
+}
+
+/** Whether a condition of the scan's filter has narrowed its keys already, and so leaves nearly all that is read. */
+export function givesBounds(condition: Expression, scan: ScanPlan): boolean {
+  const { constraint } = scan;
+  if (constraint === undefined || (constraint.lower ?? constraint.upper) === undefined)
+    return false;
+  const index = indexOf(scan);
+  const bounded = index.columnIds[constraint.equalities.length];
+  return impliedBounds(condition, keyParts(scan, index)).some((one) => one.columnId === bounded);
 }
 
 export function searchCount({ points, anyOf }: KeyConstraint, run: KnownRun): number {
@@ -76,6 +88,10 @@ export function estimateKeys(
     const items = knownItems(anyOf, run);
     isKnown &&= items !== undefined && next !== undefined;
     share *= next === undefined ? guessAt(fixed) * searches : itemsShare(items, next);
+  } else if (constraint.isNull === true) {
+    const shares = sharesOf(indexOf(scan).columnIds[fixed] ?? 0);
+    isKnown &&= shares !== undefined;
+    share *= shares?.nulls ?? 1;
   } else if (lower !== undefined || upper !== undefined) {
     const known = next && rangeShare(next, endOf(lower), endOf(upper), run);
     isKnown &&= known !== undefined;

@@ -10,6 +10,7 @@ import {
   isByWholeKeys,
   searchCount,
   type KeysEstimate,
+  givesBounds,
 } from "./estimate-keys.ts";
 import { predicateOf } from "./index-conditions.ts";
 import { joinKey } from "./join-keys.ts";
@@ -157,7 +158,9 @@ export class RowEstimator {
         : all * this.keys(scan).share;
     // The conditions of terms are in the filter as well.
     const answered = new Set(constraint?.terms?.map(({ condition }) => condition));
-    const rest = allOf(conjunctsOf(filter).filter((condition) => !answered.has(condition)));
+    const rest = allOf(
+      conjunctsOf(filter).filter((one) => !answered.has(one) && !givesBounds(one, scan)),
+    );
     return read * this.#selectivity(rest, scan);
   }
 

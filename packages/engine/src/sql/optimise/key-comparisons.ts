@@ -3,10 +3,9 @@ import { typeRef } from "#sql/bind/type-ref.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { bindCast } from "#sql/types/cast.ts";
 import { SqlArray } from "#sql/types/datum.ts";
-import type { Datum } from "#sql/types/datum.ts";
-import type { ScalarFunction } from "#sql/types/function.ts";
 import { getType } from "#sql/types/type.ts";
 import { readsOnly, variesWithin } from "./expression-facts.ts";
+import { exactInteger, exactIntegers, integerConstant } from "./key-conversions.ts";
 import { integerBytes, isInteger } from "./key-parts.ts";
 import type { KeyParts } from "./key-parts.ts";
 
@@ -26,13 +25,13 @@ export interface KeyComparison {
    * the scan's row.
    */
   readonly values: readonly Expression[];
-  /** The condition itself, which need not be checked again once the index has answered it. */
-  readonly condition: Expression;
+  /** The condition that need not be checked again once the index has answered it. None for a bound that one only implies. */
+  readonly condition: Expression | undefined;
 }
 
-const commuted = { "=": "=", "<": ">", "<=": ">=", ">": "<", ">=": "<=" } as const;
+export const commuted = { "=": "=", "<": ">", "<=": ">=", ">": "<", ">=": "<=" } as const;
 
-function isComparison(name: string): name is keyof typeof commuted {
+export function isComparison(name: string): name is keyof typeof commuted {
   return name in commuted;
 }
 
@@ -114,8 +113,13 @@ function arrayElements(
     const areAll = values.length === array.items.length;
     return areAll ? asArray(values, parts, columnId, condition) : undefined;
   }
-  if (!isSame || !readsOnly(array, () => false) || variesWithin(array)) return undefined;
-  return { columnId, operator: "any", values: [array], condition };
+  if (typeOid === undefined || !readsOnly(array, () => false) || variesWithin(array)) {
+    return undefined;
+  }
+  if (isSame) return { columnId, operator: "any", values: [array], condition };
+  return isInteger(elementOid) && isInteger(typeOid)
+    ? { columnId, operator: "any", values: [exactIntegers(array, typeOid)], condition }
+    : undefined;
 }
 
 /** `a = 1 OR a = 2 OR a IN (3, 4)`: one list of values for one column. */
@@ -150,7 +154,7 @@ function asArray(
 }
 
 /** The value as the column's type, when that changes nothing about how it compares. */
-function keyValue(
+export function keyValue(
   value: Expression,
   parts: KeyParts,
   columnId: number,
@@ -169,57 +173,15 @@ function keyValue(
     if (exact !== undefined) return { ...value, value: exact, result: typeRef(to) };
   }
   if (integerBytes(from) > integerBytes(to)) {
-    return isEquality ? narrowed(value, to) : undefined;
+    return isEquality ? exactInteger(value, to) : undefined;
   }
   const cast = bindCast(from, { oid: to, typmod: -1 }, "implicit");
   if (cast === undefined || cast === "same") return undefined;
   return { kind: "call", fn: cast, args: [value], syntax: "cast", result: typeRef(to) };
 }
 
-/**
- * An integer as a narrower type, or null when it does not fit: as a key it then finds nothing,
- * which is what the comparison would have said of every row.
- */
-function narrowed(value: Expression, to: number): Expression {
-  const narrow = (datum: Datum): Datum =>
-    typeof datum === "number" || typeof datum === "bigint"
-      ? (integerConstant(datum, to) ?? null)
-      : null;
-  const fn: ScalarFunction = {
-    kind: "scalar",
-    name: getType(to).name,
-    argTypes: [value.result.type.oid],
-    variadic: false,
-    defaults: [],
-    returnType: to,
-    strict: true,
-    volatility: "immutable",
-    evaluate: (args) => narrow(args[0] ?? null),
-    unary: narrow,
-    binary: undefined,
-    specialise: undefined,
-  };
-  return { kind: "call", fn, args: [value], syntax: "cast", result: typeRef(to) };
-}
-
 /** Types whose values have the same datums and the same order. */
 function isSameKey(from: number, to: number): boolean {
   const isText = (oid: number): boolean => oid === oids.text || oid === oids.varchar;
   return (isText(from) && isText(to)) || (from === oids.tid && to === oids.int8);
-}
-
-/** A value of an integer type as one of another; undefined when it does not fit, or is null. */
-function integerConstant(value: Datum, oid: number): number | bigint | undefined {
-  if (typeof value !== "number" && typeof value !== "bigint") return undefined;
-  const exact = BigInt(value);
-  switch (oid) {
-    case oids.int8:
-      return exact;
-    case oids.int4:
-      return BigInt.asIntN(32, exact) === exact ? Number(exact) : undefined;
-    case oids.int2:
-      return BigInt.asIntN(16, exact) === exact ? Number(exact) : undefined;
-    default:
-      return undefined;
-  }
 }

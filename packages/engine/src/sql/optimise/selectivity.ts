@@ -2,6 +2,7 @@ import type { Expression, InList } from "#sql/bind/expression.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { conjunctsOf } from "./conjuncts.ts";
 import { visitSlots } from "./expression-facts.ts";
+import { impliedBounds } from "./implied-bounds.ts";
 import { keyComparison, type KeyComparison } from "./key-comparisons.ts";
 import { withoutWidening, type KeyParts } from "./key-parts.ts";
 import { knownItems, knownValue, type KnownRun } from "./known-values.ts";
@@ -56,15 +57,26 @@ export function selectivity(
     }
     const slot = onlySlot(one);
     const shares = slot === undefined ? undefined : columns.sharesOf(slot);
-    const comparison = shares?.hasValues === true ? keyComparison(one, parts) : undefined;
-    if (shares === undefined || comparison === undefined) {
+    const comparisons = shares?.hasValues === true ? closeComparisons(one, parts) : [];
+    if (shares === undefined || comparisons.length === 0) {
       share *= (shares && testedShare(one, shares, run)) ?? ofParts(one, columns, run);
-    } else if (!addEnd(ranges, comparison, shares)) share *= listShare(comparison, shares, run);
+      continue;
+    }
+    for (const comparison of comparisons) {
+      if (!addEnd(ranges, comparison, shares)) share *= listShare(comparison, shares, run);
+    }
   }
   for (const { shares, lower, upper } of ranges.values()) {
     share *= rangeShare(shares, lower, upper, run) ?? guessedRange(lower, upper);
   }
   return share;
+}
+
+/** What the condition says of a column. A bound of another type is near enough to stand for it; those of an OR are not. */
+function closeComparisons(condition: Expression, parts: KeyParts): readonly KeyComparison[] {
+  const exact = keyComparison(condition, parts);
+  if (exact !== undefined) return [exact];
+  return condition.kind === "call" && !isEquality(condition) ? impliedBounds(condition, parts) : [];
 }
 
 /** Undefined if the value of an end is not known. */

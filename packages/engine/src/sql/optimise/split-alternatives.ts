@@ -11,8 +11,9 @@ const alternativesMax = 8;
 /**
  * `a = 1 OR b = 2`, where each side has an index of its own: one read after the other. A row comes from the first
  * alternative that it satisfies, so none comes twice. Undefined where one side would read the whole table anyway.
+ * `takesRanges` is false where the reader may stop early: ranges can be long, and their rows would come in no order.
  */
-export function splitAlternatives(scan: ScanPlan): QueryPlan | undefined {
+export function splitAlternatives(scan: ScanPlan, takesRanges: boolean): QueryPlan | undefined {
   const conditions = conjunctsOf(scan.filter);
   if (conditions.some((condition) => isVolatile(condition) || hasSubquery(condition))) {
     return undefined;
@@ -20,7 +21,7 @@ export function splitAlternatives(scan: ScanPlan): QueryPlan | undefined {
   for (const condition of conditions) {
     if (condition.kind !== "or" || condition.args.length > alternativesMax) continue;
     const others = conditions.filter((one) => one !== condition);
-    const scans = scansOf(scan, condition, others);
+    const scans = scansOf(scan, condition, others, takesRanges);
     if (scans !== undefined) return scans.reduce(append);
   }
   return undefined;
@@ -30,13 +31,15 @@ function scansOf(
   scan: ScanPlan,
   { args }: Or,
   others: readonly Expression[],
+  takesRanges: boolean,
 ): readonly QueryPlan[] | undefined {
   const scans: QueryPlan[] = [];
   for (const [at, arg] of args.entries()) {
     const filter = allOf([...conjunctsOf(arg), ...others, ...args.slice(0, at).map(isNotTrue)]);
     const own: ScanPlan = { ...scan, filter };
     const [match] = indexMatches(own);
-    if (match === undefined || match.equalityCount === 0) return undefined;
+    if (match?.constraint === undefined) return undefined;
+    if (match.equalityCount === 0 && !takesRanges) return undefined;
     scans.push(useIndex(own, match));
   }
   return scans;

@@ -370,7 +370,8 @@ class PlanDescriber {
         parts.push(`(${column(fixed + position)} ${operator} ${this.#show(value)})`);
       });
     };
-    const { lower, upper } = constraint;
+    const { lower, upper, isNull } = constraint;
+    if (isNull === true) parts.push(`(${column(fixed)} IS NULL)`);
     if (lower !== undefined) bound(lower.values, lower.inclusive ? ">=" : ">");
     if (upper !== undefined) bound(upper.values, upper.inclusive ? "<=" : "<");
     return parts.length === 1 ? parts[0] : `(${parts.join(" AND ")})`;

@@ -1,0 +1,154 @@
+/*
+ * Values of one type as keys of a column of another. None of these conversions can fail: the comparison that they
+ * stand in for could not either.
+ */
+
+import type { Expression } from "#sql/bind/expression.ts";
+import { typeRef } from "#sql/bind/type-ref.ts";
+import { oids } from "#sql/types/builtin-types.ts";
+import {
+  microsPerDayBig,
+  microsPerSecondBig,
+  secondsPerDay,
+  timestampEnd,
+  timestampMin,
+} from "#sql/types/calendar.ts";
+import { SqlArray, timestampInfinity, type Datum } from "#sql/types/datum.ts";
+import type { EvalContext, ScalarFunction, Volatility } from "#sql/types/function.ts";
+import { getTimeZone } from "#sql/types/time-zone.ts";
+import { getType } from "#sql/types/type.ts";
+import { integerBytes, isInteger } from "./key-parts.ts";
+
+export type Side = "lower" | "upper";
+
+/** A change of the clocks moves them by a day at most, so no offset further away than this bears on a bound. */
+const offsetDays = 3;
+
+/**
+ * An integer as another integer type, or null when it does not fit: as a key it then finds nothing,
+ * which is what an equality would have said of every row.
+ */
+export function exactInteger(value: Expression, to: number): Expression {
+  return converted(value, to, (datum) => integerConstant(datum, to) ?? null);
+}
+
+/** The same for each element of an array. */
+export function exactIntegers(array: Expression, to: number): Expression {
+  return converted(array, getType(to).arrayOid, (datum) => {
+    if (!(datum instanceof SqlArray)) return null;
+    const items = datum.items.map((item) => integerConstant(item, to) ?? null);
+    return new SqlArray(to, items, datum.dimensions);
+  });
+}
+
+/** A value of an integer type as one of another; undefined when it does not fit, or is null. */
+export function integerConstant(value: Datum, oid: number): number | bigint | undefined {
+  if (typeof value !== "number" && typeof value !== "bigint") return undefined;
+  const exact = BigInt(value);
+  if (!isInteger(oid) || BigInt.asIntN(integerBytes(oid) * 8, exact) !== exact) return undefined;
+  return oid === oids.int8 ? exact : Number(exact);
+}
+
+/**
+ * A bound of type `to`, close to the value. Invariant: whatever is at least the value is at least its lower bound, and
+ * whatever is at most the value is at most its upper bound. Undefined if the types are of different families.
+ */
+export function nearBound(value: Expression, to: number, side: Side): Expression | undefined {
+  const from = value.result.type.oid;
+  if (isInteger(from) && isInteger(to)) {
+    return converted(value, to, (datum) => nearestInteger(datum, to));
+  }
+  if (isFloat(from) && isFloat(to)) {
+    return converted(value, to, (datum) =>
+      to === oids.float4 && typeof datum === "number" ? Math.fround(datum) : datum,
+    );
+  }
+  if (!isMoment(from) || !isMoment(to)) return undefined;
+  const changesZone = from === oids.timestamptz || to === oids.timestamptz;
+  const convert = (datum: Datum, context: EvalContext): Datum => {
+    const micros = microsOf(datum);
+    if (micros === undefined) {
+      const isFuture = datum === Infinity || datum === timestampInfinity;
+      if (to === oids.date) return isFuture ? Infinity : -Infinity;
+      return isFuture ? timestampInfinity : -timestampInfinity;
+    }
+    const shift = changesZone ? zoneShift(micros, to === oids.timestamptz, side, context) : 0n;
+    return momentOf(micros + shift, to, side);
+  };
+  return converted(value, to, convert, changesZone ? "stable" : "immutable");
+}
+
+function isFloat(oid: number): boolean {
+  return oid === oids.float4 || oid === oids.float8;
+}
+
+function isMoment(oid: number): boolean {
+  return oid === oids.date || oid === oids.timestamp || oid === oids.timestamptz;
+}
+
+function nearestInteger(datum: Datum, to: number): Datum {
+  if (typeof datum !== "number" && typeof datum !== "bigint") return null;
+  const half = 2 ** (integerBytes(to) * 8 - 1);
+  return integerConstant(datum, to) ?? (datum < 0 ? -half : half - 1);
+}
+
+/** Of a date or a timestamp; undefined for the infinities. */
+function microsOf(datum: Datum): bigint | undefined {
+  if (typeof datum === "number") {
+    return Number.isFinite(datum) ? BigInt(datum) * microsPerDayBig : undefined;
+  }
+  const isFinite = datum !== timestampInfinity && datum !== -timestampInfinity;
+  return typeof datum === "bigint" && isFinite ? datum : undefined;
+}
+
+/**
+ * What takes a reading from the session's zone to UTC, or back. Where clocks change, the order of local readings is not
+ * that of instants, so this is the offset of those days that gives the widest range.
+ */
+function zoneShift(micros: bigint, isToUtc: boolean, side: Side, context: EvalContext): bigint {
+  const seconds = Number(withinTimestamps(micros) / microsPerSecondBig);
+  const zone = getTimeZone(context.format.timeZone);
+  const shifts: number[] = [];
+  for (let day = -offsetDays; day <= offsetDays; day++) {
+    const offset = zone.offsetAt(seconds + day * secondsPerDay);
+    shifts.push(isToUtc ? -offset : offset);
+  }
+  return BigInt(side === "lower" ? Math.min(...shifts) : Math.max(...shifts)) * microsPerSecondBig;
+}
+
+function withinTimestamps(micros: bigint): bigint {
+  if (micros < timestampMin) return timestampMin;
+  return micros < timestampEnd ? micros : timestampEnd - 1n;
+}
+
+function momentOf(micros: bigint, to: number, side: Side): Datum {
+  if (to !== oids.date) return withinTimestamps(micros);
+  // Division rounds towards zero.
+  const day = Number(micros / microsPerDayBig);
+  const rest = micros % microsPerDayBig;
+  if (side === "lower") return rest > 0n ? day + 1 : day;
+  return rest < 0n ? day - 1 : day;
+}
+
+function converted(
+  value: Expression,
+  to: number,
+  convert: (datum: Datum, context: EvalContext) => Datum,
+  volatility: Volatility = "immutable",
+): Expression {
+  const fn: ScalarFunction = {
+    kind: "scalar",
+    name: getType(to).name,
+    argTypes: [value.result.type.oid],
+    variadic: false,
+    defaults: [],
+    returnType: to,
+    strict: true,
+    volatility,
+    evaluate: (args, context) => convert(args[0] ?? null, context),
+    unary: convert,
+    binary: undefined,
+    specialise: undefined,
+  };
+  return { kind: "call", fn, args: [value], syntax: "cast", result: typeRef(to) };
+}
