@@ -214,6 +214,8 @@ export interface SortPlan extends Node {
   readonly keys: readonly SortKey[];
   /** Only this many first rows are wanted (top-k). */
   readonly limitHint: Expression | undefined;
+  /** The input comes in the order of so many of the first keys. */
+  readonly presortedCount?: number;
 }
 
 export interface LimitPlan extends Node {

@@ -290,7 +290,9 @@ export class PlanCompiler implements ExpressionCompiler {
       case "sort":
         return new SortOperator(
           plan,
-          this.#drainedInput(plan.input),
+          plan.presortedCount === undefined
+            ? this.#drainedInput(plan.input)
+            : this.operator(plan.input),
           (expressions) => this.maker(expressions),
           this.#optional(plan.limitHint),
         );

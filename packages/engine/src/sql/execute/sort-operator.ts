@@ -1,5 +1,6 @@
 import type { Expression } from "#sql/bind/expression.ts";
 import type { SortPlan } from "#sql/bind/query-plan.ts";
+import type { Row } from "#sql/types/datum.ts";
 import type { Frame } from "./frame.ts";
 import { evaluateOne, joinedRow } from "./operator.ts";
 import type { Batch, Compiled, Operator, RowMaker } from "./operator.ts";
@@ -9,7 +10,7 @@ import { RowSorter } from "./row-sorter.ts";
 /** Beyond this many rows a limit is not worth keeping the heap small for. */
 const topRowsMax = 100_000;
 
-/** Sorts all of its input, stably. */
+/** Sorts its input, stably: all of it, or where it comes in the order of the first keys, a batch or so at a time. */
 export class SortOperator implements Operator {
   readonly #input: Operator;
   readonly #width: number;
@@ -17,6 +18,8 @@ export class SortOperator implements Operator {
   readonly #computed: RowMaker;
   readonly #limit: Compiled | undefined;
   readonly #order: SlotOrder;
+  /** The order that the input has. */
+  readonly #presorted: SlotOrder | undefined;
 
   constructor(
     plan: SortPlan,
@@ -30,7 +33,11 @@ export class SortOperator implements Operator {
     const computed: Expression[] = [];
     const slotOf = (expression: Expression): number =>
       expression.kind === "column" ? expression.slot : this.#width + computed.push(expression) - 1;
-    this.#order = slotOrder(plan.keys.map((key) => slotKey(key, slotOf(key.expression))));
+    const keys = plan.keys.map((key) => slotKey(key, slotOf(key.expression)));
+    this.#order = slotOrder(keys);
+    const { presortedCount } = plan;
+    this.#presorted =
+      presortedCount === undefined ? undefined : slotOrder(keys.slice(0, presortedCount));
     this.#computed = maker(computed);
   }
 
@@ -38,22 +45,48 @@ export class SortOperator implements Operator {
     let left = await this.#rowsWanted(frame);
     if (left === 0) return;
     const isPlain = this.#computed.width === 0;
-    const sorter = new RowSorter(this.#order, frame.run, left);
+    for await (const batch of this.#sorted(frame, left)) {
+      const rows = batch.length <= left ? batch : batch.slice(0, left);
+      yield isPlain ? rows : rows.map((row) => row.slice(0, this.#width));
+      left -= rows.length;
+      if (left === 0) return;
+    }
+  }
+
+  /** With their computed keys. Only the first `rowsWanted` are right. */
+  async *#sorted(frame: Frame, rowsWanted: number): AsyncGenerator<Batch> {
+    const isPlain = this.#computed.width === 0;
+    let sorter = new RowSorter(this.#order, frame.run, rowsWanted);
+    let previous: Row | undefined;
     try {
       for await (const batch of this.#input.run(frame)) {
-        await sorter.add(isPlain ? batch : await this.#withKeys(batch, frame));
+        let rows = isPlain ? batch : await this.#withKeys(batch, frame);
+        const start = this.#lastGroupStart(rows, previous);
+        previous = rows.at(-1) ?? previous;
+        if (start !== undefined) {
+          await sorter.add(rows.slice(0, start));
+          yield* sorter.sorted();
+          await sorter.close();
+          sorter = new RowSorter(this.#order, frame.run, rowsWanted);
+          rows = rows.slice(start);
+        }
+        await sorter.add(rows);
         const pause = frame.run.pacer.pace();
         if (pause !== undefined) await pause;
       }
-      for await (const batch of sorter.sorted()) {
-        const rows = batch.length <= left ? batch : batch.slice(0, left);
-        yield isPlain ? rows : rows.map((row) => row.slice(0, this.#width));
-        left -= rows.length;
-        if (left === 0) return;
-      }
+      yield* sorter.sorted();
     } finally {
       await sorter.close();
     }
+  }
+
+  /** Where the presorted keys last change in these rows; no later row sorts before those ahead of that place. */
+  #lastGroupStart(rows: Batch, previous: Row | undefined): number | undefined {
+    const [order, last] = [this.#presorted, rows.at(-1)];
+    if (order === undefined || last === undefined) return undefined;
+    const before = rows.findLastIndex((row) => order.compare(row, last) !== 0);
+    if (before !== -1) return before + 1;
+    return previous !== undefined && order.compare(previous, last) !== 0 ? 0 : undefined;
   }
 
   async #withKeys(batch: Batch, frame: Frame): Promise<Batch> {

@@ -6,9 +6,10 @@ import { asCatalogLookup } from "./catalog-lookups.ts";
 import { indexMatches, useIndex } from "./choose-index.ts";
 import { chooseScan, costOfScans, fullDemand, type Demand } from "./choose-scan.ts";
 import { isByWholeKeys } from "./estimate-keys.ts";
-import { cost } from "./read-cost.ts";
+import { cost, manyRowsMin } from "./read-cost.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
+import { hasSubquery, isVolatile, readsOnly } from "./expression-facts.ts";
 import { fromRight, joinKey } from "./join-keys.ts";
 import type { JoinKey } from "./join-keys.ts";
 import type { KeyComparison } from "./key-comparisons.ts";
@@ -41,7 +42,11 @@ export function chooseJoin(
   if (join.isLateral) return { ...join, right: choose(join.right, demand) };
   const whole: Demand = { ...demand, share: undefined };
   const { keys, rest } = keysOf(join);
-  if (keys.length === 0) return { ...join, right: choose(join.right, whole) };
+  if (keys.length === 0) {
+    const byRange = asRangeLookup(join, estimator);
+    const isCheaper = byRange !== undefined && byRange.cost < nestedLoopCost(join, estimator);
+    return isCheaper ? byRange.plan : { ...join, right: choose(join.right, whole) };
+  }
   const lookup = asLookup(join, keys, rest);
   if (lookup !== undefined && isLookupCheaper(join, lookup, estimator, demand)) return lookup;
   const inCatalog = asCatalogLookup(join, keys, rest);
@@ -77,8 +82,10 @@ function lookingLeft(join: JoinPlan): QueryPlan | undefined {
 export function joinCost(join: JoinPlan, estimator: RowEstimator): number {
   const { keys, rest } = keysOf(join);
   if (keys.length === 0) {
-    const pairs = estimator.rows(join.left) * estimator.rows(join.right);
-    return sideCost(join.right, estimator) + pairs * cost.probe;
+    return Math.min(
+      asRangeLookup(join, estimator)?.cost ?? Infinity,
+      nestedLoopCost(join, estimator),
+    );
   }
   const lookup = asLookup(join, keys, rest);
   const byKeys = lookup && lookupCost(lookup, estimator);
@@ -92,6 +99,10 @@ export function sideCost(side: QueryPlan, estimator: RowEstimator): number {
       ? costOfScans(chooseScan(side, estimator, fullDemand), estimator)
       : undefined;
   return read?.cost ?? estimator.rows(side);
+}
+
+function nestedLoopCost({ left, right }: JoinPlan, estimator: RowEstimator): number {
+  return sideCost(right, estimator) + estimator.rows(left) * estimator.rows(right) * cost.probe;
 }
 
 function hashCost({ left, right }: JoinPlan, estimator: RowEstimator): number {
@@ -199,6 +210,42 @@ function asLookup(
     condition: allOf(rest),
     keys: [],
   };
+}
+
+/** `e.at >= day AND e.at < day + 1`: reads a span of a large table for each left row. Undefined if no index has one. */
+function asRangeLookup(
+  join: JoinPlan,
+  estimator: RowEstimator,
+): { readonly plan: JoinPlan; readonly cost: number } | undefined {
+  const { right: scan, type } = join;
+  if (type === "right" || type === "full" || scan.kind !== "scan") return undefined;
+  const width = join.left.columns.length;
+  const driven: Expression[] = [];
+  const rest: Expression[] = [];
+  for (const condition of conjunctsOf(join.condition)) {
+    const isMovable =
+      condition.kind === "call" &&
+      !isVolatile(condition) &&
+      !hasSubquery(condition) &&
+      condition.args.every(
+        (arg) => readsOnly(arg, (slot) => slot < width) || readsOnly(arg, (slot) => slot >= width),
+      );
+    if (!isMovable) rest.push(condition);
+    else driven.push({ ...condition, args: condition.args.map((arg) => fromRight(arg, width)) });
+  }
+  if (driven.length < 2 || (estimator.tableRows(scan.table) ?? 0) < manyRowsMin) return undefined;
+  // The scan's own conditions stay out of the match: their bounds would be the same for all left rows.
+  const match = indexMatches({ ...scan, filter: allOf(driven) }).find(
+    ({ constraint, index }) =>
+      constraint?.lower !== undefined &&
+      constraint.upper !== undefined &&
+      index.hashBuckets === undefined,
+  );
+  if (match === undefined) return undefined;
+  const own = conjunctsOf(scan.filter).map((condition) => shiftOuter(condition, 1));
+  const right = useIndex({ ...scan, filter: allOf([...own, ...driven]) }, match);
+  const plan: JoinPlan = { ...join, algorithm: "lookup", right, condition: allOf(rest), keys: [] };
+  return { plan, cost: lookupCost(plan, estimator) ?? Infinity };
 }
 
 function givesOneValue({ operator, values }: KeyComparison): boolean {

@@ -3,7 +3,7 @@ import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { chooseIndex, indexMatches, useIndex, withNullSearch } from "./choose-index.ts";
 import { isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
-import { readCost, type ReadCost } from "./read-cost.ts";
+import { manyRowsMin, readCost, type ReadCost } from "./read-cost.ts";
 import { splitAlternatives } from "./split-alternatives.ts";
 
 /** What the nodes above a plan do with its rows. */
@@ -20,9 +20,6 @@ export const fullDemand: Demand = { skipsLocked: false, isWriting: false, share:
 
 /** Statistics are never exact: another way to read is taken only if it saves this much, in the units of `cost`. */
 const savingMin = 500;
-
-/** A table is read whole only instead of at least so many entries of an index. */
-export const manyRowsMin = 2_000;
 
 /**
  * Decides how a scan reads its table. The conditions alone say which index narrows it most; statistics may then show that

@@ -1,7 +1,7 @@
-import { coversColumns, indexesOf } from "#catalog/descriptor.ts";
+import { coversColumns, indexesOf, type IndexDescriptor } from "#catalog/descriptor.ts";
 import type { Expression, SortKey } from "#sql/bind/expression.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
-import type { LimitPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
+import type { LimitPlan, ProjectPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { hasSubquery, isVolatile } from "./expression-facts.ts";
 import { keyParts } from "./key-parts.ts";
 import { arrayLengthGuess } from "./selectivity.ts";
@@ -42,7 +42,11 @@ function sortUnderLimit(
   count: Expression | undefined,
 ): QueryPlan {
   const ordered = provideOrder(sort.input, sort.keys, limit.limit !== undefined);
-  if (ordered === undefined) return { ...sort, input: elideSorts(sort.input), limitHint: count };
+  if (ordered === undefined) {
+    const input = elideSorts(sort.input);
+    const stopsEarly = sort.presortedCount !== undefined && count !== undefined;
+    return { ...sort, input: stopsEarly ? hintScan(input, count) : input, limitHint: count };
+  }
   const inner = elideSorts(ordered);
   return count === undefined ? inner : hintScan(inner, count);
 }
@@ -85,14 +89,8 @@ export function provideOrder(
       return input === undefined ? undefined : { ...plan, input };
     }
     case "project": {
-      const below: SortKey[] = [];
-      for (const key of keys) {
-        const { expression } = key;
-        const source = expression.kind === "column" ? plan.expressions[expression.slot] : undefined;
-        if (source === undefined || isVolatile(source) || hasSubquery(source)) return undefined;
-        below.push({ ...key, expression: source });
-      }
-      const input = provideOrder(plan.input, below, isLimited);
+      const below = keysBelow(plan, keys);
+      const input = below && provideOrder(plan.input, below, isLimited);
       return input === undefined ? undefined : { ...plan, input };
     }
     case "join": {
@@ -107,6 +105,21 @@ export function provideOrder(
     default:
       return undefined;
   }
+}
+
+/** Keys over a projection's row as keys over its input; undefined if one of them is not to be computed twice. */
+export function keysBelow(
+  plan: ProjectPlan,
+  keys: readonly SortKey[],
+): readonly SortKey[] | undefined {
+  const below: SortKey[] = [];
+  for (const key of keys) {
+    const { expression } = key;
+    const source = expression.kind === "column" ? plan.expressions[expression.slot] : undefined;
+    if (source === undefined || isVolatile(source) || hasSubquery(source)) return undefined;
+    below.push({ ...key, expression: source });
+  }
+  return below;
 }
 
 function orderedScan(
@@ -166,6 +179,7 @@ function direction(
   if (match.isUnique && match.alternatives === 1) return false;
   if (!match.isUnique && !isOrdered(match.index)) return undefined;
   const { columnIds } = match.index;
+  const sortedIds = [...columnIds, ...tieBreakers(scan, match.index)];
   // With several alternatives the fixed columns vary; the whole still comes in key order.
   const fixed = new Set(match.alternatives === 1 ? columnIds.slice(0, match.equalityCount) : []);
   let next = fixed.size;
@@ -175,12 +189,9 @@ function direction(
     const columnId = parts.idOf(key.expression);
     if (columnId === undefined) return undefined;
     if (fixed.has(columnId)) continue;
-    if (next >= columnIds.length) {
-      // Every column of a unique index decides the order already.
-      if (match.index.unique && areAllNotNull(scan, columnIds)) break;
-      return undefined;
-    }
-    if (columnId !== columnIds[next]) return undefined;
+    // Every column of a unique index decides the order already.
+    if (next === columnIds.length && match.index.unique && areAllNotNull(scan, columnIds)) break;
+    if (columnId !== sortedIds[next]) return undefined;
     const stored = match.index.storesOrder === true ? match.index.columnOrders?.[next] : undefined;
     const isBackward = key.descending !== (stored?.descending ?? false);
     // Read backwards, an index has its nulls at the other end.
@@ -191,6 +202,12 @@ function direction(
     next++;
   }
   return reverse ?? false;
+}
+
+/** Entries of a secondary index with equal keys lie in the order of the primary key, unless its buckets come first. */
+function tieBreakers({ table }: ScanPlan, index: IndexDescriptor): readonly number[] {
+  const { id, hashBuckets, storesOrder, columnIds } = table.primaryIndex;
+  return index.id === id || hashBuckets !== undefined || storesOrder === true ? [] : columnIds;
 }
 
 function areAllNotNull(scan: ScanPlan, columnIds: readonly number[]): boolean {

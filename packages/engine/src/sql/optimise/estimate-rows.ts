@@ -1,7 +1,13 @@
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import { findColumnStatistics, type TableStatistics } from "#catalog/statistics.ts";
 import type { Expression } from "#sql/bind/expression.ts";
-import type { FunctionScanPlan, JoinPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
+import type {
+  FunctionScanPlan,
+  JoinPlan,
+  LimitPlan,
+  QueryPlan,
+  ScanPlan,
+} from "#sql/bind/query-plan.ts";
 import type { StatisticsSource } from "#sql/plan/statistics.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import {
@@ -23,6 +29,8 @@ const guess = {
   tableRows: 1000,
   functionRows: 1000,
   virtualRows: 200,
+  /** For a LIMIT that is a parameter. */
+  limitRows: 100,
   recursiveFactor: 10,
   groupShare: 0.1,
   distinctShare: 0.5,
@@ -79,6 +87,11 @@ export class RowEstimator {
     return { ...keys, share, isKnown: false };
   }
 
+  /** The rows that a limit takes from its input, the skipped ones included; undefined: all. */
+  wantedRows({ limit, offset }: LimitPlan): number | undefined {
+    return limit && (this.count(limit) ?? guess.limitRows) + (this.count(offset) ?? 0);
+  }
+
   /** A count of LIMIT or OFFSET, if it is known. */
   count(expression: Expression | undefined): number | undefined {
     const value = expression && knownValue(expression, this.#context);
@@ -130,8 +143,10 @@ export class RowEstimator {
         const slots = plan.on?.map(slotOf) ?? [...plan.columns.keys()];
         return this.#groups(plan.input, slots) ?? this.rows(plan.input) * guess.distinctShare;
       }
-      case "limit":
-        return Math.min(this.count(plan.limit) ?? Infinity, this.rows(plan.input));
+      case "limit": {
+        const count = plan.limit && (this.count(plan.limit) ?? guess.limitRows);
+        return Math.min(count ?? Infinity, this.rows(plan.input));
+      }
       case "join":
         return this.#joinRows(plan);
       case "setOperation":

@@ -1,5 +1,6 @@
 import type { Call, Expression, Or, RowComparison } from "#sql/bind/expression.ts";
 import { sameExpression } from "#sql/bind/expression-walk.ts";
+import { oids } from "#sql/types/builtin-types.ts";
 import { conjunctsOf } from "./conjuncts.ts";
 import { isVolatile, readsOnly } from "./expression-facts.ts";
 import { commuted, isComparison, keyComparison, keyValue } from "./key-comparisons.ts";
@@ -55,7 +56,24 @@ function boundsOf(condition: Expression, parts: KeyParts): readonly Bound[] {
 
 /** `created_at > now()`, where the column has no zone, and `id > $1`, where the parameter is wider than the column. */
 function ofOperator({ fn, args: [left, right] }: Call, parts: KeyParts): readonly Bound[] {
-  return left === undefined || right === undefined ? [] : ofPair(left, fn.name, right, parts);
+  if (left === undefined || right === undefined) return [];
+  return fn.name === "~~" ? ofPattern(left, right, parts) : ofPair(left, fn.name, right, parts);
+}
+
+/** `name LIKE 'ab%'` lies between 'ab' and 'ac': texts are ordered by their code points. */
+function ofPattern(column: Expression, pattern: Expression, parts: KeyParts): readonly Bound[] {
+  const columnId = parts.idOf(column);
+  const typeOid = columnId === undefined ? undefined : parts.typeOf(columnId);
+  if (columnId === undefined || (typeOid !== oids.text && typeOid !== oids.varchar)) return [];
+  if (pattern.kind !== "constant" || typeof pattern.value !== "string") return [];
+  const [, start = "", last] = /^([^%_\\]*)([^%_\\])/u.exec(pattern.value) ?? [];
+  if (last === undefined) return [];
+  const lower: Bound = { columnId, side: "lower", value: { ...pattern, value: start + last } };
+  const code = last.codePointAt(0) ?? 0;
+  // Surrogates follow the one, and nothing the other.
+  if (code === 0xd7ff || code === 0x10ffff) return [lower];
+  const behind = start + String.fromCodePoint(code + 1);
+  return [lower, { columnId, side: "upper", value: { ...pattern, value: behind } }];
 }
 
 /** `(a, b) > (1, 2)` has `a >= 1`. */

@@ -1,48 +1,57 @@
-import type { Expression, SortKey } from "#sql/bind/expression.ts";
+import type { AggregateCall, Expression, SortKey } from "#sql/bind/expression.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { AggregatePlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import { boolType, int8Type } from "#sql/bind/type-ref.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import { provideOrder } from "./elide-sorts.ts";
+import { isVolatilePlan } from "./expression-facts.ts";
+import { append } from "./split-alternatives.ts";
 
 /** min(key) and max(key) read one end of an index. Scans have their indexes by now. */
 export function minMaxByIndex(plan: QueryPlan): QueryPlan {
   const mapped = mapInputs(plan, minMaxByIndex);
-  return mapped.kind === "aggregate" ? readEnd(mapped) : mapped;
+  return mapped.kind === "aggregate" ? readEnds(mapped) : mapped;
 }
 
-/** Whether all that it computes is the least or the greatest value of one column. */
+/** Whether all that it computes are least and greatest values. */
 export function isMinOrMax(plan: AggregatePlan): boolean {
-  const [call, ...others] = plan.aggregates;
   if (plan.groups.length > 0 || plan.groupingSets !== undefined) return false;
-  if (call === undefined || others.length > 0 || call.filter !== undefined) return false;
-  return plan.groupingCalls.length === 0 && (call.fn.name === "max" || call.fn.name === "min");
+  if (plan.aggregates.length === 0 || plan.groupingCalls.length > 0) return false;
+  return plan.aggregates.every(
+    ({ fn, filter }) => filter === undefined && (fn.name === "max" || fn.name === "min"),
+  );
 }
 
-/** The same plan if no index helps. */
-export function readEnd(plan: AggregatePlan): QueryPlan {
-  const [call] = plan.aggregates;
-  const arg = underRelabels(call?.args[0]);
-  if (!isMinOrMax(plan) || arg?.kind !== "column") return plan;
-  const isMax = call?.fn.name === "max";
-  const filtered = withoutNulls(plan.input, arg.slot);
-  if (filtered === undefined) return plan;
+/**
+ * The aggregate over one row for each of its calls. Each of these is a row of the input, so none spoils another call's result.
+ * The same plan unless indexes help all of them.
+ */
+export function readEnds(plan: AggregatePlan): QueryPlan {
+  if (!isMinOrMax(plan)) return plan;
+  if (plan.aggregates.length > 1 && isVolatilePlan(plan.input)) return plan;
+  const ends = plan.aggregates.flatMap((call) => endOf(plan.input, call) ?? []);
+  return ends.length === plan.aggregates.length ? { ...plan, input: ends.reduce(append) } : plan;
+}
+
+function endOf(input: QueryPlan, call: AggregateCall): QueryPlan | undefined {
+  const arg = underRelabels(call.args[0]);
+  if (arg?.kind !== "column") return undefined;
+  const isMax = call.fn.name === "max";
+  const filtered = withoutNulls(input, arg.slot);
+  if (filtered === undefined) return undefined;
   // Nulls are gone, so where they would stand does not matter.
   const key: SortKey = { expression: arg, descending: isMax, nullsFirst: isMax };
   const ordered =
     provideOrder(filtered, [key], true) ??
     provideOrder(filtered, [{ ...key, nullsFirst: !isMax }], true);
-  if (ordered === undefined) return plan;
+  if (ordered === undefined) return undefined;
   return {
-    ...plan,
-    input: {
-      kind: "limit",
-      input: ordered,
-      limit: { kind: "constant", value: 1n, result: int8Type },
-      offset: undefined,
-      tieKeys: undefined,
-      columns: ordered.columns,
-    },
+    kind: "limit",
+    input: ordered,
+    limit: { kind: "constant", value: 1n, result: int8Type },
+    offset: undefined,
+    tieKeys: undefined,
+    columns: ordered.columns,
   };
 }
 

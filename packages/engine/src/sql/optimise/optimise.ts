@@ -4,6 +4,7 @@ import type { EvalContext } from "#sql/types/function.ts";
 import { allSteps } from "#sql/types/steps.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { choosePaths, type PathOptions } from "./choose-paths.ts";
+import { driveSemiJoins } from "./drive-semi-joins.ts";
 import { dropKnownNotNull } from "./drop-known-not-null.ts";
 import { elideSorts } from "./elide-sorts.ts";
 import { RowEstimator, type EstimatorContext } from "./estimate-rows.ts";
@@ -14,6 +15,7 @@ import { mapSubqueryPlans } from "./map-subquery-plans.ts";
 import { mergeProjects } from "./merge-projects.ts";
 import { minMaxByIndex } from "./min-max-by-index.ts";
 import { orderJoins } from "./order-joins.ts";
+import { postponeSubqueries } from "./postpone-subqueries.ts";
 import { pruneColumns } from "./prune-columns.ts";
 import { pushFilters } from "./push-filters.ts";
 import { requireLockable } from "./require-lockable.ts";
@@ -49,11 +51,12 @@ function* optimiseLevel(
   const paths = { wantsOneRow, onGuess: context.onGuess };
   const passes: readonly ((input: QueryPlan) => QueryPlan)[] = [
     // The logical plan: fewer and simpler nodes with the same rows.
+    postponeSubqueries,
     unnestSubqueries,
     (input) => unnestAggregates(input, estimator, context.evalContext),
     pushFilters,
     (input) => lockable(mergeProjects(input)),
-    (input) => orderJoins(dropKnownNotNull(input), estimator),
+    (input) => orderJoins(driveSemiJoins(dropKnownNotNull(input), estimator), estimator),
     pruneColumns,
     mergeProjects,
     // How it is done: indexes, join algorithms, orders.

@@ -1,10 +1,11 @@
-import type { Expression } from "#sql/bind/expression.ts";
+import type { Expression, SortKey } from "#sql/bind/expression.ts";
 import { mapColumns } from "#sql/bind/expression-walk.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
-import type { JoinPlan, QueryPlan } from "#sql/bind/query-plan.ts";
+import type { JoinPlan, LimitPlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import { joinCost, sideCost } from "./choose-join.ts";
 import { cost } from "./read-cost.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
+import { keysBelow, provideOrder } from "./elide-sorts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { readsOnly } from "./expression-facts.ts";
 import { joinKey } from "./join-keys.ts";
@@ -19,6 +20,16 @@ const triedLeavesMax = 8;
 /** A later member comes first only if that costs no more than this share, so that near ties keep the written order. */
 const costShareMax = 0.9;
 
+/** Rows that are looked up one by one cost about this many times what those of a join of whole tables do. */
+const earlyCostFactor = 30;
+
+/** Only the first rows are wanted. */
+interface Page {
+  readonly limit: LimitPlan;
+  /** The first key of their order, over the row of the plan in question. */
+  readonly key: SortKey | undefined;
+}
+
 /** One input of a cluster of inner joins. */
 interface Leaf {
   readonly plan: QueryPlan;
@@ -31,13 +42,33 @@ interface Leaf {
  * smallest, those tied by equalities before those that are not. The first is the one that gives fewest rows; where
  * tables have statistics, each is tried and the cheapest order wins. The row comes out in the order in which it was written.
  */
-export function orderJoins(plan: QueryPlan, estimator: RowEstimator): QueryPlan {
-  if (!isClusterJoin(plan)) return mapInputs(plan, (input) => orderJoins(input, estimator));
+export function orderJoins(plan: QueryPlan, estimator: RowEstimator, page?: Page): QueryPlan {
+  if (!isClusterJoin(plan)) {
+    return mapInputs(plan, (input) => orderJoins(input, estimator, pageOf(input, plan, page)));
+  }
   const leaves: Leaf[] = [];
   const conditions: Expression[] = [];
   collect(plan, 0, leaves, conditions, estimator);
   if (leaves.length > leavesMax) return rebuildAsWritten(plan, estimator);
-  return restore(plan, bestOrder(leaves, conditions, estimator));
+  return restore(plan, bestOrder(leaves, conditions, estimator, page));
+}
+
+/** What is wanted of the input of a plan, given what is wanted of the plan. */
+function pageOf(input: QueryPlan, plan: QueryPlan, page: Page | undefined): Page | undefined {
+  if (plan.kind === "limit") return { limit: plan, key: undefined };
+  if (page === undefined) return undefined;
+  switch (plan.kind) {
+    case "lockRows":
+      return page;
+    case "sort":
+      return { ...page, key: plan.keys[0] };
+    case "project":
+      return { ...page, key: page.key && keysBelow(plan, [page.key])?.[0] };
+    case "join":
+      return plan.type === "left" && input === plan.left ? page : undefined;
+    default:
+      return undefined;
+  }
 }
 
 function isClusterJoin(plan: QueryPlan): plan is JoinPlan {
@@ -78,6 +109,7 @@ function bestOrder(
   leaves: readonly Leaf[],
   conditions: readonly Expression[],
   estimator: RowEstimator,
+  page: Page | undefined,
 ): Joined {
   const hasStatistics = leaves.some(
     ({ plan }) => plan.kind === "scan" && estimator.tableRows(plan.table) !== undefined,
@@ -96,8 +128,24 @@ function bestOrder(
   };
   return leaves
     .map((first) => greedy(first, leaves, conditions, estimator))
-    .map((joined) => ({ joined, cost: costOf(joined.plan) }))
+    .map((joined) => ({ joined, cost: costOf(joined.plan) * readShare(joined, page, estimator) }))
     .reduce((best, order) => (order.cost < best.cost * costShareMax ? order : best)).joined;
+}
+
+/** Below 1 where the first member has an index in the order of the page, so that the joins can stop early. */
+function readShare(
+  { plan, places }: Joined,
+  page: Page | undefined,
+  estimator: RowEstimator,
+): number {
+  const key = page?.key;
+  const rows = page && estimator.wantedRows(page.limit);
+  if (key?.expression.kind !== "column" || rows === undefined) return 1;
+  const slot = places.get(key.expression.slot);
+  if (slot === undefined) return 1;
+  const moved = { ...key, expression: { ...key.expression, slot } };
+  if (provideOrder(plan, [moved], true) === undefined) return 1;
+  return Math.min(1, (earlyCostFactor * rows) / estimator.rows(plan));
 }
 
 function greedy(

@@ -2,6 +2,7 @@ import type { Expression } from "#sql/bind/expression.ts";
 import { mapColumns } from "#sql/bind/expression-walk.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { JoinPlan, QueryPlan } from "#sql/bind/query-plan.ts";
+import { carriedConditions, isMadeWhole } from "./carry-conditions.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import { isVolatile, readsOnly, rejectsNulls, visitSlots } from "./expression-facts.ts";
 import { shiftOuter } from "./shift-outer.ts";
@@ -198,6 +199,16 @@ function throughJoin(join: JoinPlan, conditions: readonly Expression[]): QueryPl
     else if (leftMayVanish && readsOnly(condition, isLeft)) left.push(condition);
     else if (rightMayVanish && readsOnly(condition, isRight)) right.push(toRight(condition));
     else both.push(condition);
+  }
+  if (!join.isLateral) {
+    const ofBoth = [...conditions, ...conjunctsOf(join.condition)];
+    // `left` holds for every left row that is joined, so right rows that are unlike these match none.
+    if (rightMayVanish && isMadeWhole(join.right)) {
+      right.push(...carriedConditions(left, both, isRight).map(toRight));
+    }
+    if (type === "inner" && isMadeWhole(join.left)) {
+      left.push(...carriedConditions(ofBoth, both, isLeft));
+    }
   }
   return filtered(
     {

@@ -22,6 +22,9 @@ export const cost = {
  */
 const tableRowsMin = 2_000;
 
+/** Fewer rows than this are few however they are read: no estimate overrules the plain way to them. */
+export const manyRowsMin = 2_000;
+
 export interface ReadCost {
   readonly cost: number;
   /** Entries of the index. */

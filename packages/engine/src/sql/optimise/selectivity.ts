@@ -76,7 +76,8 @@ export function selectivity(
 function closeComparisons(condition: Expression, parts: KeyParts): readonly KeyComparison[] {
   const exact = keyComparison(condition, parts);
   if (exact !== undefined) return [exact];
-  return condition.kind === "call" && !isEquality(condition) ? impliedBounds(condition, parts) : [];
+  const isBound = condition.kind === "call" && /^[<>]=?$/.test(condition.fn.name);
+  return isBound ? impliedBounds(condition, parts) : [];
 }
 
 /** Undefined if the value of an end is not known. */

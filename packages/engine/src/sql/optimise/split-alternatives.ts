@@ -50,7 +50,7 @@ function isNotTrue(arg: Expression): Expression {
   return { kind: "booleanTest", arg, test: "true", negated: true, result: boolType };
 }
 
-function append(left: QueryPlan, right: QueryPlan): QueryPlan {
+export function append(left: QueryPlan, right: QueryPlan): QueryPlan {
   return {
     kind: "setOperation",
     operation: "union",

@@ -112,6 +112,15 @@ class PlanDescriber {
         return this.#make(plan, "WindowAgg", "WindowAgg", [plan.input]);
       case "sort": {
         const keys = plan.keys.map((key) => deparseSortKey(key, this.#style));
+        if (plan.presortedCount !== undefined) {
+          const details = [
+            { name: "Sort Key", value: keys },
+            { name: "Presorted Key", value: keys.slice(0, plan.presortedCount) },
+          ];
+          return this.#make(plan, "Incremental Sort", "Incremental Sort", [plan.input], {
+            details,
+          });
+        }
         return this.#make(
           plan,
           "Sort",

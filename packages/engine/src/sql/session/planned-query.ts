@@ -10,7 +10,7 @@ import { refersToItself } from "#sql/execute/foreign-keys/reference.ts";
 import type { Operator } from "#sql/execute/operator.ts";
 import { compilePointStatement } from "#sql/execute/point-program.ts";
 import type { PointProgram } from "#sql/execute/point-program.ts";
-import { manyRowsMin } from "#sql/optimise/choose-scan.ts";
+import { manyRowsMin } from "#sql/optimise/read-cost.ts";
 import { RowEstimator } from "#sql/optimise/estimate-rows.ts";
 import { optimiseInSteps } from "#sql/optimise/optimise.ts";
 import type { OptimiserContext } from "#sql/optimise/optimise.ts";

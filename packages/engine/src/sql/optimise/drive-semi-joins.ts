@@ -1,0 +1,78 @@
+import type { Expression } from "#sql/bind/expression.ts";
+import { mapColumns } from "#sql/bind/expression-walk.ts";
+import { mapInputs } from "#sql/bind/plan-walk.ts";
+import type { JoinPlan, OutputColumn, QueryPlan } from "#sql/bind/query-plan.ts";
+import { typeOfColumn } from "#sql/bind/type-ref.ts";
+import { allOf, conjunctsOf } from "./conjuncts.ts";
+import type { RowEstimator } from "./estimate-rows.ts";
+import { readsAny } from "./expression-facts.ts";
+import { joinKey } from "./join-keys.ts";
+import { cost, manyRowsMin } from "./read-cost.ts";
+
+/**
+ * `id IN (SELECT …)` as a semi join goes through all rows of its table. Where the subquery gives far fewer, this makes it an
+ * inner join with the subquery's distinct keys, which may then come first and look the rows up.
+ */
+export function driveSemiJoins(
+  plan: QueryPlan,
+  estimator: RowEstimator,
+  isLimited = false,
+): QueryPlan {
+  const stopsEarly = plan.kind === "limit" || (isLimited && plan.kind !== "aggregate");
+  const mapped = mapInputs(plan, (input) => driveSemiJoins(input, estimator, stopsEarly));
+  if (mapped.kind !== "join" || mapped.type !== "semi" || mapped.isLateral) return mapped;
+  if (!hasLargeTable(mapped.left, estimator)) return mapped;
+  const keyRows = estimator.rows(mapped.right);
+  // Under a limit, the semi join may have its rows long before many keys are even read.
+  if (isLimited && keyRows >= manyRowsMin) return mapped;
+  const isCheaper = keyRows * cost.fetch < estimator.rows(mapped.left) * cost.wholeRow;
+  return (isCheaper ? withDistinctKeys(mapped) : undefined) ?? mapped;
+}
+
+function hasLargeTable(plan: QueryPlan, estimator: RowEstimator): boolean {
+  if (plan.kind === "scan") return (estimator.tableRows(plan.table) ?? 0) >= manyRowsMin;
+  if (plan.kind !== "join" || plan.type !== "inner" || plan.isLateral) return false;
+  return hasLargeTable(plan.left, estimator) || hasLargeTable(plan.right, estimator);
+}
+
+/** Undefined unless the join has equalities alone: only then does a left row match one set of keys at most. */
+function withDistinctKeys(join: JoinPlan): QueryPlan | undefined {
+  const width = join.left.columns.length;
+  const expressions: Expression[] = [];
+  const columns: OutputColumn[] = [];
+  const asKeyColumn = (arg: Expression): Expression => {
+    if (!readsAny(arg, (slot) => slot >= width)) return arg;
+    const name = arg.kind === "column" ? arg.name : "key";
+    expressions.push(
+      mapColumns(arg, ({ slot, expression }) =>
+        expression.kind === "column" ? { ...expression, slot: slot - width } : undefined,
+      ),
+    );
+    columns.push({ ...arg.result, name, tableId: 0, attributeNumber: 0 });
+    return { kind: "column", slot: width + columns.length - 1, name, result: arg.result };
+  };
+  const conditions: Expression[] = [];
+  for (const condition of conjunctsOf(join.condition)) {
+    if (condition.kind !== "call" || joinKey(condition, width) === undefined) return undefined;
+    conditions.push({ ...condition, args: condition.args.map(asKeyColumn) });
+  }
+  if (conditions.length === 0) return undefined;
+  const keys: QueryPlan = { kind: "project", input: join.right, expressions, columns };
+  return {
+    kind: "project",
+    input: {
+      ...join,
+      type: "inner",
+      right: { kind: "distinct", input: keys, on: undefined, columns },
+      condition: allOf(conditions),
+      columns: [...join.left.columns, ...columns],
+    },
+    expressions: join.columns.map((column, slot) => ({
+      kind: "column",
+      slot,
+      name: column.name,
+      result: typeOfColumn(column),
+    })),
+    columns: join.columns,
+  };
+}

@@ -1,0 +1,67 @@
+import { describe, expect, test } from "vitest";
+import { keyLayouts } from "#testing/hash-keys.ts";
+import { PostgresComparison } from "#testing/postgres-comparison.ts";
+import { oracleUrl } from "#testing/postgres-oracle.ts";
+
+/** Large enough for the rules that `testdata/few-rows.txt` shows, with nulls and repeated values in every key. */
+const tables = [
+  "CREATE TABLE users (id bigint PRIMARY KEY, team int)",
+  "CREATE TABLE posts (id int PRIMARY KEY, user_id bigint, day int, score numeric, title text)",
+  "CREATE INDEX ON posts (user_id)",
+  "CREATE INDEX ON posts (day DESC NULLS LAST)",
+  "CREATE INDEX ON posts (score)",
+  "CREATE INDEX ON posts (title)",
+  "INSERT INTO users SELECT g, nullif(g % 7, 3) FROM generate_series(1, 2000) g",
+  `INSERT INTO posts
+     SELECT g, nullif(g * 7 % 2100, 14), nullif(CASE WHEN g < 1300 THEN 90 ELSE g % 97 END, 5), round(g % 50, g % 3),
+       (ARRAY['a', 'a%', 'ab', U&'a\\FFFF', U&'a\\+01F600', U&'\\D7FF', U&'\\+10FFFF'])[1 + g % 7] || g % 11
+     FROM generate_series(1, 3000) g`,
+  "ANALYZE users, posts",
+];
+
+const pages = ["LIMIT 7", "LIMIT 40 OFFSET 1450", "LIMIT (SELECT 5) OFFSET (SELECT 2990)"];
+const orders = [
+  "day DESC NULLS LAST, id",
+  "day NULLS FIRST, id DESC",
+  "day DESC NULLS LAST, user_id, id",
+  "score DESC, id DESC",
+  "score, -id",
+];
+const patterns = ["'a%'", "'a\\%_'", "'ab1_'", "U&'a\\FFFF%'", "U&'\\D7FF%'", "U&'\\+10FFFF%'"];
+const counts = "(SELECT user_id, count(*) FROM posts GROUP BY 1) n";
+const weeks = "(VALUES (3), (4), (NULL), (200)) w (first)";
+
+const queries = [
+  ...orders.flatMap((order) =>
+    pages.map((page) => `SELECT id FROM posts ORDER BY ${order} ${page}`),
+  ),
+  ...patterns.map((pattern) => `SELECT id FROM posts WHERE title LIKE ${pattern}`),
+  "SELECT id FROM posts WHERE day = 90 ORDER BY id DESC LIMIT 5",
+  "SELECT id FROM posts WHERE day IN (7, 8) ORDER BY day DESC NULLS LAST, id LIMIT 30",
+  "SELECT id FROM posts WHERE day IN (7, 8) ORDER BY id LIMIT 30",
+  "SELECT p.id, team FROM users u JOIN posts p ON p.user_id = u.id ORDER BY score, team, p.id LIMIT 9",
+  "SELECT id, (SELECT max(id) FROM posts WHERE user_id = u.id) FROM users u ORDER BY team, id LIMIT 9 OFFSET 3",
+  "SELECT id FROM users WHERE id IN (SELECT day FROM posts WHERE id BETWEEN 1290 AND 1400)",
+  "SELECT id FROM posts WHERE score IN (SELECT score FROM posts WHERE id IN (1, 51, 101))",
+  "SELECT id FROM posts WHERE (id, day) IN (SELECT id, team + 88 FROM users WHERE id < 30)",
+  "SELECT id FROM users u WHERE EXISTS (SELECT FROM posts WHERE user_id = u.id AND id < 9)",
+  `SELECT * FROM users u LEFT JOIN ${counts} ON n.user_id = u.id WHERE u.id IN (7, 8, 14)`,
+  `SELECT * FROM users u LEFT JOIN ${counts} ON n.user_id = u.id AND u.id = 7 WHERE u.id < 22`,
+  `SELECT * FROM ${counts} JOIN users u ON n.user_id = u.id WHERE u.id <= 21`,
+  `SELECT first, id FROM ${weeks} LEFT JOIN posts ON day >= first AND day < first + 3 AND id % 2 = 0`,
+  `SELECT first FROM ${weeks} WHERE NOT EXISTS (SELECT FROM posts WHERE day > first AND day <= first + 1)`,
+  "SELECT min(id), max(id), min(day), max(day) FROM posts",
+  "SELECT min(id), max(id) FROM posts WHERE user_id = -1",
+  "WITH gone AS (DELETE FROM posts WHERE id IN (SELECT id FROM posts ORDER BY score, id LIMIT 10) RETURNING id) TABLE gone ORDER BY 1",
+];
+
+describe.skipIf(oracleUrl === undefined)("plans that read few rows of large tables", () => {
+  test.for(keyLayouts)("give PostgreSQL's rows, keys %s", { timeout: 60_000 }, async (layout) => {
+    const comparison = await PostgresComparison.open(oracleUrl ?? "", layout);
+    try {
+      expect(await comparison.runAll([...tables, ...queries])).toEqual([]);
+    } finally {
+      await comparison.close();
+    }
+  });
+});
