@@ -192,6 +192,8 @@ export interface AggregatePlan extends Node {
   readonly groups: readonly Expression[];
   /** The groups from this one on are columns that a primary key among the others decides. Absent: none are. */
   readonly dependentFrom?: number;
+  /** The input comes in an order of this one of the groups, and the output keeps it. Not with grouping sets. */
+  readonly presortedGroup?: number;
   /** GROUPING SETS, ROLLUP, CUBE: indexes into groups, one list per set. Undefined: all groups once. */
   readonly groupingSets: readonly (readonly number[])[] | undefined;
   readonly aggregates: readonly AggregateCall[];

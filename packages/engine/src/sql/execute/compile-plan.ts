@@ -276,6 +276,9 @@ export class PlanCompiler implements ExpressionCompiler {
       case "join":
         return this.#join(plan);
       case "aggregate":
+        if (plan.presortedGroup !== undefined) {
+          return new AggregateOperator(plan, this.operator(plan.input), this.expression);
+        }
         return this.#columnAggregate(plan) ?? this.#rowAggregate(plan);
       case "window":
         return new WindowOperator(

@@ -19,7 +19,7 @@ const textTypes: ReadonlySet<number> = new Set([oids.text, oids.varchar, oids.na
 
 type RowsByValue = ReadonlyMap<Datum, readonly Row[]>;
 
-/** By slot. They last as long as the rows do, which is at most one statement. */
+/** By slot. They last as long as the rows do. */
 const indexes = new WeakMap<readonly Row[], Map<number, RowsByValue>>();
 
 /** Reads a catalog relation. Where a statement reads the same rows again, it finds them by the equalities of its filter. */

@@ -1,21 +1,12 @@
 import { mapInputs } from "#sql/bind/plan-walk.ts";
-import type {
-  AggregatePlan,
-  LimitPlan,
-  QueryPlan,
-  ScanPlan,
-  SortPlan,
-} from "#sql/bind/query-plan.ts";
+import type { AggregatePlan, LimitPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { chooseJoin } from "./choose-join.ts";
 import { chooseScan, fullDemand, type Demand } from "./choose-scan.ts";
-import { provideOrder } from "./elide-sorts.ts";
 import { isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { isMinOrMax, readEnds } from "./min-max-by-index.ts";
+import { presort } from "./presort.ts";
 import { manyRowsMin } from "./read-cost.ts";
-
-/** With fewer values of the keys that an index has in order, the rows of one value cost as much as all of the table. */
-const presortedGroupsMin = 25;
 
 export interface PathOptions {
   /** Whoever runs the plan asks for no more than its first row, as EXISTS does. */
@@ -62,30 +53,16 @@ class PathChooser {
       case "limit":
       case "aggregate":
         return this.#once(plan, demand);
-      case "sort":
-        return (demand.share && this.#earlySort(plan, demand)) ?? below({ share: undefined });
+      case "sort": {
+        const early =
+          demand.share && presort(plan, this.#estimator, (input) => this.choose(input, demand));
+        return early ?? below({ share: undefined });
+      }
       case "window":
         return below({ share: undefined });
       default:
         return below({});
     }
-  }
-
-  /** The sort over an input that has its order, or that of its first keys, and so need not be read to its end. */
-  #earlySort(sort: SortPlan, demand: Demand): SortPlan | undefined {
-    const early = this.choose(sort.input, demand);
-    if (provideOrder(early, sort.keys, true) !== undefined) return { ...sort, input: early };
-    for (let presortedCount = sort.keys.length - 1; presortedCount > 0; presortedCount--) {
-      const keys = sort.keys.slice(0, presortedCount);
-      const input = provideOrder(early, keys, true);
-      if (input === undefined) continue;
-      const rows = this.#estimator.rows(early);
-      const on = keys.map(({ expression }) => expression);
-      const groups = this.#estimator.rows({ kind: "distinct", input, on, columns: input.columns });
-      const isWorthIt = rows >= manyRowsMin && groups >= presortedGroupsMin;
-      return isWorthIt ? { ...sort, input, presortedCount } : undefined;
-    }
-    return undefined;
   }
 
   #scan(scan: ScanPlan, demand: Demand): QueryPlan {

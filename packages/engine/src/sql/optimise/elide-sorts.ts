@@ -64,7 +64,9 @@ function wantedRows(limit: LimitPlan): Expression | undefined {
 
 /** Passes the limit to a scan through nodes that seldom drop rows. */
 function hintScan(plan: QueryPlan, count: Expression): QueryPlan {
-  if (plan.kind === "project") return { ...plan, input: hintScan(plan.input, count) };
+  if (plan.kind === "project" || (plan.kind === "aggregate" && plan.presortedGroup !== undefined)) {
+    return { ...plan, input: hintScan(plan.input, count) };
+  }
   if (plan.kind === "join" && plan.algorithm === "lookup") {
     return { ...plan, left: hintScan(plan.left, count) };
   }

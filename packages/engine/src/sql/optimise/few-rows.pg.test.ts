@@ -35,6 +35,10 @@ const queries = [
   ...orders.flatMap((order) =>
     pages.map((page) => `SELECT id FROM posts ORDER BY ${order} ${page}`),
   ),
+  ...pages.map((page) => `SELECT DISTINCT user_id, day FROM posts ORDER BY 1 DESC, 2 ${page}`),
+  "SELECT day, count(*), max(title) FROM posts GROUP BY 1 ORDER BY 1 NULLS FIRST LIMIT 200",
+  "SELECT day, id % 3, sum(id) FROM posts GROUP BY 1, 2 HAVING count(*) > 5 ORDER BY 1 DESC NULLS LAST, 3 LIMIT 30",
+  "SELECT u.*, count(p.id) FROM users u LEFT JOIN posts p ON user_id = u.id GROUP BY u.id ORDER BY u.id LIMIT 20",
   ...patterns.map((pattern) => `SELECT id FROM posts WHERE title LIKE ${pattern}`),
   "SELECT id FROM posts WHERE day = 90 ORDER BY id DESC LIMIT 5",
   "SELECT id FROM posts WHERE day IN (7, 8) ORDER BY day DESC NULLS LAST, id LIMIT 30",

@@ -6,7 +6,7 @@ import { allOf, conjunctsOf } from "./conjuncts.ts";
 import { hasSubquery, isVolatile } from "./expression-facts.ts";
 
 /** Each further alternative also has to leave out the rows of all before it. */
-const alternativesMax = 8;
+const alternativesMax = 16;
 
 /**
  * `a = 1 OR b = 2`, where each side has an index of its own: one read after the other. A row comes from the first

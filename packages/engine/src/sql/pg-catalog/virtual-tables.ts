@@ -64,11 +64,37 @@ export const virtualRows: VirtualRows = {
       made = { snapshot, byTable: new Map() };
       madeRows.set(run, made);
     }
-    const rows = made.byTable.get(table.id) ?? (await makeRows(table, run));
+    const rows = made.byTable.get(table.id) ?? (await keptRows(table, run));
     made.byTable.set(table.id, rows);
     return rows;
   },
 };
+
+/**
+ * These have a row for each column of the database, and ORMs read them once for each table as they start. They depend on the
+ * catalog and on how names are found alone, so statements share them until the garbage collector wants the room.
+ */
+const shared: ReadonlySet<string> = new Set(["pg_attribute", "columns"]);
+const sharedRows = new WeakMap<CatalogSnapshot, Map<number, SharedRows>>();
+
+interface SharedRows {
+  /** The search path, and the session, whose temporary tables come first in it. */
+  readonly scope: string;
+  readonly rows: WeakRef<readonly Row[]>;
+}
+
+async function keptRows(table: VirtualTableDescriptor, run: StatementRun): Promise<readonly Row[]> {
+  if (!shared.has(table.name)) return makeRows(table, run);
+  const { snapshot } = run.catalog;
+  const { backendPid, searchPath } = run.context.session;
+  const scope = JSON.stringify([backendPid, searchPath]);
+  const byTable = sharedRows.get(snapshot) ?? new Map<number, SharedRows>();
+  sharedRows.set(snapshot, byTable);
+  const kept = byTable.get(table.id);
+  const rows = (kept?.scope === scope && kept.rows.deref()) || (await makeRows(table, run));
+  byTable.set(table.id, { scope, rows: new WeakRef(rows) });
+  return rows;
+}
 
 async function makeRows(table: VirtualTableDescriptor, run: StatementRun): Promise<readonly Row[]> {
   const all = table.schemaName === "pg_catalog" ? pgCatalogRows : informationSchemaRows;

@@ -97,8 +97,9 @@ class PlanDescriber {
       case "join":
         return this.#join(plan);
       case "aggregate": {
+        const grouped = plan.presortedGroup === undefined ? "HashAggregate" : "GroupAggregate";
         const type =
-          plan.groups.length > 0 || plan.groupingSets !== undefined ? "HashAggregate" : "Aggregate";
+          plan.groups.length > 0 || plan.groupingSets !== undefined ? grouped : "Aggregate";
         const keys = plan.groups.map((group) => this.#show(group));
         return this.#make(plan, type, type, [plan.input], {
           details: keys.length === 0 ? [] : [{ name: "Group Key", value: keys }],

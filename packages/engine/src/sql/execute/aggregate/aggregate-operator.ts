@@ -2,7 +2,9 @@ import type { Expression } from "#sql/bind/expression.ts";
 import type { AggregatePlan } from "#sql/bind/query-plan.ts";
 import type { Frame } from "#sql/execute/frame.ts";
 import { RowMaker, type Batch, type Compiled, type Operator } from "#sql/execute/operator.ts";
+import { slotOrder, type SlotOrder } from "#sql/execute/row-order.ts";
 import { RowKey } from "#sql/execute/row-table.ts";
+import type { Row } from "#sql/types/datum.ts";
 import { compileAggregate } from "./compiled-aggregate.ts";
 import { Grouping, type GroupingSet } from "./grouping.ts";
 
@@ -14,12 +16,17 @@ export class AggregateOperator implements Operator {
   readonly #input: Operator;
   readonly #groups: RowMaker;
   readonly #sets: readonly GroupingSet[];
+  /** Compares rows of keys by the one in whose order the input comes. */
+  readonly #presorted: SlotOrder | undefined;
 
-  constructor(
-    { groups, groupingSets = [[...groups.keys()]], groupingCalls, aggregates }: AggregatePlan,
-    input: Operator,
-    compile: (expression: Expression) => Compiled,
-  ) {
+  constructor(plan: AggregatePlan, input: Operator, compile: (expression: Expression) => Compiled) {
+    const { groups, groupingSets = [[...groups.keys()]], groupingCalls, aggregates } = plan;
+    const slot = plan.presortedGroup;
+    const typeOid = groups[slot ?? -1]?.result.type.oid;
+    this.#presorted =
+      slot === undefined || typeOid === undefined
+        ? undefined
+        : slotOrder([{ slot, typeOid, descending: false, nullsFirst: false }]);
     this.#input = input;
     this.#groups = new RowMaker(groups.map(compile));
     const shared = {
@@ -37,7 +44,54 @@ export class AggregateOperator implements Operator {
     }));
   }
 
-  async *run(frame: Frame): AsyncGenerator<Batch> {
+  run(frame: Frame): AsyncGenerator<Batch> {
+    const [set] = this.#sets;
+    return this.#presorted === undefined || set === undefined
+      ? this.#whole(frame)
+      : this.#inOrder(set, this.#presorted, frame);
+  }
+
+  /**
+   * Gives the groups of a value once the next value begins. Groups that spill come out in no order, so only those of a single
+   * value may: the values that begin and end within a batch stay in memory.
+   */
+  async *#inOrder(set: GroupingSet, { compare }: SlotOrder, frame: Frame): AsyncGenerator<Batch> {
+    let grouping = new Grouping(set, frame);
+    let previous: Row | undefined;
+    try {
+      for await (const rows of this.#input.run(frame)) {
+        const keys = await this.#groups.makeBatch(rows, frame);
+        const [first, last] = [previous ?? keys[0], keys.at(-1)];
+        if (first === undefined || last === undefined) continue;
+        previous = last;
+        const part = (from: number, to?: number): { rows: Batch; keys: Batch } => ({
+          rows: rows.slice(from, to),
+          keys: keys.slice(from, to),
+        });
+        const firstEnd = keys.findIndex((key) => compare(key, first) !== 0);
+        if (firstEnd === -1) {
+          await grouping.add({ rows, keys });
+          continue;
+        }
+        const lastStart = keys.findLastIndex((key) => compare(key, last) !== 0) + 1;
+        await grouping.add(part(0, firstEnd));
+        for (const [next, rest] of [
+          [{ ...set, maySpill: false }, part(firstEnd, lastStart)],
+          [set, part(lastStart)],
+        ] as const) {
+          yield* grouping.results();
+          await grouping.close();
+          grouping = new Grouping(next, frame);
+          await grouping.add(rest);
+        }
+      }
+      yield* grouping.results();
+    } finally {
+      await grouping.close();
+    }
+  }
+
+  async *#whole(frame: Frame): AsyncGenerator<Batch> {
     const groupings = this.#sets.map((set) => new Grouping(set, frame));
     try {
       for await (const rows of this.#input.run(frame)) {

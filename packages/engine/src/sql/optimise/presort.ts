@@ -1,0 +1,89 @@
+/*
+ * Under a limit, a sort or a grouping whose input comes in the order of its first keys can give rows before it has read all.
+ */
+
+import type { Expression, SortKey } from "#sql/bind/expression.ts";
+import type { AggregatePlan, DistinctPlan, QueryPlan, SortPlan } from "#sql/bind/query-plan.ts";
+import { typeOfColumn } from "#sql/bind/type-ref.ts";
+import { keysBelow, provideOrder } from "./elide-sorts.ts";
+import type { RowEstimator } from "./estimate-rows.ts";
+import { hasSubquery, isVolatile } from "./expression-facts.ts";
+import { manyRowsMin } from "./read-cost.ts";
+
+/** With fewer values of the keys that an index has in order, the rows of one value cost as much as all of the table. */
+const valuesMin = 25;
+
+/** Gives a plan the paths for a reader that stops early. */
+type ChooseEarly = (plan: QueryPlan) => QueryPlan;
+
+/** The sort over an input that need not be read to its end; undefined if no index gives one. */
+export function presort(
+  sort: SortPlan,
+  estimator: RowEstimator,
+  choose: ChooseEarly,
+): SortPlan | undefined {
+  const early = choose(sort.input);
+  if (provideOrder(early, sort.keys, true) !== undefined) return { ...sort, input: early };
+  for (let presortedCount = sort.keys.length - 1; presortedCount > 0; presortedCount--) {
+    const input = inOrder(early, sort.keys.slice(0, presortedCount), estimator);
+    if (input !== undefined) return { ...sort, input, presortedCount };
+  }
+  const [first] = sort.keys;
+  const input = first && groupsInOrder(sort.input, first, estimator, choose);
+  return input && { ...sort, input, presortedCount: 1 };
+}
+
+function inOrder(
+  plan: QueryPlan,
+  keys: readonly SortKey[],
+  estimator: RowEstimator,
+): QueryPlan | undefined {
+  const input = provideOrder(plan, keys, true);
+  if (input === undefined || estimator.rows(plan) < manyRowsMin) return undefined;
+  const on = keys.map(({ expression }) => expression);
+  const values = estimator.rows({ kind: "distinct", input, on, columns: input.columns });
+  return values >= valuesMin ? input : undefined;
+}
+
+function groupsInOrder(
+  plan: QueryPlan,
+  key: SortKey,
+  estimator: RowEstimator,
+  choose: ChooseEarly,
+): QueryPlan | undefined {
+  switch (plan.kind) {
+    case "project":
+    case "filter": {
+      const below = plan.kind === "project" ? keysBelow(plan, [key])?.[0] : key;
+      const input = below && groupsInOrder(plan.input, below, estimator, choose);
+      return input && { ...plan, input };
+    }
+    case "distinct":
+      return plan.on === undefined
+        ? groupsInOrder(asAggregate(plan), key, estimator, choose)
+        : undefined;
+    case "aggregate": {
+      if (plan.groupingSets !== undefined || key.expression.kind !== "column") return undefined;
+      const { slot } = key.expression;
+      const expression = plan.groups[slot];
+      if (expression === undefined || isVolatile(expression) || hasSubquery(expression)) {
+        return undefined;
+      }
+      const input = inOrder(choose(plan.input), [{ ...key, expression }], estimator);
+      return input && { ...plan, input, presortedGroup: slot };
+    }
+    default:
+      return undefined;
+  }
+}
+
+function asAggregate({ input, columns }: DistinctPlan): AggregatePlan {
+  const groups = columns.map((column, slot): Expression => ({
+    kind: "column",
+    slot,
+    name: column.name,
+    result: typeOfColumn(column),
+  }));
+  const none = { groupingSets: undefined, aggregates: [], groupingCalls: [] };
+  return { kind: "aggregate", input, groups, ...none, columns };
+}
