@@ -1,81 +1,22 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { keyLayouts } from "#testing/hash-keys.ts";
 import { PostgresComparison } from "#testing/postgres-comparison.ts";
 import { oracleUrl } from "#testing/postgres-oracle.ts";
-
-/** Each value of a family is stored in each type that can hold it, and compared with each column. */
-const families: readonly Readonly<Record<string, readonly string[]>>[] = (() => {
-  const int2 = ["-32768", "-1", "0", "1", "2", "32767"];
-  const int4 = [...int2, "-2147483648", "-32769", "32768", "2147483647"];
-  const int8 = [...int4, "-9223372036854775808", "2147483648", "9223372036854775807"];
-  const float4 = ["-Infinity", "-1.1", "-0", "0", "0.1", "16777217", "3e38", "Infinity", "NaN"];
-  const days = ["-infinity", "1999-12-31", "2000-01-01", "2011-12-30", "2024-11-03", "infinity"];
-  // New York skips the hour after 2:00 on 10 March and repeats that after 1:00 on 3 November. Apia had no 30 December.
-  const times = ["2024-03-10", "2024-11-03", "2011-12-30", "1999-12-31"].flatMap((day) =>
-    ["00:59", "01:30", "02:30", "03:00", "05:30", "06:30", "07:15", "10:00", "23:59:59.999999"].map(
-      (time) => `${day} ${time}`,
-    ),
-  );
-  const moments = [...days, ...times];
-  return [
-    { int2, int4, int8 },
-    { float4, float8: [...float4, "1e300", "-1e300", "1e-300"] },
-    { date: [...days, "2024-03-10", "2011-12-31"], timestamp: moments, timestamptz: moments },
-  ];
-})();
+import { boundQueries, boundTables } from "#testing/random-bounds.ts";
 
 const zones = ["UTC", "America/New_York", "Pacific/Apia", "Asia/Kolkata"];
-const operators = ["=", "<", "<=", ">", ">="];
 const queryCount = 60;
-
-function literal(values: readonly string[], type: string, random: SimRandom): string {
-  return random.chance(0.04) ? `NULL::${type}` : `'${random.pick(values)}'::${type}`;
-}
-
-function tablesOf(random: SimRandom): readonly string[] {
-  return families.flatMap((family) =>
-    Object.entries(family).flatMap(([type, values]) => [
-      `CREATE TABLE of_${type} (id int PRIMARY KEY, k ${type})`,
-      `CREATE INDEX ON of_${type} (k ${random.pick(["", "DESC", "NULLS FIRST"])})`,
-      `INSERT INTO of_${type} SELECT id, k FROM unnest('{${values.map((one) => `"${one}"`).join(",")},NULL}'::${type}[]) WITH ORDINALITY AS t (k, id)`,
-    ]),
-  );
-}
-
-function randomQuery(random: SimRandom): string {
-  const family = Object.entries(random.pick([...families, ...families.slice(2)]));
-  const [columnType] = random.pick(family);
-  const [type, values] = random.pick(family);
-  const value = (): string => {
-    const text = literal(values, type, random);
-    return random.chance(0.2) ? `(SELECT ${text})` : text;
-  };
-  const [operator, first, id] = [random.pick(operators), value(), random.integer(20)];
-  const condition = random.pick([
-    `k ${operator} ${first}`,
-    `${first} ${operator} k`,
-    `k BETWEEN ${first} AND ${value()}`,
-    `(k, id) ${operator} (${first}, ${id})`,
-    `k ${operator} ${first} OR (k = ${first} AND id ${operator} ${id})`,
-    `k ${operator} ${first} OR k ${random.pick(operators)} ${value()}`,
-    `k BETWEEN SYMMETRIC ${literal(values, type, random)} AND ${literal(values, type, random)}`,
-    `k = ANY ((SELECT ARRAY[${first}, ${value()}])::${type}[])`,
-  ]);
-  const order = random.pick(["", " ORDER BY k, id LIMIT 5", " ORDER BY k DESC, id LIMIT 5"]);
-  return `SELECT id FROM of_${columnType} WHERE ${condition}${order}`;
-}
 
 describe.skipIf(oracleUrl === undefined).for(keyLayouts)(
   "searches of an index beside PostgreSQL, keys %s",
   (keyLayout) => {
     let comparison: PostgresComparison;
-    const random = new SimRandom(1, keyLayout);
+    const seed = keyLayouts.indexOf(keyLayout) * zones.length;
 
     beforeAll(async () => {
       if (oracleUrl === undefined) return;
       comparison = await PostgresComparison.open(oracleUrl, keyLayout);
-      expect(await comparison.runAll(tablesOf(random))).toEqual([]);
+      expect(await comparison.runAll(boundTables(seed))).toEqual([]);
     });
 
     afterAll(async () => {
@@ -83,7 +24,7 @@ describe.skipIf(oracleUrl === undefined).for(keyLayouts)(
     });
 
     test.for(zones)("lose no row to a bound of another type, in %s", async (zone) => {
-      const queries = Array.from({ length: queryCount }, () => randomQuery(random));
+      const queries = boundQueries(seed + zones.indexOf(zone), queryCount);
       // PostgreSQL's own index trusts the order of local times, which the hour that is skipped breaks.
       const settings = ["SET enable_indexscan = off", "SET enable_bitmapscan = off"];
       const differences = await comparison.runAll([
