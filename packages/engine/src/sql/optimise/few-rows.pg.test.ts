@@ -16,6 +16,7 @@ const tables = [
      SELECT g, nullif(g * 7 % 2100, 14), nullif(CASE WHEN g < 1300 THEN 90 ELSE g % 97 END, 5), round(g % 50, g % 3),
        (ARRAY['a', 'a%', 'ab', U&'a\\FFFF', U&'a\\+01F600', U&'\\D7FF', U&'\\+10FFFF'])[1 + g % 7] || g % 11
      FROM generate_series(1, 3000) g`,
+  "INSERT INTO posts (id, title) VALUES (3001, repeat('z', 300)), (3002, repeat('z', 256))",
   "ANALYZE users, posts",
 ];
 
@@ -40,6 +41,7 @@ const queries = [
   "SELECT day, id % 3, sum(id) FROM posts GROUP BY 1, 2 HAVING count(*) > 5 ORDER BY 1 DESC NULLS LAST, 3 LIMIT 30",
   "SELECT u.*, count(p.id) FROM users u LEFT JOIN posts p ON user_id = u.id GROUP BY u.id ORDER BY u.id LIMIT 20",
   ...patterns.map((pattern) => `SELECT id FROM posts WHERE title LIKE ${pattern}`),
+  "SELECT id FROM posts WHERE title LIKE repeat('z', 280) || '%'",
   "SELECT id FROM posts WHERE day = 90 ORDER BY id DESC LIMIT 5",
   "SELECT id FROM posts WHERE day IN (7, 8) ORDER BY day DESC NULLS LAST, id LIMIT 30",
   "SELECT id FROM posts WHERE day IN (7, 8) ORDER BY id LIMIT 30",

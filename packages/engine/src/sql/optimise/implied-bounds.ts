@@ -11,6 +11,9 @@ import type { KeyParts } from "./key-parts.ts";
 /** A key of more columns than this is not paged through by hand. */
 const alternativesMax = 8;
 
+/** The plain characters that a pattern begins with, the last one apart. More than these would make long keys and narrow nothing. */
+const patternStart = /^([^%_\\]{0,255})([^%_\\])/u;
+
 /** Invariant: each row that satisfies the condition has this part of its key at the value or on the inner side of it. */
 interface Bound {
   readonly columnId: number;
@@ -66,7 +69,7 @@ function ofPattern(column: Expression, pattern: Expression, parts: KeyParts): re
   const typeOid = columnId === undefined ? undefined : parts.typeOf(columnId);
   if (columnId === undefined || (typeOid !== oids.text && typeOid !== oids.varchar)) return [];
   if (pattern.kind !== "constant" || typeof pattern.value !== "string") return [];
-  const [, start = "", last] = /^([^%_\\]*)([^%_\\])/u.exec(pattern.value) ?? [];
+  const [, start = "", last] = patternStart.exec(pattern.value) ?? [];
   if (last === undefined) return [];
   const lower: Bound = { columnId, side: "lower", value: { ...pattern, value: start + last } };
   const code = last.codePointAt(0) ?? 0;
