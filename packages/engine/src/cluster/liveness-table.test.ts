@@ -108,3 +108,19 @@ test("a store that was down for longer than its support lasts may vote at once",
   const { table: tooSoon } = await restarted(new Map([[2, 7]]), supportMs - 100);
   expect(tooSoon.mayVote()).toBe(false);
 });
+
+test("a life that was never heard counts as silent some seconds after it was first asked about", async () => {
+  const { table, clock, heartbeat } = await restarted(new Map([[2, 7]]));
+  const fates = () => [
+    table.fateOf({ nodeId: 2, incarnation: 8 }),
+    table.fateOf({ nodeId: 3, incarnation: 1 }),
+    table.fateOf({ nodeId: 4, incarnation: 1 }),
+  ];
+  await clock.run(clock.sleep(60_000));
+  expect(fates()).toEqual(["present", "present", "present"]);
+  await clock.run(clock.sleep(3_000));
+  await heartbeat(4, 1);
+  await clock.run(clock.sleep(3_000));
+  expect(fates()).toEqual(["silent", "silent", "present"]);
+  expect(table.fateOf({ nodeId: 3, incarnation: 2 })).toBe("present");
+});

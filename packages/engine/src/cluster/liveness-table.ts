@@ -110,6 +110,8 @@ export class LivenessTable implements StoreLiveness {
   readonly #incarnation: number;
   readonly #openedAtMonotonicMs: number;
   readonly #peers = new Map<NodeId, Peer>();
+  /** By node, the latest life that was asked about without having been heard. */
+  readonly #unheard = new Map<NodeId, { readonly incarnation: number; readonly sinceMs: number }>();
   readonly #recipients = new Set<NodeId>();
   readonly #withdrawnHandlers = new Set<(node: NodeId) => void>();
   readonly #heardHandlers = new Set<(node: NodeId) => void>();
@@ -226,10 +228,22 @@ export class LivenessTable implements StoreLiveness {
   fateOf({ nodeId, incarnation }: Coordinator): CoordinatorFate {
     if (nodeId === this.#network.self) return incarnation < this.#incarnation ? "ended" : "present";
     const peer = this.#peers.get(nodeId);
-    if (peer === undefined) return "present";
-    const latest = Math.max(peer.incarnation, peer.incarnationHeard);
-    if (incarnation !== latest) return incarnation < latest ? "ended" : "present";
-    return this.silentMs(nodeId) > goneSilenceMsMin ? "silent" : "present";
+    const latest = peer === undefined ? -1 : Math.max(peer.incarnation, peer.incarnationHeard);
+    if (incarnation < latest) return "ended";
+    const knownMs = incarnation === latest ? Infinity : this.#knownMs({ nodeId, incarnation });
+    return Math.min(knownMs, this.silentMs(nodeId)) > goneSilenceMsMin ? "silent" : "present";
+  }
+
+  /**
+   * For how long this node has known of a life that it has never heard. Its first heartbeat may be on the way. But it may also
+   * be over long since, and have left locks that came here with a lease.
+   */
+  #knownMs({ nodeId, incarnation }: Coordinator): number {
+    const nowMs = this.#runtime.clock.monotonicMs();
+    const known = this.#unheard.get(nodeId);
+    if (known !== undefined && incarnation <= known.incarnation) return nowMs - known.sinceMs;
+    this.#unheard.set(nodeId, { incarnation, sinceMs: nowMs });
+    return 0;
   }
 
   get peers(): Iterable<NodeId> {
