@@ -38,7 +38,7 @@ export class Members {
   /** The same members in the order of their numbers; rebuilt after a change. */
   #sorted: readonly NodeRecord[] | undefined;
   /** Other nodes with a known address. Some are here before their record is. */
-  readonly #reachable = new Set<NodeId>();
+  readonly #reachable = new Map<NodeId, string>();
   /**
    * Addresses in the folder of nodes whose present address an operator gave. These addresses must not be
    * used.
@@ -58,7 +58,7 @@ export class Members {
     this.#options = options;
     this.#records.set(options.self.nodeId, options.self);
     options.calls.handle(addressesMethod, () =>
-      Promise.resolve(Buffer.from(encodePeers(this.#others))),
+      Promise.resolve(Buffer.from(encodePeers([...this.#others, ...this.#unrecorded]))),
     );
   }
 
@@ -80,7 +80,7 @@ export class Members {
   /** The other nodes, most recently heard ones first. */
   get peers(): readonly NodeId[] {
     const { liveness } = this.#options;
-    return [...this.#reachable].sort(
+    return [...this.#reachable.keys()].sort(
       (a, b) => Number(liveness.isLive(b)) - Number(liveness.isLive(a)) || a - b,
     );
   }
@@ -116,7 +116,7 @@ export class Members {
   learnAddress(nodeId: NodeId, grpcAddress: string): void {
     if (nodeId === this.#options.self.nodeId) return;
     if (this.#outdated.get(nodeId) === grpcAddress) return;
-    this.#reachable.add(nodeId);
+    this.#reachable.set(nodeId, grpcAddress);
     this.#options.network.setAddress(nodeId, grpcAddress);
     this.#options.liveness.addRecipient(nodeId);
   }
@@ -172,18 +172,25 @@ export class Members {
       .map(({ nodeId, addresses }) => ({ nodeId, grpcAddress: addresses.grpc }));
   }
 
+  /** The records may be out of reach just because the node that asks for these cannot answer them. */
+  get #unrecorded(): readonly PeerAddress[] {
+    return [...this.#reachable]
+      .filter(([nodeId]) => !this.#records.has(nodeId))
+      .map(([nodeId, grpcAddress]) => ({ nodeId, grpcAddress }));
+  }
+
   /** Asks other nodes for the addresses of nodes that we hear but cannot answer. */
   async #askForAddresses(): Promise<void> {
     if (this.#isAsking) return;
     this.#isAsking = true;
-    const { calls, self } = this.#options;
+    const { calls } = this.#options;
     const options = { timeoutMs: askTimeoutMs, signal: this.#abort.signal };
     await Promise.all(
       this.peers.map(async (peer) => {
         try {
           const answer = await calls.call(peer, addressesMethod, new Uint8Array(0), options);
           for (const { nodeId, grpcAddress } of decodePeers(answer)) {
-            if (nodeId !== self.nodeId && !this.#reachable.has(nodeId)) {
+            if (!this.#records.has(nodeId) && !this.#reachable.has(nodeId)) {
               this.learnAddress(nodeId, grpcAddress);
             }
           }
