@@ -25,8 +25,8 @@ export function markRemoval(store: Store, { rangeId, replicaId, span }: Removal)
 
 /**
  * Removes a marked replica from this node: first the mark reaches the disk, then the log is dropped, then an
- * empty snapshot with only the mark replaces data and records. After a crash this can run again from the
- * start.
+ * empty snapshot with only the mark replaces data and records. After a crash, or when the disk was full,
+ * this can run again from the start.
  */
 export async function carryOutRemoval(
   { store, log }: { readonly store: Store; readonly log: SharedLog },

@@ -4,6 +4,7 @@ import type { NodeId, RangeId, ReplicaId, Span } from "#base/ids.ts";
 import { keyMin, rangeDescriptorKey, rangeIdKey } from "#base/keys.ts";
 import { configurationOf } from "#raft/configuration.ts";
 import type { Runtime } from "#runtime/ports.ts";
+import { whenThereIsRoom } from "#storage/room.ts";
 import type { SharedLog } from "#storage/shared-log.ts";
 import type { Store } from "#storage/store.ts";
 import { transactionTagBytes, type KeyWrite } from "#storage/write-batch.ts";
@@ -380,7 +381,11 @@ export class Replicas {
   #carryOut(removal: Removal): void {
     const { rangeId } = removal;
     this.#removals.set(rangeId, removal.span);
-    carryOutRemoval(this.#options, removal)
+    const giveUpIfClosed = (error: unknown): void => {
+      if (this.#isClosed) throw error;
+    };
+    const attempt = () => carryOutRemoval(this.#options, removal);
+    whenThereIsRoom(this.#options.runtime.clock, attempt, giveUpIfClosed)
       .catch((error: unknown) => {
         if (!this.#isClosed) this.#options.runtime.fatal("a replica could not be removed", error);
       })

@@ -68,6 +68,7 @@ export class SimDamage {
 
   async #findDamage(): Promise<boolean> {
     let isFound = false;
+    const before = this.#layout();
     for (const { life } of this.#cluster.upNodes) {
       if (life === undefined) continue;
       if (life.stores.care.mending.damaged.length > 0) return true;
@@ -80,6 +81,13 @@ export class SimDamage {
         });
       }
     }
-    return isFound;
+    // A split meanwhile may have given damaged rows to a replica that was not read.
+    return isFound || this.#layout() !== before;
+  }
+
+  /** The replicas on the damaged disk, with their generations. */
+  #layout(): string {
+    const replicas = this.#cluster.node(this.#nodeId).life?.stores.replicas ?? [];
+    return replicas.map(({ rangeId, descriptor }) => `${rangeId}/${descriptor?.generation}`).join();
   }
 }
