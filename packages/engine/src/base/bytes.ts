@@ -27,8 +27,8 @@ export function prefixEnd(prefix: Uint8Array): Uint8Array | undefined {
   for (let last = prefix.length - 1; last >= 0; last--) {
     const byte = prefix[last];
     if (byte !== undefined && byte < 0xff) {
-      // Do not use `slice`: a Buffer's slice shares memory, and the prefix must not change.
-      const end = Uint8Array.from(prefix.subarray(0, last + 1));
+      const end = new Uint8Array(last + 1);
+      copyStart(prefix, last, end, 0);
       end[last] = byte + 1;
       return end;
     }

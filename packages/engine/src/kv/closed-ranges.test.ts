@@ -3,6 +3,7 @@ import { addMs, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { RangeRequest } from "#range/range-requests.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
+import type { KvTransaction } from "./api.ts";
 import { retryTransaction } from "./retry-transaction.ts";
 
 const rowCount = 600;
@@ -48,8 +49,35 @@ test("what was closed for one snapshot does not serve a later one", async () => 
   expect((await scanAt(addMs(timestamp, 1)))?.kind).toBe("notLeaseholder");
 });
 
+async function sumByChunks(transaction: KvTransaction) {
+  let sum = 0;
+  let count = 0;
+  for (let rest: Span | undefined = all; rest !== undefined;) {
+    const isLong: boolean = rest !== all;
+    const chunk = await transaction.scan(rest, { rowsMax: 50, isLong });
+    for (const { value } of chunk.rows) sum += Number(String(value));
+    count += chunk.rows.length;
+    ({ rest } = chunk);
+  }
+  return { sum, count };
+}
+
+/** As a join does: a short scan and a read by key, in turns. */
+async function sumByPairs(transaction: KvTransaction) {
+  const values: (Uint8Array | undefined)[] = [];
+  for (let row = 0; row < rowCount; row += 20) {
+    const { rows } = await transaction.scan({ start: key(row), end: key(row + 19) });
+    values.push(...rows.map(({ value }) => value), await transaction.get(key(row + 19)));
+  }
+  const sum = values.reduce((total, value) => total + Number(String(value)), 0);
+  return { sum, count: values.length };
+}
+
 /** Each commit takes from one row what it gives to another, so every snapshot has the same sum. */
-test("a replica beside the client serves the rest of a long scan, as the leaseholder would", async () => {
+test.for([
+  ["the rest of a long scan", sumByChunks],
+  ["most of many small reads", sumByPairs],
+] as const)("a replica beside the client serves %s, as the leaseholder would", async ([, read]) => {
   const cluster = new SimCluster(5);
   cluster.node(2).clockOffsetMs = 60;
   cluster.node(3).clockOffsetMs = -60;
@@ -68,19 +96,7 @@ test("a replica beside the client serves the rest of a long scan, as the leaseho
     });
   };
   await time.run(write(1, async () => Array.from({ length: rowCount }, (_, row) => [row, 0])));
-  const scan = async (nodeId: number) => {
-    const transaction = cluster.kv(nodeId).begin({ readOnly: true });
-    let sum = 0;
-    let count = 0;
-    for (let rest: Span | undefined = all; rest !== undefined;) {
-      const isLong: boolean = rest !== all;
-      const chunk = await transaction.scan(rest, { rowsMax: 50, isLong });
-      for (const { value } of chunk.rows) sum += Number(String(value));
-      count += chunk.rows.length;
-      ({ rest } = chunk);
-    }
-    return { sum, count };
-  };
+  const scan = (nodeId: number) => read(cluster.kv(nodeId).begin({ readOnly: true }));
   let isOver = false;
   let commits = 0;
   const writers = [1, 2, 3].map(async (nodeId) => {
@@ -111,4 +127,28 @@ test("a replica beside the client serves the rest of a long scan, as the leaseho
   const after = [1, 2, 3].map(followed);
   const reads = after.map((count, at) => count - (before[at] ?? 0));
   expect(Math.max(...reads)).toBeGreaterThan(50);
+});
+
+test("what a replica beside the client has served does not hide a later commit from the next statement", async () => {
+  const cluster = new SimCluster(7);
+  const { time } = cluster;
+  await cluster.bootstrap(3);
+  await time.runFor(1_000);
+  const leaseholder = cluster.leaseholder(1) ?? 0;
+  const other = (leaseholder % 3) + 1;
+  const { runtime, kv } = cluster.node(leaseholder).running;
+  const reader = cluster.kv(other).begin({ isolation: "readCommitted" });
+  const followed = () => cluster.node(other).running.stores.replica(1)?.figures.followerReads ?? 0;
+  for (const value of ["1", "2", "3"]) {
+    const writing = retryTransaction(runtime, kv, async (transaction) => {
+      transaction.put(key(0), Buffer.from(value));
+    });
+    await time.run(writing);
+    reader.beginStatement();
+    const before = followed();
+    for (let read = 0; read < 50; read++) {
+      expect(String(await time.run(reader.get(key(0))))).toBe(value);
+    }
+    expect(followed()).toBeGreaterThan(before);
+  }
 });

@@ -1,62 +1,94 @@
+import { isSqlError } from "#base/errors.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import { compareTimestamps } from "#base/hlc.ts";
-import type { RangeId, Span } from "#base/ids.ts";
+import type { RangeId } from "#base/ids.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
-import type { LeasePosition } from "#range/closed-timestamp-frames.ts";
+import type { ClosedPlace } from "#range/range-requests.ts";
 import type { TransactionNode } from "./commit-plan.ts";
 import { isFarFrom } from "./over-ranges.ts";
 import type { ExecuteOptions } from "./router.ts";
 
-interface ClosedRange {
+/** A transaction that has read a range this often at one snapshot is taken to go on doing so. */
+const readsBeforeClosing = 2;
+
+/** One range, as it was in one generation, at one snapshot. */
+interface ReadRange {
   readonly generation: number;
   readonly timestamp: Timestamp;
-  readonly position: LeasePosition | undefined;
+  reads: number;
+  /** Set once the leaseholder has been asked. */
+  closing: Promise<void> | undefined;
+  place: ClosedPlace | undefined;
 }
 
 /**
  * Has leaseholders on other nodes close their ranges up to a transaction's snapshot, so that a replica on this node can
- * answer the rest of a long scan. One request per range replaces the transport of all its rows.
+ * answer its further reads. One request per range replaces the transport of a long scan's rows, or a round trip for each
+ * row of a join.
  */
 export class ClosedRanges {
   readonly #node: TransactionNode;
-  readonly #ranges = new Map<RangeId, ClosedRange>();
+  #ranges: Map<RangeId, ReadRange> | undefined;
 
   constructor(node: TransactionNode) {
     this.#node = node;
   }
 
-  /** What a replica here must have applied; undefined: ask the leaseholder. */
-  async find(
-    location: RangeLocation,
-    timestamp: Timestamp,
-    options: ExecuteOptions,
-  ): Promise<LeasePosition | undefined> {
-    const { coordinator, knobs } = this.#node;
-    const self = coordinator.nodeId;
-    const { rangeId, generation, span } = location.descriptor;
-    const isElsewhere = location.leaseholder !== self;
-    // Earlier releases do not know the request.
-    if (!isElsewhere || knobs.clusterVersion < 3) return undefined;
-    if (isFarFrom(self, location)) return undefined;
-    const known = this.#ranges.get(rangeId);
-    const isKnown =
-      known?.generation === generation && compareTimestamps(known.timestamp, timestamp) === 0;
-    if (isKnown) return known.position;
-    const answer = await this.#close(location, span, timestamp, options);
-    this.#ranges.set(rangeId, { generation, timestamp, position: answer });
-    return answer;
+  /** What a replica here must have applied to answer; undefined: ask the leaseholder. */
+  placeOf(location: RangeLocation, timestamp: Timestamp | undefined): ClosedPlace | undefined {
+    return timestamp === undefined ? undefined : this.#known(location, timestamp)?.place;
   }
 
-  async #close(
+  /** A read is about to go to the leaseholder. If more are to be expected, the range is closed meanwhile. */
+  noteRead(location: RangeLocation, timestamp: Timestamp, signal: AbortSignal | undefined): void {
+    const range = this.#closable(location, timestamp);
+    if (range === undefined || ++range.reads < readsBeforeClosing) return;
+    range.closing ??= this.#close(location, range, { signal }).catch((error: unknown) => {
+      // The reads go on asking the leaseholder, and meet the trouble themselves if it lasts.
+      if (!isSqlError(error) && signal?.aborted !== true) throw error;
+    });
+  }
+
+  /** Closes the range now, unless that is done or cannot be. */
+  close(
     location: RangeLocation,
-    span: Span,
     timestamp: Timestamp,
     options: ExecuteOptions,
-  ): Promise<LeasePosition | undefined> {
+  ): Promise<void> | undefined {
+    const range = this.#closable(location, timestamp);
+    if (range === undefined || range.place !== undefined) return undefined;
+    return (range.closing ??= this.#close(location, range, options));
+  }
+
+  #known({ descriptor }: RangeLocation, timestamp: Timestamp): ReadRange | undefined {
+    const range = this.#ranges?.get(descriptor.rangeId);
+    if (range?.generation !== descriptor.generation) return undefined;
+    return compareTimestamps(range.timestamp, timestamp) === 0 ? range : undefined;
+  }
+
+  #closable(location: RangeLocation, timestamp: Timestamp): ReadRange | undefined {
+    const { coordinator, knobs } = this.#node;
+    const self = coordinator.nodeId;
+    // Earlier releases do not know the request.
+    if (location.leaseholder === self || knobs.clusterVersion < 3) return undefined;
+    if (isFarFrom(self, location)) return undefined;
+    let range = this.#known(location, timestamp);
+    if (range === undefined) {
+      const { rangeId, generation } = location.descriptor;
+      range = { generation, timestamp, reads: 0, closing: undefined, place: undefined };
+      (this.#ranges ??= new Map()).set(rangeId, range);
+    }
+    return range;
+  }
+
+  async #close(location: RangeLocation, range: ReadRange, options: ExecuteOptions): Promise<void> {
+    const { span } = location.descriptor;
+    const { timestamp } = range;
     const request = { kind: "close", span, timestamp } as const;
     const answer = await this.#node.router.execute(span.start, request, { ...options, location });
-    if (answer.kind !== "closed") return undefined;
+    if (answer.kind !== "closed") return;
     for (const { id, outcome } of answer.finished) this.#node.finished.finished(id, outcome);
-    return answer.position;
+    const { position } = answer;
+    if (position !== undefined) range.place = { timestamp, position };
   }
 }

@@ -151,8 +151,7 @@ export class Router {
     const mayFollow = request.kind !== "lock" && request.mayFollow === true;
     if (location.leaseholder !== self && !mayFollow) return undefined;
     // Synchronous answers never leave the turn, so a long loop of them would delay the node's heartbeats.
-    this.#answeredNow += request.kind === "scan" ? scanWeight : 1;
-    if (this.#answeredNow > answersPerTurnMax) return undefined;
+    if (this.#answeredNow >= answersPerTurnMax) return undefined;
     let response: RangeResponse | undefined;
     try {
       response = calls.executeNow(location.descriptor.rangeId, request);
@@ -160,10 +159,7 @@ export class Router {
       dispatcher.countFailure(self);
       throw error;
     }
-    // Columns from memory are there in a moment.
-    if (response?.kind === "rows" && response.block?.isKept === true) {
-      this.#answeredNow -= scanWeight - keptWeight;
-    }
+    this.#answeredNow += request.kind === "scan" ? scanWeight(request, response) : 1;
     if (response === undefined || isRefusal(response) || response.kind === "tooOld")
       return undefined;
     return response;
@@ -182,15 +178,12 @@ export class Router {
     return this.#options.calls.executeNow(rangeId, request);
   }
 
-  /** Lets other work run if `executeNow` would refuse a scan because of what was answered in this turn. */
-  async makeRoomForScan(): Promise<void> {
-    await this.#giveWay(scanWeight);
-  }
-
-  async #giveWay(weight: number): Promise<void> {
-    if (this.#answeredNow + weight <= answersPerTurnMax) return;
-    await this.#options.runtime.clock.yield();
-    this.#answeredNow = 0;
+  /** Lets other work run if `executeNow` would refuse because of what was answered in this turn. */
+  makeRoom(): Promise<void> | undefined {
+    if (this.#answeredNow < answersPerTurnMax) return undefined;
+    return this.#options.runtime.clock.yield().then(() => {
+      this.#answeredNow = 0;
+    });
   }
 
   /** Sends to the range that holds the key until it answers. */
@@ -205,7 +198,7 @@ export class Router {
     const isAwaited = isAwaitedByOthers(request);
     const searchMs =
       options.searchMs ?? (isAwaited ? Math.max(searchMsMin, retries.searchMs) : retries.searchMs);
-    if (this.#answeredNow > answersPerTurnMax) await this.#giveWay(0);
+    if (this.#answeredNow >= answersPerTurnMax) await this.makeRoom();
     const startMs = clock.monotonicMs();
     let mayBeDone = false;
     /** When the router noticed that the statement had ended. */
@@ -364,8 +357,20 @@ export class Router {
 
 /** About 2 ms of work. A single chunk of a scan may take as long. */
 const answersPerTurnMax = 512;
-const scanWeight = 256;
+const chunkWeight = 256;
 const keptWeight = 16;
+const searchWeight = 8;
+
+/** What the answer to a scan has taken, in reads of single keys. */
+function scanWeight({ rowsMax }: ScanRequest, response: RangeResponse | undefined): number {
+  if (response?.kind !== "rows") return searchWeight;
+  const { block, rows, rest } = response;
+  // Columns from memory are there in a moment.
+  if (block !== undefined) return block.isKept ? keptWeight : chunkWeight;
+  // It has ended early because the rows are long, or because it has passed very many deleted ones.
+  if (rest !== undefined && rows.length !== rowsMax) return chunkWeight;
+  return Math.min(chunkWeight, searchWeight + (rows.length >> 2));
+}
 
 /** After so many wrong hints in a row, wait: the nodes are still finding out themselves. */
 const hintsInARow = 4;

@@ -6,7 +6,6 @@ import type { Span } from "#base/ids.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
 import {
   rowCountOf,
-  type ClosedPlace,
   type GetRequest,
   type LockedResponse,
   type ScanRequest,
@@ -24,6 +23,7 @@ import type {
   SpanPart,
   QuietSpan,
 } from "./api.ts";
+import { findChangedRead } from "./changed-reads.ts";
 import { ClosedRanges } from "./closed-ranges.ts";
 import { conflictError } from "./commit-errors.ts";
 import type { CommitBasis, Conflict, TransactionNode } from "./commit-plan.ts";
@@ -39,7 +39,6 @@ import {
   partsOfKeys,
 } from "./over-ranges.ts";
 import { joinRest } from "./scan-rest.ts";
-import { refreshSpans } from "./refresh.ts";
 import type { Moved, RangeAnswer, Router } from "./router.ts";
 import type { SearchTime } from "./search-time.ts";
 import { SnapshotTime } from "./snapshot-time.ts";
@@ -197,12 +196,16 @@ export class TransactionSnapshot {
   ): readonly (Uint8Array | undefined)[] | undefined {
     const location = this.#locationOfAll(keys);
     if (location === undefined || this.#moving !== undefined) return undefined;
+    const { timestamp } = this.#time;
+    const closed = this.#closed.placeOf(location, timestamp);
     const answer = this.#router.executeNow(location, {
       kind: "get",
       keys,
-      timestamp: this.#time.timestamp,
+      timestamp,
       uncertaintyLimit: this.#time.uncertaintyLimit(location.descriptor),
       mayShorten: true,
+      mayFollow: closed !== undefined,
+      closed,
     });
     if (answer?.kind !== "values" || answer.values.length < keys.length) return undefined;
     this.#adopt(location, answer);
@@ -324,8 +327,7 @@ export class TransactionSnapshot {
     const isUnwritten = this.#buffer.within(part).length === 0;
     const extractor = isUnwritten ? options.extractor : undefined;
     const task = isUnwritten ? this.#taskFor(location, options) : undefined;
-    const mayFollow = options.isLong === true && task === undefined;
-    const closed = mayFollow ? await this.#close(location) : undefined;
+    if (options.isLong === true && task === undefined) await this.#close(location);
     const answer = await this.#read(
       location,
       part.start,
@@ -338,7 +340,6 @@ export class TransactionSnapshot {
         extractor,
         task,
         ...snapshot,
-        ...(closed !== undefined && { closed, mayFollow: true }),
       }),
       (found) => {
         if (found.kind !== "rows") return;
@@ -362,15 +363,11 @@ export class TransactionSnapshot {
     return task(isFarFrom(coordinator.nodeId, location));
   }
 
-  async #close(location: RangeLocation): Promise<ClosedPlace | undefined> {
+  #close(location: RangeLocation): Promise<void> | undefined {
     const { timestamp } = this.#time;
     if (timestamp === undefined) return undefined;
     const { signal, trace } = this.#options;
-    const searchTime = this.#searchTime;
-    const position = await this.#closed.find(location, timestamp, { signal, trace, searchTime });
-    if (position === undefined) return undefined;
-    await this.#router.makeRoomForScan();
-    return { timestamp, position };
+    return this.#closed.close(location, timestamp, { signal, trace, searchTime: this.#searchTime });
   }
 
   async #locateEnd(span: Span, reverse: boolean): Promise<RangeLocation> {
@@ -390,12 +387,13 @@ export class TransactionSnapshot {
     accept: (answer: RangeAnswer) => void,
   ): Promise<RangeAnswer | Moved> {
     const { signal, trace } = this.#options;
-    const searchTime = this.#searchTime;
     const { clock } = this.#node.runtime;
     let startMs = trace === undefined ? 0 : clock.monotonicMs();
     /** All of it was read before, so versions above the snapshot were written later and are not uncertain. */
     let isRepeated = false;
     for (let restarts = 0; restarts <= uncertaintyRestartsMax;) {
+      const room = this.#router.makeRoom();
+      if (room !== undefined) await room;
       const { timestamp } = this.#time;
       const snapshot = this.#snapshotFor(location);
       const wanted = request(
@@ -403,9 +401,7 @@ export class TransactionSnapshot {
           ? { ...snapshot, uncertaintyLimit: timestamp }
           : snapshot,
       );
-      const answer =
-        this.#router.executeNow(location, wanted) ??
-        (await this.#router.execute(key, wanted, { signal, location, trace, searchTime }));
+      const answer = this.#answerNow(location, wanted) ?? (await this.#ask(location, key, wanted));
       if (this.#moving !== undefined) await this.#moving;
       // Another read, of another range, has chosen or moved the snapshot meanwhile.
       if (this.#time.timestamp !== timestamp) {
@@ -459,6 +455,26 @@ export class TransactionSnapshot {
     throw this.conflict({ key, timestamp: this.#time.beganAt, other: "" });
   }
 
+  #answerNow(location: RangeLocation, request: GetRequest | ScanRequest): RangeAnswer | undefined {
+    const closed = hasTask(request) ? undefined : this.#closed.placeOf(location, request.timestamp);
+    const asked = closed === undefined ? request : { ...request, closed, mayFollow: true };
+    return this.#router.executeNow(location, asked);
+  }
+
+  #ask(
+    location: RangeLocation,
+    key: Uint8Array,
+    request: GetRequest | ScanRequest,
+  ): Promise<RangeAnswer | Moved> {
+    const { signal, trace } = this.#options;
+    const { timestamp } = request;
+    const searchTime = this.#searchTime;
+    if (timestamp !== undefined && !hasTask(request)) {
+      this.#closed.noteRead(location, timestamp, signal);
+    }
+    return this.#router.execute(key, request, { signal, location, trace, searchTime });
+  }
+
   /** Another read may have chosen or moved the snapshot beyond what was agreed. */
   #ignoreLater(id: TransactionId, above: Timestamp, location: RangeLocation): void {
     this.#adopt(location, { timestamp: above, isCertain: false });
@@ -480,34 +496,12 @@ export class TransactionSnapshot {
 
   async #moveSnapshotTo(to: Timestamp): Promise<void> {
     const from = this.#time.timestamp;
-    if (from !== undefined) {
-      const { signal } = this.#options;
-      const spans = this.#reads.spansToMove();
-      const own = this.#ownIntents();
-      const checked = { spans, from, to, holds: undefined, own, label: this.#label(), signal };
-      const changed = await refreshSpans(this.#node, checked);
-      if (changed !== undefined) throw this.conflict(changed);
-    }
-    await this.#checkPromise(to);
+    const reader = { own: this.#ownIntents(), label: this.#label(), signal: this.#options.signal };
+    const changed = await findChangedRead(this.#node, this.#reads, { from, to }, reader);
+    if (changed !== undefined) throw this.conflict(changed);
     this.#ignored.clear();
     // If there was no snapshot before, another read may have chosen a later one meanwhile.
     if (!this.#time.isPast(to)) this.#time.moveTo(to);
-  }
-
-  /** What a promise covers must be unchanged between its end and the new snapshot. */
-  async #checkPromise(to: Timestamp): Promise<void> {
-    const beyond = this.#reads.watched.beyondPromise(to);
-    if (beyond === undefined) return;
-    const changed = await refreshSpans(this.#node, {
-      spans: [beyond.span],
-      from: beyond.from,
-      to,
-      holds: undefined,
-      label: this.#label(),
-      signal: this.#options.signal,
-    });
-    if (changed !== undefined) throw this.conflict(changed);
-    this.#reads.watched.checkedUpTo(to);
   }
 
   #snapshotFor({ descriptor }: RangeLocation): SnapshotRead {
@@ -577,6 +571,11 @@ export class TransactionSnapshot {
 function spansOf(request: GetRequest | ScanRequest): readonly Span[] {
   if (request.kind === "scan") return [request.span];
   return request.keys.map((key) => ({ start: key, end: keyAfter(key) }));
+}
+
+/** Such a scan is meant for the leaseholder, which has the columns of its rows at hand. */
+function hasTask(request: GetRequest | ScanRequest): boolean {
+  return request.kind === "scan" && request.task !== undefined;
 }
 
 function keyAt(keys: readonly Uint8Array[], place: number): Uint8Array {

@@ -34,6 +34,7 @@ import type {
 } from "./ready.ts";
 import {
   appendAsLeader,
+  announceCommit,
   isSupportedBy,
   onAppendResponse,
   onHeartbeatResponse,
@@ -283,6 +284,11 @@ export class RaftNode {
   /** Ends the sleep here, and on a leader everywhere. */
   wake(): void {
     this.#stopQuiescence();
+  }
+
+  /** Somebody waits for followers to apply what is committed. Otherwise they hear of it with the next entry or tick. */
+  announceCommit(): void {
+    if (this.#state.isLeader) announceCommit(this.#state);
   }
 
   get self(): PeerId {

@@ -52,11 +52,13 @@ export function tickLeader(state: RaftState): void {
   if (++state.heartbeatElapsed >= limits.heartbeatTicks) {
     state.heartbeatElapsed = 0;
     broadcastHeartbeat(state);
-  } else {
-    // Tell followers with a complete log about the last commit now, instead of waiting for more entries.
-    for (const progress of state.progress.values()) {
-      if (knownCommit(state, progress) > progress.sentCommit) sendHeartbeat(state, progress, false);
-    }
+  } else announceCommit(state);
+}
+
+/** Tells followers with a complete log about the last commit now, instead of waiting for more entries. */
+export function announceCommit(state: RaftState): void {
+  for (const progress of state.progress.values()) {
+    if (knownCommit(state, progress) > progress.sentCommit) sendHeartbeat(state, progress, false);
   }
 }
 

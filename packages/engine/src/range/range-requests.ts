@@ -68,6 +68,8 @@ export interface SnapshotRead {
    * replica on the requesting node: the flag is not sent to others.
    */
   readonly mayFollow?: boolean;
+  /** With `mayFollow`: what the leaseholder answered to a CloseRequest for the range. */
+  readonly closed?: ClosedPlace | undefined;
 }
 
 export interface GetRequest extends SnapshotRead {
@@ -98,8 +100,6 @@ export interface ScanRequest extends SnapshotRead {
    * reverse, and from cluster version 7 on.
    */
   readonly task?: Uint8Array | undefined;
-  /** With `mayFollow`: what the leaseholder answered to a CloseRequest for this span. */
-  readonly closed?: ClosedPlace | undefined;
 }
 
 /** The position in a range's log after which nothing is written at or below the timestamp. */

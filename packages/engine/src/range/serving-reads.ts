@@ -100,6 +100,8 @@ export class ServingReads {
       const writer = range.latches.findWriterInSpan(whole, timestamp);
       if (writer === undefined) {
         const position = range.replica.placeToClose(timestamp);
+        range.replica.raft.announceCommit();
+        range.replica.schedule();
         return { kind: "closed", position, finished: this.#finishedIn(whole) };
       }
       await writer.released();
@@ -220,7 +222,7 @@ export class ServingReads {
    */
   #isCaughtUp(request: GetRequest | ScanRequest): boolean {
     const { replica } = this.#range;
-    if (request.kind === "get" || request.closed === undefined) return false;
+    if (request.closed === undefined) return false;
     const { timestamp, position } = request.closed;
     if (request.timestamp === undefined || isBefore(timestamp, request.timestamp)) return false;
     // One that is out of service, or is being replaced, has no closed time at all.

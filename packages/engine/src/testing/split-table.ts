@@ -137,6 +137,8 @@ export async function openSplitTable({ seed, statements, knobs = {} }: SplitTabl
         wakeAll();
       },
       stop: async (): Promise<readonly string[]> => {
+        // After a crash the writers may all be waiting for a new leaseholder.
+        await time.runUntil(() => count > 20, 10_000);
         isOver = true;
         await time.run(Promise.all(working));
         expect(count).toBeGreaterThan(20);

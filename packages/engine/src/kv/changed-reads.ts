@@ -1,0 +1,32 @@
+import type { Timestamp } from "#base/hlc.ts";
+import type { TransactionId } from "#range/range-requests.ts";
+import type { TransactionNode } from "./commit-plan.ts";
+import { refreshSpans } from "./refresh.ts";
+import type { TransactionReads } from "./transaction-reads.ts";
+
+interface Reader {
+  /** The transaction's id once it has written ahead. */
+  readonly own: TransactionId | undefined;
+  readonly label: string;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** What keeps a snapshot from moving; undefined if all that the transaction relies on is the same at the later time. */
+export async function findChangedRead(
+  node: TransactionNode,
+  reads: TransactionReads,
+  { from, to }: { readonly from: Timestamp | undefined; readonly to: Timestamp },
+  { own, label, signal }: Reader,
+): ReturnType<typeof refreshSpans> {
+  const check = { to, holds: undefined, label, signal };
+  if (from !== undefined) {
+    const changed = await refreshSpans(node, { ...check, spans: reads.spansToMove(), from, own });
+    if (changed !== undefined) return changed;
+  }
+  // What a promise covers must be unchanged between its end and the new snapshot.
+  const beyond = reads.watched.beyondPromise(to);
+  if (beyond === undefined) return undefined;
+  const changed = await refreshSpans(node, { ...check, spans: [beyond.span], from: beyond.from });
+  if (changed === undefined) reads.watched.checkedUpTo(to);
+  return changed;
+}
