@@ -290,23 +290,6 @@ export function readsColumn(
   );
 }
 
-/** Whether the index's entries alone answer a read of these columns. */
-export function coversColumns(
-  { primaryIndex }: TableDescriptor,
-  { columnIds, includedColumnIds }: IndexDescriptor,
-  wanted: readonly number[],
-): boolean {
-  return (
-    includedColumnIds !== undefined &&
-    wanted.every(
-      (id) =>
-        columnIds.includes(id) ||
-        includedColumnIds.includes(id) ||
-        primaryIndex.columnIds.includes(id),
-    )
-  );
-}
-
 export interface IndexColumnOrder {
   readonly descending: boolean;
   readonly nullsFirst: boolean;

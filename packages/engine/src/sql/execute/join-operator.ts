@@ -121,6 +121,8 @@ export class NestedLoopOperator implements Operator {
   }
 }
 
+const firstLateralRows = 16;
+
 /** Runs the right side again for each left row, which it sees as outer columns. */
 export class LateralJoinOperator implements Operator {
   readonly #parts: JoinParts;
@@ -132,6 +134,8 @@ export class LateralJoinOperator implements Operator {
   async *run(frame: Frame): AsyncGenerator<Batch> {
     const { left, condition } = this.#parts;
     const output = new JoinOutput(this.#parts);
+    // Each left row costs a search, and the operator above may want few rows. So the first batches are small.
+    let rowsMin = firstLateralRows;
     for await (const batch of left.run(frame)) {
       for (const leftRow of batch) {
         let hasMatch = false;
@@ -148,7 +152,10 @@ export class LateralJoinOperator implements Operator {
           if (output.isFull) yield output.take();
         }
         if (!hasMatch) output.unmatchedLeft(leftRow);
-        if (output.isFull) yield output.take();
+        if (output.rows.length >= rowsMin) {
+          rowsMin = Math.min(2 * rowsMin, batchRowsMax);
+          yield output.take();
+        }
         const pause = frame.run.pacer.pace();
         if (pause !== undefined) await pause;
       }

@@ -1,13 +1,13 @@
 import { andThen, type Eventual } from "#base/and-then.ts";
 import type { Span } from "#base/ids.ts";
 import { prefixSpan } from "#base/keys.ts";
-import { coversColumns } from "#catalog/descriptor.ts";
 import type { KeyValue, ReadOptions, ScanChunk } from "#kv/api.ts";
 import { DistinctKeys } from "#kv/distinct-keys.ts";
 import type { ScanPlan } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { ColumnScan } from "./columns/column-scan.ts";
 import { rowsAt } from "./columns/table-columns.ts";
+import { entryDecoder, type EntryDecoder } from "./entry-decoder.ts";
 import { Frame } from "./frame.ts";
 import { batchRowsMax, evaluateOne, filterBatch } from "./operator.ts";
 import type { Batch, Compiled, Operator, RunSingle } from "./operator.ts";
@@ -28,6 +28,10 @@ const prefixesFoundMax = 64;
 
 /** Under a limit, a scan with a filter begins with so many rows more, in the hope that most of them pass. */
 const filteredRowsMore = 32;
+
+/** The entries of several spans are gathered up to these bounds. The operator above may want only the first row. */
+const gatheredSpansMax = 64;
+const gatheredBytesMax = 256 * 1024;
 
 /** For a scan by whole primary key, whose one row is locked by the request that reads it. */
 export interface ScanLock extends LockRequest {
@@ -62,8 +66,8 @@ export class ScanOperator implements Operator {
   readonly #index: IndexCodec;
   /** Of a GIN index, instead of ranges of keys. */
   readonly #found: FoundRows | undefined;
-  /** The index's entries have all columns that are wanted, so the rows are not read. */
-  readonly #isCovered: boolean;
+  /** Undefined: the index's entries lack a column that is wanted, so the rows are read. */
+  readonly #entries: EntryDecoder | undefined;
   /** For a whole table: only the rows that pass the filter are made. */
   readonly #columns: ColumnScan | undefined;
   /** Otherwise the filter has to wait for something, and gets rows. */
@@ -86,7 +90,7 @@ export class ScanOperator implements Operator {
     this.#codec = tableCodec(plan.table);
     this.#decoder = this.#codec.decoder(plan.columnIds);
     this.#index = this.#codec.indexCodec(plan.indexId);
-    this.#isCovered = coversColumns(plan.table, this.#index.index, plan.columnIds);
+    this.#entries = entryDecoder(this.#codec, this.#index, plan.columnIds);
     this.#ranges = new RangeMaker(this.#index, plan, compile);
     const terms = plan.constraint?.terms;
     this.#found = terms && new FoundRows(this.#index, terms, compile);
@@ -165,6 +169,10 @@ export class ScanOperator implements Operator {
     const expected = this.#filter === undefined ? limit : limit && limit + filteredRowsMore;
     const rowsMax = Math.min(expected ?? batchRowsMax, batchRowsMax);
     const spans = this.#plan.reverse ? [...range.spans].reverse() : range.spans;
+    if (spans.length > 1 && limit === undefined) {
+      yield* this.#scanSpans(spans, frame);
+      return;
+    }
     const skipped = this.#skipped && (await evaluateOne(this.#skipped, frame.row, frame));
     const skipping = { rows: this.#filter === undefined ? Number(skipped ?? 0) : 0 };
     for (const span of spans) yield* this.#scan(span, rowsMax, skipping, frame);
@@ -235,8 +243,7 @@ export class ScanOperator implements Operator {
     values: readonly (Uint8Array | undefined)[],
     frame: Frame,
   ): Eventual<FetchedRows> {
-    if (this.#isPrimary) return this.#decodeRows(keys, values);
-    if (this.#isCovered) return values.map((value) => value && this.#decodeEntry(value));
+    if (this.#entries !== undefined) return decodeFound(this.#entries, keys, values);
     const primaryKeys: Uint8Array[] = [];
     const owners: number[] = [];
     for (const [at, value] of values.entries()) {
@@ -251,25 +258,10 @@ export class ScanOperator implements Operator {
     });
   }
 
-  #decodeRows(
-    keys: readonly Uint8Array[],
-    values: readonly (Uint8Array | undefined)[],
-  ): FetchedRows {
-    return keys.map((key, at) => {
-      const value = values[at];
-      return value === undefined ? undefined : this.#decoder.decode(key, value);
-    });
-  }
-
-  #decodeEntry(entry: Uint8Array): Datum[] {
-    const { key, value } = this.#codec.coveredRow(entry);
-    return this.#decoder.decode(key, value);
-  }
-
   #fetchPrimary(primaryKeys: readonly Uint8Array[], frame: Frame): Eventual<FetchedRows> {
     if (primaryKeys.length === 0) return [];
     const reading = frame.run.getMany(primaryKeys, this.#reading);
-    return andThen(reading, (values) => this.#decodeRows(primaryKeys, values));
+    return andThen(reading, (values) => decodeFound(this.#decoder, primaryKeys, values));
   }
 
   async *#scanPrefixes(
@@ -333,6 +325,31 @@ export class ScanOperator implements Operator {
     }
   }
 
+  /** Many spans mostly have few entries each. These go on together, so that their rows are read, and locked, with one request. */
+  async *#scanSpans(spans: readonly Span[], frame: Frame): AsyncGenerator<Batch> {
+    const { run } = frame;
+    const options = { ...this.#reading, rowsMax: run.pacer.readRows, reverse: this.#plan.reverse };
+    let entries: KeyValue[] = [];
+    let bytes = 0;
+    for (const [at, span] of spans.entries()) {
+      const { rows, rest } = await run.scan(span, options);
+      for (const row of rows) {
+        entries.push(row);
+        bytes += row.value.length;
+      }
+      const isEnough = entries.length >= options.rowsMax || bytes >= gatheredBytesMax;
+      const isTurnOver = at % gatheredSpansMax === gatheredSpansMax - 1 || at === spans.length - 1;
+      if (isEnough || isTurnOver || rest !== undefined) {
+        yield* this.#keepEntries(entries, frame);
+        entries = [];
+        bytes = 0;
+      }
+      if (rest !== undefined) yield* this.#scan(rest, batchRowsMax, { rows: 0 }, frame);
+      const pause = run.pacer.pace();
+      if (pause !== undefined) await pause;
+    }
+  }
+
   /** If the first rows are not enough, each read takes more than the one before. */
   async *#scan(
     span: Span,
@@ -386,12 +403,8 @@ export class ScanOperator implements Operator {
     frame: Frame,
   ): Promise<readonly Row[]> {
     const part = end >= entries.length && start === 0 ? entries : entries.slice(start, end);
-    if (this.#isPrimary) {
-      const decoded: Row[] = [];
-      for (const { key, value } of part) decoded.push(this.#decoder.decode(key, value));
-      return decoded;
-    }
-    if (this.#isCovered) return part.map(({ value }) => this.#decodeEntry(value));
+    const decoder = this.#entries;
+    if (decoder !== undefined) return part.map(({ key, value }) => decoder.decode(key, value));
     const primaryKeys = part.map(({ value }) => this.#codec.primaryKeyOfEntry(this.#index, value));
     return (await this.#fetchPrimary(primaryKeys, frame)).filter(isRow);
   }
@@ -420,6 +433,17 @@ export class ScanOperator implements Operator {
     const limit = await evaluateOne(this.#limitHint, frame.row, frame);
     return limit === null ? undefined : Math.max(1, Number(limit));
   }
+}
+
+function decodeFound(
+  decoder: EntryDecoder,
+  keys: readonly Uint8Array[],
+  values: readonly (Uint8Array | undefined)[],
+): FetchedRows {
+  return keys.map((key, at) => {
+    const value = values[at];
+    return value === undefined ? undefined : decoder.decode(key, value);
+  });
 }
 
 function isRow<T>(row: T | undefined): row is T {

@@ -1,4 +1,5 @@
-import { coversColumns, indexesOf } from "#catalog/descriptor.ts";
+import { coversColumns } from "#catalog/covered-columns.ts";
+import { indexesOf } from "#catalog/descriptor.ts";
 import type { IndexDescriptor } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { KeyBound, KeyConstraint, ScanPlan } from "#sql/bind/query-plan.ts";

@@ -1,4 +1,5 @@
-import { coversColumns, indexesOf, type IndexDescriptor } from "#catalog/descriptor.ts";
+import { coversColumns } from "#catalog/covered-columns.ts";
+import { indexesOf, type IndexDescriptor } from "#catalog/descriptor.ts";
 import type { Expression, SortKey } from "#sql/bind/expression.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { LimitPlan, ProjectPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";

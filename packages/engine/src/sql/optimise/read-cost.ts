@@ -1,4 +1,4 @@
-import { coversColumns } from "#catalog/descriptor.ts";
+import { coversColumns } from "#catalog/covered-columns.ts";
 import type { ScanPlan } from "#sql/bind/query-plan.ts";
 import { indexOf, isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";

@@ -1,4 +1,5 @@
-import { coversColumns, indexesOf } from "#catalog/descriptor.ts";
+import { coversColumns } from "#catalog/covered-columns.ts";
+import { indexesOf } from "#catalog/descriptor.ts";
 import type { IndexDescriptor } from "#catalog/descriptor.ts";
 import { deparse, deparseAggregate, deparseSortKey, quoteIdentifier } from "#sql/bind/deparse.ts";
 import type { DeparseStyle } from "#sql/bind/deparse.ts";

@@ -1,0 +1,34 @@
+import { findKeyColumnDecoder } from "#sql/types/key-codec.ts";
+import type { IndexDescriptor, TableDescriptor } from "./descriptor.ts";
+
+/** Whether the entries of a secondary index answer a read of these columns, without the rows. */
+export function coversColumns(
+  table: TableDescriptor,
+  index: IndexDescriptor,
+  wanted: readonly number[],
+): boolean {
+  const { primaryIndex } = table;
+  if (index.id === primaryIndex.id || index.method === "gin") return false;
+  const { columnIds, includedColumnIds } = index;
+  const covered =
+    includedColumnIds === undefined
+      ? [...readableColumnIds(table, index), ...readableColumnIds(table, primaryIndex)]
+      : [...columnIds, ...includedColumnIds, ...primaryIndex.columnIds];
+  return wanted.every((id) => covered.includes(id));
+}
+
+/**
+ * The first columns of an index, as far as its keys give their values back as they were written. That ends at an expression, at a
+ * column with an order of its own, and at a type like numeric, whose keys do not tell 1.5 from 1.50.
+ */
+export function readableColumnIds(
+  table: TableDescriptor,
+  { columnIds, storesOrder, columnOrders }: IndexDescriptor,
+): readonly number[] {
+  const end = columnIds.findIndex((id, at) => {
+    const column = table.columns.find((one) => one.id === id);
+    if (column === undefined || findKeyColumnDecoder(column.type.oid) === undefined) return true;
+    return storesOrder === true && columnOrders?.[at] !== undefined;
+  });
+  return end === -1 ? columnIds : columnIds.slice(0, end);
+}

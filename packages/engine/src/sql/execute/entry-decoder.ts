@@ -1,0 +1,67 @@
+import { KeyReader } from "#base/key-encoding.ts";
+import { coversColumns, readableColumnIds } from "#catalog/covered-columns.ts";
+import type { Datum } from "#sql/types/datum.ts";
+import { rowFormat } from "./row-codec.ts";
+import type { IndexCodec, ReadableColumn, RowDecoder, TableCodec } from "./row-codec.ts";
+
+/** Makes a row of a key of an index and its value. */
+export type EntryDecoder = Pick<RowDecoder, "decode">;
+
+/** The value of a row that has nothing but its key. */
+const emptyRow = Uint8Array.of(rowFormat);
+
+/** Undefined if the entries of the index lack one of these columns, so that the rows have to be read. */
+export function entryDecoder(
+  codec: TableCodec,
+  index: IndexCodec,
+  columnIds: readonly number[],
+): EntryDecoder | undefined {
+  const rows = codec.decoder(columnIds);
+  if (index === codec.primary) return rows;
+  if (!coversColumns(codec.table, index.index, columnIds)) return undefined;
+  if (!index.covers) return new KeysDecoder(codec, index, columnIds);
+  return {
+    decode(_, entry) {
+      const { key, value } = codec.coveredRow(entry);
+      return rows.decode(key, value);
+    },
+  };
+}
+
+/** For an index without INCLUDE: each column is in the entry's key, or in the primary key that it names. */
+class KeysDecoder implements EntryDecoder {
+  readonly #codec: TableCodec;
+  readonly #index: IndexCodec;
+  /** Up to the last wanted one; slot -1 is read and dropped. */
+  readonly #keyColumns: readonly (ReadableColumn & { readonly slot: number })[];
+  /** Undefined: nothing is wanted of the primary key. */
+  readonly #primary: RowDecoder | undefined;
+  readonly #nulls: readonly Datum[];
+  readonly #reader = new KeyReader(emptyRow);
+
+  constructor(codec: TableCodec, index: IndexCodec, columnIds: readonly number[]) {
+    const readableIds = readableColumnIds(codec.table, index.index);
+    const keyColumns = index.readableColumns
+      .slice(0, readableIds.length)
+      .map(({ id, read }) => ({ id, read, slot: columnIds.indexOf(id) }));
+    while (keyColumns.at(-1)?.slot === -1) keyColumns.pop();
+    this.#codec = codec;
+    this.#index = index;
+    this.#keyColumns = keyColumns;
+    const needsPrimary = columnIds.some((id) => !readableIds.includes(id));
+    this.#primary = needsPrimary ? codec.decoder(columnIds) : undefined;
+    this.#nulls = columnIds.map(() => null);
+  }
+
+  decode(key: Uint8Array, entry: Uint8Array): Datum[] {
+    const row =
+      this.#primary?.decode(this.#codec.primaryKeyOfEntry(this.#index, entry), emptyRow) ??
+      this.#nulls.slice();
+    const reader = this.#reader.reset(key, this.#index.start.length);
+    for (const { read, slot } of this.#keyColumns) {
+      const datum = reader.takeNull() ? null : read(reader);
+      if (slot >= 0) row[slot] = datum;
+    }
+    return row;
+  }
+}
