@@ -3,6 +3,7 @@ import { copyMs, fillFacts, newTableName, scansMs } from "./bulk-works.ts";
 import { timed } from "./observe.ts";
 import { inSession, runWorkload, seedOrders, seedTpcb, seedVisits } from "./pgbench-workloads.ts";
 import { execute, root } from "./process.ts";
+import { relationNames, relationsMs, seedRelations } from "./relation-works.ts";
 import { median } from "./statistics.ts";
 import { serveFrom, type HoloCluster, type Target } from "./targets.ts";
 
@@ -148,6 +149,13 @@ export const works: readonly Work[] = [
     beside: "sync",
     prepare: seedTpcb,
     measure: measureBlocks,
+  },
+  {
+    name: "relations",
+    lines: relationNames.map((name) => ({ name, unit: "ms" })),
+    beside: "single",
+    prepare: seedRelations,
+    measure: relationsMs,
   },
   {
     name: "scan",

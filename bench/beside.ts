@@ -97,6 +97,11 @@ function figure(value: number, { unit }: Line): string {
   return `${unit === "ms" && value < 100 ? value.toFixed(2) : grouped(value)} ${unit}`;
 }
 
+function wanted({ ratioMin, figureMin, unit }: Line): string {
+  if (ratioMin !== undefined) return ratioMin.toFixed(2);
+  return figureMin === undefined ? "" : `${grouped(figureMin)} ${unit}`;
+}
+
 /** Measures all of it; resolves to the exit code. */
 export async function beside(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
@@ -144,9 +149,7 @@ export async function beside(args: readonly string[]): Promise<number> {
           figure(ours, line),
           figure(theirs, line),
           ratio.toFixed(2),
-          line.ratioMin === undefined
-            ? `${grouped(line.figureMin ?? 0)} ${line.unit}`
-            : line.ratioMin.toFixed(2),
+          wanted(line),
           isReached(result) ? "" : "missed",
         ];
       }),
