@@ -13,6 +13,12 @@ const isolated = [
   "packages/engine/src/sql/parse/tokens.test.ts",
 ];
 
+/** Tests beside the engine that touch nothing global, and so share a worker too. To start one takes longer than most of them. */
+const plain = [
+  "packages/{admin-api,release,rollout}/src/**/*.test.ts",
+  "apps/console/src/!(server)/**/!(shared-stream).test.ts",
+];
+
 const unit = {
   // By default one processor is left to vitest itself, which hardly needs it.
   maxWorkers: "100%",
@@ -30,7 +36,7 @@ export default defineConfig({
           ...unit,
           name: "unit",
           isolate: false,
-          include: ["packages/engine/src/**/*.test.ts"],
+          include: ["packages/engine/src/**/*.test.ts", ...plain],
           exclude: ["packages/engine/src/testing/process/**", ...isolated],
         },
       },
@@ -47,7 +53,7 @@ export default defineConfig({
             "scripts/**/*.test.mjs",
             "tools/**/*.test.mjs",
           ],
-          exclude: ["**/node_modules/**"],
+          exclude: ["**/node_modules/**", ...plain],
         },
       },
       {
