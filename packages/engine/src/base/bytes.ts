@@ -45,9 +45,10 @@ export function keyAfter(key: Uint8Array): Uint8Array {
 
 /** The key as a latin1 string, which compares like its bytes: what maps of keys are kept by. */
 export function keyString(key: Uint8Array): string {
-  return Buffer.isBuffer(key)
-    ? key.toString("latin1")
-    : Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString("latin1");
+  if (Buffer.isBuffer(key)) return key.toString("latin1");
+  // V8 keeps the bytes of a short array in its heap, and takes microseconds to move them out when asked for its buffer.
+  if (key.length <= 64) return Reflect.apply(String.fromCharCode, undefined, key) as string;
+  return Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString("latin1");
 }
 
 export function hex(bytes: Uint8Array): string {

@@ -353,7 +353,8 @@ export class TransactionSnapshot {
     );
     if (isMoved(answer)) return { rows: [], rest: span };
     if (answer.kind !== "rows") throw unexpected(answer);
-    return { ...chunk, rest: joinRest(span, part, chunk.rest, reverse) };
+    const rest = joinRest(span, part, chunk.rest, reverse);
+    return rest === chunk.rest ? chunk : { ...chunk, rest };
   }
 
   #taskFor(location: RangeLocation, { task }: ScanOptions): Uint8Array | undefined {
@@ -457,7 +458,7 @@ export class TransactionSnapshot {
 
   #answerNow(location: RangeLocation, request: GetRequest | ScanRequest): RangeAnswer | undefined {
     const closed = hasTask(request) ? undefined : this.#closed.placeOf(location, request.timestamp);
-    const asked = closed === undefined ? request : { ...request, closed, mayFollow: true };
+    const asked = closed === undefined ? request : { closed, mayFollow: true, ...request };
     return this.#router.executeNow(location, asked);
   }
 

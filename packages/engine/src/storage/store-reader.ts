@@ -375,7 +375,7 @@ export class StoreReader {
       const part: Span = left;
       left = undefined;
       if (isBulk) this.#backend.scanInBulk(part, visit, visitPacked);
-      else this.#backend.scan("newest", { ...part, reverse }, visit);
+      else this.#backend.scan("newest", { start: part.start, end: part.end, reverse }, visit);
     }
     const bound = reverse ? span.start : span.end;
     if (!collector.isDone && walk.isInRun && bound !== undefined) walk.end(bound);

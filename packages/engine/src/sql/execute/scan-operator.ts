@@ -328,7 +328,7 @@ export class ScanOperator implements Operator {
   /** Many spans mostly have few entries each. These go on together, so that their rows are read, and locked, with one request. */
   async *#scanSpans(spans: readonly Span[], frame: Frame): AsyncGenerator<Batch> {
     const { run } = frame;
-    const options = { ...this.#reading, rowsMax: run.pacer.readRows, reverse: this.#plan.reverse };
+    const options = { rowsMax: run.pacer.readRows, reverse: this.#plan.reverse, ...this.#reading };
     let entries: KeyValue[] = [];
     let bytes = 0;
     for (const [at, span] of spans.entries()) {
@@ -357,17 +357,20 @@ export class ScanOperator implements Operator {
     skipping: { rows: number },
     frame: Frame,
   ): AsyncGenerator<Batch> {
-    if (this.#isDrained && !this.#plan.reverse) {
-      const options = { ...this.#reading, rowsMax: frame.run.pacer.readRows };
-      for await (const { rows } of readAhead(frame.run, span, options)) {
-        yield* this.#keepEntries(rows, frame);
-      }
-      return;
-    }
+    const mayReadAhead = this.#isDrained && !this.#plan.reverse;
+    // The entries of one value mostly come with the first read.
+    const isNarrow = (this.#plan.constraint?.equalities.length ?? 0) > 0;
     let rest: Span | undefined = span;
     for (let rowsMax = firstRows; rest !== undefined; rowsMax *= 8) {
+      if (mayReadAhead && (rest !== span || !isNarrow)) {
+        const options = { ...this.#reading, rowsMax: frame.run.pacer.readRows };
+        for await (const { rows } of readAhead(frame.run, rest, options)) {
+          yield* this.#keepEntries(rows, frame);
+        }
+        return;
+      }
       const chunk: ScanChunk = await frame.run.scan(rest, {
-        ...this.#reading,
+        isUnchecked: this.#reading.isUnchecked === true,
         rowsMax: Math.min(rowsMax, frame.run.pacer.readRows),
         reverse: this.#plan.reverse,
         isLong: rest !== span && rowsMax >= batchRowsMax,
