@@ -57,7 +57,12 @@ export class ClosedRanges {
   ): Promise<void> | undefined {
     const range = this.#closable(location, timestamp);
     if (range === undefined || range.place !== undefined) return undefined;
-    return (range.closing ??= this.#close(location, range, options));
+    range.closing ??= this.#close(location, range, options).catch((error: unknown) => {
+      // The transaction may outlive a cancelled statement, and its next one is to ask again.
+      range.closing = undefined;
+      throw error;
+    });
+    return range.closing;
   }
 
   #known({ descriptor }: RangeLocation, timestamp: Timestamp): ReadRange | undefined {
