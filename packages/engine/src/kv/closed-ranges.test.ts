@@ -1,10 +1,11 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { addMs, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { RangeRequest } from "#range/range-requests.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import type { KvTransaction } from "./api.ts";
 import { retryTransaction } from "./retry-transaction.ts";
+import { Router } from "./router.ts";
 
 const rowCount = 600;
 const key = (number: number) =>
@@ -151,4 +152,27 @@ test("what a replica beside the client has served does not hide a later commit f
     }
     expect(followed()).toBeGreaterThan(before);
   }
+});
+
+test("reads go on when the request to close their range fails, and a later one has it closed", async () => {
+  const cluster = new SimCluster(7);
+  const { time } = cluster;
+  await cluster.bootstrap(3);
+  await time.runFor(1_000);
+  const other = ((cluster.leaseholder(1) ?? 0) % 3) + 1;
+  const { execute } = Router.prototype as { execute: Router["execute"] };
+  let closes = 0;
+  const failing = vi.spyOn(Router.prototype, "execute").mockImplementation(function (
+    this: Router,
+    ...args
+  ) {
+    const fails = args[1].kind === "close" && ++closes === 1;
+    return fails ? Promise.reject(new Error("a garbled answer")) : execute.apply(this, args);
+  });
+  onTestFinished(() => failing.mockRestore());
+  const reader = cluster.kv(other).begin({ readOnly: true });
+  for (let row = 0; row < 20; row++) expect(await time.run(reader.get(key(row)))).toBeUndefined();
+  expect(closes).toBe(2);
+  const replica = cluster.node(other).running.stores.replica(1);
+  expect(replica?.figures.followerReads).toBeGreaterThan(10);
 });

@@ -1,4 +1,3 @@
-import { isSqlError } from "#base/errors.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import { compareTimestamps } from "#base/hlc.ts";
 import type { RangeId } from "#base/ids.ts";
@@ -16,7 +15,7 @@ interface ReadRange {
   readonly generation: number;
   readonly timestamp: Timestamp;
   reads: number;
-  /** Set once the leaseholder has been asked. */
+  /** Set once the leaseholder has been asked, unless that has failed. */
   closing: Promise<void> | undefined;
   place: ClosedPlace | undefined;
 }
@@ -43,9 +42,10 @@ export class ClosedRanges {
   noteRead(location: RangeLocation, timestamp: Timestamp, signal: AbortSignal | undefined): void {
     const range = this.#closable(location, timestamp);
     if (range === undefined || ++range.reads < readsBeforeClosing) return;
-    range.closing ??= this.#close(location, range, { signal }).catch((error: unknown) => {
-      // The reads go on asking the leaseholder, and meet the trouble themselves if it lasts.
-      if (!isSqlError(error) && signal?.aborted !== true) throw error;
+    if (range.closing !== undefined) return;
+    // Nobody awaits this. The reads go on asking the leaseholder, and meet the trouble themselves if it lasts.
+    this.close(location, timestamp, { signal })?.catch((error: unknown) => {
+      this.#node.runtime.log.debug("range not closed for a reader", { error });
     });
   }
 
