@@ -1,4 +1,4 @@
-import Link from "next/link";
+import { Link } from "../features/shell/link.tsx";
 
 export default function NotFound() {
   return (

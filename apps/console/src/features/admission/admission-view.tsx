@@ -1,5 +1,4 @@
 import type { KnobView } from "@holo-fusion/admin-api/knob";
-import Link from "next/link";
 import { buttonStyle } from "@holo-fusion/ui/button";
 import {
   budgetVariables,
@@ -22,6 +21,7 @@ import { ChangeKnobButton } from "../knobs/change-knob.tsx";
 import { AskedVerdict } from "../live/asked-verdict.tsx";
 import { MissingNotice } from "../live/missing-notice.tsx";
 import { NoAnswerYet } from "../live/no-answer-yet.tsx";
+import { Link } from "../shell/link.tsx";
 import { NodeMatrix } from "./node-matrix.tsx";
 import { RefusalsCard } from "./refusals-card.tsx";
 import { classWords } from "./class-words.ts";

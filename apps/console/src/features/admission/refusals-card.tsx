@@ -1,9 +1,9 @@
-import Link from "next/link";
 import { Card } from "@holo-fusion/ui/card";
 import { Cell, HeaderCell, Row, RowHeader, Table } from "@holo-fusion/ui/table";
 import { Tile } from "@holo-fusion/ui/tile";
 import type { Refusals } from "../../cluster/admission.ts";
 import { capitalise, formatCount, formatFigure } from "../../format/format.ts";
+import { Link } from "../shell/link.tsx";
 import { classWords } from "./class-words.ts";
 
 /** PostgreSQL's name for the code, and the search that finds the related knobs. */

@@ -1,4 +1,3 @@
-import Link from "next/link";
 import { buttonStyle } from "@holo-fusion/ui/button";
 import { Notice } from "@holo-fusion/ui/notice";
 import {
@@ -24,6 +23,7 @@ import {
 import { AskedVerdict } from "../live/asked-verdict.tsx";
 import { MissingNotice } from "../live/missing-notice.tsx";
 import { NoAnswerYet } from "../live/no-answer-yet.tsx";
+import { Link } from "../shell/link.tsx";
 import { BreakerCard } from "./breaker-card.tsx";
 import { BreakerMatrix } from "./breaker-matrix.tsx";
 import { ReplicaBreakersCard } from "./replica-breakers-card.tsx";

@@ -1,8 +1,8 @@
-import Link from "next/link";
 import { Card } from "@holo-fusion/ui/card";
 import { Cell, HeaderCell, Row, RowHeader, Table } from "@holo-fusion/ui/table";
 import type { Breaker } from "../../cluster/breakers.ts";
 import { formatDuration, type TimeFormat } from "../../format/format.ts";
+import { Link } from "../shell/link.tsx";
 import { BreakerBadge } from "./breaker-card.tsx";
 
 const rowsMax = 50;

@@ -1,7 +1,6 @@
 "use client";
 
 import type { ConflictRow } from "@holo-fusion/admin-api/load";
-import Link from "next/link";
 import { useMemo, useState } from "react";
 import { Button } from "@holo-fusion/ui/button";
 import { Card } from "@holo-fusion/ui/card";
@@ -19,6 +18,7 @@ import {
 } from "../../format/format.ts";
 import { clockTicks } from "../shards/clock-ticks.ts";
 import { ShardPlace } from "../shards/shard-place.tsx";
+import { Link } from "../shell/link.tsx";
 
 const rowPx = 30;
 

@@ -1,9 +1,9 @@
 import type { ConflictParty } from "@holo-fusion/admin-api/load";
-import Link from "next/link";
 import { Card } from "@holo-fusion/ui/card";
 import { Cell, HeaderCell, Row, RowHeader, Table } from "@holo-fusion/ui/table";
 import { conflictKindWords, type Conflicts } from "../../cluster/conflicts.ts";
 import { formatAmount, formatDuration, formatTime, type TimeFormat } from "../../format/format.ts";
+import { Link } from "../shell/link.tsx";
 
 const entriesMax = 12;
 

@@ -1,5 +1,4 @@
 import type { ConflictPair } from "@holo-fusion/admin-api/load";
-import Link from "next/link";
 import { Badge } from "@holo-fusion/ui/badge";
 import { Card } from "@holo-fusion/ui/card";
 import { Shape } from "@holo-fusion/ui/shape";
@@ -12,6 +11,7 @@ import {
 } from "../../cluster/conflicts.ts";
 import { formatAmount, formatCount, formatPercent } from "../../format/format.ts";
 import { PlanButton } from "../plan/plan-provider.tsx";
+import { Link } from "../shell/link.tsx";
 
 const pairsMax = 5;
 

@@ -1,6 +1,6 @@
-import Link from "next/link";
 import { useSearchParams } from "next/navigation";
 import { boardNames, boards, type BoardName } from "../../cluster/boards.ts";
+import { Link } from "../shell/link.tsx";
 
 /** The boards side by side; time and nodes go along from one to the next. */
 export function BoardLinks({ board }: { board: BoardName }) {

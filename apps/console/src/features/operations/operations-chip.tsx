@@ -1,10 +1,10 @@
 "use client";
 
-import Link from "next/link";
 import { isUnderWay } from "@holo-fusion/admin-api/operation";
 import { Chip } from "@holo-fusion/ui/chip";
 import { Shape } from "@holo-fusion/ui/shape";
 import { formatCount } from "../../format/format.ts";
+import { Link } from "../shell/link.tsx";
 import { useOperations } from "./use-operations.ts";
 
 /** How much is under way and whether any of it is stuck, on every page; nothing when nothing is. */

@@ -1,5 +1,4 @@
 import type { OperationState } from "@holo-fusion/admin-api/operation";
-import Link from "next/link";
 import { Badge } from "@holo-fusion/ui/badge";
 import type { ShapeKind } from "@holo-fusion/ui/shape";
 import { Cell, HeaderCell, Row, RowHeader, Table } from "@holo-fusion/ui/table";
@@ -7,6 +6,7 @@ import type { ClusterAction } from "../../cluster/actions.ts";
 import type { Operation } from "../../cluster/operations.ts";
 import { formatDuration, formatTime, type TimeFormat } from "../../format/format.ts";
 import { PlanButton } from "../plan/plan-provider.tsx";
+import { Link } from "../shell/link.tsx";
 import { OperationProblem, OperationProgress } from "./operation-progress.tsx";
 
 /** Operations with their progress and what can be done to each; what is stuck comes first. */

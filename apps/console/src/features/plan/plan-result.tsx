@@ -1,4 +1,3 @@
-import Link from "next/link";
 import type { ReactNode } from "react";
 import { Button } from "@holo-fusion/ui/button";
 import { Shape, type ShapeKind } from "@holo-fusion/ui/shape";
@@ -7,6 +6,7 @@ import type { Operation } from "../../cluster/operations.ts";
 import { formatList } from "../../format/format.ts";
 import { SessionsAfter } from "../sessions/sessions-after.tsx";
 import { OperationProgress } from "../operations/operation-progress.tsx";
+import { Link } from "../shell/link.tsx";
 
 /** Shows the outcome of a plan: done, running with its progress, refused, or unknown. */
 export function PlanResult({

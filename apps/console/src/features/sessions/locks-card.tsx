@@ -1,9 +1,9 @@
-import Link from "next/link";
 import { Badge } from "@holo-fusion/ui/badge";
 import { Card } from "@holo-fusion/ui/card";
 import { Cell, HeaderCell, Row, RowHeader, Table } from "@holo-fusion/ui/table";
 import { Tile } from "@holo-fusion/ui/tile";
 import { formatAmount, formatCount } from "../../format/format.ts";
+import { Link } from "../shell/link.tsx";
 import type { LocksAnswer } from "./answers.ts";
 import { ageAt } from "./session-words.ts";
 

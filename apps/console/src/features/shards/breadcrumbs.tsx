@@ -1,4 +1,4 @@
-import Link from "next/link";
+import { Link } from "../shell/link.tsx";
 
 /** Where the page of a shard stands. */
 export function Breadcrumbs({ rangeId }: { rangeId: number }) {

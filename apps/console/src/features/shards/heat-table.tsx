@@ -1,7 +1,7 @@
-import Link from "next/link";
 import { Cell, HeaderCell, Row, RowHeader, Table } from "@holo-fusion/ui/table";
 import { peaksOf, type Heat } from "../../cluster/heat.ts";
 import { formatTime, type TimeFormat } from "../../format/format.ts";
+import { Link } from "../shell/link.tsx";
 import { ShardPlace } from "./shard-place.tsx";
 import { formatMeasure, measureNames } from "./measures.ts";
 

@@ -1,4 +1,3 @@
-import Link from "next/link";
 import { Badge } from "@holo-fusion/ui/badge";
 import { Card } from "@holo-fusion/ui/card";
 import { Progress } from "@holo-fusion/ui/progress";
@@ -11,6 +10,7 @@ import {
   type HotShard,
 } from "../../cluster/shards.ts";
 import { formatFigure, formatPercent } from "../../format/format.ts";
+import { Link } from "../shell/link.tsx";
 import { ShardPlace } from "./shard-place.tsx";
 
 /** The few shards that most of the load falls on. */

@@ -1,4 +1,3 @@
-import Link from "next/link";
 import { Badge } from "@holo-fusion/ui/badge";
 import { Card } from "@holo-fusion/ui/card";
 import { classNames } from "@holo-fusion/ui/class-names";
@@ -12,6 +11,7 @@ import {
   formatCount,
   formatPercent,
 } from "../../format/format.ts";
+import { Link } from "../shell/link.tsx";
 
 const columns = ["", "small:grid-cols-2", "small:grid-cols-3"];
 /** Positions move while nodes are asked one after the other. */

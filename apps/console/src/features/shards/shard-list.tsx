@@ -2,7 +2,6 @@
 
 import type { RangeProblem } from "@holo-fusion/admin-api/topology";
 import { useQuery } from "@tanstack/react-query";
-import Link from "next/link";
 import { Badge } from "@holo-fusion/ui/badge";
 import { Button } from "@holo-fusion/ui/button";
 import { Input } from "@holo-fusion/ui/input";
@@ -23,6 +22,7 @@ import { useTRPC } from "../../trpc/client.tsx";
 import { ChoiceFilter, NameFilter, NodeFilter } from "../list/choice-filter.tsx";
 import { LongList, RowToCome, type ListColumn, type ListOrder } from "../list/long-list.tsx";
 import type { ListHold } from "../list/use-list-hold.ts";
+import { Link } from "../shell/link.tsx";
 import { ShardPlace } from "./shard-place.tsx";
 import type { ShardListAnswer } from "./shards-verdict.tsx";
 

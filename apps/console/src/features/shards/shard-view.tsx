@@ -1,4 +1,3 @@
-import Link from "next/link";
 import { Card } from "@holo-fusion/ui/card";
 import { Tag } from "@holo-fusion/ui/tag";
 import {
@@ -12,6 +11,7 @@ import type { NodeView } from "../../cluster/view.ts";
 import { formatAmount, formatBytes, formatList, type TimeFormat } from "../../format/format.ts";
 import { AskedVerdict } from "../live/asked-verdict.tsx";
 import { MissingNotice } from "../live/missing-notice.tsx";
+import { Link } from "../shell/link.tsx";
 import { Breadcrumbs } from "./breadcrumbs.tsx";
 import { ShardActions } from "./shard-actions.tsx";
 import { EventsCard, LeasesCard } from "./shard-events.tsx";

@@ -1,12 +1,12 @@
 "use client";
 
 import { useQuery } from "@tanstack/react-query";
-import Link from "next/link";
 import { Button } from "@holo-fusion/ui/button";
 import { Tile } from "@holo-fusion/ui/tile";
 import { Verdict } from "@holo-fusion/ui/verdict";
 import { useTRPC } from "../../trpc/client.tsx";
 import { useClusterView, useLive } from "../live/live.tsx";
+import { Link } from "../shell/link.tsx";
 import { useTimeFormat } from "../shell/time-zone.ts";
 import { Breadcrumbs } from "./breadcrumbs.tsx";
 import { ShardView } from "./shard-view.tsx";

@@ -1,6 +1,5 @@
 "use client";
 
-import Link from "next/link";
 import { useQueryStates } from "nuqs";
 import { Icon } from "@holo-fusion/ui/icon";
 import { NavCount, NavGroup, navLinkStyle } from "@holo-fusion/ui/nav";
@@ -8,6 +7,7 @@ import { useClusterView } from "../live/live.tsx";
 import { placeOfProblem } from "../../cluster/places-of-problems.ts";
 import type { Problem } from "../../cluster/problems.ts";
 import { UpgradeMark } from "../upgrade/upgrade-mark.tsx";
+import { Link } from "./link.tsx";
 import { pageGroups } from "./pages.ts";
 import { sharedParameters } from "./search-parameters.ts";
 
@@ -31,8 +31,6 @@ export function Navigation({
         <li key={page.path}>
           <Link
             href={`${page.path}${query}`}
-            // Pages are of the moment: to fetch a dozen beforehand costs the server more than it saves anyone.
-            prefetch={false}
             title={page.title}
             aria-current={page.path === path ? "page" : undefined}
             className={navLinkStyle(page.path === path || path.startsWith(`${page.path}/`))}

@@ -1,10 +1,10 @@
 "use client";
 
-import Link from "next/link";
 import { Chip } from "@holo-fusion/ui/chip";
 import { Shape } from "@holo-fusion/ui/shape";
 import { formatAmount } from "../../format/format.ts";
 import { useClusterView } from "../live/live.tsx";
+import { Link } from "./link.tsx";
 
 /** How many things are wrong, on every page; nothing when nothing is. */
 export function ProblemChip() {

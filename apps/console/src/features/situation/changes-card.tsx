@@ -1,9 +1,9 @@
-import Link from "next/link";
 import { Card } from "@holo-fusion/ui/card";
 import { Tile } from "@holo-fusion/ui/tile";
 import type { Change } from "../../cluster/changes.ts";
 import type { TimelineEvent } from "../../cluster/timeline.ts";
 import type { TimeFormat } from "../../format/format.ts";
+import { Link } from "../shell/link.tsx";
 import { EventList } from "../timeline/event-list.tsx";
 
 export interface ShownChange {

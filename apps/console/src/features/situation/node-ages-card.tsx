@@ -1,10 +1,10 @@
-import Link from "next/link";
 import { Card } from "@holo-fusion/ui/card";
 import { classNames } from "@holo-fusion/ui/class-names";
 import { Shape } from "@holo-fusion/ui/shape";
 import { answers, type ClusterView } from "../../cluster/view.ts";
 import { conditionTone, conditionWord, nodeName } from "../../cluster/words.ts";
 import { DataAge } from "../live/data-age.tsx";
+import { Link } from "../shell/link.tsx";
 
 /** How old the figures of each node are. */
 export function NodeAgesCard({ view, className }: { view: ClusterView; className?: string }) {

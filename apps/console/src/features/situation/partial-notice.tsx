@@ -1,4 +1,3 @@
-import Link from "next/link";
 import { buttonStyle } from "@holo-fusion/ui/button";
 import { Notice } from "@holo-fusion/ui/notice";
 import { answers, type ClusterView, type NodeView } from "../../cluster/view.ts";
@@ -10,6 +9,7 @@ import {
   formatTime,
   type TimeFormat,
 } from "../../format/format.ts";
+import { Link } from "../shell/link.tsx";
 
 /** Sums that leave somebody out say whom. Nothing when everybody answered, or nobody did. */
 export function PartialNotice({ view, time }: { view: ClusterView; time: TimeFormat }) {

@@ -1,4 +1,3 @@
-import Link from "next/link";
 import { Badge } from "@holo-fusion/ui/badge";
 import { Card } from "@holo-fusion/ui/card";
 import { Cell, HeaderCell, Row, RowHeader, Table } from "@holo-fusion/ui/table";
@@ -7,6 +6,7 @@ import { placeOfProblem } from "../../cluster/places-of-problems.ts";
 import type { ClusterView } from "../../cluster/view.ts";
 import { wordsOfProblem } from "../../cluster/words.ts";
 import { formatAmount, formatDuration, formatTime, type TimeFormat } from "../../format/format.ts";
+import { Link } from "../shell/link.tsx";
 
 /** Everything that is wrong, by harm. */
 export function WorstFirstCard({

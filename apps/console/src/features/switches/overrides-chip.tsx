@@ -1,12 +1,12 @@
 "use client";
 
-import Link from "next/link";
 import { Chip } from "@holo-fusion/ui/chip";
 import { Shape } from "@holo-fusion/ui/shape";
 import { changesInForce } from "../../cluster/knobs.ts";
 import { formatAmount, formatDuration } from "../../format/format.ts";
 import { useKnobChanges } from "../knobs/use-knobs.ts";
 import { useLive } from "../live/live.tsx";
+import { Link } from "../shell/link.tsx";
 
 /** How many knobs are held and when the next one ends, on every page; nothing when none is. */
 export function OverridesChip() {

@@ -1,5 +1,4 @@
 import { useRef } from "react";
-import Link from "next/link";
 import { Button } from "@holo-fusion/ui/button";
 import { Dialog } from "@holo-fusion/ui/dialog";
 import { Facts } from "@holo-fusion/ui/facts";
@@ -22,6 +21,7 @@ import {
 } from "../../format/format.ts";
 import { DataAge } from "../live/data-age.tsx";
 import { usePlans } from "../plan/plan-provider.tsx";
+import { Link } from "../shell/link.tsx";
 import { NodeBadge, PeerWord } from "./node-map.tsx";
 import { StartAgain } from "./start-again.tsx";
 import { localityText } from "./nodes-card.tsx";

@@ -1,4 +1,3 @@
-import Link from "next/link";
 import { Card } from "@holo-fusion/ui/card";
 import { Cell, HeaderCell, Row, RowHeader, Table } from "@holo-fusion/ui/table";
 import { answers, type ClusterView, type NodeView } from "../../cluster/view.ts";
@@ -12,6 +11,7 @@ import {
   formatPercent,
 } from "../../format/format.ts";
 import { DataAge } from "../live/data-age.tsx";
+import { Link } from "../shell/link.tsx";
 import { diskUsed, NodeBadge, PeerWord } from "./node-map.tsx";
 
 const harm = { crit: 0, warn: 1, unknown: 2, info: 3, ok: 4 } as const;

@@ -1,4 +1,3 @@
-import Link from "next/link";
 import { Badge } from "@holo-fusion/ui/badge";
 import { Card } from "@holo-fusion/ui/card";
 import { Cell, HeaderCell, Row, RowHeader, Table } from "@holo-fusion/ui/table";
@@ -20,6 +19,7 @@ import {
   formatList,
 } from "../../format/format.ts";
 import { DataAge } from "../live/data-age.tsx";
+import { Link } from "../shell/link.tsx";
 
 const columns = 9;
 /** The others are on the Shards page. */

@@ -1,10 +1,10 @@
-import Link from "next/link";
 import type { ReactNode } from "react";
 import { buttonStyle } from "@holo-fusion/ui/button";
 import { Verdict } from "@holo-fusion/ui/verdict";
 import type { UpgradeOverview } from "../../cluster/upgrade.ts";
 import type { TimeFormat } from "../../format/format.ts";
 import { DataAge } from "../live/data-age.tsx";
+import { Link } from "../shell/link.tsx";
 import { AgentsCard } from "./agents-card.tsx";
 import { BanControl } from "./ban-control.tsx";
 import { chooseVerdict, currentRun, nextRelease, overviewIntervalMs } from "./choose-verdict.ts";

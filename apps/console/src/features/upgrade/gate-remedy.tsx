@@ -1,5 +1,5 @@
 import type { GateId } from "@holo-fusion/rollout/gate";
-import Link from "next/link";
+import { Link } from "../shell/link.tsx";
 import type { GateRow } from "./gate-rows.ts";
 
 interface Remedy {

@@ -1,7 +1,6 @@
 "use client";
 
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
-import Link from "next/link";
 import { useState } from "react";
 import { Button } from "@holo-fusion/ui/button";
 import { Verdict } from "@holo-fusion/ui/verdict";
@@ -10,6 +9,7 @@ import { formatAmount, formatDuration, formatNodes } from "../../format/format.t
 import { useTRPC } from "../../trpc/client.tsx";
 import { DataAge } from "../live/data-age.tsx";
 import { NoAnswerYet } from "../live/no-answer-yet.tsx";
+import { Link } from "../shell/link.tsx";
 import { useTimeFormat } from "../shell/time-zone.ts";
 import { BeginCard } from "./begin-card.tsx";
 import { ObstaclesCard } from "./obstacles-card.tsx";

@@ -1,4 +1,3 @@
-import Link from "next/link";
 import { wordsOfRefusal } from "@holo-fusion/rollout/refusal-words";
 import type { PlanRefusal } from "@holo-fusion/rollout/refusal";
 import { Badge } from "@holo-fusion/ui/badge";
@@ -8,6 +7,7 @@ import { Cell, HeaderCell, Row, RowHeader, Table } from "@holo-fusion/ui/table";
 import { Tile } from "@holo-fusion/ui/tile";
 import type { Release, UpgradeOverview } from "../../cluster/upgrade.ts";
 import { formatAmount, formatBytes, formatNodes } from "../../format/format.ts";
+import { Link } from "../shell/link.tsx";
 import { versionsOf } from "./choose-verdict.ts";
 import { ForgetRelease } from "./forget-release.tsx";
 

@@ -1,8 +1,8 @@
 "use client";
 
 import dynamic from "next/dynamic";
-import Link from "next/link";
 import { NoAnswerYet } from "../live/no-answer-yet.tsx";
+import { Link } from "../shell/link.tsx";
 import { useTimeFormat } from "../shell/time-zone.ts";
 import { OrdersProvider } from "./orders.tsx";
 import { RunNotices } from "./run-notices.tsx";

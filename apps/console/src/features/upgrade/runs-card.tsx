@@ -1,4 +1,3 @@
-import Link from "next/link";
 import { stateNames } from "@holo-fusion/rollout/state-names";
 import { Badge } from "@holo-fusion/ui/badge";
 import { Card } from "@holo-fusion/ui/card";
@@ -7,6 +6,7 @@ import { Cell, HeaderCell, Row, RowHeader, Table } from "@holo-fusion/ui/table";
 import { Tile } from "@holo-fusion/ui/tile";
 import type { RunLine } from "../../cluster/upgrade.ts";
 import { formatTime, type TimeFormat } from "../../format/format.ts";
+import { Link } from "../shell/link.tsx";
 
 const tones: Readonly<Record<RunLine["words"]["tone"], Tone>> = {
   bad: "crit",

@@ -1,10 +1,10 @@
 "use client";
 
-import Link from "next/link";
 import { useSearchParams } from "next/navigation";
 import { useEffect, useRef } from "react";
 import { classNames } from "@holo-fusion/ui/class-names";
 import { Shape, type ShapeKind } from "@holo-fusion/ui/shape";
+import { Link } from "../shell/link.tsx";
 import { stepNames, wizardSteps, type StepProgress, type WizardStep } from "./steps.ts";
 
 const shapes: Readonly<Record<StepProgress, ShapeKind>> = {
@@ -66,7 +66,6 @@ export function StepsBar({
               {progress === "done" || progress === "current" ? (
                 <Link
                   href={`${hrefOf(step)}${query === "" ? "" : `?${query}`}`}
-                  prefetch={false}
                   aria-current={isShown ? "step" : undefined}
                   className={classNames(style, "hover:bg-hover hover:no-underline")}
                 >

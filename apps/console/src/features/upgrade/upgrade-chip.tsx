@@ -1,8 +1,8 @@
 "use client";
 
-import Link from "next/link";
 import { Chip } from "@holo-fusion/ui/chip";
 import { useClusterView } from "../live/live.tsx";
+import { Link } from "../shell/link.tsx";
 import { UpgradeMark } from "./upgrade-mark.tsx";
 
 /** On a phone, where the navigation with its mark is closed, the present upgrade is in the header. */

@@ -105,8 +105,7 @@ async function make(folder: string): Promise<void> {
   const unfinished = `${folder}-unfinished`;
   rmSync(unfinished, { recursive: true, force: true });
   const program = `
-    import { setFlagsFromString } from "node:v8";
-import { PGlite } from "@electric-sql/pglite";
+    import { PGlite } from "@electric-sql/pglite";
     const store = await PGlite.create(process.argv[1]);
     await store.close();`;
   await promisify(execFile)(
