@@ -9,7 +9,9 @@ import { defineConfig } from "vitest/config";
  * - One asks the parser's library for tokens, which fails once another test has made the parser run out of stack.
  */
 const isolated = [
-  "packages/engine/src/{node,storage,testing/golden}/**/*.test.ts",
+  "packages/engine/src/node/**/*.test.ts",
+  "packages/engine/src/storage/{lmdb-store,packed-store,store}.test.ts",
+  "packages/engine/src/testing/golden/golden-folder.test.ts",
   "packages/engine/src/sql/parse/tokens.test.ts",
 ];
 
@@ -27,6 +29,12 @@ const unit = {
   testTimeout: 60_000,
 };
 
+/** Node loads the engine's thousand modules in a third of the time that Vite takes. Such tests cannot use `vi.mock`. */
+const loadedByNode = {
+  experimental: { viteModuleRunner: false, nodeLoader: false },
+  execArgv: ["--import", "tsx"],
+};
+
 export default defineConfig({
   test: {
     projects: [
@@ -34,6 +42,7 @@ export default defineConfig({
         extends: true,
         test: {
           ...unit,
+          ...loadedByNode,
           name: "unit",
           isolate: false,
           include: ["packages/engine/src/**/*.test.ts", ...plain],

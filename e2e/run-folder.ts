@@ -1,6 +1,7 @@
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setFlagsFromString } from "node:v8";
 import { PGlite } from "@electric-sql/pglite";
 
 /** Workers inherit it. */
@@ -14,7 +15,7 @@ const variable = "HOLO_E2E_FOLDER";
 // oxlint-disable-next-line import/no-default-export
 export default async function makeRunFolder(): Promise<() => void> {
   const folder = mkdtempSync(join(tmpdir(), "holo-e2e-consoles-"));
-  const database = await PGlite.create(join(folder, "empty"));
+  const database = await openStore(join(folder, "empty"));
   await database.close();
   process.env[variable] = folder;
   return () => rmSync(folder, { recursive: true, force: true });
@@ -27,4 +28,17 @@ export function freshDataFolder(): string {
   const fresh = mkdtempSync(join(folder, "console-"));
   cpSync(join(folder, "empty"), join(fresh, "store"), { recursive: true });
   return fresh;
+}
+
+/** There is no page for people yet: the role is written where the console keeps it, while it is down. */
+export async function setRole(dataFolder: string, role: string): Promise<void> {
+  const database = await openStore(join(dataFolder, "store"));
+  await database.query('UPDATE "user" SET role = $1', [role]);
+  await database.close();
+}
+
+function openStore(folder: string): Promise<PGlite> {
+  // To compile PostgreSQL a second time, with care, would take longer than all that is asked of it.
+  setFlagsFromString("--liftoff-only");
+  return PGlite.create(folder);
 }

@@ -141,15 +141,17 @@ const steps = {
   browser,
 };
 
-/** The simulation has a time of its own, so it can take what the tests of real processes leave while they wait. */
-const order = [
-  ["check"],
-  ["unit"],
-  ["build"],
-  ["compat"],
-  ["simulation", "process"],
-  ["nemesis"],
-  ["browser"],
+/**
+ * Each stage is a list of lanes that run side by side. The simulation has a time of its own, so it can take what real processes
+ * leave while they wait.
+ */
+const stages = [
+  [["check"]],
+  [["unit"]],
+  [["build"]],
+  [["compat"]],
+  [["simulation"], ["nemesis", "process"]],
+  [["browser"]],
 ];
 
 const totals = { passed: 0, failed: 0, skipped: 0 };
@@ -166,11 +168,16 @@ async function take(name) {
 await installPackages();
 mkdirSync(reports, { recursive: true });
 const startedAtMs = Date.now();
-for (const group of order) {
-  const wanted = group.filter((name) => named.length === 0 || named.includes(name));
+const isWanted = (name) => named.length === 0 || named.includes(name);
+for (const lanes of stages) {
+  const wanted = lanes.flat().filter(isWanted);
   if (wanted.length === 0) continue;
-  console.log(bold(`\n── ${wanted.join(" and ")}`));
-  await Promise.all(wanted.map(take));
+  console.log(bold(`\n── ${wanted.join(", ")}`));
+  await Promise.all(
+    lanes.map(async (lane) => {
+      for (const name of lane.filter(isWanted)) await take(name);
+    }),
+  );
 }
 console.log(`\n${dim(`in ${seconds(startedAtMs)}`)}`);
 const skipped = totals.skipped > 0 ? `, ${totals.skipped} skipped` : "";

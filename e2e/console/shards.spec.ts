@@ -1,11 +1,8 @@
-import { createRequire } from "node:module";
-import { join, resolve } from "node:path";
 import { expect, test, type Locator, type Page } from "@playwright/test";
 import { startConsole, type RunningConsole } from "../console-process.ts";
 import { FakeCluster } from "../fake-admin.ts";
 import { admin, createAdmin, expectAccessible, survey, verdict } from "../operator.ts";
-
-const root = resolve(import.meta.dirname, "../..");
+import { setRole } from "../run-folder.ts";
 
 test.describe.configure({ mode: "serial" });
 
@@ -371,19 +368,3 @@ test.describe("5,000 shards", () => {
     await survey(page, test.info(), "shards-5000");
   });
 });
-
-/** There is no page for people yet: the role is written where the console keeps it, while it is down. */
-async function setRole(dataFolder: string, role: string): Promise<void> {
-  const require = createRequire(join(root, "apps/console/package.json"));
-  const {
-    PGlite,
-  }: { PGlite: { create(path: string): Promise<SmallDatabase> } } = require("@electric-sql/pglite");
-  const database = await PGlite.create(join(dataFolder, "store"));
-  await database.query('UPDATE "user" SET role = $1', [role]);
-  await database.close();
-}
-
-interface SmallDatabase {
-  query(text: string, values: readonly string[]): Promise<unknown>;
-  close(): Promise<void>;
-}

@@ -1,3 +1,4 @@
+import { deepStrictEqual, strictEqual } from "node:assert";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
@@ -226,68 +227,70 @@ function intentsOf(store: Store, start = "", end?: string): [string, string][] {
     .map(({ key, value }) => [text(key) ?? "", text(value) ?? ""]);
 }
 
+/** Runs some hundred thousand times, where `expect` would take longer than the store. */
 function checkReads(world: World): void {
   const { random, store, naive } = world;
   const timestamp = at(random.integer(world.ts + 3));
   const limit = at(timestamp.wallMs + random.integer(10));
   const key = random.chance(0.7) ? randomKey(random) : ([...naive.versions.keys()].at(-1) ?? "a");
 
-  expect(text(store.get(bytes(key), timestamp))).toBe(naive.at(key, timestamp)?.value);
+  strictEqual(text(store.get(bytes(key), timestamp)), naive.at(key, timestamp)?.value);
   const newest = naive.versions.get(key)?.at(-1);
   const found = store.newest(bytes(key));
-  expect(found?.timestamp).toEqual(newest?.timestamp);
-  expect(text(found?.value)).toBe(newest?.value);
+  deepStrictEqual(found?.timestamp, newest?.timestamp);
+  strictEqual(text(found?.value), newest?.value);
   const isNewer = newest !== undefined && compareTimestamps(newest.timestamp, timestamp) > 0;
-  expect(store.changes.hasNewer(bytes(key), timestamp)).toBe(isNewer);
+  strictEqual(store.changes.hasNewer(bytes(key), timestamp), isNewer);
   const point = { start: bytes(key), end: keyAfter(bytes(key)) };
-  expect(store.changes.findNewer(point, timestamp) !== undefined).toBe(isNewer);
+  strictEqual(store.changes.findNewer(point, timestamp) !== undefined, isNewer);
 
   const facts = naive.versions.get(key) ?? [];
   const index = facts[random.integer(facts.length + 1)]?.index ?? world.index + 1;
   const own = facts.find(
     (fact) => fact.index === index && compareTimestamps(fact.timestamp, timestamp) > 0,
   );
-  expect(store.writtenBy(tagOf(index), bytes(key), timestamp)).toEqual(own?.timestamp);
+  deepStrictEqual(store.writtenBy(tagOf(index), bytes(key), timestamp), own?.timestamp);
 
   const atLimit = naive.at(key, limit);
   const isUncertain = atLimit !== undefined && compareTimestamps(atLimit.timestamp, timestamp) > 0;
   const read = store.read(bytes(key), timestamp, limit);
-  expect(text(read.value)).toBe(naive.at(key, timestamp)?.value);
-  expect(read.uncertain).toEqual(isUncertain ? atLimit.timestamp : undefined);
+  strictEqual(text(read.value), naive.at(key, timestamp)?.value);
+  deepStrictEqual(read.uncertain, isUncertain ? atLimit.timestamp : undefined);
 
   const bounds = [randomKey(random), randomKey(random)].sort((a, b) => (a < b ? -1 : 1));
   const start = random.chance(0.2) ? "" : (bounds[0] ?? "");
   const end = random.chance(0.2) ? undefined : bounds[1];
   const span = { start: bytes(start), end: end === undefined ? undefined : bytes(end) };
-  expect(store.changes.findNewer(span, timestamp) !== undefined).toBe(
+  strictEqual(
+    store.changes.findNewer(span, timestamp) !== undefined,
     naive.newer(start, end, timestamp),
   );
 
   const lately = store.changes.findNewerLately(span, timestamp);
   if (lately !== undefined) {
-    expect(lately.change !== undefined).toBe(naive.newer(start, end, timestamp));
+    strictEqual(lately.change !== undefined, naive.newer(start, end, timestamp));
   }
 
-  expect(intentsOf(store, start, end)).toEqual(naive.intentsIn(start, end));
+  deepStrictEqual(intentsOf(store, start, end), naive.intentsIn(start, end));
   const lastIntents = store.intentsIn(span, 2, undefined, true).map((intent) => text(intent.key));
   const namesHeld = naive.intentsIn(start, end).map(([name]) => name);
-  expect(lastIntents).toEqual(namesHeld.toReversed().slice(0, 2));
+  deepStrictEqual(lastIntents, namesHeld.toReversed().slice(0, 2));
   const firstIntents = store.intentsIn(span, 2).map((intent) => text(intent.key));
-  expect(firstIntents).toEqual(namesHeld.slice(0, 2));
+  deepStrictEqual(firstIntents, namesHeld.slice(0, 2));
   for (const each of [key, someIntentKey(world)]) {
-    expect(text(store.intentAt(bytes(each))?.value)).toBe(naive.intents.get(each));
+    strictEqual(text(store.intentAt(bytes(each))?.value), naive.intents.get(each));
   }
-  expect(store.intentCount).toBe(naive.intents.size);
-  if (world.leavesIntents !== true) expect(store.intentBytes > 0).toBe(naive.intents.size > 0);
+  strictEqual(store.intentCount, naive.intents.size);
+  if (world.leavesIntents !== true) strictEqual(store.intentBytes > 0, naive.intents.size > 0);
   const [passedOver] = store.intentsIn(span, 1);
   if (passedOver !== undefined) {
     const { id } = passedOver.transaction;
     const others = store
       .intentsIn(span, Infinity)
       .filter(({ transaction }) => !equalBytes(transaction.id, id));
-    expect(store.intentsIn(span, Infinity, [id])).toEqual(others);
-    expect(store.intentsIn(span, Infinity, [id], true)).toEqual(others.toReversed());
-    expect(store.mayHaveIntents(span)).toBe(true);
+    deepStrictEqual(store.intentsIn(span, Infinity, [id]), others);
+    deepStrictEqual(store.intentsIn(span, Infinity, [id], true), others.toReversed());
+    strictEqual(store.mayHaveIntents(span), true);
   }
 
   const asked = [...new Set([key, ...bounds])].filter((one) => one !== "");
@@ -299,7 +302,7 @@ function checkReads(world: World): void {
   );
   const run = WriteRun.read(writer.view(), asked.length);
   for (const [place, mark] of run === undefined ? [] : store.mayHaveVersions(run).entries()) {
-    if (mark === 0) expect(naive.versions.has(asked[place] ?? "")).toBe(false);
+    if (mark === 0) strictEqual(naive.versions.has(asked[place] ?? ""), false);
   }
 
   const reverse = random.chance(0.5);
@@ -313,7 +316,7 @@ function checkReads(world: World): void {
     if (rowsMax !== undefined) expect(part.rows.length).toBeLessThanOrEqual(rowsMax);
     rest = part.rest as typeof span | undefined;
   }
-  expect(rows).toEqual(reverse ? expected.reverse() : expected);
+  deepStrictEqual(rows, reverse ? expected.reverse() : expected);
 
   if (random.chance(0.3)) checkBlocks(world, span, timestamp, limit);
   if (random.chance(0.3)) {
@@ -331,7 +334,7 @@ function checkReads(world: World): void {
           compareTimestamps(f.timestamp, limit) <= 0,
       ),
   );
-  expect(doubtful.uncertain !== undefined).toBe(hasDoubt);
+  strictEqual(doubtful.uncertain !== undefined, hasDoubt);
 }
 
 /** The blocks of a span, with what is kept of them, hold what `scan` finds. */
@@ -347,7 +350,7 @@ function checkBlocks({ random, store }: World, span: Span, timestamp: Timestamp,
     const isCut = random.chance(0.2);
     const wanted: BlockRequest = { span: rest, timestamp, uncertaintyLimit, extractor, isCut };
     const part: BlockResult = store.blocks.find(wanted) ?? store.blocks.scan(wanted);
-    expect(part.uncertain === undefined || scanned.uncertain !== undefined).toBe(true);
+    strictEqual(part.uncertain === undefined || scanned.uncertain !== undefined, true);
     if (part.uncertain !== undefined) return;
     rowCount += part.block.rowCount;
     for (const [at, column] of part.block.columns.entries()) {
@@ -355,11 +358,11 @@ function checkBlocks({ random, store }: World, span: Span, timestamp: Timestamp,
     }
     ({ rest } = part);
   }
-  expect(scanned.uncertain).toBeUndefined();
-  expect(rowCount).toBe(scanned.rows.length);
+  strictEqual(scanned.uncertain, undefined);
+  strictEqual(rowCount, scanned.rows.length);
   for (const [at, name] of names.entries()) {
     const texts = scanned.rows.map(({ key, value }) => text(name === "keys" ? key : value));
-    expect(found[at]).toEqual(texts);
+    deepStrictEqual(found[at], texts);
   }
 }
 
