@@ -35,6 +35,5 @@ export async function carryOutRemoval(
   await store.flush();
   await log.removeRange(rangeId);
   if (span === undefined) return;
-  const writer = await SnapshotWriter.openToClear(store, { rangeId, span });
-  await writer.install(store.appliedIndex(rangeId) + 1, [removalMark(replicaId)]);
+  await SnapshotWriter.clear(store, { rangeId, span }, [removalMark(replicaId)]);
 }

@@ -1,9 +1,10 @@
 import { isSqlError } from "#base/errors.ts";
-import type { Clock } from "#runtime/ports.ts";
+import type { Clock, Runtime } from "#runtime/ports.ts";
 import type { OrderedStore } from "./ordered-store.ts";
 
 /** How long until a disk that was full is tried again. */
 const retryMs = 1_000;
+const restFactor = 4;
 
 export function isDiskFull(error: unknown): boolean {
   return isSqlError(error) && error.condition === "disk_full";
@@ -27,6 +28,30 @@ export async function whenThereIsRoom<Result>(
     }
     await clock.sleep(retryMs);
   }
+}
+
+/**
+ * For a long task that begins anew after each failure: it rests several times as long as it worked, so that others get their
+ * turn. The log says once what waits.
+ */
+export function repeatUntilItFits<Result>(
+  { clock, log }: Pick<Runtime, "clock" | "log">,
+  what: string,
+  task: () => Promise<Result>,
+): Promise<Result> {
+  let hasFailed = false;
+  return whenThereIsRoom(clock, async () => {
+    const startedAtMs = clock.monotonicMs();
+    try {
+      return await task();
+    } catch (error) {
+      if (!isDiskFull(error)) throw error;
+      if (!hasFailed) log.error(`${what} waits for room on the disk`, { error });
+      hasFailed = true;
+      await clock.sleep(restFactor * (clock.monotonicMs() - startedAtMs));
+      throw error;
+    }
+  });
 }
 
 /** The store for a node's own few records: their writes wait while the disk is full. */

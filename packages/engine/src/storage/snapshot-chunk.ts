@@ -2,7 +2,6 @@ import { ByteReader, MalformedBytes } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
 import type { RangeId, Span } from "#base/ids.ts";
 import { KeyWriter } from "#base/key-encoding.ts";
-import { prefixSpan } from "#base/keys.ts";
 import type { OrderedRange, TableName } from "./ordered-store.ts";
 import { storageFormatNewest, type StorageFormat } from "#base/storage-format.ts";
 import {
@@ -93,8 +92,4 @@ export function readChunk(
 
 export function stagedChunkKey(rangeId: RangeId, number: number): Uint8Array {
   return new KeyWriter().id(rangeId).id(number).finish();
-}
-
-export function stagedChunkSpan(rangeId: RangeId): Span {
-  return prefixSpan(new KeyWriter().id(rangeId).finish());
 }

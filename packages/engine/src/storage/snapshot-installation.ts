@@ -5,6 +5,8 @@ import { keyAfter, keyString } from "#base/bytes.ts";
 import { laterTimestamp, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { RangeId, Span } from "#base/ids.ts";
 import { KeyWriter } from "#base/key-encoding.ts";
+import { wholeSpan } from "#base/keys.ts";
+import type { Runtime } from "#runtime/ports.ts";
 import { putFlushedTimestamp, readFlushedTimestamp } from "./flushed-timestamp.ts";
 import type { OrderedBatch, OrderedReader } from "./ordered-store.ts";
 import type { PackedStore } from "./packed-store.ts";
@@ -15,6 +17,7 @@ import {
   rangeRecordSpan,
   type RangeRecord,
 } from "./range-records.ts";
+import { isDiskFull, repeatUntilItFits } from "./room.ts";
 import { RowPacker } from "./row-packer.ts";
 import { readChunk, snapshotTables, stagedChunkKey, tableRange } from "./snapshot-chunk.ts";
 import type { RangeStateWrite } from "./store.ts";
@@ -48,8 +51,38 @@ export function putInstallation(batch: OrderedBatch, installation: Installation)
   batch.put("node", installationKey(rangeId), writer.finish());
 }
 
-/** Installations that a crash cut short. */
-export function readInstallations(reader: OrderedReader): readonly Installation[] {
+/** Carries through the installations that a crash cut short, and drops the chunks of snapshots that never became whole. */
+export async function finishInstallations(
+  runtime: Pick<Runtime, "clock" | "log">,
+  backend: PackedStore,
+): Promise<void> {
+  for (const installation of readInstallations(backend)) {
+    runtime.log.info("carrying through the installation of a snapshot", {
+      rangeId: installation.rangeId,
+    });
+    await repeatUntilItFits(runtime, "a snapshot", () => runInstallation(backend, installation));
+  }
+  await dropStagedChunks(backend);
+}
+
+/** No installation may need them. On a full disk they may stay, until the next snapshot begins or the node starts again. */
+export async function dropStagedChunks(backend: PackedStore): Promise<void> {
+  const keys: Uint8Array[] = [];
+  backend.scan("staging", wholeSpan, (key) => {
+    keys.push(Buffer.from(key));
+    return true;
+  });
+  if (keys.length === 0) return;
+  try {
+    await backend.write((batch) => {
+      for (const key of keys) batch.remove("staging", key);
+    });
+  } catch (error) {
+    if (!isDiskFull(error)) throw error;
+  }
+}
+
+function readInstallations(reader: OrderedReader): readonly Installation[] {
   const found: Installation[] = [];
   const end = Buffer.concat([keyPrefix, Buffer.from([0xff])]);
   reader.scan("node", { start: keyPrefix, end }, (_key, value) => {
@@ -72,7 +105,7 @@ export function readInstallations(reader: OrderedReader): readonly Installation[
   return found;
 }
 
-/** Puts the staged chunks in the place of the span. May be run again from the start after a crash. */
+/** Puts the staged chunks in the place of the span. May be run again from the start, after a crash or on a full disk. */
 export async function runInstallation(
   backend: PackedStore,
   installation: Installation,
@@ -113,7 +146,10 @@ export async function runInstallation(
     const staged = backend.get("staging", stagedChunkKey(rangeId, number));
     assert(staged !== undefined, "chunk % of a snapshot is not staged", number);
     const chunk = Buffer.from(staged);
+    const before = { liveKeys, liveBytes };
     await backend.write((batch) => {
+      // The store may fill a batch twice.
+      ({ liveKeys, liveBytes } = before);
       const packer = new RowPacker(batch, backend.packRowsMin);
       readChunk(chunk, (table, key, row) => {
         if (table !== "newest") return batch.put(table, key, row);

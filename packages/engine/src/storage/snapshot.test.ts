@@ -2,6 +2,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ByteWriter } from "#base/byte-writer.ts";
 import type { Timestamp } from "#base/hlc.ts";
+import { wholeSpan } from "#base/keys.ts";
 import { SimClock } from "#runtime/sim/sim-clock.ts";
 import { SimDisk } from "#runtime/sim/sim-disk.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
@@ -21,12 +22,17 @@ function newWorld(seed: number) {
   const random = new SimRandom(seed);
   const runtime = simRuntime(seed, { clock, random });
   const disk = new SimDisk(clock.time, random);
+  /** The disk is full after so many more writes. */
+  const room = { writes: Infinity };
   const open = (tables: MemoryTables) => {
-    const backend = new MemoryStore(clock, tables, { writeMs: () => random.between(0, 4) });
+    const backend = new MemoryStore(clock, tables, {
+      writeMs: () => random.between(0, 4),
+      hasRoom: () => room.writes-- > 0,
+    });
     const options = { flushIntervalMs: 10, runWritesMin: 1, writesPacks: seed % 3 !== 0 };
     return clock.run(Store.open(runtime, disk.attach(), backend, options));
   };
-  return { clock, random, disk, open };
+  return { clock, random, disk, room, open };
 }
 
 function fill(
@@ -203,6 +209,73 @@ test("a crash at any moment of the installation leaves the old state or the new 
   );
   expect(outcomes).toEqual(new Set([7, 40]));
 }, 30_000);
+
+/** A receiver with old data, which has all chunks of a newer snapshot of range 1. */
+async function staged(seed: number) {
+  const world = newWorld(seed);
+  const { clock, random, open } = world;
+  const sender = await open(new MemoryTables());
+  fill(sender, random, { rangeId: 1, prefix: "a", batches: 40 });
+  const snapshot = await clock.run(openSnapshot(sender, { ...rangeA, chunkBytes: 1000 }));
+  const tables = new MemoryTables();
+  const receiver = await open(tables);
+  const writer = await clock.run(SnapshotWriter.open(receiver, { ...rangeA, bytesExpected: 0 }));
+  const next = () => clock.run(snapshot.next());
+  for (let chunk = await next(); chunk !== undefined; chunk = await next()) {
+    await clock.run(writer.write(chunk));
+  }
+  fill(receiver, random, { rangeId: 1, prefix: "a", batches: 7 });
+  const install = () => writer.install(snapshot.appliedIndex, snapshot.state);
+  return { ...world, sender, receiver, tables, writer, install };
+}
+
+test("a disk that fills at any write of the installation makes it wait, and nothing else", async () => {
+  for (let writes = 0; ; writes++) {
+    const { clock, random, room, sender, receiver, install } = await staged(writes);
+    room.writes = writes;
+    let isInstalled = false;
+    const installed = install().then(() => (isInstalled = true));
+    await clock.time.runFor(3_000);
+    if (isInstalled) {
+      expect(writes).toBeGreaterThan(8);
+      return;
+    }
+    fill(receiver, random, { rangeId: 2, prefix: "b", batches: 3 });
+    room.writes = Infinity;
+    await clock.run(receiver.flush());
+    expect(receiver.durableAppliedIndex(2)).toBe(3);
+    await clock.run(installed);
+    expect(historyOf(receiver, "a")).toEqual(historyOf(sender, "a"));
+    expect(receiver.statistics(1)).toEqual(sender.statistics(1));
+    expect(receiver.intentCount).toBe(receiver.intentsIn(wholeSpan, Infinity).length);
+  }
+});
+
+test("a store closes while its installation waits for room, and finishes it when it opens", async () => {
+  const { clock, room, open, sender, receiver, tables, install } = await staged(1);
+  room.writes = 6;
+  const outcome = install().catch((error: unknown) => error);
+  await clock.time.runFor(3_000);
+  await clock.run(receiver.close());
+  expect(await clock.run(outcome)).toMatchObject({ condition: "admin_shutdown" });
+  clock.after(5_000, () => (room.writes = Infinity));
+  expect(historyOf(await open(tables), "a")).toEqual(historyOf(sender, "a"));
+});
+
+test("chunks that a full disk or a crash has left are dropped later", async () => {
+  const { clock, room, receiver, tables, writer } = await staged(1);
+  room.writes = 0;
+  await clock.run(writer.abort());
+  expect(tables.tables.staging.size).toBeGreaterThan(0);
+  room.writes = Infinity;
+  await clock.run(SnapshotWriter.open(receiver, { ...rangeA, rangeId: 2, bytesExpected: 0 }));
+  expect(tables.tables.staging.size).toBe(0);
+
+  const crashed = await staged(2);
+  crashed.tables.crash();
+  await crashed.open(crashed.tables);
+  expect(crashed.tables.tables.staging.size).toBe(0);
+});
 
 test("a snapshot that does not fit the disk is refused with 53100", async () => {
   const { clock, disk, open } = newWorld(1);

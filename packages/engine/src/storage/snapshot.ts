@@ -17,13 +17,17 @@ import {
   readChunk,
   snapshotTables,
   stagedChunkKey,
-  stagedChunkSpan,
   startChunk,
   tableRange,
   withChecksum,
   type SnapshotTable,
 } from "./snapshot-chunk.ts";
-import { putInstallation, runInstallation, type Installation } from "./snapshot-installation.ts";
+import {
+  dropStagedChunks,
+  putInstallation,
+  runInstallation,
+  type Installation,
+} from "./snapshot-installation.ts";
 import type { RangeStateWrite, Store } from "./store.ts";
 
 export interface SnapshotOptions {
@@ -145,6 +149,7 @@ function appendRun(writer: ByteWriter, row: Uint8Array): void {
  *
  * - Chunks are collected in a staging table. `install` first records durably that they are complete. A crash
  *   before that leaves the old state; after a crash later, opening the store finishes the installation.
+ * - `install` waits while the disk is full, since the old state may be partly gone. Other ranges are flushed meanwhile.
  * - Nothing may read from or apply to the range between `install` and its resolution.
  */
 export class SnapshotWriter {
@@ -160,24 +165,27 @@ export class SnapshotWriter {
     this.#span = span;
   }
 
-  /** Drops what an earlier writer staged. Refuses with 53100 when the disk is too full for this size. */
+  /**
+   * One at a time for a store: it drops what earlier writers have left. Refuses with 53100 when the disk is too full for this
+   * size.
+   */
   static async open(
     store: Store,
     options: { readonly rangeId: RangeId; readonly span: Span; readonly bytesExpected: number },
   ): Promise<SnapshotWriter> {
+    await store.exclusively(dropStagedChunks);
     // Staged once, put in place once.
     await store.ensureSpaceFor(options.bytesExpected * 2);
-    return SnapshotWriter.openToClear(store, options);
+    return new SnapshotWriter(store, options.rangeId, options.span);
   }
 
-  /** For a span that is to be left empty. This frees space, so it works on a full disk. */
-  static async openToClear(
+  /** Installs a snapshot without rows. This frees space, so it needs none beforehand, and it may run beside a writer. */
+  static clear(
     store: Store,
     { rangeId, span }: { readonly rangeId: RangeId; readonly span: Span },
-  ): Promise<SnapshotWriter> {
-    const writer = new SnapshotWriter(store, rangeId, span);
-    await writer.#dropStaged();
-    return writer;
+    state: readonly RangeStateWrite[],
+  ): Promise<void> {
+    return new SnapshotWriter(store, rangeId, span).install(store.appliedIndex(rangeId) + 1, state);
   }
 
   /** Resolves when the chunk is staged. Throws MalformedBytes for what is no chunk, or is damaged. */
@@ -213,34 +221,27 @@ export class SnapshotWriter {
       state,
       chunkCount: this.#chunkCount,
     };
-    // Everything that the range still has in memory belongs to the old state.
-    await this.#store.flush();
-    await this.#store.exclusively(async (backend) => {
-      await backend.write((batch) => putInstallation(batch, installation));
-      await this.#store.forgetIntents(replaced);
-      const { record, maxTimestamp } = await runInstallation(backend, installation);
-      await this.#store.replaceRange(this.#rangeId, replaced, { record, maxTimestamp });
+    const store = this.#store;
+    let isRecorded = false;
+    await store.patiently(`the snapshot of range ${this.#rangeId}`, async () => {
+      // Everything that the range still has in memory belongs to the old state.
+      if (!isRecorded) await store.flush();
+      await store.exclusively(async (backend) => {
+        if (!isRecorded) {
+          await backend.write((batch) => putInstallation(batch, installation));
+          isRecorded = true;
+          await store.forgetIntents(replaced);
+        }
+        const { record, maxTimestamp } = await runInstallation(backend, installation);
+        await store.replaceRange(this.#rangeId, replaced, { record, maxTimestamp });
+      });
     });
   }
 
   async abort(): Promise<void> {
     if (this.#state === "finished") return;
     this.#state = "finished";
-    await this.#dropStaged();
-  }
-
-  #dropStaged(): Promise<void> {
-    return this.#store.exclusively(async (backend) => {
-      const keys: Uint8Array[] = [];
-      backend.scan("staging", stagedChunkSpan(this.#rangeId), (key) => {
-        keys.push(Buffer.from(key));
-        return true;
-      });
-      if (keys.length === 0) return;
-      await backend.write((batch) => {
-        for (const key of keys) batch.remove("staging", key);
-      });
-    });
+    await this.#store.exclusively(dropStagedChunks);
   }
 }
 

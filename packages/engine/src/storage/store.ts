@@ -1,6 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { defaultKnobValues } from "#base/knobs.ts";
 import { equalBytes, keyString } from "#base/bytes.ts";
+import { SqlError } from "#base/errors.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { RangeId, Span } from "#base/ids.ts";
 import { wholeSpan } from "#base/keys.ts";
@@ -20,8 +21,8 @@ import type { OrderedStore } from "./ordered-store.ts";
 import { OverlayLayer } from "./overlay.ts";
 import { PackedStore } from "./packed-store.ts";
 import { newRangeRecord, readRangeRecords, type RangeRecord } from "./range-records.ts";
-import { isDiskFull } from "./room.ts";
-import { readInstallations, runInstallation } from "./snapshot-installation.ts";
+import { isDiskFull, repeatUntilItFits } from "./room.ts";
+import { finishInstallations } from "./snapshot-installation.ts";
 import {
   StoreReader,
   type KeyReads,
@@ -114,6 +115,7 @@ export class Store {
   #backendWork: Promise<void> = Promise.resolve();
   #backendTaskCount = 0;
   #queuedFlush: Promise<void> | undefined;
+  #isClosing = false;
   #isClosed = false;
   readonly #flushHandlers: ((rangeIds: readonly RangeId[]) => void)[] = [];
 
@@ -168,12 +170,7 @@ export class Store {
   ): Promise<Store> {
     const backend = new PackedStore(tables, Math.ceil((options.runWritesMin ?? runWritesMin) / 8));
     if (options.writesPacks === true) backend.startPacking();
-    for (const installation of readInstallations(backend)) {
-      runtime.log.info("carrying through the installation of a snapshot", {
-        rangeId: installation.rangeId,
-      });
-      await runInstallation(backend, installation);
-    }
+    await finishInstallations(runtime, backend);
     const store = new Store(runtime, disk, backend, options);
     await store.#intents.load(wholeSpan);
     await store.reserve.refill();
@@ -423,6 +420,14 @@ export class Store {
     return done;
   }
 
+  /** Repeats the task while the disk is too full for it. Rejects if the store is closed before it fits. */
+  patiently(what: string, task: () => Promise<void>): Promise<void> {
+    return repeatUntilItFits(this.#runtime, what, () => {
+      if (this.#isClosing) throw new SqlError("admin_shutdown", "the store was closed");
+      return task();
+    });
+  }
+
   /** The cluster's version allows packs from now on. */
   startPacking(): void {
     this.#backend.startPacking();
@@ -456,6 +461,7 @@ export class Store {
   /** Flushes and closes the backend. */
   async close(): Promise<void> {
     if (this.#isClosed) return;
+    this.#isClosing = true;
     await this.flush().catch((error: unknown) => {
       if (!isDiskFull(error)) throw error;
       this.#runtime.log.warn("the store closes on a full disk; the log has what is missing");
