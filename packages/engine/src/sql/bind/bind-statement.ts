@@ -123,6 +123,7 @@ function rowShape(statement: Statement): readonly OutputColumn[] | undefined {
       return command === "SELECT" || plan.columns.length > 0 ? plan.columns : undefined;
     }
     case "explain":
+    case "explainExecute":
       return [
         {
           ...(statement.options.format === "json" ? typeRef(oids.json) : textType),

@@ -201,13 +201,15 @@ export interface AggregatePlan extends Node {
   readonly groupingCalls: readonly (readonly number[])[];
 }
 
-/** The input may come in any order. Output row: the input row, then one column per call. */
+/** Output row: the input row, then one column per call. The rows come out in `windowOrder`. */
 export interface WindowPlan extends Node {
   readonly kind: "window";
   readonly input: QueryPlan;
   readonly partitionBy: readonly Expression[];
   readonly orderBy: readonly SortKey[];
   readonly calls: readonly WindowCall[];
+  /** The input comes in the order of so many of the first keys of that order. Absent: in any. */
+  readonly presortedCount?: number;
 }
 
 export interface SortPlan extends Node {

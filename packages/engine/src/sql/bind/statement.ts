@@ -60,6 +60,7 @@ export interface BoundStatement {
 export type Statement =
   | QueryStatement
   | ExplainStatement
+  | ExplainExecuteStatement
   | CreateTableStatement
   | CreateTableAsStatement
   | DropTableStatement
@@ -134,6 +135,14 @@ export interface ExplainStatement {
   readonly kind: "explain";
   readonly query: QueryStatement | CreateTableAsStatement;
   readonly options: ExplainOptions;
+}
+
+/** Bound anew, with the prepared statement's query in its place, when it runs. */
+export interface ExplainExecuteStatement {
+  readonly kind: "explainExecute";
+  readonly execute: ExecuteStatement;
+  readonly options: ExplainOptions;
+  withQuery(query: Node): Node;
 }
 
 export interface ExplainOptions {

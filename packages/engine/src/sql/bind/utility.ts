@@ -51,6 +51,7 @@ import { bindAlterSequence, bindCreateSequence } from "./sequence.ts";
 import { bindSet, bindShow } from "./setting.ts";
 import type {
   ExecuteStatement,
+  ExplainExecuteStatement,
   ExplainOptions,
   ExplainStatement,
   FetchStatement,
@@ -308,7 +309,10 @@ function bindPrepare(
   };
 }
 
-function bindExplain(environment: Environment, node: ExplainStmt): ExplainStatement {
+function bindExplain(
+  environment: Environment,
+  node: ExplainStmt,
+): ExplainStatement | ExplainExecuteStatement {
   const { query, options = [] } = node;
   if (query === undefined) throw notSupported("EXPLAIN without a statement");
   if ("CreateTableAsStmt" in query) {
@@ -318,6 +322,14 @@ function bindExplain(environment: Environment, node: ExplainStmt): ExplainStatem
       kind: "explain",
       query: bindCreateTableAs(environment, inner, into, if_not_exists === true),
       options: explainOptions(options),
+    };
+  }
+  if ("ExecuteStmt" in query) {
+    return {
+      kind: "explainExecute",
+      execute: bindExecute(query.ExecuteStmt),
+      options: explainOptions(options),
+      withQuery: (found) => ({ ExplainStmt: { ...node, query: found } }),
     };
   }
   if (!isQueryNode(query)) throw notSupported(`EXPLAIN ${statementName(query)}`);

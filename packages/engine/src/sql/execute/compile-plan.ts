@@ -1,7 +1,7 @@
 import { assert, unreachable } from "#base/assert.ts";
 import { isSqlError } from "#base/errors.ts";
 import { partsOf } from "#sql/bind/expression-parts.ts";
-import type { Expression, SortKey, Subquery, WindowCall } from "#sql/bind/expression.ts";
+import type { Expression, SortKey, Subquery } from "#sql/bind/expression.ts";
 import { callsVolatile, childrenOf, someExpression } from "#sql/bind/expression-walk.ts";
 import { inputsOf, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type {
@@ -12,6 +12,7 @@ import type {
   LockRowsPlan,
   QueryPlan,
   ScanPlan,
+  SortPlan,
   WithPlan,
 } from "#sql/bind/query-plan.ts";
 import type { SetReturningFunction } from "#sql/types/function.ts";
@@ -19,9 +20,11 @@ import type { Steps } from "#sql/types/steps.ts";
 import { AggregateOperator } from "./aggregate/aggregate-operator.ts";
 import { columnAggregate } from "./columns/column-aggregate-operator.ts";
 import { ColumnScan } from "./columns/column-scan.ts";
+import { scanColumnOf, type FirstRows } from "./columns/first-rows.ts";
 import { compileExpression } from "./compile-expression.ts";
 import type { ExpressionCompiler } from "./compile-expression.ts";
 import { compileSubquery } from "./compile-subquery.ts";
+import { ComputedColumns } from "./computed-columns.ts";
 import { mayDouble, withCheckedParts } from "./doubling-values.ts";
 import type { Evaluator } from "./frame.ts";
 import { HashJoinOperator } from "./hash-join-operator.ts";
@@ -35,6 +38,7 @@ import { compileModify } from "./modify-operator.ts";
 import { RowMaker } from "./operator.ts";
 import type { Compiled, Operator } from "./operator.ts";
 import { rowHasher } from "./row-hash.ts";
+import { slotKey } from "./row-order.ts";
 import { RowKey } from "./row-table.ts";
 import {
   FilterOperator,
@@ -51,8 +55,7 @@ import type { ScanLock } from "./scan-operator.ts";
 import { DistinctOnOperator, DistinctOperator, SetOperator } from "./set-operators.ts";
 import { SortOperator } from "./sort-operator.ts";
 import { VirtualScanOperator } from "./virtual-scan-operator.ts";
-import { WindowOperator } from "./window-operator.ts";
-import type { CompiledWindowCall } from "./window-operator.ts";
+import { compileWindow } from "./window/compile-window.ts";
 import { CteScanOperator, RecursiveOperator, WithOperator } from "./with-operators.ts";
 
 /** Makes a plan into operators, once per plan; the result may be run any number of times. */
@@ -155,6 +158,7 @@ export class PlanCompiler implements ExpressionCompiler {
   readonly #columnScans = new Set<QueryPlan>();
   readonly #drainedScans = new Set<QueryPlan>();
   readonly #skippedRows = new Map<QueryPlan, Compiled>();
+  readonly #firstRows = new Map<QueryPlan, FirstRows>();
   readonly #uncheckedScans = new Set<QueryPlan>();
   readonly #parts: CompiledParts | undefined;
 
@@ -245,6 +249,7 @@ export class PlanCompiler implements ExpressionCompiler {
           prefersColumns: this.#columnScans.has(plan),
           isDrained: this.#drainedScans.has(plan),
           skipped: this.#skippedRows.get(plan),
+          first: this.#firstRows.get(plan),
         });
       case "virtualScan":
         return new VirtualScanOperator(plan, this.expression);
@@ -280,25 +285,13 @@ export class PlanCompiler implements ExpressionCompiler {
           return new AggregateOperator(plan, this.operator(plan.input), this.expression);
         }
         return this.#columnAggregate(plan) ?? this.#rowAggregate(plan);
-      case "window":
-        return new WindowOperator(
-          this.#drainedInput(plan.input),
-          {
-            maker: this.maker(plan.partitionBy),
-            typeOids: plan.partitionBy.map((expression) => expression.result.type.oid),
-          },
-          { maker: this.#sortMaker(plan.orderBy), keys: plan.orderBy },
-          plan.calls.map((call) => this.#windowCall(call)),
-        );
+      case "window": {
+        const isDrained = plan.presortedCount === undefined;
+        const input = isDrained ? this.#drainedInput(plan.input) : this.operator(plan.input);
+        return compileWindow(plan, input, this.expression);
+      }
       case "sort":
-        return new SortOperator(
-          plan,
-          plan.presortedCount === undefined
-            ? this.#drainedInput(plan.input)
-            : this.operator(plan.input),
-          (expressions) => this.maker(expressions),
-          this.#optional(plan.limitHint),
-        );
+        return this.#sort(plan);
       case "lockRows":
         return this.#lockRows(plan, undefined);
       case "limit":
@@ -434,15 +427,20 @@ export class PlanCompiler implements ExpressionCompiler {
     return new AggregateOperator(plan, this.#drainedInput(plan.input), this.expression);
   }
 
-  #windowCall(call: WindowCall): CompiledWindowCall {
-    const { start, end } = call.frame;
-    return {
-      call,
-      args: this.maker(call.args),
-      filter: this.#optional(call.filter),
-      startOffset: "offset" in start ? this.expression(start.offset) : undefined,
-      endOffset: "offset" in end ? this.expression(end.offset) : undefined,
-    };
+  #sort({ input, keys, presortedCount, limitHint }: SortPlan): Operator {
+    const keyed = new ComputedColumns(input.columns.length, this.expression);
+    const slotKeys = keys.map((key) => slotKey(key, keyed.slotOf(key.expression)));
+    const limit = this.#optional(limitHint);
+    const [first] = keys;
+    const top = limit && first && scanColumnOf(input, first.expression);
+    if (top !== undefined && first !== undefined && limit !== undefined) {
+      this.#firstRows.set(top.scan, { key: slotKey(first, top.slot), count: limit });
+    }
+    const rows = presortedCount === undefined ? this.#drainedInput(input) : this.operator(input);
+    // The same scan may stand elsewhere in the plan, too.
+    if (top !== undefined) this.#firstRows.delete(top.scan);
+    const width = keyed.width > input.columns.length ? input.columns.length : undefined;
+    return new SortOperator(keyed.over(rows), { keys: slotKeys, presortedCount, limit, width });
   }
 
   #join(plan: JoinPlan): Operator {

@@ -1,7 +1,7 @@
 import type { SortKey } from "#sql/bind/expression.ts";
 import { comparatorFor } from "#sql/types/compare.ts";
 import { oids } from "#sql/types/builtin-types.ts";
-import type { Row } from "#sql/types/datum.ts";
+import type { Datum, Row } from "#sql/types/datum.ts";
 
 /** A slot that rows are sorted by. */
 export interface SlotKey extends Omit<SortKey, "expression"> {
@@ -76,5 +76,15 @@ function orderNumber([first]: readonly SlotKey[]): SlotOrder["numberOf"] {
     const number = Number(datum);
     // NaN comes after all numbers.
     return sign * (Number.isNaN(number) ? Infinity : number);
+  };
+}
+
+/** Orders the values of one key. */
+export function datumOrder(key: SlotKey): (left: Datum, right: Datum) => number {
+  const compare = comparatorFor(key.typeOid);
+  const [sign, nullSign] = [key.descending ? -1 : 1, key.nullsFirst ? -1 : 1];
+  return (left, right) => {
+    if (left !== null && right !== null) return sign * compare(left, right);
+    return left === right ? 0 : left === null ? nullSign : -nullSign;
   };
 }

@@ -6,7 +6,9 @@ import { DistinctKeys } from "#kv/distinct-keys.ts";
 import type { ScanPlan } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { ColumnScan } from "./columns/column-scan.ts";
+import { Leaders, type FirstRows } from "./columns/first-rows.ts";
 import { rowsAt } from "./columns/table-columns.ts";
+import { WaitingFilter } from "./columns/waiting-filter.ts";
 import { entryDecoder, type EntryDecoder } from "./entry-decoder.ts";
 import { Frame } from "./frame.ts";
 import { batchRowsMax, evaluateOne, filterBatch } from "./operator.ts";
@@ -49,6 +51,8 @@ interface ScanUse {
   readonly isDrained?: boolean;
   /** So many of the first rows are only counted, as by OFFSET. They may come without their values. */
   readonly skipped?: Compiled | undefined;
+  /** Rows that are not among these may be left out. */
+  readonly first?: FirstRows | undefined;
 }
 
 /** One for each key; undefined where there is none. */
@@ -70,9 +74,10 @@ export class ScanOperator implements Operator {
   readonly #entries: EntryDecoder | undefined;
   /** For a whole table: only the rows that pass the filter are made. */
   readonly #columns: ColumnScan | undefined;
-  /** Otherwise the filter has to wait for something, and gets rows. */
-  readonly #filtersColumns: boolean;
+  /** The filter, where it is one that `#columns` cannot apply. */
+  readonly #waitingFilter: WaitingFilter | undefined;
   readonly #skipped: Compiled | undefined;
+  readonly #first: FirstRows | undefined;
   readonly #lock: ScanLock | undefined;
   readonly #reading: ReadOptions;
   readonly #isDrained: boolean;
@@ -81,7 +86,7 @@ export class ScanOperator implements Operator {
   constructor(
     plan: ScanPlan,
     compile: (expression: Expression) => Compiled,
-    { lock, reading = {}, prefersColumns = false, isDrained = false, skipped }: ScanUse = {},
+    { lock, reading = {}, prefersColumns = false, isDrained = false, skipped, first }: ScanUse = {},
   ) {
     this.#reading = reading;
     this.#isDrained = isDrained;
@@ -101,23 +106,20 @@ export class ScanOperator implements Operator {
     this.#isPrimary = plan.indexId === plan.table.primaryIndex.id;
     const isWorthColumns = prefersColumns || plan.filter !== undefined;
     const filtering = isWorthColumns ? ColumnScan.of(plan, compile, reading) : undefined;
-    this.#filtersColumns = filtering !== undefined;
+    this.#waitingFilter =
+      filtering === undefined && plan.filter !== undefined && this.#filter !== undefined
+        ? new WaitingFilter(plan.filter, this.#filter)
+        : undefined;
     this.#columns = isWorthColumns
       ? (filtering ?? ColumnScan.of({ ...plan, filter: undefined }, compile, reading))
       : undefined;
     this.#skipped = skipped;
+    this.#first = first;
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
     if (this.#columns !== undefined) {
-      for await (const { block, selection } of this.#columns.run(frame, this.#isDrained)) {
-        const { batchRows } = frame.run.pacer;
-        for (let at = 0; at < selection.count; at += batchRows) {
-          const rows = rowsAt(block, selection, at, Math.min(at + batchRows, selection.count));
-          const kept = this.#filtersColumns ? rows : await this.#filtered(rows, frame);
-          if (kept.length > 0) yield kept;
-        }
-      }
+      yield* this.#scanColumns(this.#columns, frame);
       return;
     }
     if (this.#found !== undefined) {
@@ -176,6 +178,22 @@ export class ScanOperator implements Operator {
     const skipped = this.#skipped && (await evaluateOne(this.#skipped, frame.row, frame));
     const skipping = { rows: this.#filter === undefined ? Number(skipped ?? 0) : 0 };
     for (const span of spans) yield* this.#scan(span, rowsMax, skipping, frame);
+  }
+
+  async *#scanColumns(columns: ColumnScan, frame: Frame): AsyncGenerator<Batch> {
+    const leaders = this.#first && (await Leaders.of(this.#first, frame));
+    for await (const { block, selection } of columns.run(frame, this.#isDrained)) {
+      const { batchRows } = frame.run.pacer;
+      if (this.#waitingFilter !== undefined) {
+        const { count } = selection;
+        await this.#waitingFilter.apply(block, selection, frame);
+        noteRowsRemoved(frame.run, this.#plan, count - selection.count);
+      }
+      leaders?.narrow(block, selection);
+      for (let at = 0; at < selection.count; at += batchRows) {
+        yield rowsAt(block, selection, at, Math.min(at + batchRows, selection.count));
+      }
+    }
   }
 
   #single(key: Uint8Array | undefined, frame: Frame): Eventual<readonly Row[]> {

@@ -1,66 +1,58 @@
-import type { Expression } from "#sql/bind/expression.ts";
-import type { SortPlan } from "#sql/bind/query-plan.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { Frame } from "./frame.ts";
-import { evaluateOne, joinedRow } from "./operator.ts";
-import type { Batch, Compiled, Operator, RowMaker } from "./operator.ts";
-import { slotKey, slotOrder, type SlotOrder } from "./row-order.ts";
+import { evaluateOne } from "./operator.ts";
+import type { Batch, Compiled, Operator } from "./operator.ts";
+import { slotOrder, type SlotKey, type SlotOrder } from "./row-order.ts";
 import { RowSorter } from "./row-sorter.ts";
 
 /** Beyond this many rows a limit is not worth keeping the heap small for. */
 const topRowsMax = 100_000;
 
+export interface Sorting {
+  readonly keys: readonly SlotKey[];
+  /** The input comes in the order of so many of the first keys. */
+  readonly presortedCount?: number | undefined;
+  /** Only so many first rows are wanted. */
+  readonly limit?: Compiled | undefined;
+  /** Only so many of a row's columns are passed on; those behind them are keys. */
+  readonly width?: number | undefined;
+}
+
 /** Sorts its input, stably: all of it, or where it comes in the order of the first keys, a batch or so at a time. */
 export class SortOperator implements Operator {
   readonly #input: Operator;
-  readonly #width: number;
-  /** The keys that are no columns. They stand behind a row's columns while it is sorted. */
-  readonly #computed: RowMaker;
+  readonly #width: number | undefined;
   readonly #limit: Compiled | undefined;
   readonly #order: SlotOrder;
   /** The order that the input has. */
   readonly #presorted: SlotOrder | undefined;
 
-  constructor(
-    plan: SortPlan,
-    input: Operator,
-    maker: (expressions: readonly Expression[]) => RowMaker,
-    limit: Compiled | undefined,
-  ) {
+  constructor(input: Operator, { keys, presortedCount = 0, limit, width }: Sorting) {
     this.#input = input;
-    this.#width = plan.input.columns.length;
+    this.#width = width;
     this.#limit = limit;
-    const computed: Expression[] = [];
-    const slotOf = (expression: Expression): number =>
-      expression.kind === "column" ? expression.slot : this.#width + computed.push(expression) - 1;
-    const keys = plan.keys.map((key) => slotKey(key, slotOf(key.expression)));
     this.#order = slotOrder(keys);
-    const { presortedCount } = plan;
-    this.#presorted =
-      presortedCount === undefined ? undefined : slotOrder(keys.slice(0, presortedCount));
-    this.#computed = maker(computed);
+    this.#presorted = presortedCount === 0 ? undefined : slotOrder(keys.slice(0, presortedCount));
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
     let left = await this.#rowsWanted(frame);
     if (left === 0) return;
-    const isPlain = this.#computed.width === 0;
+    const width = this.#width;
     for await (const batch of this.#sorted(frame, left)) {
       const rows = batch.length <= left ? batch : batch.slice(0, left);
-      yield isPlain ? rows : rows.map((row) => row.slice(0, this.#width));
+      yield width === undefined ? rows : rows.map((row) => row.slice(0, width));
       left -= rows.length;
       if (left === 0) return;
     }
   }
 
-  /** With their computed keys. Only the first `rowsWanted` are right. */
+  /** Only the first `rowsWanted` are right. */
   async *#sorted(frame: Frame, rowsWanted: number): AsyncGenerator<Batch> {
-    const isPlain = this.#computed.width === 0;
     let sorter = new RowSorter(this.#order, frame.run, rowsWanted);
     let previous: Row | undefined;
     try {
-      for await (const batch of this.#input.run(frame)) {
-        let rows = isPlain ? batch : await this.#withKeys(batch, frame);
+      for await (let rows of this.#input.run(frame)) {
         const start = this.#lastGroupStart(rows, previous);
         previous = rows.at(-1) ?? previous;
         if (start !== undefined) {
@@ -87,11 +79,6 @@ export class SortOperator implements Operator {
     const before = rows.findLastIndex((row) => order.compare(row, last) !== 0);
     if (before !== -1) return before + 1;
     return previous !== undefined && order.compare(previous, last) !== 0 ? 0 : undefined;
-  }
-
-  async #withKeys(batch: Batch, frame: Frame): Promise<Batch> {
-    const keys = await this.#computed.makeBatch(batch, frame);
-    return batch.map((row, at) => joinedRow(row, keys[at] ?? []));
   }
 
   async #rowsWanted(frame: Frame): Promise<number> {

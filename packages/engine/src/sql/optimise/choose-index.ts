@@ -10,8 +10,10 @@ import { pointsMax } from "./key-comparisons.ts";
 import type { KeyComparison } from "./key-comparisons.ts";
 import { keyParts } from "./key-parts.ts";
 import type { KeyParts } from "./key-parts.ts";
+import { isFixed } from "./row-counts.ts";
 import { arrayLengthGuess } from "./selectivity.ts";
 import { searchTerms } from "./term-searches.ts";
+import { patternTest, type PatternTest } from "./text-prefixes.ts";
 
 /**
  * A key USING HASH is read in each of its buckets unless all its columns are given. With more buckets than
@@ -96,6 +98,22 @@ export function withNullSearch(scan: ScanPlan, match: IndexMatch): IndexMatch | 
   if (test === undefined) return undefined;
   const answered = new Set([...match.answered, test]);
   return { ...match, constraint: { ...constraint, isNull: true }, answered };
+}
+
+/** The tests with patterns that are still to come, of a text that is the next part of the keys of some index. */
+export function openPatterns(scan: ScanPlan): readonly PatternTest[] {
+  const tests = conjunctsOf(scan.filter)
+    .flatMap((one) => (one.kind === "or" ? one.args : [one]))
+    .flatMap((one) => (one.kind === "call" ? (patternTest(one) ?? []) : []))
+    .filter(({ pattern }) => pattern.kind !== "constant" && isFixed(pattern));
+  if (tests.length === 0) return tests;
+  const matches = indexMatches(scan);
+  return tests.filter(({ text }) =>
+    matches.some(({ index, equalityCount }) => {
+      const id = keyParts(scan, index).idOf(text);
+      return id !== undefined && id === index.columnIds[equalityCount] && isOrdered(index);
+    }),
+  );
 }
 
 /** Higher is better. A secondary index costs a second read per row, so it must earn it. */

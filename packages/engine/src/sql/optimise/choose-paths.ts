@@ -1,18 +1,22 @@
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { AggregatePlan, LimitPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
+import { openPatterns } from "./choose-index.ts";
 import { chooseJoin } from "./choose-join.ts";
 import { chooseScan, fullDemand, type Demand } from "./choose-scan.ts";
 import { isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { isMinOrMax, readEnds } from "./min-max-by-index.ts";
-import { presort } from "./presort.ts";
+import { presort, presortWindow } from "./presort.ts";
 import { manyRowsMin } from "./read-cost.ts";
+import type { PatternTest } from "./text-prefixes.ts";
 
 export interface PathOptions {
   /** Whoever runs the plan asks for no more than its first row, as EXISTS does. */
   readonly wantsOneRow: boolean;
   /** Told of each scan that is read to its end by an index, although it is not known how many rows that finds. */
   readonly onGuess: ((scan: ScanPlan) => void) | undefined;
+  /** Told of each pattern that would narrow a scan, if its value were known to begin with plain characters. */
+  readonly onOpenPattern: ((test: PatternTest) => void) | undefined;
 }
 
 /** Gives scans their indexes and joins their algorithms, from the top down: a plan that stops early needs other ones. */
@@ -58,8 +62,11 @@ class PathChooser {
           demand.share && presort(plan, this.#estimator, (input) => this.choose(input, demand));
         return early ?? below({ share: undefined });
       }
-      case "window":
-        return below({ share: undefined });
+      case "window": {
+        const choose = (input: QueryPlan): QueryPlan => this.choose(input, demand);
+        const early = demand.share && presortWindow(plan, this.#estimator, choose);
+        return early ?? below({ share: undefined });
+      }
       default:
         return below({});
     }
@@ -68,6 +75,10 @@ class PathChooser {
   #scan(scan: ScanPlan, demand: Demand): QueryPlan {
     const estimator = this.#estimator;
     const chosen = chooseScan(scan, estimator, demand);
+    const { onOpenPattern } = this.#options;
+    if (onOpenPattern !== undefined && !(chosen.kind === "scan" && isByWholeKeys(chosen))) {
+      openPatterns(scan).forEach(onOpenPattern);
+    }
     if (chosen.kind !== "scan" || chosen === scan || demand.share !== undefined) return chosen;
     const isLarge = !isByWholeKeys(chosen) && (estimator.tableRows(scan.table) ?? 0) >= manyRowsMin;
     if (isLarge && !estimator.keys(chosen).isKnown) this.#options.onGuess?.(chosen);

@@ -35,7 +35,12 @@ export function chooseScan(scan: ScanPlan, estimator: RowEstimator, demand: Dema
     .map((match) => useIndex(scan, match));
   const chosen = cheapestOf(usable, ranked, estimator, demand);
   const maySplit = chosen === scan && !demand.skipsLocked;
-  const plan = (maySplit && splitAlternatives(scan, demand.share === undefined)) || chosen;
+  const findsFew = (one: ScanPlan): boolean => {
+    const read = readCost(one, estimator);
+    return read?.isKnown === true && read.rows < manyRowsMin;
+  };
+  const plan =
+    (maySplit && splitAlternatives(scan, demand.share === undefined, findsFew)) || chosen;
   const mayReadAll = !demand.isWriting && demand.share === undefined;
   return plan !== scan && mayReadAll && isWholeCheaper(scan, plan, estimator) ? scan : plan;
 }

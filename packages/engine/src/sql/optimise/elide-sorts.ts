@@ -1,10 +1,13 @@
 import { coversColumns } from "#catalog/covered-columns.ts";
 import { indexesOf, type IndexDescriptor } from "#catalog/descriptor.ts";
 import type { Expression, SortKey } from "#sql/bind/expression.ts";
+import { sameExpression } from "#sql/bind/expression-walk.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { LimitPlan, ProjectPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
+import { givesRowsEarly, windowOrder } from "#sql/bind/window-reach.ts";
 import { hasSubquery, isVolatile } from "./expression-facts.ts";
 import { keyParts } from "./key-parts.ts";
+import { rowsTaken } from "./row-counts.ts";
 import { arrayLengthGuess } from "./selectivity.ts";
 import { indexMatches, isOrdered, useIndex } from "./choose-index.ts";
 import type { IndexMatch } from "./choose-index.ts";
@@ -19,11 +22,18 @@ export function elideSorts(plan: QueryPlan): QueryPlan {
     const ordered = provideOrder(plan.input, plan.keys, false);
     if (ordered !== undefined) return elideSorts(ordered);
   }
+  if (plan.kind === "window" && plan.presortedCount === undefined) {
+    const keys = windowOrder(plan);
+    const ordered = keys.length > 0 ? provideOrder(plan.input, keys, false) : undefined;
+    if (ordered !== undefined) {
+      return { ...plan, input: elideSorts(ordered), presortedCount: keys.length };
+    }
+  }
   return mapInputs(plan, elideSorts);
 }
 
 function elideUnderLimit(limit: LimitPlan): QueryPlan {
-  const count = limit.tieKeys === undefined ? wantedRows(limit) : undefined;
+  const count = rowsTaken(limit);
   if (limit.input.kind === "project" && limit.input.input.kind === "sort") {
     // A projection above the sort gives as many rows as it gets.
     const { input: sort } = limit.input;
@@ -52,20 +62,13 @@ function sortUnderLimit(
   return count === undefined ? inner : hintScan(inner, count);
 }
 
-/** Rows that the limit takes from below, the skipped ones included; undefined when not known before. */
-function wantedRows(limit: LimitPlan): Expression | undefined {
-  if (limit.limit === undefined) return undefined;
-  if (limit.offset === undefined) return limit.limit;
-  if (limit.limit.kind !== "constant" || limit.offset.kind !== "constant") return undefined;
-  const { value: rows } = limit.limit;
-  const { value: skipped } = limit.offset;
-  if (typeof rows !== "bigint" || typeof skipped !== "bigint") return undefined;
-  return { ...limit.limit, value: rows + skipped };
-}
-
 /** Passes the limit to a scan through nodes that seldom drop rows. */
 function hintScan(plan: QueryPlan, count: Expression): QueryPlan {
-  if (plan.kind === "project" || (plan.kind === "aggregate" && plan.presortedGroup !== undefined)) {
+  if (
+    plan.kind === "project" ||
+    (plan.kind === "aggregate" && plan.presortedGroup !== undefined) ||
+    (plan.kind === "window" && plan.presortedCount !== undefined && givesRowsEarly(plan))
+  ) {
     return { ...plan, input: hintScan(plan.input, count) };
   }
   if (plan.kind === "join" && plan.algorithm === "lookup") {
@@ -105,9 +108,22 @@ export function provideOrder(
       const left = isLeft ? provideOrder(plan.left, keys, isLimited) : undefined;
       return left === undefined ? undefined : { ...plan, left, keepsOrder: true };
     }
+    case "window": {
+      const given = windowOrder(plan);
+      return keys.every((key, at) => isSameKey(key, given[at])) ? plan : undefined;
+    }
     default:
       return undefined;
   }
+}
+
+function isSameKey(key: SortKey, other: SortKey | undefined): boolean {
+  return (
+    key.descending === other?.descending &&
+    key.nullsFirst === other.nullsFirst &&
+    sameExpression(key.expression, other.expression) &&
+    !isVolatile(key.expression)
+  );
 }
 
 /** Keys over a projection's row as keys over its input; undefined if one of them is not to be computed twice. */

@@ -29,6 +29,37 @@ const orders = [
   "score, -id",
 ];
 const patterns = ["'a%'", "'a\\%_'", "'ab1_'", "U&'a\\FFFF%'", "U&'\\D7FF%'", "U&'\\+10FFFF%'"];
+const expressions = [
+  "^ab",
+  "^ab?1",
+  "^a+b",
+  "^ab{0}1",
+  "^ab|%",
+  "^ab(?#x)*1",
+  "^a.1",
+  "^a\\%",
+  "ab",
+  "^",
+];
+const tests = [
+  "NOT (user_id > 9)",
+  "NOT (user_id <> 7)",
+  "NOT (score >= 1)",
+  "(user_id < 9) IS TRUE",
+  "(user_id > 9) IS FALSE",
+  "NOT (user_id > 2090) IS NOT TRUE",
+  "(user_id > 9) IS NOT TRUE",
+  "(user_id = 7) = true",
+  "(user_id > 9) = false",
+  "user_id = 7 OR user_id IS NULL",
+  "starts_with(title, 'a%')",
+  "title SIMILAR TO 'ab1%'",
+  "title SIMILAR TO 'ab*1'",
+  "id IN (SELECT team FROM users) OR day = (SELECT min(team) FROM users u WHERE u.id = posts.id)",
+];
+const both =
+  "(SELECT id, day, 'post' AS kind FROM posts UNION ALL SELECT id, team, 'user' FROM users) b";
+const numbered = "(SELECT id, row_number() OVER (ORDER BY score DESC, id DESC) AS n FROM posts) p";
 const counts = "(SELECT user_id, count(*) FROM posts GROUP BY 1) n";
 const weeks = "(VALUES (3), (4), (NULL), (200)) w (first)";
 
@@ -56,6 +87,31 @@ const queries = [
   `SELECT * FROM ${counts} JOIN users u ON n.user_id = u.id WHERE u.id <= 21`,
   `SELECT first, id FROM ${weeks} LEFT JOIN posts ON day >= first AND day < first + 3 AND id % 2 = 0`,
   `SELECT first FROM ${weeks} WHERE NOT EXISTS (SELECT FROM posts WHERE day > first AND day <= first + 1)`,
+  ...expressions.map((expression) => `SELECT id FROM posts WHERE title ~ '${expression}'`),
+  ...tests.map((one) => `SELECT id FROM posts WHERE ${one}`),
+  "PREPARE titled (text) AS SELECT id, $1 FROM posts WHERE title LIKE $1 || '%' ORDER BY id LIMIT 50",
+  ...["'ab1'", "'%1'", "'a\\%'", "NULL", "'a%3'"].map((value) => `EXECUTE titled (${value})`),
+  "PREPARE page (int, int) AS SELECT id FROM posts ORDER BY day, user_id DESC, id LIMIT $1 OFFSET $2",
+  ...["5, 10", "NULL, 2990", "3, NULL", "-1, 9", "9, -1", "0, 0"].map(
+    (page) => `EXECUTE page (${page})`,
+  ),
+  ...["day DESC, id DESC", "title, id", "user_id NULLS FIRST, id", "score * 1, id"].map(
+    (order) => `SELECT * FROM posts WHERE id % 7 > 0 ORDER BY ${order} LIMIT 25 OFFSET 5`,
+  ),
+  ...["id DESC, kind", "day DESC NULLS LAST, kind, id", "kind DESC, -id"].flatMap((order) =>
+    pages.map((page) => `SELECT kind, id FROM ${both} ORDER BY ${order} ${page}`),
+  ),
+  `SELECT count(*), max(kind) FROM ${both}`,
+  ...["n <= 5", "n < 0", "7 = n", "n BETWEEN 1500 AND 1503", "n > 2999", "n <= NULL"].map(
+    (one) => `SELECT * FROM ${numbered} WHERE ${one}`,
+  ),
+  "SELECT id, sum(day) OVER (ORDER BY id), lead(day, 2) OVER (ORDER BY id) FROM posts ORDER BY id LIMIT 9",
+  "SELECT id, count(*) OVER (PARTITION BY user_id) FROM posts ORDER BY user_id, id LIMIT 9",
+  "SELECT id, count(*) OVER () FROM posts ORDER BY score, id LIMIT 9",
+  "SELECT count(*) FROM posts p LEFT JOIN users u ON u.id = p.user_id AND u.team = 1",
+  "SELECT count(*) FROM users u LEFT JOIN posts p ON p.user_id = u.id",
+  "SELECT count(*) FROM users u LEFT JOIN posts p ON p.id = p.user_id AND u.id < 3",
+  `SELECT count(*) FROM users u LEFT JOIN ${counts} ON n.user_id = u.id`,
   "SELECT min(id), max(id), min(day), max(day) FROM posts",
   "SELECT min(id), max(id) FROM posts WHERE user_id = -1",
   "WITH gone AS (DELETE FROM posts WHERE id IN (SELECT id FROM posts ORDER BY score, id LIMIT 10) RETURNING id) TABLE gone ORDER BY 1",

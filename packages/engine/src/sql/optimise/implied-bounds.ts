@@ -7,12 +7,10 @@ import { commuted, isComparison, keyComparison, keyValue } from "./key-compariso
 import type { KeyComparison } from "./key-comparisons.ts";
 import { nearBound, type Side } from "./key-conversions.ts";
 import type { KeyParts } from "./key-parts.ts";
+import { patternTest, type PatternTest } from "./text-prefixes.ts";
 
 /** A key of more columns than this is not paged through by hand. */
 const alternativesMax = 8;
-
-/** The plain characters that a pattern begins with, the last one apart. More than these would make long keys and narrow nothing. */
-const patternStart = /^([^%_\\]{0,255})([^%_\\])/u;
 
 /** Invariant: each row that satisfies the condition has this part of its key at the value or on the inner side of it. */
 interface Bound {
@@ -46,8 +44,11 @@ export function impliedBounds(condition: Expression, parts: KeyParts): readonly 
 
 function boundsOf(condition: Expression, parts: KeyParts): readonly Bound[] {
   switch (condition.kind) {
-    case "call":
+    case "call": {
+      const test = patternTest(condition);
+      if (test !== undefined) return ofPattern(test, parts);
       return condition.syntax === "operator" ? ofOperator(condition, parts) : [];
+    }
     case "rowComparison":
       return ofRows(condition, parts);
     case "or":
@@ -60,16 +61,16 @@ function boundsOf(condition: Expression, parts: KeyParts): readonly Bound[] {
 /** `created_at > now()`, where the column has no zone, and `id > $1`, where the parameter is wider than the column. */
 function ofOperator({ fn, args: [left, right] }: Call, parts: KeyParts): readonly Bound[] {
   if (left === undefined || right === undefined) return [];
-  return fn.name === "~~" ? ofPattern(left, right, parts) : ofPair(left, fn.name, right, parts);
+  return ofPair(left, fn.name, right, parts);
 }
 
 /** `name LIKE 'ab%'` lies between 'ab' and 'ac': texts are ordered by their code points. */
-function ofPattern(column: Expression, pattern: Expression, parts: KeyParts): readonly Bound[] {
-  const columnId = parts.idOf(column);
+function ofPattern({ text, pattern, prefixOf }: PatternTest, parts: KeyParts): readonly Bound[] {
+  const columnId = parts.idOf(text);
   const typeOid = columnId === undefined ? undefined : parts.typeOf(columnId);
   if (columnId === undefined || (typeOid !== oids.text && typeOid !== oids.varchar)) return [];
   if (pattern.kind !== "constant" || typeof pattern.value !== "string") return [];
-  const [, start = "", last] = patternStart.exec(pattern.value) ?? [];
+  const [, start = "", last] = /^(.*)(.)$/su.exec(prefixOf(pattern.value)) ?? [];
   if (last === undefined) return [];
   const lower: Bound = { columnId, side: "lower", value: { ...pattern, value: start + last } };
   const code = last.codePointAt(0) ?? 0;

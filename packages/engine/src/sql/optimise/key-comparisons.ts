@@ -52,31 +52,74 @@ export function keyComparison(condition: Expression, parts: KeyParts): KeyCompar
     const columnId = columnOf(condition.left);
     return columnId === undefined ? undefined : arrayElements(condition, parts, columnId);
   }
-  if (condition.kind === "column" || condition.kind === "not") {
-    // A boolean column by itself means column = true.
-    const value = condition.kind === "column";
-    const columnId = columnOf(condition.kind === "not" ? condition.arg : condition);
-    if (columnId === undefined) return undefined;
+  const found = whereItIs(true, condition, parts);
+  return found && { ...found, condition };
+}
+
+const negated: Readonly<Record<string, string>> = {
+  "<>": "=",
+  "<": ">=",
+  "<=": ">",
+  ">": "<=",
+  ">=": "<",
+};
+
+/** The keys of the rows for which an expression has this value, and so is not null. */
+function whereItIs(
+  value: boolean,
+  expression: Expression,
+  parts: KeyParts,
+): Omit<KeyComparison, "condition"> | undefined {
+  // A boolean column by itself means column = true.
+  const columnId = parts.idOf(expression);
+  if (columnId !== undefined) {
     const constant: Expression = { kind: "constant", value, result: typeRef(oids.bool) };
-    return { columnId, operator: "=", values: [constant], condition };
+    return { columnId, operator: "=", values: [constant] };
   }
-  if (condition.kind !== "call" || condition.syntax !== "operator") return undefined;
-  const { name } = condition.fn;
-  const [left, right] = condition.args;
-  if (!isComparison(name) || left === undefined || right === undefined) return undefined;
-  const leftId = columnOf(left);
+  switch (expression.kind) {
+    case "not":
+      return whereItIs(!value, expression.arg, parts);
+    case "booleanTest": {
+      const { test, arg } = expression;
+      if (test === "unknown" || expression.negated === value) return undefined;
+      return whereItIs(test === "true", arg, parts);
+    }
+    case "call": {
+      const [left, right] = expression.args;
+      if (expression.syntax !== "operator" || left === undefined || right === undefined) {
+        return undefined;
+      }
+      const name = value ? expression.fn.name : (negated[expression.fn.name] ?? "");
+      if (!isComparison(name)) return undefined;
+      const isTested =
+        name === "=" && right.kind === "constant" && typeof right.value === "boolean";
+      return (
+        ofOperands(left, name, right, parts) ??
+        (isTested ? whereItIs(right.value === true, left, parts) : undefined)
+      );
+    }
+    default:
+      return undefined;
+  }
+}
+
+function ofOperands(
+  left: Expression,
+  name: keyof typeof commuted,
+  right: Expression,
+  parts: KeyParts,
+): Omit<KeyComparison, "condition"> | undefined {
+  const leftId = parts.idOf(left);
   if (leftId !== undefined) {
     const value = keyValue(right, parts, leftId, name === "=");
-    if (value !== undefined) {
-      return { columnId: leftId, operator: name, values: [value], condition };
-    }
+    if (value !== undefined) return { columnId: leftId, operator: name, values: [value] };
   }
-  const rightId = columnOf(right);
+  const rightId = parts.idOf(right);
   if (rightId === undefined) return undefined;
   const value = keyValue(left, parts, rightId, name === "=");
   return value === undefined
     ? undefined
-    : { columnId: rightId, operator: commuted[name], values: [value], condition };
+    : { columnId: rightId, operator: commuted[name], values: [value] };
 }
 
 /** column = ANY (array): the elements where they are known, the array where it is not. */

@@ -11,6 +11,7 @@ import { RowEstimator, type EstimatorContext } from "./estimate-rows.ts";
 import { foldInSteps } from "./fold-constants.ts";
 import { dropImplied } from "./index-conditions.ts";
 import { inlineCtes } from "./inline-ctes.ts";
+import { limitEarly } from "./limit-early.ts";
 import { mapSubqueryPlans } from "./map-subquery-plans.ts";
 import { mergeProjects } from "./merge-projects.ts";
 import { minMaxByIndex } from "./min-max-by-index.ts";
@@ -26,6 +27,7 @@ export interface OptimiserContext extends EstimatorContext {
   /** Constants are folded under this; only immutable functions are. */
   readonly evalContext: EvalContext;
   readonly onGuess?: PathOptions["onGuess"];
+  readonly onOpenPattern?: PathOptions["onOpenPattern"];
 }
 
 /** Rewrites a bound plan into one that gives the same rows sooner. The plan itself is not changed. */
@@ -48,7 +50,7 @@ function* optimiseLevel(
   context: OptimiserContext,
   wantsOneRow = false,
 ): Steps<QueryPlan> {
-  const paths = { wantsOneRow, onGuess: context.onGuess };
+  const paths = { wantsOneRow, onGuess: context.onGuess, onOpenPattern: context.onOpenPattern };
   const passes: readonly ((input: QueryPlan) => QueryPlan)[] = [
     // The logical plan: fewer and simpler nodes with the same rows.
     postponeSubqueries,
@@ -58,7 +60,7 @@ function* optimiseLevel(
     (input) => lockable(mergeProjects(input)),
     (input) => orderJoins(driveSemiJoins(dropKnownNotNull(input), estimator), estimator),
     pruneColumns,
-    mergeProjects,
+    (input) => limitEarly(mergeProjects(input)),
     // How it is done: indexes, join algorithms, orders.
     (input) => choosePaths(input, estimator, paths),
     mergeProjects,

@@ -3,8 +3,15 @@
  */
 
 import type { Expression, SortKey } from "#sql/bind/expression.ts";
-import type { AggregatePlan, DistinctPlan, QueryPlan, SortPlan } from "#sql/bind/query-plan.ts";
+import type {
+  AggregatePlan,
+  DistinctPlan,
+  QueryPlan,
+  SortPlan,
+  WindowPlan,
+} from "#sql/bind/query-plan.ts";
 import { typeOfColumn } from "#sql/bind/type-ref.ts";
+import { givesRowsEarly, windowOrder } from "#sql/bind/window-reach.ts";
 import { keysBelow, provideOrder } from "./elide-sorts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { hasSubquery, isVolatile } from "./expression-facts.ts";
@@ -31,6 +38,24 @@ export function presort(
   const [first] = sort.keys;
   const input = first && groupsInOrder(sort.input, first, estimator, choose);
   return input && { ...sort, input, presortedCount: 1 };
+}
+
+/** The window over an input that need not be read to its end; undefined if no index gives one. */
+export function presortWindow(
+  window: WindowPlan,
+  estimator: RowEstimator,
+  choose: ChooseEarly,
+): WindowPlan | undefined {
+  if (!givesRowsEarly(window)) return undefined;
+  const keys = windowOrder(window);
+  const early = choose(window.input);
+  const ordered = provideOrder(early, keys, true);
+  if (ordered !== undefined) return { ...window, input: ordered, presortedCount: keys.length };
+  for (let presortedCount = keys.length - 1; presortedCount > 0; presortedCount--) {
+    const input = inOrder(early, keys.slice(0, presortedCount), estimator);
+    if (input !== undefined) return { ...window, input, presortedCount };
+  }
+  return undefined;
 }
 
 function inOrder(

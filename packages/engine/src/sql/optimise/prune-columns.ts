@@ -2,6 +2,7 @@ import { assert } from "#base/assert.ts";
 import type { AggregateCall, Expression } from "#sql/bind/expression.ts";
 import { mapColumns } from "#sql/bind/expression-walk.ts";
 import { visitOuterColumns } from "#sql/bind/outer-columns.ts";
+import { slotOf } from "#sql/bind/plan-steps.ts";
 import {
   mapAggregate,
   mapOwnExpressions,
@@ -10,6 +11,7 @@ import {
 } from "#sql/bind/plan-walk.ts";
 import type { JoinPlan, OutputColumn, QueryPlan } from "#sql/bind/query-plan.ts";
 import { isVolatile, visitSlots } from "./expression-facts.ts";
+import { keepsLeftRows } from "./idle-joins.ts";
 
 /** A plan with fewer columns, and where those that stayed now stand. */
 interface Pruned {
@@ -118,6 +120,11 @@ function prune(plan: QueryPlan, needed: ReadonlySet<number>): Pruned {
       };
     }
     case "setOperation":
+      if (plan.operation === "union" && plan.all && needed.size < plan.columns.length) {
+        const { kept, places } = keepSlots(plan.columns, needed);
+        const [left, right] = [pruneBranch(plan.left, needed), pruneBranch(plan.right, needed)];
+        return { plan: { ...plan, left, right, columns: kept }, places };
+      }
       return identity({ ...plan, left: keepAll(plan.left), right: keepAll(plan.right) });
     case "recursive":
       return identity({ ...plan, start: keepAll(plan.start), step: keepAll(plan.step) });
@@ -132,6 +139,16 @@ function prune(plan: QueryPlan, needed: ReadonlySet<number>): Pruned {
     case "cteScan":
       return identity(plan);
   }
+}
+
+/** A branch of UNION ALL with just these columns, in their order. */
+function pruneBranch(branch: QueryPlan, needed: ReadonlySet<number>): QueryPlan {
+  const { plan: input, places } = prune(branch, needed);
+  if (input.columns.length === needed.size) return input;
+  const expressions = branch.columns.flatMap((column, slot) =>
+    needed.has(slot) ? [move(slotOf(column, slot), places)] : [],
+  );
+  return { kind: "project", input, expressions, columns: keepSlots(branch.columns, needed).kept };
 }
 
 /** A node whose row is its input's row. */
@@ -226,6 +243,9 @@ function addAggregateSlots(used: Set<number>, call: AggregateCall): void {
 
 function pruneJoin(join: JoinPlan, needed: ReadonlySet<number>): Pruned {
   const width = join.left.columns.length;
+  if ([...needed].every((slot) => slot < width) && keepsLeftRows(join)) {
+    return prune(join.left, needed);
+  }
   const leftUsed = new Set<number>();
   const rightUsed = new Set<number>();
   const use = (slot: number): void => {

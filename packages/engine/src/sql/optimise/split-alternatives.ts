@@ -1,7 +1,7 @@
 import type { Expression, Or } from "#sql/bind/expression.ts";
 import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { boolType } from "#sql/bind/type-ref.ts";
-import { indexMatches, useIndex } from "./choose-index.ts";
+import { indexMatches, useIndex, withNullSearch } from "./choose-index.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import { hasSubquery, isVolatile } from "./expression-facts.ts";
 
@@ -12,8 +12,13 @@ const alternativesMax = 16;
  * `a = 1 OR b = 2`, where each side has an index of its own: one read after the other. A row comes from the first
  * alternative that it satisfies, so none comes twice. Undefined where one side would read the whole table anyway.
  * `takesRanges` is false where the reader may stop early: ranges can be long, and their rows would come in no order.
+ * `findsFew` is asked about searches for null.
  */
-export function splitAlternatives(scan: ScanPlan, takesRanges: boolean): QueryPlan | undefined {
+export function splitAlternatives(
+  scan: ScanPlan,
+  takesRanges: boolean,
+  findsFew: (scan: ScanPlan) => boolean,
+): QueryPlan | undefined {
   const conditions = conjunctsOf(scan.filter);
   if (conditions.some((condition) => isVolatile(condition) || hasSubquery(condition))) {
     return undefined;
@@ -21,7 +26,7 @@ export function splitAlternatives(scan: ScanPlan, takesRanges: boolean): QueryPl
   for (const condition of conditions) {
     if (condition.kind !== "or" || condition.args.length > alternativesMax) continue;
     const others = conditions.filter((one) => one !== condition);
-    const scans = scansOf(scan, condition, others, takesRanges);
+    const scans = scansOf(scan, condition, others, takesRanges, findsFew);
     if (scans !== undefined) return scans.reduce(append);
   }
   return undefined;
@@ -32,15 +37,23 @@ function scansOf(
   { args }: Or,
   others: readonly Expression[],
   takesRanges: boolean,
+  findsFew: (scan: ScanPlan) => boolean,
 ): readonly QueryPlan[] | undefined {
   const scans: QueryPlan[] = [];
   for (const [at, arg] of args.entries()) {
     const filter = allOf([...conjunctsOf(arg), ...others, ...args.slice(0, at).map(isNotTrue)]);
     const own: ScanPlan = { ...scan, filter };
-    const [match] = indexMatches(own);
-    if (match?.constraint === undefined) return undefined;
-    if (match.equalityCount === 0 && !takesRanges) return undefined;
-    scans.push(useIndex(own, match));
+    const matches = indexMatches(own);
+    const [match] = matches;
+    const narrowed =
+      match?.constraint !== undefined && (match.equalityCount > 0 || takesRanges)
+        ? useIndex(own, match)
+        : matches
+            .flatMap((one) => withNullSearch(own, one) ?? [])
+            .map((one) => useIndex(own, one))
+            .find(findsFew);
+    if (narrowed === undefined) return undefined;
+    scans.push(narrowed);
   }
   return scans;
 }

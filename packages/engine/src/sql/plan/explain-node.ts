@@ -9,6 +9,7 @@ import { indexOperandText } from "#sql/bind/index-text.ts";
 import { inputsOf, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type { JoinPlan, QueryPlan, ScanPlan, TermSearch } from "#sql/bind/query-plan.ts";
 import type { ExplainOptions } from "#sql/bind/statement.ts";
+import { windowOrder } from "#sql/bind/window-reach.ts";
 
 /**
  * One line of EXPLAIN with what hangs below it. Projections and filters are shown at the node
@@ -110,8 +111,15 @@ class PlanDescriber {
           ],
         });
       }
-      case "window":
-        return this.#make(plan, "WindowAgg", "WindowAgg", [plan.input]);
+      case "window": {
+        const keys = windowOrder(plan).map((key) => deparseSortKey(key, this.#style));
+        const { presortedCount = 0 } = plan;
+        const details = [
+          { name: "Sort Key", value: presortedCount < keys.length ? keys : [] },
+          { name: "Presorted Key", value: keys.slice(0, presortedCount) },
+        ].filter(({ value }) => value.length > 0);
+        return this.#make(plan, "WindowAgg", "WindowAgg", [plan.input], { details });
+      }
       case "sort": {
         const keys = plan.keys.map((key) => deparseSortKey(key, this.#style));
         if (plan.presortedCount !== undefined) {

@@ -1,8 +1,8 @@
 import { isSqlError } from "#base/errors.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
-import { someExpression } from "#sql/bind/expression-walk.ts";
+import { mapChildren, mapSubquery, someExpression } from "#sql/bind/expression-walk.ts";
 import type { Expression } from "#sql/bind/expression.ts";
-import { inputsOf, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
+import { inputsOf, mapOwnExpressions, mapPlanExpressions } from "#sql/bind/plan-walk.ts";
 import type { BoundStatement, QueryStatement } from "#sql/bind/statement.ts";
 import type { ModifyPlan, OutputColumn, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { compileParts, compilePlan, type CompiledParts } from "#sql/execute/compile-plan.ts";
@@ -12,23 +12,26 @@ import { compilePointStatement } from "#sql/execute/point-program.ts";
 import type { PointProgram } from "#sql/execute/point-program.ts";
 import { manyRowsMin } from "#sql/optimise/read-cost.ts";
 import { RowEstimator } from "#sql/optimise/estimate-rows.ts";
+import { knownValue } from "#sql/optimise/known-values.ts";
 import { optimiseInSteps } from "#sql/optimise/optimise.ts";
 import type { OptimiserContext } from "#sql/optimise/optimise.ts";
 import { recognisePointStatement } from "#sql/optimise/recognise-point-statement.ts";
 import { readCost } from "#sql/optimise/read-cost.ts";
+import type { PatternTest } from "#sql/optimise/text-prefixes.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import { allSteps } from "#sql/types/steps.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import type { PlanStatistics } from "./statistics/plan-statistics.ts";
 
-export interface PlanningContext extends Omit<OptimiserContext, "onGuess"> {
+export interface PlanningContext extends Omit<OptimiserContext, "onGuess" | "onOpenPattern"> {
   readonly statistics: PlanStatistics;
 }
 
 /** What it takes to plan a query again, once the values are known that its scans had to guess at. */
 interface Guessed {
   readonly scans: readonly ScanPlan[];
+  readonly patterns: readonly PatternTest[];
   readonly bound: BoundStatement;
   readonly query: QueryStatement;
 }
@@ -64,13 +67,14 @@ export class PlannedQuery {
 
   /** `plan` is the query's, optimised. */
   private constructor(
-    { bound, query, scans }: Guessed,
+    guessed: Guessed,
     catalogVersion: number | undefined,
     plan: QueryPlan,
     statistics: PlanStatistics,
   ) {
+    const { bound, query, scans, patterns } = guessed;
     this.#statistics = statistics;
-    this.#guessed = scans.length === 0 ? undefined : { bound, query, scans };
+    this.#guessed = scans.length + patterns.length === 0 ? undefined : guessed;
     this.command = query.command;
     this.isReadOnly = query.isReadOnly;
     this.lockingPhrase = query.lockingPhrase;
@@ -94,10 +98,15 @@ export class PlannedQuery {
     context: PlanningContext,
   ): Steps<PlannedQuery> {
     const scans: ScanPlan[] = [];
+    const patterns: PatternTest[] = [];
     const awaitsValues = context.parameters === undefined && bound.parameterTypeOids.length > 0;
     const onGuess = awaitsValues ? (scan: ScanPlan) => void scans.push(scan) : undefined;
-    const plan = yield* optimiseInSteps(query.plan, { ...context, onGuess });
-    return new PlannedQuery({ bound, query, scans }, catalogVersion, plan, context.statistics);
+    const onOpenPattern = awaitsValues
+      ? (test: PatternTest) => void patterns.push(test)
+      : undefined;
+    const plan = yield* optimiseInSteps(query.plan, { ...context, onGuess, onOpenPattern });
+    const guessed = { bound, query, scans, patterns };
+    return new PlannedQuery(guessed, catalogVersion, plan, context.statistics);
   }
 
   /** Of a query that stands inside another statement. */
@@ -112,19 +121,25 @@ export class PlannedQuery {
 
   /**
    * The plan to run with these parameters. A plan for any values expects its indexes to find few rows. Where these values
-   * find many, planning once more costs little beside reading them, and may save most of that.
+   * find many, planning once more costs little beside reading them, and may save most of that. The same holds where they
+   * make a pattern begin with plain characters; that plan is for these values alone.
    */
   forValues(parameters: Row, scope: { context(): EvalContext }): PlannedQuery {
     if (this.#guessed === undefined) return this;
-    const { scans, bound, query } = this.#guessed;
+    const { scans, patterns, bound, query } = this.#guessed;
     const context = { statistics: this.#statistics, evalContext: scope.context(), parameters };
     const estimator = new RowEstimator(context);
     const findsMany = (scan: ScanPlan): boolean => {
       const read = readCost(scan, estimator);
       return read?.isKnown === true && read.rows >= manyRowsMin;
     };
-    if (!scans.some(findsMany)) return this;
-    return allSteps(PlannedQuery.inSteps(bound, query, this.catalogVersion, context));
+    const narrowing = patterns.filter(({ pattern, prefixOf }) => {
+      const value = knownValue(pattern, context);
+      return typeof value === "string" && prefixOf(value) !== "";
+    });
+    if (narrowing.length === 0 && !scans.some(findsMany)) return this;
+    const plan = withValues(query.plan, narrowing, parameters);
+    return allSteps(PlannedQuery.inSteps(bound, { ...query, plan }, this.catalogVersion, context));
   }
 
   /** Its rows may be written ahead. */
@@ -148,6 +163,22 @@ export class PlannedQuery {
     this.#operator ??= compilePlan(this.plan, this.#parts);
     return this.#operator;
   }
+}
+
+/** The plan with constants in the place of the parameters that these patterns are made of. */
+function withValues(plan: QueryPlan, tests: readonly PatternTest[], parameters: Row): QueryPlan {
+  const indexes = new Set<number>();
+  for (const { pattern } of tests) {
+    someExpression(pattern, (one) => (one.kind === "parameter" && indexes.add(one.index), false));
+  }
+  const replace = (expression: Expression): Expression => {
+    if (expression.kind === "subquery") return mapSubquery(expression, replace, replace);
+    if (expression.kind !== "parameter") return mapChildren(expression, replace);
+    const { index, result } = expression;
+    const value = parameters[index - 1] ?? null;
+    return indexes.has(index) ? { kind: "constant", value, result } : expression;
+  };
+  return indexes.size === 0 ? plan : mapPlanExpressions(plan, 0, replace);
 }
 
 function pointProgramOf(plan: QueryPlan): PointProgram | undefined {

@@ -25,10 +25,14 @@ export async function runExplain(
   const startMs = clock.monotonicMs();
   const { plan, planned, estimate } = await withStatistics(state, (statistics) => {
     const { parameters } = invocation;
-    const context = { statistics, evalContext: state.scope.context(), parameters };
+    const forAnyValues = { statistics, evalContext: state.scope.context() };
+    const context = { ...forAnyValues, parameters };
     const made =
       query.kind === "query"
-        ? PlannedQuery.of({ ...bound, statement: query }, query, context)
+        ? PlannedQuery.of({ ...bound, statement: query }, query, forAnyValues).forValues(
+            parameters,
+            state.scope,
+          )
         : undefined;
     const optimised = made?.plan ?? optimise(query.plan, context);
     const estimator = new RowEstimator(context);

@@ -8,6 +8,7 @@ import type {
   DeclareCursorStatement,
   DiscardStatement,
   ExecuteStatement,
+  ExplainExecuteStatement,
   FetchStatement,
   MaintainStatement,
   PrepareStatement,
@@ -122,6 +123,8 @@ export async function runUtility(
       return runMaintain(state, statement, invocation);
     case "explain":
       return runExplain(state, bound, statement, invocation);
+    case "explainExecute":
+      return runExplainExecute(state, statement, invocation);
     case "declareCursor":
       return runDeclare(state, bound, statement, invocation.parameters);
     case "fetch":
@@ -238,6 +241,22 @@ async function runCreateTableAsExecute(
   // As EXECUTE alone does, it tells how many rows there were, also WITH NO DATA.
   const isEmpty = statement.kind === "createTableAs" && !statement.withData;
   return isEmpty && !statement.alreadyExists ? "SELECT 0" : tag;
+}
+
+async function runExplainExecute(
+  state: SessionState,
+  { execute, withQuery }: ExplainExecuteStatement,
+  invocation: Invocation,
+): Promise<string> {
+  const { prepared, parameters } = await openExecute(state, execute);
+  const { parsed, parameterTypeOids } = prepared;
+  if (parsed === undefined || prepared.kind !== "query") {
+    throw notSupported("EXPLAIN of a prepared statement that is no query");
+  }
+  const whole = { ...parsed, text: state.statementText, node: withQuery(parsed.node) };
+  const planned = await planStatement(state, whole, parameterTypeOids);
+  assert(planned.kind === "utility", "EXPLAIN is no query");
+  return runUtility(state, planned.bound, { ...invocation, parameters });
 }
 
 /** Finds the statement that EXECUTE names, and evaluates its arguments. */

@@ -148,9 +148,19 @@ export interface SetReturningFunction extends FunctionSignature {
   readonly forColumns?: (columns: readonly ResultColumn[]) => SetReturningFunction;
 }
 
+/** The rows of a partition before the first one that a window function sees. */
+export interface RowsBefore {
+  readonly rows: number;
+  /** Peer groups that have ended among them. */
+  readonly groups: number;
+  /** Those of them that are peers of that first row. */
+  readonly peers: number;
+}
+
 /** What a window function sees of its partition, rows in window order. Indexes are from 0. */
 export interface WindowPartition {
   readonly rowCount: number;
+  readonly before: RowsBefore;
   /** Value of argument `argument` at a row. */
   argument(argument: number, row: number): Datum;
   /** First and one past the last row of the row's peer group (equal under ORDER BY). */
@@ -166,8 +176,10 @@ export interface WindowPartition {
 /** A function of a window alone (row_number …); aggregates over windows are the executor's affair. */
 export interface WindowFunction extends FunctionSignature {
   readonly kind: "window";
-  /** Values for all rows of one partition, in order. */
-  compute(partition: WindowPartition, context: EvalContext): Datum[];
+  /** What a row's value depends on. Unless that is the partition, `compute` may be given a part of it at a time. */
+  readonly reads: "place" | "neighbour" | "frame" | "partition";
+  /** Values for all rows that it sees, in order. */
+  compute(partition: WindowPartition): Datum[];
   readonly specialise: ((call: CallTypes) => WindowFunction) | undefined;
 }
 

@@ -10,6 +10,7 @@ function windowFunction(
   name: string,
   argTypes: readonly ArgType<Datum>[],
   returnType: ArgType<Datum>,
+  reads: WindowFunction["reads"],
   compute: (partition: WindowPartition) => Datum[],
 ): WindowFunction {
   const open: WindowFunction = {
@@ -19,6 +20,7 @@ function windowFunction(
     variadic: false,
     defaults: [],
     returnType: returnType.oid,
+    reads,
     compute,
     specialise: undefined,
   };
@@ -29,12 +31,23 @@ function windowFunction(
 }
 
 function eachRow(partition: WindowPartition, value: (row: number) => Datum): Datum[] {
-  return Array.from({ length: partition.rowCount }, (_, row) => value(row));
+  const values = new Array<Datum>(partition.rowCount);
+  for (let row = 0; row < values.length; row++) values[row] = value(row);
+  return values;
+}
+
+/** One more than the rows before a row's first peer. */
+function ranks(partition: WindowPartition): Datum[] {
+  const { rows, peers } = partition.before;
+  return eachRow(partition, (row) => {
+    const start = partition.peerStart(row);
+    return BigInt(rows + (start === 0 ? -peers : start) + 1);
+  });
 }
 
 /** Ranks grow by one at each new peer group. */
 function denseRanks(partition: WindowPartition): Datum[] {
-  let rank = 0n;
+  let rank = BigInt(partition.before.groups);
   return eachRow(partition, (row) => {
     if (partition.peerStart(row) === row) rank++;
     return rank;
@@ -105,22 +118,20 @@ function frameValue(partition: WindowPartition, row: number, place: number): Dat
 }
 
 export const windowFunctions: readonly WindowFunction[] = [
-  windowFunction("row_number", [], int8, (partition) =>
-    eachRow(partition, (row) => BigInt(row + 1)),
+  windowFunction("row_number", [], int8, "place", (partition) =>
+    eachRow(partition, (row) => BigInt(partition.before.rows + row + 1)),
   ),
-  windowFunction("rank", [], int8, (partition) =>
-    eachRow(partition, (row) => BigInt(partition.peerStart(row) + 1)),
-  ),
-  windowFunction("dense_rank", [], int8, denseRanks),
-  windowFunction("percent_rank", [], float8, (partition) =>
+  windowFunction("rank", [], int8, "place", ranks),
+  windowFunction("dense_rank", [], int8, "place", denseRanks),
+  windowFunction("percent_rank", [], float8, "partition", (partition) =>
     eachRow(partition, (row) =>
       partition.rowCount <= 1 ? 0 : partition.peerStart(row) / (partition.rowCount - 1),
     ),
   ),
-  windowFunction("cume_dist", [], float8, (partition) =>
+  windowFunction("cume_dist", [], float8, "partition", (partition) =>
     eachRow(partition, (row) => partition.peerEnd(row) / partition.rowCount),
   ),
-  windowFunction("ntile", [int4], int4, buckets),
+  windowFunction("ntile", [int4], int4, "partition", buckets),
   ...(
     [
       ["lag", -1],
@@ -131,26 +142,29 @@ export const windowFunctions: readonly WindowFunction[] = [
       name,
       [anyelement],
       anyelement,
+      "neighbour",
       shifted({ direction, hasOffset: false, hasDefault: false }),
     ),
     windowFunction(
       name,
       [anyelement, int4],
       anyelement,
+      "neighbour",
       shifted({ direction, hasOffset: true, hasDefault: false }),
     ),
     windowFunction(
       name,
       [anycompatible, int4, anycompatible],
       anycompatible,
+      "neighbour",
       shifted({ direction, hasOffset: true, hasDefault: true }),
     ),
   ]),
-  windowFunction("first_value", [anyelement], anyelement, (partition) =>
+  windowFunction("first_value", [anyelement], anyelement, "frame", (partition) =>
     eachRow(partition, (row) => frameValue(partition, row, 0)),
   ),
-  windowFunction("last_value", [anyelement], anyelement, (partition) =>
+  windowFunction("last_value", [anyelement], anyelement, "frame", (partition) =>
     eachRow(partition, (row) => frameValue(partition, row, -1)),
   ),
-  windowFunction("nth_value", [anyelement, int4], anyelement, nthValue),
+  windowFunction("nth_value", [anyelement, int4], anyelement, "frame", nthValue),
 ];

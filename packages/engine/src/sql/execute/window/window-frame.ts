@@ -1,18 +1,12 @@
 import { SqlError } from "#base/errors.ts";
 import type { FrameBound, WindowFrame } from "#sql/bind/expression.ts";
+import type { FrameOffsets } from "#sql/bind/window-reach.ts";
 
-/** Where the peers of each row of a partition begin and end. */
+/** The rows of a partition that are equal under ORDER BY. */
 export interface PeerGroups {
-  readonly start: readonly number[];
-  readonly end: readonly number[];
   /** Number of the row's group, and where each group begins. */
   readonly group: readonly number[];
   readonly groupStart: readonly number[];
-}
-
-export interface FrameOffsets {
-  readonly start: number;
-  readonly end: number;
 }
 
 /** Where the frame of each row begins and ends, for bounds at a distance in value from the row. */
@@ -107,7 +101,7 @@ function boundRow(
       return rowCount;
     case "currentRow":
       if (frame.mode === "rows") return isEnd ? row + 1 : row;
-      return (isEnd ? peers.end[row] : peers.start[row]) ?? row;
+      return peers.groupStart[(peers.group[row] ?? 0) + (isEnd ? 1 : 0)] ?? rowCount;
     case "preceding":
     case "following": {
       const distance = bound.kind === "preceding" ? -offset : offset;

@@ -1,4 +1,5 @@
-import type { Expression, FrameBound, SortKey } from "#sql/bind/expression.ts";
+import type { Expression, FrameBound } from "#sql/bind/expression.ts";
+import type { SlotKey } from "#sql/execute/row-order.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import { stepLength } from "#sql/types/steps.ts";
@@ -8,7 +9,7 @@ import { valueRangesOf } from "#sql/types/value-range.ts";
 export interface EdgeSearch {
   /** What the partition's rows are ordered by, in that order. */
   readonly values: readonly Datum[];
-  readonly key: SortKey;
+  readonly key: SlotKey;
   readonly bound: Extract<FrameBound, { readonly offset: Expression }>;
   readonly offset: Datum;
   /** Looks for the rows after the frames' last ones, not for their first ones. */
@@ -18,9 +19,8 @@ export interface EdgeSearch {
 /** RANGE 5 PRECEDING: for each row, where its frame begins or ends. Edges only move on from row to row. */
 export function* edgeSteps(search: EdgeSearch, context: EvalContext): Steps<number[]> {
   const { values, key, bound, offset, isEnd } = search;
-  const columnOid = key.expression.result.type.oid;
   const offsetOid = bound.offset.result.type.oid;
-  const range = valueRangesOf(columnOid).find((one) => one.offsetOid === offsetOid);
+  const range = valueRangesOf(key.typeOid).find((one) => one.offsetOid === offsetOid);
   const edges: number[] = [];
   let at = 0;
   let steps = 0;

@@ -1,0 +1,64 @@
+import { indexesOf } from "#catalog/descriptor.ts";
+import type { Expression } from "#sql/bind/expression.ts";
+import type { JoinPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
+import { oids } from "#sql/types/builtin-types.ts";
+import { conjunctsOf } from "./conjuncts.ts";
+import { isVolatile, isVolatilePlan, readsOnly } from "./expression-facts.ts";
+import { isInteger, withoutWidening } from "./key-parts.ts";
+
+/**
+ * Whether a join gives each left row exactly once: it is a left join, by a key that is unique on the right. If nobody reads
+ * a right column, it can go. Views and ORMs join such tables just in case.
+ */
+export function keepsLeftRows({ type, isLateral, left, right, condition }: JoinPlan): boolean {
+  if (type !== "left" || isLateral || condition === undefined) return false;
+  if (isVolatile(condition) || isVolatilePlan(right)) return false;
+  const width = left.columns.length;
+  const fixed = conjunctsOf(condition).flatMap((one) => {
+    if (one.kind !== "call" || one.syntax !== "operator" || one.fn.name !== "=") return [];
+    const [first, second] = one.args;
+    if (first === undefined || second === undefined) return [];
+    return [fixedSlot(first, second, width), fixedSlot(second, first, width)];
+  });
+  return isUniqueIn(right, new Set(fixed.filter((slot) => slot !== undefined)));
+}
+
+/** The right slot that `column = value` allows one value of, by the equality of the column's own type. */
+function fixedSlot(column: Expression, value: Expression, width: number): number | undefined {
+  const inner = withoutWidening(column);
+  if (inner.kind !== "column" || inner.slot < width) return undefined;
+  const [own, other] = [inner.result.type.oid, value.result.type.oid];
+  const isText = (oid: number): boolean => oid === oids.text || oid === oids.varchar;
+  const isExact =
+    own === other || (isInteger(own) && isInteger(other)) || (isText(own) && isText(other));
+  return isExact && readsOnly(value, (slot) => slot < width) ? inner.slot - width : undefined;
+}
+
+/** Whether no two rows have equal values, none of them null, in these slots. */
+function isUniqueIn(plan: QueryPlan, slots: ReadonlySet<number>): boolean {
+  switch (plan.kind) {
+    case "scan":
+      return hasKeyIn(plan, slots);
+    case "filter":
+      return isUniqueIn(plan.input, slots);
+    case "project": {
+      const sources = [...slots].map((slot) => plan.expressions[slot]);
+      const below = sources.flatMap((one) => (one?.kind === "column" ? [one.slot] : []));
+      return isUniqueIn(plan.input, new Set(below));
+    }
+    case "aggregate":
+      return plan.groupingSets === undefined && plan.groups.every((_, slot) => slots.has(slot));
+    default:
+      return false;
+  }
+}
+
+function hasKeyIn({ table, columnIds }: ScanPlan, slots: ReadonlySet<number>): boolean {
+  return indexesOf(table).some(
+    (index) =>
+      index.unique &&
+      index.predicate === undefined &&
+      index.isBuilding !== true &&
+      index.columnIds.every((id) => slots.has(columnIds.indexOf(id))),
+  );
+}

@@ -1,0 +1,39 @@
+import type { Call, Expression } from "#sql/bind/expression.ts";
+import { oids } from "#sql/types/builtin-types.ts";
+
+/** More characters than these would make long keys and narrow nothing. */
+const prefixLengthMax = 256;
+
+/** For each test of a text against a pattern: what all texts that pass begin with. */
+const prefixFinders: Readonly<Record<string, (pattern: string) => string>> = {
+  "~~": (pattern) => /^[^%_\\]*/.exec(pattern)?.[0] ?? "",
+  "~": prefixOfRegularExpression,
+  "^@": (pattern) => pattern,
+  starts_with: (pattern) => pattern,
+};
+
+/** `name LIKE 'ab%'`, `name ~ '^ab'` or `starts_with(name, 'ab')`. */
+export interface PatternTest {
+  readonly text: Expression;
+  readonly pattern: Expression;
+  /** Empty where the pattern says nothing of that. */
+  prefixOf(pattern: string): string;
+}
+
+export function patternTest({ fn, args: [text, pattern] }: Call): PatternTest | undefined {
+  const find = Object.hasOwn(prefixFinders, fn.name) ? prefixFinders[fn.name] : undefined;
+  if (find === undefined || text === undefined || pattern === undefined) return undefined;
+  if (fn.argTypes.some((oid) => oid !== oids.text)) return undefined;
+  const prefixOf = (value: string): string =>
+    [...find(value).slice(0, 2 * prefixLengthMax)].slice(0, prefixLengthMax).join("");
+  return { text, pattern, prefixOf };
+}
+
+function prefixOfRegularExpression(pattern: string): string {
+  // A comment may stand between a character and its quantifier.
+  if (pattern.includes("|") || pattern.includes("(?#")) return "";
+  // SIMILAR TO puts all of its pattern into one group.
+  const body = /^\^\(\?:([^()]*)\)\$$/.exec(pattern)?.[1] ?? /^\^(.*)/s.exec(pattern)?.[1] ?? "";
+  // A character before a quantifier may be absent.
+  return /^(?:[^\\^$.*+?()[\]{}](?![*?{]))*/u.exec(body.slice(0, 4 * prefixLengthMax))?.[0] ?? "";
+}
