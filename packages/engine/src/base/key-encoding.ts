@@ -479,7 +479,9 @@ export class KeyReader {
   uuid(): Uint8Array {
     this.#expectPresent();
     const at = this.#take(16);
-    return Uint8Array.from(this.#buffer.subarray(at, at + 16));
+    const bytes = new Uint8Array(16);
+    for (let place = 0; place < 16; place++) bytes[place] = this.#buffer[at + place] ?? 0;
+    return bytes;
   }
 
   /** Microseconds, a month counted as 30 days: how PostgreSQL compares, not the value itself. */

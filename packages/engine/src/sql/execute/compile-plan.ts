@@ -20,7 +20,7 @@ import type { Steps } from "#sql/types/steps.ts";
 import { AggregateOperator } from "./aggregate/aggregate-operator.ts";
 import { columnAggregate } from "./columns/column-aggregate-operator.ts";
 import { ColumnScan } from "./columns/column-scan.ts";
-import { scanColumnOf, type FirstRows } from "./columns/first-rows.ts";
+import { overScanOf, type FirstRows } from "./columns/first-rows.ts";
 import { compileExpression } from "./compile-expression.ts";
 import type { ExpressionCompiler } from "./compile-expression.ts";
 import { compileSubquery } from "./compile-subquery.ts";
@@ -432,9 +432,11 @@ export class PlanCompiler implements ExpressionCompiler {
     const slotKeys = keys.map((key) => slotKey(key, keyed.slotOf(key.expression)));
     const limit = this.#optional(limitHint);
     const [first] = keys;
-    const top = limit && first && scanColumnOf(input, first.expression);
+    const top = limit && first && overScanOf(input, first.expression);
     if (top !== undefined && first !== undefined && limit !== undefined) {
-      this.#firstRows.set(top.scan, { key: slotKey(first, top.slot), count: limit });
+      const { scan, expression } = top;
+      const value = this.expression(expression);
+      this.#firstRows.set(scan, { key: { ...first, expression }, value, count: limit });
     }
     const rows = presortedCount === undefined ? this.#drainedInput(input) : this.operator(input);
     // The same scan may stand elsewhere in the plan, too.

@@ -7,7 +7,7 @@ import type { ScanPlan } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { ColumnScan } from "./columns/column-scan.ts";
 import { Leaders, type FirstRows } from "./columns/first-rows.ts";
-import { rowsAt } from "./columns/table-columns.ts";
+import { rowsAt, type SelectedRows } from "./columns/table-columns.ts";
 import { WaitingFilter } from "./columns/waiting-filter.ts";
 import { entryDecoder, type EntryDecoder } from "./entry-decoder.ts";
 import { Frame } from "./frame.ts";
@@ -19,6 +19,7 @@ import { mergeBuckets } from "./merge-buckets.ts";
 import { readAhead } from "./read-ahead.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { IndexCodec, RowDecoder, TableCodec } from "./row-codec.ts";
+import { RowSieve } from "./row-sieve.ts";
 import { scanPrefixes } from "./scan-prefixes.ts";
 import { RangeMaker } from "./scan-range.ts";
 import { measureLookup, noteRowsRemoved } from "./measure.ts";
@@ -30,6 +31,12 @@ const prefixesFoundMax = 64;
 
 /** Under a limit, a scan with a filter begins with so many rows more, in the hope that most of them pass. */
 const filteredRowsMore = 32;
+
+/** The first rows of a read show whether most fail the filter. */
+const sampleRows = 32;
+
+/** A filtered scan of a whole table that its limit has not ended by the time it would ask for so many rows goes on in columns. */
+const rowsBeforeColumns = 4 * batchRowsMax;
 
 /** The entries of several spans are gathered up to these bounds. The operator above may want only the first row. */
 const gatheredSpansMax = 64;
@@ -76,6 +83,9 @@ export class ScanOperator implements Operator {
   readonly #columns: ColumnScan | undefined;
   /** The filter, where it is one that `#columns` cannot apply. */
   readonly #waitingFilter: WaitingFilter | undefined;
+  /** These two serve a filter that turns out to drop most rows, and are made only then. */
+  readonly #sieve: (() => RowSieve | undefined) | undefined;
+  readonly #lateColumns: (() => ColumnScan | undefined) | undefined;
   readonly #skipped: Compiled | undefined;
   readonly #first: FirstRows | undefined;
   readonly #lock: ScanLock | undefined;
@@ -106,20 +116,26 @@ export class ScanOperator implements Operator {
     this.#isPrimary = plan.indexId === plan.table.primaryIndex.id;
     const isWorthColumns = prefersColumns || plan.filter !== undefined;
     const filtering = isWorthColumns ? ColumnScan.of(plan, compile, reading) : undefined;
-    this.#waitingFilter =
-      filtering === undefined && plan.filter !== undefined && this.#filter !== undefined
-        ? new WaitingFilter(plan.filter, this.#filter)
-        : undefined;
     this.#columns = isWorthColumns
       ? (filtering ?? ColumnScan.of({ ...plan, filter: undefined }, compile, reading))
       : undefined;
+    const isFilterLeft = this.#columns !== undefined && filtering === undefined;
+    if (isFilterLeft && plan.filter !== undefined && this.#filter !== undefined) {
+      this.#waitingFilter = new WaitingFilter(plan.filter, this.#filter);
+    }
+    if (this.#isPrimary && this.#filter?.suspends === false) {
+      this.#sieve = once(() => RowSieve.of(plan, compile));
+      this.#lateColumns = once(() =>
+        ColumnScan.of({ ...plan, limitHint: undefined }, compile, reading),
+      );
+    }
     this.#skipped = skipped;
     this.#first = first;
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
     if (this.#columns !== undefined) {
-      yield* this.#scanColumns(this.#columns, frame);
+      yield* this.#rowsOfBlocks(this.#columns.run(frame, this.#isDrained), frame);
       return;
     }
     if (this.#found !== undefined) {
@@ -180,16 +196,16 @@ export class ScanOperator implements Operator {
     for (const span of spans) yield* this.#scan(span, rowsMax, skipping, frame);
   }
 
-  async *#scanColumns(columns: ColumnScan, frame: Frame): AsyncGenerator<Batch> {
+  async *#rowsOfBlocks(blocks: AsyncIterable<SelectedRows>, frame: Frame): AsyncGenerator<Batch> {
     const leaders = this.#first && (await Leaders.of(this.#first, frame));
-    for await (const { block, selection } of columns.run(frame, this.#isDrained)) {
+    for await (const { block, selection } of blocks) {
       const { batchRows } = frame.run.pacer;
       if (this.#waitingFilter !== undefined) {
         const { count } = selection;
         await this.#waitingFilter.apply(block, selection, frame);
         noteRowsRemoved(frame.run, this.#plan, count - selection.count);
       }
-      leaders?.narrow(block, selection);
+      await leaders?.narrow(block, selection, frame);
       for (let at = 0; at < selection.count; at += batchRows) {
         yield rowsAt(block, selection, at, Math.min(at + batchRows, selection.count));
       }
@@ -387,6 +403,11 @@ export class ScanOperator implements Operator {
         }
         return;
       }
+      const columns = rowsMax > rowsBeforeColumns ? this.#lateColumns?.() : undefined;
+      if (columns !== undefined) {
+        yield* this.#rowsOfBlocks(columns.runRest(rest, frame), frame);
+        return;
+      }
       const chunk: ScanChunk = await frame.run.scan(rest, {
         isUnchecked: this.#reading.isUnchecked === true,
         rowsMax: Math.min(rowsMax, frame.run.pacer.readRows),
@@ -404,16 +425,29 @@ export class ScanOperator implements Operator {
   /** The rows of these entries that pass the filter. */
   async *#keepEntries(entries: readonly KeyValue[], frame: Frame): AsyncGenerator<Batch> {
     const { pacer } = frame.run;
+    const maySieve = entries.length > 2 * sampleRows && this.#sieve !== undefined;
+    let sieve: RowSieve | undefined;
     let start = 0;
     do {
-      const end = start + pacer.batchRows;
-      const rows = await this.#rows(entries, start, end, frame);
-      const kept = await this.#keep(rows, frame);
+      const end = start + (maySieve && start === 0 ? sampleRows : pacer.batchRows);
+      const kept =
+        sieve === undefined
+          ? await this.#keep(await this.#rows(entries, start, end, frame), frame)
+          : await this.#sieved(sieve, entries.slice(start, end), frame);
+      // The rows that pass are decoded twice.
+      if (maySieve && start === 0 && 2 * kept.length < sampleRows) sieve = this.#sieve?.();
       if (kept.length > 0) yield kept;
       const pause = pacer.pace();
       if (pause !== undefined) await pause;
       start = end;
     } while (start < entries.length);
+  }
+
+  async #sieved(sieve: RowSieve, entries: readonly KeyValue[], frame: Frame): Promise<Batch> {
+    const passing = await sieve.passing(entries, frame);
+    this.#reads(frame).rows += entries.length;
+    noteRowsRemoved(frame.run, this.#plan, entries.length - passing.length);
+    return passing.map(({ key, value }) => this.#decoder.decode(key, value));
   }
 
   /** Rows of a part of the entries that a scan has found. */
@@ -469,4 +503,9 @@ function decodeFound(
 
 function isRow<T>(row: T | undefined): row is T {
   return row !== undefined;
+}
+
+function once<Value>(make: () => Value): () => Value {
+  let made: { readonly value: Value } | undefined;
+  return () => (made ??= { value: make() }).value;
 }

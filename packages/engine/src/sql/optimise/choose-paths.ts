@@ -1,12 +1,18 @@
 import { mapInputs } from "#sql/bind/plan-walk.ts";
-import type { AggregatePlan, LimitPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
+import type {
+  AggregatePlan,
+  LimitPlan,
+  QueryPlan,
+  ScanPlan,
+  SortPlan,
+} from "#sql/bind/query-plan.ts";
 import { openPatterns } from "./choose-index.ts";
 import { chooseJoin } from "./choose-join.ts";
 import { chooseScan, fullDemand, type Demand } from "./choose-scan.ts";
 import { isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { isMinOrMax, readEnds } from "./min-max-by-index.ts";
-import { presort, presortWindow } from "./presort.ts";
+import { filterInOrder, presort, presortWindow } from "./presort.ts";
 import { manyRowsMin } from "./read-cost.ts";
 import type { PatternTest } from "./text-prefixes.ts";
 
@@ -57,11 +63,8 @@ class PathChooser {
       case "limit":
       case "aggregate":
         return this.#once(plan, demand);
-      case "sort": {
-        const early =
-          demand.share && presort(plan, this.#estimator, (input) => this.choose(input, demand));
-        return early ?? below({ share: undefined });
-      }
+      case "sort":
+        return this.#sort(plan, demand);
       case "window": {
         const choose = (input: QueryPlan): QueryPlan => this.choose(input, demand);
         const early = demand.share && presortWindow(plan, this.#estimator, choose);
@@ -83,6 +86,16 @@ class PathChooser {
     const isLarge = !isByWholeKeys(chosen) && (estimator.tableRows(scan.table) ?? 0) >= manyRowsMin;
     if (isLarge && !estimator.keys(chosen).isKnown) this.#options.onGuess?.(chosen);
     return chosen;
+  }
+
+  #sort(plan: SortPlan, demand: Demand): QueryPlan {
+    const { share, isWriting } = demand;
+    const early = share && presort(plan, this.#estimator, (input) => this.choose(input, demand));
+    if (early !== undefined) return early;
+    const whole = this.choose(plan.input, { ...demand, share: undefined });
+    const mayReadMore = share !== undefined && !isWriting;
+    const ordered = mayReadMore ? filterInOrder(plan, whole, this.#estimator, share()) : undefined;
+    return { ...plan, input: ordered ?? whole };
   }
 
   /** How much of their input these read does not depend on the nodes above. */

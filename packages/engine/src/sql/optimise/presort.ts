@@ -12,6 +12,7 @@ import type {
 } from "#sql/bind/query-plan.ts";
 import { typeOfColumn } from "#sql/bind/type-ref.ts";
 import { givesRowsEarly, windowOrder } from "#sql/bind/window-reach.ts";
+import { costOfScans } from "./choose-scan.ts";
 import { keysBelow, provideOrder } from "./elide-sorts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { hasSubquery, isVolatile } from "./expression-facts.ts";
@@ -19,6 +20,9 @@ import { manyRowsMin } from "./read-cost.ts";
 
 /** With fewer values of the keys that an index has in order, the rows of one value cost as much as all of the table. */
 const valuesMin = 25;
+
+const gainFactorMin = 5;
+const worstCaseFactorMax = 10;
 
 /** Gives a plan the paths for a reader that stops early. */
 type ChooseEarly = (plan: QueryPlan) => QueryPlan;
@@ -38,6 +42,28 @@ export function presort(
   const [first] = sort.keys;
   const input = first && groupsInOrder(sort.input, first, estimator, choose);
   return input && { ...sort, input, presortedCount: 1 };
+}
+
+/**
+ * The sort's input by an index that has its order, although another one answers its conditions; undefined where that may cost
+ * much more than `chosen`. The rows that pass may all lie at the far end, and statistics cannot tell.
+ */
+export function filterInOrder(
+  sort: SortPlan,
+  chosen: QueryPlan,
+  estimator: RowEstimator,
+  share: number,
+): QueryPlan | undefined {
+  let source = sort.input;
+  while (source.kind === "project" || source.kind === "filter") source = source.input;
+  const ordered = source.kind === "scan" ? provideOrder(sort.input, sort.keys, true) : undefined;
+  const [all, sorting] = [ordered, chosen].map((plan) => plan && costOfScans(plan, estimator));
+  if (all === undefined || sorting?.isKnown !== true || sorting.rows < manyRowsMin)
+    return undefined;
+  // Under a limit, a table is read in columns only forwards, and not from its start.
+  const allCost = Math.max(all.cost, all.rows);
+  const isSafe = allCost <= worstCaseFactorMax * sorting.cost;
+  return isSafe && allCost * share * gainFactorMin < sorting.cost ? ordered : undefined;
 }
 
 /** The window over an input that need not be read to its end; undefined if no index gives one. */

@@ -28,7 +28,9 @@ export function unnestAggregates(
   context: EvalContext,
 ): QueryPlan {
   const mapped = mapInputs(plan, (input) => unnestAggregates(input, estimator, context));
-  if (mapped.kind !== "project" && mapped.kind !== "filter") return mapped;
+  if (mapped.kind !== "project" && mapped.kind !== "filter" && mapped.kind !== "aggregate") {
+    return mapped;
+  }
   const width = mapped.input.columns.length;
   let { input } = mapped;
   const replace = (expression: Expression): Expression => {
@@ -41,7 +43,7 @@ export function unnestAggregates(
   };
   const own = mapOwnExpressions(mapped, replace);
   if (input === mapped.input) return mapped;
-  if (own.kind === "project") return { ...own, input };
+  if (own.kind === "project" || own.kind === "aggregate") return { ...own, input };
   if (own.kind !== "filter") return mapped;
   return {
     kind: "project",

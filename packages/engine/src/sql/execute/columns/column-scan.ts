@@ -67,23 +67,33 @@ export class ColumnScan {
     return this.#parts(frame, isDrained, this.#tasks) as AsyncIterable<SelectedRows>;
   }
 
+  /** Goes on with a scan of the table that has read its first rows one by one. */
+  runRest(rest: Span, frame: Frame): AsyncIterable<SelectedRows> {
+    return this.#parts(frame, false, this.#tasks, rest) as AsyncIterable<SelectedRows>;
+  }
+
   async *#parts(
     frame: Frame,
     isDrained: boolean,
     tasks: TaskMaker,
+    rest?: Span,
   ): AsyncGenerator<SelectedRows | Outcome> {
     const { run } = frame;
     const { pacer, transaction } = run;
     const { plan, columns } = this;
     const reads = run.usage.table(plan.table.id).whole;
-    reads.scans++;
+    if (rest === undefined) reads.scans++;
     if (transaction.readTimestamp === undefined) await transaction.expectScans([this.#span]);
     const selection = new Selection();
     const lazy = new LazyTask(tasks, frame);
     // Background work rests for the statements of its own node, and cannot for those of others.
     const task = pacer.place.isBackground ? undefined : lazy.bytesFor;
     const options = { ...this.#reading, rowsMax: pacer.readRows, extractor: columns, task };
-    for await (const chunk of (isDrained ? readAhead : readInTurn)(run, this.#span, options)) {
+    for await (const chunk of (isDrained ? readAhead : readInTurn)(
+      run,
+      rest ?? this.#span,
+      options,
+    )) {
       const rowCount = rowCountOf(chunk);
       const outcome = chunk.outcome && decodeOutcome(chunk.outcome.bytes);
       reads.rows += rowCount;

@@ -1,12 +1,11 @@
-import { uuidFromHex } from "#base/bytes.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { parseUuid } from "#sql/types/scalar-text.ts";
 import { defineType } from "#sql/types/sql-type.ts";
+import { bytesOfUuid, uuidOfBytes } from "#sql/types/uuid-bytes.ts";
 import { textHash, textOrder } from "./string-forms.ts";
 
-function bytesOf(datum: string): Buffer {
-  return Buffer.from(datum.replaceAll("-", ""), "hex");
-}
+/** For writers, which copy it. */
+const lent = new Uint8Array(16);
 
 export const uuid = defineType<string>({
   oid: oids.uuid,
@@ -18,20 +17,20 @@ export const uuid = defineType<string>({
   alignment: "c",
   storage: "p",
   text: { parse: parseUuid, formatter: () => String, dependsOn: "nothing" },
-  binary: { read: (reader) => uuidFromHex(reader.bytes(16).toString("hex")), write: bytesOf },
+  binary: { read: (reader) => uuidOfBytes(reader.bytes(16)), write: (datum) => bytesOfUuid(datum) },
   order: textOrder,
   hash: textHash,
   key: {
     write: (writer, datum) => {
-      writer.uuid(bytesOf(datum));
+      writer.uuid(bytesOfUuid(datum, lent));
     },
-    read: (reader) => uuidFromHex(Buffer.from(reader.uuid()).toString("hex")),
+    read: (reader) => uuidOfBytes(reader.uuid()),
   },
   value: {
     write: (writer, datum) => {
-      writer.raw(bytesOf(datum));
+      writer.raw(bytesOfUuid(datum, lent));
     },
-    read: (reader) => uuidFromHex(Buffer.from(reader.raw(16)).toString("hex")),
+    read: (reader) => uuidOfBytes(reader.raw(16)),
   },
   column: "nested",
 });
