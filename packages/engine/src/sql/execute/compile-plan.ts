@@ -54,6 +54,7 @@ import { ScanOperator } from "./scan-operator.ts";
 import type { ScanLock } from "./scan-operator.ts";
 import { DistinctOnOperator, DistinctOperator, SetOperator } from "./set-operators.ts";
 import { SortOperator } from "./sort-operator.ts";
+import { compileSubqueryKeys } from "./subquery-keys.ts";
 import { VirtualScanOperator } from "./virtual-scan-operator.ts";
 import { compileWindow } from "./window/compile-window.ts";
 import { CteScanOperator, RecursiveOperator, WithOperator } from "./with-operators.ts";
@@ -209,8 +210,11 @@ export class PlanCompiler implements ExpressionCompiler {
     const whole = this.#whole;
     // The test is made for many rows in one evaluation of the whole, so none of its calls may go in steps.
     this.#whole = undefined;
-    const test =
-      expression.test === undefined ? undefined : compileExpression(expression.test, this);
+    const compile = (part: Expression): Evaluator => compileExpression(part, this);
+    const test = expression.test && {
+      evaluate: compile(expression.test),
+      keys: compileSubqueryKeys(expression, compile),
+    };
     this.#whole = whole;
     const operator = this.#part(expression.plan);
     this.#suspensionCount++;

@@ -1,21 +1,28 @@
 import { assert } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
 import type { Subquery } from "#sql/bind/expression.ts";
-import { hashKeyFor } from "#sql/types/compare.ts";
-import type { HashKey } from "#sql/types/compare.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { SqlRecord } from "#sql/types/datum.ts";
 import { allSteps, type Steps } from "#sql/types/steps.ts";
 import { arrayOf, stackArrays } from "./compile-array.ts";
 import { evaluateAll } from "./compile-call.ts";
+import { eachPaced } from "./each-paced.ts";
 import { Frame, suspend } from "./frame.ts";
 import type { Evaluator } from "./frame.ts";
 import { rowBytes } from "./memory-account.ts";
-import { collectRows } from "./operator.ts";
+import { collectRows, joinedRow } from "./operator.ts";
 import type { Operator } from "./operator.ts";
 import { inSteps } from "./pacer.ts";
+import { RowTable } from "./row-table.ts";
+import type { SubqueryKeys } from "./subquery-keys.ts";
 import { SubqueryResult } from "./subquery-results.ts";
 import { rowTicks } from "./ticks.ts";
+
+/** Of ANY and ALL, over the operands followed by a row of the subquery. */
+export interface CompiledTest {
+  readonly evaluate: Evaluator;
+  readonly keys: SubqueryKeys | undefined;
+}
 
 /**
  * A query inside an expression. The evaluator answers from the results that are there and
@@ -26,7 +33,7 @@ export function compileSubquery(
   expression: Subquery,
   operator: Operator,
   operands: readonly Evaluator[],
-  test: Evaluator | undefined,
+  test: CompiledTest | undefined,
   isRepeatable: () => boolean,
 ): Evaluator {
   if (expression.mode === "any" || expression.mode === "all") {
@@ -97,11 +104,11 @@ async function singleResult(
   }
 }
 
-/** The subquery's rows, with a set of them when the test is plain equality of one column. */
+/** The subquery's rows. Where the test has keys, those without a null are in a table, too. */
 interface QuantifiedRows {
   readonly rows: readonly Row[];
-  readonly keys: ReadonlySet<ReturnType<HashKey>> | undefined;
-  readonly hasNull: boolean;
+  readonly table: RowTable | undefined;
+  readonly rowsWithNulls: readonly Row[];
 }
 
 /**
@@ -112,29 +119,29 @@ function compileQuantified(
   expression: Subquery,
   operator: Operator,
   operands: readonly Evaluator[],
-  test: Evaluator,
+  { evaluate: test, keys }: CompiledTest,
   isRepeatable: () => boolean,
 ): Evaluator {
   const decisive = expression.mode === "any";
-  const hashKey = decisive && !expression.isCorrelated ? equalityHash(expression) : undefined;
 
-  /** Undefined: the rows have to be tested one by one. */
-  const lookUp = (values: Row, held: QuantifiedRows): Datum | undefined => {
-    if (held.rows.length === 0) return !decisive;
-    if (hashKey === undefined || held.keys === undefined) return undefined;
-    const value = values[0] ?? null;
-    if (value === null) return null;
-    if (held.keys.has(hashKey(value))) return true;
-    return held.hasNull ? null : false;
+  /** The answer, or the rows that have to be tested one by one for it. */
+  const lookUp = (values: Row, held: QuantifiedRows, frame: Frame): boolean | readonly Row[] => {
+    const { rows, table, rowsWithNulls } = held;
+    if (keys === undefined || table === undefined || rows.length === 0) return rows;
+    const key = evaluateAll(keys.ofOperands, values, frame);
+    if (key.includes(null)) return rows;
+    return table.find(key, keys.key.hashOf(key)) >= 0 || rowsWithNulls;
   };
 
   /** A step ends when it is the turn of others. */
-  function* testSteps(values: Row, { rows }: QuantifiedRows, frame: Frame): Steps<Datum> {
+  function* testSteps(values: Row, rows: readonly Row[], frame: Frame): Steps<Datum> {
     const { pacer } = frame.run;
     let result: Datum = !decisive;
     for (const candidate of rows) {
       const outcome = test([...values, ...candidate], frame);
       if (outcome === decisive) return decisive;
+      // Under keys, the rows that get here have a null on one side, so none gives true.
+      if (outcome === null && keys !== undefined) return null;
       if (outcome === null) result = null;
       if (pacer.isDueAfter(rowTicks)) yield;
     }
@@ -143,15 +150,16 @@ function compileQuantified(
 
   const load = async (frame: Frame): Promise<QuantifiedRows> => {
     const { rows } = await collectRows(operator, frame, rowBytes);
-    if (hashKey === undefined) return { rows, keys: undefined, hasNull: false };
-    const keys = new Set<ReturnType<HashKey>>();
-    let hasNull = false;
-    for (const row of rows) {
-      const value = row[0] ?? null;
-      if (value === null) hasNull = true;
-      else keys.add(hashKey(value));
-    }
-    return { rows, keys, hasNull };
+    if (keys === undefined) return { rows, table: undefined, rowsWithNulls: [] };
+    const table = new RowTable(keys.key);
+    const rowsWithNulls: Row[] = [];
+    const noOperands = operands.map(() => null);
+    await eachPaced(rows, frame.run.pacer, (row) => {
+      const key = evaluateAll(keys.ofColumns, joinedRow(noOperands, row), frame);
+      if (key.includes(null)) rowsWithNulls.push(row);
+      else table.numberOf(key);
+    });
+    return { rows, table, rowsWithNulls };
   };
 
   if (expression.isCorrelated) {
@@ -161,7 +169,7 @@ function compileQuantified(
       const values = evaluateAll(operands, row, frame);
       return suspend(async () => {
         const held = await load(new Frame(frame.run, frame, row));
-        const result = await inSteps(testSteps(values, held, frame), frame.run.pacer);
+        const result = await inSteps(testSteps(values, held.rows, frame), frame.run.pacer);
         frame.keepSubqueryResult(expression, row, result);
       });
     };
@@ -174,12 +182,13 @@ function compileQuantified(
         kept.keep(frame, await load(new Frame(frame.run, frame, row)));
       });
     }
-    const known = hashKey === undefined ? frame.subqueryResult(held, row) : undefined;
+    const known = frame.subqueryResult(held, row);
     if (known !== undefined) return known;
     const values = evaluateAll(operands, row, frame);
-    const found = lookUp(values, held);
-    if (found !== undefined) return found;
-    const steps = testSteps(values, held, frame);
+    const found = lookUp(values, held, frame);
+    if (typeof found === "boolean") return found;
+    if (found.length === 0) return !decisive;
+    const steps = testSteps(values, found, frame);
     const step = steps.next();
     if (step.done === true) return step.value;
     // When it is the turn of others is a matter of chance, and must not show in any result.
@@ -189,16 +198,4 @@ function compileQuantified(
       frame.keepSubqueryResult(held, row, await inSteps(steps, frame.run.pacer));
     });
   };
-}
-
-/** How to hash when the test is `operand = column` of one type; undefined otherwise. */
-function equalityHash(expression: Subquery): HashKey | undefined {
-  const { test, operands } = expression;
-  if (test?.kind !== "call" || test.fn.name !== "=" || operands.length !== 1) return undefined;
-  const [left, right] = test.args;
-  if (left?.kind !== "column" || right?.kind !== "column") return undefined;
-  if (left.slot !== 0 || right.slot !== 1) return undefined;
-  return left.result.type.oid === right.result.type.oid
-    ? hashKeyFor(left.result.type.oid)
-    : undefined;
 }

@@ -5,6 +5,7 @@ import type { JoinPlan, ProjectPlan, QueryPlan, ScanPlan } from "#sql/bind/query
 import { asCatalogLookup } from "./catalog-lookups.ts";
 import { indexMatches, useIndex } from "./choose-index.ts";
 import { chooseScan, costOfScans, fullDemand, type Demand } from "./choose-scan.ts";
+import { drivenJoin, planCost, readsLargeTable, type Replan } from "./driven-joins.ts";
 import { isByWholeKeys } from "./estimate-keys.ts";
 import { cost, manyRowsMin } from "./read-cost.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
@@ -31,21 +32,40 @@ const mirrored: Partial<Record<JoinPlan["type"], JoinPlan["type"]>> = {
   full: "full",
 };
 
-/** Decides how a join finds the matches of a row: by hash, by key, or by trying all. `choose` gives a side its paths. */
+/** How the sides of a join get their paths. */
+export interface SideChooser {
+  readonly choose: (side: QueryPlan, demand: Demand) => QueryPlan;
+  readonly replan: Replan;
+}
+
+/** Decides how a join finds the matches of a row: by hash, by key, by running its right side again, or by trying all. */
 export function chooseJoin(
   written: JoinPlan,
   estimator: RowEstimator,
   demand: Demand,
-  choose: (side: QueryPlan, demand: Demand) => QueryPlan,
+  sides: SideChooser,
 ): QueryPlan {
+  const { choose } = sides;
+  if (isBetterAsLeftJoin(written, estimator)) {
+    const project = swapped({ ...written, type: "left" });
+    return { ...project, input: chooseJoin(project.input, estimator, demand, sides) };
+  }
   const join = { ...written, left: choose(written.left, demand) };
   if (join.isLateral) return { ...join, right: choose(join.right, demand) };
   const whole: Demand = { ...demand, share: undefined };
   const { keys, rest } = keysOf(join);
+  const driven = (right: QueryPlan): QueryPlan | undefined =>
+    asDriven(
+      written,
+      { left: join.left, right },
+      { estimator, demand, sides, hasKeys: keys.length > 0 },
+    );
   if (keys.length === 0) {
     const byRange = asRangeLookup(join, estimator);
-    const isCheaper = byRange !== undefined && byRange.cost < nestedLoopCost(join, estimator);
-    return isCheaper ? byRange.plan : { ...join, right: choose(join.right, whole) };
+    if (byRange !== undefined && byRange.cost < nestedLoopCost(join, estimator))
+      return byRange.plan;
+    const right = choose(join.right, whole);
+    return driven(right) ?? { ...join, right };
   }
   const lookup = asLookup(join, keys, rest);
   if (lookup !== undefined && isLookupCheaper(join, lookup, estimator, demand)) return lookup;
@@ -53,7 +73,8 @@ export function chooseJoin(
   if (inCatalog !== undefined) return { ...inCatalog, right: choose(inCatalog.right, whole) };
   const right = choose(join.right, whole);
   const fromTheRight = join.type === "inner" ? lookingLeft({ ...join, right }) : undefined;
-  if (fromTheRight !== undefined) return fromTheRight;
+  const byRuns = fromTheRight ?? driven(right);
+  if (byRuns !== undefined) return byRuns;
   const hash: JoinPlan = {
     ...join,
     right,
@@ -64,9 +85,58 @@ export function chooseJoin(
   // The right side is kept in memory; the other way round when the left is clearly smaller.
   const type = mirrored[join.type];
   const rightRows = estimator.rows(right);
-  const isWorthIt = type === "inner" || (rightRows >= swappedRowsMin && !demand.isWriting);
+  const mayLoseOrder = rightRows >= swappedRowsMin && !demand.isWriting && join.keepsOrder !== true;
+  const isWorthIt = type === "inner" || mayLoseOrder;
   const isSmallerLeft = estimator.rows(join.left) * 2 < rightRows;
   return type !== undefined && isWorthIt && isSmallerLeft ? swapped({ ...hash, type }) : hash;
+}
+
+/** Only the right side of a join can be looked into. */
+function isBetterAsLeftJoin(
+  { type, isLateral, left, right }: JoinPlan,
+  estimator: RowEstimator,
+): boolean {
+  if (type !== "right" || isLateral) return false;
+  return estimator.rows(left) >= Math.max(manyRowsMin, 2 * estimator.rows(right));
+}
+
+/** One side runs for each row of the other, if that costs far less than to read it whole, as `chosen` has it. */
+function asDriven(
+  written: JoinPlan,
+  chosen: Pick<JoinPlan, "left" | "right">,
+  given: {
+    readonly estimator: RowEstimator;
+    readonly demand: Demand;
+    readonly sides: SideChooser;
+    readonly hasKeys: boolean;
+  },
+): QueryPlan | undefined {
+  const { estimator, demand, hasKeys } = given;
+  const { replan } = given.sides;
+  // Lookups, and the order of inner joins, have been thought of for these.
+  const mayGain = (side: QueryPlan): boolean =>
+    !(hasKeys && side.kind === "scan") && readsLargeTable(side, estimator);
+  const mayTurn = written.type === "inner" && !isInnerJoin(written.left) && mayGain(written.left);
+  if (demand.skipsLocked || (!mayGain(written.right) && !mayTurn)) return undefined;
+  const share = demand.share?.() ?? 1;
+  const [leftRows, rightRows] = [estimator.rows(chosen.left) * share, estimator.rows(chosen.right)];
+  const work = (hasKeys ? leftRows + rightRows : leftRows * rightRows) * cost.probe;
+  if (mayGain(written.right)) {
+    const costToBeat = planCost(chosen.right, estimator) + work;
+    const driving = { estimator, replan, runs: leftRows, costToBeat };
+    const join = drivenJoin({ ...written, left: chosen.left }, driving);
+    if (join !== undefined) return join;
+  }
+  if (!mayTurn) return undefined;
+  const project = swapped({ ...written, right: chosen.right });
+  const costToBeat = planCost(chosen.left, estimator) * share + work;
+  const input = drivenJoin(project.input, { estimator, replan, runs: rightRows, costToBeat });
+  return input && { ...project, input };
+}
+
+function isInnerJoin(plan: QueryPlan): boolean {
+  if (plan.kind === "project") return isInnerJoin(plan.input);
+  return plan.kind === "join" && plan.type === "inner";
 }
 
 /** An inner join whose right rows look up their matches in the catalog on its left. */

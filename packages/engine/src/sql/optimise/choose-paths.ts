@@ -1,3 +1,5 @@
+import type { Expression } from "#sql/bind/expression.ts";
+import { filtered } from "#sql/bind/plan-steps.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type {
   AggregatePlan,
@@ -11,8 +13,11 @@ import { chooseJoin } from "./choose-join.ts";
 import { chooseScan, fullDemand, type Demand } from "./choose-scan.ts";
 import { isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
+import { mergeProjects } from "./merge-projects.ts";
 import { isMinOrMax, readEnds } from "./min-max-by-index.ts";
+import { orderJoins } from "./order-joins.ts";
 import { filterInOrder, presort, presortWindow } from "./presort.ts";
+import { pushFilters } from "./push-filters.ts";
 import { manyRowsMin } from "./read-cost.ts";
 import type { PatternTest } from "./text-prefixes.ts";
 
@@ -24,6 +29,9 @@ export interface PathOptions {
   /** Told of each pattern that would narrow a scan, if its value were known to begin with plain characters. */
   readonly onOpenPattern: ((test: PatternTest) => void) | undefined;
 }
+
+/** Each further level multiplies the time for a statement with views in views. */
+const nestedReplansMax = 2;
 
 /** Gives scans their indexes and joins their algorithms, from the top down: a plan that stops early needs other ones. */
 export function choosePaths(
@@ -41,9 +49,13 @@ class PathChooser {
   /** Inputs of sorts are tried in two ways. Without this, each one that is nested in another would double the work. */
   readonly #chosen = new Map<QueryPlan, { readonly demand: Demand; readonly plan: QueryPlan }>();
 
-  constructor(estimator: RowEstimator, options: PathOptions) {
+  /** Sides that it may still plan anew inside each other. */
+  readonly #replansLeft: number;
+
+  constructor(estimator: RowEstimator, options: PathOptions, replansLeft = nestedReplansMax) {
     this.#estimator = estimator;
     this.#options = options;
+    this.#replansLeft = replansLeft;
   }
 
   choose(plan: QueryPlan, demand: Demand): QueryPlan {
@@ -53,7 +65,10 @@ class PathChooser {
       case "scan":
         return this.#scan(plan, demand);
       case "join":
-        return chooseJoin(plan, this.#estimator, demand, (input, of) => this.choose(input, of));
+        return chooseJoin(plan, this.#estimator, demand, {
+          choose: (input, of) => this.choose(input, of),
+          replan: (side, condition) => this.#replan(side, condition, demand),
+        });
       case "lockRows": {
         const skips = plan.locks.some(({ conflict }) => conflict === "skip");
         return below({ isWriting: true, skipsLocked: demand.skipsLocked || skips });
@@ -86,6 +101,15 @@ class PathChooser {
     const isLarge = !isByWholeKeys(chosen) && (estimator.tableRows(scan.table) ?? 0) >= manyRowsMin;
     if (isLarge && !estimator.keys(chosen).isKnown) this.#options.onGuess?.(chosen);
     return chosen;
+  }
+
+  #replan(side: QueryPlan, condition: Expression, demand: Demand): QueryPlan | undefined {
+    if (this.#replansLeft === 0) return undefined;
+    const narrowed = mergeProjects(pushFilters(filtered(side, condition)));
+    // What it reads depends on the rows of the other side, whatever the parameters are.
+    const options = { wantsOneRow: false, onGuess: undefined, onOpenPattern: undefined };
+    const chooser = new PathChooser(this.#estimator, options, this.#replansLeft - 1);
+    return chooser.choose(orderJoins(narrowed, this.#estimator), { ...demand, share: undefined });
   }
 
   #sort(plan: SortPlan, demand: Demand): QueryPlan {

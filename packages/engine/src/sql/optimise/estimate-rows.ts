@@ -20,7 +20,7 @@ import {
 } from "./estimate-keys.ts";
 import { predicateOf } from "./index-conditions.ts";
 import { joinKey } from "./join-keys.ts";
-import { knownValue, type KnownRun } from "./known-values.ts";
+import { knownItems, knownValue, type KnownRun } from "./known-values.ts";
 import { guessedShare, isEquality, selectivity, slotOf } from "./selectivity.ts";
 import { ValueShares } from "./value-shares.ts";
 
@@ -28,6 +28,7 @@ import { ValueShares } from "./value-shares.ts";
 const guess = {
   tableRows: 1000,
   functionRows: 1000,
+  unnestedRows: 100,
   virtualRows: 200,
   /** For a LIMIT that is a parameter. */
   limitRows: 100,
@@ -333,6 +334,10 @@ export class RowEstimator {
     if (call.fn.name === "generate_series" && call.args.length === 2) {
       const [start, stop] = call.args.map((arg) => this.count(arg));
       if (start !== undefined && stop !== undefined) return Math.max(0, stop - start + 1);
+    }
+    const [array] = call.args;
+    if (call.fn.name === "unnest" && array !== undefined) {
+      return knownItems(array, this.#context)?.length ?? guess.unnestedRows;
     }
     return guess.functionRows;
   }

@@ -88,12 +88,25 @@ export function foldExpression(
   }
 }
 
-/** Nobody computes what EXISTS selects. */
+/** Nobody computes what EXISTS selects, and the LIMIT 1 that ORMs give it says nothing. */
 function withoutUnusedValues(subquery: Subquery): Subquery {
   const { mode, plan } = subquery;
-  if (mode !== "exists" || plan.kind !== "project") return subquery;
+  if (mode !== "exists") return subquery;
+  if (plan.kind === "limit" && plan.offset === undefined && isPositive(plan.limit)) {
+    return withoutUnusedValues({ ...subquery, plan: plan.input });
+  }
+  if (plan.kind !== "project") return subquery;
   const expressions = plan.expressions.map((expression) => constant(expression, null));
   return { ...subquery, plan: { ...plan, expressions } };
+}
+
+function isPositive(count: Expression | undefined): boolean {
+  const inner = count?.kind === "call" && count.syntax === "cast" ? count.args[0] : count;
+  return (
+    inner?.kind === "constant" &&
+    (typeof inner.value === "number" || typeof inner.value === "bigint") &&
+    inner.value >= 1
+  );
 }
 
 /** Whether it has a constant that cannot be computed. */

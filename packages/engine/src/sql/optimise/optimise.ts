@@ -11,6 +11,7 @@ import { RowEstimator, type EstimatorContext } from "./estimate-rows.ts";
 import { foldInSteps } from "./fold-constants.ts";
 import { dropImplied } from "./index-conditions.ts";
 import { inlineCtes } from "./inline-ctes.ts";
+import { inlineLaterals } from "./inline-laterals.ts";
 import { limitEarly } from "./limit-early.ts";
 import { mapSubqueryPlans } from "./map-subquery-plans.ts";
 import { mergeProjects } from "./merge-projects.ts";
@@ -53,6 +54,7 @@ function* optimiseLevel(
   const paths = { wantsOneRow, onGuess: context.onGuess, onOpenPattern: context.onOpenPattern };
   const passes: readonly ((input: QueryPlan) => QueryPlan)[] = [
     // The logical plan: fewer and simpler nodes with the same rows.
+    inlineLaterals,
     postponeSubqueries,
     unnestSubqueries,
     (input) => unnestAggregates(input, estimator, context.evalContext),

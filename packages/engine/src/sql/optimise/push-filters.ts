@@ -5,6 +5,7 @@ import type { JoinPlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import { carriedConditions, isMadeWhole } from "./carry-conditions.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import { isVolatile, readsOnly, rejectsNulls, visitSlots } from "./expression-facts.ts";
+import { impliedByAlternatives } from "./implied-by-alternatives.ts";
 import { shiftOuter } from "./shift-outer.ts";
 
 /** Mentions of columns that a condition may gain by repeating expressions. Through `a + a AS a` they double at each level. */
@@ -164,8 +165,13 @@ function throughProject(
   });
 }
 
-function throughJoin(join: JoinPlan, conditions: readonly Expression[]): QueryPlan {
+function throughJoin(join: JoinPlan, given: readonly Expression[]): QueryPlan {
   const width = join.left.columns.length;
+  const withImplied = (all: readonly Expression[]): readonly Expression[] => [
+    ...all.flatMap((one) => impliedByAlternatives(one, width)),
+    ...all,
+  ];
+  const conditions = withImplied(given);
   const isLeft = (slot: number): boolean => slot < width;
   const isRight = (slot: number): boolean => slot >= width;
   const type = simplifiedType(join.type, conditions, { isLeft, isRight });
@@ -194,7 +200,7 @@ function throughJoin(join: JoinPlan, conditions: readonly Expression[]): QueryPl
   // If the join drops unmatched rows of a side, ON conditions about it may be checked before the join.
   const leftMayVanish = type === "inner" || type === "right" || type === "semi";
   const rightMayVanish = type === "inner" || type === "left" || type === "semi" || type === "anti";
-  for (const condition of conjunctsOf(join.condition)) {
+  for (const condition of withImplied(conjunctsOf(join.condition))) {
     if (isVolatile(condition)) both.push(condition);
     else if (leftMayVanish && readsOnly(condition, isLeft)) left.push(condition);
     else if (rightMayVanish && readsOnly(condition, isRight)) right.push(toRight(condition));

@@ -34,3 +34,11 @@ export function shiftOuterPlan(plan: QueryPlan, levels: number): QueryPlan {
     shiftOuter(expression, levels, nesting),
   );
 }
+
+/** Mentions of the outer row as own columns. There are no subqueries inside. */
+export function lowered(expression: Expression): Expression {
+  if (expression.kind !== "outer") return mapChildren(expression, lowered);
+  if (expression.depth > 1) return shiftOuter(expression, -1);
+  const { slot, name, table, result, position } = expression;
+  return { kind: "column", slot, name, table, result, position };
+}

@@ -1,15 +1,27 @@
 import { indexesOf } from "#catalog/descriptor.ts";
-import type { Expression, Subquery } from "#sql/bind/expression.ts";
+import type { AggregateCall, Expression, Subquery } from "#sql/bind/expression.ts";
 import { mapChildren, mapColumns } from "#sql/bind/expression-walk.ts";
 import { visitOuterColumns, visitOuterOfExpression } from "#sql/bind/outer-columns.ts";
+import { filtered, slotOf } from "#sql/bind/plan-steps.ts";
 import { mapInputs, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
-import type { AggregatePlan, JoinPlan, OutputColumn, QueryPlan } from "#sql/bind/query-plan.ts";
-import { boolType, typeOfColumn } from "#sql/bind/type-ref.ts";
+import type {
+  AggregatePlan,
+  FilterPlan,
+  JoinPlan,
+  OutputColumn,
+  ProjectPlan,
+  QueryPlan,
+} from "#sql/bind/query-plan.ts";
+import { boolType } from "#sql/bind/type-ref.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { hasSubquery, isVolatilePlan, readsAny, readsOnly } from "./expression-facts.ts";
-import { shiftOuter, shiftOuterPlan } from "./shift-outer.ts";
+import { keepsLeftRows } from "./idle-joins.ts";
+import { withoutWidening } from "./key-parts.ts";
+import { pushFilters } from "./push-filters.ts";
+import { manyRowsMin } from "./read-cost.ts";
+import { lowered, shiftOuterPlan } from "./shift-outer.ts";
 
 /** Cost of running a subquery once if an index answers its condition, in rows of a scan. */
 const indexedRunCostRows = 40;
@@ -20,7 +32,8 @@ const indexedRunCostRows = 40;
  *   (SELECT sum(i.price) FROM items i WHERE i.order_id = o.id)
  *
  * into a left join with all the groups at once, where running it for each row would cost more.
- * An outer row without a group sees what the aggregates say of no rows.
+ * An outer row without a group sees what the aggregates say of no rows. For many outer rows, the same goes for an EXISTS
+ * that has not become a semi join, and for a subquery that finds its row by a unique key.
  */
 export function unnestAggregates(
   plan: QueryPlan,
@@ -35,8 +48,16 @@ export function unnestAggregates(
   let { input } = mapped;
   const replace = (expression: Expression): Expression => {
     const inner = mapChildren(expression, replace);
-    if (inner.kind !== "subquery" || inner.mode !== "scalar") return inner;
-    const joined = joinGroups(input, inner, estimator, context);
+    if (inner.kind !== "subquery" || !inner.isCorrelated) return inner;
+    const shape = groupedShape(inner, context);
+    const isPlain = shape === undefined || inner.mode === "exists";
+    if (isPlain && evaluatedRows(mapped, estimator) < manyRowsMin) return inner;
+    const joined =
+      shape === undefined
+        ? joinRow(input, inner)
+        : isWorthIt(input, shape, estimator)
+          ? joinGroups(input, inner, shape)
+          : undefined;
     if (joined === undefined) return inner;
     input = joined.plan;
     return joined.value;
@@ -48,96 +69,115 @@ export function unnestAggregates(
   return {
     kind: "project",
     input: { ...own, input, columns: input.columns },
-    expressions: own.columns.slice(0, width).map(columnAt),
+    expressions: own.columns.slice(0, width).map(slotOf),
     columns: own.columns,
   };
 }
 
-interface JoinedGroups {
+/** How many rows get as far as the plan's subqueries. */
+function evaluatedRows(
+  plan: ProjectPlan | FilterPlan | AggregatePlan,
+  estimator: RowEstimator,
+): number {
+  const first =
+    plan.kind === "filter" ? conjunctsOf(plan.condition).filter((one) => !hasSubquery(one)) : [];
+  return estimator.rows(pushFilters(filtered(plan.input, allOf(first))));
+}
+
+interface Joined {
   readonly plan: JoinPlan;
   /** The subquery's value, over the plan's row. */
   readonly value: Expression;
 }
 
-function joinGroups(
-  outer: QueryPlan,
-  subquery: Subquery,
-  estimator: RowEstimator,
-  context: EvalContext,
-): JoinedGroups | undefined {
-  const shape = correlatedAggregate(subquery.plan);
-  if (shape === undefined || !isWorthIt(outer, shape, estimator)) return undefined;
-  const width = outer.columns.length;
-  const { aggregate, keys, value } = shape;
+function joinGroups(outer: QueryPlan, subquery: Subquery, shape: GroupedShape): Joined | undefined {
+  const { aggregates, aggregateColumns, keys, value, valueOfNone } = shape;
+  const keyColumns = keys.map(({ inner }): OutputColumn => {
+    const name = inner.kind === "column" ? inner.name : "key";
+    return { ...inner.result, name, tableId: 0, attributeNumber: 0 };
+  });
   const groups: AggregatePlan = {
-    ...aggregate,
+    kind: "aggregate",
     input: shiftOuterPlan(shape.input, -1),
     groups: keys.map((key) => key.inner),
-    aggregates: aggregate.aggregates,
-    columns: [
-      ...keys.map((key): OutputColumn => ({
-        ...key.inner.result,
-        name: key.inner.kind === "column" ? key.inner.name : "key",
-        tableId: 0,
-        attributeNumber: 0,
-      })),
-      ...aggregate.columns,
-    ],
+    groupingSets: undefined,
+    aggregates,
+    groupingCalls: [],
+    columns: [...keyColumns, ...aggregateColumns],
   };
-  const keyColumn = (index: number): Expression | undefined => {
-    const column = groups.columns[index];
-    return column === undefined ? undefined : columnAt(column, width + index);
-  };
+  return joinLeft(outer, groups, subquery, {
+    keys: keys.map((key, at) => ({ ...key, inner: slotOf(keyColumns[at] as OutputColumn, at) })),
+    value: moved(value, keys.length),
+    valueOfNone,
+  });
+}
+
+/** `(SELECT name FROM customers c WHERE c.id = o.customer_id)`. */
+function joinRow(outer: QueryPlan, subquery: Subquery): Joined | undefined {
+  const { mode, plan, result } = subquery;
+  if (mode !== "scalar" || plan.kind !== "project" || !isMovable(plan)) return undefined;
+  const [value] = plan.expressions;
+  const rows = correlatedRows(plan.input);
+  if (rows === undefined || value === undefined || hasSubquery(value)) return undefined;
+  const valueOfNone: Expression = { kind: "constant", value: null, result };
+  const right = shiftOuterPlan(rows.input, -1);
+  const joined = joinLeft(outer, right, subquery, { keys: rows.keys, value, valueOfNone });
+  // Only of a column is it sure that it is null where no row was found.
+  const isByColumns = rows.keys.every(({ inner }) => withoutWidening(inner).kind === "column");
+  return joined !== undefined && isByColumns && keepsLeftRows(joined.plan) ? joined : undefined;
+}
+
+/** Keys and values are over the right row; values may mention the outer row. */
+function joinLeft(
+  left: QueryPlan,
+  right: QueryPlan,
+  { result, position }: Subquery,
+  { keys, value, valueOfNone }: Pick<GroupedShape, "keys" | "value" | "valueOfNone">,
+): Joined | undefined {
+  const width = left.columns.length;
+  const [first] = keys;
+  if (first === undefined) return undefined;
+  const conditions = keys.map(({ condition, inner, outer, isInnerFirst }): Expression => {
+    const own = moved(inner, width);
+    return { ...condition, args: isInnerFirst ? [own, outer] : [outer, own] };
+  });
   const plan: JoinPlan = {
     kind: "join",
     type: "left",
-    left: outer,
-    right: groups,
-    condition: allOf(
-      keys.map((key, index): Expression => {
-        const inner = keyColumn(index) ?? key.inner;
-        return {
-          ...key.condition,
-          args: key.isInnerFirst ? [inner, key.outer] : [key.outer, inner],
-        };
-      }),
-    ),
+    left,
+    right,
+    condition: allOf(conditions),
     isLateral: false,
     algorithm: "nestedLoop",
     keys: [],
-    columns: [...outer.columns, ...groups.columns],
+    columns: [...left.columns, ...right.columns],
+    ...(isSorted(left) && { keepsOrder: true }),
   };
-  const firstKey = keyColumn(0);
-  if (firstKey === undefined) return undefined;
-  const overGroups = mapColumns(value, ({ slot, expression }) =>
-    expression.kind === "column" ? { ...expression, slot: width + keys.length + slot } : undefined,
-  );
-  const overNothing = mapColumns(value, ({ slot, expression }) => {
-    const call = aggregate.aggregates[slot];
-    return call === undefined
-      ? undefined
-      : {
-          kind: "constant",
-          value: call.fn.newAccumulator().result(context),
-          result: expression.result,
-        };
-  });
+  // A matched key is never null, since equality with null matches nothing.
+  const when: Expression = {
+    kind: "nullTest",
+    arg: moved(first.inner, width),
+    negated: true,
+    result: boolType,
+  };
+  const branches = [{ when, then: lowered(moved(value, width)) }];
   return {
     plan,
-    value: {
-      kind: "case",
-      branches: [
-        {
-          // A matched key is never null, since equality with null matches nothing.
-          when: { kind: "nullTest", arg: firstKey, negated: true, result: boolType },
-          then: lowered(overGroups),
-        },
-      ],
-      otherwise: lowered(overNothing),
-      result: subquery.result,
-      position: subquery.position,
-    },
+    value: { kind: "case", branches, otherwise: lowered(valueOfNone), result, position },
   };
+}
+
+/** As when the subqueries of a select list wait for what ORDER BY and LIMIT leave. */
+function isSorted(plan: QueryPlan): boolean {
+  if (plan.kind === "join") return plan.keepsOrder === true;
+  if (plan.kind === "aggregate" || !("input" in plan)) return false;
+  return plan.kind === "sort" || isSorted(plan.input);
+}
+
+function moved(expression: Expression, slots: number): Expression {
+  return mapColumns(expression, ({ slot, expression: column }) =>
+    column.kind === "column" ? { ...column, slot: slots + slot } : undefined,
+  );
 }
 
 /** An equality between the subquery's rows and the outer row. */
@@ -150,26 +190,62 @@ interface CorrelationKey {
   readonly isInnerFirst: boolean;
 }
 
-interface CorrelatedAggregate {
-  readonly aggregate: AggregatePlan;
+/** The rows of a subquery for all outer rows at once. */
+interface CorrelatedRows {
   readonly keys: readonly CorrelationKey[];
-  /** The rows to group, without mentions of the outer row. */
+  /** Without mentions of the outer row. */
   readonly input: QueryPlan;
-  /** Over the aggregate's row without groups; may mention the outer row. */
-  readonly value: Expression;
 }
 
-/** Matches project (aggregate without groups (filter (…))) where the outer row only appears in equalities. */
-function correlatedAggregate(plan: QueryPlan): CorrelatedAggregate | undefined {
-  if (plan.kind !== "project" || plan.input.kind !== "aggregate") return undefined;
+interface GroupedShape extends CorrelatedRows {
+  readonly aggregates: readonly AggregateCall[];
+  readonly aggregateColumns: readonly OutputColumn[];
+  /** Over the row of the aggregates, and where there are no rows to aggregate; both may mention the outer row. */
+  readonly value: Expression;
+  readonly valueOfNone: Expression;
+}
+
+/** Matches EXISTS, and project (aggregate without groups), over rows where the outer row only appears in equalities. */
+function groupedShape({ mode, plan }: Subquery, context: EvalContext): GroupedShape | undefined {
+  if (plan.kind !== "project" || !isMovable(plan)) return undefined;
+  if (mode === "exists") {
+    const rows = correlatedRows(plan.input);
+    const [value, valueOfNone] = [truth(true), truth(false)];
+    return rows && { ...rows, aggregates: [], aggregateColumns: [], value, valueOfNone };
+  }
   const [value] = plan.expressions;
-  const aggregate = plan.input;
-  const { input: filter } = aggregate;
-  if (value === undefined || hasSubquery(value) || filter.kind !== "filter") return undefined;
-  if (aggregate.groups.length > 0 || aggregate.groupingSets !== undefined) return undefined;
-  if (aggregate.groupingCalls.length > 0 || isVolatilePlan(plan)) return undefined;
+  const { input: aggregate } = plan;
+  if (mode !== "scalar" || aggregate.kind !== "aggregate") return undefined;
+  if (value === undefined || hasSubquery(value)) return undefined;
+  const { groups, groupingSets, groupingCalls, aggregates, columns } = aggregate;
+  if (groups.length + groupingCalls.length > 0 || groupingSets !== undefined) return undefined;
   // These have no accumulator to say what they answer over no rows.
-  if (aggregate.aggregates.some((call) => call.fn.orderedSet !== undefined)) return undefined;
+  if (aggregates.some((call) => call.fn.orderedSet !== undefined)) return undefined;
+  const rows = correlatedRows(aggregate.input);
+  if (rows === undefined || planMentionsOuterRow({ ...aggregate, input: rows.input }))
+    return undefined;
+  const valueOfNone = mapColumns(value, ({ slot, expression: { result } }) => {
+    const call = aggregates[slot];
+    return call && { kind: "constant", value: call.fn.newAccumulator().result(context), result };
+  });
+  return { ...rows, aggregates, aggregateColumns: columns, value, valueOfNone };
+}
+
+function truth(value: boolean): Expression {
+  return { kind: "constant", value, result: boolType };
+}
+
+/** Subqueries that look further out would have to be moved as well. */
+function isMovable(plan: QueryPlan): boolean {
+  let looksFurther = false;
+  visitOuterColumns(plan, (depth) => {
+    if (depth > 1) looksFurther = true;
+  });
+  return !looksFurther && !isVolatilePlan(plan);
+}
+
+function correlatedRows(filter: QueryPlan): CorrelatedRows | undefined {
+  if (filter.kind !== "filter") return undefined;
   const kept: Expression[] = [];
   const keys: CorrelationKey[] = [];
   for (const condition of conjunctsOf(filter.condition)) {
@@ -184,24 +260,17 @@ function correlatedAggregate(plan: QueryPlan): CorrelatedAggregate | undefined {
   if (keys.length === 0) return undefined;
   const condition = allOf(kept);
   const input: QueryPlan = condition === undefined ? filter.input : { ...filter, condition };
-  const rest: QueryPlan = { ...aggregate, input };
-  let isClosed = true;
-  visitOuterColumns(rest, (depth) => {
-    if (depth === 1) isClosed = false;
-  });
-  // Aggregates that look further out would have to be moved as well.
-  let looksFurther = false;
-  visitOuterColumns(plan, (depth) => {
-    if (depth > 1) looksFurther = true;
-  });
-  return isClosed && !looksFurther ? { aggregate, keys, input, value } : undefined;
+  return planMentionsOuterRow(input) ? undefined : { keys, input };
 }
 
 function correlationKey(condition: Expression): CorrelationKey | undefined {
   if (condition.kind !== "call" || condition.syntax !== "operator") return undefined;
   const [left, right] = condition.args;
   if (condition.fn.name !== "=" || left === undefined || right === undefined) return undefined;
-  if (hasSubquery(condition)) return undefined;
+  // A row with a null in it is equal to another such row, and is not NOT NULL.
+  const isRow = ({ result }: Expression) =>
+    result.type.category === "C" || result.type.category === "P";
+  if (hasSubquery(condition) || condition.args.some(isRow)) return undefined;
   const isInner = (one: Expression): boolean => !mentionsOuterRow(one) && readsAny(one, () => true);
   const isOuter = (one: Expression): boolean =>
     mentionsOuterRow(one) && readsOnly(one, () => false);
@@ -217,7 +286,7 @@ function correlationKey(condition: Expression): CorrelationKey | undefined {
 /** Computing all groups costs one pass over both sides; the subquery costs one run for each outer row. */
 function isWorthIt(
   outer: QueryPlan,
-  { keys, input }: CorrelatedAggregate,
+  { keys, input }: CorrelatedRows,
   estimator: RowEstimator,
 ): boolean {
   const outerRows = estimator.rows(outer);
@@ -237,27 +306,18 @@ function isWorthIt(
   return outerRows * runCost > 2 * (outerRows + innerRows);
 }
 
+function planMentionsOuterRow(plan: QueryPlan): boolean {
+  let found = false;
+  visitOuterColumns(plan, (depth) => {
+    if (depth === 1) found = true;
+  });
+  return found;
+}
+
 function mentionsOuterRow(expression: Expression): boolean {
   let found = false;
   visitOuterOfExpression(expression, (depth) => {
     if (depth === 1) found = true;
   });
   return found;
-}
-
-/** Mentions of the outer row as own columns. There are no subqueries inside. */
-function lowered(expression: Expression): Expression {
-  if (expression.kind !== "outer") return mapChildren(expression, lowered);
-  if (expression.depth > 1) return shiftOuter(expression, -1);
-  const { slot, name, table, result, position } = expression;
-  return { kind: "column", slot, name, table, result, position };
-}
-
-function columnAt(column: OutputColumn, slot: number): Expression {
-  return {
-    kind: "column",
-    slot,
-    name: column.name,
-    result: typeOfColumn(column),
-  };
 }

@@ -1,0 +1,27 @@
+import type { Expression } from "#sql/bind/expression.ts";
+import { sameExpression } from "#sql/bind/expression-walk.ts";
+import { allOf, conjunctsOf } from "./conjuncts.ts";
+import { hasSubquery, isVolatile, readsAny, readsOnly } from "./expression-facts.ts";
+
+const alternativesMax = 16;
+
+/**
+ * What follows from `(a.x = 1 AND b.y = 2) OR (a.x = 3 AND b.y = 4)` for each side of a join by itself, and what all its
+ * alternatives have in common, such as the join's key. The condition still has to be checked.
+ */
+export function impliedByAlternatives(condition: Expression, width: number): readonly Expression[] {
+  if (condition.kind !== "or" || condition.args.length > alternativesMax) return [];
+  const sides = [(slot: number) => slot < width, (slot: number) => slot >= width];
+  if (!sides.every((isOwn) => readsAny(condition, isOwn))) return [];
+  if (isVolatile(condition) || hasSubquery(condition)) return [];
+  const alternatives = condition.args.map(conjunctsOf);
+  const isCommon = (one: Expression): boolean =>
+    alternatives.every((parts) => parts.some((other) => sameExpression(one, other)));
+  const ofSides = sides.flatMap((isOwn): Expression[] => {
+    const args = alternatives.flatMap(
+      (parts) => allOf(parts.filter((one) => readsOnly(one, isOwn) && !isCommon(one))) ?? [],
+    );
+    return args.length === alternatives.length ? [{ ...condition, args }] : [];
+  });
+  return [...(alternatives[0] ?? []).filter(isCommon), ...ofSides];
+}
