@@ -58,7 +58,8 @@ export interface KeyBound {
  * Which keys of an index to read. `equalities` fix the first key columns; then at most one
  * column has bounds (each bound's values continue after the equalities). `points` lists whole
  * alternatives instead (IN lists): each is a full set of equalities. `anyOf` is an array whose
- * elements are each an alternative for the column after the equalities; no bounds go with it.
+ * elements are each an alternative for the column after the equalities. Bounds hold for each
+ * alternative; behind `anyOf` they may be ignored, so the scan's filter has their conditions, too.
  * Of a GIN index there are only `terms`.
  */
 export interface KeyConstraint {

@@ -160,7 +160,7 @@ function matchIndex(index: IndexDescriptor, comparisons: readonly KeyComparison[
     const list = own.find(
       (one) => one.operator === "in" && alternatives.length * one.values.length <= pointsMax,
     );
-    const fixed = equality ?? list;
+    const fixed = anyOf === undefined ? (equality ?? list) : undefined;
     if (fixed !== undefined) {
       alternatives = alternatives.flatMap((prefix) =>
         fixed.values.map((value) => [...prefix, value]),
@@ -170,25 +170,21 @@ function matchIndex(index: IndexDescriptor, comparisons: readonly KeyComparison[
       equalityCount++;
       continue;
     }
-    const array = hasList ? undefined : own.find((one) => one.operator === "any");
-    if (array !== undefined) {
+    const array = own.find((one) => one.operator === "any");
+    if (array !== undefined && !hasList && anyOf === undefined) {
       [anyOf] = array.values;
       answered.add(array.condition);
       equalityCount++;
-      break;
+      continue;
     }
-    // Bounds after a list would hold for every alternative, but one span is all they describe.
-    if (hasList) break;
-    for (const one of own) {
-      const [value] = one.values;
-      if (value === undefined) continue;
-      if (lower === undefined && (one.operator === ">" || one.operator === ">=")) {
-        lower = { values: [value], inclusive: one.operator === ">=" };
-        answered.add(one.condition);
-      } else if (upper === undefined && (one.operator === "<" || one.operator === "<=")) {
-        upper = { values: [value], inclusive: one.operator === "<=" };
-        answered.add(one.condition);
-      }
+    for (const { operator, values, condition } of own) {
+      const isLower = lower === undefined && [">", ">=", "="].includes(operator);
+      const isUpper = upper === undefined && ["<", "<=", "="].includes(operator);
+      const bound = { values, inclusive: operator.endsWith("=") };
+      if (isLower) lower = bound;
+      if (isUpper) upper = bound;
+      // The keys of a very long array are read without the bounds.
+      if ((isLower || isUpper) && anyOf === undefined) answered.add(condition);
     }
     break;
   }

@@ -46,8 +46,9 @@ export function givesBounds(condition: Expression, scan: ScanPlan): boolean {
   const { constraint } = scan;
   if (constraint === undefined || (constraint.lower ?? constraint.upper) === undefined)
     return false;
+  if (constraint.anyOf !== undefined) return false;
   const index = indexOf(scan);
-  const bounded = index.columnIds[constraint.equalities.length];
+  const bounded = index.columnIds[(constraint.points?.[0] ?? constraint.equalities).length];
   return impliedBounds(condition, keyParts(scan, index)).some((one) => one.columnId === bounded);
 }
 

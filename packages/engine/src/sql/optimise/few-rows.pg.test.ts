@@ -143,6 +143,17 @@ const queries = [
     `SELECT id, team IN (SELECT user_id FROM posts WHERE ${given}) FROM users WHERE id < 30`,
     `SELECT id, (id, team + 86) IN (SELECT user_id, day FROM posts WHERE ${given}) FROM users WHERE id < 200`,
   ]),
+  "CREATE INDEX ON posts (user_id, day DESC)",
+  ...[
+    "IN (7, 14, 21, NULL)",
+    "= ANY (ARRAY(SELECT generate_series(7, 21, 7)))",
+    "= ANY (ARRAY(SELECT generate_series(-17000, 21)))",
+  ].flatMap((list) =>
+    ["day > 50", "day BETWEEN 9 AND 89", "day = 90", "day < 90 AND day = 46", "day > NULL"].map(
+      (bound) =>
+        `SELECT id, day FROM posts WHERE user_id ${list} AND ${bound} ORDER BY user_id DESC, day, id DESC LIMIT 12`,
+    ),
+  ),
   "SELECT min(id), max(id), min(day), max(day) FROM posts",
   "SELECT min(id), max(id) FROM posts WHERE user_id = -1",
   "WITH gone AS (DELETE FROM posts WHERE id IN (SELECT id FROM posts ORDER BY score, id LIMIT 10) RETURNING id) TABLE gone ORDER BY 1",

@@ -160,7 +160,7 @@ function arrayElements(
     return undefined;
   }
   if (isSame) return { columnId, operator: "any", values: [array], condition };
-  return isInteger(elementOid) && isInteger(typeOid)
+  return (isInteger(elementOid) || elementOid === oids.tid) && isInteger(typeOid)
     ? { columnId, operator: "any", values: [exactIntegers(array, typeOid)], condition }
     : undefined;
 }

@@ -5,6 +5,7 @@ import { allSteps } from "#sql/types/steps.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { choosePaths, type PathOptions } from "./choose-paths.ts";
 import { driveSemiJoins } from "./drive-semi-joins.ts";
+import { dropIdleSorts } from "./drop-idle-sorts.ts";
 import { dropKnownNotNull } from "./drop-known-not-null.ts";
 import { elideSorts } from "./elide-sorts.ts";
 import { RowEstimator, type EstimatorContext } from "./estimate-rows.ts";
@@ -54,7 +55,7 @@ function* optimiseLevel(
   const paths = { wantsOneRow, onGuess: context.onGuess, onOpenPattern: context.onOpenPattern };
   const passes: readonly ((input: QueryPlan) => QueryPlan)[] = [
     // The logical plan: fewer and simpler nodes with the same rows.
-    inlineLaterals,
+    (input) => inlineLaterals(dropIdleSorts(input)),
     postponeSubqueries,
     unnestSubqueries,
     (input) => unnestAggregates(input, estimator, context.evalContext),

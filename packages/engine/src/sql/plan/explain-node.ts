@@ -374,7 +374,9 @@ class PlanDescriber {
       parts.push(
         width === 1
           ? `(${column(0)} = ANY (ARRAY[${constraint.points.map((point) => point.map((value) => this.#show(value)).join(", ")).join(", ")}]))`
-          : points.join(" OR "),
+          : (constraint.lower ?? constraint.upper) === undefined
+            ? points.join(" OR ")
+            : `(${points.join(" OR ")})`,
       );
     } else {
       parts.push(...equal(constraint.equalities));
@@ -383,7 +385,8 @@ class PlanDescriber {
         parts.push(`(${column(length)} = ANY (${this.#show(constraint.anyOf)}))`);
       }
     }
-    const fixed = (constraint.points?.[0] ?? constraint.equalities).length;
+    const arrayWidth = constraint.anyOf === undefined ? 0 : 1;
+    const fixed = (constraint.points?.[0] ?? constraint.equalities).length + arrayWidth;
     const bound = (values: readonly Expression[], operator: string): void => {
       values.forEach((value, position) => {
         parts.push(`(${column(fixed + position)} ${operator} ${this.#show(value)})`);
