@@ -1,27 +1,52 @@
 import type { Expression } from "#sql/bind/expression.ts";
 import { hasOuterColumns } from "#sql/bind/outer-columns.ts";
+import { inputsOf } from "#sql/bind/plan-walk.ts";
 import type { JoinPlan, QueryPlan } from "#sql/bind/query-plan.ts";
+import { oids } from "#sql/types/builtin-types.ts";
 import { allOf } from "./conjuncts.ts";
+import type { RowEstimator } from "./estimate-rows.ts";
 import { isVolatilePlan } from "./expression-facts.ts";
 import { fromRight, type JoinKey } from "./join-keys.ts";
 import { pushFilters } from "./push-filters.ts";
 import { shiftOuterPlan } from "./shift-outer.ts";
 
+/** Estimates for the catalog are guesses. An equality on a name or an oid leaves fewer rows than this. */
+const leftRowsMax = 5;
+
+/** A virtual scan can search by these. */
+const searchedTypes: ReadonlySet<number> = new Set([oids.oid, oids.name, oids.int2, oids.int4]);
+
+export function readsCatalog(plan: QueryPlan): boolean {
+  return plan.kind === "virtualScan" || inputsOf(plan).some(readsCatalog);
+}
+
+/** Whether the plan describes one object, or a few. */
+export function isOfFewObjects(plan: QueryPlan, estimator: RowEstimator): boolean {
+  return hasOuterColumns(plan) || estimator.rows(plan) <= leftRowsMax;
+}
+
 /**
- * Tools describe each table by subqueries that join pg_attribute, pg_type and pg_class. A hash join there would take in
- * the whole catalog once for each table. So a join whose left side depends on an outer row looks its right rows up: a
- * virtual scan finds those with a given value without reading the others. Undefined: this is no such join.
+ * Tools describe each table by a query or subquery that joins pg_attribute, pg_type and pg_class. A hash join there would take
+ * in the whole catalog once for each table. So a join whose left side `isOfFewObjects` looks its right rows up: a virtual scan
+ * finds those with a given value without reading the others. Undefined: this is no such join.
  */
 export function asCatalogLookup(
   join: JoinPlan,
   keys: readonly JoinKey[],
   rest: readonly Expression[],
+  estimator: RowEstimator,
 ): JoinPlan | undefined {
   if (join.type === "right" || join.type === "full") return undefined;
-  const isSought = ({ right }: JoinKey): boolean =>
-    right.kind === "column" && isCatalogColumn(join.right, right.slot);
-  if (!keys.some(isSought) || !hasOuterColumns(join.left) || isVolatilePlan(join.right))
+  const isSought = ({ left, right }: JoinKey): boolean =>
+    right.kind === "column" &&
+    isCatalogColumn(join.right, right.slot) &&
+    (hasOuterColumns(join.left) ||
+      (searchedTypes.has(right.result.type.oid) &&
+        left.result.type === right.result.type &&
+        left.kind === "column"));
+  if (!keys.some(isSought) || !isOfFewObjects(join.left, estimator) || isVolatilePlan(join.right)) {
     return undefined;
+  }
   const width = join.left.columns.length;
   const condition = allOf(
     keys.map(({ condition: one }) =>

@@ -1,8 +1,7 @@
 import type { Expression } from "#sql/bind/expression.ts";
 import { mapColumns } from "#sql/bind/expression-walk.ts";
-import { hasOuterColumns } from "#sql/bind/outer-columns.ts";
 import type { JoinPlan, ProjectPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
-import { asCatalogLookup } from "./catalog-lookups.ts";
+import { asCatalogLookup, isOfFewObjects, readsCatalog } from "./catalog-lookups.ts";
 import { indexMatches, useIndex } from "./choose-index.ts";
 import { chooseScan, costOfScans, fullDemand, type Demand } from "./choose-scan.ts";
 import { drivenJoin, planCost, readsLargeTable, type Replan } from "./driven-joins.ts";
@@ -69,10 +68,11 @@ export function chooseJoin(
   }
   const lookup = asLookup(join, keys, rest);
   if (lookup !== undefined && isLookupCheaper(join, lookup, estimator, demand)) return lookup;
-  const inCatalog = asCatalogLookup(join, keys, rest);
+  const inCatalog = asCatalogLookup(join, keys, rest, estimator);
   if (inCatalog !== undefined) return { ...inCatalog, right: choose(inCatalog.right, whole) };
   const right = choose(join.right, whole);
-  const fromTheRight = join.type === "inner" ? lookingLeft({ ...join, right }) : undefined;
+  const fromTheRight =
+    join.type === "inner" ? lookingLeft({ ...join, right }, estimator) : undefined;
   const byRuns = fromTheRight ?? driven(right);
   if (byRuns !== undefined) return byRuns;
   const hash: JoinPlan = {
@@ -140,11 +140,11 @@ function isInnerJoin(plan: QueryPlan): boolean {
 }
 
 /** An inner join whose right rows look up their matches in the catalog on its left. */
-function lookingLeft(join: JoinPlan): QueryPlan | undefined {
-  if (!hasOuterColumns(join.right)) return undefined;
+function lookingLeft(join: JoinPlan, estimator: RowEstimator): QueryPlan | undefined {
+  if (!readsCatalog(join.left) || !isOfFewObjects(join.right, estimator)) return undefined;
   const project = swapped(join);
   const { keys, rest } = keysOf(project.input);
-  const input = asCatalogLookup(project.input, keys, rest);
+  const input = asCatalogLookup(project.input, keys, rest, estimator);
   return input && { ...project, input };
 }
 

@@ -3,7 +3,7 @@ import type { VirtualTableDescriptor } from "#catalog/virtual-table.ts";
 import { statementContext } from "#sql/execute/statement-context.ts";
 import type { StatementRun, VirtualRows } from "#sql/execute/statement-run.ts";
 import type { Row } from "#sql/types/datum.ts";
-import { analysisRows } from "./analysis-rows.ts";
+import { analysisRows, countedRows, readSummaries } from "./analysis-rows.ts";
 import { conversionRelationRows } from "./conversion-rows.ts";
 import { dependRelationRows } from "./depend-rows.ts";
 import { extensionRelationRows } from "./extension-rows.ts";
@@ -18,7 +18,7 @@ import { typeRelationRows } from "./type-rows.ts";
 import { userTypeRelationRows } from "./user-type-rows.ts";
 import { viewRelationRows } from "./view-rows.ts";
 import { placeRows, virtualDescriptors } from "./virtual-relation.ts";
-import type { RelationRows } from "./virtual-relation.ts";
+import type { RelationRows, RowSource } from "./virtual-relation.ts";
 
 export const virtualTableDescriptors: readonly VirtualTableDescriptor[] = virtualDescriptors();
 
@@ -71,14 +71,29 @@ export const virtualRows: VirtualRows = {
 };
 
 /**
- * These have a row for each column of the database, and ORMs read them once for each table as they start. They depend on the
- * catalog and on how names are found alone, so statements share them until the garbage collector wants the room.
+ * These grow with the database, and ORMs read them once for each table as they start. They depend on the catalog and on their
+ * `scope` alone, so statements share them until the garbage collector wants the room.
  */
-const shared: ReadonlySet<string> = new Set(["pg_attribute", "columns"]);
+const shared: ReadonlySet<string> = new Set([
+  "pg_attrdef",
+  "pg_attribute",
+  "pg_class",
+  "pg_constraint",
+  "pg_description",
+  "pg_index",
+  "pg_indexes",
+  "pg_type",
+  "columns",
+  "constraint_column_usage",
+  "key_column_usage",
+  "referential_constraints",
+  "table_constraints",
+  "tables",
+]);
 const sharedRows = new WeakMap<CatalogSnapshot, Map<number, SharedRows>>();
 
 interface SharedRows {
-  /** The search path, and the session, whose temporary tables come first in it. */
+  /** The search path, and the session, whose temporary tables come first in it. For pg_class also the counts of rows. */
   readonly scope: string;
   readonly rows: WeakRef<readonly Row[]>;
 }
@@ -87,7 +102,9 @@ async function keptRows(table: VirtualTableDescriptor, run: StatementRun): Promi
   if (!shared.has(table.name)) return makeRows(table, run);
   const { snapshot } = run.catalog;
   const { backendPid, searchPath } = run.context.session;
-  const scope = JSON.stringify([backendPid, searchPath]);
+  const summaries = table.name === "pg_class" ? await readSummaries(sourceOf(run)) : undefined;
+  const counts = summaries && snapshot.tables.map((one) => countedRows(summaries, one));
+  const scope = JSON.stringify([backendPid, searchPath, counts]);
   const byTable = sharedRows.get(snapshot) ?? new Map<number, SharedRows>();
   sharedRows.set(snapshot, byTable);
   const kept = byTable.get(table.id);
@@ -100,12 +117,16 @@ async function makeRows(table: VirtualTableDescriptor, run: StatementRun): Promi
   const all = table.schemaName === "pg_catalog" ? pgCatalogRows : informationSchemaRows;
   const maker = all[table.name];
   if (maker === undefined) return [];
+  const source = sourceOf(run);
+  return [...placeRows(table, await maker(source), source.snapshot.database.name)];
+}
+
+function sourceOf(run: StatementRun): RowSource {
   const { snapshot } = run.catalog;
   const context = statementContext(run.context);
   const sequences = snapshot.sequences.filter(({ ownedBy }) => {
     const owner = ownedBy && snapshot.findTableById(ownedBy.tableId);
     return owner?.columns.some(({ id }) => id === ownedBy?.columnId) !== false;
   });
-  const rows = await maker({ context, snapshot, tables: snapshot.tables, sequences, run });
-  return [...placeRows(table, rows, snapshot.database.name)];
+  return { context, snapshot, tables: snapshot.tables, sequences, run };
 }

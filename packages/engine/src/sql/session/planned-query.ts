@@ -138,7 +138,7 @@ export class PlannedQuery {
       return typeof value === "string" && prefixOf(value) !== "";
     });
     if (narrowing.length === 0 && !scans.some(findsMany)) return this;
-    const plan = withValues(query.plan, narrowing, parameters);
+    const plan = withPatternValues(query.plan, narrowing, parameters);
     return allSteps(PlannedQuery.inSteps(bound, { ...query, plan }, this.catalogVersion, context));
   }
 
@@ -166,7 +166,11 @@ export class PlannedQuery {
 }
 
 /** The plan with constants in the place of the parameters that these patterns are made of. */
-function withValues(plan: QueryPlan, tests: readonly PatternTest[], parameters: Row): QueryPlan {
+function withPatternValues(
+  plan: QueryPlan,
+  tests: readonly PatternTest[],
+  parameters: Row,
+): QueryPlan {
   const indexes = new Set<number>();
   for (const { pattern } of tests) {
     someExpression(pattern, (one) => (one.kind === "parameter" && indexes.add(one.index), false));
