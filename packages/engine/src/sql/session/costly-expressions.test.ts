@@ -108,15 +108,15 @@ const places: readonly (readonly [string, string] | readonly [string, string, st
   ["a hash join", "SELECT 1 FROM t JOIN one ON t.k = one.k AND md5(t.v || one.v) = ''"],
   [
     "a lookup join",
-    "SELECT 1 FROM generate_series(1, 60) g LEFT JOIN t ON id = g AND md5(v || g) = ''",
+    "SELECT id FROM generate_series(1, 60) g LEFT JOIN t ON id = g AND md5(v || g) = ''",
   ],
   [
     "a lookup's key",
-    "SELECT 1 FROM generate_series(1, 60) g LEFT JOIN t ON id = length(md5('slow' || g))",
+    "SELECT id FROM generate_series(1, 60) g LEFT JOIN t ON id = length(md5('slow' || g))",
   ],
   [
     "a lookup's filter",
-    "SELECT 1 FROM generate_series(1, 60) g LEFT JOIN t ON id = g AND md5(v) = ''",
+    "SELECT id FROM generate_series(1, 60) g LEFT JOIN t ON id = g AND md5(v) = ''",
   ],
   [
     "a lateral join",
