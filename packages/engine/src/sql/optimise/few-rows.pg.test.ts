@@ -138,6 +138,10 @@ const queries = [
   "SELECT id FROM users u WHERE team = 1 OR NOT EXISTS (SELECT FROM posts WHERE user_id = u.id AND day < 9)",
   "SELECT id, (SELECT 1000 / (team + u.id - 6) + day FROM users u WHERE u.id = user_id) FROM posts WHERE user_id > 6",
   "SELECT id, EXISTS (SELECT FROM users WHERE id = day), (SELECT team FROM users WHERE id = user_id) FROM posts ORDER BY title, id LIMIT 2500",
+  ...["team", "count(*)"].map(
+    (value) =>
+      `SELECT id, CASE WHEN day > 0 THEN (SELECT ${value} FROM users WHERE id = 900 / day) END FROM posts`,
+  ),
   "SELECT id, total FROM users LEFT JOIN LATERAL (SELECT id + team AS total) t ON true WHERE total < 9",
   ...["user_id IS NOT NULL", "day IS NOT NULL", "id < 0"].flatMap((given) => [
     `SELECT id, team IN (SELECT user_id FROM posts WHERE ${given}) FROM users WHERE id < 30`,

@@ -18,6 +18,7 @@ import { allOf, conjunctsOf } from "./conjuncts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { hasSubquery, isVolatilePlan, readsAny, readsOnly } from "./expression-facts.ts";
 import { keepsLeftRows } from "./idle-joins.ts";
+import { joinKey } from "./join-keys.ts";
 import { withoutWidening } from "./key-parts.ts";
 import { pushFilters } from "./push-filters.ts";
 import { manyRowsMin } from "./read-cost.ts";
@@ -25,6 +26,11 @@ import { lowered, shiftOuterPlan } from "./shift-outer.ts";
 
 /** Cost of running a subquery once if an index answers its condition, in rows of a scan. */
 const indexedRunCostRows = 40;
+
+/** Each join copies the row once more. */
+const joinsMax = 16;
+
+const guardingKinds: ReadonlySet<Expression["kind"]> = new Set(["and", "or", "case", "coalesce"]);
 
 /**
  * Turns a scalar subquery that aggregates the rows equal to the outer row in some key,
@@ -46,23 +52,28 @@ export function unnestAggregates(
   }
   const width = mapped.input.columns.length;
   let { input } = mapped;
-  const replace = (expression: Expression): Expression => {
-    const inner = mapChildren(expression, replace);
-    if (inner.kind !== "subquery" || !inner.isCorrelated) return inner;
-    const shape = groupedShape(inner, context);
-    const isPlain = shape === undefined || inner.mode === "exists";
-    if (isPlain && evaluatedRows(mapped, estimator) < manyRowsMin) return inner;
-    const joined =
-      shape === undefined
-        ? joinRow(input, inner)
-        : isWorthIt(input, shape, estimator)
-          ? joinGroups(input, inner, shape)
-          : undefined;
-    if (joined === undefined) return inner;
+  let joinCount = 0;
+  let rows: number | undefined;
+  const hasManyRows = (): boolean => (rows ??= evaluatedRows(mapped, estimator)) >= manyRowsMin;
+  const joinFor = (subquery: Subquery): Joined | undefined => {
+    const shape = groupedShape(subquery, context);
+    if (shape === undefined) return hasManyRows() ? joinRow(input, subquery) : undefined;
+    if (subquery.mode === "exists" && !hasManyRows()) return undefined;
+    return isWorthIt(input, shape, estimator) ? joinGroups(input, subquery, shape) : undefined;
+  };
+  /** `isGuarded`: the expression is not computed for every row. */
+  const replace = (expression: Expression, isGuarded: boolean): Expression => {
+    const guardsParts = isGuarded || guardingKinds.has(expression.kind);
+    const inner = mapChildren(expression, (part) => replace(part, guardsParts));
+    if (inner.kind !== "subquery" || !inner.isCorrelated || joinCount === joinsMax) return inner;
+    const joined = joinFor(inner);
+    if (joined === undefined || (isGuarded && !joined.isByColumns)) return inner;
+    joinCount++;
     input = joined.plan;
     return joined.value;
   };
-  const own = mapOwnExpressions(mapped, replace);
+  // An aggregate may have a FILTER.
+  const own = mapOwnExpressions(mapped, (one) => replace(one, mapped.kind === "aggregate"));
   if (input === mapped.input) return mapped;
   if (own.kind === "project" || own.kind === "aggregate") return { ...own, input };
   if (own.kind !== "filter") return mapped;
@@ -88,6 +99,8 @@ interface Joined {
   readonly plan: JoinPlan;
   /** The subquery's value, over the plan's row. */
   readonly value: Expression;
+  /** The join computes nothing from the outer row. It would do so for all rows, also those for which that fails. */
+  readonly isByColumns: boolean;
 }
 
 function joinGroups(outer: QueryPlan, subquery: Subquery, shape: GroupedShape): Joined | undefined {
@@ -123,8 +136,8 @@ function joinRow(outer: QueryPlan, subquery: Subquery): Joined | undefined {
   const right = shiftOuterPlan(rows.input, -1);
   const joined = joinLeft(outer, right, subquery, { keys: rows.keys, value, valueOfNone });
   // Only of a column is it sure that it is null where no row was found.
-  const isByColumns = rows.keys.every(({ inner }) => withoutWidening(inner).kind === "column");
-  return joined !== undefined && isByColumns && keepsLeftRows(joined.plan) ? joined : undefined;
+  const showsMatch = rows.keys.every(({ inner }) => withoutWidening(inner).kind === "column");
+  return joined !== undefined && showsMatch && keepsLeftRows(joined.plan) ? joined : undefined;
 }
 
 /** Keys and values are over the right row; values may mention the outer row. */
@@ -141,6 +154,7 @@ function joinLeft(
     const own = moved(inner, width);
     return { ...condition, args: isInnerFirst ? [own, outer] : [outer, own] };
   });
+  if (conditions.some((one) => joinKey(one, width) === undefined)) return undefined;
   const plan: JoinPlan = {
     kind: "join",
     type: "left",
@@ -163,6 +177,7 @@ function joinLeft(
   const branches = [{ when, then: lowered(moved(value, width)) }];
   return {
     plan,
+    isByColumns: keys.every(({ outer }) => withoutWidening(outer).kind === "column"),
     value: { kind: "case", branches, otherwise: lowered(valueOfNone), result, position },
   };
 }
