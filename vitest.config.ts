@@ -15,6 +15,12 @@ const isolated = [
   "packages/engine/src/sql/parse/tokens.test.ts",
 ];
 
+/** Long tests of simulated clusters. They need only a processor, so `npm test` runs them while real processes wait. */
+const simulated = [
+  "packages/engine/src/sql/session/schema-jobs/!(*.pg).test.ts",
+  "packages/engine/src/sql/session/{bulk-insert,staged-indexes,*-under-writes}.test.ts",
+];
+
 /** Tests beside the engine that touch nothing global, and so share a worker too. To start one takes longer than most of them. */
 const plain = [
   "packages/{admin-api,release,rollout}/src/**/*.test.ts",
@@ -46,7 +52,19 @@ export default defineConfig({
           name: "unit",
           isolate: false,
           include: ["packages/engine/src/**/*.test.ts", ...plain],
-          exclude: ["packages/engine/src/testing/process/**", ...isolated],
+          exclude: ["packages/engine/src/testing/process/**", ...isolated, ...simulated],
+        },
+      },
+      {
+        extends: true,
+        test: {
+          ...unit,
+          ...loadedByNode,
+          name: "simulated",
+          isolate: false,
+          include: simulated,
+          // They get only the time that others leave.
+          testTimeout: 300_000,
         },
       },
       {

@@ -118,11 +118,13 @@ const themes = ["light", "dark"] as const;
  * sideways scrolling. With HOLO_E2E_PICTURES=1 it leaves a picture of each among the test's results.
  */
 export async function survey(page: Page, info: TestInfo, name: string): Promise<void> {
+  const takesPictures = process.env["HOLO_E2E_PICTURES"] === "1";
   for (const theme of themes) {
     await page.evaluate((value) => {
       document.documentElement.dataset["theme"] = value;
     }, theme);
-    for (const width of widths) {
+    // Between themes only colours differ.
+    for (const width of theme === "light" || takesPictures ? widths : []) {
       await page.setViewportSize({ width, height: width > 1_000 ? 900 : 844 });
       // Charts draw themselves anew after a change of size.
       await page.evaluate(() => new Promise(requestAnimationFrame));
@@ -130,14 +132,13 @@ export async function survey(page: Page, info: TestInfo, name: string): Promise<
         () => document.documentElement.scrollWidth - window.innerWidth,
       );
       expect(overflow, `${name} at ${width} px scrolls sideways`).toBeLessThanOrEqual(0);
-      if (process.env["HOLO_E2E_PICTURES"] !== "1") continue;
+      if (!takesPictures) continue;
       await page.screenshot({
         path: info.outputPath(`${name}-${theme}-${width}.png`),
         fullPage: true,
         animations: "disabled",
       });
     }
-    // Between themes only colours differ.
     await expectAccessible(page, theme === "light" ? undefined : ["color-contrast"]);
   }
   await page.setViewportSize({ width: 1440, height: 900 });

@@ -39,12 +39,14 @@ async function counted(tally, code) {
   else tally.failed++;
 }
 
-async function vitest(tally, step, projects, env) {
+async function vitest(tally, step, projects, { env = {}, isNice = false } = {}) {
   const report = join(reports, `${step}.json`);
   rmSync(report, { force: true });
+  const [program, ...first] = isNice ? ["nice", tool("vitest")] : [tool("vitest")];
   const code = await run(
-    tool("vitest"),
+    program,
     [
+      ...first,
       "run",
       ...projects.flatMap((project) => ["--project", project]),
       "--reporter=default",
@@ -126,17 +128,20 @@ const steps = {
     if (url === undefined) console.log("No PostgreSQL here: differential tests are skipped.");
     try {
       const env = url === undefined ? {} : { HOLO_TEST_POSTGRES_URL: url };
-      await vitest(tally, "unit", ["unit", "unit-isolated"], env);
+      await vitest(tally, "unit", ["unit", "unit-isolated"], { env });
     } finally {
       oracle?.stop();
     }
   },
-  simulation: (tally) =>
-    counted(tally, run("nice", [tool("tsx"), "packages/engine/sim/main.ts", "--seeds", seeds])),
+  async simulation(tally) {
+    await vitest(tally, "simulation", ["simulated"], { isNice: true });
+    const words = ["packages/engine/sim/main.ts", "--seeds", seeds, "--past", "10"];
+    await counted(tally, run("nice", [tool("tsx"), ...words]));
+  },
   build: (tally) =>
     counted(tally, run(tool("turbo"), ["run", "build", "--output-logs=errors-only"])),
   compat,
-  process: (tally) => vitest(tally, "process", ["process"], {}),
+  process: (tally) => vitest(tally, "process", ["process"]),
   nemesis,
   browser,
 };

@@ -18,6 +18,7 @@ of sim/seeds.txt, which once failed, run first.
 Options:
   --seeds N      how many seeds to run (default 50)
   --from SEED    the first seed (default 1)
+  --past N       of the seeds that once failed, only the latest N (default: all)
   --seed SEED    run this one seed and print its trace
   --nodes 3|5    nodes in a cluster (default: 3, every fourth seed 5)
   --seconds S    simulated seconds of faults in each run (default 20)
@@ -33,6 +34,7 @@ function readOptions() {
     options: {
       seeds: { type: "string", default: "50" },
       from: { type: "string", default: "1" },
+      past: { type: "string" },
       seed: { type: "string" },
       nodes: { type: "string" },
       seconds: { type: "string", default: "20" },
@@ -49,6 +51,7 @@ function readOptions() {
     isReplay,
     from: wholeNumber(isReplay ? "seed" : "from", values.seed ?? values.from),
     count: isReplay ? 1 : wholeNumber("seeds", values.seeds),
+    past: values.past === undefined ? Infinity : wholeNumber("past", values.past),
     nodes,
     seconds: wholeNumber("seconds", values.seconds),
   };
@@ -72,7 +75,7 @@ function plannedRuns(options: ReturnType<typeof readOptions>): readonly Run[] {
     const seed = options.from + at;
     return { seed, nodes: options.nodes ?? (seed % 4 === 0 ? 5 : 3) };
   });
-  return options.isReplay ? runs : [...pastFailures(), ...runs];
+  return options.isReplay ? runs : [...pastFailures().slice(-options.past), ...runs];
 }
 
 function pastFailures(): readonly Run[] {

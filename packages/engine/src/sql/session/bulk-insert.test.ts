@@ -115,7 +115,7 @@ test("tables are the same with the switch on and off, whatever is inserted and r
     { numRuns: 30 },
   );
   expect(streamed).toBeGreaterThan(15);
-}, 60_000);
+});
 
 describe("a bulk insert", () => {
   const open = async (seed: number, given: Partial<KnobValues> = {}) => {

@@ -41,7 +41,6 @@ function nextStatement(random: SimRandom): string {
 
 test.for([1, 2])(
   "no row is left that refers to nothing, at any isolation level (seed %i)",
-  { timeout: 120_000 },
   async (seed) => {
     const cluster = new SimCluster(seed);
     await cluster.bootstrap(3);
