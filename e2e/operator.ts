@@ -122,6 +122,10 @@ export async function survey(page: Page, info: TestInfo, name: string): Promise<
   for (const theme of themes) {
     await page.evaluate((value) => {
       document.documentElement.dataset["theme"] = value;
+      // Colours glide to the new theme, and on their way they have any contrast.
+      for (const animation of document.getAnimations()) {
+        if (animation instanceof CSSTransition) animation.finish();
+      }
     }, theme);
     // Between themes only colours differ.
     for (const width of theme === "light" || takesPictures ? widths : []) {
