@@ -20,6 +20,12 @@ export function readsCatalog(plan: QueryPlan): boolean {
   return plan.kind === "virtualScan" || inputsOf(plan).some(readsCatalog);
 }
 
+/** Some of these, such as pg_locks, ask all nodes anew each time that they are read. */
+function readsServerView(plan: QueryPlan): boolean {
+  if (plan.kind !== "virtualScan") return inputsOf(plan).some(readsServerView);
+  return plan.table.isView && plan.table.schemaName === "pg_catalog";
+}
+
 /** Whether the plan describes one object, or a few. */
 export function isOfFewObjects(plan: QueryPlan, estimator: RowEstimator): boolean {
   return hasOuterColumns(plan) || estimator.rows(plan) <= leftRowsMax;
@@ -47,6 +53,7 @@ export function asCatalogLookup(
   if (!keys.some(isSought) || !isOfFewObjects(join.left, estimator) || isVolatilePlan(join.right)) {
     return undefined;
   }
+  if (!hasOuterColumns(join.left) && readsServerView(join.right)) return undefined;
   const width = join.left.columns.length;
   const condition = allOf(
     keys.map(({ condition: one }) =>
