@@ -9,11 +9,14 @@ import { defineConfig } from "vitest/config";
  * - One asks the parser's library for tokens, which fails once another test has made the parser run out of stack.
  */
 const isolated = [
-  "packages/engine/src/node/**/*.test.ts",
+  "packages/engine/src/node/!(agent-port|config|health|knob-page|live-checks|secret-files).test.ts",
   "packages/engine/src/storage/{lmdb-store,packed-store,store}.test.ts",
   "packages/engine/src/testing/golden/golden-folder.test.ts",
   "packages/engine/src/sql/parse/tokens.test.ts",
 ];
+
+/** To pack and install everything takes two minutes, and few changes bear on it. `npm test -- --thorough` does it. */
+const installing = "packages/engine/src/testing/process/installed-package.test.ts";
 
 /** Long tests of simulated clusters. They need only a processor, so `npm test` runs them while real processes wait. */
 const simulated = [
@@ -67,6 +70,7 @@ export default defineConfig({
           testTimeout: 300_000,
         },
       },
+      { extends: true, test: { ...unit, ...loadedByNode, name: "unit-stores", include: isolated } },
       {
         extends: true,
         test: {
@@ -74,7 +78,6 @@ export default defineConfig({
           name: "unit-isolated",
           include: [
             "packages/!(engine)/src/**/*.test.{ts,tsx}",
-            ...isolated,
             "apps/*/src/**/*.test.{ts,tsx}",
             "bench/**/*.test.ts",
             "scripts/**/*.test.mjs",
@@ -89,11 +92,13 @@ export default defineConfig({
         test: {
           name: "process",
           include: ["packages/engine/src/testing/process/**/*.test.ts"],
+          exclude: [installing],
           fileParallelism: false,
           testTimeout: 120_000,
           hookTimeout: 60_000,
         },
       },
+      { extends: true, test: { name: "package", include: [installing] } },
     ],
   },
 });

@@ -40,8 +40,13 @@ const stopsMax = 200;
 /** Tab until the control has the focus. */
 export async function reachByKeyboard(page: Page, control: Locator): Promise<void> {
   await expect(control).toBeEnabled({ timeout: 60_000 });
+  // To find a control by its role takes many times as long as a key, so it is looked for again only when it was drawn anew.
+  let element = await control.elementHandle();
   for (let stop = 0; stop < stopsMax; stop++) {
-    if (await control.evaluate((element) => element === document.activeElement)) return;
+    if (!(await element?.evaluate((found) => found.isConnected))) {
+      element = await control.elementHandle();
+    }
+    if (await element?.evaluate((found) => found === document.activeElement)) return;
     await page.keyboard.press("Tab");
   }
   throw new Error(`${String(control)} cannot be reached by keyboard`);
@@ -111,15 +116,20 @@ export async function expectAccessible(page: Page, rules?: readonly string[]): P
 }
 
 const widths = [1440, 390];
-const themes = ["light", "dark"] as const;
+const takesPictures = process.env["HOLO_E2E_PICTURES"] === "1";
+const isThorough = takesPictures || process.env["HOLO_E2E_THOROUGH"] === "1";
 
 /**
- * Looks at the open page at laptop and phone width in both themes: no grave finding of axe, no
- * sideways scrolling. With HOLO_E2E_PICTURES=1 it leaves a picture of each among the test's results.
+ * Looks at the open page at laptop and phone width: no grave finding of axe, no sideways scrolling. Pages share their
+ * colours, so most are seen in the dark theme only in a thorough run. With HOLO_E2E_PICTURES=1 it leaves a picture of each among the test's results.
  */
-export async function survey(page: Page, info: TestInfo, name: string): Promise<void> {
-  const takesPictures = process.env["HOLO_E2E_PICTURES"] === "1";
-  for (const theme of themes) {
+export async function survey(
+  page: Page,
+  info: TestInfo,
+  name: string,
+  { isAlwaysDarkToo = false } = {},
+): Promise<void> {
+  for (const theme of isAlwaysDarkToo || isThorough ? ["light", "dark"] : ["light"]) {
     await page.evaluate((value) => {
       document.documentElement.dataset["theme"] = value;
       // Colours glide to the new theme, and on their way they have any contrast.

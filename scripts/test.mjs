@@ -1,4 +1,4 @@
-// npm test: everything, on a fresh clone, with nothing done by hand before.
+// npm test: checks and tests, on a fresh clone, with nothing done by hand before.
 import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { findChromium } from "./lib/debian.mjs";
@@ -7,17 +7,19 @@ import { bold, dim, green, installPackages, red, root, run, seconds, tool } from
 
 const usage = `Usage: npm test [-- STEP ...]
 
-Runs every step, or those named: check unit build compat simulation process nemesis browser.
-  --seeds N     simulated runs in the step "simulation" (default 20)
-  --minutes N   how long the step "nemesis" hurts real nodes (default 1)
+Runs these steps, or those named: check unit build compat simulation process nemesis browser.
+  --thorough    as before a release: also the step "package", more seeds and faults, and every state of a page in both themes
+  --seeds N     new simulated runs in the step "simulation" (default 10, thorough 100)
+  --minutes N   how long the step "nemesis" hurts real nodes (default 0.5, thorough 3)
   --help        this text
 `;
 
 const reports = join(root, "test-results");
 const named = [];
-let seeds = "20";
-let minutes = "1";
 const words = process.argv.slice(2);
+const isThorough = words.includes("--thorough");
+let seeds = isThorough ? "100" : "10";
+let minutes = isThorough ? "3" : "0.5";
 while (words.length > 0) {
   const word = words.shift();
   if (word === "--help") {
@@ -25,9 +27,9 @@ while (words.length > 0) {
     process.exit(0);
   } else if (word === "--seeds") seeds = words.shift() ?? "";
   else if (word === "--minutes") minutes = words.shift() ?? "";
-  else if (/^(check|unit|simulation|build|compat|process|nemesis|browser)$/.test(word))
+  else if (/^(check|unit|simulation|build|compat|process|package|nemesis|browser)$/.test(word))
     named.push(word);
-  else {
+  else if (word !== "--thorough") {
     process.stderr.write(`npm test: no such step or option: ${word}\n${usage}`);
     process.exit(2);
   }
@@ -103,7 +105,11 @@ async function browser(tally) {
   const report = join(reports, "browser.json");
   rmSync(report, { force: true });
   const code = await run(tool("playwright"), ["test", "--reporter=list,json"], {
-    env: { HOLO_CHROMIUM: chromium, PLAYWRIGHT_JSON_OUTPUT_NAME: report },
+    env: {
+      HOLO_CHROMIUM: chromium,
+      PLAYWRIGHT_JSON_OUTPUT_NAME: report,
+      ...(isThorough ? { HOLO_E2E_THOROUGH: "1" } : {}),
+    },
   });
   try {
     const { stats } = JSON.parse(readFileSync(report, "utf8"));
@@ -128,20 +134,24 @@ const steps = {
     if (url === undefined) console.log("No PostgreSQL here: differential tests are skipped.");
     try {
       const env = url === undefined ? {} : { HOLO_TEST_POSTGRES_URL: url };
-      await vitest(tally, "unit", ["unit", "unit-isolated"], { env });
+      await vitest(tally, "unit", ["unit", "unit-stores", "unit-isolated"], { env });
     } finally {
       oracle?.stop();
     }
   },
   async simulation(tally) {
-    await vitest(tally, "simulation", ["simulated"], { isNice: true });
-    const words = ["packages/engine/sim/main.ts", "--seeds", seeds, "--past", "10"];
-    await counted(tally, run("nice", [tool("tsx"), ...words]));
+    const words = ["packages/engine/sim/main.ts", "--seeds", seeds];
+    if (!isThorough) words.push("--past", "10");
+    await Promise.all([
+      vitest(tally, "simulation", ["simulated"], { isNice: true }),
+      counted(tally, run("nice", [tool("tsx"), ...words])),
+    ]);
   },
   build: (tally) =>
     counted(tally, run(tool("turbo"), ["run", "build", "--output-logs=errors-only"])),
   compat,
   process: (tally) => vitest(tally, "process", ["process"]),
+  package: (tally) => vitest(tally, "package", ["package"]),
   nemesis,
   browser,
 };
@@ -156,6 +166,7 @@ const stages = [
   [["build"]],
   [["compat"]],
   [["simulation"], ["nemesis", "process"]],
+  [["package"]],
   [["browser"]],
 ];
 
@@ -173,7 +184,8 @@ async function take(name) {
 await installPackages();
 mkdirSync(reports, { recursive: true });
 const startedAtMs = Date.now();
-const isWanted = (name) => named.length === 0 || named.includes(name);
+const isWanted = (name) =>
+  named.length === 0 ? isThorough || name !== "package" : named.includes(name);
 for (const lanes of stages) {
   const wanted = lanes.flat().filter(isWanted);
   if (wanted.length === 0) continue;

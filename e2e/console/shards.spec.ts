@@ -84,7 +84,7 @@ test.describe("shards, conflicts and plans", () => {
     ] as const) {
       await page.goto(`${running.url}${path}`);
       await expect(page.locator("main")).toContainText(text);
-      await survey(page, test.info(), name);
+      await survey(page, test.info(), name, { isAlwaysDarkToo: true });
     }
   });
 

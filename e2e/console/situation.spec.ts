@@ -67,7 +67,7 @@ test.describe("the console and its cluster", () => {
     ] as const) {
       await page.goto(`${running.url}${path}`);
       await expect(page.locator("main")).toContainText("3 nodes");
-      await survey(page, test.info(), name);
+      await survey(page, test.info(), name, { isAlwaysDarkToo: true });
     }
   });
 

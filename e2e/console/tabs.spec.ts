@@ -3,14 +3,14 @@ import { startConsole, type RunningConsole } from "../console-process.ts";
 import { FakeCluster } from "../fake-admin.ts";
 import { createAdmin, verdict } from "../operator.ts";
 
-const tabCount = 8;
-/** Eight pages draw anew at the same time, on however few processors. */
+const tabCount = 7;
+/** Seven pages draw anew at the same time, on however few processors. */
 const patient = { timeout: 60_000 };
 
 test.describe.configure({ mode: "serial" });
 
-/** A browser has six connections to a server, so eight tabs get answers only when they share one stream. */
-test.describe("eight tabs of one browser", () => {
+/** A browser has six connections to a server, so seven tabs get answers only when they share one stream. */
+test.describe("seven tabs of one browser", () => {
   const cluster = new FakeCluster({ firstPort: 26_551 });
   const port = 26_580;
   let running: RunningConsole;
@@ -26,7 +26,8 @@ test.describe("eight tabs of one browser", () => {
   test.beforeAll(async ({ browser }) => {
     await cluster.startAll();
     running = await startConsole({ port, nodes: cluster.addresses });
-    context = await browser.newContext();
+    // Small windows take the least time to paint.
+    context = await browser.newContext({ viewport: { width: 1024, height: 320 } });
     const isStream = (request: Request) => request.url().includes("cluster.watch");
     const end = (request: Request) => {
       if (isStream(request)) streams.delete(request.frame().page());

@@ -1,4 +1,4 @@
-import { afterEach, expect, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { RealCluster, sleep } from "./real-cluster.ts";
 import { WriteLoad } from "./write-load.ts";
 
@@ -6,22 +6,25 @@ import { WriteLoad } from "./write-load.ts";
 // resume, the killed node comes back and agrees with the others. How long the pause is, bench
 // failover measures.
 
-let cluster: RealCluster | undefined;
+// Each test leaves three nodes that agree, so the next one takes them over, with a new table.
+let running: RealCluster;
 
-afterEach(async () => {
-  await cluster?.stop();
-  cluster = undefined;
+beforeAll(async () => {
+  running = await RealCluster.start(27_100);
 });
 
-async function startWithTable(basePort: number): Promise<RealCluster> {
-  cluster = await RealCluster.start(basePort);
-  const client = await cluster.connect(1);
+beforeEach(async () => {
+  const client = await running.connect(1);
+  await client.query("DROP TABLE IF EXISTS acked");
   await WriteLoad.createTable(client);
   await client.end();
-  return cluster;
-}
+});
 
-async function expectNoContradiction(running: RealCluster, load: WriteLoad): Promise<void> {
+afterAll(async () => {
+  await running?.stop();
+});
+
+async function expectNoContradiction(load: WriteLoad): Promise<void> {
   await running.converged(30_000);
   for (const node of [1, 2, 3]) {
     const client = await running.connect(node);
@@ -31,7 +34,6 @@ async function expectNoContradiction(running: RealCluster, load: WriteLoad): Pro
 }
 
 test("the leaseholder's node dies under load", async () => {
-  const running = await startWithTable(27_100);
   const victim = await running.leaseholder(1);
   const others = [1, 2, 3].filter((node) => node !== victim);
   const load = new WriteLoad(running);
@@ -46,11 +48,10 @@ test("the leaseholder's node dies under load", async () => {
   await running.resume();
   await load.acknowledgedMore(100, 20_000);
   await load.stop();
-  await expectNoContradiction(running, load);
+  await expectNoContradiction(load);
 });
 
 test("a follower's node dies under load", async () => {
-  const running = await startWithTable(27_200);
   const leaseholder = await running.leaseholder(1);
   const victim = [1, 2, 3].find((node) => node !== leaseholder) ?? 0;
   const load = new WriteLoad(running);
@@ -62,11 +63,10 @@ test("a follower's node dies under load", async () => {
   await running.resume();
   await load.acknowledgedMore(100, 20_000);
   await load.stop();
-  await expectNoContradiction(running, load);
+  await expectNoContradiction(load);
 });
 
 test("all three nodes die at once under load", async () => {
-  const running = await startWithTable(27_300);
   const load = new WriteLoad(running);
   load.start([1, 2, 3], 4);
   await load.acknowledgedMore(300, 20_000);
@@ -76,11 +76,10 @@ test("all three nodes die at once under load", async () => {
   await running.resume();
   await load.acknowledgedMore(100, 30_000);
   await load.stop();
-  await expectNoContradiction(running, load);
+  await expectNoContradiction(load);
 });
 
 test("a node that is stopped and drained loses nothing either", async () => {
-  const running = await startWithTable(27_400);
   const leaseholder = await running.leaseholder(1);
   const load = new WriteLoad(running);
   load.start(
@@ -95,5 +94,5 @@ test("a node that is stopped and drained loses nothing either", async () => {
   await load.stop();
   // Its lease was handed over before it went, so no write was left in the open.
   expect([...load.unknown]).toEqual([]);
-  await expectNoContradiction(running, load);
+  await expectNoContradiction(load);
 });
