@@ -60,7 +60,9 @@ export function mapInputs(plan: QueryPlan, map: (input: QueryPlan) => QueryPlan)
     case "recursive": {
       const start = map(plan.start);
       const step = map(plan.step);
-      return start === plan.start && step === plan.step ? plan : { ...plan, start, step };
+      const wide = plan.wide && { ...plan.wide, step: map(plan.wide.step) };
+      const isSame = start === plan.start && step === plan.step && wide?.step === plan.wide?.step;
+      return isSame ? plan : { ...plan, start, step, wide };
     }
     case "modify": {
       const source = map(plan.modify.source);
@@ -95,7 +97,7 @@ export function inputsOf(plan: QueryPlan): readonly QueryPlan[] {
     case "with":
       return [...plan.ctes.map((cte) => cte.plan), plan.body];
     case "recursive":
-      return [plan.start, plan.step];
+      return [plan.start, plan.step, ...(plan.wide === undefined ? [] : [plan.wide.step])];
     case "modify":
       return [plan.modify.source];
   }

@@ -281,6 +281,14 @@ export interface CteScanPlan extends Node {
   readonly kind: "cteScan";
   readonly cteId: number;
   readonly name: string;
+  /** The optimiser's estimate; undefined: it has none. */
+  readonly expectedRows?: number | undefined;
+}
+
+/** Another plan for the step of a recursion, with the same rows. It takes the rounds of at least so many. */
+export interface WideStep {
+  readonly rowsMin: number;
+  readonly step: QueryPlan;
 }
 
 /** WITH RECURSIVE: start, then step over the rows of the last round until none is new. */
@@ -289,6 +297,7 @@ export interface RecursivePlan extends Node {
   readonly cteId: number;
   readonly start: QueryPlan;
   readonly step: QueryPlan;
+  readonly wide?: WideStep | undefined;
   /** UNION rather than UNION ALL. */
   readonly distinct: boolean;
 }

@@ -324,8 +324,11 @@ export class PlanCompiler implements ExpressionCompiler {
       case "recursive":
         return new RecursiveOperator(
           plan.cteId,
-          this.operator(plan.start),
-          this.operator(plan.step),
+          {
+            start: this.operator(plan.start),
+            step: this.operator(plan.step),
+            wide: plan.wide && { rowsMin: plan.wide.rowsMin, step: this.operator(plan.wide.step) },
+          },
           plan.distinct ? rowHasher(typesOf(plan)) : undefined,
         );
       case "modify":

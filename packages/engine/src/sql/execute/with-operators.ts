@@ -119,22 +119,22 @@ export class CteScanOperator implements Operator {
 /** Most rounds, against recursions that never end without giving rows either. */
 const roundsMax = 1_000_000;
 
+/** As in RecursivePlan. */
+interface RecursionParts {
+  readonly start: Operator;
+  readonly step: Operator;
+  readonly wide: { readonly rowsMin: number; readonly step: Operator } | undefined;
+}
+
 export class RecursiveOperator implements Operator {
   readonly #cteId: number;
-  readonly #start: Operator;
-  readonly #step: Operator;
+  readonly #parts: RecursionParts;
   /** Undefined for UNION ALL. */
   readonly #hash: ((row: Row) => RowHash) | undefined;
 
-  constructor(
-    cteId: number,
-    start: Operator,
-    step: Operator,
-    hash: ((row: Row) => RowHash) | undefined,
-  ) {
+  constructor(cteId: number, parts: RecursionParts, hash: ((row: Row) => RowHash) | undefined) {
     this.#cteId = cteId;
-    this.#start = start;
-    this.#step = step;
+    this.#parts = parts;
     this.#hash = hash;
   }
 
@@ -144,7 +144,8 @@ export class RecursiveOperator implements Operator {
     // Only the recursive step sees the working rows under the query's name. All other readers see all rows,
     // even while the recursion continues.
     const stepFrame = frame.withNamedRows(this.#cteId, working);
-    let source = this.#start;
+    const { start, step, wide } = this.#parts;
+    let source = start;
     for (let round = 0; round < roundsMax; round++) {
       const next: Row[] = [];
       for await (const batch of source.run(round === 0 ? frame : stepFrame)) {
@@ -164,7 +165,7 @@ export class RecursiveOperator implements Operator {
         return;
       }
       working.rows = next;
-      source = this.#step;
+      source = wide !== undefined && next.length >= wide.rowsMin ? wide.step : step;
       const pause = frame.run.pacer.pace();
       if (pause !== undefined) await pause;
     }

@@ -5,6 +5,7 @@ import type {
   AggregatePlan,
   LimitPlan,
   QueryPlan,
+  RecursivePlan,
   ScanPlan,
   SortPlan,
 } from "#sql/bind/query-plan.ts";
@@ -20,6 +21,7 @@ import { filterInOrder, presort, presortWindow } from "./presort.ts";
 import { pushFilters } from "./push-filters.ts";
 import { manyRowsMin } from "./read-cost.ts";
 import type { PatternTest } from "./text-prefixes.ts";
+import { chooseWideStep } from "./wide-steps.ts";
 
 export interface PathOptions {
   /** Whoever runs the plan asks for no more than its first row, as EXISTS does. */
@@ -85,6 +87,8 @@ class PathChooser {
         const early = demand.share && presortWindow(plan, this.#estimator, choose);
         return early ?? below({ share: undefined });
       }
+      case "recursive":
+        return this.#recursive(plan, demand);
       default:
         return below({});
     }
@@ -106,10 +110,23 @@ class PathChooser {
   #replan(side: QueryPlan, condition: Expression, demand: Demand): QueryPlan | undefined {
     if (this.#replansLeft === 0) return undefined;
     const narrowed = mergeProjects(pushFilters(filtered(side, condition)));
-    // What it reads depends on the rows of the other side, whatever the parameters are.
+    return this.#anew(narrowed, demand, this.#replansLeft - 1);
+  }
+
+  #recursive(plan: RecursivePlan, demand: Demand): QueryPlan {
+    const start = this.choose(plan.start, demand);
+    const step = this.choose(plan.step, demand);
+    const wide = chooseWideStep(plan, step, this.#estimator, (other) =>
+      this.#anew(other, demand, this.#replansLeft),
+    );
+    return { ...plan, start, step, wide };
+  }
+
+  /** What such a plan reads depends on the rows of another, whatever the parameters are. */
+  #anew(plan: QueryPlan, demand: Demand, replansLeft: number): QueryPlan {
     const options = { wantsOneRow: false, onGuess: undefined, onOpenPattern: undefined };
-    const chooser = new PathChooser(this.#estimator, options, this.#replansLeft - 1);
-    return chooser.choose(orderJoins(narrowed, this.#estimator), { ...demand, share: undefined });
+    const chooser = new PathChooser(this.#estimator, options, replansLeft);
+    return chooser.choose(orderJoins(plan, this.#estimator), { ...demand, share: undefined });
   }
 
   #sort(plan: SortPlan, demand: Demand): QueryPlan {

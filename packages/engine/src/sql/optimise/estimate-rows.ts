@@ -32,7 +32,8 @@ const guess = {
   virtualRows: 200,
   /** For a LIMIT that is a parameter. */
   limitRows: 100,
-  recursiveFactor: 10,
+  /** Ten rounds, each with ten times the rows of the start. */
+  recursiveFactor: 100,
   groupShare: 0.1,
   distinctShare: 0.5,
   matchedShare: 0.5,
@@ -157,7 +158,7 @@ export class RowEstimator {
       case "with":
         return this.rows(plan.body);
       case "cteScan":
-        return guess.tableRows;
+        return plan.expectedRows ?? guess.tableRows;
       case "recursive":
         return this.rows(plan.start) * guess.recursiveFactor;
       case "modify":

@@ -158,6 +158,20 @@ const queries = [
         `SELECT id, day FROM posts WHERE user_id ${list} AND ${bound} ORDER BY user_id DESC, day, id DESC LIMIT 12`,
     ),
   ),
+  // The rounds of these grow from one row to some hundreds, and shrink again.
+  ...["UNION ALL", "UNION"].flatMap((union) =>
+    [
+      "SELECT p.id, n + 1 FROM r JOIN posts p ON p.id BETWEEN 4 * r.id AND 4 * r.id + 3",
+      "SELECT p.id, n + 1 FROM posts p, r, generate_series(0, 3) g WHERE p.id = 4 * r.id + g",
+      "SELECT p.id, n + 1 FROM r JOIN posts p ON p.day = r.id WHERE n < 3 AND p.id > (SELECT min(team) FROM users)",
+      "SELECT p.id, n + 1 FROM r LEFT JOIN posts p ON p.day = r.id LEFT JOIN users u ON u.id = p.id WHERE n < 3 AND team > 0",
+    ].map(
+      (step) =>
+        `WITH RECURSIVE r (id, n) AS (VALUES (1, 0), (90, 0) ${union} ${step})
+         SELECT n, count(*), sum(r.id), count(team) FROM r LEFT JOIN users u ON u.id = r.id GROUP BY 1 ORDER BY 1`,
+    ),
+  ),
+  "WITH u AS MATERIALIZED (SELECT id FROM users WHERE id IN (7, 8)) SELECT p.id, (SELECT count(*) FROM u) FROM u JOIN posts p ON user_id = u.id",
   "SELECT min(id), max(id), min(day), max(day) FROM posts",
   "SELECT min(id), max(id) FROM posts WHERE user_id = -1",
   "WITH gone AS (DELETE FROM posts WHERE id IN (SELECT id FROM posts ORDER BY score, id LIMIT 10) RETURNING id) TABLE gone ORDER BY 1",

@@ -8,6 +8,7 @@ import { driveSemiJoins } from "./drive-semi-joins.ts";
 import { dropIdleSorts } from "./drop-idle-sorts.ts";
 import { dropKnownNotNull } from "./drop-known-not-null.ts";
 import { elideSorts } from "./elide-sorts.ts";
+import { estimateCtes, type CteEstimates } from "./estimate-ctes.ts";
 import { RowEstimator, type EstimatorContext } from "./estimate-rows.ts";
 import { foldInSteps } from "./fold-constants.ts";
 import { dropImplied } from "./index-conditions.ts";
@@ -42,13 +43,14 @@ export function* optimiseInSteps(plan: QueryPlan, context: OptimiserContext): St
   const estimator = new RowEstimator(context);
   const folded = yield* foldInSteps(plan, context.evalContext);
   yield;
-  return yield* optimiseLevel(inlineCtes(folded), estimator, context);
+  return yield* optimiseLevel(inlineCtes(folded), estimator, new Map(), context);
 }
 
 /** One query level; the plans of its subqueries are levels of their own. */
 function* optimiseLevel(
   plan: QueryPlan,
   estimator: RowEstimator,
+  ctes: CteEstimates,
   context: OptimiserContext,
   wantsOneRow = false,
 ): Steps<QueryPlan> {
@@ -60,7 +62,7 @@ function* optimiseLevel(
     unnestSubqueries,
     (input) => unnestAggregates(input, estimator, context.evalContext),
     pushFilters,
-    (input) => lockable(mergeProjects(input)),
+    (input) => estimateCtes(lockable(mergeProjects(input)), estimator, ctes),
     (input) => orderJoins(driveSemiJoins(dropKnownNotNull(input), estimator), estimator),
     pruneColumns,
     (input) => limitEarly(mergeProjects(input)),
@@ -80,7 +82,7 @@ function* optimiseLevel(
   if (subqueries.length === 0) return physical;
   const planned: QueryPlan[] = [];
   for (const { plan: inner, mode } of subqueries) {
-    planned.push(yield* optimiseLevel(inner, estimator, context, mode === "exists"));
+    planned.push(yield* optimiseLevel(inner, estimator, ctes, context, mode === "exists"));
   }
   let next = 0;
   return mapSubqueryPlans(physical, (subquery) => planned[next++] ?? subquery.plan);

@@ -181,8 +181,13 @@ class PlanDescriber {
       }
       case "cteScan":
         return this.#make(plan, "CTE Scan", `CTE Scan on ${quoteIdentifier(plan.name)}`, []);
-      case "recursive":
-        return this.#make(plan, "Recursive Union", "Recursive Union", [plan.start, plan.step]);
+      case "recursive": {
+        const { start, step, wide } = plan;
+        const union = this.#make(plan, "Recursive Union", "Recursive Union", [start, step]);
+        if (wide === undefined) return union;
+        const label = `Rounds of ${wide.rowsMin} rows or more`;
+        return { ...union, children: [...union.children, { label, node: this.node(wide.step) }] };
+      }
       case "modify": {
         const { modify } = plan;
         const word = { insert: "Insert", update: "Update", delete: "Delete" }[modify.kind];
