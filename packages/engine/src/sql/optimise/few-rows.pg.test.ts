@@ -57,6 +57,18 @@ const tests = [
   "title SIMILAR TO 'ab*1'",
   "id IN (SELECT team FROM users) OR day = (SELECT min(team) FROM users u WHERE u.id = posts.id)",
 ];
+const optionalFilters = [
+  "($1 IS NULL OR user_id = $1) AND ($2 IS NULL OR title LIKE $2 || '%')",
+  "($1 = 0 OR user_id = $1) AND ($2 = '' OR title = $2)",
+  "NOT ($1 = 0 OR user_id = $1)",
+  "($1 > 7 OR user_id = 7) IS NULL",
+  "($1 > 7 AND user_id = $1) OR ($1 <= 7 AND day = $1) OR $2 = title",
+  "user_id = coalesce($1, user_id) AND title <> coalesce(nullif($2, ''), lower(title), 'x') || 'x'",
+  "CASE WHEN $1 = 0 THEN true WHEN $2 IS NULL THEN id = 70 / $1 ELSE title = $2 END",
+  "$2 IS NULL OR EXISTS (SELECT FROM users WHERE id = p.user_id AND ($1 IS NULL OR id = $1))",
+  "id IN (SELECT u.id FROM users u LEFT JOIN users v ON v.id = u.team AND ($1 = 7 OR v.id = 2) WHERE v.id IS NULL)",
+  "$2 < current_schema OR id = $1",
+];
 const both =
   "(SELECT id, day, 'post' AS kind FROM posts UNION ALL SELECT id, team, 'user' FROM users) b";
 const numbered = "(SELECT id, row_number() OVER (ORDER BY score DESC, id DESC) AS n FROM posts) p";
@@ -158,6 +170,15 @@ const queries = [
         `SELECT id, day FROM posts WHERE user_id ${list} AND ${bound} ORDER BY user_id DESC, day, id DESC LIMIT 12`,
     ),
   ),
+  ...optionalFilters.flatMap((filter, at) => [
+    `PREPARE optional${at} (int, text) AS SELECT count(*), sum(id) FROM posts p WHERE ${filter}`,
+    // The last has the setting of the first, with other values.
+    ...["7, NULL", "NULL, 'ab1'", "NULL, NULL", "0, ''", "21, 'a3'", "28, NULL"].map(
+      (values) => `EXECUTE optional${at} (${values})`,
+    ),
+  ]),
+  "PREPARE moved (int) AS UPDATE posts SET day = day WHERE id < 9 AND ($1 IS NULL OR id = $1)",
+  ...["3", "NULL", "11"].map((value) => `EXECUTE moved (${value})`),
   // The rounds of these grow from one row to some hundreds, and shrink again.
   ...["UNION ALL", "UNION"].flatMap((union) =>
     [

@@ -1,7 +1,8 @@
 import { isSqlError } from "#base/errors.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
-import { mapChildren, mapSubquery, someExpression } from "#sql/bind/expression-walk.ts";
+import { someExpression } from "#sql/bind/expression-walk.ts";
 import type { Expression } from "#sql/bind/expression.ts";
+import { withParameterValues } from "#sql/bind/parameter-values.ts";
 import { inputsOf, mapOwnExpressions, mapPlanExpressions } from "#sql/bind/plan-walk.ts";
 import type { BoundStatement, QueryStatement } from "#sql/bind/statement.ts";
 import type { ModifyPlan, OutputColumn, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
@@ -15,6 +16,7 @@ import { RowEstimator } from "#sql/optimise/estimate-rows.ts";
 import { knownValue } from "#sql/optimise/known-values.ts";
 import { optimiseInSteps } from "#sql/optimise/optimise.ts";
 import type { OptimiserContext } from "#sql/optimise/optimise.ts";
+import { findSwitches, settingOf, withSettings } from "#sql/optimise/parameter-switches.ts";
 import { recognisePointStatement } from "#sql/optimise/recognise-point-statement.ts";
 import { readCost } from "#sql/optimise/read-cost.ts";
 import type { PatternTest } from "#sql/optimise/text-prefixes.ts";
@@ -28,10 +30,16 @@ export interface PlanningContext extends Omit<OptimiserContext, "onGuess" | "onO
   readonly statistics: PlanStatistics;
 }
 
+/** Settings of its switches whose plans a query keeps. Further ones are planned for each run. */
+const keptSettingsMax = 16;
+/** A setting is planned in one go, which takes too long for statements with more. */
+const switchedParametersMax = 1_000;
+
 /** What it takes to plan a query again, once the values are known that its scans had to guess at. */
 interface Guessed {
   readonly scans: readonly ScanPlan[];
   readonly patterns: readonly PatternTest[];
+  readonly switches: readonly Expression[];
   readonly bound: BoundStatement;
   readonly query: QueryStatement;
 }
@@ -61,6 +69,7 @@ export class PlannedQuery {
   readonly point: PointProgram | undefined;
   readonly #statistics: PlanStatistics;
   readonly #guessed: Guessed | undefined;
+  #bySetting: Map<string, PlannedQuery> | undefined;
   #parts: CompiledParts | undefined;
   #operator: Operator | undefined;
   #onlyInserts: boolean | undefined;
@@ -72,9 +81,9 @@ export class PlannedQuery {
     plan: QueryPlan,
     statistics: PlanStatistics,
   ) {
-    const { bound, query, scans, patterns } = guessed;
+    const { bound, query, scans, patterns, switches } = guessed;
     this.#statistics = statistics;
-    this.#guessed = scans.length + patterns.length === 0 ? undefined : guessed;
+    this.#guessed = scans.length + patterns.length + switches.length === 0 ? undefined : guessed;
     this.command = query.command;
     this.isReadOnly = query.isReadOnly;
     this.lockingPhrase = query.lockingPhrase;
@@ -105,7 +114,11 @@ export class PlannedQuery {
       ? (test: PatternTest) => void patterns.push(test)
       : undefined;
     const plan = yield* optimiseInSteps(query.plan, { ...context, onGuess, onOpenPattern });
-    const guessed = { bound, query, scans, patterns };
+    const maySwitch = awaitsValues && bound.parameterTypeOids.length <= switchedParametersMax;
+    const switches = maySwitch ? findSwitches(query.plan) : [];
+    // The plans of the settings cannot wait for statistics.
+    if (switches.length > 0) for (const table of bound.tables) context.statistics.of(table);
+    const guessed = { bound, query, scans, patterns, switches };
     return new PlannedQuery(guessed, catalogVersion, plan, context.statistics);
   }
 
@@ -122,10 +135,12 @@ export class PlannedQuery {
   /**
    * The plan to run with these parameters. A plan for any values expects its indexes to find few rows. Where these values
    * find many, planning once more costs little beside reading them, and may save most of that. The same holds where they
-   * make a pattern begin with plain characters; that plan is for these values alone.
+   * make a pattern begin with plain characters; that plan is for these values alone. Optional filters are decided first.
    */
   forValues(parameters: Row, scope: { context(): EvalContext }): PlannedQuery {
     if (this.#guessed === undefined) return this;
+    const switched = this.#forSetting(this.#guessed, parameters, scope.context());
+    if (switched !== undefined) return switched.forValues(parameters, scope);
     const { scans, patterns, bound, query } = this.#guessed;
     const context = { statistics: this.#statistics, evalContext: scope.context(), parameters };
     const estimator = new RowEstimator(context);
@@ -140,6 +155,25 @@ export class PlannedQuery {
     if (narrowing.length === 0 && !scans.some(findsMany)) return this;
     const plan = withPatternValues(query.plan, narrowing, parameters);
     return allSteps(PlannedQuery.inSteps(bound, { ...query, plan }, this.catalogVersion, context));
+  }
+
+  /** The plan for all values that set the switches as these do; undefined if they set none. */
+  #forSetting(
+    { switches, bound, query }: Guessed,
+    parameters: Row,
+    evalContext: EvalContext,
+  ): PlannedQuery | undefined {
+    const settings = switches.map((test) => settingOf(test, parameters, evalContext));
+    if (settings.every((setting) => setting === undefined)) return undefined;
+    const name = settings.join();
+    this.#bySetting ??= new Map();
+    const kept = this.#bySetting.get(name);
+    if (kept !== undefined) return kept;
+    const set = { ...query, plan: withSettings(query.plan, settings) };
+    const context = { statistics: this.#statistics, evalContext };
+    const planned = allSteps(PlannedQuery.inSteps(bound, set, this.catalogVersion, context));
+    if (this.#bySetting.size < keptSettingsMax) this.#bySetting.set(name, planned);
+    return planned;
   }
 
   /** Its rows may be written ahead. */
@@ -175,14 +209,8 @@ function withPatternValues(
   for (const { pattern } of tests) {
     someExpression(pattern, (one) => (one.kind === "parameter" && indexes.add(one.index), false));
   }
-  const replace = (expression: Expression): Expression => {
-    if (expression.kind === "subquery") return mapSubquery(expression, replace, replace);
-    if (expression.kind !== "parameter") return mapChildren(expression, replace);
-    const { index, result } = expression;
-    const value = parameters[index - 1] ?? null;
-    return indexes.has(index) ? { kind: "constant", value, result } : expression;
-  };
-  return indexes.size === 0 ? plan : mapPlanExpressions(plan, 0, replace);
+  if (indexes.size === 0) return plan;
+  return mapPlanExpressions(plan, 0, (one) => withParameterValues(one, parameters, indexes));
 }
 
 function pointProgramOf(plan: QueryPlan): PointProgram | undefined {
