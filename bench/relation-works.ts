@@ -7,7 +7,7 @@ import type { HoloCluster, Target } from "./targets.ts";
 const teams = 400;
 const teamSize = 50;
 
-/** How ORMs load the 250 posts of a team's 50 authors. */
+/** How ORMs load the 250 posts of a team's 50 authors. The last two give the authors, and some 16 rows. */
 const queries = {
   "children by a list of keys": `SELECT * FROM posts
     WHERE author_id = ANY (ARRAY(SELECT generate_series($1 * ${teamSize}, $1 * ${teamSize} + ${teamSize - 1})))`,
@@ -15,6 +15,10 @@ const queries = {
     "SELECT * FROM authors a LEFT JOIN posts p ON p.author_id = a.id WHERE a.team = $1",
   "a count of children for each row":
     "SELECT *, (SELECT count(*) FROM posts WHERE author_id = a.id) FROM authors a WHERE team = $1",
+  "parents by an optional filter": "SELECT * FROM authors WHERE $1::int IS NULL OR team = $1",
+  "descendants, three levels": `WITH RECURSIVE r (id, depth) AS (
+      SELECT $1::bigint, 0 UNION ALL SELECT p.id, depth + 1 FROM r JOIN posts p ON p.author_id = r.id WHERE depth < 3
+    ) TABLE r`,
 };
 
 /** In the order of the figures of `relationsMs`. */

@@ -1,6 +1,6 @@
 import type { Row } from "#sql/types/datum.ts";
 import type { Expression } from "./expression.ts";
-import { mapChildren, mapSubquery } from "./expression-walk.ts";
+import { mapChildren, mapSubquery, someExpression } from "./expression-walk.ts";
 
 /** The expression with constants in the place of its parameters, or of those with these numbers. */
 export function withParameterValues(
@@ -15,4 +15,16 @@ export function withParameterValues(
     return { kind: "constant", value: values[one.index - 1] ?? null, result: one.result };
   };
   return replace(expression);
+}
+
+/** The numbers of their parameters, each once. */
+export function parametersOf(expressions: readonly Expression[]): readonly number[] {
+  const numbers = new Set<number>();
+  for (const expression of expressions) {
+    someExpression(
+      expression,
+      (one) => (one.kind === "parameter" && numbers.add(one.index), false),
+    );
+  }
+  return [...numbers];
 }

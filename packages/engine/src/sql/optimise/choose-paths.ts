@@ -16,6 +16,7 @@ import { isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { mergeProjects } from "./merge-projects.ts";
 import { isMinOrMax, readEnds } from "./min-max-by-index.ts";
+import { openIndexes, type OpenIndex } from "./open-indexes.ts";
 import { orderJoins } from "./order-joins.ts";
 import { filterInOrder, presort, presortWindow } from "./presort.ts";
 import { pushFilters } from "./push-filters.ts";
@@ -27,9 +28,11 @@ export interface PathOptions {
   /** Whoever runs the plan asks for no more than its first row, as EXISTS does. */
   readonly wantsOneRow: boolean;
   /** Told of each scan that is read to its end by an index, although it is not known how many rows that finds. */
-  readonly onGuess: ((scan: ScanPlan) => void) | undefined;
+  readonly onGuess?: ((scan: ScanPlan) => void) | undefined;
   /** Told of each pattern that would narrow a scan, if its value were known to begin with plain characters. */
-  readonly onOpenPattern: ((test: PatternTest) => void) | undefined;
+  readonly onOpenPattern?: ((test: PatternTest) => void) | undefined;
+  /** Told of each index that could serve a scan, if parameters were known to have certain values. */
+  readonly onOpenIndex?: ((index: OpenIndex) => void) | undefined;
 }
 
 /** Each further level multiplies the time for a statement with views in views. */
@@ -97,9 +100,10 @@ class PathChooser {
   #scan(scan: ScanPlan, demand: Demand): QueryPlan {
     const estimator = this.#estimator;
     const chosen = chooseScan(scan, estimator, demand);
-    const { onOpenPattern } = this.#options;
-    if (onOpenPattern !== undefined && !(chosen.kind === "scan" && isByWholeKeys(chosen))) {
-      openPatterns(scan).forEach(onOpenPattern);
+    const { onOpenPattern, onOpenIndex } = this.#options;
+    if (!(chosen.kind === "scan" && isByWholeKeys(chosen))) {
+      if (onOpenPattern !== undefined) openPatterns(scan).forEach(onOpenPattern);
+      if (onOpenIndex !== undefined) openIndexes(scan).forEach(onOpenIndex);
     }
     if (chosen.kind !== "scan" || chosen === scan || demand.share !== undefined) return chosen;
     const isLarge = !isByWholeKeys(chosen) && (estimator.tableRows(scan.table) ?? 0) >= manyRowsMin;
@@ -124,8 +128,7 @@ class PathChooser {
 
   /** What such a plan reads depends on the rows of another, whatever the parameters are. */
   #anew(plan: QueryPlan, demand: Demand, replansLeft: number): QueryPlan {
-    const options = { wantsOneRow: false, onGuess: undefined, onOpenPattern: undefined };
-    const chooser = new PathChooser(this.#estimator, options, replansLeft);
+    const chooser = new PathChooser(this.#estimator, { wantsOneRow: false }, replansLeft);
     return chooser.choose(orderJoins(plan, this.#estimator), { ...demand, share: undefined });
   }
 

@@ -177,6 +177,29 @@ const queries = [
       (values) => `EXECUTE optional${at} (${values})`,
     ),
   ]),
+  // More settings than a statement keeps plans for, twice.
+  "PREPARE many (int) AS SELECT count(*) FROM users WHERE id < 99 AND ($1 & 1 = 0 OR id % 2 = 0) AND ($1 & 2 = 0 OR id % 3 = 0) AND ($1 & 4 = 0 OR id > 20) AND ($1 & 8 = 0 OR id < 80) AND ($1 & 16 = 0 OR team > 1)",
+  ...Array.from({ length: 64 }, (_, value) => `EXECUTE many (${value})`),
+  "CREATE INDEX ON posts (score) WHERE title = 'ab1' AND user_id > 100",
+  "CREATE INDEX ON posts (day) WHERE title IN ('a3', 'a5')",
+  "CREATE INDEX ON posts (left(title, 2))",
+  ...[
+    "title = $2 AND user_id > $1",
+    "title IN ($2, 'a5') AND day < $1",
+    "left(title, $1 / 100) = left($2, 2)",
+    "title = $2 AND ($1 IS NULL OR user_id > $1) AND id > (SELECT min(id) FROM posts WHERE title = $2)",
+  ].flatMap((filter, at) => [
+    `PREPARE open${at} (int, text) AS SELECT count(*), sum(id), $1 FROM posts WHERE ${filter}`,
+    ...[
+      "200, 'ab1'",
+      "100, 'ab1'",
+      "7, 'ab1'",
+      "200, 'a3'",
+      "300, 'a3'",
+      "NULL, 'a5'",
+      "200, NULL",
+    ].map((values) => `EXECUTE open${at} (${values})`),
+  ]),
   "PREPARE moved (int) AS UPDATE posts SET day = day WHERE id < 9 AND ($1 IS NULL OR id = $1)",
   ...["3", "NULL", "11"].map((value) => `EXECUTE moved (${value})`),
   // The rounds of these grow from one row to some hundreds, and shrink again.

@@ -34,10 +34,17 @@ export function indexedExpressions(
 /** Whether the index has every row that the scan is to find. */
 export function hasAllRows(scan: ScanPlan, index: IndexDescriptor): boolean {
   if (index.isBuilding === true) return false;
-  if (index.predicate === undefined) return true;
+  return index.predicate === undefined || unprovenConditions(scan, index).length === 0;
+}
+
+/** The parts of the index's predicate that do not follow from the scan's filter; undefined: one over a column that it lacks. */
+export function unprovenConditions(
+  scan: ScanPlan,
+  index: IndexDescriptor,
+): readonly (Expression | undefined)[] {
   const given = conjunctsOf(scan.filter);
-  return conditionsOf(scan, index).every(
-    (condition) => condition !== undefined && isImplied(condition, given),
+  return conditionsOf(scan, index).filter(
+    (condition) => condition === undefined || !isImplied(condition, given),
   );
 }
 

@@ -29,8 +29,8 @@ import { unnestSubqueries } from "./unnest-subqueries.ts";
 export interface OptimiserContext extends EstimatorContext {
   /** Constants are folded under this; only immutable functions are. */
   readonly evalContext: EvalContext;
-  readonly onGuess?: PathOptions["onGuess"];
-  readonly onOpenPattern?: PathOptions["onOpenPattern"];
+  /** Told of what depends on the values of parameters. */
+  readonly listeners?: Omit<PathOptions, "wantsOneRow"> | undefined;
 }
 
 /** Rewrites a bound plan into one that gives the same rows sooner. The plan itself is not changed. */
@@ -54,7 +54,7 @@ function* optimiseLevel(
   context: OptimiserContext,
   wantsOneRow = false,
 ): Steps<QueryPlan> {
-  const paths = { wantsOneRow, onGuess: context.onGuess, onOpenPattern: context.onOpenPattern };
+  const paths = { wantsOneRow, ...context.listeners };
   const passes: readonly ((input: QueryPlan) => QueryPlan)[] = [
     // The logical plan: fewer and simpler nodes with the same rows.
     (input) => inlineLaterals(dropIdleSorts(input)),

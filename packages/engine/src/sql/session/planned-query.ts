@@ -2,8 +2,8 @@ import { isSqlError } from "#base/errors.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import { someExpression } from "#sql/bind/expression-walk.ts";
 import type { Expression } from "#sql/bind/expression.ts";
-import { withParameterValues } from "#sql/bind/parameter-values.ts";
-import { inputsOf, mapOwnExpressions, mapPlanExpressions } from "#sql/bind/plan-walk.ts";
+import { parametersOf } from "#sql/bind/parameter-values.ts";
+import { inputsOf, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type { BoundStatement, QueryStatement } from "#sql/bind/statement.ts";
 import type { ModifyPlan, OutputColumn, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { compileParts, compilePlan, type CompiledParts } from "#sql/execute/compile-plan.ts";
@@ -16,7 +16,8 @@ import { RowEstimator } from "#sql/optimise/estimate-rows.ts";
 import { knownValue } from "#sql/optimise/known-values.ts";
 import { optimiseInSteps } from "#sql/optimise/optimise.ts";
 import type { OptimiserContext } from "#sql/optimise/optimise.ts";
-import { findSwitches, settingOf, withSettings } from "#sql/optimise/parameter-switches.ts";
+import type { OpenIndex } from "#sql/optimise/open-indexes.ts";
+import { findSwitches } from "#sql/optimise/parameter-switches.ts";
 import { recognisePointStatement } from "#sql/optimise/recognise-point-statement.ts";
 import { readCost } from "#sql/optimise/read-cost.ts";
 import type { PatternTest } from "#sql/optimise/text-prefixes.ts";
@@ -24,22 +25,29 @@ import type { Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import { allSteps } from "#sql/types/steps.ts";
 import type { Steps } from "#sql/types/steps.ts";
+import {
+  variantByIndexes,
+  variantBySwitches,
+  withConstants,
+  type Variant,
+} from "./query-variants.ts";
 import type { PlanStatistics } from "./statistics/plan-statistics.ts";
 
-export interface PlanningContext extends Omit<OptimiserContext, "onGuess" | "onOpenPattern"> {
+export interface PlanningContext extends Omit<OptimiserContext, "listeners"> {
   readonly statistics: PlanStatistics;
 }
 
-/** Settings of its switches whose plans a query keeps. Further ones are planned for each run. */
-const keptSettingsMax = 16;
-/** A setting is planned in one go, which takes too long for statements with more. */
-const switchedParametersMax = 1_000;
+/** Variants whose plans a query keeps. Further ones are planned for each run. */
+const keptVariantsMax = 16;
+/** A variant is planned in one go, which takes too long for statements with more. */
+const variedParametersMax = 1_000;
 
 /** What it takes to plan a query again, once the values are known that its scans had to guess at. */
 interface Guessed {
   readonly scans: readonly ScanPlan[];
   readonly patterns: readonly PatternTest[];
   readonly switches: readonly Expression[];
+  readonly indexes: readonly OpenIndex[];
   readonly bound: BoundStatement;
   readonly query: QueryStatement;
 }
@@ -69,7 +77,8 @@ export class PlannedQuery {
   readonly point: PointProgram | undefined;
   readonly #statistics: PlanStatistics;
   readonly #guessed: Guessed | undefined;
-  #bySetting: Map<string, PlannedQuery> | undefined;
+  /** Shared by a query, its variants and theirs. `path`: the names that lead to this one. */
+  #variants: { readonly plans: Map<string, PlannedQuery>; readonly path: string } | undefined;
   #parts: CompiledParts | undefined;
   #operator: Operator | undefined;
   #onlyInserts: boolean | undefined;
@@ -81,9 +90,11 @@ export class PlannedQuery {
     plan: QueryPlan,
     statistics: PlanStatistics,
   ) {
-    const { bound, query, scans, patterns, switches } = guessed;
+    const { bound, query, scans, patterns, switches, indexes } = guessed;
     this.#statistics = statistics;
-    this.#guessed = scans.length + patterns.length + switches.length === 0 ? undefined : guessed;
+    this.#guessed = [scans, patterns, switches, indexes].some(({ length }) => length > 0)
+      ? guessed
+      : undefined;
     this.command = query.command;
     this.isReadOnly = query.isReadOnly;
     this.lockingPhrase = query.lockingPhrase;
@@ -108,17 +119,24 @@ export class PlannedQuery {
   ): Steps<PlannedQuery> {
     const scans: ScanPlan[] = [];
     const patterns: PatternTest[] = [];
-    const awaitsValues = context.parameters === undefined && bound.parameterTypeOids.length > 0;
-    const onGuess = awaitsValues ? (scan: ScanPlan) => void scans.push(scan) : undefined;
-    const onOpenPattern = awaitsValues
-      ? (test: PatternTest) => void patterns.push(test)
-      : undefined;
-    const plan = yield* optimiseInSteps(query.plan, { ...context, onGuess, onOpenPattern });
-    const maySwitch = awaitsValues && bound.parameterTypeOids.length <= switchedParametersMax;
-    const switches = maySwitch ? findSwitches(query.plan) : [];
-    // The plans of the settings cannot wait for statistics.
-    if (switches.length > 0) for (const table of bound.tables) context.statistics.of(table);
-    const guessed = { bound, query, scans, patterns, switches };
+    const indexes: OpenIndex[] = [];
+    const parameterCount = context.parameters === undefined ? bound.parameterTypeOids.length : 0;
+    const hasVariants = parameterCount > 0 && parameterCount <= variedParametersMax;
+    const listeners =
+      parameterCount === 0
+        ? undefined
+        : {
+            onGuess: (scan: ScanPlan) => void scans.push(scan),
+            onOpenPattern: (test: PatternTest) => void patterns.push(test),
+            onOpenIndex: hasVariants ? (index: OpenIndex) => void indexes.push(index) : undefined,
+          };
+    const plan = yield* optimiseInSteps(query.plan, { ...context, listeners });
+    const switches = hasVariants ? findSwitches(query.plan) : [];
+    // Variants are planned when a run begins, and cannot wait for statistics then.
+    if (switches.length + indexes.length > 0) {
+      for (const table of bound.tables) context.statistics.of(table);
+    }
+    const guessed = { bound, query, scans, patterns, switches, indexes };
     return new PlannedQuery(guessed, catalogVersion, plan, context.statistics);
   }
 
@@ -135,14 +153,18 @@ export class PlannedQuery {
   /**
    * The plan to run with these parameters. A plan for any values expects its indexes to find few rows. Where these values
    * find many, planning once more costs little beside reading them, and may save most of that. The same holds where they
-   * make a pattern begin with plain characters; that plan is for these values alone. Optional filters are decided first.
+   * make a pattern begin with plain characters; that plan is for these values alone. Before that, the query may have a variant for them.
    */
   forValues(parameters: Row, scope: { context(): EvalContext }): PlannedQuery {
     if (this.#guessed === undefined) return this;
-    const switched = this.#forSetting(this.#guessed, parameters, scope.context());
-    if (switched !== undefined) return switched.forValues(parameters, scope);
-    const { scans, patterns, bound, query } = this.#guessed;
+    const { scans, patterns, switches, indexes, bound, query } = this.#guessed;
     const context = { statistics: this.#statistics, evalContext: scope.context(), parameters };
+    const variant =
+      variantBySwitches(query.plan, switches, parameters, context.evalContext) ??
+      variantByIndexes(query.plan, indexes, parameters);
+    if (variant !== undefined) {
+      return this.#planOf(variant, this.#guessed, scope).forValues(parameters, scope);
+    }
     const estimator = new RowEstimator(context);
     const findsMany = (scan: ScanPlan): boolean => {
       const read = readCost(scan, estimator);
@@ -153,26 +175,31 @@ export class PlannedQuery {
       return typeof value === "string" && prefixOf(value) !== "";
     });
     if (narrowing.length === 0 && !scans.some(findsMany)) return this;
-    const plan = withPatternValues(query.plan, narrowing, parameters);
+    const plan = withConstants(
+      query.plan,
+      parameters,
+      parametersOf(narrowing.map(({ pattern }) => pattern)),
+    );
     return allSteps(PlannedQuery.inSteps(bound, { ...query, plan }, this.catalogVersion, context));
   }
 
-  /** The plan for all values that set the switches as these do; undefined if they set none. */
-  #forSetting(
-    { switches, bound, query }: Guessed,
-    parameters: Row,
-    evalContext: EvalContext,
-  ): PlannedQuery | undefined {
-    const settings = switches.map((test) => settingOf(test, parameters, evalContext));
-    if (settings.every((setting) => setting === undefined)) return undefined;
-    const name = settings.join();
-    this.#bySetting ??= new Map();
-    const kept = this.#bySetting.get(name);
+  #planOf(
+    { name, plan }: Variant,
+    { bound, query }: Guessed,
+    scope: { context(): EvalContext },
+  ): PlannedQuery {
+    this.#variants ??= { plans: new Map(), path: "" };
+    const { plans } = this.#variants;
+    const path = name && `${this.#variants.path}\n${name}`;
+    const kept = path === undefined ? undefined : plans.get(path);
     if (kept !== undefined) return kept;
-    const set = { ...query, plan: withSettings(query.plan, settings) };
-    const context = { statistics: this.#statistics, evalContext };
-    const planned = allSteps(PlannedQuery.inSteps(bound, set, this.catalogVersion, context));
-    if (this.#bySetting.size < keptSettingsMax) this.#bySetting.set(name, planned);
+    const context = { statistics: this.#statistics, evalContext: scope.context() };
+    const varied = { ...query, plan: plan() };
+    const planned = allSteps(PlannedQuery.inSteps(bound, varied, this.catalogVersion, context));
+    if (path !== undefined && plans.size < keptVariantsMax) {
+      plans.set(path, planned);
+      planned.#variants = { plans, path };
+    }
     return planned;
   }
 
@@ -197,20 +224,6 @@ export class PlannedQuery {
     this.#operator ??= compilePlan(this.plan, this.#parts);
     return this.#operator;
   }
-}
-
-/** The plan with constants in the place of the parameters that these patterns are made of. */
-function withPatternValues(
-  plan: QueryPlan,
-  tests: readonly PatternTest[],
-  parameters: Row,
-): QueryPlan {
-  const indexes = new Set<number>();
-  for (const { pattern } of tests) {
-    someExpression(pattern, (one) => (one.kind === "parameter" && indexes.add(one.index), false));
-  }
-  if (indexes.size === 0) return plan;
-  return mapPlanExpressions(plan, 0, (one) => withParameterValues(one, parameters, indexes));
 }
 
 function pointProgramOf(plan: QueryPlan): PointProgram | undefined {

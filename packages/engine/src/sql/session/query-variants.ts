@@ -1,0 +1,61 @@
+import type { Expression } from "#sql/bind/expression.ts";
+import { withParameterValues } from "#sql/bind/parameter-values.ts";
+import { mapPlanExpressions } from "#sql/bind/plan-walk.ts";
+import type { QueryPlan } from "#sql/bind/query-plan.ts";
+import type { OpenIndex } from "#sql/optimise/open-indexes.ts";
+import { settingOf, withSettings } from "#sql/optimise/parameter-switches.ts";
+import type { Datum, Row } from "#sql/types/datum.ts";
+import type { EvalContext } from "#sql/types/function.ts";
+
+/**
+ * A bound query as it is for some values of its parameters. Invariant: the variants of one query that have one name are
+ * the same, so the plan that was made for one run is right for the others.
+ */
+export interface Variant {
+  /** Undefined: it is not to be kept. */
+  readonly name: string | undefined;
+  readonly plan: () => QueryPlan;
+}
+
+const namedTextLengthMax = 256;
+
+/** Undefined if the values decide no switch. */
+export function variantBySwitches(
+  plan: QueryPlan,
+  switches: readonly Expression[],
+  values: Row,
+  context: EvalContext,
+): Variant | undefined {
+  const settings = switches.map((test) => settingOf(test, values, context));
+  if (settings.every((setting) => setting === undefined)) return undefined;
+  return { name: `switches ${settings.join()}`, plan: () => withSettings(plan, settings) };
+}
+
+/** Undefined if the values fit no index. */
+export function variantByIndexes(
+  plan: QueryPlan,
+  indexes: readonly OpenIndex[],
+  values: Row,
+): Variant | undefined {
+  const numbers = indexes.flatMap((index) => (index.fits(values) ? index.parameters : []));
+  if (numbers.length === 0) return undefined;
+  const names = numbers.map((number) => nameOf(values[number - 1] ?? null));
+  const name = names.includes(undefined) ? undefined : `values ${numbers.join()} ${names.join()}`;
+  return { name, plan: () => withConstants(plan, values, numbers) };
+}
+
+/** The plan with constants in the place of the parameters that have these numbers. */
+export function withConstants(plan: QueryPlan, values: Row, numbers: readonly number[]): QueryPlan {
+  if (numbers.length === 0) return plan;
+  const only = new Set(numbers);
+  return mapPlanExpressions(plan, 0, (one) => withParameterValues(one, values, only));
+}
+
+/** Different values of one type have different names, or none. */
+function nameOf(value: Datum): string | undefined {
+  if (typeof value === "string") {
+    return value.length <= namedTextLengthMax ? JSON.stringify(value) : undefined;
+  }
+  if (Object.is(value, -0)) return "-0";
+  return typeof value === "object" && value !== null ? undefined : String(value);
+}
