@@ -121,7 +121,8 @@ const isThorough = takesPictures || process.env["HOLO_E2E_THOROUGH"] === "1";
 
 /**
  * Looks at the open page at laptop and phone width: no grave finding of axe, no sideways scrolling. Pages share their
- * colours, so most are seen in the dark theme only in a thorough run. With HOLO_E2E_PICTURES=1 it leaves a picture of each among the test's results.
+ * colours, so most are seen in the dark theme only in a thorough run.
+ * With HOLO_E2E_PICTURES=1 it leaves a picture of each among the test's results.
  */
 export async function survey(
   page: Page,

@@ -39,8 +39,9 @@ export interface PlanningContext extends Omit<OptimiserContext, "listeners"> {
 
 /** Variants whose plans a query keeps. Further ones are planned for each run. */
 const keptVariantsMax = 16;
-/** A variant is planned in one go, which takes too long for statements with more. */
+/** A run plans in one go, and others wait meanwhile. So larger statements have no variants, or only their first plan. */
 const variedParametersMax = 1_000;
+const replannedStepsMax = 2_000;
 
 /** What it takes to plan a query again, once the values are known that its scans had to guess at. */
 interface Guessed {
@@ -85,16 +86,13 @@ export class PlannedQuery {
 
   /** `plan` is the query's, optimised. */
   private constructor(
-    guessed: Guessed,
+    { bound, query, plan }: Pick<Guessed, "bound" | "query"> & { readonly plan: QueryPlan },
     catalogVersion: number | undefined,
-    plan: QueryPlan,
     statistics: PlanStatistics,
+    guessed: Guessed | undefined,
   ) {
-    const { bound, query, scans, patterns, switches, indexes } = guessed;
     this.#statistics = statistics;
-    this.#guessed = [scans, patterns, switches, indexes].some(({ length }) => length > 0)
-      ? guessed
-      : undefined;
+    this.#guessed = guessed;
     this.command = query.command;
     this.isReadOnly = query.isReadOnly;
     this.lockingPhrase = query.lockingPhrase;
@@ -121,7 +119,7 @@ export class PlannedQuery {
     const patterns: PatternTest[] = [];
     const indexes: OpenIndex[] = [];
     const parameterCount = context.parameters === undefined ? bound.parameterTypeOids.length : 0;
-    const hasVariants = parameterCount > 0 && parameterCount <= variedParametersMax;
+    const hasVariants = parameterCount <= variedParametersMax;
     const listeners =
       parameterCount === 0
         ? undefined
@@ -130,14 +128,20 @@ export class PlannedQuery {
             onOpenPattern: (test: PatternTest) => void patterns.push(test),
             onOpenIndex: hasVariants ? (index: OpenIndex) => void indexes.push(index) : undefined,
           };
-    const plan = yield* optimiseInSteps(query.plan, { ...context, listeners });
+    const { result: plan, stepCount } = yield* counted(
+      optimiseInSteps(query.plan, { ...context, listeners }),
+    );
+    const { statistics } = context;
+    if (listeners === undefined || stepCount > replannedStepsMax) {
+      return new PlannedQuery({ bound, query, plan }, catalogVersion, statistics, undefined);
+    }
     const switches = hasVariants ? findSwitches(query.plan) : [];
     // Variants are planned when a run begins, and cannot wait for statistics then.
-    if (switches.length + indexes.length > 0) {
-      for (const table of bound.tables) context.statistics.of(table);
-    }
-    const guessed = { bound, query, scans, patterns, switches, indexes };
-    return new PlannedQuery(guessed, catalogVersion, plan, context.statistics);
+    if (switches.length + indexes.length > 0)
+      for (const table of bound.tables) statistics.of(table);
+    const hasGuessed = [scans, patterns, switches, indexes].some(({ length }) => length > 0);
+    const guessed = hasGuessed ? { bound, query, scans, patterns, switches, indexes } : undefined;
+    return new PlannedQuery({ bound, query, plan }, catalogVersion, statistics, guessed);
   }
 
   /** Of a query that stands inside another statement. */
@@ -153,7 +157,7 @@ export class PlannedQuery {
   /**
    * The plan to run with these parameters. A plan for any values expects its indexes to find few rows. Where these values
    * find many, planning once more costs little beside reading them, and may save most of that. The same holds where they
-   * make a pattern begin with plain characters; that plan is for these values alone. Before that, the query may have a variant for them.
+   * make a pattern begin with plain characters; that plan is for these values alone. A variant of the query comes before both.
    */
   forValues(parameters: Row, scope: { context(): EvalContext }): PlannedQuery {
     if (this.#guessed === undefined) return this;
@@ -223,6 +227,16 @@ export class PlannedQuery {
   get operator(): Operator {
     this.#operator ??= compilePlan(this.plan, this.#parts);
     return this.#operator;
+  }
+}
+
+function* counted<Result>(
+  steps: Steps<Result>,
+): Steps<{ readonly result: Result; readonly stepCount: number }> {
+  for (let stepCount = 0; ; stepCount++) {
+    const step = steps.next();
+    if (step.done === true) return { result: step.value, stepCount };
+    yield;
   }
 }
 

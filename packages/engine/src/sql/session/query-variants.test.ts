@@ -1,0 +1,45 @@
+import { expect, test } from "vitest";
+import { SqlClient, runText } from "#testing/sql-client.ts";
+
+async function open() {
+  const session = await (await SqlClient.inMemory()).connect();
+  const run = async (text: string) => {
+    const { results, error } = await runText(session, text);
+    expect(error).toBeUndefined();
+    return results.at(-1);
+  };
+  await run("CREATE TABLE jobs (id int PRIMARY KEY, state text, day int)");
+  await run("INSERT INTO jobs SELECT g, 's' || g % 3, g FROM generate_series(1, 30) g");
+  const planOf = async (text: string) => (await run(`EXPLAIN ${text}`))?.rows.join("\n");
+  return { run, planOf };
+}
+
+test("a variant counts the rows that it changes", async () => {
+  const { run } = await open();
+  await run("PREPARE gone (int) AS DELETE FROM jobs WHERE $1 IS NULL OR id = $1");
+  const tags = [];
+  for (const value of ["3", "3", "4", "NULL"])
+    tags.push((await run(`EXECUTE gone (${value})`))?.tag);
+  expect(tags).toEqual(["DELETE 1", "DELETE 0", "DELETE 1", "DELETE 28"]);
+});
+
+test("a variant goes with its index", async () => {
+  const { run, planOf } = await open();
+  await run("CREATE INDEX waiting ON jobs (day) WHERE state = 's1'");
+  await run("PREPARE next (text) AS SELECT count(*) FROM jobs WHERE state = $1 AND day > 27");
+  expect(await planOf("EXECUTE next ('s1')")).toContain("using waiting");
+  expect((await run("EXECUTE next ('s1')"))?.rows).toEqual([["1"]]);
+  await run("DROP INDEX waiting");
+  await run("INSERT INTO jobs VALUES (31, 's1', 31)");
+  expect((await run("EXECUTE next ('s1')"))?.rows).toEqual([["2"]]);
+});
+
+test.each([
+  [100, "Index Cond: (id = $1)"],
+  [200, "Seq Scan on jobs"],
+])("a statement with %i subqueries is planned anew only if that is quick", async (count, scan) => {
+  const { run, planOf } = await open();
+  const sum = Array.from({ length: count }, (_, at) => `(SELECT ${at} LIMIT 1)`).join(" + ");
+  await run(`PREPARE large (int) AS SELECT ${sum} FROM jobs WHERE $1 IS NULL OR id = $1`);
+  expect(await planOf("EXECUTE large (3)")).toContain(scan);
+});
