@@ -43,3 +43,14 @@ test.each([
   await run(`PREPARE large (int) AS SELECT ${sum} FROM jobs WHERE $1 IS NULL OR id = $1`);
   expect(await planOf("EXECUTE large (3)")).toContain(scan);
 });
+
+test("a switch that cannot be computed fails its run, and no later one", async () => {
+  const session = await (await SqlClient.inMemory()).connect();
+  await runText(session, "CREATE TABLE jobs AS SELECT generate_series(1, 9) AS id");
+  await runText(
+    session,
+    "PREPARE chosen (text) AS SELECT id FROM jobs WHERE $1::int = 0 OR id = 7",
+  );
+  expect((await runText(session, "EXECUTE chosen ('abc')")).error?.code).toBe("22P02");
+  expect((await runText(session, "EXECUTE chosen ('1')")).results.at(-1)?.rows).toEqual([["7"]]);
+});
