@@ -1,6 +1,12 @@
 import { once } from "node:events";
 import type { DescMessage, DescMethodUnary } from "@bufbuild/protobuf";
-import { Client, Metadata, status, type ChannelOptions, type ServiceError } from "@grpc/grpc-js";
+import {
+  Metadata,
+  status,
+  type ChannelOptions,
+  type Client,
+  type ServiceError,
+} from "@grpc/grpc-js";
 import { whyNotConnected } from "./connection-failure.ts";
 import type {
   AgentApi,
@@ -13,7 +19,7 @@ import type {
   Lead,
 } from "./agent.ts";
 import { AgentService } from "./gen/holofusion/agent/v1/agent_pb.js";
-import { channelCredentials, type ClientTls } from "./transport.ts";
+import { newClient, type ClientTls } from "./transport.ts";
 import { refusalFromBytes, releaseFromWire, stepToWire, viewFromWire } from "./wire/agent.ts";
 import { definitionOf, type Said } from "./wire/methods.ts";
 
@@ -63,7 +69,7 @@ export class AgentClient implements AgentApi {
   constructor({ target, timeoutMs, tls }: AgentClientOptions) {
     this.target = target;
     this.#timeoutMs = timeoutMs;
-    this.#client = new Client(target, channelCredentials(tls), channel);
+    this.#client = newClient(target, tls, channel);
   }
 
   async observe(): Promise<AgentView> {

@@ -1,6 +1,12 @@
 import { whyNotConnected } from "./connection-failure.ts";
 import type { DescMessage, DescMethodServerStreaming, DescMethodUnary } from "@bufbuild/protobuf";
-import { Client, Metadata, status, type ChannelOptions, type ServiceError } from "@grpc/grpc-js";
+import {
+  Metadata,
+  status,
+  type ChannelOptions,
+  type Client,
+  type ServiceError,
+} from "@grpc/grpc-js";
 import type { Action, ActionPlan, ApplyRequest, ApplyResult } from "./action.ts";
 import type { ClusterAdmission } from "./admission.ts";
 import type { AdminApi, TopologyOptions, WatchOptions } from "./api.ts";
@@ -13,7 +19,7 @@ import type { OperationList } from "./operation.ts";
 import type { RangeDetail, RangePage, RangeQuery } from "./range.ts";
 import type { LockList, SessionList, StatementView } from "./session.ts";
 import type { HealthCheck, MetricReading, NodeView, Topology } from "./topology.ts";
-import { channelCredentials, type ClientTls } from "./transport.ts";
+import { newClient, type ClientTls } from "./transport.ts";
 import {
   actionToWire,
   applyRequestToWire,
@@ -81,7 +87,7 @@ export class AdminClient implements AdminApi {
     this.#timeoutMs = timeoutMs;
     this.#client =
       client ??
-      new Client(target, channelCredentials(tls), {
+      newClient(target, tls, {
         ...channel,
         "grpc.max_receive_message_length": answerBytesMax,
       });

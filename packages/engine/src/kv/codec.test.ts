@@ -286,7 +286,8 @@ test("a response comes back as it was", () => {
 test("a long value goes along as it is, and no room is made for a copy of it", () => {
   const at = { wallMs: 1, logical: 0 };
   const key = Uint8Array.of(1);
-  const value = Buffer.alloc(pieceBytesMin, 7);
+  // Small buffers are parts of a pool, whose size depends on the version of Node.js.
+  const value = Buffer.alloc(pieceBytesMin + 2 * Buffer.poolSize, 7);
   const request: RangeRequest = {
     kind: "prewrite",
     transaction: {

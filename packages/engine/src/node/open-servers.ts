@@ -6,7 +6,6 @@ import { adminHandlers, adminService } from "@holo-fusion/admin-api/server";
 import { GrpcNetwork } from "#rpc/grpc-network.ts";
 import { joinHandler } from "#rpc/join-rpc.ts";
 import { RpcServer } from "#rpc/rpc-server.ts";
-import { channelCredentials } from "@holo-fusion/admin-api/transport";
 import { ConfigError, type NodeConfig } from "./config.ts";
 import { GatedSessions } from "./gated-sessions.ts";
 import { HealthServer } from "./health-server.ts";
@@ -31,7 +30,7 @@ export async function openServers(context: StartContext): Promise<OpenServers> {
   const network = new GrpcNetwork(world.runtime, {
     self: values.nodeId,
     clusterId: () => late.cluster?.clusterId,
-    credentials: channelCredentials(world.tls),
+    tls: world.tls,
   });
   closeStack.add("network", () => {
     network.close();

@@ -110,25 +110,50 @@ test.skipIf(!mayRun)(
   },
 );
 
+async function ask(target: string, ...flags: readonly string[]) {
+  let shown = "";
+  const code = await holoctl({
+    arguments: ["state", "--timeout=3000", `--target=${target}`, ...flags],
+    environment: {},
+    isTerminal: false,
+    writeOut: (text) => (shown += text),
+    writeError: (text) => (shown += text),
+  });
+  return { code, shown };
+}
+
 test.skipIf(!mayRun)(
   "(needs openssl) the admin service answers who shows a certificate of the authority, and nobody else",
   async () => {
-    const ask = async (...flags: readonly string[]) => {
-      let shown = "";
-      const code = await holoctl({
-        arguments: ["state", "--timeout=3000", `--target=${node?.addresses.grpc ?? ""}`, ...flags],
-        environment: {},
-        isTerminal: false,
-        writeOut: (text) => (shown += text),
-        writeError: (text) => (shown += text),
-      });
-      return { code, shown };
-    };
+    const target = node?.addresses.grpc ?? "";
     const authority = `--ca=${path("ca.pem")}`;
-    const known = await ask(authority, `--cert=${path("node.pem")}`, `--key=${path("node.key")}`);
+    const known = await ask(
+      target,
+      authority,
+      `--cert=${path("node.pem")}`,
+      `--key=${path("node.key")}`,
+    );
     expect(known.shown).toContain('"cluster_id"');
     expect(known.code).toBe(0);
-    expect((await ask(authority)).code).toBe(1);
-    expect((await ask()).code).toBe(1);
+    expect((await ask(target, authority)).code).toBe(1);
+    expect((await ask(target)).code).toBe(1);
+  },
+);
+
+test.skipIf(!mayRun)(
+  "(needs openssl) a client believes a certificate only for the address or name that it has dialled",
+  async () => {
+    const port = node?.addresses.grpc.split(":")[1] ?? "";
+    const keys = [
+      `--ca=${path("ca.pem")}`,
+      `--cert=${path("node.pem")}`,
+      `--key=${path("node.key")}`,
+    ];
+    // Both lead to the node, whose certificate is for 127.0.0.1.
+    for (const host of ["[::ffff:127.0.0.1]", "localhost"]) {
+      const { code, shown } = await ask(`${host}:${port}`, ...keys);
+      expect(shown).toContain("does not match certificate");
+      expect(code).toBe(1);
+    }
   },
 );

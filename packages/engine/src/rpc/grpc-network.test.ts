@@ -1,4 +1,3 @@
-import { credentials } from "@grpc/grpc-js";
 import { afterEach, expect, test } from "vitest";
 import { AddressInUse } from "#runtime/address-in-use.ts";
 import type { NetworkChannel } from "#runtime/ports.ts";
@@ -28,7 +27,7 @@ async function startPeer(self: number, options: { port?: number; clusterId?: str
   const network = new GrpcNetwork(runtime, {
     self,
     clusterId: () => options.clusterId ?? "c1",
-    credentials: credentials.createInsecure(),
+    tls: undefined,
   });
   const server = new RpcServer();
   server.addPeerService({

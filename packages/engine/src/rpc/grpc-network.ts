@@ -1,4 +1,5 @@
-import { Metadata, status, type ChannelCredentials, type ServerDuplexStream } from "@grpc/grpc-js";
+import { Metadata, status, type ServerDuplexStream } from "@grpc/grpc-js";
+import type { ClientTls } from "@holo-fusion/admin-api/transport";
 import { MalformedBytes } from "#base/byte-reader.ts";
 import { joined, type Pieces } from "#base/pieces.ts";
 import type { Cancel, Network, NetworkChannel, Runtime } from "#runtime/ports.ts";
@@ -9,7 +10,7 @@ export interface GrpcNetworkOptions {
   readonly self: number;
   /** Undefined before the node belongs to a cluster; until then peers are turned away, as those of another one. */
   readonly clusterId: () => string | undefined;
-  readonly credentials: ChannelCredentials;
+  readonly tls: ClientTls | undefined;
 }
 
 type Receiver = (from: number, frame: Uint8Array) => void;
@@ -74,7 +75,7 @@ export class GrpcNetwork implements Network {
         self: this.self,
         peer: node,
         clusterId: this.#options.clusterId,
-        credentials: this.#options.credentials,
+        tls: this.#options.tls,
         receiver: () => this.#messagesOf(node),
         onStateChange: (state) => {
           for (const handler of this.#stateHandlers) handler(node, state);

@@ -1,4 +1,4 @@
-import { Client, Metadata, status, type handleUnaryCall, type ServiceError } from "@grpc/grpc-js";
+import { Metadata, status, type handleUnaryCall, type ServiceError } from "@grpc/grpc-js";
 import {
   PeerServiceService,
   type JoinRequest as JoinRequestMessage,
@@ -13,7 +13,7 @@ import {
   type JoinServer,
 } from "#cluster/join.ts";
 import type { Clock, Runtime } from "#runtime/ports.ts";
-import { channelCredentials, type ClientTls } from "@holo-fusion/admin-api/transport";
+import { newClient, type ClientTls } from "@holo-fusion/admin-api/transport";
 import { channelOptions } from "./transport-security.ts";
 
 /** Trailer that carries a refusal's reason; the status code alone is too coarse. */
@@ -45,7 +45,7 @@ export class GrpcJoinClient implements JoinClient {
   }
 
   async join(address: string, request: JoinRequest): Promise<JoinResponse> {
-    const client = new Client(address, channelCredentials(this.#tls), channelOptions);
+    const client = newClient(address, this.#tls, channelOptions);
     try {
       const response = await new Promise<JoinResponseMessage>((resolve, reject) => {
         client.makeUnaryRequest(

@@ -1,4 +1,5 @@
-import { Client, Metadata, type ChannelCredentials, type ClientDuplexStream } from "@grpc/grpc-js";
+import { Metadata, type Client, type ClientDuplexStream } from "@grpc/grpc-js";
+import { newClient, type ClientTls } from "@holo-fusion/admin-api/transport";
 import { piecesLength, type Pieces } from "#base/pieces.ts";
 import type { Cancel, NetworkChannel, Runtime } from "#runtime/ports.ts";
 import { PeerServiceService } from "@holo-fusion/proto/peer";
@@ -38,7 +39,7 @@ export interface PeerLinkOptions {
   readonly self: number;
   readonly peer: number;
   readonly clusterId: () => string | undefined;
-  readonly credentials: ChannelCredentials;
+  readonly tls: ClientTls | undefined;
   /** Makes what takes the messages of one stream. */
   readonly receiver: () => (message: Uint8Array) => void;
   readonly onStateChange: (state: "connected" | "disconnected") => void;
@@ -185,7 +186,7 @@ export class PeerLink {
   #dial(): void {
     this.#cancelTimer();
     if (this.#isClosed) return;
-    const client = new Client(this.#address, this.#options.credentials, channelOptions);
+    const client = newClient(this.#address, this.#options.tls, channelOptions);
     this.#client = client;
     this.#dialled = lanesOfAllReleases.map((name) => this.#openStream(client, name));
     this.#cancelTimer = this.#runtime.clock.after(dialTimeoutMs, () => {
