@@ -1,7 +1,8 @@
 import { SqlError } from "#base/errors.ts";
-import { replaceParts } from "./characters.ts";
+import { checkJoinedLength, replaceParts } from "./characters.ts";
 import { SqlArray } from "./datum.ts";
 import type { Datum, SqlRecord } from "./datum.ts";
+import { splitAtParts } from "./find-part.ts";
 import { int4Max } from "./scalar-text.ts";
 
 const dimensionsMax = 6;
@@ -36,7 +37,7 @@ export function splitText(source: string, delimiter: string | null): readonly st
   if (delimiter === "") return [source];
   if (delimiter === null) checkArraySize(source.length);
   const parts =
-    delimiter === null ? Array.from(source) : source.split(delimiter, arrayItemsMax + 1);
+    delimiter === null ? Array.from(source) : splitAtParts(source, delimiter, arrayItemsMax + 1);
   checkArraySize(parts.length);
   return parts;
 }
@@ -216,7 +217,8 @@ export function parseArray(
 const arrayItemNeedsQuotes = /[\s{},"\\]/;
 
 function quoteArrayItem(text: string): string {
-  if (text !== "" && !arrayItemNeedsQuotes.test(text) && text.toLowerCase() !== "null") return text;
+  const readsAsNull = text.length === 4 && text.toLowerCase() === "null";
+  if (text !== "" && !readsAsNull && !arrayItemNeedsQuotes.test(text)) return text;
   return `"${escaped(text, '\\"')}"`;
 }
 
@@ -229,6 +231,7 @@ export function formatArray(array: SqlArray, formatElement: (datum: Datum) => st
   const { dimensions, items } = array;
   if (dimensions.length === 0) return "{}";
   let next = 0;
+  let written = 0;
   const level = (depth: number): string => {
     const { length } = dimensions[depth] ?? { length: 0 };
     const parts: string[] = [];
@@ -238,7 +241,9 @@ export function formatArray(array: SqlArray, formatElement: (datum: Datum) => st
         continue;
       }
       const item = items[next++] ?? null;
-      parts.push(item === null ? "NULL" : quoteArrayItem(formatElement(item)));
+      const part = item === null ? "NULL" : quoteArrayItem(formatElement(item));
+      checkJoinedLength((written += part.length));
+      parts.push(part);
     }
     return `{${parts.join(",")}}`;
   };

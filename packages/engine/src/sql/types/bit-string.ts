@@ -1,4 +1,5 @@
 import { SqlError } from "#base/errors.ts";
+import { findPart } from "./find-part.ts";
 
 /*
  * Strings of bits as texts of the digits 0 and 1. That takes eight times the room of packed bits, but lengths, parts
@@ -116,7 +117,7 @@ export function overlayBits(bits: string, insert: string, start: number, length:
 
 /** An empty string has no places, not even for an empty part. */
 export function positionInBits(bits: string, part: string): number {
-  return bits === "" ? 0 : bits.indexOf(part) + 1;
+  return bits === "" ? 0 : findPart(bits, part) + 1;
 }
 
 export function checkBitIndex(bits: string, index: number): number {

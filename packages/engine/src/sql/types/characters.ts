@@ -1,4 +1,5 @@
 import { SqlError } from "#base/errors.ts";
+import { findPart } from "./find-part.ts";
 
 /**
  * Texts by their characters, which are code points as in PostgreSQL. Never as one array of all of them: of a text that
@@ -18,6 +19,15 @@ export function checkTextLength(length: number): void {
   if (length > textLengthMax) {
     throw new SqlError("program_limit_exceeded", "requested length too large");
   }
+}
+
+/** What V8 can hold. */
+const joinedLengthMax = 2 ** 29;
+
+/** For a text that is put together from parts: 54000 as soon as it cannot succeed, rather than after all parts were made. */
+export function checkJoinedLength(length: number): void {
+  if (length > joinedLengthMax)
+    throw new SqlError("program_limit_exceeded", "a value is too large");
 }
 
 /** Length in characters. */
@@ -63,7 +73,7 @@ export function reverseCharacters(text: string): string {
 export function replaceParts(text: string, part: string, other: string): string {
   const done: string[] = [];
   let [out, at, length] = ["", 0, text.length];
-  for (let found = text.indexOf(part); found !== -1; found = text.indexOf(part, at)) {
+  for (let found = findPart(text, part); found !== -1; found = findPart(text, part, at)) {
     out += text.slice(at, found) + other;
     at = found + part.length;
     length += other.length - part.length;
@@ -98,7 +108,7 @@ export function trimCharacters(
 }
 
 /** The second code unit of a character that takes two. */
-function isSecondHalf(text: string, at: number): boolean {
+export function isSecondHalf(text: string, at: number): boolean {
   const unit = text.charCodeAt(at);
   return unit >= 0xdc00 && unit <= 0xdfff;
 }

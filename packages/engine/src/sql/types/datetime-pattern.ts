@@ -1,5 +1,6 @@
 import { SqlError } from "#base/errors.ts";
 import { checkPatternLength } from "./number-pattern.ts";
+import { PatternMemo } from "./pattern-memo.ts";
 import {
   civilFromDay,
   dayFromCivil,
@@ -112,18 +113,13 @@ function findKeyword(pattern: string, at: number): Keyword | undefined {
   return loose !== undefined && loose.length > exact.length ? loose : exact;
 }
 
-/** Patterns that were read: a memo of a pure function, emptied when full. */
-const patternsRead = new Map<string, readonly PatternPart[]>();
-const patternsReadMax = 256;
+const patternsRead = new PatternMemo((pattern) => {
+  checkPatternLength(pattern);
+  return partsOf(pattern);
+});
 
 export function readPattern(pattern: string): readonly PatternPart[] {
-  const known = patternsRead.get(pattern);
-  if (known !== undefined) return known;
-  checkPatternLength(pattern);
-  const parts = partsOf(pattern);
-  if (patternsRead.size >= patternsReadMax) patternsRead.clear();
-  patternsRead.set(pattern, parts);
-  return parts;
+  return patternsRead.get(pattern);
 }
 
 function partsOf(pattern: string): readonly PatternPart[] {

@@ -1,8 +1,10 @@
 import { arrayOf } from "./array-text.ts";
 import { citext } from "./builtin/citext.ts";
 import { oids } from "./builtin-types.ts";
+import { characterCount } from "./characters.ts";
 import { int4, nullableScalar, scalar, text, textArray } from "./define.ts";
 import type { Extension } from "./extensions.ts";
+import { findPart } from "./find-part.ts";
 import { findMatch, groupsOf, replacePattern, splitByPattern } from "./regular-expression.ts";
 
 /** "c" among the flags asks for the case of letters to count. */
@@ -58,8 +60,8 @@ export const citextExtension: Extension = {
           }),
     ),
     scalar("strpos", [citext, citext], int4, (source, wanted) => {
-      const at = source.toLowerCase().indexOf(wanted.toLowerCase());
-      return at < 0 ? 0 : Array.from(source.slice(0, at)).length + 1;
+      const at = findPart(source.toLowerCase(), wanted.toLowerCase());
+      return at < 0 ? 0 : characterCount(source.slice(0, at)) + 1;
     }),
     // Unlike the one of text, a part that is not there is null.
     nullableScalar("split_part", [citext, citext, int4], text, (source, separator, place) => {

@@ -1,6 +1,8 @@
 import { createHash } from "node:crypto";
+import { keyString } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
 import { bytea, int4, int8, name, scalar, text, uuid } from "./define.ts";
+import { findPart } from "./find-part.ts";
 import type { ScalarFunction } from "./function.ts";
 import { parseBytea, parseHex } from "./scalar-text.ts";
 import { eachPiece } from "./text-steps.ts";
@@ -98,7 +100,7 @@ function substringBytes(bytes: Uint8Array, start: number, length?: number): Uint
 }
 
 function indexOfBytes(bytes: Uint8Array, part: Uint8Array): number {
-  return Buffer.from(bytes).indexOf(part) + 1;
+  return findPart(keyString(bytes), keyString(part)) + 1;
 }
 
 function trimBytes(
@@ -108,7 +110,8 @@ function trimBytes(
 ): Uint8Array {
   let start = 0;
   let end = bytes.length;
-  const inSet = (at: number): boolean => set.includes(bytes[at] ?? -1);
+  const members = new Set(set);
+  const inSet = (at: number): boolean => members.has(bytes[at] ?? -1);
   if (where !== "end") while (start < end && inSet(start)) start++;
   if (where !== "start") while (end > start && inSet(end - 1)) end--;
   return bytes.slice(start, end);

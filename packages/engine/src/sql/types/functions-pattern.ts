@@ -1,6 +1,7 @@
 import { SqlError } from "#base/errors.ts";
 import { arrayOf } from "./array-text.ts";
 import { oids } from "./builtin-types.ts";
+import { characterCount } from "./characters.ts";
 import {
   bool,
   bpchar,
@@ -174,7 +175,7 @@ function regexpInstr(
   const bounds = match === null ? undefined : groupBounds(source, match, pattern, flags, group);
   if (bounds === undefined) return 0;
   const [from, to] = bounds;
-  return Array.from(source.slice(0, endOption === 0 ? from : to)).length + 1;
+  return characterCount(source.slice(0, endOption === 0 ? from : to)) + 1;
 }
 
 const flagDefaults = { defaults: [""] } as const;

@@ -3,6 +3,7 @@ import { arrayOf, splitText } from "./array-text.ts";
 import { oids } from "./builtin-types.ts";
 import {
   characterCount,
+  checkJoinedLength,
   checkTextLength,
   replaceParts,
   reverseCharacters,
@@ -30,6 +31,7 @@ import {
   textArray,
   variadicAny,
 } from "./define.ts";
+import { findPart } from "./find-part.ts";
 import type { EvalContext, ScalarFunction } from "./function.ts";
 import { formatMessage } from "./format-function.ts";
 import { quoteIdentifier, quoteLiteral } from "./object-names.ts";
@@ -51,7 +53,7 @@ function substring(source: string, start: number, length?: number): string {
 
 /** The character position, from 1, of a part; 0 when it is not there. */
 function position(source: string, part: string): number {
-  const at = source.indexOf(part);
+  const at = findPart(source, part);
   return at <= 0 ? at + 1 : characterCount(source.slice(0, at)) + 1;
 }
 
@@ -59,17 +61,17 @@ function position(source: string, part: string): number {
 function partAfter(source: string, delimiter: string, delimiters: number): string {
   let start = 0;
   for (let left = delimiters; left > 0; left--) {
-    const at = source.indexOf(delimiter, start);
+    const at = findPart(source, delimiter, start);
     if (at === -1) return "";
     start = at + delimiter.length;
   }
-  const end = source.indexOf(delimiter, start);
+  const end = findPart(source, delimiter, start);
   return source.slice(start, end === -1 ? undefined : end);
 }
 
 function countOf(source: string, part: string): number {
   let count = 0;
-  for (let at = source.indexOf(part); at !== -1; at = source.indexOf(part, at + part.length)) {
+  for (let at = findPart(source, part); at !== -1; at = findPart(source, part, at + part.length)) {
     count++;
   }
   return count;
@@ -190,6 +192,22 @@ const pieces: readonly ScalarFunction[] = [
   scalar("repeat", [text, int4], text, repeat),
 ];
 
+/** To put a row of combining marks in order takes the square of its length. No script has more than a few on one letter. */
+const markPairsMax = 20_000_000;
+
+function normalize(source: string, form: string): string {
+  const name = checkForm(form);
+  let pairs = 0;
+  // Two marks of half-width katakana count as letters until they are decomposed.
+  for (const [marks] of source.matchAll(/[\p{M}\uff9e\uff9f]{16,10000}/gu)) {
+    pairs += marks.length ** 2;
+    if (pairs > markPairsMax) {
+      throw new SqlError("program_limit_exceeded", "too many combining characters in a row");
+    }
+  }
+  return source.normalize(name);
+}
+
 function checkForm(form: string): string {
   const name = form.toUpperCase();
   if (!/^NFK?[CD]$/.test(name)) {
@@ -238,15 +256,10 @@ const cases: readonly ScalarFunction[] = [
   scalar("chr", [int4], text, characterOf),
   scalar("to_hex", [int4], text, (value) => (value >>> 0).toString(16)),
   scalar("to_hex", [int8], text, (value) => BigInt.asUintN(64, value).toString(16)),
-  scalar("normalize", [text, text], text, (source, form) => source.normalize(checkForm(form))),
-  scalar("is_normalized", [text], bool, (source) => source === source.normalize("NFC")),
-  scalar(
-    "is_normalized",
-    [text, text],
-    bool,
-    (source, form) => source === source.normalize(checkForm(form)),
-  ),
-  scalar("normalize", [text], text, (source) => source.normalize("NFC")),
+  scalar("normalize", [text, text], text, normalize),
+  scalar("is_normalized", [text], bool, (source) => source === normalize(source, "NFC")),
+  scalar("is_normalized", [text, text], bool, (source, form) => source === normalize(source, form)),
+  scalar("normalize", [text], text, (source) => normalize(source, "NFC")),
 ];
 
 const paddings: readonly ScalarFunction[] = [
@@ -404,9 +417,12 @@ function arrayToString(
   context: EvalContext,
 ): string {
   const parts: string[] = [];
+  let length = 0;
   for (const item of array.items) {
-    if (item !== null) parts.push(formatText(array.elementTypeOid, item, context));
-    else if (nullText !== null) parts.push(nullText);
+    const part = item === null ? nullText : formatText(array.elementTypeOid, item, context);
+    if (part === null) continue;
+    length += part.length + (parts.push(part) > 1 ? delimiter.length : 0);
+    checkJoinedLength(length);
   }
   return parts.join(delimiter);
 }

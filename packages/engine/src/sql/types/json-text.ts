@@ -1,4 +1,5 @@
 import { SqlError } from "#base/errors.ts";
+import { checkJoinedLength } from "./characters.ts";
 import type { JsonObject, JsonValue } from "./datum.ts";
 import { Numeric, formatNumeric, numericZero, parseNumeric } from "./numeric.ts";
 import { sortSteps, stepLength, type Steps } from "./steps.ts";
@@ -425,19 +426,26 @@ export function isJsonObject(value: JsonValue): value is JsonObject {
 }
 
 /** jsonb_pretty's layout. */
-export function prettyJson(value: JsonValue, indent = ""): string {
-  const inner = `${indent}    `;
-  if (isJsonArray(value)) {
-    if (value.length === 0) return "[\n" + indent + "]";
-    const items = value.map((item) => inner + prettyJson(item, inner));
-    return `[\n${items.join(",\n")}\n${indent}]`;
-  }
-  if (isJsonObject(value)) {
-    if (value.size === 0) return "{\n" + indent + "}";
-    const items = [...value].map(
-      ([key, item]) => `${inner}${quoteJsonString(key)}: ${prettyJson(item, inner)}`,
-    );
-    return `{\n${items.join(",\n")}\n${indent}}`;
-  }
-  return formatJson(value);
+export function prettyJson(document: JsonValue): string {
+  const pieces: string[] = [];
+  let length = 0;
+  const write = (piece: string): void => {
+    // Each line of a deep document begins with kilobytes of blanks.
+    checkJoinedLength((length += piece.length));
+    pieces.push(piece);
+  };
+  const show = (value: JsonValue, indent: string): void => {
+    if (!isJsonArray(value) && !isJsonObject(value)) return write(formatJson(value));
+    const inner = `${indent}    `;
+    let comma = "";
+    write(isJsonArray(value) ? "[" : "{");
+    for (const [key, item] of value.entries()) {
+      write(`${comma}\n${inner}${typeof key === "string" ? `${quoteJsonString(key)}: ` : ""}`);
+      show(item, inner);
+      comma = ",";
+    }
+    write(`\n${indent}${isJsonArray(value) ? "]" : "}"}`);
+  };
+  show(document, "");
+  return pieces.join("");
 }

@@ -34,8 +34,17 @@ const pow10Cached: readonly bigint[] = Array.from(
   (_, power) => 10n ** BigInt(power),
 );
 
+/** For each multiple of 80 up to the largest scale, once it was needed: one value may be compared with millions. */
+const largePowers = new Map<number, bigint>();
+
 export function pow10(power: number): bigint {
-  return pow10Cached[power] ?? 10n ** BigInt(power);
+  const small = pow10Cached[power];
+  if (small !== undefined) return small;
+  if (power > numericScaleMax) return 10n ** BigInt(power);
+  const rest = power % pow10Cached.length;
+  const large = largePowers.get(power - rest) ?? 10n ** BigInt(power - rest);
+  largePowers.set(power - rest, large);
+  return large * pow10(rest);
 }
 
 export function finiteNumeric(coefficient: bigint, scale: number): Numeric {

@@ -1,5 +1,7 @@
 import { SqlError } from "#base/errors.ts";
 import { checkArraySize } from "./array-text.ts";
+import { PatternMemo } from "./pattern-memo.ts";
+import { stepsMax, tooComplex } from "./regex/program.ts";
 import { Regex, type Match } from "./regex/regex.ts";
 import {
   defaultRegexOptions,
@@ -10,6 +12,7 @@ import {
 import type { RegexOptions } from "./regex/translation.ts";
 
 function compile(pattern: string, options: RegexOptions): Regex {
+  if (pattern.length > stepsMax) throw tooComplex();
   let effective = options;
   let body = pattern;
   if (body.startsWith("***=")) {
@@ -43,19 +46,20 @@ function construct(source: string, flags: string): RegExp {
   }
 }
 
-/** Compiled patterns: a memo of a pure function, emptied when full. */
-const compiled = new Map<string, Regex>();
-const compiledMax = 512;
+/** By the flags, a slash and the pattern. */
+const compiled = new PatternMemo((key) => {
+  const slash = key.indexOf("/");
+  return compile(key.slice(slash + 1), optionsOf(key.slice(0, slash)));
+});
+
+/** Without flags, as most are: no key has to be put together for each row. */
+const compiledPlain = new PatternMemo((pattern) => compile(pattern, defaultRegexOptions));
 
 function regexFor(pattern: string, flags: string): Regex {
-  const key = `${flags}/${pattern}`;
-  let regex = compiled.get(key);
-  if (regex === undefined) {
-    regex = compile(pattern, optionsOf(flags));
-    if (compiled.size >= compiledMax) compiled.clear();
-    compiled.set(key, regex);
-  }
-  return regex;
+  if (flags === "") return compiledPlain.get(pattern);
+  // The key has to tell where the flags end.
+  if (flags.includes("/")) throw invalidOption("/");
+  return compiled.get(`${flags}/${pattern}`);
 }
 
 function optionsOf(flags: string): RegexOptions {

@@ -1,9 +1,11 @@
-import type { AST } from "@eslint-community/regexpp";
+import { visitRegExpAST, type AST } from "@eslint-community/regexpp";
 
 /** Ways of matching that JavaScript's engine may have to try in one text: a millisecond or so. */
 const waysMax = 250_000;
 /** So many for each character are fine, however long the text is. A long list of alternatives may have one for each. */
 const waysEachMax = 64;
+/** At each place of a text, all of a pattern may be compared. So many comparisons take about a second. */
+const comparisonsMax = 1_000_000_000;
 
 /** In a text of n characters, at most factor × n ^ degree. */
 interface Ways {
@@ -16,11 +18,28 @@ const anyLength: Ways = { factor: 1, degree: 1 };
 const countless: Ways = { factor: Infinity, degree: 0 };
 
 /** The longest text in which backtracking over the pattern surely ends soon; -1 if there is none. */
-export function safeLengthMax({ alternatives, raw }: AST.Pattern): number {
+export function safeLengthMax(pattern: AST.Pattern): number {
+  const { alternatives, raw } = pattern;
   const { factor, degree } = either(alternatives.map(waysOfWhole));
   if (factor > waysMax) return -1;
-  if (degree === 0 || (degree === 1 && factor <= waysEachMax + raw.length)) return Infinity;
+  if (degree === 0) return Infinity;
+  if (degree === 1 && factor <= waysEachMax + raw.length) {
+    return Math.floor(comparisonsMax / (factor + characterElements(pattern)));
+  }
   return Math.floor((waysMax / factor) ** (1 / degree)) - 1;
+}
+
+function characterElements(pattern: AST.Pattern): number {
+  let count = 0;
+  const note = ({ parent }: AST.Node): void => {
+    if (parent?.type === "Alternative" || parent?.type === "Quantifier") count++;
+  };
+  visitRegExpAST(pattern, {
+    onCharacterEnter: note,
+    onCharacterClassEnter: note,
+    onCharacterSetEnter: note,
+  });
+  return count;
 }
 
 /** It is tried at every place unless it begins with ^. What it ends with never has to give characters back. */

@@ -12,6 +12,7 @@ export interface Program {
   readonly groupCount: number;
   readonly registerCount: number;
   readonly choiceCount: number;
+  readonly stepCount: number;
   /** Elements as they are written: counts do not multiply them. */
   readonly elementCount: number;
   /** What is left to match then depends on what was matched before. */
@@ -53,7 +54,7 @@ export interface Choice {
 }
 
 /** Each repetition with a count is written out. */
-const stepsMax = 200_000;
+export const stepsMax = 200_000;
 
 const matched: Step = { kind: "match" };
 
@@ -113,6 +114,7 @@ class ProgramBuilder {
       groupCount: this.#groups.size + 1,
       registerCount: this.#registerCount,
       choiceCount: this.#choiceCount,
+      stepCount: this.#stepCount,
       elementCount: this.#elements.size,
       hasBackreferences: this.#hasBackreferences,
       ignoresCase: this.#ignoresCase,

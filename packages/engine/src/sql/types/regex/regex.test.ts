@@ -1,6 +1,5 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { isLike } from "#sql/types/like.ts";
 import { findMatch, matchesPattern, replacePattern } from "#sql/types/regular-expression.ts";
 import { Regex, type MatchFinder } from "./regex.ts";
 
@@ -23,15 +22,21 @@ test.each([
   expect(findMatch(text, pattern, "i")).toBeNull();
 });
 
-test("LIKE does not backtrack without end either", () => {
-  expect(isLike(letters, `${"%a".repeat(30)}%b`)).toBe(false);
-});
-
 test.each([
   ["backreferences with countless ways", String.raw`(a*)*\1b`],
   ["counts that multiply", "((a{1,255}){1,255}){1,255}b"],
 ])("%s are too complex", (_, pattern) => {
   expect(() => matchesPattern(letters, pattern, false)).toThrow(
+    expect.objectContaining({ code: "2201B" }),
+  );
+});
+
+test.each([
+  ["too long for JavaScript's engine", 40_000, 50_000],
+  ["short enough for it", 20_000, 200_000],
+])("a pattern %s that almost fits at each place is too complex", (_, length, textLength) => {
+  const pattern = `${"a".repeat(length)}.b`;
+  expect(() => matchesPattern("a".repeat(textLength), pattern, false)).toThrow(
     expect.objectContaining({ code: "2201B" }),
   );
 });

@@ -16,6 +16,10 @@ export type MatchFinder = (from: number) => Match | null;
 /** JavaScript's engine may find a longer pattern too large, and says so only when it is run. */
 const nativeSourceMax = 30_000;
 
+/** Counts make megabytes of a short pattern, and hundreds of patterns are kept. Of larger programs only the last one is. */
+const keptStepsMax = 2_000;
+let lastLarge: { readonly of: Regex; readonly program: Program } | undefined;
+
 /**
  * A pattern that no text can keep busy. JavaScript's engine tries every way in which a pattern could match, and cannot be
  * interrupted: `(a+)+$` takes hours for 50 characters. So it gets only the texts for which there are few such ways. The
@@ -72,7 +76,10 @@ export class Regex {
   }
 
   #search(text: string): Search {
-    this.#program ??= compileProgram(this.#tree, this.#native.ignoreCase);
-    return new Search(this.#program, text);
+    const known = lastLarge?.of === this ? lastLarge.program : this.#program;
+    const program = known ?? compileProgram(this.#tree, this.#native.ignoreCase);
+    if (program.stepCount <= keptStepsMax) this.#program = program;
+    else if (known === undefined) lastLarge = { of: this, program };
+    return new Search(program, text);
   }
 }

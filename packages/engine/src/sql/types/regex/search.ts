@@ -10,6 +10,9 @@ const stepsMin = 1_500_000;
 /** Further ones for each character, and for each character and element of the pattern. */
 const stepsEach = 200;
 const stepsEachElement = 4;
+/** However long the pattern is, at most half a second's worth and a few for each character. */
+const stepsCeiling = 30_000_000;
+const stepsCeilingEach = 12;
 /** With more choices × places than this, the steps alone bound a search. */
 const triedBitsMax = 2 ** 29;
 
@@ -18,7 +21,8 @@ const unset = -1;
 /**
  * Finds the matches of a program in one text by backtracking. What follows a choice at a place does not
  * depend on the way there, so it is tried once: the time is at most the text's length times the program's. That does not
- * hold for backreferences, nor for lookarounds that succeed. These end with 2201B when they take too many steps.
+ * hold for backreferences, nor for lookarounds that succeed. These end with 2201B when they take too many steps, and so does
+ * a long pattern that is tried to its end at each place of a long text.
  */
 export class Search {
   readonly #program: Program;
@@ -41,8 +45,10 @@ export class Search {
     const bits = program.choiceCount * (text.length + 1);
     const remembers = !program.hasBackreferences && bits <= triedBitsMax;
     this.#tried = remembers ? new Uint8Array((bits >>> 3) + 1) : undefined;
-    this.#stepsLeft =
-      stepsMin + (stepsEach + stepsEachElement * program.elementCount) * text.length;
+    this.#stepsLeft = Math.min(
+      stepsMin + (stepsEach + stepsEachElement * program.elementCount) * text.length,
+      stepsCeiling + stepsCeilingEach * text.length,
+    );
   }
 
   /** The match that begins first from a place on. The place is not before the end of the match that was found last. */

@@ -1,31 +1,52 @@
+import { SqlError } from "#base/errors.ts";
 import { weightLetters, type Lexemes, type Occurrences } from "./lexemes.ts";
 import type { TextQuery, WordQuery } from "./query.ts";
 
 /** tsvector @@ tsquery. A phrase does not match words whose positions are not known. */
 export function matches(lexemes: Lexemes, query: TextQuery): boolean {
+  return holds({ lexemes, stepsLeft: stepsMax }, query);
+}
+
+/** Words that prefixes are compared with, and positions of phrases. Each word of a query may meet all of a document. */
+const stepsMax = 2_000_000;
+
+interface Searched {
+  readonly lexemes: Lexemes;
+  stepsLeft: number;
+}
+
+function count(searched: Searched, steps: number): void {
+  searched.stepsLeft -= steps;
+  if (searched.stepsLeft >= 0) return;
+  throw new SqlError("statement_too_complex", "tsquery is too complex for this tsvector");
+}
+
+function holds(searched: Searched, query: TextQuery): boolean {
   switch (query.kind) {
     case "word":
-      return candidates(lexemes, query).some(
+      return candidates(searched, query).some(
         (all) => all.length === 0 || positionsOf(all, query).length > 0,
       );
     case "!":
-      return !matches(lexemes, query.of);
+      return !holds(searched, query.of);
     case "&":
-      return matches(lexemes, query.left) && matches(lexemes, query.right);
+      return holds(searched, query.left) && holds(searched, query.right);
     case "|":
-      return matches(lexemes, query.left) || matches(lexemes, query.right);
+      return holds(searched, query.left) || holds(searched, query.right);
     case "<->": {
-      const places = placesOf(lexemes, query);
+      const places = placesOf(searched, query);
       return places !== undefined && !isNowhere(places);
     }
   }
 }
 
-function candidates(lexemes: Lexemes, { word, isPrefix }: WordQuery): readonly Occurrences[] {
+function candidates(searched: Searched, { word, isPrefix }: WordQuery): readonly Occurrences[] {
+  const { lexemes } = searched;
   if (!isPrefix) {
     const found = lexemes.get(word);
     return found === undefined ? [] : [found];
   }
+  count(searched, lexemes.size);
   const found: Occurrences[] = [];
   lexemes.forEach((all, one) => {
     if (one.startsWith(word)) found.push(all);
@@ -55,21 +76,24 @@ function isNowhere({ ends, isNegated }: Places): boolean {
 }
 
 /** Undefined: it depends on positions that are not known. */
-function placesOf(lexemes: Lexemes, query: TextQuery): Places | undefined {
+function placesOf(searched: Searched, query: TextQuery): Places | undefined {
   if (query.kind === "word") {
-    const found = candidates(lexemes, query);
+    const found = candidates(searched, query);
     if (found.some((all) => all.length === 0)) return undefined;
-    return { ...nowhere, ends: new Set(found.flatMap((all) => positionsOf(all, query))) };
+    const positions = found.flatMap((all) => positionsOf(all, query));
+    count(searched, positions.length);
+    return { ...nowhere, ends: new Set(positions) };
   }
   if (query.kind === "!") {
-    const inner = placesOf(lexemes, query.of);
+    const inner = placesOf(searched, query.of);
     return inner && { ...inner, isNegated: !inner.isNegated };
   }
-  const sides = [placesOf(lexemes, query.left), placesOf(lexemes, query.right)];
+  const sides = [placesOf(searched, query.left), placesOf(searched, query.right)];
   const lacking = sides.filter((side) => side !== undefined && isNowhere(side)).length;
   if (lacking >= (query.kind === "|" ? 2 : 1)) return nowhere;
   const [left, right] = sides.map((side) => (side && isNowhere(side) ? nowhere : side));
   if (left === undefined || right === undefined) return undefined;
+  count(searched, left.ends.size + right.ends.size);
   const isPhrase = query.kind === "<->";
   const width = isPhrase
     ? left.width + query.distance + right.width
