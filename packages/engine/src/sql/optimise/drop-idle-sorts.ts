@@ -1,15 +1,28 @@
 import { mapInputs } from "#sql/bind/plan-walk.ts";
-import type { QueryPlan } from "#sql/bind/query-plan.ts";
+import type { QueryPlan, SortPlan } from "#sql/bind/query-plan.ts";
 import { isVolatile } from "./expression-facts.ts";
 
 /** ORMs count a list by wrapping its query, ORDER BY included. Rows that are only counted need no order. */
 export function dropIdleSorts(plan: QueryPlan): QueryPlan {
   const mapped = mapInputs(plan, dropIdleSorts);
+  if (mapped.kind === "sort") return withoutConstantKeys(mapped);
   if (mapped.kind !== "aggregate" || mapped.groups.length > 0) return mapped;
   const onlyCounts = mapped.aggregates.every(
     ({ fn, args }) => fn.name === "count" && args.length === 0,
   );
   return onlyCounts ? mapInputs(mapped, unsorted) : mapped;
+}
+
+/** Where a parameter chooses among several keys, the others have become null. */
+function withoutConstantKeys(sort: SortPlan): QueryPlan {
+  const { input } = sort;
+  if (input.kind !== "project") return sort;
+  const keys = sort.keys.filter(
+    ({ expression }) =>
+      expression.kind !== "column" || input.expressions[expression.slot]?.kind !== "constant",
+  );
+  if (keys.length === sort.keys.length) return sort;
+  return keys.length === 0 ? input : { ...sort, keys };
 }
 
 function unsorted(plan: QueryPlan): QueryPlan {

@@ -68,6 +68,9 @@ const optionalFilters = [
   "$2 IS NULL OR EXISTS (SELECT FROM users WHERE id = p.user_id AND ($1 IS NULL OR id = $1))",
   "id IN (SELECT u.id FROM users u LEFT JOIN users v ON v.id = u.team AND ($1 = 7 OR v.id = 2) WHERE v.id IS NULL)",
   "$2 < current_schema OR id = $1",
+  "$1 IN (0, 1) OR $2 NOT IN ('', 'ab1', NULL) OR user_id = $1",
+  "$2 = ANY ('{\"\",all}') OR $1 <> ALL (ARRAY[7, 0]) OR $1 > ALL ('{}') AND id = $1",
+  "(7 NOT IN (1, NULL)) IS NULL AND 7 < ANY (ARRAY[NULL, 8]) AND (NULL::int = ANY ('{}')) = false AND id = $1",
 ];
 const both =
   "(SELECT id, day, 'post' AS kind FROM posts UNION ALL SELECT id, team, 'user' FROM users) b";
@@ -177,6 +180,14 @@ const queries = [
       (values) => `EXECUTE optional${at} (${values})`,
     ),
   ]),
+  ...["", "DISTINCT", "DISTINCT ON (1, 2)"].flatMap((distinct, at) => [
+    `PREPARE ordered${at} (text, bool) AS SELECT ${distinct} CASE WHEN $1 = 'day' THEN CASE WHEN $2 THEN day END END,
+       CASE $1 WHEN 'user' THEN user_id WHEN 'score' THEN score::int END, id FROM posts ORDER BY 1, 2 DESC, 3 LIMIT 9`,
+    ...["'day', true", "'day', NULL", "'user', true", "NULL, true"].map(
+      (values) => `EXECUTE ordered${at} (${values})`,
+    ),
+  ]),
+  "SELECT count(*) FROM (SELECT 1 AS one FROM users ORDER BY one FETCH FIRST 3 ROWS WITH TIES) t",
   // More settings than a statement keeps plans for, twice.
   "PREPARE many (int) AS SELECT count(*) FROM users WHERE id < 99 AND ($1 & 1 = 0 OR id % 2 = 0) AND ($1 & 2 = 0 OR id % 3 = 0) AND ($1 & 4 = 0 OR id > 20) AND ($1 & 8 = 0 OR id < 80) AND ($1 & 16 = 0 OR team > 1)",
   ...Array.from({ length: 64 }, (_, value) => `EXECUTE many (${value})`),

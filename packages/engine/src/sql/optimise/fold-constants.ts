@@ -1,14 +1,22 @@
 import { SqlError } from "#base/errors.ts";
 import { withOperandInPlace } from "#sql/bind/case-operand.ts";
 import { partsOf } from "#sql/bind/expression-parts.ts";
-import type { Case, Constant, Expression, MinMax, Subquery } from "#sql/bind/expression.ts";
+import type {
+  ArrayComparison,
+  Case,
+  Constant,
+  Expression,
+  MinMax,
+  Subquery,
+} from "#sql/bind/expression.ts";
 import { mapChildren, mapSubquery, someExpression } from "#sql/bind/expression-walk.ts";
 import { mapPlanExpressions } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import { comparatorFor } from "#sql/types/compare.ts";
-import { SqlRecord } from "#sql/types/datum.ts";
-import type { EvalContext } from "#sql/types/function.ts";
+import { SqlArray, SqlRecord } from "#sql/types/datum.ts";
+import type { EvalContext, ScalarFunction } from "#sql/types/function.ts";
 import type { Steps } from "#sql/types/steps.ts";
+import { isArrayType } from "#sql/types/type.ts";
 
 /**
  * Computes what does not depend on rows, parameters or settings. A computation that fails is
@@ -83,6 +91,13 @@ export function foldExpression(
       return foldCoalesce(folded);
     case "minMax":
       return foldMinMax(folded);
+    case "in": {
+      const found = holdsForAny(folded.equals, folded.arg, folded.items, true, context);
+      if (found === undefined) return folded;
+      return constant(folded, found === null ? null : found !== folded.negated);
+    }
+    case "arrayComparison":
+      return foldArrayComparison(folded, context);
     default:
       return folded;
   }
@@ -219,6 +234,53 @@ function foldMinMax(expression: MinMax): Expression {
   } catch (error) {
     // Values without an order get their error where they are compared.
     if (error instanceof SqlError) return expression;
+    throw error;
+  }
+}
+
+/** Longer lists are left to the run, which works on them in steps. */
+const foldedItemsMax = 1_000;
+
+function foldArrayComparison(expression: ArrayComparison, context: EvalContext): Expression {
+  const { left, array, operator, quantifier } = expression;
+  if (left.kind !== "constant") return expression;
+  if (array.kind === "constant" && array.value === null) return constant(expression, null);
+  const known =
+    array.kind === "constant" && array.value instanceof SqlArray ? array.value : undefined;
+  if (known !== undefined && known.items.length > foldedItemsMax) return expression;
+  const isFlat =
+    array.kind === "array" && !array.items.some(({ result }) => isArrayType(result.type.oid));
+  const items = isFlat ? array.items : known?.items.map((item) => constant(left, item));
+  const isAny = quantifier === "any";
+  const found = items && holdsForAny(operator, left, items, isAny, context);
+  if (found === undefined) return expression;
+  return constant(expression, found === null ? null : found === isAny);
+}
+
+/** Whether the operator gives `outcome` for one of the items; null if nulls leave that open. Undefined: only the run can tell. */
+function holdsForAny(
+  operator: ScalarFunction,
+  left: Expression,
+  items: readonly Expression[],
+  outcome: boolean,
+  context: EvalContext,
+): boolean | null | undefined {
+  if (left.kind !== "constant" || items.length > foldedItemsMax) return undefined;
+  if (operator.volatility !== "immutable" || !operator.strict) return undefined;
+  if (!items.every((item) => item.kind === "constant")) return undefined;
+  // Rows and arrays have rules of their own for nulls, and to compare long values with many takes long.
+  const { value } = left;
+  if (value !== null && (typeof value === "object" || String(value).length > foldedItemsMax))
+    return undefined;
+  try {
+    const results = items.map((item) =>
+      value === null || item.value === null
+        ? null
+        : operator.evaluate([value, item.value], context),
+    );
+    return results.includes(outcome) || (results.includes(null) ? null : false);
+  } catch (error) {
+    if (error instanceof SqlError) return undefined;
     throw error;
   }
 }

@@ -9,7 +9,7 @@ import { mapChildren, someExpression } from "#sql/bind/expression-walk.ts";
 import { mapList } from "#sql/bind/map-list.ts";
 import { withParameterValues } from "#sql/bind/parameter-values.ts";
 import { mapInputs, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
-import type { QueryPlan } from "#sql/bind/query-plan.ts";
+import type { QueryPlan, SortPlan } from "#sql/bind/query-plan.ts";
 import { typeRef } from "#sql/bind/type-ref.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import type { Row } from "#sql/types/datum.ts";
@@ -58,11 +58,34 @@ class SwitchWalk {
 
   #node(plan: QueryPlan): QueryPlan {
     const below = mapInputs(plan, (input) => this.#node(input));
+    if (below.kind === "sort") return this.#sort(below);
     if (below.kind !== "filter" && below.kind !== "join") return below;
     const { condition } = below;
     return mapOwnExpressions(below, (one) =>
       one === condition ? this.#condition(one, false) : one,
     );
+  }
+
+  /** As in `ORDER BY CASE WHEN $1 = 'name' THEN name END`. The projection below a sort computes its keys. */
+  #sort(sort: SortPlan): QueryPlan {
+    const { input, keys } = sort;
+    if (input.kind !== "project") return sort;
+    const slots = new Set(
+      keys.map(({ expression }) => expression.kind === "column" && expression.slot),
+    );
+    const expressions = input.expressions.map((one, slot) =>
+      slots.has(slot) ? this.#value(one) : one,
+    );
+    return { ...sort, input: { ...input, expressions } };
+  }
+
+  #value(value: Expression): Expression {
+    if (value.kind !== "case" || value.operand !== undefined) return value;
+    const branches = value.branches.map(({ when, then }) => ({
+      when: this.#condition(when, true),
+      then: this.#value(then),
+    }));
+    return { ...value, branches, otherwise: this.#value(value.otherwise) };
   }
 
   /** Nothing above it tells null from false. `isChoice`: it decides which alternative is taken. */

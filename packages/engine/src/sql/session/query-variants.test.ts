@@ -34,6 +34,21 @@ test("a variant goes with its index", async () => {
   expect((await run("EXECUTE next ('s1')"))?.rows).toEqual([["2"]]);
 });
 
+test.each(["$1 IN ('', 'all')", "$1 = ANY ('{all}')"])("%s is a switch", async (choice) => {
+  const { run, planOf } = await open();
+  await run(`PREPARE one (text, int) AS SELECT day FROM jobs WHERE ${choice} OR id = $2`);
+  expect(await planOf("EXECUTE one ('one', 3)")).toContain("Index Cond: (id = $2)");
+  expect((await run("EXECUTE one ('all', 3)"))?.rows).toHaveLength(30);
+});
+
+test("an order that a parameter chooses comes from its index", async () => {
+  const { run, planOf } = await open();
+  await run(`PREPARE page (text) AS SELECT id FROM jobs
+    ORDER BY CASE WHEN $1 = 'state' THEN state END, CASE WHEN $1 = 'newest' THEN id END DESC LIMIT 2`);
+  expect(await planOf("EXECUTE page ('newest')")).not.toContain("Sort");
+  expect((await run("EXECUTE page ('newest')"))?.rows).toEqual([["30"], ["29"]]);
+});
+
 test.each([
   [100, "Index Cond: (id = $1)"],
   [200, "Seq Scan on jobs"],
