@@ -2,21 +2,25 @@ import { statSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { runMutants, type MutantFinding } from "#testing/random-sql/mutants.ts";
 import { compareProgram } from "#testing/random-sql/random-comparison.ts";
+import { slowCalls } from "#testing/random-sql/slow-calls.ts";
 import { filesBelow } from "#testing/random-sql/suite-statements.ts";
 
 /** npm run random-sql: random statements beside PostgreSQL, and mutated ones on their own. */
 const help = `Usage: npm run random-sql -- compare [--seeds N] [--from SEED] [--statements N]
        npm run random-sql -- mutate [--seed N] [--mutants N] [--from N] FILE|FOLDER...
+       npm run random-sql -- calls [--seed N]
 
 compare   Makes a schema, rows, queries and changes from each seed, runs them here and on the PostgreSQL of
           HOLO_TEST_POSTGRES_URL, and shows each statement whose rows, columns, tag or SQLSTATE differ.
 mutate    Runs the statements of the files (sqllogictest, or JSON lines with a member "sql"), and before each of
           them mutants of it. It shows those that hang, end the process or get an internal error (XX000).
+calls     Calls each function and operator with arguments of some 60 kB, and shows those that take over 1.5 s or fail
+          without an SQLSTATE.
 
   --seeds N        how many seeds to compare (default 10)
   --from N         the first seed, or the first file (default 1)
   --statements N   for each seed, after its schema and rows (default 160)
-  --seed N         draws of the mutations (default 1)
+  --seed N         draws of the mutations and arguments (default 1)
   --mutants N      of each statement (default 3)
   --minutes N      begin nothing new after this time (default 5)
   --help           this text
@@ -124,6 +128,19 @@ async function mutate({ paths, from, seed, mutants, untilMs }: Options): Promise
   return places.size === 0 ? 0 : 1;
 }
 
+function calls({ seed, untilMs }: Options): number {
+  let [count, slowCount] = [0, 0];
+  for (const slow of slowCalls(seed, untilMs)) {
+    count++;
+    if (slow === undefined) continue;
+    slowCount++;
+    print(`${slow.call}: ${slow.why}`);
+  }
+  const cut = performance.now() > untilMs ? "; --minutes was too short for the others" : "";
+  print(`${count} signatures, ${slowCount} with findings${cut}`);
+  return slowCount === 0 ? 0 : 1;
+}
+
 async function main(): Promise<number> {
   const options = readOptions();
   if (options.help) {
@@ -132,7 +149,8 @@ async function main(): Promise<number> {
   }
   if (options.command === "compare") return compare(options);
   if (options.command === "mutate") return mutate(options);
-  throw new WrongOption("say compare or mutate; --help tells more");
+  if (options.command === "calls") return calls(options);
+  throw new WrongOption("say compare, mutate or calls; --help tells more");
 }
 
 try {

@@ -11,7 +11,7 @@ const stepsMin = 1_500_000;
 const stepsEach = 200;
 const stepsEachElement = 4;
 /** However long the pattern is, at most half a second's worth and a few for each character. */
-const stepsCeiling = 30_000_000;
+const stepsCeiling = 20_000_000;
 const stepsCeilingEach = 12;
 /** With more choices × places than this, the steps alone bound a search. */
 const triedBitsMax = 2 ** 29;
