@@ -7,8 +7,9 @@ import { ownRelease } from "./own-release.ts";
 setMaxListeners(0);
 
 // Code is optimised when it has run for so many bytes of bytecode. A statement passes through so much of it that, with V8's
-// own 66 kB, a node that has just started needs twice the processor time for each for most of a minute.
-setFlagsFromString("--interrupt-budget=16000");
+// own 66 kB, a node that has just started needs twice the processor time for each for most of a minute. Later
+// versions of V8 do not know the flag, and lower thresholds gain nothing there.
+if (process.versions.node.startsWith("20.")) setFlagsFromString("--interrupt-budget=16000");
 
 // V8 creates the objects of a line of code in its old generation once most from there have lived long. The same lines
 // make rows that are kept, as by a large load, and rows that are read: reads then leave garbage that only a full
