@@ -14,8 +14,8 @@ compare   Makes a schema, rows, queries and changes from each seed, runs them he
           HOLO_TEST_POSTGRES_URL, and shows each statement whose rows, columns, tag or SQLSTATE differ.
 mutate    Runs the statements of the files (sqllogictest, or JSON lines with a member "sql"), and before each of
           them mutants of it. It shows those that hang, end the process or get an internal error (XX000).
-calls     Calls each function and operator with arguments of some 60 kB, and shows those that take over 1.5 s or fail
-          without an SQLSTATE.
+calls     Calls each function and operator with arguments of some 60 kB, and shows those that take over 0.7 s for an
+          answer or 3 s for an error, or fail without an SQLSTATE.
 
   --seeds N        how many seeds to compare (default 10)
   --from N         the first seed, or the first file (default 1)

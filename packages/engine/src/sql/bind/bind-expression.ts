@@ -1,7 +1,8 @@
 import { SqlError, notSupported } from "#base/errors.ts";
+import { integerOfDigits } from "#sql/types/digits.ts";
 import { parseBits } from "#sql/types/bit-string.ts";
 import { oids } from "#sql/types/builtin-types.ts";
-import { Numeric } from "#sql/types/numeric.ts";
+import { checkedNumeric } from "#sql/types/numeric.ts";
 import { parseText } from "#sql/types/text-format.ts";
 import type {
   A_Const,
@@ -99,8 +100,7 @@ function bindConstant(context: BindContext, node: A_Const): Constant {
 /** Digits too many for the grammar's integers are bigint if they fit, numeric otherwise. */
 function bindNumber(context: BindContext, text: string, position: number | undefined): Constant {
   if (/^-?(\d[\d_]*|0[xX][\da-fA-F_]+|0[oO][0-7_]+|0[bB][01_]+)$/.test(text)) {
-    const digits = text.replaceAll("_", "");
-    const value = digits.startsWith("-") ? -BigInt(digits.slice(1)) : BigInt(digits);
+    const value = integerOfDigits(text.replaceAll("_", ""));
     if (value >= BigInt(int4Min) && value <= BigInt(int4Max)) {
       return { kind: "constant", value: Number(value), result: int4Type, position };
     }
@@ -109,7 +109,7 @@ function bindNumber(context: BindContext, text: string, position: number | undef
     }
     return {
       kind: "constant",
-      value: new Numeric("finite", value, 0),
+      value: checkedNumeric(value, 0),
       result: typeRef(oids.numeric),
       position,
     };

@@ -1,6 +1,7 @@
 import { SqlError } from "#base/errors.ts";
 import type { SequenceDescriptor } from "#catalog/sequence.ts";
 import type { DefElem, Node } from "#sql/parse/ast.ts";
+import { integerOfDigits } from "#sql/types/digits.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { formatType } from "#sql/types/type.ts";
 import { nameParts, type Environment } from "./environment.ts";
@@ -154,7 +155,7 @@ function integerOf({ arg, defname = "" }: DefElem): bigint {
   if (!/^[-+]?\d+$/.test(text)) {
     throw new SqlError("syntax_error", `${defname} requires a numeric value`);
   }
-  const value = BigInt(text);
+  const value = integerOfDigits(text);
   if (BigInt.asIntN(64, value) !== value) {
     throw new SqlError(
       "numeric_value_out_of_range",

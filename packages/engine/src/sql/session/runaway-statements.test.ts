@@ -94,10 +94,17 @@ test.each([
   ["SELECT ('1' || repeat(' ', 1000000) || '!')::interval", "22007"],
   ["SELECT set_config('work_mem', repeat('0', 1000000) || '!', true)", "22023"],
   ["SELECT hashbpchar(repeat(' ', 1000000) || 'x') <> 0", "t"],
-  ["SELECT repeat('a', 200000) LIKE '%' || repeat('a', 100000) || '_b'", "54001"],
+  ["SELECT repeat('a', 200000) LIKE '%' || repeat('a', 100000) || '_b'", "f"],
+  ["SELECT repeat('a', 200000) LIKE '%' || repeat('a', 100000) || '_b%'", "54001"],
   [`SELECT ${objects} @> ${objects}`, "t"],
   ["SELECT array_fill(repeat('x', 1000000), ARRAY[1000000])::text", "54000"],
   ["SELECT round(ln(1e-16000))", "-36841"],
 ])("%s", async (text, expected) => {
   expect(await answer(text)).toBe(expected);
+});
+
+test("a literal with more digits than a numeric holds is out of range", async () => {
+  const session = await (await SqlClient.inMemory()).connect();
+  const { error } = await runText(session, `SELECT ${"1".repeat(200_000)}`);
+  expect(error?.code).toBe("22003");
 });

@@ -13,6 +13,20 @@ import { uuidOfVersion } from "./uuid-bytes.ts";
 
 const base64LineLength = 76;
 
+const backslash = 92;
+
+function escaped(bytes: Uint8Array): string {
+  const out = Buffer.allocUnsafe(4 * bytes.length);
+  let length = 0;
+  for (const byte of bytes) {
+    const isOctal = byte === 0 || byte > 127;
+    if (isOctal || byte === backslash) out[length++] = backslash;
+    if (!isOctal) out[length++] = byte;
+    else for (let shift = 6; shift >= 0; shift -= 3) out[length++] = 0x30 + ((byte >> shift) & 7);
+  }
+  return out.toString("latin1", 0, length);
+}
+
 function encode(bytes: Uint8Array, format: string): string {
   const buffer = Buffer.from(bytes);
   switch (format.toLowerCase()) {
@@ -22,15 +36,8 @@ function encode(bytes: Uint8Array, format: string): string {
       return buffer
         .toString("base64")
         .replace(new RegExp(`.{${base64LineLength}}(?=.)`, "g"), "$&\n");
-    case "escape": {
-      let out = "";
-      for (const byte of buffer) {
-        if (byte === 92) out += "\\\\";
-        else if (byte === 0 || byte > 127) out += `\\${byte.toString(8).padStart(3, "0")}`;
-        else out += String.fromCharCode(byte);
-      }
-      return out;
-    }
+    case "escape":
+      return escaped(buffer);
     default:
       throw new SqlError("invalid_parameter_value", `unrecognized encoding: "${format}"`);
   }

@@ -224,6 +224,9 @@ function unitOfRange(range: number): Unit {
   }
 }
 
+/** PostgreSQL reads no more than some hundred characters, apart from blanks. */
+const intervalLengthMax = 10_000;
+
 /**
  * Reads an interval. In style `sql_standard` a leading minus that is the only sign counts for all
  * fields.
@@ -235,6 +238,7 @@ export function parseInterval(
 ): Interval {
   const range = intervalTypmod(typmod)?.range ?? intervalFullRange;
   const trimmed = text.trim();
+  if (trimmed.length > intervalLengthMax) throw syntaxError(text);
   let interval: Interval;
   try {
     const sum = /^P/i.test(trimmed)

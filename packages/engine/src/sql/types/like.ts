@@ -148,13 +148,14 @@ class LikeRun {
 
 /** like_escape: rewrites a pattern with another escape character to one with a backslash. */
 export function likeWithEscape(pattern: string, escape: string): string {
-  const characters = Array.from(escape);
-  if (characters.length > 1) {
+  if (characterCount(escape) > 1) {
     throw new SqlError("invalid_escape_sequence", "invalid escape string", {
       hint: "Escape string must be empty or one character.",
     });
   }
   if (escape === "\\") return pattern;
+  if (!pattern.includes("\\") && (escape === "" || !pattern.includes(escape))) return pattern;
+  if (pattern.length > 5 * piecesMax) throw tooComplex();
   let out = "";
   let afterEscape = false;
   for (const char of pattern) {

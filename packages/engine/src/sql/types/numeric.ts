@@ -1,5 +1,6 @@
 import { SqlError } from "#base/errors.ts";
 import { trimCharacters } from "./characters.ts";
+import { integerOfDigits } from "./digits.ts";
 
 /**
  * PostgreSQL's numeric: an exact decimal with a display scale, or NaN, or an infinity.
@@ -246,7 +247,7 @@ function parseFinite(text: string): Numeric | undefined {
   if (match === null) return undefined;
   const fraction = match[3] ?? match[4] ?? "";
   const digits = `${match[2] ?? ""}${fraction}`;
-  const magnitude = BigInt(digits);
+  const magnitude = integerOfDigits(digits);
   const coefficient = match[1] === "-" ? -magnitude : magnitude;
   if (match[5] === undefined) {
     if (fraction.length > numericScaleMax) throw numericOverflow();

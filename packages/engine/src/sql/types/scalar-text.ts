@@ -1,5 +1,6 @@
 import { SqlError } from "#base/errors.ts";
 import { hex, uuidFromHex } from "#base/bytes.ts";
+import { integerOfDigits } from "./digits.ts";
 
 /** Input and output of the types whose text forms stand alone: numbers, bool, bytea, uuid. */
 
@@ -68,8 +69,7 @@ export function parseInt8(text: string): bigint {
   }
   const match = integerPattern.exec(text);
   if (match === null) throw invalidSyntax("bigint", text);
-  const digits = match[1] ?? "";
-  const value = BigInt(digits.startsWith("+") ? digits.slice(1) : digits);
+  const value = integerOfDigits(match[1] ?? "");
   if (value < int8Min || value > int8Max) throw valueOutOfRange("bigint", text);
   return value;
 }
@@ -78,8 +78,7 @@ export function parseInt8(text: string): bigint {
 export function parseUnsigned64(text: string, typeName: string): bigint {
   const match = integerPattern.exec(text);
   if (match === null) throw invalidSyntax(typeName, text);
-  const digits = match[1] ?? "";
-  const value = BigInt(digits.startsWith("+") ? digits.slice(1) : digits);
+  const value = integerOfDigits(match[1] ?? "");
   const isTooLarge = value >= 2n ** 64n || value <= -(2n ** 64n);
   return isTooLarge ? 2n ** 64n - 1n : BigInt.asUintN(64, value);
 }

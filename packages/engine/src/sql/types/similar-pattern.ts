@@ -1,4 +1,6 @@
 import { SqlError } from "#base/errors.ts";
+import { characterCount } from "./characters.ts";
+import { stepsMax, tooComplex } from "./regex/program.ts";
 
 /**
  * Rewrites a SIMILAR TO pattern as a regular expression. Two escaped double quotes set apart the
@@ -6,7 +8,8 @@ import { SqlError } from "#base/errors.ts";
  * before it takes as little as it can.
  */
 export function similarToRegex(pattern: string, escape: string): string {
-  if (Array.from(escape).length > 1) {
+  if (pattern.length > stepsMax) throw tooComplex();
+  if (characterCount(escape) > 1) {
     throw new SqlError("invalid_escape_sequence", "invalid escape string", {
       hint: "Escape string must be empty or one character.",
     });

@@ -25,6 +25,7 @@ const list = (count: number, item: (at: number) => string, separator = ","): str
 
 const letters = "a".repeat(2_000_000);
 const part = `aaaab${"a".repeat(200_000)}`;
+const digits = "1".repeat(15_000_000);
 const deep = `${"[".repeat(900)}"${letters}${letters}"${"]".repeat(900)}`;
 const text = (value: string): Argument => ["text", value];
 const bytea = (value: string): Argument => ["bytea", value];
@@ -40,6 +41,7 @@ test.each<[string, string, ...Argument[]]>([
   ["replace", `${letters}x`, text(letters + part), text(part), text("x")],
   ["string_to_array", `{${letters},x}`, text(`${letters}${part}x`), text(part)],
   ["btrim", "\\x", bytea(letters), bytea(`${"b".repeat(200_000)}a`)],
+  ["abs", "12", ["int8", `-${"0".repeat(200_000)}12`]],
   ["json_strip_nulls", deep, ["json", deep]],
   ["#>", `"${letters}${letters}"`, ["json", deep], ["_text", `{${list(900, () => "0")}}`]],
   [
@@ -61,6 +63,10 @@ test.each<[string, string, ...Argument[]]>([
     ["tsvector", list(15_000, (at) => `w${at}:${at + 1}`, " ")],
     ["tsquery", list(2_000, () => "w:*", " <-> ")],
   ],
+  ["abs", "22003", ["int8", digits]],
+  ["abs", "22003", ["numeric", `${digits}.5`]],
+  ["justify_days", "22007", ["interval", `${digits} days`]],
+  ["similar_to_escape", "2201B", text(digits)],
 ])("%s ends with %s", (name, code, ...args) => {
   expect(() => call(name, ...args)).toThrow(expect.objectContaining({ code }));
 });

@@ -18,8 +18,9 @@ export interface SlowCall {
   readonly why: string;
 }
 
-/** Linear work on the arguments takes some milliseconds, and a call that gives up does so sooner than this. */
-const slowMs = 1_500;
+/** Linear work on the arguments takes some milliseconds. A call that gives up may have done its share of work before. */
+const slowMs = 700;
+const givingUpMs = 3_000;
 /** Of one function with one list of types; where there are more, they are drawn. */
 const callsMax = 150;
 
@@ -95,13 +96,15 @@ function firstSlowCall(
       return next ?? random.pick(all);
     });
     const datums = args.map(({ datum }) => datum);
-    const why = whatIsWrong(() =>
+    const { why, isLong } = outcomeOf(() =>
       fn.kind === "scalar"
         ? fn.evaluate(datums, context)
         : fn.rows(datums, context)[Symbol.iterator]().next(),
     );
-    if (why === undefined) continue;
-    return { call: `${fn.name}(${args.map(({ name }) => name).join(", ")})`, why };
+    if (why !== undefined)
+      return { call: `${fn.name}(${args.map(({ name }) => name).join(", ")})`, why };
+    // Its limit has been seen to work, and most other arguments would take as long to reach it.
+    if (isLong) return undefined;
   }
   return undefined;
 }
@@ -110,11 +113,14 @@ function firstSlowCall(
 const script = new Script("work()");
 const scope = createContext();
 
-function whatIsWrong(work: () => unknown): string | undefined {
+function outcomeOf(work: () => unknown): { why: string | undefined; isLong: boolean } {
+  const startedAtMs = performance.now();
   try {
-    script.runInContext(Object.assign(scope, { work }), { timeout: slowMs });
-    return undefined;
+    script.runInContext(Object.assign(scope, { work }), { timeout: givingUpMs });
+    const tookMs = Math.round(performance.now() - startedAtMs);
+    return { why: tookMs > slowMs ? `${tookMs} ms` : undefined, isLong: false };
   } catch (error) {
-    return limitOf(error) instanceof SqlError ? undefined : String(error);
+    const why = limitOf(error) instanceof SqlError ? undefined : String(error);
+    return { why, isLong: performance.now() - startedAtMs > slowMs / 2 };
   }
 }

@@ -19,6 +19,7 @@ import { checkInt8, numericToInt8 } from "#sql/types/number-conversion.ts";
 import { finiteNumeric } from "#sql/types/numeric.ts";
 import { divisionByZero, multiplyNumeric } from "#sql/types/numeric-arithmetic.ts";
 import { int8Max, int8Min, invalidSyntax, valueOutOfRange } from "#sql/types/scalar-text.ts";
+import { integerOfDigits } from "#sql/types/digits.ts";
 import { defineType } from "#sql/types/sql-type.ts";
 import { bigintBinary, bigintCodec, bigintHash, bigintKey, bigintOrder } from "./bigint-forms.ts";
 
@@ -38,7 +39,7 @@ function parseMoney(source: string): bigint {
   const after = unsigned.slice(amountText.length);
   if (!afterDigits.test(after)) throw invalidSyntax("money", source);
   const digits = whole.replaceAll(",", "") + decimals.replaceAll(",", "").padEnd(2, "0");
-  const amount = BigInt(digits) + (rest >= "5" ? 1n : 0n);
+  const amount = integerOfDigits(digits) + (rest >= "5" ? 1n : 0n);
   const cents = sign === "-" || sign === "(" || after.includes("-") ? -amount : amount;
   if (cents < int8Min || cents > int8Max) throw valueOutOfRange("money", source);
   return cents;

@@ -8,7 +8,7 @@ export function matches(lexemes: Lexemes, query: TextQuery): boolean {
 }
 
 /** Words that prefixes are compared with, and positions of phrases. Each word of a query may meet all of a document. */
-const stepsMax = 2_000_000;
+const stepsMax = 1_000_000;
 
 interface Searched {
   readonly lexemes: Lexemes;

@@ -1,0 +1,18 @@
+/** More than any type holds: a numeric has up to 131,072 digits before its point and 16,383 behind it. */
+const digitsMax = 150_000;
+
+/**
+ * The integer that digits stand for, after a sign or a prefix such as 0x. Of far too many digits it reads only the first, which
+ * are out of every type's range, too: to read millions takes many seconds.
+ */
+export function integerOfDigits(text: string): bigint {
+  const isNegative = text.startsWith("-");
+  let digits = isNegative || text.startsWith("+") ? text.slice(1) : text;
+  if (digits.length > digitsMax) {
+    const [lead = "", prefix = ""] = /^(0[box])?0*/i.exec(digits) ?? [];
+    // One binary digit is a quarter of a decimal one, at least.
+    const kept = prefix === "" ? digitsMax : 4 * digitsMax;
+    digits = `${prefix}0${digits.slice(lead.length, lead.length + kept)}`;
+  }
+  return isNegative ? -BigInt(digits) : BigInt(digits);
+}
