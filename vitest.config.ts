@@ -22,6 +22,9 @@ const installing = "packages/engine/src/testing/process/installed-package.test.t
 const simulated = [
   "packages/engine/src/sql/session/schema-jobs/!(*.pg).test.ts",
   "packages/engine/src/sql/session/{bulk-insert,staged-indexes,*-under-writes}.test.ts",
+  "packages/engine/src/kv/{write-ahead,locks,merges,garbage}.test.ts",
+  "packages/engine/src/cluster/{placement/placement,range-service,knob-effects}.test.ts",
+  "packages/engine/src/testing/sim-run.test.ts",
 ];
 
 /** Tests beside the engine that touch nothing global, and so share a worker too. To start one takes longer than most of them. */

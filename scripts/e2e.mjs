@@ -3,7 +3,7 @@ import { findChromium } from "./lib/debian.mjs";
 import { installPackages, run, tool } from "./lib/run.mjs";
 
 await installPackages();
-const chromium = findChromium();
+const chromium = await findChromium();
 if (chromium === undefined) {
   console.error(
     "No Chromium here: install it (Debian: apt-get install chromium-headless-shell) or set HOLO_CHROMIUM.",

@@ -94,7 +94,6 @@ function compat(tally) {
 }
 
 async function browser(tally) {
-  const chromium = findChromium();
   if (chromium === undefined) {
     console.log(
       "Browser tests skipped: install Chromium (Debian: apt-get install chromium-headless-shell) or set HOLO_CHROMIUM.",
@@ -158,16 +157,13 @@ const steps = {
 
 /**
  * Each stage is a list of lanes that run side by side. The simulation has a time of its own, so it can take what real processes
- * leave while they wait.
+ * and browsers leave while they wait.
  */
 const stages = [
   [["check"]],
   [["unit"]],
   [["build"]],
-  [["compat"]],
-  [["simulation"], ["nemesis", "process"]],
-  [["package"]],
-  [["browser"]],
+  [["simulation"], ["compat", "nemesis", "process", "package", "browser"]],
 ];
 
 const totals = { passed: 0, failed: 0, skipped: 0 };
@@ -181,11 +177,15 @@ async function take(name) {
   console.log(`${result} ${name} ${dim(seconds(stepStartedAtMs))}`);
 }
 
-await installPackages();
-mkdirSync(reports, { recursive: true });
-const startedAtMs = Date.now();
 const isWanted = (name) =>
   named.length === 0 ? isThorough || name !== "package" : named.includes(name);
+// Both mostly wait for downloads.
+const [chromium] = await Promise.all([
+  isWanted("browser") ? findChromium() : undefined,
+  installPackages(),
+]);
+mkdirSync(reports, { recursive: true });
+const startedAtMs = Date.now();
 for (const lanes of stages) {
   const wanted = lanes.flat().filter(isWanted);
   if (wanted.length === 0) continue;

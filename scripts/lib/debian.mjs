@@ -1,21 +1,18 @@
-import { spawnSync } from "node:child_process";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 
 const mayInstall = () => process.getuid?.() === 0 && existsSync("/usr/bin/apt-get");
 
-function aptInstall(packages) {
-  const env = { ...process.env, DEBIAN_FRONTEND: "noninteractive" };
-  spawnSync("apt-get", ["update", "-qq"], { env, stdio: "ignore" });
-  const done = spawnSync("apt-get", ["install", "-y", "-qq", ...packages], {
-    env,
-    stdio: "ignore",
-  });
-  return done.status === 0;
+async function aptInstall(packages) {
+  const options = { env: { ...process.env, DEBIAN_FRONTEND: "noninteractive" }, stdio: "ignore" };
+  await once(spawn("apt-get", ["update", "-qq"], options), "exit");
+  await once(spawn("apt-get", ["install", "-y", "-qq", ...packages], options), "exit");
 }
 
 /** Path of Chromium, installed when that is allowed here; undefined when there is none. */
-export function findChromium() {
+export async function findChromium() {
   const find = () => {
     const given = process.env.HOLO_CHROMIUM;
     // First the one without windows: the others also draw those, which nobody sees, before any page.
@@ -30,12 +27,12 @@ export function findChromium() {
   const found = find();
   if (found !== undefined || !mayInstall()) return found;
   console.log("Installing Debian's Chromium for the browser tests");
-  aptInstall(["chromium-headless-shell"]);
+  await aptInstall(["chromium-headless-shell"]);
   return find();
 }
 
 /** The folder of PostgreSQL's server programs, installed when that is allowed here. */
-export function findPostgres() {
+export async function findPostgres() {
   const find = () => {
     const versions = "/usr/lib/postgresql";
     if (!existsSync(versions)) return undefined;
@@ -47,6 +44,6 @@ export function findPostgres() {
   const found = find();
   if (found !== undefined || !mayInstall()) return found;
   console.log("Installing Debian's PostgreSQL as the oracle of the SQL tests");
-  aptInstall(["postgresql", "postgresql-client"]);
+  await aptInstall(["postgresql", "postgresql-client"]);
   return find();
 }

@@ -33,7 +33,7 @@ function runAsPostgres(program, args) {
  * no PostgreSQL here; those tests then say that they were skipped.
  */
 export async function startOracle() {
-  const bin = findPostgres();
+  const bin = await findPostgres();
   if (bin === undefined) return undefined;
   const folder = mkdtempSync(join(tmpdir(), "holo-oracle-"));
   const data = join(folder, "data");
