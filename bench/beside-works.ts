@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { copyMs, fillFacts, newTableName, scansMs } from "./bulk-works.ts";
+import { copyMs, fillFacts, newTableName, scansMs, searchMs } from "./bulk-works.ts";
 import { timed } from "./observe.ts";
 import { inSession, runWorkload, seedOrders, seedTpcb, seedVisits } from "./pgbench-workloads.ts";
 import { execute, root } from "./process.ts";
@@ -159,14 +159,18 @@ export const works: readonly Work[] = [
   },
   {
     name: "scan",
-    lines: ["group by", "filter", "count"].map((word) => ({
+    lines: ["group by", "filter", "count", "ILIKE"].map((word) => ({
       name: `${word} over 1,000,000 rows`,
       unit: "ms",
       ratioMin: 1,
     })),
     beside: "single",
     prepare: (target) => inSession(target, (client) => fillFacts(client, "facts", factRows)),
-    measure: (target) => inSession(target, (client) => scansMs(client, "facts")),
+    measure: (target) =>
+      inSession(target, async (client) => [
+        ...(await scansMs(client, "facts")),
+        ...(await searchMs(client, "facts")),
+      ]),
   },
   {
     name: "insert-select",

@@ -66,13 +66,22 @@ export async function fillFacts(client: pg.Client, table: string, rows: number):
   );
 }
 
-/** Of GROUP BY, a filtered count and `count(*)` over a table of `fillFacts`: each the middle of three. */
-export async function scansMs(client: pg.Client, table: string): Promise<readonly number[]> {
-  const texts = [
+/** Of GROUP BY, a filtered count and `count(*)` over a table of `fillFacts`. */
+export function scansMs(client: pg.Client, table: string): Promise<readonly number[]> {
+  return middleMs(client, [
     `SELECT region, count(*), sum(quantity), avg(price) FROM ${table} GROUP BY region`,
     `SELECT count(*) FROM ${table} WHERE quantity < 10 AND price > 100`,
     `SELECT count(*) FROM ${table}`,
-  ];
+  ]);
+}
+
+/** Of what a search box sends, over such a table. */
+export function searchMs(client: pg.Client, table: string): Promise<readonly number[]> {
+  return middleMs(client, [`SELECT count(*) FROM ${table} WHERE note ILIKE '%TE 4711%'`]);
+}
+
+/** Of each text, the middle of three runs. */
+async function middleMs(client: pg.Client, texts: readonly string[]): Promise<readonly number[]> {
   const tookMs: number[] = [];
   for (const text of texts) {
     const times: number[] = [];

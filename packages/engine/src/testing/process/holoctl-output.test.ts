@@ -11,3 +11,12 @@ test("holoctl ends as ever when nobody reads its output to the end", async () =>
   const { stderr } = await run("sh", ["-c", script, process.execPath, holoctl]);
   expect(stderr).toBe("exit code 0\n");
 });
+
+test.each(["holo-fusion", "holo-agent", "holoctl"])(
+  "%s starts without a complaint of Node.js, as about a flag that its V8 lacks",
+  async (name) => {
+    const program = holoctl.replace(/holoctl\.mjs$/, `${name}.mjs`);
+    const { stderr } = await promisify(execFile)(process.execPath, [program, "--version"]);
+    expect(stderr).toBe("");
+  },
+);
