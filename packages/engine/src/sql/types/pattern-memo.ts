@@ -1,6 +1,6 @@
 /** Of all patterns in one memo. What is made of a pattern takes up to some hundred bytes for each of its characters. */
-const charactersMax = 100_000;
-const patternsMax = 512;
+const charactersMax = 250_000;
+const patternsMax = 1_024;
 
 /** What a pure function has made of patterns. It is emptied when full, and always keeps the last one, however long that is. */
 export class PatternMemo<Made> {

@@ -49,6 +49,8 @@ export interface Choice {
   readonly rounds: readonly number[];
   /** `next` is one more round of a repetition. */
   readonly isGreedy: boolean;
+  /** It is between alternatives, and no loop: `next` is the first of them, and `other` the rest. */
+  readonly isAlternative: boolean;
   next: Step;
   other: Step;
 }
@@ -133,7 +135,7 @@ class ProgramBuilder {
           next,
         ),
       )
-      .reduceRight((other, first) => this.#choice(first, other));
+      .reduceRight((other, first) => this.#choice(first, other, "alternative"));
   }
 
   #element(element: AST.Element, next: Step, isBackward: boolean): Step {
@@ -191,7 +193,7 @@ class ProgramBuilder {
     const mayBeEmpty = isGroup || element.type === "Backreference";
     const register = mayBeEmpty ? this.#registerCount++ : 0;
     const optionalRound = (rest: Step | undefined): Step => {
-      const choice = this.#choice(next, next, greedy);
+      const choice = this.#choice(next, next, greedy ? "greedy" : "lazy");
       const after = rest ?? choice;
       const checked = (): Step => round({ kind: "advanced", register, next: after });
       choice[greedy ? "next" : "other"] = mayBeEmpty
@@ -206,10 +208,18 @@ class ProgramBuilder {
     return first;
   }
 
-  #choice(next: Step, other: Step, isGreedy = false): Choice {
+  #choice(next: Step, other: Step, of: "alternative" | "greedy" | "lazy"): Choice {
     const [id, rounds] = [this.#choiceCount, this.#rounds];
     this.#choiceCount += 1 + rounds.length;
-    return { kind: "choice", id, rounds, isGreedy, next, other };
+    return {
+      kind: "choice",
+      id,
+      rounds,
+      isGreedy: of === "greedy",
+      isAlternative: of === "alternative",
+      next,
+      other,
+    };
   }
 
   #within(rounds: readonly number[], build: () => Step): Step {

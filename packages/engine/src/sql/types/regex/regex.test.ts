@@ -43,7 +43,13 @@ test.each([
 
 test("a long list of words is not too complex for a long text", () => {
   const words = Array.from({ length: 300 }, (_, at) => `w${at}x`).join("|");
-  expect(matchesPattern("w1 ".repeat(3_000), `(${words})+$`, false)).toBe(false);
+  expect(matchesPattern("w1 and so on ".repeat(5_000), `(${words})+$`, false)).toBe(false);
+});
+
+test("nor is it where the longest of them is wanted", () => {
+  const words = Array.from({ length: 300 }, (_, at) => `w${at}`).join("|");
+  const text = `${"wow ".repeat(100_000)}w123`;
+  expect(findMatch(text, words)?.[0]).toBe("w123");
 });
 
 test("all matches of a long text share what was tried", () => {

@@ -16,9 +16,9 @@ export type MatchFinder = (from: number) => Match | null;
 /** JavaScript's engine may find a longer pattern too large, and says so only when it is run. */
 const nativeSourceMax = 30_000;
 
-/** Counts make megabytes of a short pattern, and hundreds of patterns are kept. Of larger programs only the last one is. */
-const keptStepsMax = 2_000;
-let lastLarge: { readonly of: Regex; readonly program: Program } | undefined;
+/** Counts make megabytes of a short pattern. So the programs of all patterns are kept together, until they have so many steps. */
+const keptStepsMax = 500_000;
+const kept = { programs: new WeakMap<Regex, Program>(), steps: 0 };
 
 /**
  * A pattern that no text can keep busy. JavaScript's engine tries every way in which a pattern could match, and cannot be
@@ -31,7 +31,6 @@ export class Regex {
   readonly #tree: AST.Pattern;
   readonly #nativeLengthMax: number;
   readonly #preference: Preference;
-  #program: Program | undefined;
 
   /** `native` has the flags g and u. */
   constructor(native: RegExp) {
@@ -50,11 +49,17 @@ export class Regex {
   }
 
   finderIn(text: string): MatchFinder {
-    const isNative = this.#preference === "first" && text.length <= this.#nativeLengthMax;
-    if (!isNative) return this.searcherIn(text, this.#preference);
-    return (from) => {
+    if (text.length > this.#nativeLengthMax) return this.searcherIn(text, this.#preference);
+    const first: MatchFinder = (from) => {
       this.#native.lastIndex = from;
       return this.#native.exec(text);
+    };
+    if (this.#preference === "first") return first;
+    // The longest match and the shortest begin where the first does.
+    let preferred: MatchFinder | undefined;
+    return (from) => {
+      const match = first(from);
+      return match && (preferred ??= this.searcherIn(text, this.#preference))(match.index);
     };
   }
 
@@ -76,10 +81,13 @@ export class Regex {
   }
 
   #search(text: string): Search {
-    const known = lastLarge?.of === this ? lastLarge.program : this.#program;
-    const program = known ?? compileProgram(this.#tree, this.#native.ignoreCase);
-    if (program.stepCount <= keptStepsMax) this.#program = program;
-    else if (known === undefined) lastLarge = { of: this, program };
+    let program = kept.programs.get(this);
+    if (program === undefined) {
+      program = compileProgram(this.#tree, this.#native.ignoreCase);
+      if (kept.steps > keptStepsMax) [kept.programs, kept.steps] = [new WeakMap(), 0];
+      kept.programs.set(this, program);
+      kept.steps += program.stepCount;
+    }
     return new Search(program, text);
   }
 }

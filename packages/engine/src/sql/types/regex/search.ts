@@ -10,7 +10,7 @@ const stepsMin = 1_500_000;
 /** Further ones for each character, and for each character and element of the pattern. */
 const stepsEach = 200;
 const stepsEachElement = 4;
-/** However long the pattern is, at most half a second's worth and a few for each character. */
+/** However long the pattern is, at most a second's worth and a few for each character. */
 const stepsCeiling = 20_000_000;
 const stepsCeilingEach = 12;
 /** With more choices × places than this, the steps alone bound a search. */
@@ -133,7 +133,10 @@ export class Search {
         }
         case "choice":
           if (!this.#isUntried(step, at, marks)) at = unset;
-          else if (step.isGreedy && this.#isModest) {
+          else if (step.isAlternative && failsAtOnce(step.next, text.codePointAt(at))) {
+            step = this.#nextAlternative(step, text.codePointAt(at));
+            continue;
+          } else if (step.isGreedy && this.#isModest) {
             trail.push(step.next, at);
             step = step.other;
             continue;
@@ -160,6 +163,17 @@ export class Search {
       }
       step = step.next;
     }
+  }
+
+  /** Most words of a long list begin with another character. To pass one takes a fraction of a step. */
+  #nextAlternative(failed: Choice, code: number | undefined): Step {
+    let step = failed.other;
+    let passed = 0;
+    for (; step.kind === "choice" && step.isAlternative && failsAtOnce(step.next, code); passed++) {
+      step = step.other;
+    }
+    this.#stepsLeft -= passed >>> 2;
+    return step;
   }
 
   /** Once a lookaround has matched, its other ways are not tried. What its groups have taken stays. */
@@ -214,6 +228,12 @@ export class Search {
   #untry(bit: number): void {
     if (this.#tried !== undefined) this.#tried[bit >>> 3]! &= ~(1 << (bit & 7));
   }
+}
+
+function failsAtOnce(step: Step, code: number | undefined): boolean {
+  return (
+    step.kind === "character" && !step.isBackward && (code === undefined || !step.set.has(code))
+  );
 }
 
 function codePointBefore(text: string, at: number): number | undefined {
