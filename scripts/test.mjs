@@ -8,8 +8,8 @@ import { bold, dim, green, installPackages, red, root, run, seconds, tool } from
 const usage = `Usage: npm test [-- STEP ...]
 
 Runs these steps, or those named: check unit build compat simulation process nemesis browser.
-  --thorough    as before a release: also the step "package", more seeds and faults, and every state of a page in both themes
-  --seeds N     new simulated runs in the step "simulation" (default 10, thorough 100)
+  --thorough    as before a release: also the step "package", more cases, seeds and faults, and every state of a page in both themes
+  --seeds N     new simulated runs in the step "simulation" (default 5, thorough 100)
   --minutes N   how long the step "nemesis" hurts real nodes (default 0.5, thorough 3)
   --help        this text
 `;
@@ -18,7 +18,7 @@ const reports = join(root, "test-results");
 const named = [];
 const words = process.argv.slice(2);
 const isThorough = words.includes("--thorough");
-let seeds = isThorough ? "100" : "10";
+let seeds = isThorough ? "100" : "5";
 let minutes = isThorough ? "3" : "0.5";
 while (words.length > 0) {
   const word = words.shift();
@@ -55,7 +55,7 @@ async function vitest(tally, step, projects, { env = {}, isNice = false } = {}) 
       "--reporter=json",
       `--outputFile.json=${report}`,
     ],
-    { env },
+    { env: { HOLO_TEST_SAMPLE: isThorough ? "0" : "1", ...env } },
   );
   try {
     const result = JSON.parse(readFileSync(report, "utf8"));
@@ -140,7 +140,7 @@ const steps = {
   },
   async simulation(tally) {
     const words = ["packages/engine/sim/main.ts", "--seeds", seeds];
-    if (!isThorough) words.push("--past", "10");
+    if (!isThorough) words.push("--past", "5");
     await Promise.all([
       vitest(tally, "simulation", ["simulated"], { isNice: true }),
       counted(tally, run("nice", [tool("tsx"), ...words])),

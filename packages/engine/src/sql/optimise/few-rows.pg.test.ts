@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { keyLayouts } from "#testing/hash-keys.ts";
 import { PostgresComparison } from "#testing/postgres-comparison.ts";
 import { oracleUrl } from "#testing/postgres-oracle.ts";
+import { sampled } from "#testing/sampled.ts";
 
 /** Large enough for the rules that `testdata/few-rows.txt` shows, with nulls and repeated values in every key. */
 const tables = [
@@ -233,12 +234,16 @@ const queries = [
 ];
 
 describe.skipIf(oracleUrl === undefined)("plans that read few rows of large tables", () => {
-  test.for(keyLayouts)("give PostgreSQL's rows, keys %s", { timeout: 60_000 }, async (layout) => {
-    const comparison = await PostgresComparison.open(oracleUrl ?? "", layout);
-    try {
-      expect(await comparison.runAll([...tables, ...queries])).toEqual([]);
-    } finally {
-      await comparison.close();
-    }
-  });
+  test.for(sampled(keyLayouts))(
+    "give PostgreSQL's rows, keys %s",
+    { timeout: 60_000 },
+    async (layout) => {
+      const comparison = await PostgresComparison.open(oracleUrl ?? "", layout);
+      try {
+        expect(await comparison.runAll([...tables, ...queries])).toEqual([]);
+      } finally {
+        await comparison.close();
+      }
+    },
+  );
 });

@@ -9,6 +9,7 @@ import { oracleUrl } from "#testing/postgres-oracle.ts";
 import { RandomComparisons } from "#testing/random-comparisons.ts";
 import { RandomStatements } from "#testing/random-statements.ts";
 import { runDescribedText, runText, SqlClient } from "#testing/sql-client.ts";
+import { sampled } from "#testing/sampled.ts";
 import type { Session } from "./protocol.ts";
 
 interface Pair {
@@ -38,7 +39,7 @@ async function compare(pair: Pair, text: string): Promise<void> {
 const directory = new URL("./testdata/differential/", import.meta.url);
 
 const eachWay = <Item>(items: readonly Item[]): (readonly [Item, KeyLayout])[] =>
-  items.flatMap((item) => keyLayouts.map((layout) => [item, layout] as const));
+  items.flatMap((item, at) => sampled(keyLayouts, at).map((layout) => [item, layout] as const));
 
 test.skipIf(oracleUrl === undefined).for(eachWay(fs.readdirSync(directory)))(
   "%s gives what PostgreSQL gives, keys %s",

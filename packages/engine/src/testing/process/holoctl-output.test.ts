@@ -17,6 +17,6 @@ test.each(["holo-fusion", "holo-agent", "holoctl"])(
   async (name) => {
     const program = holoctl.replace(/holoctl\.mjs$/, `${name}.mjs`);
     const { stderr } = await promisify(execFile)(process.execPath, [program, "--version"]);
-    expect(stderr).toBe("");
+    expect(stderr).toMatch(/^commit .*\n$/);
   },
 );

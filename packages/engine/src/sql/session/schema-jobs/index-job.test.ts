@@ -10,6 +10,7 @@ import { createSessionFactory } from "#sql/session/session-factory.ts";
 import { writeBesideJobs } from "#testing/beside-jobs.ts";
 import { openSplitTable, splitTableId } from "#testing/split-table.ts";
 import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
+import { sampled } from "#testing/sampled.ts";
 
 const rowCount = 2_000;
 
@@ -104,7 +105,7 @@ function disturb({ cluster, time }: Awaited<ReturnType<typeof open>>, random: Si
   };
 }
 
-test.each([1, 2, 3, 4, 5, 7])(
+test.each(sampled([1, 2, 3, 4, 5, 7]))(
   "seed %i: ranges split, leases move, a node dies, and the index is that of the rows",
   async (seed) => {
     const random = new SimRandom(seed);
@@ -297,7 +298,7 @@ test("other schema changes go on meanwhile, and the index is that of the table a
   expect(await during("CREATE INDEX k ON t (w)", "DROP TABLE t")).toContain("42704");
 });
 
-test.each([0, 10, 20, 40, 80, 160])(
+test.each(sampled([0, 10, 20, 40, 80, 160]))(
   "another node goes on after a crash, %i ms after the job began",
   async (afterMs) => {
     const { cluster, time, run, connect, checkIndexes, write, untilJobBegins } = await open(

@@ -3,13 +3,16 @@ import { JobThrottle } from "#kv/admission/job-throttle.ts";
 import { CopyFiller } from "#sql/execute/rewrite/copy-filler.ts";
 import { openSplitTable } from "#testing/split-table.ts";
 import { openTwinTables as open, rowCount } from "#testing/twin-tables.ts";
+import { sampled } from "#testing/sampled.ts";
 
-test.each([
-  ["v TYPE bigint", "id, v, w, x"],
-  // Nobody knows beforehand that different values stay different.
-  ["id TYPE text", "id::text, v, w, x"],
-  ["w TYPE date USING date '2000-01-01' + w", "id, v, w, x"],
-])("ALTER COLUMN %s: no writer notices, and no change is missed", async (change, shown) => {
+test.each(
+  sampled([
+    ["v TYPE bigint", "id, v, w, x"],
+    // Nobody knows beforehand that different values stay different.
+    ["id TYPE text", "id::text, v, w, x"],
+    ["w TYPE date USING date '2000-01-01' + w", "id, v, w, x"],
+  ]),
+)("ALTER COLUMN %s: no writer notices, and no change is missed", async (change, shown) => {
   const { time, run, check, write } = await open(change.length);
   const stop = write([1, 2, 3]);
   await time.runFor(100);
@@ -49,17 +52,19 @@ test("several actions of one statement are one job, and take place together or n
   );
 });
 
-test.each([
-  // The rows stay where they are.
-  ["ALTER x SET NOT NULL, ADD CHECK (v >= 0), ADD UNIQUE (id, v), DROP CONSTRAINT $_w_key", "x"],
-  ["ADD y int DEFAULT 7 CHECK (y > v - 1000), ADD z int UNIQUE REFERENCES parents", "x, y, z"],
-  ["ADD FOREIGN KEY (v) REFERENCES parents, ADD y date DEFAULT current_date", "x, y"],
-  // They are written anew.
-  ["ALTER id TYPE bigint, ADD FOREIGN KEY (v) REFERENCES parents, ADD UNIQUE (w, x)", "x"],
-  ["ADD y uuid UNIQUE DEFAULT gen_random_uuid()", "x, y IS NULL"],
-  ["DROP CONSTRAINT $_pkey, ADD y uuid DEFAULT gen_random_uuid() PRIMARY KEY, ADD n serial", "x"],
-  ["ALTER x TYPE mood USING (ARRAY['sad', 'glad'])[1 + v % 2]::mood, ALTER v TYPE small", "v"],
-])("%s is one job, beside writers", async (actions, shown) => {
+test.each(
+  sampled([
+    // The rows stay where they are.
+    ["ALTER x SET NOT NULL, ADD CHECK (v >= 0), ADD UNIQUE (id, v), DROP CONSTRAINT $_w_key", "x"],
+    ["ADD y int DEFAULT 7 CHECK (y > v - 1000), ADD z int UNIQUE REFERENCES parents", "x, y, z"],
+    ["ADD FOREIGN KEY (v) REFERENCES parents, ADD y date DEFAULT current_date", "x, y"],
+    // They are written anew.
+    ["ALTER id TYPE bigint, ADD FOREIGN KEY (v) REFERENCES parents, ADD UNIQUE (w, x)", "x"],
+    ["ADD y uuid UNIQUE DEFAULT gen_random_uuid()", "x, y IS NULL"],
+    ["DROP CONSTRAINT $_pkey, ADD y uuid DEFAULT gen_random_uuid() PRIMARY KEY, ADD n serial", "x"],
+    ["ALTER x TYPE mood USING (ARRAY['sad', 'glad'])[1 + v % 2]::mood, ALTER v TYPE small", "v"],
+  ]),
+)("%s is one job, beside writers", async (actions, shown) => {
   const { time, run, check, write } = await open(actions.length);
   await run("CREATE TABLE parents (id int PRIMARY KEY)");
   await run("INSERT INTO parents SELECT generate_series(0, 99)");
@@ -178,13 +183,15 @@ test("what cannot be converted ends the job as in PostgreSQL, and leaves nothing
   expect(await run("SHOW JOBS")).toContain("failed");
 });
 
-test.each([
-  "DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (w)",
-  "ALTER PRIMARY KEY USING COLUMNS (id) USING HASH",
-  "ADD y uuid NOT NULL DEFAULT gen_random_uuid()",
-  "ADD y int GENERATED ALWAYS AS IDENTITY",
-  "ADD y int GENERATED ALWAYS AS (v % 10) STORED",
-])("ALTER TABLE %s: no writer notices, and no change is missed", async (change) => {
+test.each(
+  sampled([
+    "DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (w)",
+    "ALTER PRIMARY KEY USING COLUMNS (id) USING HASH",
+    "ADD y uuid NOT NULL DEFAULT gen_random_uuid()",
+    "ADD y int GENERATED ALWAYS AS IDENTITY",
+    "ADD y int GENERATED ALWAYS AS (v % 10) STORED",
+  ]),
+)("ALTER TABLE %s: no writer notices, and no change is missed", async (change) => {
   const { time, run, check, write } = await open(change.length);
   const stop = write([1, 2, 3]);
   await time.runFor(100);
@@ -287,7 +294,7 @@ test("meanwhile the table can be emptied or dropped, and not changed otherwise",
   expect(dropped).toContain("42704");
 });
 
-test.each([0, 30, 80])(
+test.each(sampled([0, 30, 80]))(
   "another node goes on after a crash, %i ms after the job began",
   async (afterMs) => {
     const { cluster, time, run, connect, check, write, untilJobBegins } = await open(100 + afterMs);
