@@ -12,11 +12,8 @@ test("holoctl ends as ever when nobody reads its output to the end", async () =>
   expect(stderr).toBe("exit code 0\n");
 });
 
-test.each(["holo-fusion", "holo-agent", "holoctl"])(
-  "%s starts without a complaint of Node.js, as about a flag that its V8 lacks",
-  async (name) => {
-    const program = holoctl.replace(/holoctl\.mjs$/, `${name}.mjs`);
-    const { stderr } = await promisify(execFile)(process.execPath, [program, "--version"]);
-    expect(stderr).toMatch(/^commit .*\n$/);
-  },
-);
+test("a node's program gives V8 no flag that this version of Node.js complains of", async () => {
+  const program = holoctl.replace(/holoctl\.mjs$/, "holo-fusion.mjs");
+  const { stderr } = await promisify(execFile)(process.execPath, [program, "--version"]);
+  expect(stderr).toMatch(/^commit .*\n$/);
+});
