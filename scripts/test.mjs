@@ -157,13 +157,15 @@ const steps = {
 
 /**
  * Each stage is a list of lanes that run side by side. The simulation has a time of its own, so it can take what real processes
- * and browsers leave while they wait.
+ * leave while they wait. Browser tests watch time pass on real nodes, and get the machine to themselves.
  */
 const stages = [
   [["check"]],
   [["unit"]],
   [["build"]],
-  [["simulation"], ["compat", "nemesis", "process", "package", "browser"]],
+  [["simulation"], ["compat", "nemesis", "process"]],
+  [["package"]],
+  [["browser"]],
 ];
 
 const totals = { passed: 0, failed: 0, skipped: 0 };
