@@ -8,7 +8,12 @@ import { SimCluster } from "#testing/sim-cluster.ts";
 import type { Action } from "@holo-fusion/admin-api/action";
 import { ActionRunner } from "./action-runner.ts";
 import { BreakerService } from "./breaker-service.ts";
-import type { BreakerControl, BreakerList, BreakerView } from "@holo-fusion/admin-api/breaker";
+import type {
+  BreakerControl,
+  BreakerList,
+  BreakerState,
+  BreakerView,
+} from "@holo-fusion/admin-api/breaker";
 import { runHoloctl } from "./cli.ts";
 
 const action = (control: BreakerControl, changes: Partial<Action> = {}): Action =>
@@ -41,7 +46,7 @@ test.each<[BreakerControl, Partial<BreakerView>, RegExp | undefined]>([
   ["forceOpen", { state: "open" }, undefined],
   ["forceOpen", { state: "open", isForced: true }, /nothing to do/],
   ["forceHalfOpen", { state: "closed" }, undefined],
-  ["forceHalfOpen", { state: "halfOpen" }, /Wait/],
+  ["forceHalfOpen", { state: "halfOpen" }, undefined],
   ["release", { state: "open", isForced: true }, undefined],
   ["release", { state: "open" }, /no operator holds it/],
 ])("%s of a breaker that is %o", async (control, found, remedy) => {
@@ -58,6 +63,23 @@ test.each<[BreakerControl, Partial<BreakerView>, RegExp | undefined]>([
   expect(outcome).toBe(remedy === undefined ? "done" : "refused");
   expect(done).toEqual(remedy === undefined ? [["breakerControl", 1, 2, control]] : []);
 });
+
+async function outcomeAfterChange(control: BreakerControl, from: BreakerState, to: BreakerState) {
+  const plan = await runnerFor(sampleBreaker(1, 2, { state: from })).runner.plan(action(control));
+  const { runner } = runnerFor(sampleBreaker(1, 2, { state: to }));
+  const request = { planHash: plan.hash, action: plan.action, reason: "", actor: "" };
+  return (await runner.apply(request)).outcome;
+}
+
+test.each<BreakerControl>(["probe", "forceOpen", "forceHalfOpen"])(
+  "a plan to %s outlasts the breaker's own probes, but not the node's recovery",
+  async (control) => {
+    expect(await outcomeAfterChange(control, "open", "halfOpen")).toBe("done");
+    expect(await outcomeAfterChange(control, "halfOpen", "open")).toBe("done");
+    expect(await outcomeAfterChange(control, "open", "closed")).toBe("stale");
+    expect(await outcomeAfterChange(control, "halfOpen", "closed")).toBe("stale");
+  },
+);
 
 test("what makes no sense is refused with what would", async () => {
   const { runner } = runnerFor(undefined);

@@ -4,7 +4,7 @@ import { Card } from "@holo-fusion/ui/card";
 import { Facts } from "@holo-fusion/ui/facts";
 import type { ShapeKind } from "@holo-fusion/ui/shape";
 import type { ClusterAction } from "../../cluster/actions.ts";
-import type { Breaker } from "../../cluster/breakers.ts";
+import { isHoldingBack, type Breaker } from "../../cluster/breakers.ts";
 import {
   formatAmount,
   formatCount,
@@ -125,7 +125,7 @@ const stateWords: Readonly<Record<BreakerState, string>> = {
 
 /** The commands that the breaker's state allows. Each opens a plan. */
 function BreakerControls({ breaker }: { breaker: Breaker }) {
-  const { callerNode, targetNode, state, isForced } = breaker;
+  const { callerNode, targetNode, isForced } = breaker;
   const act = (control: Extract<ClusterAction, { kind: "breakerControl" }>["control"]) => ({
     kind: "breakerControl" as const,
     callerNode,
@@ -145,12 +145,13 @@ function BreakerControls({ breaker }: { breaker: Breaker }) {
           Plan release{name}
         </PlanButton>
       )}
-      {!isForced && state === "open" && (
+      {/* The buttons stay where they are while the breaker probes by itself. */}
+      {!isForced && isHoldingBack(breaker) && (
         <PlanButton size="small" variant="primary" action={act("probe")}>
           Plan probe now{name}
         </PlanButton>
       )}
-      {!isForced && state !== "halfOpen" && (
+      {!isForced && (
         <PlanButton size="small" action={act("forceHalfOpen")}>
           Plan half open{name}
         </PlanButton>

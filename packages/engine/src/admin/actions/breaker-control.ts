@@ -63,7 +63,8 @@ export const breakerControlAction: ActionHandler<ActionOf<"breakerControl">> = {
       sql: "",
       tier: isOpening ? 3 : 1,
       confirmation: `${callerNode}-${targetNode}`,
-      observed: [breaker.state, breaker.isForced],
+      // While its node hangs, a breaker goes from open to half open and back every few seconds. That is one outage.
+      observed: [breaker.state === "closed" ? "closed" : "open", breaker.isForced],
     };
   },
 
@@ -100,23 +101,17 @@ function fits(breaker: BreakerView, control: BreakerControl): Requirement {
     case "probe":
       return {
         name,
-        passed: state === "open" && !isForced,
+        passed: state !== "closed" && !isForced,
         detail: found,
         remedy: isForced
           ? "Release it: that begins with a probe."
-          : state === "closed"
-            ? "There is nothing to try: requests go through."
-            : "Wait a second: a probe is under way.",
+          : "There is nothing to try: requests go through.",
       };
     case "forceOpen":
       return { name, passed: !isForced, detail: found, remedy: "There is nothing to do." };
     case "forceHalfOpen":
-      return {
-        name,
-        passed: state !== "halfOpen",
-        detail: found,
-        remedy: "Wait a second: a probe is under way.",
-      };
+      // A probe that is under way already serves as the operator's.
+      return { name, passed: true, detail: found, remedy: "" };
     case "release":
       return {
         name,
