@@ -1,6 +1,6 @@
 // Bundles the programs into dist/. Packages stay in node_modules: LMDB is native code, the
 // parser is WebAssembly, and gRPC and pino load files of their own.
-import { rmSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 
@@ -25,18 +25,43 @@ const packagesOutside = {
   },
 };
 
-rmSync(`${here}dist`, { recursive: true, force: true });
-await build({
+const options = {
   absWorkingDir: here,
-  entryPoints: ["src/holo-agent.ts", "src/holo-fusion.ts", "src/holoctl.ts"],
   outdir: "dist",
   outExtension: { ".js": ".mjs" },
   bundle: true,
-  splitting: true,
   format: "esm",
   platform: "node",
   target: "node20.19",
   sourcemap: true,
   logLevel: "warning",
   plugins: [packagesOutside],
-});
+};
+
+/**
+ * Bundles a program into the body of one function. V8 takes the functions and `var`s at the top of a module for changeable, and
+ * esbuild makes a `var` of every class and constant, so optimised code would load and check each at every use. The same goes for
+ * the globals that Node.js defines by getters.
+ */
+async function buildInFunction(name) {
+  await build({
+    ...options,
+    entryPoints: [`src/${name}.ts`],
+    banner: { js: "await (async () => { const { Buffer, performance, process } = globalThis;" },
+    footer: { js: "})();" },
+  });
+  // Imports must stand outside. They move to the first line, so that all others stay where the source map has them.
+  const path = `${here}dist/${name}.mjs`;
+  let imports = "";
+  const body = readFileSync(path, "utf8").replaceAll(/^import [^;]*";$/gm, (statement) => {
+    imports += statement.replaceAll("\n", " ");
+    return statement.replaceAll(/[^\n]/g, "");
+  });
+  writeFileSync(path, imports + body);
+}
+
+rmSync(`${here}dist`, { recursive: true, force: true });
+await Promise.all([
+  build({ ...options, entryPoints: ["src/holo-agent.ts", "src/holoctl.ts"], splitting: true }),
+  buildInFunction("holo-fusion"),
+]);
