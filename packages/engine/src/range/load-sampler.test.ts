@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { catalogSpan } from "#base/keys.ts";
 import { wholeRows } from "#testing/text-extractor.ts";
 import type { RangeRequest } from "./range-requests.ts";
 import { LoadSampler } from "./load-sampler.ts";
@@ -45,6 +46,15 @@ test("an even load is divided in the middle", () => {
   expect(division?.kind).toBe("key");
   expect(Number(Buffer.from(division?.key ?? []).toString())).toBeGreaterThan(350);
   expect(Number(Buffer.from(division?.key ?? []).toString())).toBeLessThan(650);
+});
+
+test("the catalog's version, which is read along with each row, does not move the division", () => {
+  const sampler = new LoadSampler(7);
+  for (let n = 0; n < 8_000; n++) sampler.note(get(catalogSpan.start, key((n * 7_919) % 1_000)));
+  expect(Number(Buffer.from(sampler.divide()?.key ?? []).toString())).toBeGreaterThan(350);
+  const hot = new LoadSampler(7);
+  for (let n = 0; n < 8_000; n++) hot.note(get(catalogSpan.start, key(42)));
+  expect(hot.divide()).toEqual({ kind: "hotKey", key: key(42), fraction: 1 });
 });
 
 test("the checks of foreign keys are no reason to part rows from their parents", () => {

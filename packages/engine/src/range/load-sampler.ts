@@ -1,4 +1,5 @@
 import { compareBytes, equalBytes } from "#base/bytes.ts";
+import { isSystemKey } from "#base/keys.ts";
 import type { RangeRequest } from "./range-requests.ts";
 
 /** One in so many requests is sampled. */
@@ -127,7 +128,7 @@ export class LoadSampler {
     switch (request.kind) {
       case "get":
       case "lock": {
-        const key = request.keys[this.#below(request.keys.length)];
+        const key = this.#oneOf(request.keys);
         this.#sampledBytes += request.keys.length * (key?.length ?? 0);
         return key;
       }
@@ -145,6 +146,16 @@ export class LoadSampler {
       default:
         return undefined;
     }
+  }
+
+  /**
+   * A statement reads the catalog's version along with its rows, as long as one range has both. Those reads end with a split, so
+   * they must neither pull the division towards the catalog nor make its key look hot.
+   */
+  #oneOf(keys: readonly Uint8Array[]): Uint8Array | undefined {
+    const [first] = keys;
+    const from = first !== undefined && keys.length > 1 && isSystemKey(first) ? 1 : 0;
+    return keys[from + this.#below(keys.length - from)];
   }
 
   /** Approximately uniform in [0, bound). Marsaglia, "Xorshift RNGs", 2003. */
