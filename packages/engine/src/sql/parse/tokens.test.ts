@@ -1,10 +1,11 @@
 import fc from "fast-check";
-import { scanSync } from "libpg-query";
+import { loadModule, scanSync } from "libpg-query";
 import { beforeAll, expect, test } from "vitest";
 import { loadParser } from "./parser.ts";
 import { tokensBeyondGrammar } from "./tokens.ts";
 
-beforeAll(loadParser);
+// The oracle is an instance of its own, which may take longer to load than ours.
+beforeAll(() => Promise.all([loadParser(), loadModule()]));
 
 test.each([
   "INSERT INTO t VALUES ('we split at noon', 'it''s of system time')",
