@@ -54,6 +54,7 @@ test("the catalog's version, which is read along with each row, does not move th
   expect(Number(Buffer.from(sampler.divide()?.key ?? []).toString())).toBeGreaterThan(350);
   const hot = new LoadSampler(7);
   for (let n = 0; n < 8_000; n++) hot.note(get(catalogSpan.start, key(42)));
+  for (let n = 0; n < 8_000; n++) hot.note(get(catalogSpan.start));
   expect(hot.divide()).toEqual({ kind: "hotKey", key: key(42), fraction: 1 });
 });
 

@@ -1,5 +1,6 @@
 import { compareBytes, equalBytes } from "#base/bytes.ts";
-import { isSystemKey } from "#base/keys.ts";
+import { catalogSpan } from "#base/keys.ts";
+import { containsKey } from "./range-descriptor.ts";
 import type { RangeRequest } from "./range-requests.ts";
 
 /** One in so many requests is sampled. */
@@ -45,6 +46,7 @@ export class LoadSampler {
     if (request.kind === "scan" && request.extractor !== undefined) return;
     // These are the checks of foreign keys. A split between the rows and their parents would make each commit one across ranges.
     if (request.kind === "lock" && request.strength === "keyShare") return;
+    if (request.kind === "get" && request.keys.length === 1 && isOfCatalog(request.keys[0])) return;
     if (++this.#requests % sampledOneIn === 0) this.#look(request);
   }
 
@@ -148,13 +150,8 @@ export class LoadSampler {
     }
   }
 
-  /**
-   * A statement reads the catalog's version along with its rows, as long as one range has both. Those reads end with a split, so
-   * they must neither pull the division towards the catalog nor make its key look hot.
-   */
   #oneOf(keys: readonly Uint8Array[]): Uint8Array | undefined {
-    const [first] = keys;
-    const from = first !== undefined && keys.length > 1 && isSystemKey(first) ? 1 : 0;
+    const from = keys.length > 1 && isOfCatalog(keys[0]) ? 1 : 0;
     return keys[from + this.#below(keys.length - from)];
   }
 
@@ -167,6 +164,14 @@ export class LoadSampler {
     this.#random = x >>> 0;
     return this.#random % bound;
   }
+}
+
+/**
+ * Statements read the catalog's version before or along with their rows, as long as one range has both. Those reads end with
+ * a split, so they must neither pull the division towards the catalog nor make its key look hot.
+ */
+function isOfCatalog(key: Uint8Array | undefined): boolean {
+  return key !== undefined && containsKey(catalogSpan, key);
 }
 
 function decayed(before: number, now: number, kept: number): number {
