@@ -105,6 +105,9 @@ class Twins {
     for (let time = 0; time < 8; time++) {
       const name = this.#name();
       expect(reader.get("newest", keyOf(name))?.toString("hex")).toBe(rows.get(name));
+      if (reader instanceof PackedStore) {
+        expect(reader.cachedRow(keyOf(name))?.toString("hex")).toBe(rows.get(name));
+      }
       const [start = "", last] = [name, this.#name()].sort();
       const end = random.chance(0.3) ? undefined : last;
       const [reverse, rowsMax] = [random.chance(0.5), random.pick([1, 7, Infinity])];
@@ -206,6 +209,20 @@ test.each([
   await clock.run(store.removePacked({ start: keyOf(""), end: keyOf("kd") }));
   expect(lostNames()).toEqual([]);
   expect(tables.tables.pack.size).toBe(0);
+});
+
+test.each<[string, (store: PackedStore) => Promise<void>]>([
+  ["its span", (store) => store.removePacked(everything)],
+  ["its pack", (store) => store.write((batch) => batch.removePack({ start: "kb", end: "kg\0" }))],
+  ["its key", (store) => store.write((batch) => batch.remove("newest", keyOf("kc")))],
+])("a cached row goes with %s, though it is read while that is removed", async (_, remove) => {
+  const { clock, store } = storeOfLetters();
+  expect(store.cachedRow(keyOf("kc"))).toBeDefined();
+  const removed = remove(store);
+  await clock.time.runFor(0.5);
+  expect(store.cachedRow(keyOf("kc"))).toBeDefined();
+  await clock.run(removed);
+  expect(store.cachedRow(keyOf("kc"))).toBeUndefined();
 });
 
 test("a span is cut out of a pack, and the pack goes with its last row", async () => {

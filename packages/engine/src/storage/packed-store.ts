@@ -4,8 +4,9 @@ import type { OrderedBatch, OrderedReader, OrderedStore, StoreSpace } from "./or
 import { keyOf } from "./pack-directory.ts";
 import { lostPack, PackReader, type StoredPack } from "./pack.ts";
 import { PackedReader } from "./packed-reader.ts";
+import { RowCache } from "./row-cache.ts";
 import type { Stretch } from "./stretches.ts";
-import { cutBound } from "./version-codec.ts";
+import { cutBound, lostRows } from "./version-codec.ts";
 
 export interface PackedBatch extends OrderedBatch {
   /** No other pack has a key of its span, and none of its keys has a row yet, but for packs that this batch removes. */
@@ -25,11 +26,16 @@ const removedPacksMax = 200;
 /**
  * An OrderedStore whose `newest` may have rows in packs: a hundred rows then cost about as much to store as three by themselves.
  * Whoever reads, puts and removes rows notices nothing of that. Writes to `newest` come one at a time.
+ *
+ * Invariant: a cached row is the stored one both before and after any write under way. So a write forgets the rows that it
+ * changes, and none is cached until it has ended.
  */
 export class PackedStore extends PackedReader implements OrderedStore {
   readonly #tables: OrderedStore;
   readonly #pack = new PackReader();
   readonly #rowsMin: number;
+  readonly #cache = new RowCache();
+  #writesUnderWay = 0;
   #isPacking = false;
 
   constructor(tables: OrderedStore, rowsMin: number) {
@@ -52,8 +58,19 @@ export class PackedStore extends PackedReader implements OrderedStore {
     return this.directory.from(keyString(key));
   }
 
+  /** Like `get` of `newest`, for rows that may be asked for again. */
+  cachedRow(key: Uint8Array): Buffer | undefined {
+    const cached = this.#cache.find(key);
+    if (cached !== undefined) return cached;
+    const row = this.get("newest", key);
+    if (row !== undefined && row !== lostRows && this.#writesUnderWay === 0)
+      this.#cache.keep(key, row);
+    return row;
+  }
+
   async write(fill: (batch: PackedBatch) => void): Promise<void> {
     let changes: PackChanges | undefined;
+    this.#writesUnderWay++;
     try {
       await this.#tables.write((batch) => {
         const added: StoredPack[] = [];
@@ -61,7 +78,10 @@ export class PackedStore extends PackedReader implements OrderedStore {
         const hidden: Uint8Array[] = [];
         const replaced: Stretch[] = [];
         fill({
-          put: (table, key, value) => batch.put(table, key, value),
+          put: (table, key, value) => {
+            batch.put(table, key, value);
+            if (table === "newest") this.#cache.forget(key);
+          },
           remove: (table, key) => {
             batch.remove(table, key);
             if (table === "newest") removed.push(key);
@@ -70,6 +90,8 @@ export class PackedStore extends PackedReader implements OrderedStore {
           removePack: (place) => void replaced.push(place),
           removeHidden: (key) => void hidden.push(key),
         });
+        for (const key of removed) this.#cache.forget(key);
+        if (replaced.length > 0) this.#cache.clear();
         // A fill may run again when the write has taken place, and would then find nothing left to change.
         if (changes === undefined) {
           changes = this.#without([...removed, ...hidden.filter((key) => this.#isHidden(key))]);
@@ -80,6 +102,7 @@ export class PackedStore extends PackedReader implements OrderedStore {
         putChanges(batch, changes);
       });
     } finally {
+      this.#writesUnderWay--;
       if (changes !== undefined && changes.size > 0) this.directory.settled();
     }
   }
@@ -98,9 +121,12 @@ export class PackedStore extends PackedReader implements OrderedStore {
       }
       if (changes.size === 0) return;
       this.directory.changing(changes.keys());
+      this.#cache.clear();
+      this.#writesUnderWay++;
       try {
         await this.#tables.write((batch) => putChanges(batch, changes));
       } finally {
+        this.#writesUnderWay--;
         this.directory.settled();
       }
     }
@@ -120,6 +146,7 @@ export class PackedStore extends PackedReader implements OrderedStore {
   }
 
   close(): Promise<void> {
+    this.#cache.clear();
     return this.#tables.close();
   }
 

@@ -8,7 +8,8 @@ import { hasKeysIn, type KeptBlocks } from "./kept-blocks.ts";
 import type { NearbyReader } from "./nearby-reader.ts";
 import { OverlayMerge, versionAt, type OverlayLayer, type OverlayVersion } from "./overlay.ts";
 import { keyOf } from "./pack-directory.ts";
-import type { PackedReader, VisitPacked } from "./packed-reader.ts";
+import type { VisitPacked } from "./packed-reader.ts";
+import type { PackedStore } from "./packed-store.ts";
 import { copyRow, RowCollector, type Collector } from "./row-collector.ts";
 import { roomFor } from "./row-blocks.ts";
 import type { Stretch } from "./stretches.ts";
@@ -101,14 +102,14 @@ const manyKeysMin = 32;
  * wrong too, so it is unclear which version is the right one.
  */
 export class StoreReader {
-  readonly #backend: PackedReader;
+  readonly #backend: PackedStore;
   readonly #integrity: Integrity;
   readonly #blocks: KeptBlocks;
   readonly #deleted = new DeletedRuns();
   #layers: readonly OverlayLayer[] = [];
   #nearby: NearbyReader | undefined;
 
-  constructor(backend: PackedReader, integrity: Integrity, blocks: KeptBlocks) {
+  constructor(backend: PackedStore, integrity: Integrity, blocks: KeptBlocks) {
     this.#backend = backend;
     this.#integrity = integrity;
     this.#blocks = blocks;
@@ -404,7 +405,7 @@ export class StoreReader {
   /** The key's row of `newest`; no key longer than the longest is stored. */
   #row(key: Uint8Array): Buffer | undefined {
     if (key.length > keyBytesMax) return undefined;
-    return this.#nearby === undefined ? this.#backend.get("newest", key) : this.#nearby.get(key);
+    return this.#nearby === undefined ? this.#backend.cachedRow(key) : this.#nearby.get(key);
   }
 
   /** The same, with its checksum verified. */
