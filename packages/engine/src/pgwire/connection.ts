@@ -12,6 +12,7 @@ import {
   writeParameterStatus,
   writeReadyForQuery,
 } from "./backend-messages.ts";
+import type { ConnectionTurns } from "./connection-turns.ts";
 import { readCopyMessage } from "./copy-messages.ts";
 import { ExtendedMessages } from "./extended-messages.ts";
 import { frontend, readQuery } from "./frontend-messages.ts";
@@ -47,6 +48,7 @@ export interface PgConnectionOwner {
   admit(connection: PgConnection): boolean;
   cancel(processId: number, secret: number): void;
   readonly counts: StatementCounts;
+  readonly turns: ConnectionTurns;
   closed(connection: PgConnection): void;
 }
 
@@ -106,7 +108,7 @@ export class PgConnection {
     this.#options = options;
     this.#reader = new MessageReader({ messageBytesMax: options.messageBytesMax });
     this.#input = new Input(this.#reader, connection);
-    this.#output = new Output(runtime.clock, connection);
+    this.#output = new Output(owner.turns, connection);
     this.#results = new ResultWriter(this.#output, {
       context: () => this.#requireSession().inputContext,
       adoptEncoding: () => {
@@ -152,7 +154,11 @@ export class PgConnection {
       onData: (bytes) => {
         if (this.#isClosed) return;
         this.#reader.push(bytes);
-        if (!this.#input.wake()) this.#pump();
+        if (!this.#input.wake()) {
+          // A request to cancel comes before the start-up, and its sender hangs up at once.
+          if (this.#isReady) this.#owner.turns.handle(this.#pump);
+          else this.#pump();
+        }
         this.#input.pauseWhenFull();
       },
       onDrain: () => {
@@ -165,11 +171,11 @@ export class PgConnection {
     });
   }
 
-  #pump(): void {
+  readonly #pump = (): void => {
     if (this.#isPumping || this.#isClosed) return;
     this.#isPumping = true;
     void this.#run();
-  }
+  };
 
   async #run(): Promise<void> {
     try {

@@ -118,7 +118,10 @@ export function expandFormats(
 ): readonly (0 | 1)[] {
   if (sent.length === count) return sent;
   if (sent.length > 1) throw new SqlError("protocol_violation", mismatch(sent.length));
-  return new Array<0 | 1>(count).fill(sent[0] ?? 0);
+  // `fill` is a call out of JavaScript, and each Bind comes through here.
+  const formats: (0 | 1)[] = [];
+  for (let i = 0; i < count; i++) formats.push(sent[0] ?? 0);
+  return formats;
 }
 
 function readFormats(reader: MessageReader): readonly (0 | 1)[] {

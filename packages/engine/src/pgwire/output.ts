@@ -1,4 +1,5 @@
-import type { Clock, Connection } from "#runtime/ports.ts";
+import type { Connection } from "#runtime/ports.ts";
+import type { ConnectionTurns } from "./connection-turns.ts";
 import { MessageWriter } from "./message-writer.ts";
 
 /** Results leave in pieces of about this size while a statement is still running. */
@@ -13,7 +14,7 @@ const flushBytes = 32 * 1024;
  */
 export class Output {
   readonly writer = new MessageWriter();
-  readonly #clock: Clock;
+  readonly #turns: ConnectionTurns;
   #connection: Connection;
   #isOpen = true;
   #isBehind = false;
@@ -25,8 +26,8 @@ export class Output {
   /** Pending bytes from before the answer to the latest Bind; undefined when it has left. */
   #bindMark: number | undefined;
 
-  constructor(clock: Clock, connection: Connection) {
-    this.#clock = clock;
+  constructor(turns: ConnectionTurns, connection: Connection) {
+    this.#turns = turns;
     this.#connection = connection;
   }
 
@@ -90,18 +91,20 @@ export class Output {
   flushSoon(): void {
     if (this.#isSoonPending) return;
     this.#isSoonPending = true;
-    this.#clock.soon(() => {
-      this.#isSoonPending = false;
-      if (this.#callMark === undefined) {
-        this.flush();
-      } else if (this.#callMark > 0) {
-        const complete = this.writer.take(this.#callMark);
-        this.#callMark = 0;
-        this.#bindMark = undefined;
-        this.#send(complete);
-      }
-    });
+    this.#turns.send(this.#flushComplete);
   }
+
+  readonly #flushComplete = (): void => {
+    this.#isSoonPending = false;
+    if (this.#callMark === undefined) {
+      this.flush();
+    } else if (this.#callMark > 0) {
+      const complete = this.writer.take(this.#callMark);
+      this.#callMark = 0;
+      this.#bindMark = undefined;
+      this.#send(complete);
+    }
+  };
 
   /** Resolves when the client caught up or is gone. */
   drained(): Promise<void> {

@@ -15,6 +15,7 @@ import type {
 import type { SessionFactory } from "#sql/session/protocol.ts";
 import type { Authenticator } from "./authentication.ts";
 import { PgConnection, type PgConnectionOwner } from "./connection.ts";
+import { ConnectionTurns } from "./connection-turns.ts";
 import { StatementCounts } from "./statement-counts.ts";
 
 export interface PgServerOptions {
@@ -46,6 +47,7 @@ export class PgServer implements PgConnectionOwner {
   readonly #sessions: SessionFactory;
   readonly #options: PgServerOptions;
   readonly counts: StatementCounts;
+  readonly turns: ConnectionTurns;
   readonly #gauge: Gauge;
   readonly #connections = new Map<number, PgConnection>();
   readonly #admitted = new Set<PgConnection>();
@@ -59,6 +61,7 @@ export class PgServer implements PgConnectionOwner {
     this.#sessions = sessions;
     this.#options = options;
     this.counts = new StatementCounts(runtime.metrics);
+    this.turns = new ConnectionTurns(runtime.clock);
     this.#gauge = runtime.metrics.gauge("sql_connections", "Clients with an open SQL session");
     this.#gauge.set(0);
   }
