@@ -75,12 +75,16 @@ export function writeMessage(writer: ByteWriter, message: Message): void {
 export function readMessage(reader: ByteReader): Message {
   expectVersion(reader);
   const kind = pick(messageKinds, reader.u8(), "message");
-  const address = { from: reader.varint(), to: reader.varint(), term: reader.varint() };
+  const from = reader.varint();
+  const to = reader.varint();
+  const term = reader.varint();
   switch (kind) {
     case "append":
       return {
         kind,
-        ...address,
+        from,
+        to,
+        term,
         previousIndex: reader.varint(),
         previousTerm: reader.varint(),
         commit: reader.varint(),
@@ -92,18 +96,20 @@ export function readMessage(reader: ByteReader): Message {
       const rejected = reader.boolean();
       const hintIndex = rejected ? reader.varint() : 0;
       const hintTerm = rejected ? reader.varint() : 0;
-      return { kind, ...address, index, rejected, hintIndex, hintTerm, supportEpoch };
+      return { kind, from, to, term, index, rejected, hintIndex, hintTerm, supportEpoch };
     }
     case "heartbeat":
-      return { kind, ...address, commit: reader.varint(), quiesce: reader.boolean() };
+      return { kind, from, to, term, commit: reader.varint(), quiesce: reader.boolean() };
     case "heartbeatResponse":
-      return { kind, ...address, supportEpoch: reader.varint() };
+      return { kind, from, to, term, supportEpoch: reader.varint() };
     case "preVote":
-      return { kind, ...address, lastIndex: reader.varint(), lastTerm: reader.varint() };
+      return { kind, from, to, term, lastIndex: reader.varint(), lastTerm: reader.varint() };
     case "vote":
       return {
         kind,
-        ...address,
+        from,
+        to,
+        term,
         lastIndex: reader.varint(),
         lastTerm: reader.varint(),
         isTransfer: reader.boolean(),
@@ -111,18 +117,20 @@ export function readMessage(reader: ByteReader): Message {
     case "preVoteResponse":
       return {
         kind,
-        ...address,
+        from,
+        to,
+        term,
         granted: reader.boolean(),
         commit: reader.varint(),
         commitTerm: reader.varint(),
       };
     case "voteResponse":
-      return { kind, ...address, granted: reader.boolean() };
+      return { kind, from, to, term, granted: reader.boolean() };
     case "snapshot":
-      return { kind, ...address, snapshot: readSnapshotMetadata(reader) };
+      return { kind, from, to, term, snapshot: readSnapshotMetadata(reader) };
     case "timeoutNow":
     case "relinquish":
-      return { kind, ...address };
+      return { kind, from, to, term };
   }
 }
 

@@ -171,16 +171,24 @@ export function decodeCommand(
   if (format !== formatVersion) throw new MalformedBytes(`command format ${format}`);
   const kind = reader.u8();
   if (kind === 0) return { kind: "lease", lease: decodeLease(reader.raw(reader.remaining)) };
-  const place = { leaseSequence: reader.varint(), leaseAppliedIndex: reader.varint() };
+  const leaseSequence = reader.varint();
+  const leaseAppliedIndex = reader.varint();
   if (kind === 1) {
     if (knownBatch !== undefined && knownBatch.writes.length < runWritesMin) {
-      return { kind: "write", ...place, batch: knownBatch };
+      return { kind: "write", leaseSequence, leaseAppliedIndex, batch: knownBatch };
     }
     const encoded = reader.raw(reader.remaining);
     const run = decodeRunBatch(encoded, runWritesMin);
-    if (run !== undefined) return { kind: "writeRun", ...place, batch: run };
-    return { kind: "write", ...place, batch: knownBatch ?? decodeWriteBatch(encoded) };
+    if (run !== undefined)
+      return { kind: "writeRun", leaseSequence, leaseAppliedIndex, batch: run };
+    return {
+      kind: "write",
+      leaseSequence,
+      leaseAppliedIndex,
+      batch: knownBatch ?? decodeWriteBatch(encoded),
+    };
   }
+  const place = { leaseSequence, leaseAppliedIndex };
   if (kind === splitKind) {
     // Copied, because descriptors outlive the entry.
     const split = readSplit(new ByteReader(Uint8Array.from(reader.raw(reader.remaining))));

@@ -30,6 +30,12 @@ import { SessionTrace } from "./statement-log.ts";
 import { resolveSystemTime } from "./system-time.ts";
 import { SessionTemporaries } from "./temporary/session-temporaries.ts";
 
+/** How each parsed statement was last described to others. Every write and lock asks for it. */
+const labels = new WeakMap<
+  object,
+  { readonly application: string; readonly shape: string; readonly text: string }
+>();
+
 /**
  * Everything one session knows between messages, and the life of its transactions. What runs
  * statements (`run-query.ts`, `run-utility.ts` …) works on this.
@@ -62,7 +68,6 @@ export class SessionState {
   isRunning = false;
   readonly trace: SessionTrace;
   readonly slot = new AdmissionSlot(this);
-  #shape: { readonly of: object; readonly text: string } | undefined;
   #stateChangedAt: bigint;
   /** Ends what runs now; renewed after an abort by the first transaction, or by going back to a savepoint. */
   #controller = new AbortController();
@@ -524,9 +529,11 @@ export class SessionState {
     const application = this.settings.value("application_name");
     const { lastStatement } = this;
     if (lastStatement === undefined) return application;
-    if (this.#shape?.of !== lastStatement) {
-      this.#shape = { of: lastStatement, text: statementShape(lastStatement.text) };
-    }
-    return application === "" ? this.#shape.text : `${application}: ${this.#shape.text}`;
+    const known = labels.get(lastStatement);
+    if (known?.application === application) return known.text;
+    const shape = known?.shape ?? statementShape(lastStatement.text);
+    const text = application === "" ? shape : `${application}: ${shape}`;
+    labels.set(lastStatement, { application, shape, text });
+    return text;
   };
 }
