@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { Span } from "#base/ids.ts";
+import { transactionRecordPrefix } from "#range/transaction-record.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import type { KvTransaction } from "./api.ts";
 import type { DistributedKv } from "./distributed-kv.ts";
@@ -57,6 +58,19 @@ describe("a transaction over several ranges", () => {
     const intents = () =>
       cluster.upNodes.reduce((sum, { running }) => sum + running.store.intentCount, 0);
     expect(await cluster.time.runUntil(() => intents() === 0, 5_000)).toBe(true);
+  });
+
+  test("has its record removed along with those of others, also after a split has moved it", async () => {
+    const cluster = await threeRanges(27);
+    const { store } = cluster.node(1).running;
+    const records = () =>
+      store
+        .rangeIds()
+        .flatMap((rangeId) => store.rangeStateNames(rangeId, transactionRecordPrefix));
+    for (const value of "123") await cluster.time.run(put(cluster.kv(1), { c: value, k: value }));
+    expect(records()).toHaveLength(3);
+    await split(cluster, "b");
+    expect(await cluster.time.runUntil(() => records().length === 0, 2_000)).toBe(true);
   });
 
   test("is refused when something it read in another range changed", async () => {

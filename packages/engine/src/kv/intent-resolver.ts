@@ -17,6 +17,7 @@ import type { ClearingPace } from "#range/clearing-pace.ts";
 import { ExpiringMap } from "#range/expiring-map.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import { spanCovering, isMoved, overRanges, partsOfSpans } from "./over-ranges.ts";
+import { RecordRemoval } from "./record-removal.ts";
 import type { ExecuteOptions, Router } from "./router.ts";
 import { decideWait, pushWaitMs, type Waiter } from "./wait-policy.ts";
 
@@ -78,6 +79,7 @@ export class IntentResolver {
   readonly #runtime: Runtime;
   readonly #router: Router;
   readonly #pace: ClearingPace;
+  readonly #records: RecordRemoval;
   readonly #knobs: Pick<KnobValues, "clusterVersion">;
   /** By transaction, in hexadecimal digits. */
   #outcomes = new Map<string, TransactionOutcome>();
@@ -109,6 +111,7 @@ export class IntentResolver {
     this.#runtime = runtime;
     this.#router = router;
     this.#pace = pace;
+    this.#records = new RecordRemoval(runtime.clock, router, () => this.#figures.abandoned++);
     this.#knobs = knobs;
     const { metrics } = runtime;
     metrics.observeCounter(
@@ -130,6 +133,7 @@ export class IntentResolver {
 
   close(): void {
     this.#isClosed = true;
+    this.#records.close();
     this.#backlog.length = 0;
     for (const go of this.#room.splice(0)) go();
   }
@@ -361,9 +365,8 @@ export class IntentResolver {
   async #clear(transaction: CommittedTransaction): Promise<void> {
     const { transactionId, anchorKey, outcome, writtenSpans } = transaction;
     await this.resolve(transactionId, outcome, writtenSpans, this.#rest);
-    if (outcome.kind === "aborted") return;
-    const request = { kind: "forget", transactionId, anchorKey } as const;
-    while (isMoved(await this.#router.execute(anchorKey, request)));
+    if (outcome.kind === "aborted" || this.#isClosed) return;
+    this.#records.add({ kind: "forget", transactionId, anchorKey });
   }
 
   #outcomeOf(name: string): TransactionOutcome | undefined {

@@ -98,6 +98,31 @@ describe("a locked key", () => {
     expect(text(await time.run(cluster.kv(3).begin().get(key("a"))))).toBe("3");
   });
 
+  test.each(["2", undefined])(
+    "passes on as %s while a commit across ranges is still being resolved",
+    async (value) => {
+      const cluster = await threeRanges(31);
+      const { time } = cluster;
+      const kv = cluster.kv(1);
+      await time.run(put(kv, { q: "1" }));
+      const [first, second] = [kv.begin(readCommitted), kv.begin(readCommitted)];
+      await time.run(lock(first, "q"));
+      const { store } = cluster.node(1).running;
+      const waiting = lock(second, "q").then(({ values }) => ({
+        values,
+        isIntent: store.intentAt(key("q")) !== undefined,
+      }));
+      first.put(key("a"), Buffer.from("2"));
+      if (value === undefined) first.remove(key("q"));
+      else first.put(key("q"), Buffer.from(value));
+      await time.run(first.commit());
+      expect(await time.run(waiting)).toEqual({ values: [value], isIntent: true });
+      second.put(key("q"), Buffer.from("3"));
+      expect(await time.run(second.commit())).toMatchObject({ kind: "committed" });
+      expect(text(await time.run(cluster.kv(2).begin().get(key("q"))))).toBe("3");
+    },
+  );
+
   test("is waited for by commits, in one range and across ranges, whatever they knew of it", async () => {
     const cluster = await threeRanges(32);
     const { time } = cluster;

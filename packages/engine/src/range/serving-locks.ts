@@ -1,8 +1,10 @@
 import type { Eventual } from "#base/and-then.ts";
+import { keyAfter } from "#base/bytes.ts";
 import { isBefore, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { tableIdOf, tableSpan } from "#base/keys.ts";
 import { onAbandoned, type Cancellation } from "#runtime/calls.ts";
+import type { Version } from "#storage/store-reader.ts";
 import {
   lockPlaceMs,
   type LockRequest,
@@ -190,14 +192,16 @@ export class ServingLocks {
     }
     const intents =
       rows === undefined ? this.#intentsOn(request, skipped) : intentsInSpans(store, [rows]);
-    if (intents !== undefined) return intents;
+    const committed =
+      intents === undefined || rows !== undefined ? undefined : this.#beingResolved(keys);
+    if (intents !== undefined && committed === undefined) return intents;
     let writtenAt = rows === undefined ? this.#sharedAt(request, now) : now;
     const values: (Uint8Array | undefined)[] = [];
     const bytesMax = request.mayShorten === true ? answerBytesMax : Infinity;
     let bytes = 0;
     for (const key of keys) {
       if (bytes >= bytesMax) break;
-      const newest = skipped.has(values.length) ? undefined : store.newest(key);
+      const newest = skipped.has(values.length) ? undefined : (committed ?? store.newest(key));
       if (newest !== undefined && isBefore(writtenAt, newest.timestamp)) {
         writtenAt = newest.timestamp;
       }
@@ -213,6 +217,24 @@ export class ServingLocks {
       writtenAt,
       skipped: skipped.size === 0 ? [] : [...skipped].filter((at) => at < values.length),
     };
+  }
+
+  /**
+   * The version that the intent on a single key is about to become. A row that many transactions change in turn is locked
+   * again in just that moment, and its new holder can run statements meanwhile.
+   */
+  #beingResolved(keys: readonly Uint8Array[]): Pick<Version, "timestamp" | "value"> | undefined {
+    const { node, finished, latches } = this.#range;
+    const key = keys.length === 1 ? keys[0] : undefined;
+    const intent = key && node.store.intentAt(key);
+    if (key === undefined || intent === undefined) return undefined;
+    const outcome = finished.outcomeOf(intent.transaction.id);
+    // An intent above its transaction's commit timestamp came late, and will be dropped.
+    if (outcome?.kind !== "committed" || isBefore(outcome.timestamp, intent.timestamp))
+      return undefined;
+    const isUnderWay =
+      latches.findAnyWriterInSpan({ start: key, end: keyAfter(key) }) !== undefined;
+    return isUnderWay ? { timestamp: outcome.timestamp, value: intent.value } : undefined;
   }
 
   /** When the transaction got its shared lock on the table, if it may have waited for it; otherwise zero. */

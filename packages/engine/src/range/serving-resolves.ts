@@ -76,11 +76,10 @@ export class ServingResolves {
     if (spans.length === 0) return { kind: "finished" };
     const { clearing } = range.node.memory;
     const resolving = { transactionId, outcome, isAwaited, refuse, signal };
-    const answer = await clearing.shared(() => this.#resolveSpans(resolving, spans));
-    // An aborted transaction may be about to retry, with another id and the same locks.
-    if (answer.kind === "resolved" && answer.rest.length === 0 && outcome.kind === "committed") {
-      range.unlock(transactionId, range.replica.descriptor?.span);
-    }
+    const answer = clearing.shared(() => this.#resolveSpans(resolving, spans));
+    // The next holder of a lock goes by the outcome, so it need not wait for the log. An aborted transaction may be about to
+    // retry, with another id and the same locks.
+    if (outcome.kind === "committed") range.unlock(transactionId, range.replica.descriptor?.span);
     return answer;
   }
 

@@ -1,5 +1,5 @@
 import { assert } from "#base/assert.ts";
-import { hex } from "#base/bytes.ts";
+import { hex, keyAfter } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import { onAbandoned, type Cancellation } from "#runtime/calls.ts";
 import type { Intent, TransactionId, TransactionMeta } from "#storage/intent.ts";
@@ -178,7 +178,12 @@ export class ServingTransactions {
       if (refusal !== undefined) return refusal;
       return range.holdsKey(anchorKey) ? undefined : range.mismatch(spanOfKeys([anchorKey]));
     };
-    return underLatch(range, { keys: { writeKeys: [anchorKey] }, refuse }, async () => {
+    // Only a split or merge that takes the record away must wait. They latch whole spans, so a key beside the anchor will do,
+    // and writers of the anchor's row go on.
+    const beside = keyAfter(anchorKey);
+    const start = range.holdsKey(beside) ? beside : anchorKey;
+    const keys = { readSpans: [{ start, end: keyAfter(start) }] };
+    return underLatch(range, { keys, refuse }, async () => {
       if (findRecord(range.node.store, range.replica.rangeId, transactionId) === undefined) {
         return { kind: "forgotten" };
       }
