@@ -23,6 +23,9 @@ interface Visitor {
 /** After so many offers in a row of which nothing was taken, the rest of the rows is not offered. */
 const refusalsMax = 2;
 
+/** A scan remembers the places of so many packs. */
+const shortScanPacksMax = 8;
+
 /** Readers of packs that no scan is using. There are as many as scans were ever inside each other. */
 const spareReaders: PackReader[] = [];
 
@@ -38,6 +41,8 @@ export class PackedReader implements OrderedReader {
   protected readonly directory: PackDirectory;
   /** For single keys, which often come in order. */
   readonly #loaded = new LoadedPacks((place, pack) => this.load(place, pack));
+  /** How many rows by themselves scans have merged with packs. */
+  #singlesMet = 0;
 
   constructor(tables: OrderedReader) {
     this.#tables = tables;
@@ -96,17 +101,21 @@ export class PackedReader implements OrderedReader {
     let place = this.directory.from(keyString(start));
     /** No row lies by itself from `start` up to this name. One look for it saves one for each pack. */
     let singlesFrom = "";
+    let packCount = 0;
     while (place !== undefined && (endName === undefined || place.start < endName)) {
       const isLast = endName !== undefined && endName <= place.end;
       const partEnd = isLast && end !== undefined ? end : keyOf(place.end);
       const hasSingles = singlesFrom < place.end;
+      const singlesBefore = this.#singlesMet;
       if (!this.#scanWith(place, { start, end: partEnd }, visitor, hasSingles) || isLast) return;
       start = partEnd;
-      if (hasSingles && visitor.visitPacked !== undefined) {
+      // Where this pack had such rows, the next is likely to, and the look would be in vain.
+      if (hasSingles && this.#singlesMet === singlesBefore) {
         singlesFrom = this.#firstSingle({ start, end });
       }
       // A scan of a large table would push out the places of all others.
-      place = this.directory.from(place.end, { remembers: false });
+      const remembers = ++packCount < shortScanPacksMax && visitor.visitPacked === undefined;
+      place = this.directory.from(place.end, { remembers });
     }
     this.#tables.scan("newest", { start, end }, visitor.visit);
   }
@@ -157,6 +166,7 @@ export class PackedReader implements OrderedReader {
     const stop = step === 1 ? high : low - 1;
     let at = step === 1 ? low : high - 1;
     const visitSingle: Visit = (lentKey, lentRow) => {
+      this.#singlesMet++;
       const from = at;
       let order = -1;
       while (at !== stop && (order = pack.compare(at, lentKey) * step) < 0) at += step;

@@ -4,6 +4,7 @@
  */
 export interface Block {
   readonly bytes: Buffer;
+  readonly memory: ArrayBufferLike;
   readonly view: DataView<ArrayBufferLike>;
   start: number;
 }
@@ -14,7 +15,7 @@ let blockUsed = 0;
 
 function newBlock(size: number): Block {
   const bytes = Buffer.allocUnsafeSlow(size);
-  return { bytes, view: new DataView(bytes.buffer), start: 0 };
+  return { bytes, memory: bytes.buffer, view: new DataView(bytes.buffer), start: 0 };
 }
 
 /** Room for so many bytes from `start` on. The next call changes `start`. */
@@ -27,4 +28,9 @@ export function roomFor(size: number): Block {
   block.start = blockUsed;
   blockUsed += size;
   return block;
+}
+
+/** In half the time of `subarray`, which has to ask for the memory. */
+export function partOf({ memory }: Block, start: number, end: number): Buffer {
+  return Buffer.from(memory, start, end - start);
 }

@@ -1,7 +1,7 @@
 import { keyAfter } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import type { PackReader } from "./pack.ts";
-import { roomFor, type Block } from "./row-blocks.ts";
+import { partOf, roomFor, type Block } from "./row-blocks.ts";
 import type { ScanRequest, ScanResult, ScanRow } from "./store-reader.ts";
 import {
   copyIntactValue,
@@ -98,7 +98,7 @@ export class RowCollector implements Collector {
     for (let at = 0; at < key.length; at++) bytes[start + at] = key[at] ?? 0;
     const end = copyRow(key, row, room, from);
     if (end === undefined) return false;
-    this.take(bytes.subarray(start, from), bytes.subarray(from + newestHeaderBytes, end));
+    this.take(partOf(room, start, from), partOf(room, from + newestHeaderBytes, end));
     return true;
   }
 

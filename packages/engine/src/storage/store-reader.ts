@@ -11,7 +11,7 @@ import { keyOf } from "./pack-directory.ts";
 import type { VisitPacked } from "./packed-reader.ts";
 import type { PackedStore } from "./packed-store.ts";
 import { copyRow, RowCollector, type Collector } from "./row-collector.ts";
-import { roomFor } from "./row-blocks.ts";
+import { partOf, roomFor } from "./row-blocks.ts";
 import type { Stretch } from "./stretches.ts";
 import { runMayBeStored } from "./stored-keys.ts";
 import {
@@ -440,9 +440,9 @@ export class StoreReader {
 
 function copyValue(key: Uint8Array, row: Buffer): Uint8Array | undefined {
   const room = roomFor(row.length);
-  const { bytes, start } = room;
+  const { start } = room;
   const end = copyRow(key, row, room, start);
-  return end === undefined ? undefined : bytes.subarray(start + newestHeaderBytes, end);
+  return end === undefined ? undefined : partOf(room, start + newestHeaderBytes, end);
 }
 
 /** What is left of the span behind a run; undefined: nothing. */

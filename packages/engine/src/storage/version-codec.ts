@@ -1,3 +1,4 @@
+import { uint32At } from "#base/bytes.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import { assert } from "#base/assert.ts";
 import { keyBytesMax } from "#base/keys.ts";
@@ -55,8 +56,8 @@ export function encodeTimestamp(timestamp: Timestamp): Buffer {
 }
 
 export function readTimestamp(bytes: Buffer, offset = 0): Timestamp {
-  const high = bytes.readUInt32BE(offset);
-  const low = bytes.readUInt32BE(offset + 4);
+  const high = uint32At(bytes, offset);
+  const low = uint32At(bytes, offset + 4);
   return { wallMs: high * 2 ** 14 + (low >>> 18), logical: low & 0x3ffff };
 }
 
@@ -253,7 +254,7 @@ function putChecksum(key: Uint8Array, timestamp: Timestamp, bytes: Buffer, offse
 /** False if the row of `newest` is certainly not what was written under this key. */
 export function isNewestIntact(key: Uint8Array, row: Buffer): boolean {
   if (row.length < newestHeaderBytes) return false;
-  return isIntact(key, row.readUInt32BE(0), row.readUInt32BE(4), row, timestampBytes);
+  return isIntact(key, uint32At(row, 0), uint32At(row, 4), row, timestampBytes);
 }
 
 /** Like isNewestIntact, for the value of a row of `history`. */
@@ -287,7 +288,7 @@ export function copyIntactValue(
 ): number | undefined {
   const end = row.length - checksumBytes;
   if (row[newestHeaderBytes - 1] !== checksumFlags || end < newestHeaderBytes) return undefined;
-  const seed = seedOf(key, row.readUInt32BE(0)) ^ row.readUInt32BE(4);
+  const seed = seedOf(key, uint32At(row, 0)) ^ uint32At(row, 4);
   const sum = xxh32Copying(row, timestampBytes, end, seed, target, to + timestampBytes);
   return sum === sumIn(row) ? to + end : undefined;
 }
@@ -362,8 +363,8 @@ export function isHistoryTombstone(value: Buffer): boolean {
 
 /** Whether the timestamp of a row of `newest` is above the one with these halves. */
 export function isRowAbove(row: Buffer, high: number, low: number): boolean {
-  const rowHigh = row.readUInt32BE(0);
-  return rowHigh > high || (rowHigh === high && row.readUInt32BE(4) > low);
+  const rowHigh = uint32At(row, 0);
+  return rowHigh > high || (rowHigh === high && uint32At(row, 4) > low);
 }
 
 /** Copies out of the store's buffer. */
