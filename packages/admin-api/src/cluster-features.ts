@@ -142,6 +142,17 @@ const clusterFeatures: readonly ClusterFeature[] = [
     sentence:
       "A query over a whole table is filtered and added up by the nodes that lead its shards, several at a time.",
   },
+  {
+    clusterVersion: 8,
+    name: "Indexes for LIKE and similar texts",
+    sentence: "CREATE EXTENSION pg_trgm brings GIN indexes that find texts by any part of them.",
+  },
+  {
+    clusterVersion: 8,
+    name: "Settings of databases",
+    sentence:
+      "ALTER DATABASE … SET gives new sessions their search path, isolation level and more.",
+  },
 ];
 
 /** What comes with raising a cluster from one version to another. */

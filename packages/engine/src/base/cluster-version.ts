@@ -19,11 +19,12 @@ import { version, type Release } from "./version.ts";
  * - 6: a job may write a table's rows twice, with hidden columns in between. At its end it drops what a CASCADE takes, and changes
  *   the sequences of identities. Jobs build deferrable keys, and a foreign key says that a job still checks it.
  * - 7: a scan can carry a task, which its leaseholder does with the rows. A request to resolve intents says that somebody waits for it.
+ * - 8: databases have settings. There is the extension pg_trgm, with its operators in stored expressions and its GIN indexes.
  *
  * For a change of a format or message, add a version here, write the new form only where the cluster has reached it, tell
  * operators of it in admin-api's cluster-features.ts, and write its golden file (testing/golden/README.md).
  */
-export const clusterVersionNewest = 7;
+export const clusterVersionNewest = 8;
 
 /** Of the descriptions of tables, in a new cluster. Clusters of before are migrated to it (sql/session/metadata-migrations.ts). */
 export const metadataVersionNewest = 2;

@@ -18,7 +18,7 @@ import { isRowValue } from "./row-attributes.ts";
 import { checkSameLength, compareRows } from "./row-comparison.ts";
 import type { BindContext } from "./bind-context.ts";
 import { boolType, typeRef } from "./type-ref.ts";
-import { isSchemaOfCitext } from "./extension.ts";
+import { hasOperators } from "./extension.ts";
 
 /** Operators and the special forms that the grammar writes as operators: IN, BETWEEN, LIKE, ANY … */
 export function bindOperatorExpression(context: BindContext, node: A_Expr): Expression {
@@ -57,7 +57,7 @@ function operatorSymbol(
 ): string {
   const parts = nameParts(node.name);
   const schema = parts.length > 1 ? parts.at(-2) : undefined;
-  if (schema !== undefined && schema !== "pg_catalog" && !isSchemaOfCitext(environment, schema)) {
+  if (schema !== undefined && schema !== "pg_catalog" && !hasOperators(environment, schema)) {
     throw new SqlError("undefined_function", `operator does not exist: ${parts.join(".")}`, {
       position,
     });

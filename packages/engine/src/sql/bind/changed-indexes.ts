@@ -71,7 +71,8 @@ export function indexesWithTypes(
       for (const [at, id] of columnIds.entries()) {
         const part = id < 0 ? expressions[placeOfExpression(id)] : undefined;
         const { type } = part ?? table.columns.find((column) => column.id === id) ?? {};
-        if (type !== undefined) bindGinClass(index.columnOrders?.[at]?.operatorClass, type.oid);
+        if (type !== undefined)
+          bindGinClass(caller, index.columnOrders?.[at]?.operatorClass, type.oid);
       }
     }
     const where = predicate && parseStored(caller, predicate.sql);

@@ -82,7 +82,7 @@ function bindDefinition(
     if (type === undefined) continue;
     if (isColumn && columnIds.includes(part)) throw notSupported("a column twice in one index");
     if (!isGin) checkKeyType({ name, type: typeRef(type.oid, type.typmod) });
-    columnOrders.push(bindOrder(element.IndexElem, type.oid, isGin));
+    columnOrders.push(bindOrder(environment, element.IndexElem, type.oid, isGin));
     columnIds.push(isColumn ? part : idOfExpression(expressions.length));
     if (!isColumn) expressions.push({ ...part, name });
     names.push(name);
@@ -149,13 +149,14 @@ function freeName(taken: readonly string[], base: string): string {
 }
 
 function bindOrder(
+  environment: Environment,
   { ordering, nulls_ordering, opclass }: IndexElem,
   typeOid: number,
   isGin: boolean,
 ): IndexColumnOrder {
   const className = nameParts(opclass).at(-1);
   if (isGin) {
-    const operatorClass = bindGinClass(className, typeOid);
+    const operatorClass = bindGinClass(environment, className, typeOid);
     if (ordering === "SORTBY_ASC" || ordering === "SORTBY_DESC") throw refused("ASC/DESC options");
     if (nulls_ordering !== undefined && nulls_ordering !== "SORTBY_NULLS_DEFAULT") {
       throw refused("NULLS FIRST/LAST options");

@@ -29,3 +29,14 @@ export interface AlterDatabaseStatement {
   readonly newName: string | undefined;
   readonly options: DatabaseOptions;
 }
+
+/** ALTER DATABASE … SET and RESET. */
+export interface SetInDatabaseStatement {
+  readonly kind: "setInDatabase";
+  readonly database: DatabaseDescriptor;
+  /** Undefined: all settings. */
+  readonly name: string | undefined;
+  /** Undefined: the server's default, unless it is the session's own value. */
+  readonly value: string | undefined;
+  readonly isFromCurrent: boolean;
+}

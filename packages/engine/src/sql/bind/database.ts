@@ -1,6 +1,7 @@
 import { SqlError, notSupported } from "#base/errors.ts";
 import { maintenanceDatabase, type DatabaseDescriptor } from "#catalog/database.ts";
 import type {
+  AlterDatabaseSetStmt,
   AlterDatabaseStmt,
   CreatedbStmt,
   DefElem,
@@ -10,11 +11,13 @@ import type {
 } from "#sql/parse/ast.ts";
 import type { Environment } from "./environment.ts";
 import { bindRole } from "./role.ts";
+import { bindSet } from "./setting.ts";
 import type {
   AlterDatabaseStatement,
   CreateDatabaseStatement,
   DatabaseOptions,
   DropDatabaseStatement,
+  SetInDatabaseStatement,
 } from "./database-statements.ts";
 
 /** Names that stand for a database with nothing in it. */
@@ -91,6 +94,18 @@ export function bindAlterDatabase(
   const database = findDatabase(environment, dbname);
   const found = readOptions(environment, elements);
   return { kind: "alterDatabase", database, newName: undefined, options: found };
+}
+
+export function bindSetInDatabase(
+  environment: Environment,
+  { dbname = "", setstmt = {} }: AlterDatabaseSetStmt,
+): SetInDatabaseStatement {
+  const database = findDatabase(environment, dbname);
+  const isFromCurrent = setstmt.kind === "VAR_SET_CURRENT";
+  const bound = bindSet(environment, isFromCurrent ? { ...setstmt, kind: "VAR_RESET" } : setstmt);
+  if (bound.kind === "setTransaction") throw notSupported("ALTER DATABASE SET TRANSACTION");
+  const value = bound.kind === "set" ? bound.value : undefined;
+  return { kind: "setInDatabase", database, name: bound.name, value, isFromCurrent };
 }
 
 function findTemplate(environment: Environment, name: string): DatabaseDescriptor {

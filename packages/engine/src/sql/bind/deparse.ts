@@ -24,7 +24,7 @@ import type {
   TypeRef,
 } from "./expression.ts";
 import { someExpression } from "./expression-walk.ts";
-import { functionReference, operatorReference } from "#sql/types/citext-references.ts";
+import { functionReference, operatorReference } from "#sql/types/extension-references.ts";
 
 /** How the parts that SQL text cannot say by themselves are shown. */
 export interface DeparseStyle {

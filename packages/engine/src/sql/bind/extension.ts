@@ -20,7 +20,7 @@ import type {
   MoveExtensionStatement,
 } from "./statement.ts";
 import type { IdleStatement } from "./statement.ts";
-import { citextSchema } from "#sql/types/citext-references.ts";
+import { citextSchema, trigramSchema } from "#sql/types/extension-references.ts";
 
 /** The functions that there are under a catalog. Those of extensions are found whatever the search path is. */
 export function functionsUnder(
@@ -105,7 +105,7 @@ function optionsOf({ options = [] }: CreateExtensionStmt): ReadonlyMap<string, s
   return found;
 }
 
-function findCreated({ catalog }: Environment, name: string): CreatedExtension | undefined {
+export function findCreated({ catalog }: Environment, name: string): CreatedExtension | undefined {
   return createdExtensions(catalog.snapshot).find(({ extension }) => extension.name === name);
 }
 
@@ -185,8 +185,13 @@ export function bindExtensionUpdate(
   return { kind: "idle", command: "ALTER EXTENSION", outsideBlocks: "nothing", notice };
 }
 
-/** The only extension with operators. */
-export function isSchemaOfCitext(environment: Environment, schemaName: string): boolean {
+/** Whether an extension has brought operators into the schema. */
+export function hasOperators(environment: Environment, schemaName: string): boolean {
+  if (isSchemaOfCitext(environment, schemaName) || schemaName === trigramSchema) return true;
+  return findCreated(environment, "pg_trgm")?.schema.name === schemaName;
+}
+
+function isSchemaOfCitext(environment: Environment, schemaName: string): boolean {
   return (
     schemaName === citextSchema || findCreated(environment, "citext")?.schema.name === schemaName
   );

@@ -2,7 +2,7 @@ import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import { emptyCatalog, VirtualTables } from "#catalog/snapshot.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import { builtinFunctionRegistry } from "#sql/types/builtin-functions.ts";
-import { extensions } from "#sql/types/extensions.ts";
+import { extensions, withExtensions } from "#sql/types/extensions.ts";
 import { defaultFormatSettings, emptyCatalogLookup } from "#sql/types/format-settings.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import { boundIndex, type BoundIndex } from "./bound-indexes.ts";
@@ -41,7 +41,10 @@ export function indexEnvironment(): Environment {
   environment ??= withoutText({
     snapshot: emptyCatalog(new VirtualTables([])),
     searchPath: [],
-    functions: builtinFunctionRegistry(extensions.map((one) => one.functions)),
+    functions: withExtensions(
+      builtinFunctionRegistry(),
+      extensions.map(({ name }) => name),
+    ),
     evalContext: indexContext,
     tableExpressions: new TableExpressions(),
   });

@@ -1,5 +1,6 @@
 import { SqlError } from "#base/errors.ts";
 import { oids } from "#sql/types/builtin-types.ts";
+import { isOfExtension } from "#sql/types/extensions.ts";
 import type { ScalarFunction } from "#sql/types/function.ts";
 import { resolveOperator } from "#sql/types/resolve.ts";
 import type { ResolvedCall } from "#sql/types/resolve.ts";
@@ -20,7 +21,7 @@ export interface OperatorRequest {
 /** An operator over bound operands, which are coerced to what the operator takes. */
 export function operatorCall(environment: Environment, request: OperatorRequest): Expression {
   const { left, right, position } = request;
-  const resolved = resolveFor(environment, request);
+  const resolved = resolveFor(environment, request, left?.result.type.oid, right.result.type.oid);
   const operands = left === undefined ? [right] : [left, right];
   return {
     kind: "call",
@@ -36,15 +37,14 @@ export function operatorCall(environment: Environment, request: OperatorRequest)
 
 function resolveFor(
   environment: Environment,
-  { symbol, left, right, position }: OperatorRequest,
+  { symbol, position }: Pick<OperatorRequest, "symbol" | "position">,
+  leftOid: number | undefined,
+  rightOid: number,
 ): ResolvedCall<ScalarFunction> {
-  return resolveOperator(
-    environment.catalog.functions,
-    symbol,
-    left?.result.type.oid,
-    right.result.type.oid,
-    position,
-  );
+  const { functions } = environment.catalog;
+  const resolved = resolveOperator(functions, symbol, leftOid, rightOid, position);
+  if (isOfExtension(resolved.function)) environment.readsNames = true;
+  return resolved;
 }
 
 /** The operator for two types, which must give boolean: for IN, ANY, row comparison, DISTINCT FROM. */
@@ -57,13 +57,7 @@ export function booleanOperator(
     readonly position: number | undefined;
   },
 ): ResolvedCall<ScalarFunction> {
-  const resolved = resolveOperator(
-    environment.catalog.functions,
-    request.symbol,
-    request.left,
-    request.right,
-    request.position,
-  );
+  const resolved = resolveFor(environment, request, request.left, request.right);
   if (resolved.returnType !== oids.bool) {
     throw new SqlError(
       "datatype_mismatch",

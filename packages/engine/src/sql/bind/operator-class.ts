@@ -1,7 +1,11 @@
-import { SqlError, notSupported } from "#base/errors.ts";
+import { SqlError } from "#base/errors.ts";
+import { citext } from "#sql/types/builtin/citext.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { termClass } from "#sql/types/index-terms.ts";
+import { trigramClassName } from "#sql/types/trigram-terms.ts";
 import { findType, formatType } from "#sql/types/type.ts";
+import type { Environment } from "./environment.ts";
+import { findCreated } from "./extension.ts";
 
 /** Classes for LIKE, which need texts in the order of their characters, with the types that they take. */
 const patternClasses: ReadonlyMap<string, readonly number[]> = new Map([
@@ -48,8 +52,15 @@ const ginClasses = new Map<string, (typeOid: number) => boolean>([
 ]);
 
 /** As bindOperatorClass, for a GIN index. 42883 for arrays of what cannot be compared. */
-export function bindGinClass(name: string | undefined, typeOid: number): string | undefined {
-  if (name === "gin_trgm_ops") throw notSupported(`operator class "${name}"`);
+export function bindGinClass(
+  environment: Environment,
+  name: string | undefined,
+  typeOid: number,
+): string | undefined {
+  if (name === trigramClassName && findCreated(environment, "pg_trgm") !== undefined) {
+    if ([oids.text, oids.varchar, citext.oid].includes(typeOid)) return name;
+    throw wrongClass(name, typeOid);
+  }
   const accepts = name === undefined ? undefined : ginClasses.get(name);
   if (name !== undefined && accepts === undefined) throw unknownClass(name, "gin");
   if (name !== undefined && accepts?.(typeOid) !== true) throw wrongClass(name, typeOid);

@@ -23,6 +23,7 @@ import type {
   AlterDatabaseStatement,
   CreateDatabaseStatement,
   DropDatabaseStatement,
+  SetInDatabaseStatement,
 } from "./database-statements.ts";
 import type { AlterDomainStatement, CreateDomainStatement } from "./domain-statements.ts";
 import type { SequenceRules } from "./sequence-options.ts";
@@ -87,6 +88,7 @@ export type Statement =
   | CreateDatabaseStatement
   | DropDatabaseStatement
   | AlterDatabaseStatement
+  | SetInDatabaseStatement
   | CreateSchemaStatement
   | RenameSchemaStatement
   | DropSchemaStatement

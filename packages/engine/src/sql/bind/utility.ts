@@ -25,6 +25,7 @@ import {
   bindCreateDatabase,
   bindDropDatabase,
   bindRenameDatabase,
+  bindSetInDatabase,
   findDatabase,
 } from "./database.ts";
 import { bindDo } from "./do-block.ts";
@@ -148,6 +149,8 @@ export function bindUtility(environment: Environment, statement: ParsedStatement
   }
   if ("CreatedbStmt" in node) return bindCreateDatabase(environment, node.CreatedbStmt);
   if ("DropdbStmt" in node) return bindDropDatabase(environment, node.DropdbStmt);
+  if ("AlterDatabaseSetStmt" in node)
+    return bindSetInDatabase(environment, node.AlterDatabaseSetStmt);
   if ("AlterDatabaseStmt" in node) return bindAlterDatabase(environment, node.AlterDatabaseStmt);
   if ("CreateSchemaStmt" in node) {
     const { schemaname, if_not_exists, schemaElts, authrole } = node.CreateSchemaStmt;

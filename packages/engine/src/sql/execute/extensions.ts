@@ -10,9 +10,11 @@ import type {
   DropExtensionStatement,
   MoveExtensionStatement,
 } from "#sql/bind/statement.ts";
+import { operatorReference } from "#sql/types/extension-references.ts";
 import { findExtension } from "#sql/types/extensions.ts";
 import { lostColumn, lostViews, type LostObject } from "./views/lost-views.ts";
 import type { ScalarFunction } from "#sql/types/function.ts";
+import { trigramClassName } from "#sql/types/trigram-terms.ts";
 import { findType, formatType, getType, itemTypeOf } from "#sql/types/type.ts";
 import { dropColumn } from "./alter-table.ts";
 import { dropDependents, shownRelation } from "./foreign-keys/drop-referrers.ts";
@@ -74,7 +76,6 @@ export function lostWith(
   { extension }: CreatedExtension,
   options: SchemaChangeOptions,
 ): readonly LostObject[] {
-  const functions = findExtension(extension.name)?.functions ?? [];
   const columns = options.run.catalog.snapshot.tables.flatMap((table) =>
     table.columns
       .filter(({ type }) => getType(type.oid).extension === extension.name)
@@ -82,9 +83,9 @@ export function lostWith(
         return lostColumn(table.id, id, `column ${name} of table ${shownRelation(options, table)}`);
       }),
   );
-  const called = functions.map((fn): LostObject => ({
-    name: calledFunction(`${fn.name}()`, [fn]) ?? "",
-    isNeededBy: ({ sql }) => calledFunction(sql, [fn]) !== undefined,
+  const called = callablesOf(extension.name).map(({ name, isIn }): LostObject => ({
+    name,
+    isNeededBy: ({ sql }) => isIn(sql),
   }));
   const type: LostObject = {
     name: `type ${extension.name}`,
@@ -106,7 +107,7 @@ export function usesOfExtension(
   { extension }: CreatedExtension,
   options: SchemaChangeOptions,
 ): readonly ExtensionUse[] {
-  const functions = findExtension(extension.name)?.functions ?? [];
+  const callables = callablesOf(extension.name);
   const { catalog } = options.run;
   refuseInComposites(catalog.snapshot, extension.name);
   return catalog.snapshot.tables.flatMap((table) => {
@@ -118,7 +119,7 @@ export function usesOfExtension(
       sql: string,
       remove: ExtensionUse["remove"],
     ): readonly ExtensionUse[] => {
-      const needs = calledFunction(sql, functions);
+      const needs = callables.find(({ isIn }) => isIn(sql))?.name;
       return needs === undefined ? [] : [{ table, name, needs, remove }];
     };
     return [
@@ -131,11 +132,18 @@ export function usesOfExtension(
       ...table.secondaryIndexes.flatMap((index) => {
         const parts = [...(index.expressions ?? []), ...(index.predicate ? [index.predicate] : [])];
         const sql = parts.map((part) => part.sql).join(" ");
-        return use(`index ${index.name}`, sql, () => {
+        const name = `index ${index.name}`;
+        const remove = (): void => {
           const indexes = [{ table, index }];
           const request = { isConcurrent: false, indexes, cascade: true, notices: [] };
           dropIndexes({ kind: "dropIndex", ...request }, options);
-        });
+        };
+        const hasTrigrams = index.columnOrders?.some(
+          (one) => one.operatorClass === trigramClassName,
+        );
+        if (hasTrigrams !== true || extension.name !== "pg_trgm") return use(name, sql, remove);
+        const needs = `operator class ${trigramClassName} for access method gin`;
+        return [{ table, name, needs, remove }];
       }),
       ...table.columns.flatMap(({ id, name, generated }) =>
         use(`column ${name} of table ${shown}`, generated?.sql ?? "", () =>
@@ -166,11 +174,29 @@ function refuseInComposites({ types }: CatalogSnapshot, extension: string): void
   throw notSupported(`dropping extension "${extension}" under composite type "${user.name}"`);
 }
 
-/** The first of the functions that an expression calls. Stored text has a bare name before each parenthesis. */
-function calledFunction(sql: string, functions: readonly ScalarFunction[]): string | undefined {
-  const code = sql.replaceAll(/'(?:[^']|'')*'/g, "''");
-  const names = new Set(Array.from(code.matchAll(/\b(\w+)\(/g), ([, name]) => name));
-  const called = functions.find(({ name }) => names.has(name) && name !== "gen_random_uuid");
-  if (called === undefined) return undefined;
-  return `function ${called.name}(${called.argTypes.map((oid) => formatType(oid)).join(",")})`;
+/** A function or operator, named as in messages. */
+interface Callable {
+  readonly name: string;
+  /** Whether a stored expression calls it. That has a bare name before each parenthesis. */
+  readonly isIn: (sql: string) => boolean;
+}
+
+function callablesOf(extensionName: string): readonly Callable[] {
+  const { functions = [], operators = [] } = findExtension(extensionName) ?? {};
+  const callable = (
+    kind: string,
+    fn: ScalarFunction,
+    isCalled: (code: string) => boolean,
+  ): Callable => ({
+    name: `${kind} ${fn.name}(${fn.argTypes.map((oid) => formatType(oid)).join(",")})`,
+    isIn: (sql) => sql.includes(fn.name) && isCalled(sql.replaceAll(/'(?:[^']|'')*'/g, "''")),
+  });
+  return [
+    ...functions
+      .filter(({ name }) => name !== "gen_random_uuid")
+      .map((fn) => callable("function", fn, (code) => new RegExp(`\\b${fn.name}\\(`).test(code))),
+    ...operators.map((fn) =>
+      callable("operator", fn, (code) => code.includes(operatorReference(fn.name, fn.argTypes[0]))),
+    ),
+  ];
 }

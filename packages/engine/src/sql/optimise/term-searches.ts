@@ -16,6 +16,9 @@ const commuted: Readonly<Partial<Record<string, TermOperator>>> = {
   "&&": "&&",
   "=": "=",
   "@@": "@@",
+  "%": "%",
+  "<%": "%>",
+  "<<%": "%>>",
 };
 
 /** Reads the scan through the GIN index that answers most of its conditions; undefined: none answers any. */

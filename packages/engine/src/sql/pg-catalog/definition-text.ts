@@ -18,9 +18,11 @@ import {
   prettyIndexExpressions,
 } from "#sql/bind/index-text.ts";
 import { statementContext, type StatementContext } from "#sql/execute/statement-context.ts";
+import { trigramSchema } from "#sql/types/extension-references.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
+import { trigramClassName } from "#sql/types/trigram-terms.ts";
 import { nameTypesInSql } from "#sql/types/type-names.ts";
 
 /** Definitions as SQL text, in the words of PostgreSQL's pg_get_…def functions. */
@@ -66,7 +68,8 @@ export function indexDefinition(
 function orderText(order: IndexColumnOrder | undefined): string {
   if (order === undefined) return "";
   const { descending, nullsFirst, operatorClass } = order;
-  const named = operatorClass === undefined ? "" : ` ${operatorClass}`;
+  const schema = operatorClass === trigramClassName ? `${trigramSchema}.` : "";
+  const named = operatorClass === undefined ? "" : ` ${schema}${operatorClass}`;
   if (descending) return `${named} DESC${nullsFirst ? "" : " NULLS LAST"}`;
   return nullsFirst ? `${named} NULLS FIRST` : named;
 }

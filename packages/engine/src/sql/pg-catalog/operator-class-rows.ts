@@ -1,7 +1,9 @@
 import { builtinOids } from "#catalog/builtin-objects.ts";
+import { createdExtensions } from "#catalog/extension.ts";
 import { oids } from "#sql/types/builtin-types.ts";
+import { trigramClassName } from "#sql/types/trigram-terms.ts";
 import { findType } from "#sql/types/type.ts";
-import type { NamedRow, RelationRows } from "./virtual-relation.ts";
+import type { NamedRow, RelationRows, RowSource } from "./virtual-relation.ts";
 
 interface OperatorClass {
   readonly oid: number;
@@ -120,12 +122,24 @@ const ginClasses: readonly (OperatorClass & { readonly keyTypeOid: number })[] =
     familyOid: 3659,
     keyTypeOid: oids.text,
   },
+  // Below the oids of users, so that pg_dump leaves it to CREATE EXTENSION.
+  {
+    oid: 13_900,
+    name: trigramClassName,
+    typeOid: oids.text,
+    familyOid: 13_901,
+    keyTypeOid: oids.int4,
+  },
 ].map(({ familyOid, ...one }) => ({ ...one, family: { oid: familyOid, name: one.name } }));
 
 /** The class that a GIN index takes the values of a column apart with. */
 export function ginClassOid(typeOid: number, named = "jsonb_ops"): number {
   const name =
-    typeOid === oids.jsonb ? named : typeOid === oids.tsvector ? "tsvector_ops" : "array_ops";
+    typeOid === oids.jsonb || named === trigramClassName
+      ? named
+      : typeOid === oids.tsvector
+        ? "tsvector_ops"
+        : "array_ops";
   return ginClasses.find((one) => one.name === name)?.oid ?? 0;
 }
 
@@ -136,7 +150,14 @@ export function ginKeyType(typeOid: number, named?: string): number {
   return keyTypeOid === oids.anyelement ? (findType(typeOid)?.elementOid ?? 0) : keyTypeOid;
 }
 
-function* operatorClassRows(): Generator<NamedRow> {
+/** The oid of the schema that a class or family is in; undefined if its extension was not created. */
+function namespaceOf(name: string, { snapshot }: RowSource): number | undefined {
+  if (name !== trigramClassName) return builtinOids.pgCatalog;
+  return createdExtensions(snapshot).find(({ extension }) => extension.name === "pg_trgm")?.schema
+    .id;
+}
+
+function* operatorClassRows(source: RowSource): Generator<NamedRow> {
   for (const one of operatorClasses) {
     const { oid, name, typeOid, family } = one;
     yield {
@@ -152,32 +173,36 @@ function* operatorClassRows(): Generator<NamedRow> {
     };
   }
   for (const { oid, name, typeOid, family, keyTypeOid } of ginClasses) {
+    const opcnamespace = namespaceOf(name, source);
+    if (opcnamespace === undefined) continue;
     yield {
       oid,
       opcmethod: builtinOids.accessMethodGin,
       opcname: name,
-      opcnamespace: builtinOids.pgCatalog,
+      opcnamespace,
       opcowner: builtinOids.role,
       opcfamily: family.oid,
       opcintype: typeOid,
-      opcdefault: name !== "jsonb_path_ops",
+      opcdefault: name !== "jsonb_path_ops" && name !== trigramClassName,
       opckeytype: keyTypeOid,
     };
   }
 }
 
-function* operatorFamilyRows(): Generator<NamedRow> {
+function* operatorFamilyRows(source: RowSource): Generator<NamedRow> {
   const methods = [
     { opfmethod: builtinOids.accessMethodBtree, classes: operatorClasses },
     { opfmethod: builtinOids.accessMethodGin, classes: ginClasses },
   ];
   for (const { opfmethod, classes } of methods) {
     for (const [oid, name] of new Map(classes.map(({ family }) => [family.oid, family.name]))) {
+      const opfnamespace = namespaceOf(name, source);
+      if (opfnamespace === undefined) continue;
       yield {
         oid,
         opfmethod,
         opfname: name,
-        opfnamespace: builtinOids.pgCatalog,
+        opfnamespace,
         opfowner: builtinOids.role,
       };
     }

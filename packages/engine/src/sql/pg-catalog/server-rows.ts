@@ -23,6 +23,14 @@ function* databaseRows({ snapshot }: RowSource): Generator<NamedRow> {
   }
 }
 
+function* databaseSettingRows({ snapshot }: RowSource): Generator<NamedRow> {
+  for (const { id, settings } of snapshot.databases) {
+    if (settings === undefined) continue;
+    const assignments = settings.map(([name, value]) => `${name}=${value}`);
+    yield { setdatabase: id, setrole: 0, setconfig: arrayValue(oids.text, assignments) };
+  }
+}
+
 const roleFacts = {
   rolname: roleName,
   rolsuper: true,
@@ -161,6 +169,7 @@ const momentOf = (micros: number | undefined) => (micros === undefined ? null : 
 
 export const serverRows: RelationRows = {
   pg_database: databaseRows,
+  pg_db_role_setting: databaseSettingRows,
   pg_authid: authidRows,
   pg_roles: roleRows,
   pg_user: userRows,

@@ -5,6 +5,7 @@ import { argumentNames } from "#sql/types/argument-names.ts";
 import { arrayOf } from "#sql/types/array-text.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { castRows as builtinCasts } from "#sql/types/cast.ts";
+import { extensions } from "#sql/types/extensions.ts";
 import type { ScalarFunction, SqlFunction } from "#sql/types/function.ts";
 import { shownFunctions } from "#sql/types/io-functions.ts";
 import { postgresCasts } from "#sql/types/postgres-casts.ts";
@@ -162,16 +163,20 @@ function oidOfFunction(
   return found === undefined ? 0 : functionOid(registry, found);
 }
 
-/** The extension that an operator comes with, as the type that it is for does. */
-function extensionOf({ argTypes }: ScalarFunction): string | undefined {
-  return argTypes.map((oid) => findType(oid)?.extension).find((name) => name !== undefined);
+/** The extension that an operator comes with, by itself or as the type that it is for does. */
+function extensionOf(operator: ScalarFunction): string | undefined {
+  const own = extensions.find(({ operators }) => operators?.includes(operator));
+  if (own !== undefined) return own.name;
+  return operator.argTypes
+    .map((oid) => findType(oid)?.extension)
+    .find((name) => name !== undefined);
 }
 
 function* operatorRows(source: RowSource): Generator<NamedRow> {
   const { functions } = source.context.server;
   let ownOid = firstOperatorOid;
   const created = createdExtensions(source.snapshot);
-  for (const operator of functions.allOperators()) {
+  for (const operator of functionsUnder(source.snapshot, functions).allOperators()) {
     const known = postgresOperator(operator);
     const owner = extensionOf(operator);
     const schema = created.find(({ extension }) => extension.name === owner)?.schema;

@@ -134,3 +134,47 @@ test("until an upgrade is finalised there is one database", async () => {
   const opened = old.connect(new Map(), undefined, { database: "postgres" });
   await expect(opened).rejects.toThrow('database "postgres" does not exist');
 });
+
+test.each(["datafusion", "postgres"])(
+  "new sessions of %s begin with its settings",
+  async (name) => {
+    const zoneOf = async (session: Session) =>
+      (await show(session, "SHOW timezone")).split("\n")[1];
+    const stored = () => show(home, "SELECT unnest(setconfig) FROM pg_db_role_setting");
+    await runText(home, "SET app.region = 'north'");
+    for (const change of [
+      "TIME ZONE 'Asia/Tokyo'",
+      'search_path = "A", b',
+      "app.region FROM CURRENT",
+    ]) {
+      expect(await show(home, `ALTER DATABASE ${name} SET ${change}`)).toBe("ALTER DATABASE");
+    }
+    expect(await stored()).toBe(
+      'unnest\nTimeZone=Asia/Tokyo\nsearch_path="A", b\napp.region=north\nSELECT 3',
+    );
+    expect(await zoneOf(home)).toBe("UTC");
+    const session = await connect(name);
+    await runText(session, "SET timezone = 'UTC'; RESET ALL");
+    expect(await zoneOf(session)).toBe("Asia/Tokyo");
+    const own = new Map([["TimeZone", "Europe/Oslo"]]);
+    expect(await zoneOf(await client.connect(own, undefined, { database: name }))).toBe(
+      "Europe/Oslo",
+    );
+
+    await runText(home, `BEGIN; ALTER DATABASE ${name} RESET ALL; ROLLBACK`);
+    await runText(home, `ALTER DATABASE ${name} RESET timezone`);
+    expect(await zoneOf(await connect(name))).toBe("UTC");
+    expect(await stored()).toContain("SELECT 2");
+    await runText(home, `ALTER DATABASE ${name} RESET ALL`);
+    expect(await stored()).toContain("SELECT 0");
+  },
+);
+
+test.each([
+  ["nowhere SET lock_timeout = 1", "3D000"],
+  ["datafusion SET no_such = 1", "42704"],
+  ["datafusion SET timezone = 'Atlantis'", "22023"],
+  ["datafusion SET server_version = '1'", "55P02"],
+])("ALTER DATABASE %s is %s", async (rest, code) => {
+  expect(await show(home, `ALTER DATABASE ${rest}`)).toContain(code);
+});

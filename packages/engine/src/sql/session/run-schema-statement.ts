@@ -36,6 +36,7 @@ import type { SessionKnobs } from "./engine.ts";
 import type { Invocation } from "./invocation.ts";
 import { notify } from "./notices.ts";
 import { newRun } from "./run-query.ts";
+import { withSetting } from "./run-setting-statement.ts";
 import { schemaJobsOf } from "./schema-jobs/run-as-job.ts";
 import { requireVersionFor } from "./schema-version-needs.ts";
 import type { SessionState } from "./session-state.ts";
@@ -176,6 +177,9 @@ async function change(
       break;
     case "alterDatabase":
       await alterDatabase(statement, options);
+      break;
+    case "setInDatabase":
+      run.catalog.putDatabase(withSetting(state, statement));
       break;
     case "createSchema":
       await createSchema(statement, options);
@@ -343,6 +347,7 @@ const commands: Readonly<Partial<Record<Statement["kind"], string>>> = {
   createDatabase: "CREATE DATABASE",
   dropDatabase: "DROP DATABASE",
   alterDatabase: "ALTER DATABASE",
+  setInDatabase: "ALTER DATABASE",
   createSchema: "CREATE SCHEMA",
   renameSchema: "ALTER SCHEMA",
   dropSchema: "DROP SCHEMA",

@@ -1,4 +1,6 @@
 import { SqlError } from "#base/errors.ts";
+import type { DatabaseDescriptor } from "#catalog/database.ts";
+import type { SetInDatabaseStatement } from "#sql/bind/database-statements.ts";
 import type { ResetStatement, SetStatement, ShowStatement } from "#sql/bind/statement.ts";
 import type { OutputColumn } from "#sql/bind/query-plan.ts";
 import { oids } from "#sql/types/builtin-types.ts";
@@ -7,7 +9,7 @@ import { getType } from "#sql/types/type.ts";
 import { applyModes } from "./run-transaction-statement.ts";
 import type { SessionState } from "./session-state.ts";
 import { booleanType } from "./setting-values.ts";
-import { unknownSetting } from "./settings.ts";
+import { SessionSettings, unknownSetting } from "./settings.ts";
 
 /** SET and its kin on one setting. Returns the command tag. */
 export function runSet(state: SessionState, statement: SetStatement | ResetStatement): string {
@@ -33,6 +35,23 @@ export function setSetting(
     return;
   }
   state.settings.set(name, value, isLocal);
+}
+
+/** The database after ALTER DATABASE … SET or RESET. */
+export function withSetting(
+  { engine, options, settings: own }: SessionState,
+  { database, name, value: given, isFromCurrent }: SetInDatabaseStatement,
+): DatabaseDescriptor {
+  if (name === undefined) return { ...database, settings: undefined };
+  const value = isFromCurrent ? own.show(name) : given;
+  if (isFromCurrent && value === undefined) throw unknownSetting(name);
+  // What a new session would refuse must fail now, or nobody could connect any more.
+  new SessionSettings(engine.settings, options.user).set(name, value, false);
+  const key = engine.settings.find(name)?.name ?? name;
+  const settings = new Map(database.settings);
+  if (value === undefined) settings.delete(key);
+  else settings.set(key, value);
+  return { ...database, settings: settings.size === 0 ? undefined : [...settings] };
 }
 
 /** Settings that are facts of the present transaction. */

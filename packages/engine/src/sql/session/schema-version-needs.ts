@@ -5,7 +5,7 @@ import { findType, type SqlType } from "#sql/types/type.ts";
 import { requireClusterVersion } from "./cluster-version-need.ts";
 import type { SessionKnobs } from "./engine.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
-import { citextSchema } from "#sql/types/citext-references.ts";
+import { citextSchema } from "#sql/types/extension-references.ts";
 
 /** Throws 55000 if the statement would put into the catalog what releases that may still serve the cluster do not know. */
 export function requireVersionFor(statement: Statement, knobs: SessionKnobs): void {
@@ -34,7 +34,9 @@ export function requireVersionFor(statement: Statement, knobs: SessionKnobs): vo
   if (statement.kind === "createType") requireClusterVersion(knobs, 3, "enum types");
   if (statement.kind === "createExtension" && statement.created !== undefined) {
     requireClusterVersion(knobs, 3, "extensions");
+    if (statement.name === "pg_trgm") requireClusterVersion(knobs, 8, "trigrams");
   }
+  if (statement.kind === "setInDatabase") requireClusterVersion(knobs, 8, "settings of databases");
 }
 
 /** The same for texts of expressions, which many statements store. Call it before a changed catalog is committed. */

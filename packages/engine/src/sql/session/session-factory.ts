@@ -2,7 +2,6 @@ import { noRangeSizes } from "#sql/execute/relation-size.ts";
 import { SqlError, isSqlError } from "#base/errors.ts";
 import { defaultKnobValues } from "#base/knobs.ts";
 import { roleName } from "#catalog/builtin-objects.ts";
-import { firstDatabase, type DatabaseDescriptor } from "#catalog/database.ts";
 import { collectGarbage, type DroppedRest } from "#catalog/garbage.ts";
 import {
   MetadataMigrator,
@@ -36,6 +35,7 @@ import { virtualRows, virtualTableDescriptors } from "#sql/pg-catalog/virtual-ta
 import { builtinFunctionRegistry } from "#sql/types/builtin-functions.ts";
 import { ClusterSessions, type SessionPeers } from "./cluster-sessions.ts";
 import { ClusterUsage } from "./cluster-usage.ts";
+import { enterDatabase } from "./database-entry.ts";
 import type { ProtectPast, SqlEngine, SessionKnobs } from "./engine.ts";
 import type { Session, SessionFactory, SessionOptions } from "./protocol.ts";
 import { reportStatement, type SessionReport, type StatementReport } from "./session-report.ts";
@@ -318,10 +318,11 @@ class SqlSessions implements SqlSessionFactory {
         `role "${options.user}" does not exist`,
       );
     }
-    const database =
-      options.database === firstDatabase.name
-        ? firstDatabase
-        : await this.#findDatabase(options.database);
+    const database = await enterDatabase(
+      this.#engine,
+      options.database,
+      () => [...this.#registry.reports()].filter((one) => one.database === options.database).length,
+    );
     this.#requireRoom(options.user);
     const session = new SqlSession(this.#engine, options, {
       databaseId: database.id,
@@ -329,6 +330,19 @@ class SqlSessions implements SqlSessionFactory {
         this.#registry.remove(options.processId);
       },
     });
+    for (const [name, value] of database.settings ?? []) {
+      try {
+        session.state.settings.setDefault(name, value);
+      } catch (error) {
+        // Another release, or another version of Node.js, has accepted it. Somebody must be able to connect and reset it.
+        if (!isSqlError(error)) throw error;
+        const fields = { database: database.name, setting: name };
+        this.#engine.runtime.log.warn(
+          "a setting of a database is invalid here, and left out",
+          fields,
+        );
+      }
+    }
     for (const [name, value] of startupSettings(options.parameters)) {
       session.state.settings.setDefault(name, value);
     }
@@ -360,32 +374,6 @@ class SqlSessions implements SqlSessionFactory {
       await session.simpleQuery(text, new SilentSink());
     } finally {
       await session.close();
-    }
-  }
-
-  /** Throws 3D000 when there is none, 55000 or 53300 when nobody may connect to it now. */
-  async #findDatabase(name: string): Promise<DatabaseDescriptor> {
-    const { kv, catalogStore, knobs } = this.#engine;
-    const transaction = kv.begin({ isolation: "readCommitted", label: "connect" });
-    try {
-      const { databases } = await catalogStore.at(transaction);
-      const database = databases.find((one) => one.name === name);
-      // Releases of before, which may still serve the cluster, know one database.
-      if (database === undefined || knobs.clusterVersion < 3) {
-        throw new SqlError("invalid_catalog_name", `database "${name}" does not exist`);
-      }
-      if (database.isOpen === false) {
-        throw new SqlError(
-          "object_not_in_prerequisite_state",
-          `database "${name}" is not currently accepting connections`,
-        );
-      }
-      const { connectionsMax = Infinity } = database;
-      const present = [...this.#registry.reports()].filter((one) => one.database === name).length;
-      if (present < connectionsMax) return database;
-      throw new SqlError("too_many_connections", `too many connections for database "${name}"`);
-    } finally {
-      transaction.rollback();
     }
   }
 

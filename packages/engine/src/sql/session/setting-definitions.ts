@@ -1,4 +1,5 @@
 import type { KnobValues } from "#base/knobs.ts";
+import { thresholds } from "#sql/types/extension-pg-trgm.ts";
 import { acceptedSettings } from "./accepted-settings.ts";
 import { serverFacts } from "./server-facts.ts";
 import { encodingName } from "#sql/types/client-encoding.ts";
@@ -521,6 +522,15 @@ export function settingDefinitions(defaults: SettingDefaults): readonly SettingD
       "Accepted.",
     ),
     ...tcpSettings,
+    ...Object.entries(thresholds).map(([name, value]): SettingDefinition => ({
+      name,
+      type: realType({ minimum: 0, maximum: 1 }),
+      defaultValue: String(value),
+      category: "Customized Options",
+      context: "user",
+      isReported: false,
+      help: "The similarity from which on its operators of pg_trgm are true.",
+    })),
     ...acceptedSettings,
     ...serverFacts,
     setting("temp_tablespaces", stringType, "", client, "Accepted; there are no tablespaces."),

@@ -1,4 +1,5 @@
 import { citextExtension } from "./extension-citext.ts";
+import { pgTrgm } from "./extension-pg-trgm.ts";
 import { pgcrypto } from "./extension-pgcrypto.ts";
 import { uuidOssp } from "./extension-uuid-ossp.ts";
 import type { ScalarFunction, SqlFunction } from "./function.ts";
@@ -11,6 +12,8 @@ export interface Extension {
   /** What `\dx` says of it. */
   readonly comment: string;
   readonly functions: readonly ScalarFunction[];
+  /** Over types that are there without it. Those of its own types come with the types. */
+  readonly operators?: readonly ScalarFunction[];
 }
 
 /** The language of functions is always there, though nothing can be written in it. */
@@ -21,13 +24,19 @@ export const plpgsql: Extension = {
   functions: [],
 };
 
-export const extensions: readonly Extension[] = [citextExtension, pgcrypto, plpgsql, uuidOssp];
+export const extensions: readonly Extension[] = [
+  citextExtension,
+  pgcrypto,
+  plpgsql,
+  uuidOssp,
+  pgTrgm,
+];
 
 const functionsOfExtensions: ReadonlySet<SqlFunction> = new Set(
-  extensions.flatMap(({ functions }) => functions),
+  extensions.flatMap(({ functions, operators = [] }) => [...functions, ...operators]),
 );
 
-/** The function is there while its extension is. */
+/** The function or operator is there while its extension is. */
 export function isOfExtension(fn: SqlFunction): boolean {
   return functionsOfExtensions.has(fn);
 }
@@ -38,7 +47,7 @@ export function findExtension(name: string): Extension | undefined {
 
 const registries = new WeakMap<FunctionRegistry, Map<string, FunctionRegistry>>();
 
-/** The registry with the functions of these extensions. */
+/** The registry with the functions and operators of these extensions. */
 export function withExtensions(
   registry: FunctionRegistry,
   names: readonly string[],
@@ -52,7 +61,7 @@ export function withExtensions(
   const added = extensions.filter(({ name }) => names.includes(name));
   found = buildFunctionRegistry(
     [[...registry.all()], ...added.map(({ functions }) => functions)],
-    [[...registry.allOperators()]],
+    [[...registry.allOperators()], ...added.map(({ operators = [] }) => operators)],
   );
   known.set(key, found);
   return found;

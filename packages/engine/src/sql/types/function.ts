@@ -18,6 +18,11 @@ export interface EvalContext extends InputContext {
   seedRandom(seed: number): void;
   randomBytes(length: number): Uint8Array;
   readonly session: SessionFacts;
+  /** The session's, by their names. Absent where there is none. */
+  readonly settings?: {
+    show(name: string): string | undefined;
+    set(name: string, value: string, isLocal: boolean): void;
+  };
 }
 
 export interface SessionFacts {

@@ -4,6 +4,7 @@ import { xxh32 } from "#base/xxh32.ts";
 import { oids } from "./builtin-types.ts";
 import { Jsonb, SqlArray } from "./datum.ts";
 import type { Datum, JsonValue } from "./datum.ts";
+import type { EvalContext } from "./function.ts";
 import { isJsonArray, isJsonObject, jsonObject } from "./json-text.ts";
 import { compiledPath } from "./jsonpath/compiled.ts";
 import { requirementsOf, type Requirement } from "./jsonpath/requirements.ts";
@@ -12,9 +13,24 @@ import { findType, formatType } from "./type.ts";
 import { parseLexemes } from "./text-search/lexemes.ts";
 import { neededWords } from "./text-search/match.ts";
 import { parseQuery } from "./text-search/query.ts";
+import { trigramClassName, trigramTerms } from "./trigram-terms.ts";
 
 /** Operators that a GIN index answers, with the indexed value on the left. */
-export type TermOperator = "@>" | "<@" | "&&" | "=" | "?" | "?|" | "?&" | "@?" | "@@";
+export type TermOperator =
+  | "@>"
+  | "<@"
+  | "&&"
+  | "="
+  | "?"
+  | "?|"
+  | "?&"
+  | "@?"
+  | "@@"
+  | "~~"
+  | "~~*"
+  | "%"
+  | "%>"
+  | "%>>";
 
 /**
  * The terms that a value must have to satisfy a condition: all of them or any of them. All of no terms: every row may
@@ -23,6 +39,8 @@ export type TermOperator = "@>" | "<@" | "&&" | "=" | "?" | "?|" | "?&" | "@?" |
 export interface WantedTerms {
   readonly mode: "all" | "any";
   readonly terms: ReadonlySet<string>;
+  /** With `any`: how many of them at least. Absent: one. */
+  readonly countMin?: number;
 }
 
 /**
@@ -35,7 +53,8 @@ export interface TermClass {
   termsOf(value: Datum): ReadonlySet<string>;
   /** The same one by one, some perhaps repeatedly: a value may have so many that others need their turn in between. */
   termsIn(value: Datum): Iterable<string>;
-  wantedBy(operator: TermOperator, value: Datum): WantedTerms;
+  /** Without a context, as under the default settings. */
+  wantedBy(operator: TermOperator, value: Datum, context?: EvalContext): WantedTerms;
 }
 
 /** Longer terms are replaced by their hash. */
@@ -251,6 +270,7 @@ const wordTerms: TermClass = {
 
 /** By the type of the indexed values and the operator class; undefined: that of the type. */
 export function termClass(typeOid: number, operatorClass: string | undefined): TermClass {
+  if (operatorClass === trigramClassName) return trigramTerms;
   if (typeOid === oids.jsonb) return operatorClass === "jsonb_path_ops" ? jsonPathTerms : jsonTerms;
   if (typeOid === oids.tsvector) return wordTerms;
   const { elementOid = 0 } = findType(typeOid) ?? {};

@@ -1,7 +1,7 @@
 import type { InputContext } from "./format-settings.ts";
 import { quoteLiteral } from "./object-names.ts";
 import { formatText, parseText } from "./text-format.ts";
-import { nameCitextParts } from "./citext-references.ts";
+import { nameExtensionParts } from "./extension-references.ts";
 
 /* Names in place of the references of `user-type.ts`. */
 
@@ -20,7 +20,7 @@ const sqlPart = /'((?:[^']|'')*)'(?:::pg_type\."(\d+)")?|pg_type\."(\d+)"/g;
 
 /** A stored expression as users read it: with the names of types, and with values as they are called now. */
 export function nameTypesInSql(stored: string, context: InputContext): string {
-  const sql = nameCitextParts(stored, context);
+  const sql = nameExtensionParts(stored, context);
   if (!sql.includes('pg_type."')) return sql;
   return sql.replace(sqlPart, (part, value: string, typeOfValue?: string, type?: string) => {
     if (type !== undefined) return nameOf(type, context);

@@ -24,7 +24,7 @@ import type { Scope } from "#sql/bind/scope.ts";
 import type { SelectNote } from "./query-notes.ts";
 import type { QueryPlace, QueryText } from "./query-text.ts";
 import { windowCallText } from "./window-text.ts";
-import { functionReference } from "#sql/types/citext-references.ts";
+import { functionReference } from "#sql/types/extension-references.ts";
 
 /** The expressions of one SELECT as text. */
 export class ExpressionText {

@@ -40,13 +40,13 @@ export class FoundRows {
     const cursors: EntryCursor[] = [];
     for (const { search, value } of this.#searches) {
       const datum = await evaluateOne(value, frame.row, frame);
-      const { mode, terms } = this.#terms.wantedBy(search, datum);
+      const { mode, terms, countMin = 1 } = this.#terms.wantedBy(search, datum, frame.run.context);
       const found = Array.from(terms, (term) => {
         const place = Buffer.concat([this.#prefix, termPlace(search.column, term)]);
         return new TermCursor(place, scan);
       });
       if (mode === "all") cursors.push(...found);
-      else cursors.push(new UnionCursor(found));
+      else cursors.push(new UnionCursor(found, countMin));
     }
     return cursors.length === 0 ? undefined : inBatches(cursors);
   }

@@ -88,14 +88,16 @@ export class TermCursor implements EntryCursor {
   }
 }
 
-/** The rows that any of the cursors has. */
+/** The rows that at least so many of the cursors have. */
 export class UnionCursor implements EntryCursor {
   readonly #cursors: readonly EntryCursor[];
+  readonly #countMin: number;
   /** Where each of them is. */
   #heads: (string | undefined)[] | undefined;
 
-  constructor(cursors: readonly EntryCursor[]) {
+  constructor(cursors: readonly EntryCursor[], countMin: number) {
     this.#cursors = cursors;
+    this.#countMin = countMin;
   }
 
   get isWhole(): boolean {
@@ -103,6 +105,18 @@ export class UnionCursor implements EntryCursor {
   }
 
   async seek(from: string): Promise<string | undefined> {
+    let first = await this.#moveTo(from);
+    while (first !== undefined && this.#countMin > 1) {
+      // Too few of them have any row before this one.
+      const reached = this.#heads?.filter((head) => head !== undefined).sort()[this.#countMin - 1];
+      if (reached === undefined || reached === first) return reached;
+      first = await this.#moveTo(reached);
+    }
+    return first;
+  }
+
+  /** Returns the first row that any of them has from there on. */
+  async #moveTo(from: string): Promise<string | undefined> {
     this.#heads ??= this.#cursors.map(() => "");
     let first: string | undefined;
     for (const [at, cursor] of this.#cursors.entries()) {

@@ -2,6 +2,7 @@ import { assert } from "#base/assert.ts";
 import type { IndexDescriptor } from "#catalog/descriptor.ts";
 import type { TermSearch } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
+import type { EvalContext } from "#sql/types/function.ts";
 import { noRow, termClass } from "#sql/types/index-terms.ts";
 import type { TermClass, WantedTerms } from "#sql/types/index-terms.ts";
 
@@ -32,10 +33,14 @@ export class TermEntries {
   }
 
   /** Null satisfies no condition. */
-  wantedBy(search: Pick<TermSearch, "column" | "operator">, value: Datum): WantedTerms {
+  wantedBy(
+    search: Pick<TermSearch, "column" | "operator">,
+    value: Datum,
+    context: EvalContext,
+  ): WantedTerms {
     const column = this.columns[search.column];
     assert(column !== undefined, `a GIN index has a column ${search.column}`);
-    return value === null ? noRow : column.terms.wantedBy(search.operator, value);
+    return value === null ? noRow : column.terms.wantedBy(search.operator, value, context);
   }
 
   /**

@@ -1,4 +1,6 @@
 import { citext } from "./builtin/citext.ts";
+import { oids } from "./builtin-types.ts";
+import { pgTrgm } from "./extension-pg-trgm.ts";
 import type { InputContext } from "./format-settings.ts";
 import type { SqlFunction } from "./function.ts";
 import { quoteIdentifier } from "./object-names.ts";
@@ -10,10 +12,16 @@ import { quoteIdentifier } from "./object-names.ts";
  */
 export const citextSchema = "pg_citext";
 
+/** The same for the operators of pg_trgm and its class, which PostgreSQL does not find at all then. */
+export const trigramSchema = "pg_trgm";
+
 const operators = /^(?:[<>]=?|=|<>|!?~~?\*?)$/;
 const functions = /^(?:min|max|regexp_\w+|replace|split_part|strpos|translate)$/;
 
 export function operatorReference(name: string, operandOid: number | undefined): string {
+  const isOfTrigrams =
+    operandOid === oids.text && pgTrgm.operators?.some((one) => one.name === name);
+  if (isOfTrigrams === true) return `OPERATOR(${trigramSchema}.${name})`;
   const isOwn = operandOid === citext.oid && operators.test(name);
   return isOwn ? `OPERATOR(${citextSchema}.${name})` : name;
 }
@@ -27,11 +35,32 @@ export function functionReference({ name, argTypes }: SqlFunction): string {
 const references =
   /'[^']*'|"[^"]*"|OPERATOR\(pg_citext\.([^)]+)\)|\bpg_citext\.(?=\w+\()|::citext\b/g;
 
-export function nameCitextParts(sql: string, { catalog }: InputContext): string {
+const trigramReferences =
+  /'[^']*'|"[^"]*"|OPERATOR\(pg_trgm\.([^)]+)\)|\bpg_trgm\.(?=gin_trgm_ops\b)/g;
+
+/** A stored expression as users see it. */
+export function nameExtensionParts(sql: string, context: InputContext): string {
+  return nameTrigramParts(nameCitextParts(sql, context), context);
+}
+
+function nameTrigramParts(sql: string, { catalog }: InputContext): string {
+  if (!sql.includes(trigramSchema)) return sql;
+  const prefix = catalog.functionPrefix("show_trgm");
+  return sql.replace(trigramReferences, (part, operator?: string) => {
+    if (operator !== undefined) return shownOperator(prefix, operator);
+    return part === `${trigramSchema}.` ? prefix : part;
+  });
+}
+
+function shownOperator(prefix: string, operator: string): string {
+  return prefix === "" ? operator : `OPERATOR(${prefix}${operator})`;
+}
+
+function nameCitextParts(sql: string, { catalog }: InputContext): string {
   if (!sql.includes("citext")) return sql;
   const prefix = catalog.typeName(citext.oid)?.slice(0, -"citext".length) ?? "";
   return sql.replace(references, (part, operator?: string) => {
-    if (operator !== undefined) return prefix === "" ? operator : `OPERATOR(${prefix}${operator})`;
+    if (operator !== undefined) return shownOperator(prefix, operator);
     if (part === "::citext") return `::${prefix}citext`;
     return part === `${citextSchema}.` ? prefix : part;
   });
