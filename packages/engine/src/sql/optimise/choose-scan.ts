@@ -21,6 +21,9 @@ export const fullDemand: Demand = { skipsLocked: false, isWriting: false, share:
 /** Statistics are never exact: another way to read is taken only if it saves this much, in the units of `cost`. */
 const savingMin = 500;
 
+/** About what a search in a GIN index reads at least. */
+const rowsBesideTermsMax = 200;
+
 /**
  * Decides how a scan reads its table. The conditions alone say which index narrows it most; statistics may then show that
  * another one does better, or that it is cheaper to read all rows.
@@ -29,10 +32,18 @@ export function chooseScan(scan: ScanPlan, estimator: RowEstimator, demand: Dema
   if (scan.constraint !== undefined) return scan;
   const matches = indexMatches(scan);
   const ranked = chooseIndex(scan, matches);
-  if (isByWholeKeys(ranked) || ranked.constraint?.terms !== undefined) return ranked;
+  if (isByWholeKeys(ranked)) return ranked;
   const usable = [...matches, ...matches.flatMap((match) => withNullSearch(scan, match) ?? [])]
     .filter(({ constraint, index }) => constraint !== undefined || index.predicate !== undefined)
     .map((match) => useIndex(scan, match));
+  if (ranked.constraint?.terms !== undefined) {
+    // Statistics do not say how many rows have a term, so only a search that is known to be short is preferred.
+    const isShort = (one: ScanPlan): boolean => {
+      const read = readCost(one, estimator);
+      return read?.isKnown === true && read.rows <= rowsBesideTermsMax;
+    };
+    return usable.find(isShort) ?? ranked;
+  }
   const chosen = cheapestOf(usable, ranked, estimator, demand);
   const maySplit = chosen === scan && !demand.skipsLocked;
   const findsFew = (one: ScanPlan): boolean => {

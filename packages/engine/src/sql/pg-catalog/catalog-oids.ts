@@ -4,6 +4,8 @@ export const catalogOids = {
   pgConstraint: 2606,
   pgNamespace: 2615,
   pgType: 1247,
+  pgOpclass: 2616,
+  pgOpfamily: 2753,
   pgProc: 1255,
   pgRewrite: 2618,
   pgAttrdef: 2604,

@@ -99,6 +99,8 @@ export function operatorClassOid(typeOid: number, named?: string): number {
   return byType.get(ordersAs) ?? 0;
 }
 
+export const trigramClassOids = { class: 13_900, family: 13_901 } as const;
+
 const ginClasses: readonly (OperatorClass & { readonly keyTypeOid: number })[] = [
   {
     oid: 10064,
@@ -122,12 +124,11 @@ const ginClasses: readonly (OperatorClass & { readonly keyTypeOid: number })[] =
     familyOid: 3659,
     keyTypeOid: oids.text,
   },
-  // Below the oids of users, so that pg_dump leaves it to CREATE EXTENSION.
   {
-    oid: 13_900,
+    oid: trigramClassOids.class,
     name: trigramClassName,
     typeOid: oids.text,
-    familyOid: 13_901,
+    familyOid: trigramClassOids.family,
     keyTypeOid: oids.int4,
   },
 ].map(({ familyOid, ...one }) => ({ ...one, family: { oid: familyOid, name: one.name } }));

@@ -3,7 +3,6 @@ import { oids } from "./builtin-types.ts";
 import { bool, float4, scalar, text, textArray } from "./define.ts";
 import type { Extension } from "./extensions.ts";
 import type { EvalContext } from "./function.ts";
-import { PatternMemo } from "./pattern-memo.ts";
 import { similarity, trigramsOf, wordSimilarity } from "./trigrams.ts";
 
 /** The settings from which on texts count as similar, with their defaults. */
@@ -20,13 +19,21 @@ export function thresholdOf(name: ThresholdName, context: EvalContext | undefine
 }
 
 /** One side of a comparison is mostly the same for all rows. */
-const known = new PatternMemo(trigramsOf);
+function rememberingLast(): typeof trigramsOf {
+  let last = { value: "", trigrams: trigramsOf("") };
+  return (value) => {
+    if (value !== last.value) last = { value, trigrams: trigramsOf(value) };
+    return last.trigrams;
+  };
+}
+
+const [ofLeft, ofRight] = [rememberingLast(), rememberingLast()];
 
 type Measure = (left: string, right: string) => number;
 
-const ofTexts: Measure = (left, right) => similarity(known.get(left), known.get(right));
-const inText: Measure = (wanted, within) => wordSimilarity(known.get(wanted), within, false);
-const inWords: Measure = (wanted, within) => wordSimilarity(known.get(wanted), within, true);
+const ofTexts: Measure = (left, right) => similarity(ofLeft(left), ofRight(right));
+const inText: Measure = (wanted, within) => wordSimilarity(ofLeft(wanted), within, false);
+const inWords: Measure = (wanted, within) => wordSimilarity(ofLeft(wanted), within, true);
 
 function commuted(measure: Measure): Measure {
   return (left, right) => measure(right, left);

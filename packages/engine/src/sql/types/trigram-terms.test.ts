@@ -57,7 +57,7 @@ test("the terms of a text lead to every similar one", () => {
 });
 
 test("comparisons that would hold the node are refused", () => {
-  expect(() => trigramsOf("a".repeat(1_000_001))).toThrow("too long");
+  expect(() => trigramsOf("a".repeat(250_001))).toThrow("too long");
   expect(() => wordSimilarity(trigramsOf("a b"), "a ".repeat(50_000), false)).toThrow(
     "too complex",
   );

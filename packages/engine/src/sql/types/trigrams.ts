@@ -9,8 +9,8 @@ import { SqlError } from "#base/errors.ts";
 const blank = 0x20;
 const wordCharacter = /[\p{Alphabetic}\p{Nd}]/u;
 
-/** A call on so many characters takes about a tenth of a second. */
-const comparedLengthMax = 1_000_000;
+/** A call on so many characters takes up to a fifth of a second. */
+const comparedLengthMax = 250_000;
 const stepsMax = 5_000_000;
 
 /** Character by character, so that a part of a text stays a part of it: Σ is σ at a word's end too, and İ is one letter. */

@@ -25,6 +25,9 @@ CREATE INDEX by_body ON docs USING gin (body gin_trgm_ops);
 CREATE INDEX by_title ON docs USING gin (title gin_trgm_ops, lower(title) gin_trgm_ops) WHERE title <-> 'ab' < 2;
 SELECT pg_get_indexdef(oid, 0, true) FROM pg_class WHERE oid IN ('by_body'::regclass, 'by_title'::regclass) ORDER BY relname;
 SELECT opcname, opcdefault, opcintype, opckeytype FROM pg_index JOIN pg_opclass c ON c.oid = indclass[0] WHERE indexrelid = 'by_body'::regclass;
+-- pg_dump leaves them to CREATE EXTENSION.
+SELECT classid::regclass, deptype FROM pg_depend JOIN pg_opclass c ON objid IN (c.oid, opcfamily)
+  WHERE opcname = 'gin_trgm_ops' AND refclassid = 'pg_extension'::regclass ORDER BY 1;
 SELECT oprname, oprresult FROM pg_operator WHERE oprleft = 25 AND oprname ~ '%|<->' ORDER BY 1;
 UPDATE docs SET body = body || ' abba' WHERE id % 7 = 0;
 DELETE FROM docs WHERE body LIKE '%bbb%';
