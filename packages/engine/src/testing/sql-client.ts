@@ -15,6 +15,7 @@ import type { Row } from "#sql/types/datum.ts";
 import { formatText } from "#sql/types/text-format.ts";
 import type { KvClient } from "#kv/api.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import type { SimTime } from "#runtime/sim/sim-time.ts";
 import { MemoryKv } from "./memory-kv.ts";
 import type { SimCluster } from "./sim-cluster.ts";
 
@@ -128,6 +129,8 @@ export class CollectingSink implements ResultSink {
 export class SqlClient {
   readonly #factory: SqlSessionFactory;
   #processId: number;
+  /** A session reads its database's settings as it starts, which in a simulated cluster needs time to pass. */
+  #time: SimTime | undefined;
 
   /** Process numbers are above the given one: no two nodes of a test have the same. */
   constructor(factory: SqlSessionFactory, processId = 0) {
@@ -156,17 +159,19 @@ export class SqlClient {
   }
 
   /** On a node of a simulated cluster. */
-  static onNode(
+  static async onNode(
     cluster: SimCluster,
     nodeId: number,
     knobs: Partial<KnobValues> = {},
   ): Promise<SqlClient> {
     const { kv, runtime, locks, calls } = cluster.node(nodeId).running;
-    return SqlClient.open(kv, runtime, nodeId, knobs, locks, {
+    const client = await SqlClient.open(kv, runtime, nodeId, knobs, locks, {
       calls,
       nodes: () => cluster.nodes.keys(),
       hasLeft: (node) => hasLeft(cluster.node(nodeId).running.cluster.view, node),
     });
+    client.#time = cluster.time;
+    return client;
   }
 
   /** Over a store in memory, under simulated time. */
@@ -184,7 +189,7 @@ export class SqlClient {
     terminate: (reason: SqlError) => void = () => undefined,
     who: { readonly user?: string; readonly database?: string } = {},
   ): Promise<Session> {
-    return this.#factory.open({
+    const opening = this.#factory.open({
       user: who.user ?? "datafusion",
       database: who.database ?? "datafusion",
       terminate,
@@ -194,6 +199,7 @@ export class SqlClient {
       remotePort: 50_000,
       processId: ++this.#processId,
     });
+    return this.#time?.run(opening) ?? opening;
   }
 }
 

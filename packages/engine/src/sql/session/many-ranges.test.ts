@@ -25,7 +25,7 @@ async function open(splitAtTables = [firstTableId, firstTableId + 1]) {
   const connect = (nodeId: number): Promise<Session> => {
     const client = clients[nodeId - 1];
     assert(client !== undefined, "no such node");
-    return client.connect(new Map([["application_name", `app${nodeId}`]]));
+    return time.run(client.connect(new Map([["application_name", `app${nodeId}`]])));
   };
   const sessions = [await connect(1), await connect(2)];
   const run = async (session: number, text: string) => {

@@ -19,7 +19,7 @@ async function open(seed: number) {
     const retries = new RetryGovernor(runtime, knobs);
     const options = { kv, runtime, nodeId, version: "0.1.0", knobs, locks, retries };
     const factory = await createSessionFactory(options);
-    return new SqlClient(factory, nodeId * processIdsPerNode).connect();
+    return time.run(new SqlClient(factory, nodeId * processIdsPerNode).connect());
   };
   const connect = async (nodeId: number) => {
     const session = await openSession(nodeId);

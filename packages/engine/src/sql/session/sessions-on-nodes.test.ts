@@ -144,3 +144,21 @@ test("a schema change does not fail because rows of a dropped table go meanwhile
     await client.run("DROP TABLE f");
   }
 });
+
+test("a new session has its database's newest settings, and without a majority those that its node has seen", async () => {
+  const { cluster, time, connect } = await threeNodes(17);
+  const client = await SqlClient.onNode(cluster, 2);
+  const show = async () =>
+    showResult(await time.run(runText(await client.connect(), "SHOW lock_timeout")));
+  expect(await show()).toContain("\n0\n");
+  await (await connect(1)).run("ALTER DATABASE datafusion SET lock_timeout = '7s'");
+  expect(await show()).toContain("7s");
+
+  cluster.crash(1);
+  cluster.crash(3);
+  await time.runFor(20_000);
+  const beforeMs = time.nowMs;
+  expect(await show()).toContain("7s");
+  expect(time.nowMs - beforeMs).toBeLessThan(600);
+  expect(await (await connect(2)).run("SHOW lock_timeout")).toContain("\n0\n");
+});
