@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { sampledCount } from "#testing/sampled.ts";
 import { MalformedBytes } from "./byte-reader.ts";
 import { KeyReader, KeyWriter, type KeyDecimal } from "./key-encoding.ts";
 
@@ -30,7 +31,7 @@ function checkOrder<Value>(
       expect(keyA[0]).toBeGreaterThan(0x00);
       expect(keyA[0]).toBeLessThan(0xff);
     }),
-    { numRuns: 3000 },
+    { numRuns: sampledCount(3000) },
   );
 }
 
@@ -72,7 +73,7 @@ test("an integer has one key, whether it comes as a number or a bigint", () => {
       expect(asNumber).toEqual(encode((w, v) => w.int64(v), value));
       expect(new KeyReader(asNumber).integer()).toBe(Number(value));
     }),
-    { numRuns: 2000 },
+    { numRuns: sampledCount(2000) },
   );
 });
 
@@ -134,7 +135,7 @@ test("numerics order by value whatever their scale", () => {
       expect(compareDecimals(reader.numeric(), value)).toBe(0);
       expect(reader.isAtEnd).toBe(true);
     }),
-    { numRuns: 1000 },
+    { numRuns: sampledCount(1000) },
   );
   const one = (coefficient: bigint, scale: number) =>
     encode<KeyDecimal>((w, v) => w.numeric(v), { kind: "finite", coefficient, scale });
@@ -293,7 +294,7 @@ test("composite keys order column by column, nulls last when ascending and first
       });
       expect(Math.sign(Buffer.compare(key(a), key(b)))).toBe(Math.sign(expected) + 0);
     }),
-    { numRuns: 3000 },
+    { numRuns: sampledCount(3000) },
   );
 });
 
@@ -320,6 +321,6 @@ test("a damaged key is refused, never read past its end", () => {
         expect(error).toBeInstanceOf(MalformedBytes);
       }
     }),
-    { numRuns: 5000 },
+    { numRuns: sampledCount(5000) },
   );
 });

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sampledCount } from "#testing/sampled.ts";
 import { changeConfiguration } from "./configuration-change.ts";
 import {
   configurationOf,
@@ -98,7 +99,7 @@ test("any walk of changes keeps the invariants and ends where plain sets end", (
         );
       }
     }),
-    { numRuns: 2_000 },
+    { numRuns: sampledCount(2_000) },
   );
 });
 

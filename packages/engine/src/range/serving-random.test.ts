@@ -6,6 +6,7 @@ import type { Span } from "#base/ids.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { key, nameOf, RangeTransactions } from "#testing/range-transactions.ts";
 import { rowsOf, wholeRows } from "#testing/text-extractor.ts";
+import { sampledCount } from "#testing/sampled.ts";
 import type { TransactionMeta } from "./range-requests.ts";
 
 // Transactions with intents and commits without, against a list of facts: what a range answers must be
@@ -323,7 +324,7 @@ test("a range answers as a list of facts would, and stands by its decisions", as
         answers.set(kind, (answers.get(kind) ?? 0) + count);
       }
     }),
-    { numRuns: 30 },
+    { numRuns: sampledCount(30) },
   );
   for (const kind of [
     ["prewritten", "conflict", "intents", "finished", "committed", "crash"],

@@ -6,6 +6,7 @@ import { SimClock } from "#runtime/sim/sim-clock.ts";
 import { SimDisk } from "#runtime/sim/sim-disk.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import { sampledCount } from "#testing/sampled.ts";
 import { collectGarbage } from "./garbage.ts";
 import { MemoryStore, MemoryTables } from "./memory-store.ts";
 import type { OrderedRange, TableName } from "./ordered-store.ts";
@@ -98,7 +99,7 @@ test("scans find what is there among runs of deleted keys, at any time and in bo
         }
       }
     }),
-    { numRuns: 12 },
+    { numRuns: sampledCount(12) },
   );
 }, 60_000);
 

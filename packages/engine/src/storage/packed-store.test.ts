@@ -7,6 +7,7 @@ import { FileDisk } from "#runtime/real/file-disk.ts";
 import { SimClock } from "#runtime/sim/sim-clock.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import { sampledCount } from "#testing/sampled.ts";
 import { LmdbStore } from "./lmdb-store.ts";
 import { MemoryStore, MemoryTables } from "./memory-store.ts";
 import type { OrderedRange, OrderedReader } from "./ordered-store.ts";
@@ -121,7 +122,7 @@ class Twins {
 
 test("packs change nothing of what is read, also in views and while a write is under way", async () => {
   let packCount = 0;
-  for (let seed = 0; seed < 45; seed++) {
+  for (let seed = 0; seed < sampledCount(45); seed++) {
     const clock = new SimClock();
     const store = new PackedStore(new MemoryStore(clock, new MemoryTables()), 1);
     const twins = new Twins(store, new SimRandom(seed));
@@ -138,7 +139,7 @@ test("packs change nothing of what is read, also in views and while a write is u
     }
     packCount += twins.packCount;
   }
-  expect(packCount).toBeGreaterThan(200);
+  expect(packCount).toBeGreaterThan(sampledCount(200));
 });
 
 test("the same in LMDB, which lends its bytes, and while it is compacted", async () => {

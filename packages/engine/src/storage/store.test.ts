@@ -15,6 +15,7 @@ import { SimDisk } from "#runtime/sim/sim-disk.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { textExtractor, textsOf } from "#testing/text-extractor.ts";
+import { sampledCount } from "#testing/sampled.ts";
 import type { BlockRequest, BlockResult } from "./block-scan.ts";
 import { DataFolderError } from "./data-folder-error.ts";
 import type { Intent } from "./intent.ts";
@@ -408,7 +409,7 @@ test.each([undefined, 0, 1_500])(
           expect(found !== undefined).toBe(world.naive.newer("", undefined, at(wallMs)));
         }
       }),
-      { numRuns: 15 },
+      { numRuns: sampledCount(15) },
     );
   },
   60_000,
@@ -477,7 +478,7 @@ test("after a crash, replaying the log from the durable applied index gives back
         tables.crash();
       }
     }),
-    { numRuns: 40 },
+    { numRuns: sampledCount(40) },
   );
   expect(flushes).toBeGreaterThan(40);
   expect(partial).toBeGreaterThan(10);

@@ -7,3 +7,8 @@ const isSampling = process.env["HOLO_TEST_SAMPLE"] === "1";
 export function sampled<const Case>(cases: readonly Case[], turn = 0): readonly Case[] {
   return isSampling ? cases.filter((_, at) => (at + turn) % 2 === 0) : cases;
 }
+
+/** Likewise for the runs of a slow property: `npm test` takes the first third. */
+export function sampledCount(count: number): number {
+  return isSampling ? Math.ceil(count / 3) : count;
+}

@@ -4,6 +4,7 @@ import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 import { RandomLiterals } from "#testing/random-literals.ts";
 import { runText, SqlClient } from "#testing/sql-client.ts";
+import { sampled } from "#testing/sampled.ts";
 import type { Session } from "./protocol.ts";
 import { createSessionFactory } from "./session-factory.ts";
 import { SharedPlans, type PlansByShape } from "./shared-plans.ts";
@@ -70,7 +71,7 @@ async function openPair(setup: readonly string[]): Promise<{
   return { plans, compare };
 }
 
-test.for([1, 2, 3, 4])(
+test.for(sampled([1, 2, 3, 4]))(
   "texts of seed %i give the same with shared plans as without",
   async (seed) => {
     const { plans, compare } = await openPair(RandomLiterals.setup);

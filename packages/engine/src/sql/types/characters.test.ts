@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sampledCount } from "#testing/sampled.ts";
 import {
   characterCount,
   replaceParts,
@@ -37,7 +38,7 @@ test("texts are worked on by character, as if they were lists of them", () => {
       const part = from === "" ? "a" : from;
       expect(replaceParts(source, part, to)).toBe(source.split(part).join(to));
     }),
-    { numRuns: 200 },
+    { numRuns: sampledCount(200) },
   );
 });
 
@@ -53,7 +54,7 @@ test("what is trimmed off are characters of the set, and all of them", () => {
       expect(trimCharacters(source, set, "end")).toBe(trimmed(0, last + 1));
       expect(trimCharacters(source, set, "both")).toBe(trimmed(from, last + 1));
     }),
-    { numRuns: 200 },
+    { numRuns: sampledCount(200) },
   );
 });
 
