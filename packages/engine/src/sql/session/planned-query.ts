@@ -82,7 +82,7 @@ export class PlannedQuery {
   #variants: { readonly plans: Map<string, PlannedQuery>; readonly path: string } | undefined;
   #parts: CompiledParts | undefined;
   #operator: Operator | undefined;
-  #onlyInserts: boolean | undefined;
+  #insertsMany: boolean | undefined;
 
   /** `plan` is the query's, optimised. */
   private constructor(
@@ -208,8 +208,9 @@ export class PlannedQuery {
   }
 
   /** Its rows may be written ahead. */
-  get onlyInserts(): boolean {
-    return (this.#onlyInserts ??= onlyInserts(this));
+  get insertsMany(): boolean {
+    return (this.#insertsMany ??=
+      onlyInserts(this) && compiled(() => this.operator.runSingle === undefined) === true);
   }
 
   /** Looks at no rows: PostgreSQL computes it when it is bound, and says then what is wrong. */
@@ -242,8 +243,12 @@ function* counted<Result>(
 
 function pointProgramOf(plan: QueryPlan): PointProgram | undefined {
   const point = recognisePointStatement(plan);
+  return point && compiled(() => compilePointStatement(point));
+}
+
+function compiled<Result>(compile: () => Result): Result | undefined {
   try {
-    return point && compilePointStatement(point);
+    return compile();
   } catch (error) {
     // A constant that cannot be computed matters when the query runs: its operator will say so.
     if (isSqlError(error)) return undefined;

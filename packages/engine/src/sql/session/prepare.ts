@@ -59,8 +59,8 @@ export async function prepareStatement(
 }
 
 /**
- * The client will hold us to the columns, so they must be those of the catalog as it is now and not
- * as this node last saw it.
+ * The columns and the inferred types of parameters stay for the statement's life, so they must be those of the catalog as it
+ * is now and not as this node last saw it.
  */
 async function withKnownShape(
   state: SessionState,
@@ -69,10 +69,13 @@ async function withKnownShape(
   query: PlannedQuery,
 ): Promise<PlannedQuery> {
   const { catalog, kv, isBlock } = state.requireTransaction();
-  if (!query.readsCatalog || query.columns === undefined || catalog.isVerified) return query;
+  if (!query.readsCatalog || catalog.isVerified) return query;
+  const hasRows = query.columns !== undefined;
+  const infers = query.parameterTypeOids.some((oid, at) => oid !== parameterTypeOids[at]);
+  if (!hasRows && !infers) return query;
   // Most drivers prepare each query anew. A promise saves them a request to the catalog's range.
   const [table] = query.tables;
-  const isPresent = !isBlock && kv.readTimestamp === undefined && table !== undefined;
+  const isPresent = !(isBlock && hasRows) && kv.readTimestamp === undefined && table !== undefined;
   if (isPresent && catalog.presumes(tablePrefix(table.id))) return query;
   await catalog.reload();
   if (catalog.snapshot.version === query.catalogVersion) return query;

@@ -15,12 +15,15 @@ const noRows: Batch = [];
 /** Less memory makes no value that takes long to write. */
 const largeBytesMin = 64 * 1024;
 
+/** Connections, conflicts, resources, locks, cancels and the system: after these, one more read would fail or wait, too. */
+const circumstances = /^(08|40|53|55P03|57|58|XX)/;
+
 /**
- * Whether the error may be that of a text which is no label of an enum: another node may have added it since this one
- * last looked at the catalog.
+ * Whether the error may come from a type, constraint or default that has changed since this node last looked at the catalog.
+ * A client gets such an error only once the catalog is verified.
  */
-export function mayLackLabel(error: unknown): boolean {
-  return isSqlError(error) && error.condition === "invalid_text_representation";
+export function mayComeFromSchema(error: unknown): boolean {
+  return isSqlError(error) && !circumstances.test(error.code);
 }
 
 type RowSink = Pick<ResultSink, "row" | "prepareRow" | "drained">;
@@ -51,9 +54,10 @@ export class QueryExecution {
   async start(): Promise<void> {
     const { planned, run } = this;
     if (planned.readsNames) await run.verifyCatalog();
-    const runSingle = run.measures === undefined ? planned.operator.runSingle : undefined;
     const isRunToEnd = !planned.isReadOnly || planned.lockingPhrase !== undefined;
     try {
+      // Compiling the plan raises the errors of its constants.
+      const runSingle = run.measures === undefined ? planned.operator.runSingle : undefined;
       if (runSingle === undefined) await (isRunToEnd ? this.hold() : this.#pull());
       else {
         this.#isExhausted = true;
@@ -64,7 +68,7 @@ export class QueryExecution {
       const finishing = isRunToEnd ? finishWrites(run) : undefined;
       if (finishing !== undefined) await finishing;
     } catch (error) {
-      if (mayLackLabel(error)) await this.#verifyCatalog();
+      if (mayComeFromSchema(error)) await this.#verifyCatalog();
       throw error;
     }
     const verifying = this.#verifyCatalog();

@@ -14,7 +14,7 @@ import type { Row } from "#sql/types/datum.ts";
 import type { Invocation } from "./invocation.ts";
 import { complete, sendWarnings } from "./notices.ts";
 import type { PlannedQuery } from "./planned-query.ts";
-import { mayLackLabel, QueryExecution } from "./query-execution.ts";
+import { mayComeFromSchema, QueryExecution } from "./query-execution.ts";
 import type { SessionState } from "./session-state.ts";
 import type { SqlTransaction } from "./sql-transaction.ts";
 
@@ -88,9 +88,10 @@ export async function startQuery(
   query: PlannedQuery,
   parameters: Row,
   replan: () => Promise<PlannedQuery>,
-  options: RunOptions = {},
+  firstOptions: RunOptions & { readonly isAlone?: boolean } = {},
 ): Promise<QueryExecution> {
   const { engine, trace } = state;
+  let options = firstOptions;
   let planned = query.forValues(parameters, state.scope);
   if (state.requireTransaction().isBlock) state.sequences.beginStatement();
   const notificationMark = state.requireTransaction().notifications?.mark() ?? 0;
@@ -120,7 +121,8 @@ export async function startQuery(
       if (!(error instanceof StaleCatalog)) throw error;
       await transaction.catalog.reload();
       state.sequences.beginAttempt();
-      planned = await replan();
+      planned = (await replan()).forValues(parameters, state.scope);
+      options = { ...options, mayWriteAhead: options.isAlone === true && planned.insertsMany };
       continue;
     }
     if (!planned.isReadOnly) trace.add("write", startMs);
@@ -168,9 +170,8 @@ export async function runQuery(
   // Nor could they run again after a conflict, which READ COMMITTED hides from its clients.
   const locksWrites =
     transaction.locksWrites || (transaction.isReadCommitted && query.columns !== undefined);
-  const mayWriteAhead =
-    invocation.isAlone && query.onlyInserts && query.operator.runSingle === undefined;
-  const options = { mayInsertBlind, locksWrites, mayWriteAhead };
+  const mayWriteAhead = invocation.isAlone && query.insertsMany;
+  const options = { mayInsertBlind, locksWrites, mayWriteAhead, isAlone: invocation.isAlone };
   const execution = await startQuery(state, query, parameters, replan, options);
   try {
     const { columns } = execution.planned;
@@ -208,7 +209,7 @@ async function runPoint(
       if (value !== undefined) row = point.row(key, value, frame);
     }
   } catch (error) {
-    if (!(error instanceof StaleCatalog) && !mayLackLabel(error)) throw error;
+    if (!mayBeOutdated(error, run)) throw error;
     return undefined;
   }
   const transaction = state.requireTransaction();
@@ -251,13 +252,17 @@ export function runPointNow(
     complete(state, sink, row === undefined ? "SELECT 0" : "SELECT 1");
     return true;
   } catch (error) {
-    if (error instanceof StaleCatalog || mayLackLabel(error)) return false;
+    if (run !== undefined && mayBeOutdated(error, run)) return false;
     if (isFound !== undefined) run?.countPointRead(point.table, isFound);
     state.engine.usage.rolledBack++;
     throw error;
   } finally {
     if (state.transaction !== undefined) state.abandonRead();
   }
+}
+
+function mayBeOutdated(error: unknown, { catalog }: StatementRun): boolean {
+  return error instanceof StaleCatalog || (!catalog.isVerified && mayComeFromSchema(error));
 }
 
 /** 25006 for a statement that changes data, or locks rows, in a read-only transaction. */
