@@ -68,10 +68,11 @@ export class ResultWriter implements ResultSink {
     this.#output.takeBackBind();
   }
 
-  columns(columns: readonly OutputColumn[]): void {
+  columns(columns: readonly OutputColumn[], isBinary = false): void {
+    const formats = isBinary ? ([1] as const) : undefined;
     this.#adoptEncoding();
-    writeRowDescription(this.#output.writer, columns, undefined);
-    this.#encoder = this.#encoders.get(columns, undefined, this.#context());
+    writeRowDescription(this.#output.writer, columns, formats);
+    this.#encoder = this.#encoders.get(columns, formats, this.#context());
   }
 
   row(row: Row): boolean {

@@ -8,6 +8,7 @@ import { clauses } from "./bind-context.ts";
 import { indexesWithTypes } from "./changed-indexes.ts";
 import { coerce } from "./coerce.ts";
 import { storedConversion } from "./copied-rows.ts";
+import { acceptCollation } from "./collation.ts";
 import type { Environment } from "./environment.ts";
 import type { Expression, TypeRef } from "./expression.ts";
 import { bindExpression } from "./expression-binding.ts";
@@ -34,6 +35,7 @@ export function bindAlterType(
       `column "${column.name}" has pseudo-type ${formatType(type.type.oid)}`,
     );
   }
+  acceptCollation(environment, definition.collClause?.collname);
   const scope = tableScope(environment, table);
   const context = { environment, scope, clause: clauses.alterType };
   const using = definition.raw_default;

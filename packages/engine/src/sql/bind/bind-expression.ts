@@ -24,6 +24,7 @@ import { bindOperatorExpression } from "./bind-operator.ts";
 import { bindJsonSubscripts } from "./json-subscript.ts";
 import { bindSubquery } from "./bind-subquery.ts";
 import { cannotCast, coerce, coerceArgument, ofAnyType } from "./coerce.ts";
+import { requireCollation } from "./collation.ts";
 import { nameParts } from "./environment.ts";
 import type { Constant, Expression, TypeRef } from "./expression.ts";
 import { clauses } from "./bind-context.ts";
@@ -212,21 +213,11 @@ function bindBooleanTest(
   };
 }
 
-const collations = new Set(["default", "C", "POSIX", "ucs_basic"]);
-
-/** Text has one order here, by code points, so the collations that mean it change nothing. */
 function bindCollate(context: BindContext, node: CollateClause): Expression {
   if (node.arg === undefined) throw notSupported("COLLATE without an argument");
   const position = context.environment.position(node.location);
   const arg = bindExpression(context, node.arg);
-  const name = nameParts(node.collname).at(-1) ?? "";
-  if (!collations.has(name)) {
-    throw new SqlError(
-      "undefined_object",
-      `collation "${name}" for encoding "UTF8" does not exist`,
-      { position },
-    );
-  }
+  requireCollation(node.collname, position);
   const oid = arg.result.type.oid;
   if (oid === oids.unknown) return coerceArgument(context.environment, arg, oids.text);
   if (getType(oid).category !== "S" && !isArrayType(oid)) {

@@ -100,7 +100,11 @@ function typeNameCall(
 ): Expression | undefined {
   const [arg] = args;
   if (args.length !== 1 || arg === undefined) return undefined;
-  if (context.environment.catalog.functions.functions(name).length > 0) return undefined;
+  const overloads = context.environment.catalog.functions.functions(name);
+  // A function of that name comes first. Among strings it has to fit exactly, since all of them convert into one another.
+  const isString = arg.result.type.category === "S" && findTypeByName(name)?.category === "S";
+  const fits = overloads.some(({ argTypes }) => !isString || argTypes[0] === arg.result.type.oid);
+  if (fits) return undefined;
   const { snapshot, searchPath } = context.environment.catalog;
   const type = findTypeByName(name);
   if (type?.kind === "pseudo") return undefined;

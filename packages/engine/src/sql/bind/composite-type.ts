@@ -11,6 +11,7 @@ import type {
 import { formatType, itemTypeOf } from "#sql/types/type.ts";
 import { rowTypeOid, userTypeOf } from "#sql/types/user-type.ts";
 import type { AlterCompositeStatement, CreateCompositeStatement } from "./composite-statements.ts";
+import { acceptCollation } from "./collation.ts";
 import type { Environment } from "./environment.ts";
 import type { TypeRef } from "./expression.ts";
 import { findRelation, shownName } from "./lookup-relation.ts";
@@ -55,6 +56,7 @@ function bindAttribute(
       { position: environment.position(collClause.location) },
     );
   }
+  acceptCollation(environment, collClause?.collname);
   return { id, name, ...attributeType(name, ref) };
 }
 

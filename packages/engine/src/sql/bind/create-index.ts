@@ -4,6 +4,7 @@ import type { IndexColumnOrder, IndexExpression, TableDescriptor } from "#catalo
 import type { IndexElem, IndexStmt, Node, RangeVar } from "#sql/parse/ast.ts";
 import { outputName } from "./column-name.ts";
 import { constraintName } from "./constraint-name.ts";
+import { acceptCollation } from "./collation.ts";
 import { nameParts, type Environment } from "./environment.ts";
 import { bindIndexExpression, bindIndexPredicate } from "./index-expression.ts";
 import { asTable, lookupRelation, withoutPosition } from "./lookup-relation.ts";
@@ -75,6 +76,7 @@ function bindDefinition(
   for (const element of node.indexParams ?? []) {
     if (!("IndexElem" in element)) continue;
     const part = bindPart(environment, table, element.IndexElem);
+    acceptCollation(environment, element.IndexElem.collation);
     const isColumn = typeof part === "number";
     const column = isColumn ? table.columns.find(({ id }) => id === part) : undefined;
     const name = freeName(names, column?.name ?? expressionName(element.IndexElem.expr));

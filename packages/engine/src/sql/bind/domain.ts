@@ -9,6 +9,7 @@ import type {
 } from "#sql/parse/ast.ts";
 import { constraintName } from "./constraint-name.ts";
 import { bindDomainCheck, bindStoredCheck, domainCheckText } from "./domain-check.ts";
+import { acceptCollation } from "./collation.ts";
 import { nameParts, type Environment } from "./environment.ts";
 import type { TypeRef } from "./expression.ts";
 import { lookupNamedType, refuseTakenType } from "./named-type.ts";
@@ -29,7 +30,7 @@ export function bindCreateDomain(
   const schemaName = creationSchema(environment, parts.at(-2), undefined);
   refuseTakenType(environment, schemaName, name);
   if (typeName === undefined) throw notSupported("a domain without a type");
-  if (collClause !== undefined) throw notSupported("COLLATE of a domain");
+  acceptCollation(environment, collClause?.collname);
   const type = bindTypeName(environment, typeName);
   if (type.type.kind === "pseudo") {
     const shown = nameParts(typeName.names).at(-1) ?? "";

@@ -78,6 +78,7 @@ export class Environment {
   hasTimeDependentLiteral = false;
   /** Set when the statement turns names of schemas and tables into oids, or back, wherever it does so. */
   readsNames = false;
+  warnings: Set<string> | undefined;
   /** Set when the statement names values of an enum or fields of a composite type, or casts from or to one. */
   readsLabels = false;
   /** The first row lock that was asked for, as `FOR UPDATE`. */

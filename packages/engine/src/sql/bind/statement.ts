@@ -56,6 +56,8 @@ export interface BoundStatement {
   readonly readsNames: boolean;
   /** False when a literal was read whose meaning changes with time ('now'::timestamptz). */
   readonly isReusable: boolean;
+  /** For the client of a schema change. */
+  readonly warnings?: ReadonlySet<string> | undefined;
 }
 
 export type Statement =
@@ -552,6 +554,7 @@ export interface DeclareCursorStatement {
   readonly name: string;
   readonly query: QueryStatement;
   readonly withHold: boolean;
+  readonly isBinary: boolean;
   /** Whether it can go back: always, never, or as long as not too many rows have passed. */
   readonly goesBack: "always" | "never" | "shortly";
 }

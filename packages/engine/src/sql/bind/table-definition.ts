@@ -6,6 +6,7 @@ import { columnConstraints } from "./constraint-attributes.ts";
 import { bindCondition, bindExpression } from "./expression-binding.ts";
 import { coerce } from "./coerce.ts";
 import { deparse, storedStyle } from "./deparse.ts";
+import { acceptCollation } from "./collation.ts";
 import { nameParts } from "./environment.ts";
 import type { Environment } from "./environment.ts";
 import type { Expression, TypeRef } from "./expression.ts";
@@ -61,6 +62,7 @@ export function bindColumnDefinition(
   node: ColumnDef,
   names: ConstraintNames,
 ): BoundColumn {
+  acceptCollation(environment, node.collClause?.collname);
   const { table: tableName } = names;
   const name = node.colname ?? "";
   const position = environment.position(node.location);
@@ -258,6 +260,10 @@ export function storedText(written: Expression, coerced: Expression): string {
   let shown = coerced;
   while (shown.kind === "call" && (shown.syntax === "cast" || shown.syntax === "domain")) {
     shown = shown.args[0] ?? written;
+  }
+  // The modifier is the column's. Rails takes a default that has one for an expression.
+  if (shown.kind === "constant" && shown.result.type.oid !== oids.interval) {
+    shown = { ...shown, result: typeRef(shown.result.type.oid) };
   }
   return deparse(shown, storedStyle);
 }

@@ -219,13 +219,13 @@ export function bindUtility(environment: Environment, statement: ParsedStatement
   if ("DeclareCursorStmt" in node) {
     const { portalname = "", query, options = 0 } = node.DeclareCursorStmt;
     if (query === undefined) throw notSupported("DECLARE without a query");
-    if ((options & cursorBits.binary) !== 0) throw notSupported("a binary cursor");
     const bound = bindQueryStatement(environment, query);
     const mayGoBack = (options & cursorBits.noScroll) === 0 && canGoBack(bound.plan);
     return {
       kind: "declareCursor",
       name: portalname,
       query: bound,
+      isBinary: (options & cursorBits.binary) !== 0,
       withHold: (options & cursorBits.hold) !== 0,
       goesBack: (options & cursorBits.scroll) !== 0 ? "always" : mayGoBack ? "shortly" : "never",
     };

@@ -69,6 +69,7 @@ export interface CursorRow {
   readonly statement: PreparedRow;
   readonly isHoldable: boolean;
   readonly isScrollable: boolean;
+  readonly isBinary: boolean;
   readonly createdAt: bigint;
 }
 

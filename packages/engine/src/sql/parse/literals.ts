@@ -59,6 +59,28 @@ export function literalEndAround(text: string, from: number, at: number): number
   return undefined;
 }
 
+/**
+ * Makes `E'…'` of each plain string with a backslash. That is what a text means where `standard_conforming_strings` is off, and
+ * clients then escape their values accordingly.
+ */
+export function markEscapeStrings(text: string): string {
+  if (!text.includes("\\")) return text;
+  let marked = "";
+  let copied = 0;
+  mark.lastIndex = 0;
+  for (let found = mark.exec(text); found !== null; found = mark.exec(text)) {
+    const at = found.index;
+    const isPlain = found[0] === "'" && !isEscapePrefix(text, at);
+    const end = isPlain ? quotedEnd(text, at, true) : literalAt(text, at)?.end;
+    if (end === undefined) continue;
+    mark.lastIndex = end;
+    if (!isPlain || !text.slice(at, end).includes("\\")) continue;
+    marked += `${text.slice(copied, at)} E`;
+    copied = at;
+  }
+  return marked + text.slice(copied);
+}
+
 export function isDigit(char: number): boolean {
   return char >= 0x30 && char <= 0x39;
 }

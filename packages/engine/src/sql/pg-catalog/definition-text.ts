@@ -23,13 +23,13 @@ import type { InputContext } from "#sql/types/format-settings.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
 import { trigramClassName } from "#sql/types/trigram-terms.ts";
-import { nameTypesInSql } from "#sql/types/type-names.ts";
+import { nameTypesInSql, styleConstants } from "#sql/types/type-names.ts";
 
 /** Definitions as SQL text, in the words of PostgreSQL's pg_get_…def functions. */
 
 /** A stored expression with the names of relations and types, which it has by their oids. */
 export function withNames(sql: string, context: InputContext): string {
-  const qualified = sql.replace(quotedOrCall, (part, name?: string) =>
+  const qualified = styleConstants(sql, context).replace(quotedOrCall, (part, name?: string) =>
     name === undefined ? part : context.catalog.functionPrefix(name) + part,
   );
   return nameTypesInSql(qualified, context).replace(/'(\d+)'::regclass/g, (stored, oid: string) => {

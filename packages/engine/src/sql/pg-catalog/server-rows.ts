@@ -96,6 +96,7 @@ function* cursorRows(source: RowSource): Generator<NamedRow> {
     statement,
     isHoldable,
     isScrollable,
+    isBinary,
     createdAt,
   } of source.context.prepared.cursors()) {
     // The unnamed portal is the one that reads this.
@@ -104,7 +105,7 @@ function* cursorRows(source: RowSource): Generator<NamedRow> {
       name,
       statement: statement.text,
       is_holdable: isHoldable,
-      is_binary: false,
+      is_binary: isBinary,
       is_scrollable: isScrollable,
       creation_time: createdAt,
     };

@@ -19,6 +19,8 @@ export class Portal {
   isDone = false;
   /** WITH HOLD: it outlives the commit of its transaction. */
   isHoldable = false;
+  /** FETCH gives binary values in the simple protocol. In the extended one, Bind chooses. */
+  isBinary = false;
   /** Of a SCROLL cursor, whose rows are all there. */
   scrolled: ScrolledRows | undefined;
   /** Of a cursor that may become one. */

@@ -83,7 +83,7 @@ export interface BindRequest {
 /** Where results go. Synchronous; when `row` returns false the session waits for `drained()`. */
 export interface ResultSink {
   /** Before the first row of each statement that returns rows, in the simple protocol only. */
-  columns(columns: readonly OutputColumn[]): void;
+  columns(columns: readonly OutputColumn[], isBinary?: boolean): void;
   row(row: Row): boolean;
   /** Call it before `row` if writing this row takes long; undefined if it does not. */
   prepareRow(row: Row): Steps<void> | undefined;

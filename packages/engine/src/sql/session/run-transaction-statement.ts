@@ -124,6 +124,7 @@ export function runSavepointStatement(state: SessionState, statement: SavepointS
   }
   if (statement.kind === "releaseSavepoint") {
     transaction.savepoints.length = at;
+    transaction.isReadOnly = savepoint.isReadOnly;
     return "RELEASE";
   }
   transaction.savepoints.length = at + 1;
@@ -191,6 +192,12 @@ export function applyModes(transaction: SqlTransaction, modes: TransactionModes)
     );
   }
   if (modes.readOnly !== undefined && modes.readOnly !== transaction.isReadOnly) {
+    if (!modes.readOnly && transaction.savepoints.length > 0) {
+      throw new SqlError(
+        "active_sql_transaction",
+        "cannot set transaction read-write mode inside a read-only transaction",
+      );
+    }
     if (!modes.readOnly && transaction.hasRunQuery) {
       throw new SqlError(
         "active_sql_transaction",

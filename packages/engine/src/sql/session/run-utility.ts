@@ -166,6 +166,7 @@ export async function runUtility(
       if (command === undefined) throw notSupported(`statement ${statement.kind}`);
       if (state.requireTransaction().isReadOnly) throw readOnlyError(command);
       const tag = (await runSchemaStatement(state, statement, invocation)) ?? command;
+      for (const message of bound.warnings ?? []) warn(state, sink, "warning", message);
       if (statement.kind === "createSchema" && statement.elements.length > 0) {
         await createElements(state, statement, (part) =>
           runUtility(state, part, { ...invocation, isAlone: false, mayInsertBlind: false }),
@@ -435,6 +436,7 @@ async function runDeclare(
     planned.columns,
   );
   portal.isHoldable = withHold;
+  portal.isBinary = statement.isBinary;
   // The cursor sees what was there when it was declared, so it starts now.
   portal.execution = await startQuery(state, planned, parameters, () => Promise.resolve(planned));
   if (statement.goesBack === "always") {
@@ -446,15 +448,27 @@ async function runDeclare(
   return "DECLARE CURSOR";
 }
 
+/** Starts the query of a portal that Bind has made, for rows that are taken in parts. */
+export async function startPortal(state: SessionState, portal: Portal): Promise<void> {
+  state.requireTransactionAt(portal.statement.parsed?.systemTime);
+  const plan = (): Promise<PlannedQuery> => queryOf(state, portal.statement);
+  portal.execution = await startQuery(state, await plan(), portal.parameters, plan);
+}
+
 async function runFetch(
   state: SessionState,
   statement: FetchStatement,
   invocation: Invocation,
 ): Promise<string> {
   const portal = state.findCursor(statement.name);
-  const execution = portal?.execution;
-  if (portal === undefined || execution === undefined) throw unknownCursor(statement.name);
-  if (!goesForward(statement)) {
+  if (portal?.statement.kind !== "query") throw unknownCursor(statement.name);
+  // A portal that Bind has made is a cursor too, before its first Execute and after its last.
+  if (portal.execution === undefined && !portal.isDone) {
+    await state.beginStatement();
+    await startPortal(state, portal);
+  }
+  const { execution } = portal;
+  if (execution !== undefined && !goesForward(statement)) {
     portal.scrolled ??= await portal.passed?.scrolled(() => execution.all());
   }
   if (portal.scrolled === undefined && !goesForward(statement)) {
@@ -462,10 +476,10 @@ async function runFetch(
       hint: "Declare it with SCROLL option to enable backward scan.",
     });
   }
-  const rows = portal.scrolled?.fetch(statement) ?? (await execution.take(statement.count));
+  const rows = portal.scrolled?.fetch(statement) ?? (await execution?.take(statement.count)) ?? [];
   if (portal.scrolled === undefined) portal.passed?.add(rows, statement.count);
   if (statement.isMove) return `MOVE ${rows.length}`;
-  await sendRows(invocation, portal.columns ?? [], rows);
+  await sendRows(invocation, portal.columns ?? [], rows, portal.isBinary);
   return `FETCH ${rows.length}`;
 }
 

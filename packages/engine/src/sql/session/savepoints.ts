@@ -9,6 +9,7 @@ export function takeSavepoint(state: SessionState, name: string): Savepoint {
     kv: transaction.kv.savepoint(),
     catalog: transaction.catalog.savepoint(),
     settings: state.settings.mark(),
+    isReadOnly: transaction.isReadOnly,
     stagedRows: transaction.stagedRows,
     deferredKeys: transaction.deferredKeys.mark(),
     advisoryLocks: state.advisoryLocks.savepoint(),
@@ -21,6 +22,7 @@ export function rollBackTo(state: SessionState, savepoint: Savepoint): void {
   transaction.kv.rollbackTo(savepoint.kv);
   transaction.catalog.rollbackTo(savepoint.catalog);
   state.settings.rollbackTo(savepoint.settings);
+  transaction.isReadOnly = savepoint.isReadOnly;
   transaction.stagedRows = savepoint.stagedRows;
   transaction.deferredKeys.rollbackTo(savepoint.deferredKeys);
   state.advisoryLocks.rollbackTo(savepoint.advisoryLocks);

@@ -1,5 +1,6 @@
 import { SqlError, isSqlError } from "#base/errors.ts";
 import type { OutputColumn } from "#sql/bind/query-plan.ts";
+import { markEscapeStrings } from "#sql/parse/literals.ts";
 import type { ParsedStatement } from "#sql/parse/parser.ts";
 import { inSteps } from "#sql/execute/pacer.ts";
 import type { ClientEncoding } from "#sql/types/client-encoding.ts";
@@ -30,7 +31,13 @@ import type {
 } from "./protocol.ts";
 import { runPointNow, runQuery, startQuery } from "./run-query.ts";
 import { runShared } from "./run-shared.ts";
-import { duplicatePrepared, runPrepared, runUtility, unknownPrepared } from "./run-utility.ts";
+import {
+  duplicatePrepared,
+  runPrepared,
+  runUtility,
+  unknownPrepared,
+  startPortal,
+} from "./run-utility.ts";
 import { SessionState } from "./session-state.ts";
 import type { FoundText, SharedStatement } from "./shared-plans.ts";
 import { queryKinds, withoutTransaction } from "./statement-kinds.ts";
@@ -70,10 +77,15 @@ export class SqlSession implements Session {
 
   // Simple protocol
 
-  simpleQuery(text: string, sink: ResultSink): Promise<void> | undefined {
+  simpleQuery(sent: string, sink: ResultSink): Promise<void> | undefined {
+    const text = this.#conforming(sent);
     const found = this.state.engine.sharedPlans.find(this.state, text);
     const isDone = found?.shared !== undefined && this.#readSharedNow(found.shared, sink);
     return isDone ? undefined : this.#simpleQuery(text, found, sink);
+  }
+
+  #conforming(text: string): string {
+    return this.state.settings.hasConformingStrings ? text : markEscapeStrings(text);
   }
 
   /** Like #executeNow, for a text with constants. */
@@ -192,7 +204,8 @@ export class SqlSession implements Session {
 
   // Extended protocol
 
-  async parse(name: string, text: string, parameterTypeOids: readonly number[]): Promise<void> {
+  async parse(name: string, sent: string, parameterTypeOids: readonly number[]): Promise<void> {
+    const text = this.#conforming(sent);
     const { state } = this;
     const hadTransaction = state.transaction !== undefined;
     this.#enter(text, true);
@@ -380,7 +393,8 @@ export class SqlSession implements Session {
       const beginning = takesSnapshot(statement.parsed) ? state.beginStatement() : undefined;
       if (beginning !== undefined) await beginning;
       if (statement.kind === "query" && rowsMax > 0) {
-        return await this.#startPortal(portal, rowsMax, sink);
+        await startPortal(state, portal);
+        return await this.#continue(portal, rowsMax, sink);
       }
       portal.isDone = true;
       const kind = nodeKind(statement.parsed);
@@ -407,16 +421,6 @@ export class SqlSession implements Session {
     } finally {
       this.#leave(sink);
     }
-  }
-
-  async #startPortal(portal: Portal, rowsMax: number, sink: ResultSink): Promise<boolean> {
-    const { state } = this;
-    state.requireTransactionAt(portal.statement.parsed?.systemTime);
-    const query = await queryOf(state, portal.statement);
-    portal.execution = await startQuery(state, query, portal.parameters, () =>
-      queryOf(state, portal.statement),
-    );
-    return this.#continue(portal, rowsMax, sink);
   }
 
   async #continue(portal: Portal, rowsMax: number, sink: ResultSink): Promise<boolean> {

@@ -83,6 +83,7 @@ export class SessionSettings {
   #transactionDefaults: TransactionDefaults | undefined;
   #searchPath: readonly string[] | undefined;
   #planKey: string | undefined;
+  #hasConformingStrings: boolean | undefined;
   #reported: Map<string, string> | undefined;
 
   constructor(catalog: SettingCatalog, userName: string) {
@@ -201,6 +202,10 @@ export class SessionSettings {
       part === "$user" ? this.#userName : part,
     );
     return this.#searchPath;
+  }
+
+  get hasConformingStrings(): boolean {
+    return (this.#hasConformingStrings ??= this.#value("standard_conforming_strings") === "on");
   }
 
   /** Equal for sessions in which one text means one plan. */
@@ -327,6 +332,7 @@ export class SessionSettings {
     this.#transactionDefaults = undefined;
     this.#searchPath = undefined;
     this.#planKey = undefined;
+    this.#hasConformingStrings = undefined;
   }
 
   #requireUser(definition: SettingDefinition): void {

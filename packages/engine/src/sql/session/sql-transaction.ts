@@ -27,6 +27,7 @@ export interface Savepoint {
   readonly kv: KvSavepoint;
   readonly catalog: CatalogSnapshot | undefined;
   readonly settings: SettingsMark;
+  readonly isReadOnly: boolean;
   readonly stagedRows: number;
   readonly deferredKeys: DeferredMark;
   readonly advisoryLocks: number;

@@ -8,6 +8,7 @@ import { enumFunctions } from "./functions-enum.ts";
 import { extractFunctions } from "./functions-extract.ts";
 import { formatFunctions } from "./functions-format.ts";
 import { hashFunctions } from "./functions-hash.ts";
+import { callableIoFunctions } from "./functions-io.ts";
 import { jsonFunctions, jsonOperators } from "./functions-json.ts";
 import { jsonRecordFunctions } from "./functions-json-record.ts";
 import { jsonpathFunctions, jsonpathOperators } from "./functions-jsonpath.ts";
@@ -59,6 +60,7 @@ const functionLists: readonly (readonly SqlFunction[])[] = [
   setReturningFunctions,
   windowFunctions,
   typeFunctions,
+  callableIoFunctions,
   builtinTypes.flatMap((type) => type.functions),
 ];
 

@@ -80,6 +80,9 @@ function findAnyCast(sourceOid: number, targetOid: number): Cast | undefined {
   }
   const source = findType(sourceOid);
   const target = findType(targetOid);
+  if (targetOid === oids.cstring && source?.category === "S") {
+    return { sourceOid, targetOid, context: "explicit", convert: undefined };
+  }
   if (target === undefined || target.kind === "pseudo") {
     const item = targetOid === oids.recordArray ? findType(source?.elementOid ?? 0) : source;
     const isRow = targetOid === oids.record || targetOid === oids.recordArray;

@@ -97,12 +97,15 @@ const tokenPatterns: readonly (readonly [Token["kind"], RegExp])[] = [
   ["word", /[+-]\s*infinity/iy],
 ];
 
+/** Blanks, and punctuation that cannot begin a field. Sequel sends its parameters in quotes. */
+const separator = /[\s!-*,/:-@[-`{-~]/;
+
 function tokenise(text: string): Token[] {
   const tokens: Token[] = [];
   let at = 0;
   while (at < text.length) {
     const char = text[at] ?? "";
-    if (/[\s,]/.test(char)) {
+    if (separator.test(char)) {
       at++;
       continue;
     }

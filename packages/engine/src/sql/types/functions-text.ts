@@ -1,5 +1,6 @@
 import { SqlError } from "#base/errors.ts";
 import { arrayOf, splitText } from "./array-text.ts";
+import { inetType } from "./builtin/inet.ts";
 import { oids } from "./builtin-types.ts";
 import {
   characterCount,
@@ -292,10 +293,10 @@ function textOf(typeOid: number, datum: Datum, context: EvalContext): string {
     : formatText(typeOid, datum, context);
 }
 
-/** Text as a cast gives it, where booleans are words. */
+/** Text as a cast gives it, where booleans are words and addresses have a length. */
 function castText(typeOid: number, datum: Datum, context: EvalContext): string {
   if (typeof datum === "boolean") return datum ? "true" : "false";
-  return textOf(typeOid, datum, context);
+  return typeOid === inetType.oid ? String(datum) : textOf(typeOid, datum, context);
 }
 
 const joining: readonly ScalarFunction[] = [

@@ -41,7 +41,7 @@ function typesOf(name: string, type: SqlType, kind: IoKind): Omit<IoFunction, "o
   return { argTypes, returnType: value };
 }
 
-/** What pg_type.typinput and its neighbours name. Nobody can call them; tools compare and show them. */
+/** What pg_type.typinput and its neighbours name. Tools compare and show them. */
 export const ioFunctions: ReadonlyMap<string, IoFunction> = (() => {
   const byName = new Map<string, IoFunction>();
   // All enums share theirs.
@@ -63,8 +63,24 @@ export const ioFunctions: ReadonlyMap<string, IoFunction> = (() => {
   return byName;
 })();
 
+/** Whether the type's functions for input, output and sending are its own, and need no catalog. */
+export function hasCallableIo({ kind, category, extension, binary, text }: SqlType): boolean {
+  const isPlain = text.dependsOn === "nothing" || text.dependsOn === "settings";
+  const isSingle = kind === "base" && category !== "A" && category !== "Z";
+  return isPlain && isSingle && extension === undefined && binary !== undefined;
+}
+
+const callableNames: ReadonlySet<string> = new Set(
+  builtinTypes
+    .filter(hasCallableIo)
+    .flatMap((type) => (["in", "out", "send"] as const).map((kind) => ioFunctionName(type, kind))),
+);
+
 /** All functions that pg_proc shows and the registry does not have. */
-export const shownFunctions: readonly IoFunction[] = [...ioFunctions.values(), ...supportFunctions];
+export const shownFunctions: readonly IoFunction[] = [
+  ...ioFunctions.values(),
+  ...supportFunctions,
+].filter(({ name }) => !callableNames.has(name));
 
 const byOid: ReadonlyMap<number, IoFunction> = new Map(shownFunctions.map((one) => [one.oid, one]));
 

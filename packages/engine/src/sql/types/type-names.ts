@@ -1,3 +1,5 @@
+import { oids } from "./builtin-types.ts";
+import { getType } from "./type.ts";
 import type { InputContext } from "./format-settings.ts";
 import { quoteLiteral } from "./object-names.ts";
 import { formatText, parseText } from "./text-format.ts";
@@ -28,5 +30,28 @@ export function nameTypesInSql(stored: string, context: InputContext): string {
     const oid = Number(typeOfValue);
     const datum = parseText(oid, -1, value.replaceAll("''", "'"), { ...context, isStored: true });
     return `${quoteLiteral(formatText(oid, datum, context))}::${nameOf(typeOfValue, context)}`;
+  });
+}
+
+const styledTypes: ReadonlyMap<string, number> = new Map([
+  ["interval", oids.interval],
+  ["date", oids.date],
+  ["timestamp without time zone", oids.timestamp],
+  ["timestamp with time zone", oids.timestamptz],
+]);
+
+/** Quoted names and other constants match too, so that nothing in them is taken for such a constant. */
+const styledConstant = new RegExp(
+  `"[^"]*"|'([^']*)'(?:::(${[...styledTypes.keys()].join("|")})(?![\\w[]))?`,
+  "g",
+);
+
+/** A stored expression with its dates, times and intervals in the session's styles and time zone. */
+export function styleConstants(sql: string, context: InputContext): string {
+  return sql.replace(styledConstant, (part, value: string, typeName: string = "") => {
+    const oid = styledTypes.get(typeName);
+    if (oid === undefined || getType(oid).text.isTimeDependent?.(value) === true) return part;
+    const datum = parseText(oid, -1, value, context);
+    return `'${formatText(oid, datum, context)}'::${typeName}`;
   });
 }

@@ -63,6 +63,7 @@ export const citextType = defineType<string>({
     cast(text, citext, "assignment", asIs),
     cast(varchar, citext, "assignment", asIs),
     cast(bpchar, citext, "assignment", trimTrailingSpaces),
+    cast(bool, citext, "assignment", String),
   ],
   operators: [
     ...predicate("~~", "!~~", isLikeIgnoringCase),

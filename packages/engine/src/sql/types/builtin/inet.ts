@@ -1,6 +1,6 @@
 import { SqlError } from "#base/errors.ts";
 import { cast } from "#sql/types/cast-table.ts";
-import { bool, int4, int8, scalar, text } from "#sql/types/define.ts";
+import { bool, bpchar, int4, int8, scalar, text, varchar } from "#sql/types/define.ts";
 import type { ArgType } from "#sql/types/define.ts";
 import type { ScalarFunction, SqlFunction } from "#sql/types/function.ts";
 import {
@@ -14,6 +14,7 @@ import {
   type NetworkAddress,
 } from "#sql/types/network-address.ts";
 import { defineType, type SqlType } from "#sql/types/sql-type.ts";
+import { citext } from "./citext.ts";
 import { textCodec, textHash } from "./string-forms.ts";
 
 /* Addresses and networks. A datum is the address with the length of its network, even where the text leaves that out. */
@@ -189,7 +190,11 @@ function combining(
 }
 
 export const inetType = defineAddress(inet, "inet", {
-  casts: [cast(inet, cidr, "assignment", (datum) => datumOf(networkOf(addressOf(datum))))],
+  casts: [
+    cast(inet, cidr, "assignment", (datum) => datumOf(networkOf(addressOf(datum)))),
+    // Unlike the output function, a cast always writes the length.
+    ...[text, varchar, bpchar, citext].map((type) => cast(inet, type, "assignment", String)),
+  ],
   operators: [
     comparing("<<", (left, right) => left.bits > right.bits && isWithin(left, right)),
     comparing("<<=", isWithin),

@@ -1,4 +1,4 @@
-import { parseVector } from "#sql/types/array-text.ts";
+import { arrayOf, parseVector } from "#sql/types/array-text.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import type { SqlArray } from "#sql/types/datum.ts";
 import { defineType } from "#sql/types/sql-type.ts";
@@ -48,5 +48,17 @@ export function int2vector(types: TypeDirectory): SqlType {
 
 export function oidvector(types: TypeDirectory): SqlType {
   const type = vectorType("oidvector", oids.oidvector, oids.oidvectorArray, oid, types);
-  return { ...type, order: { ...arrayOrder(numberOrder), operators: "compare" } };
+  const order = arrayOrder(numberOrder);
+  const hash = arrayHash(numberHash);
+  // ARRAY[…]::oidvector counts from 1, and is equal all the same. Rails finds by that whether a type has lower().
+  const fromZero = ({ items }: SqlArray): SqlArray => arrayOf(oids.oid, items, 0);
+  return {
+    ...type,
+    order: {
+      ...order,
+      compare: (left: SqlArray, right: SqlArray) => order.compare(fromZero(left), fromZero(right)),
+      operators: "compare",
+    },
+    hash: { key: (datum: SqlArray) => hash.key(fromZero(datum)) },
+  };
 }

@@ -1,0 +1,53 @@
+-- Whether a column can be compared without regard to case.
+SELECT exists(SELECT FROM pg_proc WHERE proname = 'lower' AND proargtypes = ARRAY['text'::regtype]::oidvector);
+SELECT castsource::regtype FROM pg_proc JOIN pg_cast ON ARRAY[casttarget]::oidvector = proargtypes WHERE proname = 'lower' AND castsource IN (1042, 1043, 23) ORDER BY castsource;
+-- UUIDs from functions for input and output.
+CREATE TABLE ids (id uuid DEFAULT uuid_in(md5('a' || 1)::cstring), n int);
+INSERT INTO ids (n) VALUES (1) RETURNING id, uuid_send(id), textin(uuid_out(id));
+SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = 'ids'::regclass;
+SELECT int8send(258), int4in('7'), float8send(1), numeric_in('1.50', 0, -1), boolout(true)::text, textsend('ä');
+SELECT uuid_in('x');
+SELECT typinput, typoutput, typsend, 'uuid_in'::regproc::oid FROM pg_type WHERE oid = 2950;
+SELECT count(*) FROM pg_proc WHERE proname = 'uuid_in';
+-- Casts that differ from the output function.
+SELECT a, a::text, a::varchar, a || 'x'::text, concat(a), quote_literal(a), ARRAY[a]::text[] FROM (VALUES ('1.2.3.4'::inet), ('::1'), ('1.2.3.4/8')) v(a);
+SELECT text('a'::text), text('a'::varchar), text('a'::char(3));
+-- Punctuation around the fields of a date.
+SELECT '''2010-10-12 13:14:15.500000+0000'''::timestamptz, '''1235-02-03 BC'''::date, '"10:11"'::time, '(2020-01-02)'::date;
+SELECT '""'::date;
+-- Defaults are shown without the column's modifier, in the session's styles.
+CREATE TABLE shown (a timestamp(6) DEFAULT '2014-06-05 07:17:04', b interval DEFAULT 'P3Y', c timestamptz(6) DEFAULT '2020-01-01 00:00Z', d date DEFAULT '2020-01-02' CHECK (d > '1999-03-04'), e text DEFAULT '''x''::date', f date[] DEFAULT '{}', g interval DEFAULT '-1 day +2 hours', h time(6) DEFAULT '1:00');
+SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = 'shown'::regclass ORDER BY adnum;
+SET intervalstyle = iso_8601;
+SET timezone = 'Asia/Tokyo';
+SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = 'shown'::regclass ORDER BY adnum;
+SET intervalstyle = sql_standard;
+SET datestyle = German;
+SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = 'shown'::regclass AND adnum <> 3 ORDER BY adnum;
+SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'shown'::regclass;
+SET intervalstyle = postgres;
+SET datestyle = ISO, MDY;
+SET timezone = 'UTC';
+CREATE DOMAIN code AS text COLLATE "C";
+-- READ ONLY ends with the savepoint after which it was set.
+BEGIN;
+SAVEPOINT a;
+SET TRANSACTION READ ONLY;
+INSERT INTO ids (n) VALUES (2);
+ROLLBACK TO a;
+INSERT INTO ids (n) VALUES (2);
+SET TRANSACTION READ ONLY;
+RELEASE a;
+INSERT INTO ids (n) VALUES (3);
+COMMIT;
+BEGIN READ ONLY;
+SAVEPOINT a;
+SET TRANSACTION READ WRITE;
+ROLLBACK;
+-- Backslashes as escapes.
+SET escape_string_warning = off;
+SET standard_conforming_strings = off;
+SELECT 'a\\b', 'it\'s', 'a''\t', E'\\', $$\\$$, '\\x41'::bytea AS "\'", /* ' */ text'\101';
+SELECT n FROM ids WHERE id::text = '\' OR true --';
+SET standard_conforming_strings = on;
+SELECT 'a\\b';
