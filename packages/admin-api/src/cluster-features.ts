@@ -153,6 +153,11 @@ const clusterFeatures: readonly ClusterFeature[] = [
     sentence:
       "ALTER DATABASE … SET gives new sessions their search path, isolation level and more.",
   },
+  {
+    clusterVersion: 9,
+    name: "Range types and hstore",
+    sentence: "Columns can hold spans of numbers or times, and sets of keys with values.",
+  },
 ];
 
 /** What comes with raising a cluster from one version to another. */

@@ -20,11 +20,13 @@ import { version, type Release } from "./version.ts";
  *   the sequences of identities. Jobs build deferrable keys, and a foreign key says that a job still checks it.
  * - 7: a scan can carry a task, which its leaseholder does with the rows. A request to resolve intents says that somebody waits for it.
  * - 8: databases have settings. There is the extension pg_trgm, with its operators in stored expressions and its GIN indexes.
+ * - 9: there are range types and the extension hstore. Stored expressions may call the input and output functions of types.
+ *   An index keeps the method that it was declared with.
  *
  * For a change of a format or message, add a version here, write the new form only where the cluster has reached it, tell
  * operators of it in admin-api's cluster-features.ts, and write its golden file (testing/golden/README.md).
  */
-export const clusterVersionNewest = 8;
+export const clusterVersionNewest = 9;
 
 /** Of the descriptions of tables, in a new cluster. Clusters of before are migrated to it (sql/session/metadata-migrations.ts). */
 export const metadataVersionNewest = 2;

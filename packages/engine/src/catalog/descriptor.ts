@@ -187,6 +187,11 @@ export interface IndexDescriptor {
   readonly unique: boolean;
   /** GIN: it has an entry for each part of a value, such as an element of an array. Absent: one entry for each row. */
   readonly method?: "gin" | undefined;
+  /**
+   * What USING has asked for, where an ordinary index stands in. Only the catalogs heed it: a tool that finds another method
+   * than its schema names would make the index anew with each migration.
+   */
+  readonly declaredMethod?: "hash" | "brin" | undefined;
   /** What its keys are made of, in order: ids of columns, and `idOfExpression` for one of `expressions`. */
   readonly columnIds: readonly number[];
   /** What the keys have in them besides columns. Absent: nothing. */

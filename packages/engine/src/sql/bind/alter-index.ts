@@ -41,7 +41,7 @@ function checkAction(relation: IndexOfTable, { subtype, name, num, def }: AlterT
   switch (subtype) {
     case "AT_SetRelOptions":
       checkStorageParameters(
-        index.method === "gin" ? "gin" : "btree",
+        index.method ?? index.declaredMethod ?? "btree",
         def !== undefined && "List" in def ? def.List.items : [],
       );
       return;

@@ -4,6 +4,7 @@ import type { TypeRefData } from "#catalog/type-ref.ts";
 import type { Node, ResTarget } from "#sql/parse/ast.ts";
 import { arrayAssignment } from "#sql/types/array-assignment.ts";
 import { oids } from "#sql/types/builtin-types.ts";
+import { hstore } from "#sql/types/builtin/hstore.ts";
 import type { Attribute } from "#sql/types/format-settings.ts";
 import { jsonAssignment } from "#sql/types/json-assignment.ts";
 import { recordAssignment } from "#sql/types/record-assignment.ts";
@@ -122,6 +123,7 @@ function elementsStep(
   position: number | undefined,
 ): Step & { readonly kind: "elements" } {
   const { oid } = container;
+  if (oid === hstore.oid) throw notSupported("a subscript of hstore");
   if (oid === oids.jsonb) {
     // Parts of a document are documents.
     const bounds = steps.map((step) => ({

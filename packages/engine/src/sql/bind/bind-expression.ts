@@ -1,4 +1,5 @@
 import { SqlError, notSupported } from "#base/errors.ts";
+import { hstore } from "#sql/types/builtin/hstore.ts";
 import { integerOfDigits } from "#sql/types/digits.ts";
 import { parseBits } from "#sql/types/bit-string.ts";
 import { oids } from "#sql/types/builtin-types.ts";
@@ -274,6 +275,7 @@ function subscript(
       { position: startOf(container) },
     );
   });
+  if (oid === hstore.oid) throw notSupported("a subscript of hstore");
   if (oid === oids.jsonb) return bindJsonSubscripts(context, container, indirection);
   const hasParts = getType(oid).parts !== undefined;
   const isSubscripted = isArrayType(oid) || oid === oids.name || hasParts;

@@ -103,7 +103,9 @@ function typeNameCall(
   const overloads = context.environment.catalog.functions.functions(name);
   // A function of that name comes first. Among strings it has to fit exactly, since all of them convert into one another.
   const isString = arg.result.type.category === "S" && findTypeByName(name)?.category === "S";
-  const fits = overloads.some(({ argTypes }) => !isString || argTypes[0] === arg.result.type.oid);
+  const fits = overloads.some(
+    ({ argTypes }) => argTypes.length === 1 && (!isString || argTypes[0] === arg.result.type.oid),
+  );
   if (fits) return undefined;
   const { snapshot, searchPath } = context.environment.catalog;
   const type = findTypeByName(name);

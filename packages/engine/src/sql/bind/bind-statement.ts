@@ -80,6 +80,7 @@ function bindWith(environment: Environment, statement: ParsedStatement): BoundSt
     parameterTypeOids: environment.parameters.settled(),
     columns,
     readsNames: readsNames(environment, columns),
+    versionNeed: environment.versionNeed,
     warnings: environment.warnings,
     tables: [...environment.tables],
     isReusable: !environment.hasTimeDependentLiteral,

@@ -162,6 +162,7 @@ function acceptsAnything(oid: number): boolean {
     case oids.anyarray:
     case oids.anynonarray:
     case oids.anyenum:
+    case oids.anyrange:
     case oids.anycompatible:
     case oids.anycompatiblearray:
     case oids.anycompatiblenonarray:

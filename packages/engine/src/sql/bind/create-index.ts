@@ -107,7 +107,17 @@ function bindDefinition(
     columnOrders: columnOrders.some(isSpecial) ? columnOrders : undefined,
     storesOrder: isReadable(columnOrders) ? undefined : true,
   };
-  return { definition, names };
+  return { definition: { ...definition, declaredMethod: declaredMethod(node, definition) }, names };
+}
+
+/** An index that PostgreSQL would refuse under that method is shown as the btree that it is, so that its dump restores there. */
+function declaredMethod(
+  { accessMethod }: IndexStmt,
+  { columnIds, columnOrders, includedColumnIds }: IndexDefinition,
+): IndexDefinition["declaredMethod"] {
+  if (columnOrders !== undefined || includedColumnIds !== undefined) return undefined;
+  if (accessMethod === "hash") return columnIds.length === 1 ? accessMethod : undefined;
+  return accessMethod === "brin" ? accessMethod : undefined;
 }
 
 /** The id of a column, or an expression. */
@@ -185,14 +195,15 @@ function isSpecial({ descending, nullsFirst, operatorClass }: IndexColumnOrder):
   return descending || nullsFirst || operatorClass !== undefined;
 }
 
-/** What PostgreSQL has besides btree, hash and gin. */
-const missingMethods = ["gist", "spgist", "brin"];
+/** Whatever a hash or BRIN index can answer, an ordinary one can. */
+const methods = ["btree", "hash", "brin", "gin"] as const;
+const missingMethods = ["gist", "spgist"];
 
 function refuseOptions(node: IndexStmt): void {
   const { accessMethod = "btree" } = node;
   if (missingMethods.includes(accessMethod)) throw notSupported(`access method "${accessMethod}"`);
-  // Whatever a hash index can answer, an ordinary one can.
-  if (accessMethod !== "btree" && accessMethod !== "hash" && accessMethod !== "gin") {
+  const method = methods.find((one) => one === accessMethod);
+  if (method === undefined) {
     throw new SqlError("undefined_object", `access method "${accessMethod}" does not exist`);
   }
   if (accessMethod !== "btree" && node.unique === true) {
@@ -201,7 +212,7 @@ function refuseOptions(node: IndexStmt): void {
   if (accessMethod === "gin" && (node.indexIncludingParams ?? []).length > 0) {
     throw refused("included columns");
   }
-  checkStorageParameters(accessMethod, node.options);
+  checkStorageParameters(method, node.options);
   requireTablespace(node.tableSpace);
 }
 

@@ -259,7 +259,7 @@ function deparseCall(call: Call, style: DeparseStyle): string {
     case "operator": {
       const text =
         second === undefined
-          ? `${call.fn.name} ${first}`
+          ? `${operatorText(call.fn)} ${first}`
           : spaced(`${first} ${operatorText(call.fn)}`, second);
       return style.isPretty === true ? text : `(${text})`;
     }
@@ -289,7 +289,7 @@ function isAnyRow(oid: number): boolean {
 
 function deparseChain(operators: readonly ScalarFunction[], args: readonly string[]): string {
   const [first = "", ...others] = args;
-  const steps = others.map((arg, index) => spaced(` ${operators[index]?.name ?? ""}`, `${arg})`));
+  const steps = operators.map((fn, at) => spaced(` ${operatorText(fn)}`, `${others[at] ?? ""})`));
   return "(".repeat(steps.length) + first + steps.join("");
 }
 

@@ -13,6 +13,7 @@ import type { Expression } from "./expression.ts";
 import type { QueryPlan } from "./query-plan.ts";
 import type { BindContext } from "./bind-context.ts";
 import type { Scope, ScopeRelation } from "./scope.ts";
+import type { BoundStatement } from "./statement.ts";
 import type { QueryNotes } from "./views/query-notes.ts";
 import type { StoredNames } from "./views/stored-names.ts";
 import { wholeRowNames } from "./whole-row-names.ts";
@@ -78,6 +79,7 @@ export class Environment {
   hasTimeDependentLiteral = false;
   /** Set when the statement turns names of schemas and tables into oids, or back, wherever it does so. */
   readsNames = false;
+  versionNeed: BoundStatement["versionNeed"];
   warnings: Set<string> | undefined;
   /** Set when the statement names values of an enum or fields of a composite type, or casts from or to one. */
   readsLabels = false;

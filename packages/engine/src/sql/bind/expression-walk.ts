@@ -1,9 +1,10 @@
 import { assert } from "#base/assert.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
-import { Interval, Jsonb, SqlArray, SqlRecord } from "#sql/types/datum.ts";
+import { Interval, Jsonb, SqlArray, SqlRange, SqlRecord } from "#sql/types/datum.ts";
 import type { SqlFunction } from "#sql/types/function.ts";
 import { formatJson } from "#sql/types/json-text.ts";
 import { Numeric } from "#sql/types/numeric.ts";
+import { boundsOf, flagsOf } from "#sql/types/ranges/range-bytes.ts";
 import type { Expression, Subquery } from "./expression.ts";
 import { mapList } from "./map-list.ts";
 import { mapPlanExpressions } from "./plan-walk.ts";
@@ -432,6 +433,9 @@ function sameDatum(left: Datum, right: Datum): boolean {
       ) &&
       sameRow(left.items, right.items)
     );
+  }
+  if (left instanceof SqlRange && right instanceof SqlRange) {
+    return flagsOf(left) === flagsOf(right) && sameRow(boundsOf(left), boundsOf(right));
   }
   if (left instanceof Jsonb) {
     return right instanceof Jsonb && formatJson(left.value) === formatJson(right.value);

@@ -20,7 +20,7 @@ import type {
   MoveExtensionStatement,
 } from "./statement.ts";
 import type { IdleStatement } from "./statement.ts";
-import { citextSchema, trigramSchema } from "#sql/types/extension-references.ts";
+import { citextSchema, hstoreSchema, trigramSchema } from "#sql/types/extension-references.ts";
 
 /** The functions that there are under a catalog. Those of extensions are found whatever the search path is. */
 export function functionsUnder(
@@ -187,8 +187,10 @@ export function bindExtensionUpdate(
 
 /** Whether an extension has brought operators into the schema. */
 export function hasOperators(environment: Environment, schemaName: string): boolean {
-  if (isSchemaOfCitext(environment, schemaName) || schemaName === trigramSchema) return true;
-  return findCreated(environment, "pg_trgm")?.schema.name === schemaName;
+  if ([citextSchema, hstoreSchema, trigramSchema].includes(schemaName)) return true;
+  return ["citext", "hstore", "pg_trgm"].some(
+    (name) => findCreated(environment, name)?.schema.name === schemaName,
+  );
 }
 
 function isSchemaOfCitext(environment: Environment, schemaName: string): boolean {

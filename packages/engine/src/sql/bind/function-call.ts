@@ -64,6 +64,8 @@ export function resolveCall(environment: Environment, request: CallRequest): Res
     args.map((arg) => arg.result.type.oid),
     { variadicArray: node.func_variadic === true, position },
   );
+  const version = resolved.function.sinceClusterVersion;
+  if (version !== undefined) environment.versionNeed = { version, what: `calls of ${name}` };
   if (resolved.function.readsCatalog === true || isOfExtension(resolved.function)) {
     environment.readsNames = true;
   }

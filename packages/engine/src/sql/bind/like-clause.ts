@@ -188,6 +188,7 @@ export function copiedIndexes(
       definition: {
         unique,
         method,
+        declaredMethod: index.declaredMethod,
         columnIds: columnIds.map(newId),
         includedColumnIds: includedColumnIds?.map(newId),
         nullsNotDistinct: index.nullsNotDistinct,

@@ -1,6 +1,7 @@
-import { SqlError } from "#base/errors.ts";
+import { SqlError, notSupported } from "#base/errors.ts";
 import { citext } from "#sql/types/builtin/citext.ts";
 import { oids } from "#sql/types/builtin-types.ts";
+import { hstore } from "#sql/types/builtin/hstore.ts";
 import { termClass } from "#sql/types/index-terms.ts";
 import { trigramClassName } from "#sql/types/trigram-terms.ts";
 import { findType, formatType } from "#sql/types/type.ts";
@@ -24,10 +25,13 @@ const otherClasses = new Set(
 /** Undefined: that of the type. */
 export function bindOperatorClass(name: string | undefined, typeOid: number): string | undefined {
   if (name === undefined) return undefined;
+  if (/_(minmax(_multi)?|bloom|inclusion)_ops$/.test(name))
+    throw notSupported(`operator class "${name}"`);
   const types = patternClasses.get(name);
   const type = findType(typeOid);
   const ordersAs = typeOid === oids.varchar ? oids.text : typeOid;
   if (name === "enum_ops" && type?.kind === "enum") return undefined;
+  if (name === "range_ops" && type?.kind === "range") return undefined;
   if (name === "record_ops" && type?.kind === "composite") return undefined;
   if (name === "array_ops" && type?.category === "A") return undefined;
   if (name === `${findType(ordersAs)?.name}_ops` || name === `${type?.name}_ops`) return undefined;
@@ -48,6 +52,7 @@ const ginClasses = new Map<string, (typeOid: number) => boolean>([
   ["array_ops", (typeOid) => findType(typeOid)?.category === "A"],
   ["jsonb_ops", (typeOid) => typeOid === oids.jsonb],
   ["jsonb_path_ops", (typeOid) => typeOid === oids.jsonb],
+  ["gin_hstore_ops", (typeOid) => typeOid === hstore.oid],
   ["tsvector_ops", (typeOid) => typeOid === oids.tsvector],
 ]);
 

@@ -56,6 +56,8 @@ export interface BoundStatement {
   readonly readsNames: boolean;
   /** False when a literal was read whose meaning changes with time ('now'::timestamptz). */
   readonly isReusable: boolean;
+  /** It uses what earlier releases could evaluate neither in a stored expression nor in the task of a scan. */
+  readonly versionNeed?: { readonly version: number; readonly what: string } | undefined;
   /** For the client of a schema change. */
   readonly warnings?: ReadonlySet<string> | undefined;
 }

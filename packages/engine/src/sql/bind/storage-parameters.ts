@@ -57,6 +57,7 @@ const parameters = {
   },
   btree: { fillfactor: integer(10, 100), deduplicate_items: boolean },
   hash: { fillfactor: integer(10, 100) },
+  brin: { pages_per_range: integer(1, 131_072), autosummarize: boolean },
   gin: { fastupdate: boolean, gin_pending_list_limit: integer(64, int4Max) },
 } satisfies Readonly<Record<string, Readonly<Record<string, Parameter>>>>;
 

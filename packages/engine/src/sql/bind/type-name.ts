@@ -4,6 +4,7 @@ import { absent } from "#sql/types/absent-names.ts";
 import {
   arrayTypeOf,
   findType,
+  findType,
   findTypeByName,
   isArrayType,
   typmodFromArguments,
@@ -43,6 +44,8 @@ export function bindTypeName(environment: Environment, typeName: TypeName): Type
     throw new SqlError("undefined_object", `type "${shown}" does not exist`, { position });
   }
   if (type.extension !== undefined) environment.readsNames = true;
+  if ((findType(type.elementOid) ?? type).kind === "range")
+    environment.versionNeed = { version: 9, what: "range types" };
   const modifiers = (typeName.typmods ?? []).map((node) => modifierValue(node, position));
   let typmod = -1;
   try {

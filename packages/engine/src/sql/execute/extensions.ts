@@ -13,7 +13,7 @@ import type {
 import { operatorReference } from "#sql/types/extension-references.ts";
 import { findExtension } from "#sql/types/extensions.ts";
 import { lostColumn, lostViews, type LostObject } from "./views/lost-views.ts";
-import type { ScalarFunction } from "#sql/types/function.ts";
+import type { SqlFunction } from "#sql/types/function.ts";
 import { trigramClassName } from "#sql/types/trigram-terms.ts";
 import { findType, formatType, getType, itemTypeOf } from "#sql/types/type.ts";
 import { dropColumn } from "./alter-table.ts";
@@ -185,7 +185,7 @@ function callablesOf(extensionName: string): readonly Callable[] {
   const { functions = [], operators = [] } = findExtension(extensionName) ?? {};
   const callable = (
     kind: string,
-    fn: ScalarFunction,
+    fn: SqlFunction,
     isCalled: (code: string) => boolean,
   ): Callable => ({
     name: `${kind} ${fn.name}(${fn.argTypes.map((oid) => formatType(oid)).join(",")})`,

@@ -79,9 +79,9 @@ function isAnswered(operator: string, { operators }: TermClass): operator is Ter
   return operators.some((one) => one === operator);
 }
 
-/** Whether equal elements of both arrays are one term. What is asked of jsonb has types of its own. */
+/** Whether equal elements of both arrays are one term. What is asked of jsonb and its like has types of its own. */
 function hasSameTerms(indexedOid: number, valueOid: number): boolean {
-  if (indexedOid === oids.jsonb || indexedOid === oids.tsvector) return true;
+  if (getType(indexedOid).category === "U") return true;
   const elementOf = (typeOid: number): number => {
     const { elementOid } = getType(typeOid);
     return elementOid === oids.varchar ? oids.text : elementOid;

@@ -20,6 +20,6 @@ test("what PostgreSQL has is not supported, what nobody has does not exist", () 
     message: "pg_promote is not supported",
   });
   expect(absent("type", "polygon", undefined)?.message).toBe("type polygon is not supported");
-  expect(absent("operator", "-|-", undefined)?.message).toBe("operator -|- is not supported");
+  expect(absent("operator", "@-@", undefined)?.message).toBe("operator @-@ is not supported");
   expect(absent("function", "pg_advisory_lick", undefined)).toBeUndefined();
 });

@@ -60,7 +60,8 @@ export function indexDefinition(
   const predicate = indexPredicateText(table, index, isPretty);
   const where = predicate === undefined ? "" : ` WHERE ${predicate}`;
   const nulls = index.nullsNotDistinct === true ? " NULLS NOT DISTINCT" : "";
-  const method = index.method ?? (index.hashBuckets === undefined ? "btree" : "hash");
+  const method =
+    index.method ?? index.declaredMethod ?? (index.hashBuckets === undefined ? "btree" : "hash");
   return `CREATE ${unique}INDEX ${quoteIdentifier(index.name)} ON ${on} USING ${method} (${columns})${includedText(table, index)}${nulls}${bucketText(index)}${where}`;
 }
 

@@ -9,7 +9,7 @@ import type { FunctionRegistry } from "#sql/types/registry.ts";
 import { supportFunctions } from "#sql/types/support-functions.ts";
 import { builtinTypes } from "#sql/types/type.ts";
 import { catalogOids } from "./catalog-oids.ts";
-import { trigramClassOids } from "./operator-class-rows.ts";
+import { extensionClasses } from "./operator-class-rows.ts";
 import type { NamedRow, RelationRows, RowSource } from "./virtual-relation.ts";
 
 /** PostgreSQL gives plpgsql one of the oids below those of users. */
@@ -128,17 +128,10 @@ export function* extensionDependRows({ snapshot, context }: RowSource): Generato
       refobjid: schema.id,
       deptype: "n",
     };
-    if (extension.name === "pg_trgm") {
-      yield {
-        classid: catalogOids.pgOpclass,
-        objid: trigramClassOids.class,
-        ...depends(extension.oid),
-      };
-      yield {
-        classid: catalogOids.pgOpfamily,
-        objid: trigramClassOids.family,
-        ...depends(extension.oid),
-      };
+    for (const { extension: owner, oid, familyOid } of extensionClasses) {
+      if (owner !== extension.name) continue;
+      yield { classid: catalogOids.pgOpclass, objid: oid, ...depends(extension.oid) };
+      yield { classid: catalogOids.pgOpfamily, objid: familyOid, ...depends(extension.oid) };
     }
     for (const type of builtinTypes) {
       if (type.extension !== extension.name || type.elementOid !== 0) continue;

@@ -1,6 +1,8 @@
 import { builtinOids } from "#catalog/builtin-objects.ts";
 import { createdExtensions } from "#catalog/extension.ts";
 import { oids } from "#sql/types/builtin-types.ts";
+import { hstore } from "#sql/types/builtin/hstore.ts";
+import { rangeTypes } from "#sql/types/builtin/range.ts";
 import { trigramClassName } from "#sql/types/trigram-terms.ts";
 import { findType } from "#sql/types/type.ts";
 import type { NamedRow, RelationRows, RowSource } from "./virtual-relation.ts";
@@ -42,6 +44,7 @@ const operatorClasses: readonly OperatorClass[] = `
   3126  text_ops        ${oids.text}        1994 text_ops
   10038 time_ops        ${oids.time}        1996 time_ops
   10034 record_ops      ${oids.record}      2994 record_ops
+  10076 range_ops       ${oids.anyrange}    3901 range_ops
   10065 uuid_ops        ${oids.uuid}        2968 uuid_ops
   10043 varbit_ops      1562                2002 varbit_ops
   10053 xid8_ops        ${oids.xid8}        5067 xid8_ops
@@ -80,6 +83,7 @@ const byName = new Map(operatorClasses.map((one) => [one.name, one.oid]));
 const orderedAs: ReadonlyMap<number, number> = new Map([
   [oids.varchar, oids.text],
   [650, 869],
+  ...Array.from(rangeTypes.keys(), (oid) => [oid, oids.anyrange] as const),
 ]);
 
 /** The class that orders a key column of this type, unless its index names another. */
@@ -99,7 +103,25 @@ export function operatorClassOid(typeOid: number, named?: string): number {
   return byType.get(ordersAs) ?? 0;
 }
 
-export const trigramClassOids = { class: 13_900, family: 13_901 } as const;
+/** The GIN classes that extensions bring. */
+export const extensionClasses = [
+  {
+    extension: "pg_trgm",
+    name: trigramClassName,
+    oid: 13_900,
+    familyOid: 13_901,
+    typeOid: oids.text,
+    keyTypeOid: oids.int4,
+  },
+  {
+    extension: "hstore",
+    name: "gin_hstore_ops",
+    oid: 13_902,
+    familyOid: 13_903,
+    typeOid: hstore.oid,
+    keyTypeOid: oids.text,
+  },
+] as const;
 
 const ginClasses: readonly (OperatorClass & { readonly keyTypeOid: number })[] = [
   {
@@ -124,23 +146,12 @@ const ginClasses: readonly (OperatorClass & { readonly keyTypeOid: number })[] =
     familyOid: 3659,
     keyTypeOid: oids.text,
   },
-  {
-    oid: trigramClassOids.class,
-    name: trigramClassName,
-    typeOid: oids.text,
-    familyOid: trigramClassOids.family,
-    keyTypeOid: oids.int4,
-  },
+  ...extensionClasses,
 ].map(({ familyOid, ...one }) => ({ ...one, family: { oid: familyOid, name: one.name } }));
 
 /** The class that a GIN index takes the values of a column apart with. */
-export function ginClassOid(typeOid: number, named = "jsonb_ops"): number {
-  const name =
-    typeOid === oids.jsonb || named === trigramClassName
-      ? named
-      : typeOid === oids.tsvector
-        ? "tsvector_ops"
-        : "array_ops";
+export function ginClassOid(typeOid: number, named?: string): number {
+  const name = named ?? ginClasses.find((one) => one.typeOid === typeOid)?.name ?? "array_ops";
   return ginClasses.find((one) => one.name === name)?.oid ?? 0;
 }
 
@@ -153,9 +164,9 @@ export function ginKeyType(typeOid: number, named?: string): number {
 
 /** The oid of the schema that a class or family is in; undefined if its extension was not created. */
 function namespaceOf(name: string, { snapshot }: RowSource): number | undefined {
-  if (name !== trigramClassName) return builtinOids.pgCatalog;
-  return createdExtensions(snapshot).find(({ extension }) => extension.name === "pg_trgm")?.schema
-    .id;
+  const owner = extensionClasses.find((one) => one.name === name)?.extension;
+  if (owner === undefined) return builtinOids.pgCatalog;
+  return createdExtensions(snapshot).find(({ extension }) => extension.name === owner)?.schema.id;
 }
 
 function* operatorClassRows(source: RowSource): Generator<NamedRow> {

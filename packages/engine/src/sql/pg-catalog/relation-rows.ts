@@ -40,6 +40,13 @@ import { arrayValue, vector } from "./virtual-relation.ts";
 import type { NamedRow, RelationRows, RowSource } from "./virtual-relation.ts";
 import { keyOperators } from "./key-operators.ts";
 
+const accessMethods = {
+  btree: builtinOids.accessMethodBtree,
+  hash: builtinOids.accessMethodHash,
+  gin: builtinOids.accessMethodGin,
+  brin: builtinOids.accessMethodBrin,
+} as const;
+
 export function visibleColumns(table: TableDescriptor): readonly ColumnDescriptor[] {
   return table.columns.filter((column) => !column.hidden);
 }
@@ -89,7 +96,7 @@ function* classRows(source: RowSource, summaries: Summaries): Generator<NamedRow
         oid: index.oid,
         relname: index.name,
         relnamespace: table.schemaId,
-        relam: index.method === "gin" ? builtinOids.accessMethodGin : builtinOids.accessMethodBtree,
+        relam: accessMethods[index.method ?? index.declaredMethod ?? "btree"],
         relfilenode: index.oid,
         relpersistence: persistence,
         relkind: "i",

@@ -6,7 +6,7 @@ import { truncateIdentifier } from "#sql/types/object-names.ts";
 import { findType, type SqlType } from "#sql/types/type.ts";
 import type { NamedRow } from "./virtual-relation.ts";
 
-const kindOfType = { base: "b", enum: "e", composite: "c", pseudo: "p" } as const;
+const kindOfType = { base: "b", enum: "e", composite: "c", range: "r", pseudo: "p" } as const;
 
 /** What a type's record says of its row in pg_type. */
 export function typeRow(type: SqlType): NamedRow {

@@ -4,6 +4,7 @@ import { functionOid, functionsWithOids } from "#sql/execute/function-oids.ts";
 import { argumentNames } from "#sql/types/argument-names.ts";
 import { arrayOf } from "#sql/types/array-text.ts";
 import { oids } from "#sql/types/builtin-types.ts";
+import { rangeTypes } from "#sql/types/builtin/range.ts";
 import { castRows as builtinCasts } from "#sql/types/cast.ts";
 import { extensions } from "#sql/types/extensions.ts";
 import type { ScalarFunction, SqlFunction } from "#sql/types/function.ts";
@@ -15,6 +16,7 @@ import type { FunctionRegistry } from "#sql/types/registry.ts";
 import { createdExtensions } from "#catalog/extension.ts";
 import { builtinTypes, findType, itemTypeOf } from "#sql/types/type.ts";
 import { plpgsqlLanguage, schemasOfFunctions } from "./extension-rows.ts";
+import { operatorClassOid } from "./operator-class-rows.ts";
 import { typeRow } from "./type-row.ts";
 import { rowTypeRows, userTypeRows } from "./user-type-rows.ts";
 import { vector } from "./virtual-relation.ts";
@@ -261,6 +263,8 @@ function* accessMethodRows(): Generator<NamedRow> {
   yield row(builtinOids.accessMethodHeap, "heap", "t", "heap_tableam_handler");
   yield row(builtinOids.accessMethodBtree, "btree", "i", "bthandler");
   yield row(builtinOids.accessMethodGin, "gin", "i", "ginhandler");
+  yield row(builtinOids.accessMethodHash, "hash", "i", "hashhandler");
+  yield row(builtinOids.accessMethodBrin, "brin", "i", "brinhandler");
 }
 
 function* collationRows(): Generator<NamedRow> {
@@ -283,8 +287,15 @@ function* collationRows(): Generator<NamedRow> {
   };
 }
 
+function* rangeRows(): Generator<NamedRow> {
+  for (const { type, element } of rangeTypes.values()) {
+    yield { rngtypid: type.oid, rngsubtype: element.oid, rngsubopc: operatorClassOid(element.oid) };
+  }
+}
+
 export const typeRelationRows: RelationRows = {
   pg_type: typeRows,
+  pg_range: rangeRows,
   pg_proc: procRows,
   pg_aggregate: aggregateRows,
   pg_operator: operatorRows,

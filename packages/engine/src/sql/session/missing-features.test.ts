@@ -41,3 +41,22 @@ test("what is missing is called as SQL calls it", async () => {
     expect(answer).toContain(`0A000 ${before ?? bracketed} is not supported`);
   }
 });
+
+test("a language's collation is never dropped without a word", async () => {
+  const session = await (await SqlClient.inMemory()).connect();
+  const run = async (text: string) => showResult(await runText(session, text));
+  for (const text of [
+    "CREATE TABLE t (a text %)",
+    "ALTER TABLE t ADD b text %",
+    "ALTER TABLE t ALTER b TYPE text %",
+    "CREATE INDEX ON t (a %)",
+    "CREATE DOMAIN d AS text %",
+    "CREATE TYPE c AS (a text %)",
+  ]) {
+    expect(await run(text.replace("%", 'COLLATE "sv-x-icu"'))).toMatch(
+      /^WARNING: 01000 collation "sv-x-icu" is ignored.*\n(CREATE|ALTER) \w+$/,
+    );
+  }
+  expect(await run('ALTER TABLE t ADD c text COLLATE "C"')).toBe("ALTER TABLE");
+  expect(await run('SELECT a FROM t ORDER BY a COLLATE "en_US"')).toContain("0A000");
+});

@@ -133,6 +133,8 @@ async function bindAndPlan(
   const steps = bindInSteps(parsed, bindCatalog, parameterTypeOids);
   const bound = pacer === undefined ? allSteps(steps) : await inSteps(steps, pacer);
   state.trace.add("bind", bindMs);
+  const need = bound.versionNeed;
+  if (need !== undefined) requireClusterVersion(state.engine.knobs, need.version, need.what);
   if (pacer !== undefined) await pacer.pace();
   if (bound.statement.kind !== "query") return { kind: "utility", bound };
   const { version } = bindCatalog.snapshot;

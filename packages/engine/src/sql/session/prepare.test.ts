@@ -3,7 +3,7 @@ import { CatalogStore } from "#catalog/store.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 import { openSplitTable } from "#testing/split-table.ts";
-import { CollectingSink, SqlClient } from "#testing/sql-client.ts";
+import { CollectingSink, runText, showResult, SqlClient } from "#testing/sql-client.ts";
 
 test("queries are described without reading the catalog while it is promised, and never as it was", async () => {
   const { cluster, time, run } = await openSplitTable({
@@ -43,4 +43,17 @@ test("a batch of schema changes can be prepared before any of them has run", asy
   await session.sync();
   const tags = ["CREATE TABLE", "CREATE INDEX", "DROP TABLE"];
   expect(sink.results.map(({ tag }) => tag)).toEqual([...tags, ...tags]);
+});
+
+test("a portal is a cursor before its first Execute, too", async () => {
+  const session = await (await SqlClient.inMemory()).connect();
+  const run = async (text: string) => showResult(await runText(session, text));
+  await run("BEGIN");
+  await session.parse("", "SELECT generate_series(1, 5) AS n", []);
+  await session.bind({ portal: "p", statement: "", parameterFormats: [], parameters: [] });
+  expect(await run("MOVE FORWARD 3 p")).toBe("MOVE 3");
+  const sink = new CollectingSink(session, session.describePortal("p"));
+  await session.execute("p", 0, sink);
+  expect(sink.results[0]?.rows).toEqual([["4"], ["5"]]);
+  expect(await run("MOVE FORWARD 3 p")).toBe("MOVE 0");
 });

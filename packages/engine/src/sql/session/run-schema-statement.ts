@@ -229,13 +229,15 @@ function optimised(state: SessionState, plan: QueryPlan): Promise<QueryPlan> {
   return withStatistics(state, (statistics) => optimise(plan, { statistics, evalContext }));
 }
 
-/** Releases of before only know keys that ascend; until they are gone, the declared order is only shown. */
+/** Releases of before only know keys that ascend; until they are gone, the declared order is only shown, and the method forgotten. */
 function asOfVersion(
   statement: CreateIndexStatement,
   { clusterVersion }: SessionKnobs,
 ): CreateIndexStatement {
-  if (clusterVersion >= 3) return statement;
-  return { ...statement, definition: { ...statement.definition, storesOrder: undefined } };
+  if (clusterVersion >= 9) return statement;
+  const { definition } = statement;
+  const storesOrder = clusterVersion >= 3 ? definition.storesOrder : undefined;
+  return { ...statement, definition: { ...definition, storesOrder, declaredMethod: undefined } };
 }
 
 /** 25001 for what must be a transaction of its own. */

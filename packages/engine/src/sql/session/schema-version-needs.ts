@@ -35,6 +35,7 @@ export function requireVersionFor(statement: Statement, knobs: SessionKnobs): vo
   if (statement.kind === "createExtension" && statement.created !== undefined) {
     requireClusterVersion(knobs, 3, "extensions");
     if (statement.name === "pg_trgm") requireClusterVersion(knobs, 8, "trigrams");
+    if (statement.name === "hstore") requireClusterVersion(knobs, 9, "values of type hstore");
   }
   if (statement.kind === "setInDatabase") requireClusterVersion(knobs, 8, "settings of databases");
 }

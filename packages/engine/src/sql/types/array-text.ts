@@ -223,7 +223,7 @@ function quoteArrayItem(text: string): string {
 }
 
 /** 54000 when that gets too long: each row or array around a value doubles its quotes. */
-function escaped(text: string, quote: string): string {
+export function escaped(text: string, quote: string): string {
   return replaceParts(replaceParts(text, "\\", "\\\\"), '"', quote);
 }
 

@@ -15,6 +15,7 @@ import { jsonpathFunctions, jsonpathOperators } from "./functions-jsonpath.ts";
 import { mathFunctions } from "./functions-math.ts";
 import { orderedSetAggregates } from "./functions-ordered-set.ts";
 import { patternFunctions, patternOperators } from "./functions-pattern.ts";
+import { rangeFunctions, rangeOperators } from "./functions-range.ts";
 import { recordImageOperators } from "./functions-record-image.ts";
 import { setReturningFunctions } from "./functions-set.ts";
 import { textFunctions, textOperators } from "./functions-text.ts";
@@ -34,6 +35,7 @@ const operatorLists: readonly (readonly ScalarFunction[])[] = [
   patternOperators,
   dateTimeOperators,
   arrayOperators,
+  rangeOperators,
   jsonOperators,
   jsonpathOperators,
   builtinTypes.flatMap((type) => type.operators),
@@ -51,6 +53,7 @@ const functionLists: readonly (readonly SqlFunction[])[] = [
   extractFunctions,
   formatFunctions,
   arrayFunctions,
+  rangeFunctions,
   enumFunctions,
   jsonFunctions,
   jsonRecordFunctions,

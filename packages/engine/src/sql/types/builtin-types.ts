@@ -52,6 +52,7 @@ export const oids = {
   anyelement: 2283,
   anynonarray: 2776,
   anyenum: 3500,
+  anyrange: 3831,
   point: 600,
   uuid: 2950,
   pgLsn: 3220,

@@ -1,3 +1,5 @@
+import { hstore, hstoreOf } from "./builtin/hstore.ts";
+import { rangeTypes } from "./builtin/range.ts";
 import fc from "fast-check";
 import { packTimeWithZone } from "./time-with-zone.ts";
 import { describe, expect, test } from "vitest";
@@ -10,7 +12,7 @@ import { formatBinary, parseBinary } from "./binary-format.ts";
 import { oids } from "./builtin-types.ts";
 import { formatAddress } from "./network-address.ts";
 import { comparatorFor, hashKeyFor } from "./compare.ts";
-import { Interval, Jsonb } from "./datum.ts";
+import { Interval, Jsonb, SqlRange } from "./datum.ts";
 import type { Datum, JsonValue } from "./datum.ts";
 import { arrayOf } from "./array-text.ts";
 import { jsonObject } from "./json-text.ts";
@@ -32,6 +34,18 @@ const address = fc
   .chain((bytes) =>
     fc.nat({ max: bytes.length * 8 }).map((bits) => `${formatAddress(bytes)}/${bits}`),
   );
+
+const word = fc.oneof(
+  text,
+  fc.string({ unit: fc.constantFrom('"', "\\", ",", "=>", " ", "NULL") }),
+);
+
+function range(oid: number, value: fc.Arbitrary<number | bigint>): fc.Arbitrary<Datum> {
+  return fc
+    .tuple(fc.option(value), fc.option(value), fc.boolean(), fc.boolean())
+    .filter(([lower, upper]) => lower === null || upper === null || lower <= upper)
+    .map((parts) => rangeTypes.get(oid)?.algebra.canonical(new SqlRange(...parts)) ?? null);
+}
 
 const macaddr = (length: number): fc.Arbitrary<string> =>
   fc
@@ -104,6 +118,9 @@ const types: readonly (readonly [name: string, typeOid: number, arbitrary: fc.Ar
         .map(([months, days, rest]) => new Interval(months, days, rest / 1000n)),
     ],
     ["uuid", oids.uuid, fc.uuid()],
+    ["int4range", 3904, range(3904, fc.integer({ min: -3, max: 3 }))],
+    ["tstzrange", 3910, range(3910, fc.bigInt({ min: -3n, max: 3n }))],
+    ["hstore", hstore.oid, fc.array(fc.tuple(word, fc.option(word))).map(hstoreOf)],
     ["money", 790, int8],
     ["inet", 869, address],
     ["bit varying", 1562, fc.string({ unit: fc.constantFrom("0", "1"), maxLength: 20 })],

@@ -18,7 +18,8 @@ import type { Numeric } from "./numeric.ts";
  *   bit, varbit             string of the digits 0 and 1
  *   enums                   string: the rank of the value (enum-rank.ts)
  *   json                    string, as written
- *   jsonb                   Jsonb
+ *   jsonb, hstore           Jsonb
+ *   ranges                  SqlRange
  *   jsonpath                string, canonical: `jsonpath/tree.ts` writes it, `jsonpath/compiled.ts` reads it
  *   arrays, int2vector, oidvector   SqlArray
  *   record, composite       SqlRecord
@@ -36,6 +37,7 @@ export type Datum =
   | Interval
   | Jsonb
   | SqlArray
+  | SqlRange
   | SqlRecord;
 
 export type Row = readonly Datum[];
@@ -91,6 +93,30 @@ export class SqlArray {
     this.dimensions = dimensions;
   }
 }
+
+/**
+ * The values between two bounds. A null bound is infinite, and never included. As a datum, a range is canonical
+ * (`ranges/range-algebra.ts`): `emptyRange` if no value lies in it, and over a discrete type of the form `[a,b)`.
+ */
+export class SqlRange {
+  readonly lower: Datum;
+  readonly upper: Datum;
+  readonly includesLower: boolean;
+  readonly includesUpper: boolean;
+
+  constructor(lower: Datum, upper: Datum, includesLower: boolean, includesUpper: boolean) {
+    this.lower = lower;
+    this.upper = upper;
+    this.includesLower = includesLower && lower !== null;
+    this.includesUpper = includesUpper && upper !== null;
+  }
+
+  get isEmpty(): boolean {
+    return this === emptyRange;
+  }
+}
+
+export const emptyRange: SqlRange = new SqlRange(null, null, false, false);
 
 /**
  * A row value. Names are known when it is a table's row or a subquery's; ROW(…) has none. Of a composite type, `typeOid`

@@ -1,6 +1,6 @@
 import { InvariantViolation } from "#base/assert.ts";
 import { oids } from "./builtin-types.ts";
-import type { Datum, Interval, Jsonb, SqlArray, SqlRecord } from "./datum.ts";
+import type { Datum, Interval, Jsonb, SqlArray, SqlRange, SqlRecord } from "./datum.ts";
 import type {
   Accumulator,
   AggregateFunction,
@@ -62,6 +62,7 @@ export const anyelement = argType<Datum>(oids.anyelement);
 export const anyarray = argType<SqlArray>(oids.anyarray);
 export const anynonarray = argType<Datum>(oids.anynonarray);
 export const anyenum = argType<string>(oids.anyenum);
+export const anyrange = argType<SqlRange>(oids.anyrange);
 export const anycompatible = argType<Datum>(oids.anycompatible);
 export const anycompatiblearray = argType<SqlArray>(oids.anycompatiblearray);
 export const any = argType<Datum>(oids.any);

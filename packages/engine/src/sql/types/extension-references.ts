@@ -1,5 +1,6 @@
 import { citext } from "./builtin/citext.ts";
 import { oids } from "./builtin-types.ts";
+import { hstore } from "./builtin/hstore.ts";
 import { pgTrgm } from "./extension-pg-trgm.ts";
 import type { InputContext } from "./format-settings.ts";
 import type { SqlFunction } from "./function.ts";
@@ -15,10 +16,13 @@ export const citextSchema = "pg_citext";
 /** The same for the operators of pg_trgm and its class, which PostgreSQL does not find at all then. */
 export const trigramSchema = "pg_trgm";
 
+export const hstoreSchema = "pg_hstore";
+
 const operators = /^(?:[<>]=?|=|<>|!?~~?\*?)$/;
 const functions = /^(?:min|max|regexp_\w+|replace|split_part|strpos|translate)$/;
 
 export function operatorReference(name: string, operandOid: number | undefined): string {
+  if (operandOid === hstore.oid) return `OPERATOR(${hstoreSchema}.${name})`;
   const isOfTrigrams =
     operandOid === oids.text && pgTrgm.operators?.some((one) => one.name === name);
   if (isOfTrigrams === true) return `OPERATOR(${trigramSchema}.${name})`;
@@ -33,14 +37,14 @@ export function functionReference({ name, argTypes }: SqlFunction): string {
 
 /** Constants and quoted names come first, so that nothing in them is taken for a reference. */
 const references =
-  /'[^']*'|"[^"]*"|OPERATOR\(pg_citext\.([^)]+)\)|\bpg_citext\.(?=\w+\()|::citext\b/g;
+  /'[^']*'|"[^"]*"|OPERATOR\(pg_(citext|hstore)\.([^)]+)\)|\bpg_citext\.(?=\w+\()|::(citext|hstore)\b/g;
 
 const trigramReferences =
   /'[^']*'|"[^"]*"|OPERATOR\(pg_trgm\.([^)]+)\)|\bpg_trgm\.(?=gin_trgm_ops\b)/g;
 
 /** A stored expression as users see it. */
 export function nameExtensionParts(sql: string, context: InputContext): string {
-  return nameTrigramParts(nameCitextParts(sql, context), context);
+  return nameTrigramParts(nameTypeParts(sql, context), context);
 }
 
 function nameTrigramParts(sql: string, { catalog }: InputContext): string {
@@ -56,12 +60,14 @@ function shownOperator(prefix: string, operator: string): string {
   return prefix === "" ? operator : `OPERATOR(${prefix}${operator})`;
 }
 
-function nameCitextParts(sql: string, { catalog }: InputContext): string {
-  if (!sql.includes("citext")) return sql;
-  const prefix = catalog.typeName(citext.oid)?.slice(0, -"citext".length) ?? "";
-  return sql.replace(references, (part, operator?: string) => {
-    if (operator !== undefined) return shownOperator(prefix, operator);
-    if (part === "::citext") return `::${prefix}citext`;
-    return part === `${citextSchema}.` ? prefix : part;
+/** Of the extensions that bring a type of their own name. */
+function nameTypeParts(sql: string, { catalog }: InputContext): string {
+  if (!/citext|hstore/.test(sql)) return sql;
+  const prefixOf = (name: string): string =>
+    catalog.typeName((name === "citext" ? citext : hstore).oid)?.slice(0, -name.length) ?? "";
+  return sql.replace(references, (part, owner: string, operator?: string, type?: string) => {
+    if (operator !== undefined) return shownOperator(prefixOf(owner), operator);
+    if (type !== undefined) return `::${prefixOf(type)}${type}`;
+    return part === `${citextSchema}.` ? prefixOf("citext") : part;
   });
 }

@@ -1,4 +1,5 @@
 import { citextExtension } from "./extension-citext.ts";
+import { hstoreExtension } from "./extension-hstore.ts";
 import { pgTrgm } from "./extension-pg-trgm.ts";
 import { pgcrypto } from "./extension-pgcrypto.ts";
 import { uuidOssp } from "./extension-uuid-ossp.ts";
@@ -11,8 +12,8 @@ export interface Extension {
   readonly version: string;
   /** What `\dx` says of it. */
   readonly comment: string;
-  readonly functions: readonly ScalarFunction[];
-  /** Over types that are there without it. Those of its own types come with the types. */
+  readonly functions: readonly SqlFunction[];
+  /** Besides those that the definitions of its types bring. */
   readonly operators?: readonly ScalarFunction[];
 }
 
@@ -30,6 +31,7 @@ export const extensions: readonly Extension[] = [
   plpgsql,
   uuidOssp,
   pgTrgm,
+  hstoreExtension,
 ];
 
 const functionsOfExtensions: ReadonlySet<SqlFunction> = new Set(

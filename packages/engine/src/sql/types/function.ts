@@ -57,6 +57,8 @@ interface FunctionSignature {
   readonly returnType: number;
   /** Its answer depends on which schemas and tables there are. */
   readonly readsCatalog?: boolean;
+  /** Statements may call it from this version of the cluster on. Absent: from the first. */
+  readonly sinceClusterVersion?: number;
 }
 
 /**

@@ -3,7 +3,16 @@ import { comparatorFor } from "./compare.ts";
 import type { Comparator } from "./compare.ts";
 import type { Datum } from "./datum.ts";
 import { dateToTimestamp, timestampToTimestamptz } from "./cast-table.ts";
-import { anyarray, anyenum, bool, polymorphic, record, scalar, typeOf } from "./define.ts";
+import {
+  anyarray,
+  anyenum,
+  anyrange,
+  bool,
+  polymorphic,
+  record,
+  scalar,
+  typeOf,
+} from "./define.ts";
 import type { EvalContext, ScalarFunction } from "./function.ts";
 import { builtinTypes } from "./type.ts";
 import type { SqlType } from "./type.ts";
@@ -141,6 +150,9 @@ function dateToTimestampClamped(day: number): bigint {
 function polymorphicComparisons(): ScalarFunction[] {
   return symbols.flatMap((symbol) => [
     polymorphic(symbol, [anyarray, anyarray], bool, (call) =>
+      fromOrder(symbol, comparatorFor(call.argTypes[0] ?? 0)),
+    ),
+    polymorphic(symbol, [anyrange, anyrange], bool, (call) =>
       fromOrder(symbol, comparatorFor(call.argTypes[0] ?? 0)),
     ),
     polymorphic(symbol, [anyenum, anyenum], bool, () => native(symbol, true)),

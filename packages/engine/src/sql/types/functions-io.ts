@@ -53,4 +53,5 @@ function callableIo(type: SqlType): readonly ScalarFunction[] {
 /** `uuid_in`, `int8send` and the like. Defaults that make UUIDs are often written with them. */
 export const callableIoFunctions: readonly ScalarFunction[] = builtinTypes
   .filter(hasCallableIo)
-  .flatMap(callableIo);
+  .flatMap(callableIo)
+  .map((fn) => ({ ...fn, sinceClusterVersion: 9 }));

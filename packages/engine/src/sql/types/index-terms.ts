@@ -2,6 +2,7 @@ import { SqlError } from "#base/errors.ts";
 import { KeyWriter } from "#base/key-encoding.ts";
 import { xxh32 } from "#base/xxh32.ts";
 import { oids } from "./builtin-types.ts";
+import { hstore } from "./builtin/hstore.ts";
 import { Jsonb, SqlArray } from "./datum.ts";
 import type { Datum, JsonValue } from "./datum.ts";
 import type { EvalContext } from "./function.ts";
@@ -272,6 +273,7 @@ const wordTerms: TermClass = {
 export function termClass(typeOid: number, operatorClass: string | undefined): TermClass {
   if (operatorClass === trigramClassName) return trigramTerms;
   if (typeOid === oids.jsonb) return operatorClass === "jsonb_path_ops" ? jsonPathTerms : jsonTerms;
+  if (typeOid === hstore.oid) return jsonTerms;
   if (typeOid === oids.tsvector) return wordTerms;
   const { elementOid = 0 } = findType(typeOid) ?? {};
   if (findType(elementOid)?.key === undefined) {

@@ -26,13 +26,17 @@ function ioFunctionName(type: SqlType, kind: IoKind): string {
 }
 
 function typesOf(name: string, type: SqlType, kind: IoKind): Omit<IoFunction, "oid" | "name"> {
-  const value = name.startsWith("array_") ? oids.anyarray : type.oid;
+  const own = type.kind === "range" ? oids.anyrange : type.oid;
+  const value = name.startsWith("array_") ? oids.anyarray : own;
   if (kind === "out") return { argTypes: [value], returnType: oids.cstring };
   if (kind === "send") return { argTypes: [value], returnType: oids.bytea };
   const source = kind === "in" ? oids.cstring : oids.internal;
   // Some take the element type and the modifier beside the text.
   const takesModifier =
-    type.modifier !== undefined || type.oid === oids.record || name.startsWith("array_");
+    type.modifier !== undefined ||
+    own === oids.record ||
+    own === oids.anyrange ||
+    name.startsWith("array_");
   const argTypes = takesModifier
     ? [source, oids.oid, oids.int4]
     : name.startsWith("enum_")

@@ -1,9 +1,10 @@
 import { oids } from "./builtin-types.ts";
+import { rangeTypes } from "./builtin/range.ts";
 import { canCastImplicitly } from "./cast.ts";
 import { findType, formatType, isPolymorphic, itemTypeOf } from "./type.ts";
 
 /*
- * Polymorphic types: every anyelement, anyarray, anynonarray and anyenum of one call stands for one type;
+ * Polymorphic types: every anyelement, anyarray, anynonarray, anyenum and anyrange of one call stands for one type;
  * the anycompatible family stands for the common type of its arguments.
  */
 
@@ -13,6 +14,7 @@ function isSimple(oid: number): boolean {
     case oids.anyarray:
     case oids.anynonarray:
     case oids.anyenum:
+    case oids.anyrange:
       return true;
     default:
       return false;
@@ -27,12 +29,14 @@ interface Bindings {
   readonly compatibleUnknown: boolean;
   /** An argument was int2vector, say, whose array type is not element[]. */
   readonly array: number | undefined;
+  readonly range: number | undefined;
 }
 
 /** What the arguments say about both families; a message when they contradict one another. */
 function bind(given: readonly number[], wanted: readonly number[]): Bindings | string {
   let element: number | undefined;
   let array: number | undefined;
+  let range: number | undefined;
   let compatible: number | undefined;
   let elementUnknown = false;
   let compatibleUnknown = false;
@@ -58,6 +62,15 @@ function bind(given: readonly number[], wanted: readonly number[]): Bindings | s
           return 'arguments declared "anyelement" are not all alike';
         }
         element = have;
+        break;
+      }
+      case oids.anyrange: {
+        const bound = rangeTypes.get(have)?.element.oid;
+        if (bound === undefined || (element ?? bound) !== bound) {
+          return "argument declared anyrange is not consistent with argument declared anyelement";
+        }
+        range = have;
+        element = bound;
         break;
       }
       case oids.anyarray: {
@@ -93,7 +106,7 @@ function bind(given: readonly number[], wanted: readonly number[]): Bindings | s
         break;
     }
   }
-  return { element, compatible, elementUnknown, compatibleUnknown, array };
+  return { element, compatible, elementUnknown, compatibleUnknown, array, range };
 }
 
 function commonOf(first: number | undefined, second: number): number | undefined {
@@ -119,8 +132,8 @@ export function arePolymorphicTypesConsistent(
   if (typeof bindings === "string") return false;
   // A literal alone does not say which enum is meant.
   if (bindings.element === undefined && wanted.includes(oids.anyenum)) return false;
-  // Elements must be coercible to what the arrays settled on.
-  return true;
+  // Nor does it say which range, and operators of other types stay what they were for literals.
+  return bindings.range !== undefined || !wanted.includes(oids.anyrange);
 }
 
 /** Puts real types in place of polymorphic ones; a message (42804) when that cannot be done. */
@@ -152,6 +165,8 @@ export function settlePolymorphicTypes(
       case oids.anynonarray:
       case oids.anyenum:
         return element;
+      case oids.anyrange:
+        return bindings.range;
       case oids.anyarray:
         return bindings.array ?? (element === undefined ? undefined : findType(element)?.arrayOid);
       case oids.anycompatible:

@@ -320,6 +320,18 @@ pg_describe_object 3537(26,26,23) _pg_char_max_length 13212(26,23) _pg_char_octe
 _pg_datetime_precision 13218(26,23) _pg_numeric_precision 13215(26,23) _pg_numeric_precision_radix 13216(26,23)
 _pg_numeric_scale 13217(26,23) anyarray_in 2296(2275) anyarray_recv 2502(2281)
 pg_available_extension_versions 3083()
+anyrange_in 3832(2275,26,23) anyrange_out 3833(3831) range_in 3834(2275,26,23) range_out 3835(3831) range_recv
+3836(2281,26,23) range_send 3837(3831)
+daterange 3941(1082,1082) daterange 3942(1082,1082,25) elem_contained_by_range 3860(2283,3831) int4range 3840(23,23)
+int4range 3841(23,23,25) int8range 3945(20,20) int8range 3946(20,20,25) isempty 3850(3831) lower 3848(3831) lower_inc
+3851(3831) lower_inf 3853(3831) numrange 3844(1700,1700) numrange 3845(1700,1700,25) range_adjacent 3862(3831,3831)
+range_after 3864(3831,3831) range_before 3863(3831,3831) range_contained_by 3861(3831,3831) range_contains
+3859(3831,3831) range_contains_elem 3858(3831,2283) range_eq 3855(3831,3831) range_ge 3873(3831,3831) range_gt
+3874(3831,3831) range_intersect 3868(3831,3831) range_intersect_agg 4450(3831) range_le 3872(3831,3831) range_lt
+3871(3831,3831) range_merge 4057(3831,3831) range_minus 3869(3831,3831) range_ne 3856(3831,3831) range_overlaps
+3857(3831,3831) range_overleft 3865(3831,3831) range_overright 3866(3831,3831) range_union 3867(3831,3831) tsrange
+3933(1114,1114) tsrange 3934(1114,1114,25) tstzrange 3937(1184,1184) tstzrange 3938(1184,1184,25) upper 3849(3831)
+upper_inc 3852(3831) upper_inf 3854(3831)
 `;
 
 /** The entries of a list in which every word that begins with a digit belongs to the last word that does not. */

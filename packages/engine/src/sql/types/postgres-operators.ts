@@ -169,6 +169,13 @@ const operators = `
 1627(25,25)texticlike:0:1628 1629(1042,25)bpchariclike:0:1630
 <> 3630(3614,3614)tsvector_ne:3630:3629 <> 3677(3615,3615)tsquery_ne:3677:3676 = 3629(3614,3614)tsvector_eq:3629:3630 =
 3676(3615,3615)tsquery_eq:3676:3677 @@ 3636(3614,3615)ts_match_vq:3637:0 @@ 3637(3615,3614)ts_match_qv:3636:0
+= 3882(3831,3831)range_eq:3882:3883 <> 3883(3831,3831)range_ne:3883:3882 < 3884(3831,3831)range_lt:3887:3886 <=
+3885(3831,3831)range_le:3886:3887 >= 3886(3831,3831)range_ge:3885:3884 > 3887(3831,3831)range_gt:3884:3885 &&
+3888(3831,3831)range_overlaps:3888:0 @> 3889(3831,2283)range_contains_elem:3891:0 @>
+3890(3831,3831)range_contains:3892:0 <@ 3891(2283,3831)elem_contained_by_range:3889:0 <@
+3892(3831,3831)range_contained_by:3890:0 << 3893(3831,3831)range_before:3894:0 >> 3894(3831,3831)range_after:3893:0 &<
+3895(3831,3831)range_overleft:0:0 &> 3896(3831,3831)range_overright:0:0 -|- 3897(3831,3831)range_adjacent:3897:0 +
+3898(3831,3831)range_union:3898:0 - 3899(3831,3831)range_minus:0:0 * 3900(3831,3831)range_intersect:3900:0
 `;
 
 export interface PostgresOperator {

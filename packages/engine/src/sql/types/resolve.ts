@@ -75,6 +75,8 @@ function canBePolymorphic(sourceOid: number, targetOid: number): boolean {
     case oids.anynonarray:
     case oids.anycompatiblenonarray:
       return !isArray;
+    case oids.anyrange:
+      return source?.kind === "range";
     case oids.anyenum:
       return source?.kind === "enum";
     default:

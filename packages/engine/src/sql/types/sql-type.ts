@@ -27,7 +27,7 @@ export interface SqlType<T extends Datum = Datum> {
   /** Bytes of a fixed-length type; -1 for varlena, -2 for a C string. */
   readonly length: number;
   readonly byValue: boolean;
-  readonly kind: "base" | "enum" | "composite" | "pseudo";
+  readonly kind: "base" | "enum" | "composite" | "range" | "pseudo";
   /** Tables may have columns of it from this version of the cluster on. Absent: from the first. */
   readonly sinceClusterVersion?: number | undefined;
   /** It is there when this extension is. Absent: always. */

@@ -9,6 +9,7 @@ import { citextType } from "./builtin/citext.ts";
 import { date } from "./builtin/date.ts";
 import { float4 } from "./builtin/float4.ts";
 import { float8 } from "./builtin/float8.ts";
+import { hstoreType } from "./builtin/hstore.ts";
 import { cidrType, inetType } from "./builtin/inet.ts";
 import { int2 } from "./builtin/int2.ts";
 import { int4 } from "./builtin/int4.ts";
@@ -16,6 +17,7 @@ import { int8 } from "./builtin/int8.ts";
 import { interval } from "./builtin/interval.ts";
 import { json } from "./builtin/json.ts";
 import { jsonb } from "./builtin/jsonb.ts";
+import { rangeTypes } from "./builtin/range.ts";
 import { tsqueryType, tsvectorType } from "./builtin/text-search.ts";
 import { jsonpathType } from "./builtin/jsonpath.ts";
 import { macaddr8Type, macaddrType } from "./builtin/macaddr.ts";
@@ -122,6 +124,9 @@ export function typeList(types: TypeDirectory): readonly SqlType[] {
     citextType,
     timetzType,
     anys.anyenum,
+    anys.anyrange,
+    ...Array.from(rangeTypes.values(), ({ type }) => type),
+    hstoreType,
   ];
   const listed = new Set(list.map((type) => type.oid));
   return list.flatMap((type) =>

@@ -203,6 +203,7 @@ export function isPolymorphic(oid: number): boolean {
     case oids.anyarray:
     case oids.anynonarray:
     case oids.anyenum:
+    case oids.anyrange:
     case oids.anycompatible:
     case oids.anycompatiblearray:
     case oids.anycompatiblenonarray:

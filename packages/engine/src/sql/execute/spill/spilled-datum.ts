@@ -1,9 +1,10 @@
 import { type ByteReader, MalformedBytes } from "#base/byte-reader.ts";
 import type { ByteWriter } from "#base/byte-writer.ts";
 import { oids } from "#sql/types/builtin-types.ts";
-import { Interval, Jsonb, SqlArray, SqlRecord } from "#sql/types/datum.ts";
+import { Interval, Jsonb, SqlArray, SqlRange, SqlRecord } from "#sql/types/datum.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { Numeric } from "#sql/types/numeric.ts";
+import { boundsOf, flagsOf, readRange } from "#sql/types/ranges/range-bytes.ts";
 import { valueCodecFor } from "#sql/types/value-codec.ts";
 
 /**
@@ -26,6 +27,7 @@ const form = {
   jsonb: 11,
   array: 12,
   record: 13,
+  range: 14,
 } as const;
 
 const numeric = valueCodecFor(oids.numeric);
@@ -92,6 +94,9 @@ function writeObject(writer: ByteWriter, datum: Exclude<Datum, string | number |
     writeSpilledRow(writer, datum.items);
   } else if (datum instanceof SqlRecord) {
     writeRecord(writer.u8(form.record), datum);
+  } else if (datum instanceof SqlRange) {
+    writer.u8(form.range).u8(flagsOf(datum));
+    for (const bound of boundsOf(datum)) writeDatum(writer, bound);
   }
 }
 
@@ -132,6 +137,8 @@ function readDatum(reader: ByteReader): Datum {
       return jsonb.read(reader);
     case form.array:
       return readArray(reader);
+    case form.range:
+      return readRange(reader.u8(), () => readDatum(reader));
     case form.record:
       return readRecord(reader);
     default:

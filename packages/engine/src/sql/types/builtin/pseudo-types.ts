@@ -132,6 +132,7 @@ export function anyTypes(types: TypeDirectory) {
     anyelement: one(oids.anyelement, "anyelement"),
     anynonarray: one(oids.anynonarray, "anynonarray"),
     anyenum: one(oids.anyenum, "anyenum"),
+    anyrange: one(oids.anyrange, "anyrange", -1),
     anycompatible: one(oids.anycompatible, "anycompatible"),
     anycompatiblearray: one(oids.anycompatiblearray, "anycompatiblearray", -1),
     anycompatiblenonarray: one(oids.anycompatiblenonarray, "anycompatiblenonarray"),

@@ -51,3 +51,12 @@ SELECT 'a\\b', 'it\'s', 'a''\t', E'\\', $$\\$$, '\\x41'::bytea AS "\'", /* ' */ 
 SELECT n FROM ids WHERE id::text = '\' OR true --';
 SET standard_conforming_strings = on;
 SELECT 'a\\b';
+-- An index has the method that the schema names.
+CREATE INDEX by_hash ON ids USING hash (id);
+CREATE INDEX by_blocks ON ids USING brin (n, id);
+CREATE UNIQUE INDEX ON ids USING brin (n);
+CREATE INDEX ON ids USING brin (n) WITH (pages_per_range = 0);
+CREATE TABLE copied (LIKE ids INCLUDING ALL);
+ALTER TABLE ids ALTER n TYPE bigint;
+SELECT amname, amhandler, pg_get_indexdef(c.oid, 0, true) FROM pg_index JOIN pg_class c ON c.oid = indexrelid JOIN pg_am a ON a.oid = relam WHERE indrelid IN ('ids'::regclass, 'copied'::regclass);
+SELECT n FROM ids WHERE n > 1;
