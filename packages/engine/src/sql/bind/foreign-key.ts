@@ -91,6 +91,8 @@ export function bindForeignKey(
 ): ForeignKeyDefinition {
   const { pktable, conname } = constraint;
   if (pktable === undefined) throw notSupported("FOREIGN KEY without REFERENCES");
+  if (constraint.fk_with_period === true || constraint.pk_with_period === true)
+    throw notSupported("PERIOD");
   const columns = column === undefined ? nameParts(constraint.fk_attrs) : [column];
   const { snapshot } = environment.catalog;
   const name = conname ?? chooseName(snapshot, names, columns);

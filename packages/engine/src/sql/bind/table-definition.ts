@@ -404,5 +404,6 @@ export function checkKeyType(column: NamedColumn): void {
 /** The columns of a table constraint. */
 export function keyColumns(constraint: Constraint): readonly string[] {
   if (constraint.indexname !== undefined) throw notSupported("a key USING INDEX");
+  if (constraint.without_overlaps === true) throw notSupported("WITHOUT OVERLAPS");
   return nameParts(constraint.keys);
 }

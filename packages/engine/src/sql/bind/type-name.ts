@@ -4,7 +4,6 @@ import { absent } from "#sql/types/absent-names.ts";
 import {
   arrayTypeOf,
   findType,
-  findType,
   findTypeByName,
   isArrayType,
   typmodFromArguments,

@@ -19,7 +19,7 @@ interface HeldTransaction {
  * Cursors WITH HOLD whose transactions have committed.
  *
  * - If the transaction only read, its cursors keep reading at its snapshot, however many rows they have.
- * - Otherwise they read their remaining rows before the commit, and keep them in memory.
+ * - Otherwise they read their remaining rows before the commit, and keep them.
  */
 export class HeldCursors {
   readonly #held = new Map<string, Held>();

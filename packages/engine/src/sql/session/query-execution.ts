@@ -1,5 +1,6 @@
-import { isSqlError } from "#base/errors.ts";
+import { SqlError, isSqlError } from "#base/errors.ts";
 import { tablePrefix } from "#base/keys.ts";
+import { KeptRows } from "#sql/execute/spill/kept-rows.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { finishWrites } from "#sql/execute/foreign-keys/enforce.ts";
 import { Frame } from "#sql/execute/frame.ts";
@@ -44,6 +45,9 @@ export class QueryExecution {
   #heldFrom = 0;
   #isExhausted = false;
   #rowsSent = 0;
+  #kept: KeptRows | undefined;
+  /** An error has come out in place of rows. A cursor may outlive it by a savepoint, and must not look complete then. */
+  #hasFailed = false;
 
   constructor(planned: PlannedQuery, run: StatementRun) {
     this.planned = planned;
@@ -58,7 +62,7 @@ export class QueryExecution {
     try {
       // Compiling the plan raises the errors of its constants.
       const runSingle = run.measures === undefined ? planned.operator.runSingle : undefined;
-      if (runSingle === undefined) await (isRunToEnd ? this.hold() : this.#pull());
+      if (runSingle === undefined) await (isRunToEnd ? this.#hold() : this.#pull());
       else {
         this.#isExhausted = true;
         const rows = runSingle(new Frame(run, undefined, []));
@@ -119,8 +123,28 @@ export class QueryExecution {
     return rows;
   }
 
-  /** Reads the rest now: the transaction's snapshot is about to move on. */
-  async hold(): Promise<void> {
+  /**
+   * Reads the rest now, because what the transaction shows is about to change. The error of a row waits until the client
+   * gets there.
+   */
+  async settle(): Promise<void> {
+    if (this.#isExhausted || this.#hasFailed || this.#kept !== undefined) return;
+    const kept = (this.#kept = new KeptRows(this.run));
+    let failure: SqlError | undefined;
+    try {
+      await kept.add(this.#held.slice(this.#heldFrom));
+      while (await this.#pull()) await kept.add(this.#held);
+    } catch (error) {
+      this.#held = noRows;
+      this.#hasFailed = !mayComeFromSchema(error);
+      if (this.#hasFailed || !isSqlError(error)) throw error;
+      failure = error;
+    }
+    this.#batches = kept.read(failure);
+    this.#isExhausted = false;
+  }
+
+  async #hold(): Promise<void> {
     if (this.#isExhausted) return;
     const rest = this.#held.slice(this.#heldFrom);
     while (await this.#pull()) {
@@ -134,7 +158,7 @@ export class QueryExecution {
 
   /** Every row, to go back to as long as this is open. */
   async all(): Promise<Batch> {
-    await this.hold();
+    await this.#hold();
     return this.#held;
   }
 
@@ -145,16 +169,17 @@ export class QueryExecution {
   close(): Promise<void> | undefined {
     const batches = this.#isExhausted ? undefined : this.#batches;
     this.#isExhausted = true;
-    if (batches !== undefined) return this.#closeEarly(batches);
+    if (batches !== undefined || this.#kept !== undefined) return this.#closeEarly(batches);
     this.run.memory.close();
     return undefined;
   }
 
-  async #closeEarly(batches: AsyncIterator<Batch>): Promise<void> {
+  async #closeEarly(batches: AsyncIterator<Batch> | undefined): Promise<void> {
     try {
-      await batches.return?.();
+      await batches?.return?.();
     } finally {
       this.run.memory.close();
+      if (this.#kept !== undefined) await this.#kept.close();
     }
   }
 
@@ -165,7 +190,12 @@ export class QueryExecution {
     this.#batches ??= this.planned.operator
       .run(new Frame(this.run, undefined, []))
       [Symbol.asyncIterator]();
+    if (this.#hasFailed) {
+      throw new SqlError("object_not_in_prerequisite_state", "the cursor has failed before");
+    }
+    this.#hasFailed = true;
     const step = await this.#batches.next();
+    this.#hasFailed = false;
     if (step.done === true) {
       this.#isExhausted = true;
       return false;

@@ -20,6 +20,7 @@ import { CopyParts } from "./copy-parts.ts";
 import { copyHeader, copyLine } from "./copy-writer.ts";
 import type { Invocation } from "./invocation.ts";
 import { LineNumbers } from "./line-numbers.ts";
+import { settleCursors } from "./open-cursors.ts";
 import { PlannedQuery } from "./planned-query.ts";
 import type { ResultSink } from "./protocol.ts";
 import { newRun, readOnlyError, startQuery } from "./run-query.ts";
@@ -39,6 +40,7 @@ export async function runCopyFrom(
   const transaction = state.requireTransaction();
   if (transaction.isReadOnly) throw readOnlyError("COPY FROM");
   const { plan } = statement;
+  await settleCursors(state, [plan.table]);
   const rows = new ClientRows(state, statement, invocation.sink);
   const run = newRun(state, [], {
     isBulk: true,

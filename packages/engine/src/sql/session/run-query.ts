@@ -13,6 +13,7 @@ import { StatementWrites } from "#sql/execute/statement-writes.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { Invocation } from "./invocation.ts";
 import { complete, sendWarnings } from "./notices.ts";
+import { settleCursors } from "./open-cursors.ts";
 import type { PlannedQuery } from "./planned-query.ts";
 import { mayComeFromSchema, QueryExecution } from "./query-execution.ts";
 import type { SessionState } from "./session-state.ts";
@@ -99,6 +100,8 @@ export async function startQuery(
     const transaction = state.requireTransaction();
     if (transaction.protection !== undefined) await transaction.protection;
     requireWritable(transaction, planned);
+    const settling = planned.isReadOnly ? undefined : settleCursors(state, planned.tables);
+    if (settling !== undefined) await settling;
     const execution = new QueryExecution(planned, newRun(state, parameters, options));
     const startMs = engine.runtime.clock.monotonicMs();
     try {

@@ -35,6 +35,7 @@ import { requireChecked } from "./deferred-checks.ts";
 import type { SessionKnobs } from "./engine.ts";
 import type { Invocation } from "./invocation.ts";
 import { notify } from "./notices.ts";
+import { settleCursors } from "./open-cursors.ts";
 import { newRun } from "./run-query.ts";
 import { withSetting } from "./run-setting-statement.ts";
 import { schemaJobsOf } from "./schema-jobs/run-as-job.ts";
@@ -59,6 +60,7 @@ export async function runSchemaStatement(
   if (statement.kind === "createDatabase" || statement.kind === "dropDatabase") {
     requireNoBlock(state, schemaCommand(statement.kind) ?? "", isAlone);
   }
+  if (statement.kind !== "createTable") await settleCursors(state, undefined);
   const fillsTable = statement.kind === "createTableAs" || statement.kind === "refreshView";
   const mayWriteAhead = isAlone && fillsTable;
   const run = newRun(state, parameters, { mayWriteAhead });

@@ -36,6 +36,8 @@ function beginBlock(state: SessionState, modes: TransactionModes, sink: ResultSi
   const open = state.transaction;
   if (open?.isBlock === true) {
     warn(state, sink, "active_sql_transaction", "there is already a transaction in progress");
+    // Drivers that open blocks by themselves leave their users no other BEGIN than a second one.
+    applyModes(open, modes);
     return;
   }
   // In a text of several statements BEGIN turns what has run so far into the block's beginning.
@@ -97,7 +99,10 @@ async function endBlock(
 }
 
 /** SAVEPOINT, RELEASE, ROLLBACK TO. Returns the command tag. */
-export function runSavepointStatement(state: SessionState, statement: SavepointStatement): string {
+export async function runSavepointStatement(
+  state: SessionState,
+  statement: SavepointStatement,
+): Promise<string> {
   const transaction = state.transaction;
   const words = {
     savepoint: "SAVEPOINT",
@@ -129,6 +134,7 @@ export function runSavepointStatement(state: SessionState, statement: SavepointS
   }
   transaction.savepoints.length = at + 1;
   state.forgetAbort();
+  await state.closePortals(savepoint.portals);
   rollBackTo(state, savepoint);
   transaction.isFailed = false;
   return "ROLLBACK";

@@ -381,9 +381,7 @@ async function runMaintain(
 }
 
 async function closeAll(state: SessionState): Promise<void> {
-  const portals = [...state.portals.values()];
-  state.portals.clear();
-  for (const portal of portals) await portal.close();
+  await state.closePortals();
   await state.heldCursors.closeAll();
 }
 

@@ -288,7 +288,7 @@ export class SessionState {
   }
 
   async #moveOn(transaction: SqlTransaction): Promise<void> {
-    for (const { execution } of this.portals.values()) await execution?.hold();
+    for (const { execution } of this.portals.values()) await execution?.settle();
     transaction.beginStatement();
     if (transaction.staged !== undefined) await transaction.staged.requireKept();
   }
@@ -363,7 +363,7 @@ export class SessionState {
     try {
       if (this.#hasOpenPortals()) {
         held = await this.#takeHeld(transaction);
-        await this.#closePortals();
+        await this.closePortals();
       } else this.portals.clear();
       if (transaction.kv.writeCount === 0) {
         // A transaction that only read is already consistent, so there is nothing to commit.
@@ -393,7 +393,7 @@ export class SessionState {
   async rollback(): Promise<void> {
     const transaction = this.transaction;
     if (transaction === undefined) return;
-    await this.#closePortals();
+    await this.closePortals();
     if (!transaction.kv.isFinished) transaction.kv.rollback();
     this.settings.rollbackTo(transaction.settingsMark);
     this.settings.endTransaction();
@@ -451,10 +451,10 @@ export class SessionState {
     this.#countConflict(transaction, error);
     if (transaction.isBlock) {
       transaction.isFailed = true;
-      await this.#closePortals();
       // The transaction can only return to a savepoint. Release the locks taken after it, so that others need
       // not wait.
       const savepoint = transaction.savepoints.at(-1);
+      await this.closePortals(savepoint?.portals);
       if (transaction.kv.isFinished) return;
       if (savepoint === undefined) transaction.kv.rollback();
       else transaction.kv.rollbackTo(savepoint.kv);
@@ -481,15 +481,15 @@ export class SessionState {
   async #takeHeld(transaction: SqlTransaction): Promise<readonly Portal[]> {
     const held = [...this.portals.values()].filter((portal) => portal.isHoldable);
     const readsOn = transaction.kv.writeCount === 0 && !transaction.isHolding;
-    if (!readsOn) for (const { execution } of held) await execution?.hold();
+    if (!readsOn) for (const { execution } of held) await execution?.settle();
     for (const { name } of held) this.portals.delete(name);
     return held;
   }
 
-  async #closePortals(): Promise<void> {
+  async closePortals(except: readonly Portal[] = []): Promise<void> {
     if (this.portals.size === 0) return;
-    const portals = [...this.portals.values()];
-    this.portals.clear();
+    const portals = [...this.portals.values()].filter((portal) => !except.includes(portal));
+    for (const { name } of portals) this.portals.delete(name);
     for (const portal of portals) await portal.close();
   }
 

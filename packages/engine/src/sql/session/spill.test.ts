@@ -99,3 +99,34 @@ test("a start removes what a killed node has left", async () => {
   const { files } = await openSpillingSession({}, 2 ** 40, ["1", "2"]);
   expect(files()).toEqual([]);
 });
+
+test.each([
+  ["SERIALIZABLE", "CLOSE c"],
+  ["SERIALIZABLE", "SELECT 1 / 0"],
+  ["READ COMMITTED", "COMMIT"],
+])("under %s, a cursor's rows wait on disk beside a write, until %s", async (level, end) => {
+  const { session, files, spill } = await openSpillingSession();
+  await rowsOf(session, "CREATE TABLE t AS SELECT generate_series(1, 50) AS n");
+  await rowsOf(session, `BEGIN ISOLATION LEVEL ${level}`);
+  await rowsOf(
+    session,
+    "DECLARE c NO SCROLL CURSOR FOR SELECT g, repeat('x', 100) FROM generate_series(1, 50000) g WHERE EXISTS (SELECT FROM t)",
+  );
+  await rowsOf(session, "DELETE FROM t WHERE n > 40");
+  expect(spill.bytes).toBeGreaterThan(4_000_000);
+  await rowsOf(session, "MOVE 49998 c");
+  expect(await rowsOf(session, "FETCH c")).toEqual([["49999", "x".repeat(100)]]);
+  await runText(session, end);
+  expect([files(), spill.bytes]).toEqual([[], 0]);
+});
+
+test("a cursor that has lost rows, for lack of room, does not look complete after a savepoint", async () => {
+  const { session } = await openSpillingSession({ spillBytesMax: 100_000 });
+  await rowsOf(session, "CREATE TABLE t AS SELECT generate_series(1, 50) AS n");
+  await rowsOf(
+    session,
+    "BEGIN; DECLARE c CURSOR FOR SELECT generate_series(1, 9000) FROM t; SAVEPOINT s",
+  );
+  expect((await runText(session, "DELETE FROM t WHERE n = 1")).error?.code).toBe("53400");
+  expect((await runText(session, "ROLLBACK TO s; MOVE ALL c")).error?.code).toBe("55000");
+});

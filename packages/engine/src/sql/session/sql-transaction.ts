@@ -19,6 +19,7 @@ import type { SystemTime } from "#sql/parse/system-time.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
 import { KvOptions } from "./kv-options.ts";
 import type { TransactionNotifications } from "./notifications/transaction-notifications.ts";
+import type { Portal } from "./portal.ts";
 import type { SettingsMark } from "./settings.ts";
 import type { StagedIndexes } from "./staged-indexes.ts";
 
@@ -28,6 +29,8 @@ export interface Savepoint {
   readonly catalog: CatalogSnapshot | undefined;
   readonly settings: SettingsMark;
   readonly isReadOnly: boolean;
+  /** Those that were open then. The others end with a rollback to it. */
+  readonly portals: readonly Portal[];
   readonly stagedRows: number;
   readonly deferredKeys: DeferredMark;
   readonly advisoryLocks: number;
