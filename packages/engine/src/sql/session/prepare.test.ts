@@ -57,3 +57,41 @@ test("a portal is a cursor before its first Execute, too", async () => {
   expect(sink.results[0]?.rows).toEqual([["4"], ["5"]]);
   expect(await run("MOVE FORWARD 3 p")).toBe("MOVE 0");
 });
+
+test("a prepared statement follows the search path, as schemas for each tenant need it", async () => {
+  const session = await (await SqlClient.inMemory()).connect();
+  for (const tenant of ["a", "b"]) {
+    await runText(
+      session,
+      `CREATE SCHEMA ${tenant}; SET search_path = ${tenant};
+      CREATE TABLE t (id int PRIMARY KEY, owner text); INSERT INTO t VALUES (1, '${tenant}');
+      CREATE TYPE mood AS ENUM ('${tenant}'); CREATE SEQUENCE s START ${tenant.charCodeAt(0)};
+      CREATE VIEW v AS SELECT '${tenant}'::text AS owner`,
+    );
+  }
+  const texts = [
+    "SELECT owner FROM t WHERE id = 1",
+    "SELECT max(owner) FROM t",
+    "UPDATE t SET id = 1 RETURNING owner",
+    "SELECT owner FROM v",
+    "SELECT enum_first(NULL::mood)::text",
+    "SELECT chr(seqstart::int) FROM pg_sequence WHERE seqrelid = 's'::regclass",
+  ];
+  for (const text of texts) await session.parse(text, text, []);
+  await session.sync();
+  for (const [change, tenant] of [
+    ["SET search_path = a", "a"],
+    ["BEGIN; SET LOCAL search_path = b", "b"],
+    ["COMMIT", "a"],
+    ["SELECT set_config('search_path', 'b', false)", "b"],
+  ] as const) {
+    await runText(session, change);
+    for (const statement of texts) {
+      await session.bind({ portal: "", statement, parameterFormats: [], parameters: [] });
+      const sink = new CollectingSink(session, session.describePortal(""));
+      await session.execute("", 0, sink, true);
+      await session.sync();
+      expect(sink.results[0]?.rows, `${change}: ${statement}`).toEqual([[tenant]]);
+    }
+  }
+});

@@ -39,6 +39,7 @@ export async function prepareStatement(
     parameterTypeOids,
     columns,
     planned,
+    searchPath: state.settings.searchPathText,
     kind,
   });
   if (parsed === undefined) return prepared("empty", { parameterTypeOids: [], columns: undefined });
@@ -107,6 +108,7 @@ export function currentQuery(
   const known = prepared.planned;
   if (known?.isReusable !== true) return undefined;
   if (!known.readsCatalog) return known;
+  if (prepared.searchPath !== state.settings.searchPathText) return undefined;
   if (!known.hasCurrentStatistics) return undefined;
   const { version } = state.scope.snapshot;
   return version !== undefined && known.catalogVersion === version ? known : undefined;
@@ -130,5 +132,6 @@ export async function queryOf(
   requireSameColumns(prepared.columns, planned.query);
   prepared.isOutdated = false;
   prepared.planned = planned.query;
+  prepared.searchPath = state.settings.searchPathText;
   return planned.query;
 }

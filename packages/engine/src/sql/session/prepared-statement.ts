@@ -13,6 +13,8 @@ export interface PreparedStatement {
   readonly columns: readonly OutputColumn[] | undefined;
   /** The newest plan of a query; others are bound each time. */
   planned: PlannedQuery | undefined;
+  /** Under which `planned` was made. Under another, the same names may be those of other tables. */
+  searchPath: string;
   /** The catalog has changed, and the statement does not mean any longer what the client was told. */
   isOutdated: boolean;
   readonly kind: "query" | "utility" | "empty";

@@ -421,6 +421,7 @@ async function runDeclare(
     parameterTypeOids: bound.parameterTypeOids,
     columns: planned.columns,
     planned,
+    searchPath: state.settings.searchPathText,
     kind: "query",
     preparedAt: state.statementTimestamp,
     isFromSql: true,

@@ -573,9 +573,9 @@ export class SqlSession implements Session {
   }
 
   /** 25P02 in a failed block, except for what may end it. */
-  #requireUsable(parsed: ParsedStatement): void {
+  #requireUsable(parsed?: ParsedStatement): void {
     if (this.state.transaction?.isFailed !== true) return;
-    if ("TransactionStmt" in parsed.node) {
+    if (parsed !== undefined && "TransactionStmt" in parsed.node) {
       const kind = parsed.node.TransactionStmt.kind;
       const ends =
         kind === "TRANS_STMT_COMMIT" ||
@@ -598,6 +598,8 @@ export class SqlSession implements Session {
   #requirePortal(name: string): Portal {
     const portal = this.state.portals.get(name);
     if (portal !== undefined) return portal;
+    // The error that has ended the block has closed it.
+    this.#requireUsable();
     throw new SqlError("invalid_cursor_name", `portal "${name}" does not exist`);
   }
 }

@@ -83,6 +83,7 @@ export class SessionSettings {
   #transactionDefaults: TransactionDefaults | undefined;
   #searchPath: readonly string[] | undefined;
   #planKey: string | undefined;
+  #searchPathText: string | undefined;
   #hasConformingStrings: boolean | undefined;
   #reported: Map<string, string> | undefined;
 
@@ -204,6 +205,10 @@ export class SessionSettings {
     return this.#searchPath;
   }
 
+  get searchPathText(): string {
+    return (this.#searchPathText ??= this.#value("search_path"));
+  }
+
   get hasConformingStrings(): boolean {
     return (this.#hasConformingStrings ??= this.#value("standard_conforming_strings") === "on");
   }
@@ -211,7 +216,7 @@ export class SessionSettings {
   /** Equal for sessions in which one text means one plan. */
   get planKey(): string {
     this.#planKey ??= [
-      this.searchPath.join(","),
+      JSON.stringify(this.searchPath),
       this.#value("timezone"),
       this.#value("datestyle"),
       this.#value("intervalstyle"),
@@ -332,6 +337,7 @@ export class SessionSettings {
     this.#transactionDefaults = undefined;
     this.#searchPath = undefined;
     this.#planKey = undefined;
+    this.#searchPathText = undefined;
     this.#hasConformingStrings = undefined;
   }
 
