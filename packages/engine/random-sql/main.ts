@@ -1,3 +1,4 @@
+import { compareSessions } from "#testing/random-sql/session-comparison.ts";
 import { statSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { runMutants, type MutantFinding } from "#testing/random-sql/mutants.ts";
@@ -6,12 +7,14 @@ import { slowCalls } from "#testing/random-sql/slow-calls.ts";
 import { filesBelow } from "#testing/random-sql/suite-statements.ts";
 
 /** npm run random-sql: random statements beside PostgreSQL, and mutated ones on their own. */
-const help = `Usage: npm run random-sql -- compare [--seeds N] [--from SEED] [--statements N]
+const help = `Usage: npm run random-sql -- compare|sessions [--seeds N] [--from SEED] [--statements N]
        npm run random-sql -- mutate [--seed N] [--mutants N] [--from N] FILE|FOLDER...
        npm run random-sql -- calls [--seed N]
 
 compare   Makes a schema, rows, queries and changes from each seed, runs them here and on the PostgreSQL of
           HOLO_TEST_POSTGRES_URL, and shows each statement whose rows, columns, tag or SQLSTATE differ.
+sessions The same for two clients on two nodes, which mix settings, schema changes, savepoints, cursors and
+         prepared statements. It shows the first difference of a seed, after all statements before it.
 mutate    Runs the statements of the files (sqllogictest, or JSON lines with a member "sql"), and before each of
           them mutants of it. It shows those that hang, end the process or get an internal error (XX000).
 calls     Calls each function and operator with arguments of some 60 kB, and shows those that take over 0.7 s for an
@@ -80,7 +83,10 @@ function shown(counts: ReadonlyMap<string, number>): string {
   return sorted.map(([name, count]) => `${name} ${count}`).join(", ");
 }
 
-async function compare({ seeds, from, statements, untilMs }: Options): Promise<number> {
+async function compare(
+  { seeds, from, statements, untilMs }: Options,
+  compareSeed: typeof compareProgram,
+): Promise<number> {
   const url = process.env["HOLO_TEST_POSTGRES_URL"];
   if (url === undefined) throw new WrongOption("HOLO_TEST_POSTGRES_URL must name a PostgreSQL 15");
   const codes = new Map<string, number>();
@@ -88,7 +94,7 @@ async function compare({ seeds, from, statements, untilMs }: Options): Promise<n
   let differenceCount = 0;
   let seed = from;
   for (; seed < from + seeds && performance.now() < untilMs; seed++) {
-    const result = await compareProgram(url, seed, statements);
+    const result = await compareSeed(url, seed, statements);
     count += result.statements;
     differenceCount += result.differences.length;
     add(codes, result.codes);
@@ -147,10 +153,11 @@ async function main(): Promise<number> {
     process.stdout.write(help);
     return 0;
   }
-  if (options.command === "compare") return compare(options);
+  if (options.command === "compare") return compare(options, compareProgram);
+  if (options.command === "sessions") return compare(options, compareSessions);
   if (options.command === "mutate") return mutate(options);
   if (options.command === "calls") return calls(options);
-  throw new WrongOption("say compare, mutate or calls; --help tells more");
+  throw new WrongOption("say compare, sessions, mutate or calls; --help tells more");
 }
 
 try {

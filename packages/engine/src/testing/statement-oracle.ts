@@ -11,6 +11,12 @@ export interface OracleAnswer {
   readonly message: string | undefined;
 }
 
+/** For the extended protocol. A statement with a name is prepared once. */
+export interface BoundValues {
+  readonly name: string;
+  readonly values: string[];
+}
+
 /** A PostgreSQL to compare with, in a schema of its own that goes when it is closed. */
 export class StatementOracle {
   readonly #client: Client;
@@ -35,9 +41,9 @@ export class StatementOracle {
     return new StatementOracle(client, schema);
   }
 
-  async run(text: string): Promise<OracleAnswer> {
+  async run(text: string, bound?: BoundValues): Promise<OracleAnswer> {
     try {
-      const all = (await this.#client.query({ text, rowMode: "array" })) as unknown as
+      const all = (await this.#client.query({ text, rowMode: "array", ...bound })) as unknown as
         | QueryArrayResult<(string | null)[]>
         | QueryArrayResult<(string | null)[]>[];
       const result = Array.isArray(all) ? all.at(-1) : all;

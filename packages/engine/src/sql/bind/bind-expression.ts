@@ -26,7 +26,6 @@ import { bindJsonSubscripts } from "./json-subscript.ts";
 import { bindSubquery } from "./bind-subquery.ts";
 import { cannotCast, coerce, coerceArgument, ofAnyType } from "./coerce.ts";
 import { requireCollation } from "./collation.ts";
-import { nameParts } from "./environment.ts";
 import type { Constant, Expression, TypeRef } from "./expression.ts";
 import { clauses } from "./bind-context.ts";
 import type { BindContext } from "./bind-context.ts";

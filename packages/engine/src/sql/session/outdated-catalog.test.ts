@@ -85,3 +85,12 @@ test.each([
     expect(showResult(await runText(second, `SELECT ${column} FROM t`))).toContain(`\n${value}\n`);
   }
 });
+
+test("a prepared query is not refused for columns that its table has had in between", async () => {
+  const [first, second] = await twoNodes();
+  await runText(second, "PREPARE whole AS SELECT * FROM t");
+  await runText(first, "ALTER TABLE t ADD extra int");
+  expect((await runText(second, "EXECUTE whole")).error?.code).toBe("0A000");
+  await runText(first, "ALTER TABLE t DROP extra");
+  expect((await runText(second, "EXECUTE whole")).error).toBeUndefined();
+});

@@ -207,6 +207,11 @@ export class PlannedQuery {
     return planned;
   }
 
+  /** The table that it changes, unless a WITH query changes one, too. */
+  get onlyChanged(): TableDescriptor | undefined {
+    return countOf(this.plan, "modify") === 1 ? this.modify?.table : undefined;
+  }
+
   /** Its rows may be written ahead. */
   get insertsMany(): boolean {
     return (this.#insertsMany ??=

@@ -1,4 +1,5 @@
 import { assert } from "#base/assert.ts";
+import { SqlError } from "#base/errors.ts";
 import { tablePrefix } from "#base/keys.ts";
 import type { BoundStatement } from "#sql/bind/statement.ts";
 import type { OutputColumn } from "#sql/bind/query-plan.ts";
@@ -6,7 +7,6 @@ import type { ParsedStatement } from "#sql/parse/parser.ts";
 import { isBoundByParse, planStatement } from "./plan-statement.ts";
 import type { PlannedQuery } from "./planned-query.ts";
 import type { PreparedStatement } from "./prepared-statement.ts";
-import { requireSameColumns } from "./run-query.ts";
 import type { SessionState } from "./session-state.ts";
 
 export interface PrepareRequest {
@@ -129,9 +129,24 @@ export async function queryOf(
   prepared.isOutdated = true;
   const planned = await planStatement(state, prepared.parsed, prepared.parameterTypeOids);
   assert(planned.kind === "query", "a query stays a query");
-  requireSameColumns(prepared.columns, planned.query);
+  if (!hasColumns(planned.query, prepared.columns)) {
+    const { catalog } = state.requireTransaction();
+    const assumed = catalog.snapshot;
+    if ((await catalog.reload()) !== assumed) return queryOf(state, prepared);
+    throw new SqlError("feature_not_supported", "cached plan must not change result type", {
+      routine: "RevalidateCachedQuery",
+    });
+  }
   prepared.isOutdated = false;
   prepared.planned = planned.query;
   prepared.searchPath = state.settings.searchPathText;
   return planned.query;
+}
+
+/** A prepared statement's row shape was told to the client and must stay. */
+function hasColumns({ columns }: PlannedQuery, told: PlannedQuery["columns"]): boolean {
+  if (told?.length !== columns?.length) return false;
+  return (told ?? []).every(
+    ({ type, name }, at) => type.oid === columns?.[at]?.type.oid && name === columns[at].name,
+  );
 }

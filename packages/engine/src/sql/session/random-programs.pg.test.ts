@@ -1,3 +1,4 @@
+import { compareSessions } from "#testing/random-sql/session-comparison.ts";
 import { expect, test } from "vitest";
 import { oracleUrl } from "#testing/postgres-oracle.ts";
 import { compareProgram } from "#testing/random-sql/random-comparison.ts";
@@ -10,5 +11,16 @@ test.skipIf(oracleUrl === undefined).for([1, 2, 3])(
     const { differences, statements } = await compareProgram(oracleUrl ?? "", seed, 80);
     expect(differences).toEqual([]);
     expect(statements).toBeGreaterThan(100);
+  },
+);
+
+/** `npm run random-sql -- sessions` runs more. */
+test.skipIf(oracleUrl === undefined).for([58, 67])(
+  "two clients of seed %i, with settings, cursors and schema changes, get what PostgreSQL gives",
+  { timeout: 60_000 },
+  async (seed) => {
+    const { differences, codes } = await compareSessions(oracleUrl ?? "", seed, 300);
+    expect(differences).toEqual([]);
+    expect(codes.get("00000")).toBeGreaterThan(150);
   },
 );

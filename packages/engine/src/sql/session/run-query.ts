@@ -268,10 +268,13 @@ function mayBeOutdated(error: unknown, { catalog }: StatementRun): boolean {
   return error instanceof StaleCatalog || (!catalog.isVerified && mayComeFromSchema(error));
 }
 
-/** 25006 for a statement that changes data, or locks rows, in a read-only transaction. */
+/** 25006 for a statement that changes other than temporary tables, or locks rows, in a read-only transaction. */
 export function requireWritable(transaction: SqlTransaction, query: PlannedQuery): void {
   if (!transaction.isReadOnly) return;
-  if (!query.isReadOnly) throw readOnlyError(query.command);
+  const schemaName = query.onlyChanged?.schemaName ?? "";
+  const isTemporary =
+    transaction.catalog.snapshot.findSchema(schemaName)?.temporaryOn !== undefined;
+  if (!query.isReadOnly && !isTemporary) throw readOnlyError(query.command);
   if (query.lockingPhrase !== undefined) throw readOnlyError(`SELECT ${query.lockingPhrase}`);
 }
 
@@ -280,19 +283,4 @@ export function readOnlyError(command: string): SqlError {
     "read_only_sql_transaction",
     `cannot execute ${command} in a read-only transaction`,
   );
-}
-
-/** A prepared statement's row shape was told to the client and must stay. */
-export function requireSameColumns(before: PlannedQuery["columns"], after: PlannedQuery): void {
-  const same =
-    before?.length === after.columns?.length &&
-    (before ?? []).every((column, at) => {
-      const other = after.columns?.[at];
-      return column.type.oid === other?.type.oid && column.name === other.name;
-    });
-  if (!same) {
-    throw new SqlError("feature_not_supported", "cached plan must not change result type", {
-      routine: "RevalidateCachedQuery",
-    });
-  }
 }

@@ -19,7 +19,7 @@ import { limitOf } from "./limit-error.ts";
 import { nodeKind, planStatement, takesSnapshot } from "./plan-statement.ts";
 import type { PlannedQuery } from "./planned-query.ts";
 import { Portal } from "./portal.ts";
-import { currentQuery, prepareStatement, queryOf } from "./prepare.ts";
+import { currentQuery, prepareStatement } from "./prepare.ts";
 import type { PreparedStatement } from "./prepared-statement.ts";
 import type {
   BindRequest,
@@ -29,7 +29,7 @@ import type {
   StatementDescription,
   TransactionStatus,
 } from "./protocol.ts";
-import { runPointNow, runQuery, startQuery } from "./run-query.ts";
+import { runPointNow, runQuery } from "./run-query.ts";
 import { runShared } from "./run-shared.ts";
 import {
   duplicatePrepared,

@@ -59,7 +59,7 @@ export async function compareProgram(
   return { statements, codes, differences };
 }
 
-function areEqual(
+export function areEqual(
   sql: string,
   isOrdered: boolean,
   expected: OracleAnswer,
@@ -85,7 +85,10 @@ function isAnyViolation(sql: string, { code }: OracleAnswer): boolean {
 const shownRows = 12;
 
 /** Columns, the rows that the other answer does not have, and the tag. */
-function show({ code, message, columns, rows, tag }: OracleAnswer, other: OracleAnswer): string {
+export function show(
+  { code, message, columns, rows, tag }: OracleAnswer,
+  other: OracleAnswer,
+): string {
   if (code !== undefined) return `${code} ${message}`;
   const others = new Set(other.rows.map(lineOf));
   const lines = rows.map(lineOf).filter((line) => !others.has(line));

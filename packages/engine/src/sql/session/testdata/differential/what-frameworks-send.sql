@@ -60,3 +60,11 @@ CREATE TABLE copied (LIKE ids INCLUDING ALL);
 ALTER TABLE ids ALTER n TYPE bigint;
 SELECT amname, amhandler, pg_get_indexdef(c.oid, 0, true) FROM pg_index JOIN pg_class c ON c.oid = indexrelid JOIN pg_am a ON a.oid = relam WHERE indrelid IN ('ids'::regclass, 'copied'::regclass);
 SELECT n FROM ids WHERE n > 1;
+-- A report may fill its temporary tables.
+CREATE TEMP TABLE sums (n int);
+BEGIN READ ONLY;
+INSERT INTO sums SELECT sum(n) FROM ids RETURNING n;
+COMMIT AND CHAIN;
+WITH gone AS (DELETE FROM ids RETURNING n) INSERT INTO sums SELECT * FROM gone;
+ROLLBACK;
+SELECT * FROM sums;
