@@ -16,3 +16,14 @@ export function integerOfDigits(text: string): bigint {
   }
   return isNegative ? -BigInt(digits) : BigInt(digits);
 }
+
+/**
+ * Ask this before a pattern sees the text. Once V8 has compiled many patterns, it no longer optimises new ones, and their loops
+ * run out of stack on millions of characters.
+ */
+export function hasTooManyDigits(text: string): boolean {
+  if (text.length <= digitsMax) return false;
+  const first = text.search(/[1-9]/);
+  const digits = text.slice(first, first + digitsMax);
+  return digits.length === digitsMax && !/\D/.test(digits);
+}

@@ -4,13 +4,13 @@ import { stepLength, type Steps } from "./steps.ts";
 
 export type Pair = readonly [key: string, value: string | null];
 
-const blanks = /[ \t\n\r\f]*/y;
+const noBlank = /[^ \t\n\r\f]/g;
 
-/** Stretches without an escape, and without what would end the word. */
-const stretch = {
-  quoted: /[^"\\]*/y,
-  key: /[^=\\ \t\n\r\f]*/y,
-  value: /[^,\\ \t\n\r\f]*/y,
+/** An escape, or what ends the word. */
+const stops = {
+  quoted: /["\\]/g,
+  key: /[=\\ \t\n\r\f]/g,
+  value: /[,\\ \t\n\r\f]/g,
 } as const;
 
 class PairReader {
@@ -23,12 +23,12 @@ class PairReader {
 
   /** Passes blanks. */
   isAtEnd(): boolean {
-    this.#take(blanks);
+    this.#takeUntil(noBlank);
     return this.#at >= this.#text.length;
   }
 
   expect(symbol: string): void {
-    this.#take(blanks);
+    this.#takeUntil(noBlank);
     for (const char of symbol) {
       if (this.#text[this.#at] !== char) throw this.#unexpected();
       this.#at++;
@@ -41,22 +41,22 @@ class PairReader {
     if (this.isAtEnd() || (kind === "key" && text[this.#at] === "=")) throw this.#unexpected();
     const isQuoted = text[this.#at] === '"';
     if (isQuoted) this.#at++;
-    const pattern = stretch[isQuoted ? "quoted" : kind];
+    const pattern = stops[isQuoted ? "quoted" : kind];
     // A comma ends a value only after its first character.
     let word = text[this.#at] === "," ? text.charAt(this.#at++) : "";
-    word += this.#take(pattern);
+    word += this.#takeUntil(pattern);
     for (let escapes = 1; text[this.#at] === "\\"; escapes++) {
       if (++this.#at === text.length) throw this.#unexpected();
-      word += text.charAt(this.#at++) + this.#take(pattern);
+      word += text.charAt(this.#at++) + this.#takeUntil(pattern);
       if (escapes % stepLength === 0) yield;
     }
     if (isQuoted) this.expect('"');
     return !isQuoted && kind === "value" && /^null$/i.test(word) ? null : word;
   }
 
-  #take(pattern: RegExp): string {
+  #takeUntil(pattern: RegExp): string {
     pattern.lastIndex = this.#at;
-    const [taken = ""] = pattern.exec(this.#text) ?? [];
+    const taken = this.#text.slice(this.#at, pattern.exec(this.#text)?.index);
     this.#at += taken.length;
     return taken;
   }

@@ -1,6 +1,6 @@
 import { SqlError } from "#base/errors.ts";
 import { trimCharacters } from "./characters.ts";
-import { integerOfDigits } from "./digits.ts";
+import { hasTooManyDigits, integerOfDigits } from "./digits.ts";
 
 /**
  * PostgreSQL's numeric: an exact decimal with a display scale, or NaN, or an infinity.
@@ -243,6 +243,7 @@ function parseShort(text: string): Numeric | undefined {
 function parseFinite(text: string): Numeric | undefined {
   const short = parseShort(text);
   if (short !== undefined) return short;
+  if (hasTooManyDigits(text)) throw numericOverflow();
   const match = decimalPattern.exec(text);
   if (match === null) return undefined;
   const fraction = match[3] ?? match[4] ?? "";

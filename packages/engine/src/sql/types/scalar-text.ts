@@ -1,6 +1,6 @@
 import { SqlError } from "#base/errors.ts";
 import { hex, uuidFromHex } from "#base/bytes.ts";
-import { integerOfDigits } from "./digits.ts";
+import { hasTooManyDigits, integerOfDigits } from "./digits.ts";
 
 /** Input and output of the types whose text forms stand alone: numbers, bool, bytea, uuid. */
 
@@ -39,6 +39,7 @@ export function parseInteger(text: string, typeName: string, min: number, max: n
       return signed;
     }
   }
+  if (hasTooManyDigits(text)) throw valueOutOfRange(typeName, text);
   const match = integerPattern.exec(text);
   if (match === null) throw invalidSyntax(typeName, text);
   const value = Number(match[1]);
@@ -67,6 +68,7 @@ export function parseInt8(text: string): bigint {
     }
     if (at === length) return BigInt(negative ? -value : value);
   }
+  if (hasTooManyDigits(text)) throw valueOutOfRange("bigint", text);
   const match = integerPattern.exec(text);
   if (match === null) throw invalidSyntax("bigint", text);
   const value = integerOfDigits(match[1] ?? "");
