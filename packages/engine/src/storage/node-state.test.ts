@@ -53,7 +53,7 @@ test("a folder that needs another release is refused, naming it", async () => {
   const { clock, backend } = newWorld();
   await clock.run(
     backend.write((batch) => {
-      batch.put("node", Buffer.from("identity"), Buffer.from([9, 0, 0]));
+      batch.put("node", Buffer.from("identity"), Buffer.from([99, 0, 0]));
     }),
   );
   expect(() => NodeState.open(backend)).toThrow("the data folder needs a later release");

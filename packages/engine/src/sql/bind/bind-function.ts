@@ -1,10 +1,10 @@
 import { SqlError } from "#base/errors.ts";
 import type { FuncCall, GroupingFunc } from "#sql/parse/ast.ts";
 import { sizeOfComputed } from "#sql/types/functions-type.ts";
-import type { ScalarFunction, SetReturningFunction } from "#sql/types/function.ts";
+import type { ScalarFunction, SetReturningFunction, SqlFunction } from "#sql/types/function.ts";
 import type { ResolvedCall } from "#sql/types/resolve.ts";
 import { oids } from "#sql/types/builtin-types.ts";
-import { findTypeByName } from "#sql/types/type.ts";
+import { findTypeByName, findTypeOfExtension, type SqlType } from "#sql/types/type.ts";
 import { bindAggregate } from "./bind-aggregate-call.ts";
 import { bindOrderedArguments } from "./bind-ordered-set.ts";
 import {
@@ -100,15 +100,13 @@ function typeNameCall(
 ): Expression | undefined {
   const [arg] = args;
   if (args.length !== 1 || arg === undefined) return undefined;
-  const overloads = context.environment.catalog.functions.functions(name);
-  // A function of that name comes first. Among strings it has to fit exactly, since all of them convert into one another.
-  const isString = arg.result.type.category === "S" && findTypeByName(name)?.category === "S";
-  const fits = overloads.some(
-    ({ argTypes }) => argTypes.length === 1 && (!isString || argTypes[0] === arg.result.type.oid),
-  );
-  if (fits) return undefined;
-  const { snapshot, searchPath } = context.environment.catalog;
-  const type = findTypeByName(name);
+  const { snapshot, searchPath, functions } = context.environment.catalog;
+  const overloads = functions.functions(name);
+  const hasFunctions = overloads.length > 0;
+  const type = findTypeByName(name) ?? (hasFunctions ? findTypeOfExtension(name) : undefined);
+  if (hasFunctions && (type === undefined || !comesBeforeFunctions(type, arg, overloads))) {
+    return undefined;
+  }
   if (type?.kind === "pseudo") return undefined;
   if (type === undefined && findUserType(snapshot, searchPath, [name], false) === undefined) {
     return undefined;
@@ -116,6 +114,17 @@ function typeNameCall(
   const target = bindTypeName(context.environment, { names: [{ String: { sval: name } }] });
   const cast = coerce(context.environment, arg, target, "explicit");
   return cast === undefined ? undefined : { ...cast, position };
+}
+
+/** The cast of a literal does. So does one among strings, all of which convert into one another, unless a function fits exactly. */
+function comesBeforeFunctions(
+  target: SqlType,
+  { kind, result: { type: source } }: Expression,
+  overloads: readonly SqlFunction[],
+): boolean {
+  if (source.oid === oids.unknown) return kind === "constant";
+  const areStrings = source.category === "S" && target.category === "S";
+  return areStrings && overloads.every(({ argTypes }) => argTypes[0] !== source.oid);
 }
 
 function refuseAggregateSyntax(node: FuncCall, name: string, position: number | undefined): void {

@@ -109,7 +109,7 @@ export function usesOfExtension(
 ): readonly ExtensionUse[] {
   const callables = callablesOf(extension.name);
   const { catalog } = options.run;
-  refuseInComposites(catalog.snapshot, extension.name);
+  refuseInTypes(catalog.snapshot, extension.name);
   return catalog.snapshot.tables.flatMap((table) => {
     if (table.materialized !== undefined) return [];
     const shown = shownRelation(options, table);
@@ -166,12 +166,16 @@ export function usesOfExtension(
   });
 }
 
-function refuseInComposites({ types }: CatalogSnapshot, extension: string): void {
-  const isOwn = ({ type }: AttributeDescriptor): boolean =>
+function refuseInTypes({ types }: CatalogSnapshot, extension: string): void {
+  const isOwn = ({ type }: Pick<AttributeDescriptor, "type">): boolean =>
     findType(itemTypeOf(type.oid) ?? type.oid)?.extension === extension;
-  const user = types.find((type) => type.kind === "composite" && type.attributes.some(isOwn));
+  const user = types.find((type) =>
+    type.kind === "domain"
+      ? isOwn({ type: type.base })
+      : type.kind === "composite" && type.attributes.some(isOwn),
+  );
   if (user === undefined) return;
-  throw notSupported(`dropping extension "${extension}" under composite type "${user.name}"`);
+  throw notSupported(`dropping extension "${extension}" under ${user.kind} type "${user.name}"`);
 }
 
 /** A function or operator, named as in messages. */

@@ -62,3 +62,9 @@ test("a language's collation is never dropped without a word", async () => {
   expect(await run('ALTER TABLE t ADD c text COLLATE "C"')).toBe("ALTER TABLE");
   expect(await run('SELECT a FROM t ORDER BY a COLLATE "en_US"')).toContain("0A000");
 });
+
+test("an extension stays while a domain has its type", async () => {
+  const session = await (await SqlClient.inMemory()).connect();
+  await runText(session, "CREATE EXTENSION hstore; CREATE DOMAIN tags AS hstore");
+  expect((await runText(session, "DROP EXTENSION hstore")).error?.code).toBe("0A000");
+});

@@ -18,7 +18,7 @@ SELECT id FROM things WHERE tags @> '';
 SELECT id FROM things WHERE tags -> 'a' = '1';
 SELECT id, key, value FROM things, each(tags);
 SELECT skeys(tags), svals(tags), (each(tags)).key FROM things;
-SELECT hstore('a', NULL), hstore(NULL, 'a'), hstore(ARRAY['a', '1', 'a', '2']), hstore(ARRAY[['a', 'b']]), hstore(ARRAY['a'], NULL), hstore(ARRAY['a', 'b'], ARRAY['1', NULL]), ARRAY['a', 'b']::hstore;
+SELECT hstore('a=>1'), hstore('a', NULL), hstore(NULL, 'a'), hstore(ARRAY['a', '1', 'a', '2']), hstore(ARRAY[['a', 'b']]), hstore(ARRAY['a'], NULL), hstore(ARRAY['a', 'b'], ARRAY['1', NULL]), ARRAY['a', 'b']::hstore;
 SELECT hstore(things), hstore(ROW(true, NULL::int)) FROM things WHERE id = 3;
 SELECT hstore(ARRAY['a']);
 SELECT hstore(ARRAY[NULL, 'a']);
