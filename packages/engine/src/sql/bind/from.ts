@@ -111,8 +111,8 @@ function virtualItem(
     alias,
     filter: undefined,
     columns: table.columns.map((column, index) => ({
-      ...typeRef(column.type.oid, column.type.typmod),
       name: column.name,
+      ...typeRef(column.type.oid, column.type.typmod),
       tableId: table.id,
       attributeNumber: index + 1,
     })),

@@ -196,8 +196,8 @@ function bindValuesSource(
     });
   });
   const shape = columns.map((column) => ({
-    ...typeRef(column.type.oid, column.type.typmod),
     name: column.name,
+    ...typeRef(column.type.oid, column.type.typmod),
     tableId: 0,
     attributeNumber: 0,
   }));

@@ -28,8 +28,8 @@ export function bindLongInsert(
     rowsOf(context, list, target),
   );
   const columns = target.columns.map((column) => ({
-    ...typeRef(column.type.oid, column.type.typmod),
     name: column.name,
+    ...typeRef(column.type.oid, column.type.typmod),
     tableId: 0,
     attributeNumber: 0,
   }));

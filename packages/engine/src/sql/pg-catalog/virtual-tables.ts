@@ -93,7 +93,7 @@ const shared: ReadonlySet<string> = new Set([
 const sharedRows = new WeakMap<CatalogSnapshot, Map<number, SharedRows>>();
 
 interface SharedRows {
-  /** The search path, and the session, whose temporary tables come first in it. For pg_class also the counts of rows. */
+  /** The styles of constants, the search path, and the session, whose temporary tables come first in it. For pg_class also the counts of rows. */
   readonly scope: string;
   readonly rows: WeakRef<readonly Row[]>;
 }
@@ -104,7 +104,7 @@ async function keptRows(table: VirtualTableDescriptor, run: StatementRun): Promi
   const { backendPid, searchPath } = run.context.session;
   const summaries = table.name === "pg_class" ? await readSummaries(sourceOf(run)) : undefined;
   const counts = summaries && snapshot.tables.map((one) => countedRows(summaries, one));
-  const scope = JSON.stringify([backendPid, searchPath, counts]);
+  const scope = JSON.stringify([backendPid, searchPath, run.context.format, counts]);
   const byTable = sharedRows.get(snapshot) ?? new Map<number, SharedRows>();
   sharedRows.set(snapshot, byTable);
   const kept = byTable.get(table.id);

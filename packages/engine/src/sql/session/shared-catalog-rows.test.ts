@@ -24,4 +24,7 @@ test("rows that statements share follow the search path, temporary tables and ch
   expect(await defaultOfId(other, "CREATE TEMP TABLE items_id_seq ()")).toBe(long);
   expect(await defaultOfId(one)).toBe(short);
   expect(await defaultOfId(one, "ALTER TABLE items ALTER id SET DEFAULT 7")).toBe("7");
+  const interval = "DROP TABLE items; CREATE TABLE items (id interval DEFAULT 'P1D')";
+  expect(await defaultOfId(one, interval)).toBe("'1 day'::interval");
+  expect(await defaultOfId(one, "SET intervalstyle = iso_8601")).toBe("'P1D'::interval");
 });
