@@ -32,9 +32,9 @@ const reads = lines(`
   SELECT attname, format_type(atttypid, atttypmod), attnotnull FROM pg_attribute WHERE attrelid = «t»::regclass AND attnum > 0 AND NOT attisdropped ORDER BY attnum`);
 
 const writes = lines(`
-  INSERT INTO t (id, n, s) VALUES («-#», «{#|8589934592}», {«007»|«longer»|NULL|DEFAULT}) {|RETURNING s|ON CONFLICT DO NOTHING}
+  INSERT INTO t (id, n, s) VALUES («-#», «{#|8589934592}», {«007»|«longer»|NULL|DEFAULT}) {|RETURNING s|ON CONFLICT (id) DO NOTHING}
   INSERT INTO t (id, p) VALUES («#», «{1|7}») ON CONFLICT (id) DO UPDATE SET p = excluded.p
-  INSERT INTO t (id, p) SELECT id + 5000, p FROM t WHERE id BETWEEN «#» AND 1300 ON CONFLICT DO NOTHING
+  INSERT INTO t (id, p) SELECT id + 5000, p FROM t WHERE id BETWEEN «#» AND 1300 ON CONFLICT (id) DO NOTHING
   UPDATE t SET {n = «{#|007|8589934592}»|s = «{007|longer}»|at = «2020-01-02 03:00+05»|m = «{low|a|new}»|d = «{5|150}»|extra = «1»} WHERE id = «#»
   UPDATE {t|v} SET {id = id + 100000|p = {1|2|NULL}} WHERE id BETWEEN «#» AND 1300
   DELETE FROM {t|v} WHERE id {=|>} «#»
@@ -58,6 +58,10 @@ const changes = lines(`
   TRUNCATE {t|p CASCADE}
   {CREATE TEMP TABLE p (id int PRIMARY KEY) {|ON COMMIT DELETE ROWS|ON COMMIT DROP}|DISCARD TEMP}
   ANALYZE t
+  ALTER TABLE t {DROP CONSTRAINT t_pkey, ADD PRIMARY KEY ({id|p, id})|DROP CONSTRAINT t_pkey|ADD PRIMARY KEY (id)}
+  ALTER TABLE t {ADD CONSTRAINT once UNIQUE (n) {|DEFERRABLE|INITIALLY DEFERRED}|DROP CONSTRAINT once}
+  ALTER TABLE t {RENAME extra TO other|RENAME other TO extra|ADD extra bigint DEFAULT 2, ALTER n TYPE bigint USING id}
+  {CREATE TABLE old AS SELECT * FROM t|DROP TABLE old CASCADE|INSERT INTO old (id) SELECT -id FROM t|CREATE INDEX ON old (id)}
   {MOVE {1|1100} c|FETCH 2 c|MOVE ALL c|CLOSE c}`);
 
 const inBlocks = lines(`
