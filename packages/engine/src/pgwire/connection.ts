@@ -438,7 +438,7 @@ export class PgConnection {
   }
 
   #endBatch(): Promise<void> | undefined {
-    const step = this.#requireSession().sync();
+    const step = this.#requireSession().sync(this.#results);
     if (step !== undefined) return this.#finishBatch(step);
     this.#readyForQuery();
     return undefined;

@@ -176,3 +176,16 @@ test.each(["text", "binary"] as const)(
     expect(await find("ok")).toEqual(["error 22P02", "readyForQuery"]);
   },
 );
+
+test("a setting that ends with its batch is reported again before ReadyForQuery", async () => {
+  const client = await (await serveEngine()).connect();
+  const parse = serialize.parse({ text: "SET LOCAL TimeZone = 'Asia/Tokyo'" });
+  const answers = await exchange(client, parse, ...run(""));
+  expect(answers.filter((answer) => answer.startsWith("parameterStatus"))).toHaveLength(2);
+});
+
+test("FETCH from a binary cursor gives binary values", async () => {
+  const client = await (await serveEngine()).connect();
+  const text = "DECLARE c BINARY CURSOR FOR SELECT x'61626364'::int; FETCH c";
+  expect(await exchange(client, serialize.query(text))).toContain("dataRow abcd");
+});

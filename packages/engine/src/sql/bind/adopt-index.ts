@@ -74,7 +74,6 @@ export function bindAdoptIndex(
     ids.map((id) => table.columns.find((column) => column.id === id)?.name ?? "");
   const { oid: replacesOid, columnIds, includedColumnIds, nullsNotDistinct } = index;
   const included = includedColumnIds && namesOf(includedColumnIds);
-  if (isPrimary && included !== undefined) throw notSupported("INCLUDE of a primary key");
   const key = { name, columns: namesOf(columnIds), replacesOid };
   if (deferrable === undefined) return [{ kind: "addPrimaryKey", key }];
   if (snapshot.referrersOf(table.id).some((one) => one.key.parentIndexOid === replacesOid)) {

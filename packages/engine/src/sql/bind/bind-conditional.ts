@@ -153,10 +153,9 @@ export function bindArray(context: BindContext, node: A_ArrayExpr, targetOid?: n
   );
   if (targetOid !== undefined) {
     const elementType = typeRef(getType(targetOid).elementOid);
-    const coerced = items.map((item) => {
-      const target = isArrayType(item.result.type.oid) ? typeRef(targetOid) : elementType;
-      return coerceType(environment, item, target, "explicit");
-    });
+    const isNested = items.some((item) => isArrayType(item.result.type.oid));
+    const target = isNested ? typeRef(targetOid) : elementType;
+    const coerced = items.map((item) => coerceType(environment, item, target, "explicit"));
     if (coerced.every((item) => item !== undefined)) {
       return { kind: "array", items: coerced, result: typeRef(targetOid), position };
     }

@@ -203,7 +203,6 @@ export function uniqueOptions(constraint: Constraint): UniqueOptions {
   const included = nameParts(constraint.including);
   const isPrimary = constraint.contype === "CONSTR_PRIMARY";
   const isDeferrable = constraint.deferrable === true || constraint.initdeferred === true;
-  if (isPrimary && included.length > 0) throw notSupported("INCLUDE of a primary key");
   return {
     deferrable: isDeferrable
       ? {

@@ -51,8 +51,8 @@ export interface Session {
   ): boolean | Promise<boolean>;
   closeStatement(name: string): void;
   closePortal(name: string): void;
-  /** Ends the implicit transaction of an extended batch: commits, or rolls back after an error. */
-  sync(): Promise<void> | undefined;
+  /** Ends the implicit transaction of an extended batch: commits, or rolls back after an error. The sink hears of settings that this restores. */
+  sync(sink?: ResultSink): Promise<void> | undefined;
   /** The client's next notification. The client is told between transactions only. */
   takeNotification(): Notification | undefined;
   /** Tells the session that an error ended a batch or text, so that an open block is marked failed. */

@@ -459,23 +459,24 @@ export class SqlSession implements Session {
     });
   }
 
-  sync(): Promise<void> | undefined {
+  sync(sink?: ResultSink): Promise<void> | undefined {
     const { state } = this;
     if (state.transaction === undefined) {
       if (state.portals.size > 0) state.portals.clear();
+      if (sink !== undefined) this.#sendReported(sink);
       return undefined;
     }
-    return this.#sync();
+    return this.#sync(sink);
   }
 
-  async #sync(): Promise<void> {
+  async #sync(sink: ResultSink | undefined): Promise<void> {
     this.#enter(undefined);
     try {
       await commitImplicit(this.state);
     } catch (error) {
       throw this.#reasonFor(error);
     } finally {
-      this.#leave(undefined);
+      this.#leave(sink);
     }
   }
 

@@ -48,6 +48,9 @@ function malformed(text: string, detail: string): SqlError {
   });
 }
 
+/** Not `\s`: PostgreSQL writes an item that ends in a no-break space without quotes, and the space belongs to it. */
+export const blank = /[ \t-\r]/;
+
 /** Reads `{…}` with optional `[l:u]=` bounds. */
 export function parseArray(
   text: string,
@@ -57,7 +60,7 @@ export function parseArray(
   let at = 0;
   const bounds: ArrayDimension[] = [];
   const skipSpace = (): void => {
-    while (at < text.length && /\s/.test(text[at] ?? "")) at++;
+    while (at < text.length && blank.test(text[at] ?? "")) at++;
   };
   skipSpace();
   while (text[at] === "[") {
@@ -123,7 +126,7 @@ export function parseArray(
         continue;
       }
       value += char;
-      if (!/\s/.test(char)) keepLength = value.length;
+      if (!blank.test(char)) keepLength = value.length;
     }
     if (at >= text.length) throw malformed(text, "Unexpected end of input.");
     const trimmed = value.slice(0, keepLength);
@@ -214,7 +217,7 @@ export function parseArray(
   );
 }
 
-const arrayItemNeedsQuotes = /[\s{},"\\]/;
+const arrayItemNeedsQuotes = /[ \t-\r{},"\\]/;
 
 function quoteArrayItem(text: string): string {
   const readsAsNull = text.length === 4 && text.toLowerCase() === "null";
@@ -265,7 +268,7 @@ export function parseVector(
   return arrayOf(elementTypeOid, words.map(parseElement), 0);
 }
 
-const recordFieldNeedsQuotes = /[\s(),"\\]/;
+const recordFieldNeedsQuotes = /[ \t-\r(),"\\]/;
 
 /** `(1,"a b",)`: an empty place is NULL. */
 export function formatRecord(

@@ -198,7 +198,7 @@ export function findTimeZone(name: string): TimeZone | undefined {
   const key = name.toLowerCase();
   const known = zones.get(key);
   if (known !== undefined) return known;
-  const zone = makeIanaZone(name) ?? makePosixZone(name);
+  const zone = makeIanaZone(name) ?? makePosixZone(name.toUpperCase());
   if (zone !== undefined) {
     if (zones.size >= zonesMax) zones.clear();
     zones.set(key, zone);

@@ -1,3 +1,4 @@
+import { blank } from "#sql/types/array-text.ts";
 import { ChunkedList } from "#sql/types/chunked-list.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
@@ -6,8 +7,8 @@ import type { SqlType } from "#sql/types/sql-type.ts";
 import { stepLength } from "#sql/types/steps.ts";
 import type { Steps } from "#sql/types/steps.ts";
 
-const quoted = /"((?:[^"\\]|\\.)*)"\s*(?=[,}])/sy;
-const plain = /[^\s,{}"\\](?:[^,{}"\\]*[^\s,{}"\\])?(?=\s*[,}])/y;
+const quoted = /"((?:[^"\\]|\\.)*)"[ \t-\r]*(?=[,}])/sy;
+const plain = /[^ \t-\r,{}"\\](?:[^,{}"\\]*[^ \t-\r,{}"\\])?(?=[ \t-\r]*[,}])/y;
 
 /** Reads `{a,"b",NULL}`; undefined for anything else, errors among it. */
 export function* plainArray(
@@ -45,6 +46,6 @@ export function* plainArray(
 
 function skipSpace(text: string, start: number): number {
   let at = start;
-  while (text.charCodeAt(at) <= 0x20) at++;
+  while (text.charCodeAt(at) <= 0x20 && blank.test(text.charAt(at))) at++;
   return at;
 }

@@ -250,10 +250,11 @@ export function translateRegex(pattern: string, options: RegexOptions): string {
         out += options.dotStopsAtNewline ? "[^\\n]" : "[\\s\\S]";
         break;
       case "^":
-        out += options.lineAnchors ? "(?<![^\\n])" : "^";
+        // Negative assertions would also hold between the two halves of a character.
+        out += options.lineAnchors ? "(?:^|(?<=\\n))" : "^";
         break;
       case "$":
-        out += options.lineAnchors ? "(?![^\\n])" : "$";
+        out += options.lineAnchors ? "(?:$|(?=\\n))" : "$";
         break;
       case "(":
         if (/^\(\?(?:[:=!]|<[=!])/.test(pattern.slice(at, at + 4))) {

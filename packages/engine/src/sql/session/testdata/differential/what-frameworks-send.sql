@@ -68,3 +68,18 @@ COMMIT AND CHAIN;
 WITH gone AS (DELETE FROM ids RETURNING n) INSERT INTO sums SELECT * FROM gone;
 ROLLBACK;
 SELECT * FROM sums;
+-- Only the blanks of ASCII stand around an item.
+SELECT ('{ ' || c || 'a' || c || ' }')::text[] = ARRAY[c || 'a' || c], ARRAY[c], ROW(c) FROM unnest(ARRAY[chr(160), chr(12288), chr(65279), chr(1), chr(11)]) c;
+SELECT ARRAY['{NULL,NULL}', ARRAY[1, NULL]]::int[];
+SELECT regexp_replace(E'a\U0001F600\nb', '^', '> ', 'gn'), E'\U0001F600' ~ '(?n)^$';
+SELECT set_config('timezone', 'gmt-3', true);
+-- A primary key has all columns at hand anyway.
+CREATE TABLE covered (a int, b int, c json);
+ALTER TABLE covered ADD PRIMARY KEY (a) INCLUDE (d);
+ALTER TABLE covered ADD PRIMARY KEY (a) INCLUDE (b, c);
+INSERT INTO covered VALUES (1, NULL) RETURNING *;
+INSERT INTO covered VALUES (1, 2);
+ALTER TABLE covered DROP CONSTRAINT covered_pkey;
+CREATE UNIQUE INDEX covering ON covered (a) INCLUDE (b);
+ALTER TABLE covered ADD PRIMARY KEY USING INDEX covering;
+SELECT a, b FROM covered WHERE a = 1;
