@@ -40,7 +40,7 @@ import {
 } from "./run-utility.ts";
 import { SessionState } from "./session-state.ts";
 import type { FoundText, SharedStatement } from "./shared-plans.ts";
-import { queryKinds, withoutTransaction } from "./statement-kinds.ts";
+import { endsFailure, queryKinds, withoutTransaction } from "./statement-kinds.ts";
 import { classOf } from "./timeline.ts";
 import { needOf, needOfAll } from "./statement-need.ts";
 
@@ -576,14 +576,7 @@ export class SqlSession implements Session {
   /** 25P02 in a failed block, except for what may end it. */
   #requireUsable(parsed?: ParsedStatement): void {
     if (this.state.transaction?.isFailed !== true) return;
-    if (parsed !== undefined && "TransactionStmt" in parsed.node) {
-      const kind = parsed.node.TransactionStmt.kind;
-      const ends =
-        kind === "TRANS_STMT_COMMIT" ||
-        kind === "TRANS_STMT_ROLLBACK" ||
-        kind === "TRANS_STMT_ROLLBACK_TO";
-      if (ends) return;
-    }
+    if (parsed !== undefined && endsFailure(parsed)) return;
     throw new SqlError(
       "in_failed_sql_transaction",
       "current transaction is aborted, commands ignored until end of transaction block",

@@ -1,3 +1,5 @@
+import type { ParsedStatement } from "#sql/parse/parser.ts";
+
 /** Kinds of statements that may run, and run again, as a transaction of their own. */
 export const queryKinds: ReadonlySet<string> = new Set([
   "SelectStmt",
@@ -16,3 +18,13 @@ export const withoutTransaction: ReadonlySet<string> = new Set([
   "DeallocateStmt",
   "DiscardStmt",
 ]);
+
+/** Whether a failed block accepts the statement. */
+export function endsFailure({ node }: ParsedStatement): boolean {
+  const kind = "TransactionStmt" in node ? node.TransactionStmt.kind : undefined;
+  return (
+    kind === "TRANS_STMT_COMMIT" ||
+    kind === "TRANS_STMT_ROLLBACK" ||
+    kind === "TRANS_STMT_ROLLBACK_TO"
+  );
+}
