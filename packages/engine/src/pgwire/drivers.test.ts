@@ -188,4 +188,8 @@ test("FETCH from a binary cursor gives binary values", async () => {
   const client = await (await serveEngine()).connect();
   const text = "DECLARE c BINARY CURSOR FOR SELECT x'61626364'::int; FETCH c";
   expect(await exchange(client, serialize.query(text))).toContain("dataRow abcd");
+  await client.send(serialize.query("DECLARE c BINARY CURSOR FOR SELECT 1, 2; FETCH c"));
+  expect(client.take().find(({ name }) => name === "rowDescription")).toMatchObject({
+    fields: [{ format: "binary" }, { format: "binary" }],
+  });
 });

@@ -69,7 +69,7 @@ export class ResultWriter implements ResultSink {
   }
 
   columns(columns: readonly OutputColumn[], isBinary = false): void {
-    const formats = isBinary ? ([1] as const) : undefined;
+    const formats = isBinary ? columns.map(() => 1 as const) : undefined;
     this.#adoptEncoding();
     writeRowDescription(this.#output.writer, columns, formats);
     this.#encoder = this.#encoders.get(columns, formats, this.#context());
