@@ -71,10 +71,12 @@ export function markEscapeStrings(text: string): string {
   for (let found = mark.exec(text); found !== null; found = mark.exec(text)) {
     const at = found.index;
     const isPlain = found[0] === "'" && !isEscapePrefix(text, at);
-    const end = isPlain ? quotedEnd(text, at, true) : literalAt(text, at)?.end;
+    const end = literalAt(text, at)?.end;
     if (end === undefined) continue;
     mark.lastIndex = end;
     if (!isPlain || !text.slice(at, end).includes("\\")) continue;
+    // Only now: the search for an escape goes on to the next backslash, however far away that is.
+    mark.lastIndex = quotedEnd(text, at, true);
     marked += `${text.slice(copied, at)} E`;
     copied = at;
   }

@@ -1,0 +1,13 @@
+import { expect, test } from "vitest";
+import { markEscapeStrings } from "./literals.ts";
+
+test("only plain strings with a backslash are marked, and an escaped quote does not end them", () => {
+  expect(markEscapeStrings(String.raw`'a','b\' -- ','c''\t',E'\'',$$'\$$,"'\"`)).toBe(
+    String.raw`'a', E'b\' -- ', E'c''\t',E'\'',$$'\$$,"'\"`,
+  );
+});
+
+test("many strings before one backslash take no search through the text each", () => {
+  const plain = "'0123456789abcdef',".repeat(500_000);
+  expect(markEscapeStrings(String.raw`${plain}'\t'`).slice(plain.length)).toBe(String.raw` E'\t'`);
+});
