@@ -271,11 +271,13 @@ function mayBeOutdated(error: unknown, { catalog }: StatementRun): boolean {
 /** 25006 for a statement that changes other than temporary tables, or locks rows, in a read-only transaction. */
 export function requireWritable(transaction: SqlTransaction, query: PlannedQuery): void {
   if (!transaction.isReadOnly) return;
-  const schemaName = query.onlyChanged?.schemaName ?? "";
-  const isTemporary =
-    transaction.catalog.snapshot.findSchema(schemaName)?.temporaryOn !== undefined;
-  if (!query.isReadOnly && !isTemporary) throw readOnlyError(query.command);
+  if (!query.isReadOnly && !changesTemporary(transaction, query))
+    throw readOnlyError(query.command);
   if (query.lockingPhrase !== undefined) throw readOnlyError(`SELECT ${query.lockingPhrase}`);
+}
+
+function changesTemporary({ catalog }: SqlTransaction, { onlyChanged }: PlannedQuery): boolean {
+  return catalog.snapshot.findSchema(onlyChanged?.schemaName ?? "")?.temporaryOn !== undefined;
 }
 
 export function readOnlyError(command: string): SqlError {
