@@ -1,10 +1,13 @@
-import type { TableDescriptor } from "#catalog/descriptor.ts";
-import type { CommitOutcome } from "#kv/api.ts";
 import { SqlError, isSqlError } from "#base/errors.ts";
+import { tablePrefix } from "#base/keys.ts";
+import type { TableDescriptor } from "#catalog/descriptor.ts";
+import { StaleCatalog } from "#catalog/transaction-catalog.ts";
+import type { CommitOutcome } from "#kv/api.ts";
 import type { SetConstraintsStatement, Statement } from "#sql/bind/statement.ts";
 import { requireDistinct } from "#sql/execute/foreign-keys/distinct-keys.ts";
 import { enforceKeys } from "#sql/execute/foreign-keys/enforce.ts";
-import type { UniqueEvent } from "#sql/execute/foreign-keys/key-changes.ts";
+import type { KeyEvent, UniqueEvent } from "#sql/execute/foreign-keys/key-changes.ts";
+import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { warn } from "./notices.ts";
 import type { ResultSink } from "./protocol.ts";
 import { newRun } from "./run-query.ts";
@@ -101,10 +104,21 @@ async function runDue(
   await state.beginStatement();
   const run = newRun(state, [], { mayInsertBlind });
   try {
-    // The catalog was checked when the rows were written, and its tables are watched since then.
+    await requireCatalog(run, events);
     await enforceKeys(run, events, true);
   } finally {
     run.memory.close();
+  }
+}
+
+/** Another catalog does no harm: the tables of the events are watched since their rows were written. */
+async function requireCatalog(run: StatementRun, [first]: readonly KeyEvent[]): Promise<void> {
+  const table = first?.kind === "unique" ? first.table : first?.reference.parent;
+  try {
+    await run.verifyCatalog(table && tablePrefix(table.id));
+  } catch (error) {
+    if (!(error instanceof StaleCatalog)) throw error;
+    await run.catalog.reload();
   }
 }
 

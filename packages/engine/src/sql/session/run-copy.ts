@@ -179,9 +179,7 @@ export async function runCopyTo(
       evalContext: state.scope.context(),
     }),
   );
-  const execution = await startQuery(state, planned, invocation.parameters, () =>
-    Promise.resolve(planned),
-  );
+  const execution = await startQuery(state, planned, invocation.parameters, undefined);
   try {
     const isBinary = format.kind === "binary";
     const line = isBinary ? binaryLine(columns, state) : textLine(state, columns, format);

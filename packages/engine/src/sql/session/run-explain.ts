@@ -67,13 +67,9 @@ async function analyze(
   const { clock } = state.engine.runtime;
   const actuals = new Map<QueryPlan, NodeMeasure>();
   const startMs = clock.monotonicMs();
-  const execution = await startQuery(
-    state,
-    planned,
-    invocation.parameters,
-    () => Promise.resolve(planned),
-    { measures: actuals },
-  );
+  const execution = await startQuery(state, planned, invocation.parameters, undefined, {
+    measures: actuals,
+  });
   try {
     while ((await execution.take(1_024)).length > 0);
   } finally {

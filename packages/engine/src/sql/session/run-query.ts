@@ -1,5 +1,6 @@
 import { SqlError, isSqlError } from "#base/errors.ts";
 import { tablePrefix } from "#base/keys.ts";
+import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import { StaleCatalog } from "#catalog/transaction-catalog.ts";
 import { bindStoredExpressions } from "#sql/bind/bind-statement.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
@@ -82,13 +83,13 @@ export function newRun(
 /**
  * Starts a query. If the catalog has changed, `replan` plans the query again under the transaction's own
  * catalog. Under READ COMMITTED, the query runs again with a new snapshot if it meets rows that have changed
- * since it began. Nothing has been sent by then.
+ * since it began. Nothing has been sent by then. Without `replan`, a change of the query's tables is 40001.
  */
 export async function startQuery(
   state: SessionState,
   query: PlannedQuery,
   parameters: Row,
-  replan: () => Promise<PlannedQuery>,
+  replan: (() => Promise<PlannedQuery>) | undefined,
   firstOptions: RunOptions & { readonly isAlone?: boolean } = {},
 ): Promise<QueryExecution> {
   const { engine, trace } = state;
@@ -98,6 +99,8 @@ export async function startQuery(
   const notificationMark = state.requireTransaction().notifications?.mark() ?? 0;
   for (let restarts = 0; ;) {
     const transaction = state.requireTransaction();
+    const { catalog } = transaction;
+    const plannedWith = catalog.snapshot;
     if (transaction.protection !== undefined) await transaction.protection;
     requireWritable(transaction, planned);
     const settling = planned.isReadOnly ? undefined : settleCursors(state, planned.tables);
@@ -117,14 +120,14 @@ export async function startQuery(
       if (mayRestart && isConflict(error) && ++restarts <= restartsMax) {
         transaction.beginStatement();
         if (transaction.staged !== undefined) await transaction.staged.requireKept();
-        options.measures?.clear();
-        state.sequences.beginAttempt();
-        continue;
-      }
-      if (!(error instanceof StaleCatalog)) throw error;
-      await transaction.catalog.reload();
+      } else if (error instanceof StaleCatalog) await catalog.reload();
+      else throw error;
+      options.measures?.clear();
       state.sequences.beginAttempt();
-      planned = (await replan()).forValues(parameters, state.scope);
+      // A new snapshot begins with the node's newest catalog, and no read would tell that the plan is older.
+      if (catalog.snapshot === plannedWith) continue;
+      if (replan === undefined) requireSameTables(planned, catalog.snapshot);
+      else planned = (await replan()).forValues(parameters, state.scope);
       options = { ...options, mayWriteAhead: options.isAlone === true && planned.insertsMany };
       continue;
     }
@@ -132,10 +135,22 @@ export async function startQuery(
     // Under READ COMMITTED, rows that were only read may change. Locks are void where rows were written anew meanwhile.
     const isHeld = !planned.isReadOnly || planned.lockingPhrase !== undefined;
     if (isHeld || (transaction.isBlock && !transaction.isReadCommitted)) {
-      for (const table of planned.tables) transaction.catalog.watch(table);
+      for (const table of planned.tables) catalog.watch(table);
     }
     return execution;
   }
+}
+
+function requireSameTables({ tables }: PlannedQuery, snapshot: CatalogSnapshot): void {
+  const changed = tables.find(({ id, version }) => snapshot.findTableById(id)?.version !== version);
+  if (changed === undefined) return;
+  throw new SqlError(
+    "serialization_failure",
+    "could not serialize access due to concurrent update",
+    {
+      detail: `The definition of table "${changed.name}" changed while the statement ran.`,
+    },
+  );
 }
 
 function newBulkInsert(state: SessionState): BulkInsert {

@@ -437,7 +437,7 @@ async function runDeclare(
   portal.isHoldable = withHold;
   portal.isBinary = statement.isBinary;
   // The cursor sees what was there when it was declared, so it starts now.
-  portal.execution = await startQuery(state, planned, parameters, () => Promise.resolve(planned));
+  portal.execution = await startQuery(state, planned, parameters, undefined);
   if (statement.goesBack === "always") {
     portal.scrolled = new ScrolledRows(await portal.execution.all());
   } else if (statement.goesBack === "shortly") {
