@@ -158,6 +158,11 @@ const clusterFeatures: readonly ClusterFeature[] = [
     name: "Range types and hstore",
     sentence: "Columns can hold spans of numbers or times, and sets of keys with values.",
   },
+  {
+    clusterVersion: 10,
+    name: "Faster migrations under load",
+    sentence: "A new table, index or constraint gets its id without waiting for busy nodes.",
+  },
 ];
 
 /** What comes with raising a cluster from one version to another. */

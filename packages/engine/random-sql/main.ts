@@ -1,24 +1,28 @@
-import { compareSessions } from "#testing/random-sql/session-comparison.ts";
 import { statSync } from "node:fs";
 import { parseArgs } from "node:util";
+import { runMigrations } from "#testing/random-sql/migration-run.ts";
 import { runMutants, type MutantFinding } from "#testing/random-sql/mutants.ts";
 import { compareProgram } from "#testing/random-sql/random-comparison.ts";
+import { compareSessions } from "#testing/random-sql/session-comparison.ts";
 import { slowCalls } from "#testing/random-sql/slow-calls.ts";
 import { filesBelow } from "#testing/random-sql/suite-statements.ts";
 
 /** npm run random-sql: random statements beside PostgreSQL, and mutated ones on their own. */
 const help = `Usage: npm run random-sql -- compare|sessions [--seeds N] [--from SEED] [--statements N]
+       npm run random-sql -- migrations [--seeds N] [--from SEED]
        npm run random-sql -- mutate [--seed N] [--mutants N] [--from N] FILE|FOLDER...
        npm run random-sql -- calls [--seed N]
 
-compare   Makes a schema, rows, queries and changes from each seed, runs them here and on the PostgreSQL of
-          HOLO_TEST_POSTGRES_URL, and shows each statement whose rows, columns, tag or SQLSTATE differ.
-sessions The same for two clients on two nodes, which mix settings, schema changes, savepoints, cursors and
-         prepared statements. It shows the first difference of a seed, after all statements before it.
-mutate    Runs the statements of the files (sqllogictest, or JSON lines with a member "sql"), and before each of
-          them mutants of it. It shows those that hang, end the process or get an internal error (XX000).
-calls     Calls each function and operator with arguments of some 60 kB, and shows those that take over 0.7 s for an
-          answer or 3 s for an error, or fail without an SQLSTATE.
+compare     Makes a schema, rows, queries and changes from each seed, runs them here and on the PostgreSQL of
+            HOLO_TEST_POSTGRES_URL, and shows each statement whose rows, columns, tag or SQLSTATE differ.
+sessions    The same for two clients on two nodes, which mix settings, schema changes, savepoints, cursors and
+            prepared statements. It shows the first difference of a seed, after all statements before it.
+migrations  Changes the schema of a simulated cluster while clients write at all isolation levels. It shows lost
+            writes, wrong reads, indexes and constraints that do not fit the rows, hangs and unexpected errors.
+mutate      Runs the statements of the files (sqllogictest, or JSON lines with a member "sql"), and before each of
+            them mutants of it. It shows those that hang, end the process or get an internal error (XX000).
+calls       Calls each function and operator with arguments of some 60 kB, and shows those that take over 0.7 s for an
+            answer or 3 s for an error, or fail without an SQLSTATE.
 
   --seeds N        how many seeds to compare (default 10)
   --from N         the first seed, or the first file (default 1)
@@ -107,6 +111,24 @@ async function compare(
   return differenceCount === 0 ? 0 : 1;
 }
 
+async function migrations({ seeds, from, untilMs }: Options): Promise<number> {
+  const codes = new Map<string, number>();
+  let [seed, failed] = [from, 0];
+  for (; seed < from + seeds && performance.now() < untilMs; seed++) {
+    const { problem, history, outcomes } = await runMigrations(seed);
+    add(codes, outcomes);
+    if (problem === undefined) continue;
+    failed++;
+    if (seeds === 1) print(history.join("\n"));
+    print(`seed ${seed}: ${problem}`);
+  }
+  print(
+    `seeds ${from} to ${seed - 1}: ${failed} failed; --seeds 1 shows a failed one's statements`,
+  );
+  print(`Outcomes: ${shown(codes)}`);
+  return failed === 0 ? 0 : 1;
+}
+
 /** How many findings of the same place are shown. */
 const shownPerPlace = 3;
 
@@ -155,9 +177,10 @@ async function main(): Promise<number> {
   }
   if (options.command === "compare") return compare(options, compareProgram);
   if (options.command === "sessions") return compare(options, compareSessions);
+  if (options.command === "migrations") return migrations(options);
   if (options.command === "mutate") return mutate(options);
   if (options.command === "calls") return calls(options);
-  throw new WrongOption("say compare, sessions, mutate or calls; --help tells more");
+  throw new WrongOption("say compare, sessions, migrations, mutate or calls; --help tells more");
 }
 
 try {

@@ -22,11 +22,12 @@ import { version, type Release } from "./version.ts";
  * - 8: databases have settings. There is the extension pg_trgm, with its operators in stored expressions and its GIN indexes.
  * - 9: there are range types and the extension hstore. Stored expressions may call the input and output functions of types.
  *   An index keeps the method that it was declared with.
+ * - 10: the counter of oids lies apart from the descriptors.
  *
  * For a change of a format or message, add a version here, write the new form only where the cluster has reached it, tell
  * operators of it in admin-api's cluster-features.ts, and write its golden file (testing/golden/README.md).
  */
-export const clusterVersionNewest = 9;
+export const clusterVersionNewest = 10;
 
 /** Of the descriptions of tables, in a new cluster. Clusters of before are migrated to it (sql/session/metadata-migrations.ts). */
 export const metadataVersionNewest = 2;

@@ -13,7 +13,7 @@ import type { ViewDescriptor } from "./view.ts";
  *
  *   'v'        catalogVersion: grows by one with every transaction that changes anything here
  *   'd' id     a database
- *   'i'        the next oid to give out
+ *   'i'        the next oid to give out, until there is '}'
  *   'q' id     a sequence
  *   's' id     a schema
  *   't' id     a table with its columns, indexes and constraints
@@ -25,6 +25,7 @@ import type { ViewDescriptor } from "./view.ts";
  *   'z' version step table   a table's record as a migration found it
  *   '{'        the next id of a staged index
  *   '|' index  indexes that a transaction stages, by the first one's id
+ *   '}'        the next oid to give out, from cluster version 10 on
  *
  * Values are JSON behind one byte that names the format.
  */
@@ -44,10 +45,12 @@ const kinds = {
   before: 0x7a,
   nextStagedId: 0x7b,
   staging: 0x7c,
+  nextOid: 0x7d,
 } as const;
 
 export const versionKey: Uint8Array = catalogKey(Uint8Array.of(kinds.version));
 export const nextIdKey: Uint8Array = catalogKey(Uint8Array.of(kinds.nextId));
+export const nextOidKey: Uint8Array = catalogKey(Uint8Array.of(kinds.nextOid));
 
 export function databaseKey(id: number): Uint8Array {
   return recordKey(kinds.database, id);

@@ -1,36 +1,26 @@
 import { assert } from "#base/assert.ts";
 import { keyAfter } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
-import { isBefore } from "#base/hlc.ts";
+import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
-import { indexSpan } from "#base/keys.ts";
+import { indexSpan, tableSpan } from "#base/keys.ts";
 import type { KvClient, KvTransaction, QuietSpan } from "#kv/api.ts";
-import { firstUserOid, publicSchema, virtualSchemas } from "./builtin-objects.ts";
+import { virtualSchemas } from "./builtin-objects.ts";
+import { builtinRecords, requireOwnDatabase } from "./builtin-records.ts";
 import type { CatalogSource } from "./catalog-source.ts";
-import {
-  firstDatabase,
-  maintenanceDatabase,
-  maintenancePublicSchema,
-  type DatabaseDescriptor,
-} from "./database.ts";
+import { firstDatabase, maintenanceDatabase, type DatabaseDescriptor } from "./database.ts";
 import type { SchemaDescriptor, TableDescriptor } from "./descriptor.ts";
+import { findInterference } from "./interference.ts";
 import {
-  databaseKey,
-  decodeNumber,
-  encodeRecord,
-  garbageKey,
-  nextIdKey,
-  schemaKey,
-  schemaRecordsSpan,
-  sequenceKey,
-  tableKey,
-  typeKey,
-  versionKey,
-  viewKey,
-} from "./record.ts";
-import type { OwnRelation } from "./relations.ts";
+  changesBetween,
+  keyOfChange,
+  netChanges,
+  withChanges,
+  type ObjectChange,
+} from "./object-change.ts";
+import { encodeRecord, garbageKey, schemaRecordsSpan, tableKey, versionKey } from "./record.ts";
 import type { SequenceDescriptor } from "./sequence.ts";
-import { CatalogSnapshot, type CatalogContent } from "./snapshot.ts";
+import type { CatalogSnapshot } from "./snapshot.ts";
 import { readVersion } from "./store.ts";
 import { requireNoCopiesOf, requireNoSuccessor, settledCopies } from "./successor.ts";
 import type { TypeDescriptor } from "./user-type.ts";
@@ -41,19 +31,32 @@ export class StaleCatalog extends Error {
   override readonly name = "StaleCatalog";
 }
 
+/** A transaction's own schema changes up to a savepoint. */
+export interface CatalogMark {
+  readonly base: CatalogSnapshot;
+  readonly snapshot: CatalogSnapshot;
+  readonly changeCount: number;
+}
+
+type CatalogKv = Pick<KvClient, "promiseOn" | "begin">;
+
 /**
  * The catalog as one transaction sees it: a snapshot, then its own schema changes over it.
  *
- *   assumed ── first read of catalogVersion ── verified ── schema changes ── changed
+ *   assumed ── first read of catalogVersion ── verified ── schema changes ── changed ── publish ── commit
  *
  * While assumed, `snapshot` is the newest one this node knows; the first read of the transaction
  * brings the version along and `verify` checks it, so that the common case costs no round trip. Where
  * the catalog is in another range than what is read, a promise that it does not change does the same.
+ *
+ * - `snapshot` is always the base with the own changes. The base may be replaced by a later catalog, if what others have
+ *   changed does not interfere with those (decision 17).
+ * - No record is written before `publish`, so the transaction's reads of the catalog show only what is committed.
  */
 export class TransactionCatalog {
   readonly #store: CatalogSource;
   readonly #transaction: KvTransaction;
-  readonly #kv: Pick<KvClient, "promiseOn">;
+  readonly #kv: CatalogKv;
   #snapshot: CatalogSnapshot;
   /** The committed catalog under the transaction's own changes. */
   #base: CatalogSnapshot;
@@ -62,10 +65,16 @@ export class TransactionCatalog {
   #promise: QuietSpan | undefined;
   #watched: Set<number> | undefined;
   #hasGarbage = false;
-  /** Of the records that it has written, or had before a ROLLBACK TO. */
-  #changedKeys: Uint8Array[] | undefined;
+  /** In the order in which they were made. */
+  #changes: ObjectChange[] | undefined;
+  /** Of what lies in a database that the transaction makes or drops, and that `snapshot` does not show. */
+  #changesElsewhere: readonly ObjectChange[] | undefined;
+  #expectsChanges = false;
+  /** What others have changed between the base and the transaction's snapshot, which has moved on. */
+  #missed: readonly ObjectChange[] | undefined;
+  #published: { readonly version: number; readonly keys: readonly Uint8Array[] } | undefined;
 
-  constructor(store: CatalogSource, transaction: KvTransaction, kv: Pick<KvClient, "promiseOn">) {
+  constructor(store: CatalogSource, transaction: KvTransaction, kv: CatalogKv) {
     this.#store = store;
     this.#kv = kv;
     this.#transaction = transaction;
@@ -91,14 +100,21 @@ export class TransactionCatalog {
     return this.#snapshot.version === undefined;
   }
 
-  /**
-   * The transaction has a new snapshot, so the catalog must be verified again. A catalog that the transaction
-   * itself has changed stays: the commit fails if others change it too.
-   */
+  /** The transaction's snapshot may have a newer catalog, so the next statement needs `beginStatement` at any isolation level. */
+  get isBehind(): boolean {
+    return this.#missed !== undefined;
+  }
+
+  /** A commit without `publish` would leave rows that no descriptor names. */
+  get mayCommit(): boolean {
+    return !this.isChanged || this.#published !== undefined;
+  }
+
+  /** The transaction has a new snapshot, so the catalog must be verified again. */
   beginStatement(): void {
-    if (this.isChanged) return;
-    this.#snapshot = this.#store.latest;
-    this.#base = this.#snapshot;
+    if (this.#missed !== undefined) this.#transaction.forgetOutdated();
+    this.#missed = undefined;
+    if (!this.isChanged) this.#rebase(this.#store.latest);
     // Earlier watched spans stay watched. A table that is used again is also watched from now on.
     this.#watched = undefined;
     this.#isVerified = false;
@@ -107,9 +123,9 @@ export class TransactionCatalog {
 
   /** Checks what was read at versionKey. Throws StaleCatalog when the assumption was wrong. */
   verify(version: Uint8Array | undefined): void {
-    if (readVersion(version) !== this.#snapshot.version) throw new StaleCatalog();
+    if (readVersion(version) !== this.#base.version) throw new StaleCatalog();
     this.#isVerified = true;
-    this.#store.seen(this.#snapshot.version, this.#transaction);
+    this.#store.seen(this.#base.version, this.#transaction);
   }
 
   /**
@@ -118,7 +134,7 @@ export class TransactionCatalog {
    * the promise covers the resulting snapshot.
    */
   presumes(besides: Uint8Array): boolean {
-    if (this.#isVerified) return false;
+    if (this.#isVerified || this.isChanged) return false;
     const promise = this.#kv.promiseOn(schemaRecordsSpan, besides, this.#transaction);
     const holds = promise !== undefined && this.#store.isPromised(this.#snapshot.version, promise);
     this.#promise = holds ? promise : undefined;
@@ -139,13 +155,12 @@ export class TransactionCatalog {
     return true;
   }
 
-  /** Reads the version, and the catalog if the version has changed. */
+  /** Reads the version, and the catalog if the version has changed. 40001 if the own changes do not fit that one. */
   async reload(): Promise<CatalogSnapshot> {
     // A schema change must not rest on a promise alone: it is the one that ends it.
     const isRead = this.#isVerified && this.#promise === undefined;
-    if (!isRead && !this.isChanged) {
-      this.#base = await this.#store.at(this.#transaction);
-      this.#snapshot = this.#base;
+    if (!isRead) {
+      this.#rebase(await this.#store.at(this.#transaction));
       this.#isVerified = true;
       this.#promise = undefined;
     }
@@ -171,45 +186,92 @@ export class TransactionCatalog {
     this.#transaction.watch(recordSpanOf(table));
   }
 
-  /** The transaction's own schema changes so far, for ROLLBACK TO SAVEPOINT; undefined when there are none. */
-  savepoint(): CatalogSnapshot | undefined {
-    return this.isChanged ? this.#snapshot : undefined;
+  /** From now on, schema changes of others do not keep the transaction's snapshot from moving. */
+  expectChanges(): void {
+    this.#expectsChanges = true;
   }
 
-  rollbackTo(savepoint: CatalogSnapshot | undefined): void {
-    this.#snapshot = savepoint ?? this.#base;
+  /** See `BeginOptions.outdatedAt`. A changed type may have values in any table. */
+  async outdatedAt(
+    timestamp: Timestamp,
+    signal: AbortSignal,
+  ): Promise<readonly Span[] | undefined> {
+    if (!this.#expectsChanges || !this.#isVerified) return undefined;
+    const missed = changesBetween(this.#base, await this.#committedAt(timestamp, signal));
+    const outdated = missed.filter(({ before }) => before !== undefined);
+    if (outdated.some(({ kind, after }) => kind === "type" && after !== undefined))
+      return undefined;
+    this.#missed = missed;
+    return outdated.flatMap(({ kind, id, before }) => {
+      if (kind === "table" && before !== undefined) return [tableSpan(id), recordSpanOf(before)];
+      return kind === "sequence" ? [tableSpan(id)] : [];
+    });
+  }
+
+  /** 40001 if the snapshot has moved past a change of others that a change of these tables would interfere with. */
+  requireCurrent(tables: readonly TableDescriptor[]): void {
+    const planned = tables.map((before) => ({ kind: "table", id: before.id, before }) as const);
+    if (this.#missed !== undefined) this.#requireApart(planned, this.#missed);
+  }
+
+  /** For ROLLBACK TO SAVEPOINT; undefined when there are no own changes. */
+  savepoint(): CatalogMark | undefined {
+    if (this.#changes === undefined) return undefined;
+    return { base: this.#base, snapshot: this.#snapshot, changeCount: this.#changes.length };
+  }
+
+  rollbackTo(mark: CatalogMark | undefined): void {
+    this.#changes = mark && this.#changes?.slice(0, mark.changeCount);
+    this.#snapshot = mark?.snapshot ?? this.#base;
+    if (mark === undefined || mark.base === this.#base) return;
+    // The changes that are left have to be fitted to the later catalog again.
+    this.#missed = changesBetween(mark.base, this.#base);
+    this.#base = mark.base;
+  }
+
+  /**
+   * Writes the own changes as the version that follows the newest one. Call it last before the commit: other commits of schema
+   * changes wait from now on. 40001 if a change of others interferes; other errors as for `KvTransaction.lock`.
+   */
+  async publish(options: {
+    readonly timeoutMs: number;
+    readonly signal: AbortSignal;
+  }): Promise<void> {
+    const changes = this.#allChanges();
+    if (changes.length > 0) {
+      const newest = await this.#transaction.lockNewest(versionKey, options.timeoutMs);
+      const isLater = readVersion(newest.value) !== this.#base.version;
+      if (isLater) this.#rebase(await this.#committedAt(newest.timestamp, options.signal));
+    }
+    this.#write(changes);
+  }
+
+  /** The same for changes that rest on the whole catalog: the commit fails if any other has come first. */
+  publishAlone(): void {
+    assert(!this.#expectsChanges, "the snapshot may have moved past other changes");
+    this.#write(this.#allChanges());
   }
 
   /** Call it when the transaction has committed: the node need not read more of the new catalog than what has changed. */
   committed(): void {
-    const { version } = this.#base;
-    if (!this.isChanged || version === undefined) return;
-    this.#store.changed(version + 1, this.#changedKeys ?? []);
+    const published = this.#published;
+    if (published === undefined || published.keys.length === 0) return;
+    this.#store.changed(published.version, published.keys);
   }
 
-  /** Gives out ids for new objects, increasing. */
-  async allocateIds(count: number): Promise<number> {
-    await this.reload();
-    const first = decodeNumber(await this.#transaction.get(nextIdKey), firstUserOid);
-    this.#transaction.put(nextIdKey, encodeRecord(first + count));
-    return first;
-  }
-
-  /** Writes the next version of the descriptor, and returns it. */
+  /** Makes the next version of the descriptor, and returns it. */
   putTable(table: TableDescriptor): TableDescriptor {
-    const previous = this.#snapshot.findTableById(table.id);
-    if (previous !== undefined) requireNoSuccessor(previous, table);
-    const versioned = { ...table, version: (previous?.version ?? 0) + 1 };
-    this.#put(tableKey(table.id), encodeRecord(versioned));
-    this.#changeRelation(table.id, { kind: "table", table: versioned });
-    return versioned;
+    const before = this.#snapshot.findTableById(table.id);
+    if (before !== undefined) requireNoSuccessor(before, table);
+    const after = { ...table, version: (before?.version ?? 0) + 1 };
+    this.#change({ kind: "table", id: table.id, before, after });
+    return after;
   }
 
   /** Its rows stay behind, named by a garbage record: ids are never used again. */
   removeTable(table: TableDescriptor): void {
-    this.#remove(tableKey(table.id));
     this.addGarbage(table.id, undefined);
-    this.#changeRelation(table.id, undefined);
+    this.#change({ kind: "table", id: table.id, before: table });
   }
 
   /** Marks the keys of an index, or of the whole table, for removal after the commit. */
@@ -223,94 +285,74 @@ export class TransactionCatalog {
     return this.#store.ofDatabase(database.id).at(this.#transaction);
   }
 
-  /** A new one, with its first schema. */
+  /** A new one, with its first schema. Not inside a savepoint. */
   addDatabase(database: DatabaseDescriptor, schema: SchemaDescriptor): void {
-    this.#putRecord({ ...schema, databaseId: database.id });
+    const after = { ...schema, databaseId: database.id };
+    this.#changeElsewhere([{ kind: "schema", id: schema.id, after }]);
     this.putDatabase(database);
   }
 
-  putDatabase(database: DatabaseDescriptor): void {
-    const { storedDatabases } = this.#snapshot;
-    this.#put(databaseKey(database.id), encodeRecord(database));
-    const isFirstRecord = storedDatabases.every(({ id }) => id !== database.id);
-    if (database.id === maintenanceDatabase.id && isFirstRecord && database.isDropped !== true) {
-      this.#putRecord(maintenancePublicSchema);
-    }
-    const others = storedDatabases.filter(({ id }) => id !== database.id);
-    this.#change({ databases: [...others, database] });
+  putDatabase(after: DatabaseDescriptor): void {
+    const before = this.#snapshot.databases.find(({ id }) => id === after.id);
+    this.#change({ kind: "database", id: after.id, before, after });
   }
 
-  /** With all that is in it. */
+  /** With all that is in it. Not inside a savepoint. */
   removeDatabase(database: DatabaseDescriptor, content: CatalogSnapshot): void {
-    for (const { id } of content.tables) {
-      this.#remove(tableKey(id));
-      this.addGarbage(id, undefined);
-    }
-    for (const { id } of content.sequences) {
-      this.#remove(sequenceKey(id));
-      this.addGarbage(id, undefined);
-    }
-    for (const { id } of content.types) this.#remove(typeKey(id));
-    for (const { id } of content.views) this.#remove(viewKey(id));
-    for (const schema of content.schemas) {
-      if (!virtualSchemas.includes(schema)) this.#remove(schemaKey(schema.id));
-    }
-    if (database.id === maintenanceDatabase.id) {
-      this.putDatabase({ ...database, isDropped: true });
-      return;
-    }
-    this.#remove(databaseKey(database.id));
-    const others = this.#snapshot.storedDatabases.filter(({ id }) => id !== database.id);
-    this.#change({ databases: others });
+    const { tables, sequences, types, views } = content;
+    const schemas = content.schemas.filter((schema) => !virtualSchemas.includes(schema));
+    for (const { id } of [...tables, ...sequences]) this.addGarbage(id, undefined);
+    this.#changeElsewhere([
+      ...tables.map(({ id }) => ({ kind: "table", id }) as const),
+      ...sequences.map(({ id }) => ({ kind: "sequence", id }) as const),
+      ...types.map(({ id }) => ({ kind: "type", id }) as const),
+      ...views.map(({ id }) => ({ kind: "view", id }) as const),
+      ...schemas.map(({ id }) => ({ kind: "schema", id }) as const),
+    ]);
+    if (database.id === maintenanceDatabase.id) this.putDatabase({ ...database, isDropped: true });
+    else this.#change({ kind: "database", id: database.id, before: database });
   }
 
   putSchema(schema: SchemaDescriptor): void {
-    const { database } = this.#snapshot;
-    const placed =
-      database.id === firstDatabase.id ? schema : { ...schema, databaseId: database.id };
-    this.#putRecord(placed);
-    const others = this.#snapshot.schemas.filter((one) => one.id !== schema.id);
-    this.#change({ schemas: [...others, placed] });
+    const { id } = schema;
+    const databaseId = this.#snapshot.database.id;
+    const after = databaseId === firstDatabase.id ? schema : { ...schema, databaseId };
+    this.#change({ kind: "schema", id, before: this.#snapshot.findSchemaById(id), after });
   }
 
   removeSchema(schema: SchemaDescriptor): void {
-    this.#remove(schemaKey(schema.id));
-    this.#change({ schemas: this.#snapshot.schemas.filter((one) => one.id !== schema.id) });
+    this.#change({ kind: "schema", id: schema.id, before: schema });
   }
 
-  putSequence(sequence: SequenceDescriptor): void {
-    this.#put(sequenceKey(sequence.id), encodeRecord(sequence));
-    this.#changeRelation(sequence.id, { kind: "sequence", sequence });
+  putSequence(after: SequenceDescriptor): void {
+    const { id } = after;
+    this.#change({ kind: "sequence", id, before: this.#snapshot.findSequenceById(id), after });
   }
 
   /** Its numbers stay behind, as the rows of a table do. */
   removeSequence(sequence: SequenceDescriptor): void {
-    this.#remove(sequenceKey(sequence.id));
     this.addGarbage(sequence.id, undefined);
-    this.#changeRelation(sequence.id, undefined);
+    this.#change({ kind: "sequence", id: sequence.id, before: sequence });
   }
 
-  putType(type: TypeDescriptor): void {
-    requireNoCopiesOf(type, this.#snapshot.tables);
-    this.#put(typeKey(type.id), encodeRecord(type));
-    const others = this.#snapshot.types.filter((one) => one.id !== type.id);
-    this.#change({ types: [...others, type] });
+  putType(after: TypeDescriptor): void {
+    const { id } = after;
+    requireNoCopiesOf(after, this.#snapshot.tables);
+    this.#change({ kind: "type", id, before: this.#snapshot.findTypeById(id), after });
   }
 
   removeType(type: TypeDescriptor): void {
     requireNoCopiesOf(type, this.#snapshot.tables);
-    this.#remove(typeKey(type.id));
-    this.#change({ types: this.#snapshot.types.filter((one) => one.id !== type.id) });
+    this.#change({ kind: "type", id: type.id, before: type });
   }
 
-  putView(view: ViewDescriptor): void {
-    this.#put(viewKey(view.id), encodeRecord(view));
-    this.#changeRelation(view.id, { kind: "view", view });
+  putView(after: ViewDescriptor): void {
+    const { id } = after;
+    this.#change({ kind: "view", id, before: this.#snapshot.findViewById(id), after });
   }
 
   removeView(view: ViewDescriptor): void {
-    this.#remove(viewKey(view.id));
-    this.#changeRelation(view.id, undefined);
+    this.#change({ kind: "view", id: view.id, before: view });
   }
 
   /** Whether this transaction has made or changed the sequence: then only it sees its numbers until the commit. */
@@ -318,75 +360,76 @@ export class TransactionCatalog {
     return this.isChanged && this.#base.findSequenceById(sequence.id) !== sequence;
   }
 
-  #changeRelation(id: number, relation: OwnRelation | undefined): void {
-    this.#beginChange(this.#snapshot.schemas);
-    this.#snapshot = this.#snapshot.with(undefined, new Map([[id, relation]]));
+  /** Whether this transaction has made the table, so that nobody else knows of it. */
+  isNew({ id }: TableDescriptor): boolean {
+    return this.isChanged && this.#base.findTableById(id) === undefined;
   }
 
-  #change(changed: Partial<Pick<CatalogContent, "databases" | "schemas" | "types">>): void {
-    const { database, storedDatabases, schemas, tables, sequences, types, views } = this.#snapshot;
-    const content = { databases: storedDatabases, schemas, types, ...changed };
-    this.#beginChange(content.schemas);
-    this.#snapshot = CatalogSnapshot.of(
-      {
-        version: undefined,
-        databaseId: database.id,
-        databases: content.databases,
-        schemas: content.schemas.filter((schema) => !virtualSchemas.includes(schema)),
-        tables,
-        sequences,
-        types: content.types.toSorted((a, b) => a.id - b.id),
-        views,
-      },
-      this.#store.virtualTables,
-    );
-  }
-
-  /** The first change gives the catalog its next version. `schemas`: those after the change. */
-  #beginChange(schemas: readonly SchemaDescriptor[]): void {
+  #change(change: ObjectChange): void {
     assert(this.#isVerified, "a schema change rests on a catalog that was only assumed");
-    if (this.isChanged) return;
-    const { version } = this.#snapshot;
-    assert(version !== undefined, "an unchanged catalog has a version");
-    this.#transaction.put(versionKey, encodeRecord(version + 1));
-    this.#storeBuiltinSchemas(
-      version,
-      schemas.filter((schema) => !virtualSchemas.includes(schema)),
-    );
+    requireOwnDatabase(this.#base);
+    (this.#changes ??= []).push(change);
+    this.#snapshot = withChanges(this.#snapshot, [change]);
   }
 
-  /**
-   * Stores the schemas of this database that exist without a record until the first change: those of a new cluster, and of
-   * the maintenance database.
-   */
-  #storeBuiltinSchemas(version: number, schemas: readonly SchemaDescriptor[]): void {
-    const { database, storedDatabases } = this.#snapshot;
-    if (database.id === firstDatabase.id) {
-      if (version === 0) for (const schema of schemas) this.#putRecord(schema);
-      return;
+  #changeElsewhere(changes: readonly ObjectChange[]): void {
+    this.#changesElsewhere = [...(this.#changesElsewhere ?? []), ...changes];
+  }
+
+  #allChanges(): readonly ObjectChange[] {
+    return [...netChanges(this.#changes ?? []), ...(this.#changesElsewhere ?? [])];
+  }
+
+  #rebase(base: CatalogSnapshot): void {
+    if (this.#changes === undefined) this.#snapshot = base;
+    else if (base.version === this.#base.version) return;
+    else {
+      // The base does not show what others have made in a database that is dropped, or that serves as a template.
+      if (this.#changesElsewhere !== undefined) throw concurrentChange("The catalog");
+      const own = netChanges(this.#changes);
+      this.#requireApart(own, changesBetween(this.#base, base));
+      this.#snapshot = withChanges(base, own);
     }
-    if (version === 0) this.#putRecord(publicSchema);
-    if (storedDatabases.some(({ id }) => id === database.id)) return;
-    if (database.id !== maintenanceDatabase.id) {
-      throw new SqlError("invalid_catalog_name", "the database of this session was dropped");
+    this.#base = base;
+  }
+
+  #requireApart(ours: readonly ObjectChange[], theirs: readonly ObjectChange[]): void {
+    const found = findInterference(this.#base, ours, theirs);
+    if (found === undefined) return;
+    const name = (found.before ?? found.after)?.name ?? "";
+    throw concurrentChange(`The definition of ${found.kind} "${name}"`);
+  }
+
+  async #committedAt(asOf: Timestamp, signal: AbortSignal): Promise<CatalogSnapshot> {
+    const reader = this.#kv.begin({ asOf, signal });
+    try {
+      return await this.#store.at(reader);
+    } finally {
+      reader.rollback();
     }
-    this.#put(databaseKey(database.id), encodeRecord(database));
-    for (const schema of schemas) this.#putRecord(schema);
   }
 
-  #put(key: Uint8Array, record: Uint8Array): void {
-    (this.#changedKeys ??= []).push(key);
-    this.#transaction.put(key, record);
+  /** Without changes, as when a temporary table was dropped again, the catalog keeps its version and others their plans. */
+  #write(changes: readonly ObjectChange[]): void {
+    assert(this.#base.version !== undefined, "a committed catalog has a version");
+    const version = this.#base.version + 1;
+    const records =
+      changes.length === 0 ? [] : [...builtinRecords(this.#base, changes), ...changes];
+    if (records.length > 0) this.#transaction.put(versionKey, encodeRecord(version));
+    for (const record of records) {
+      if (record.after === undefined) this.#transaction.remove(keyOfChange(record));
+      else this.#transaction.put(keyOfChange(record), encodeRecord(record.after));
+    }
+    this.#published = { version, keys: records.map(keyOfChange) };
   }
+}
 
-  #remove(key: Uint8Array): void {
-    (this.#changedKeys ??= []).push(key);
-    this.#transaction.remove(key);
-  }
-
-  #putRecord(schema: SchemaDescriptor): void {
-    this.#put(schemaKey(schema.id), encodeRecord(schema));
-  }
+function concurrentChange(what: string): SqlError {
+  return new SqlError(
+    "serialization_failure",
+    "could not serialize access due to a concurrent schema change",
+    { detail: `${what} was changed by another transaction.` },
+  );
 }
 
 /** Kept, because each transaction that writes asks for those of its tables, and of the tables that they refer to. */

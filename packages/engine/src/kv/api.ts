@@ -124,6 +124,12 @@ export interface LockedKeys {
   readonly isStale: boolean;
 }
 
+export interface NewestValue {
+  readonly value: Uint8Array | undefined;
+  /** A time at which the key had it. */
+  readonly timestamp: Timestamp;
+}
+
 /**
  * Records the time that a session's current statement spends in each stage. Calls that are answered without
  * waiting are not recorded.
@@ -171,6 +177,12 @@ export interface BeginOptions {
    * and then watches only the descriptors that it used.
    */
   readonly untracked?: Span;
+  /**
+   * Asked when a change inside `untracked` keeps the snapshot from moving to this time. It moves if the answer has
+   * spans: those that the transaction would misread there. To read or watch them is 40001 until `forgetOutdated`, and so is to
+   * have done so.
+   */
+  outdatedAt?(timestamp: Timestamp): Promise<readonly Span[] | undefined>;
   /**
    * Describes a key at the beginning of a sentence, for the DETAIL of conflicts. Without it, the key's bytes
    * are shown.
@@ -346,6 +358,12 @@ export interface KvTransaction {
   lockNow(key: Uint8Array, options: Omit<LockOptions, "timeoutMs">): LockedKeys | undefined;
 
   /**
+   * Locks one key and reads its newest value, whatever the snapshot, which stays. A first write of the key after this conflicts
+   * only with later ones. Errors as for `lock`; who has written ahead waits only shortly, and then gets 40001.
+   */
+  lockNewest(key: Uint8Array, timeoutMs: number): Promise<NewestValue>;
+
+  /**
    * Makes others wait that want to write or lock keys of the table, until this transaction ends. Existing
    * locks of others do not matter. From then on, the transaction sees everything written to the table, unless it `mayStay`. Errors
    * as for `lock`. Several transactions may have `tableShare` of a table at once.
@@ -373,6 +391,9 @@ export interface KvTransaction {
 
   /** The same at any level, for a transaction that has written nothing and shown nobody what it has read. Its locks stay. */
   forgetReads(): void;
+
+  /** The caller reads the untracked keys again before it relies on them; see `BeginOptions.outdatedAt`. */
+  forgetOutdated(): void;
 
   /**
    * Sends these writes, which remove nothing, to their ranges as intents; or those that the transaction has inside the span, and

@@ -4,6 +4,11 @@ import type { TransactionNode } from "./commit-plan.ts";
 import { refreshSpans } from "./refresh.ts";
 import type { TransactionReads } from "./transaction-reads.ts";
 
+interface Move {
+  readonly from: Timestamp | undefined;
+  readonly to: Timestamp;
+}
+
 interface Reader {
   /** The transaction's id once it has written ahead. */
   readonly own: TransactionId | undefined;
@@ -15,7 +20,23 @@ interface Reader {
 export async function findChangedRead(
   node: TransactionNode,
   reads: TransactionReads,
-  { from, to }: { readonly from: Timestamp | undefined; readonly to: Timestamp },
+  { from, to }: Move,
+  reader: Reader,
+): ReturnType<typeof refreshSpans> {
+  const changed = await findAnyChange(node, reads, { from, to }, reader);
+  if (changed === undefined || from === undefined) return changed;
+  const without = await reads.withoutUntracked(changed.key, to);
+  if (without === undefined) return changed;
+  const { spans } = without;
+  const other = await refreshSpans(node, { ...reader, spans, from, to, holds: undefined });
+  if (other === undefined) without.moved();
+  return other;
+}
+
+async function findAnyChange(
+  node: TransactionNode,
+  reads: TransactionReads,
+  { from, to }: Move,
   { own, label, signal }: Reader,
 ): ReturnType<typeof refreshSpans> {
   const check = { to, holds: undefined, label, signal };

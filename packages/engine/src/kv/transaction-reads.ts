@@ -1,8 +1,9 @@
 import { assert } from "#base/assert.ts";
-import { keyString } from "#base/bytes.ts";
+import { keyAfter, keyString } from "#base/bytes.ts";
+import { SqlError } from "#base/errors.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
-import { containsKey, containsSpan } from "#range/range-descriptor.ts";
+import { containsKey, containsSpan, spansOverlap } from "#range/range-descriptor.ts";
 import type { BeginOptions, ReadOptions } from "./api.ts";
 import type { CommitBasis } from "./commit-plan.ts";
 import { expectationsOf, type Seen } from "./expectations.ts";
@@ -15,7 +16,7 @@ import type { WatchedSpans } from "./watched-spans.ts";
  *   read                    │ checked when the snapshot moves │ checked by the commit
  *   ────────────────────────┼─────────────────────────────────┼──────────────────────
  *   tracked keys            │ yes                             │ if serializable
- *   untracked keys          │ yes                             │ no
+ *   untracked keys          │ unless `outdatedAt` answers     │ no
  *   reads with isUnchecked  │ yes                             │ no
  *   watched spans           │ unless a promise covers them    │ unless a promise covers them
  *   a snapshot in the past  │ never: the past does not change │ never
@@ -41,11 +42,13 @@ export class TransactionReads {
    * when a statement forgets its reads.
    */
   #kept: Map<string, Seen> | undefined;
+  /** What must not be read or watched; see `BeginOptions.outdatedAt`. */
+  #outdated: readonly Span[] | undefined;
+  readonly #options: BeginOptions;
 
-  constructor(
-    watched: WatchedSpans,
-    { isolation = "serializable", asOf, untracked }: BeginOptions,
-  ) {
+  constructor(watched: WatchedSpans, options: BeginOptions) {
+    const { isolation = "serializable", asOf, untracked } = options;
+    this.#options = options;
     this.watched = watched;
     this.#isSerializable = isolation === "serializable";
     this.#isInPast = asOf !== undefined;
@@ -62,6 +65,7 @@ export class TransactionReads {
     const isUnchecked = options?.isUnchecked === true;
     const untracked = this.#untrackedKeys;
     for (const key of keys) {
+      if (this.#outdated !== undefined) this.#requireCurrent({ start: key, end: keyAfter(key) });
       const isUntracked = untracked !== undefined && containsKey(untracked, key);
       (isUnchecked || isUntracked ? this.#unchecked : this.#checked).addKey(key);
     }
@@ -69,6 +73,7 @@ export class TransactionReads {
 
   addSpan(span: Span, options?: ReadOptions): void {
     if (this.#isInPast) return;
+    this.#requireCurrent(span);
     const untracked = this.#untrackedKeys;
     const isUntracked = untracked !== undefined && containsSpan(untracked, span);
     (options?.isUnchecked === true || isUntracked ? this.#unchecked : this.#checked).add(span);
@@ -76,6 +81,7 @@ export class TransactionReads {
 
   /** The span must not change after this time until the commit, whatever the isolation. */
   watch(span: Span, since: Timestamp): void {
+    this.#requireCurrent(span);
     if (this.watched.add(span)) return;
     this.#watchesUnread = true;
     this.#checked.add(span);
@@ -114,6 +120,41 @@ export class TransactionReads {
       ...this.#unchecked.condensed(),
       ...this.watched.spansToCheck,
     ]);
+  }
+
+  /**
+   * Another way to move, for when this key has changed: what must be unchanged then, and what to call if it is. Undefined if the key
+   * is tracked, or the transaction cannot do without it.
+   */
+  async withoutUntracked(
+    changed: Uint8Array,
+    to: Timestamp,
+  ): Promise<{ readonly spans: readonly Span[]; moved(): void } | undefined> {
+    const untracked = this.#untrackedKeys;
+    if (untracked === undefined || !containsKey(untracked, changed)) return undefined;
+    const outdated = await this.#options.outdatedAt?.(to);
+    if (outdated === undefined) return undefined;
+    const unchecked = this.#unchecked.condensed().filter((span) => !containsSpan(untracked, span));
+    const spans = sortedSpans([...this.#checked.condensed(), ...unchecked, ...this.watched.spans]);
+    if (outdated.some((one) => spans.some((span) => spansOverlap(one, span)))) return undefined;
+    const moved = (): void => {
+      this.#outdated = outdated;
+      this.watched.forgetPromise();
+    };
+    return { spans, moved };
+  }
+
+  forgetOutdated(): void {
+    this.#outdated = undefined;
+  }
+
+  #requireCurrent(span: Span): void {
+    if (this.#outdated?.some((one) => spansOverlap(one, span)) !== true) return;
+    throw new SqlError(
+      "serialization_failure",
+      "could not serialize access due to a concurrent schema change",
+      { detail: "A table of this statement was changed while the statement ran." },
+    );
   }
 
   /** What a serializable commit checks. `firstWritten` is the first key that it writes. */

@@ -141,6 +141,10 @@ export class TransactionSnapshot {
     this.#time.restart({ beganAt: this.#hlc.now(), present: this.#hlc.present });
   }
 
+  forgetOutdated(): void {
+    this.#reads.forgetOutdated();
+  }
+
   isPast(timestamp: Timestamp): boolean {
     return this.#time.isPast(timestamp);
   }

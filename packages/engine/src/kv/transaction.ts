@@ -1,6 +1,6 @@
 import { assert, unreachable } from "#base/assert.ts";
-import { compareBytes, hex, keyAfter } from "#base/bytes.ts";
-import { SqlError } from "#base/errors.ts";
+import { compareBytes, equalBytes, hex, keyAfter } from "#base/bytes.ts";
+import { isSqlError, SqlError } from "#base/errors.ts";
 import { isBefore, maxTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { tableSpan } from "#base/keys.ts";
@@ -17,6 +17,7 @@ import type {
   KvTransaction,
   LockedKeys,
   LockOptions,
+  NewestValue,
   ReadOptions,
   ScanChunk,
   ScanOptions,
@@ -38,6 +39,8 @@ import { WriteAhead } from "./write-ahead.ts";
 import { WriteBuffer } from "./write-buffer.ts";
 
 const labelLengthMax = 200;
+/** Nobody would see the deadlock if the holder of a lock waited for the intents that were written ahead. */
+const aheadWaitMsMax = 5_000;
 const noPlaces: ReadonlySet<number> = new Set();
 
 /** The coordinator of one transaction, at the node where its client is. See KvTransaction. */
@@ -55,6 +58,7 @@ export class Transaction implements KvTransaction {
   readonly #writers = new WriterLabels();
   /** Where its writes are not checked. */
   #overruled: Span[] | undefined;
+  #newest: { readonly key: Uint8Array; readonly timestamp: Timestamp } | undefined;
   #state: "open" | "committing" | "finished" = "open";
 
   constructor(node: TransactionNode, options: BeginOptions) {
@@ -279,6 +283,24 @@ export class Transaction implements KvTransaction {
     };
   }
 
+  async lockNewest(key: Uint8Array, timeoutMs: number): Promise<NewestValue> {
+    this.#expectWritable("lock rows");
+    const isCut = this.#ahead !== undefined && (timeoutMs === 0 || timeoutMs > aheadWaitMsMax);
+    try {
+      const { values, seen } = await this.#lockTable().lockSome([key], {
+        strength: "update",
+        conflict: "wait",
+        timeoutMs: isCut ? aheadWaitMsMax : timeoutMs,
+      });
+      assert(seen !== undefined, "a key that was waited for is skipped");
+      this.#newest = { key, timestamp: seen.timestamp };
+      return { value: values[0], timestamp: seen.timestamp };
+    } catch (error) {
+      if (!isCut || !isSqlError(error) || error.condition !== "lock_not_available") throw error;
+      throw this.#snapshot.conflict({ key, timestamp: undefined, other: "" });
+    }
+  }
+
   async lockTable(
     tableId: number,
     { timeoutMs, strength = "table", mayStay = false }: TableLockOptions,
@@ -310,6 +332,10 @@ export class Transaction implements KvTransaction {
     this.#expectOpen();
     assert(this.writeCount === 0, "a transaction with writes forgets what they rest on");
     this.#snapshot.renew();
+  }
+
+  forgetOutdated(): void {
+    this.#snapshot.forgetOutdated();
   }
 
   savepoint(): KvSavepoint {
@@ -437,6 +463,8 @@ export class Transaction implements KvTransaction {
 
   /** The snapshot may have moved when the transaction commits. */
   #sinceOf(key: Uint8Array): Timestamp | undefined {
+    const newest = this.#newest;
+    if (newest !== undefined && equalBytes(key, newest.key)) return newest.timestamp;
     return this.#isolation === "readCommitted"
       ? (this.#locks?.lockedSince(key) ?? this.#snapshot.timestamp)
       : undefined;

@@ -96,6 +96,11 @@ export class WatchedSpans {
     return isOutside ? promise : undefined;
   }
 
+  /** Those of the present snapshot. */
+  get spans(): readonly Span[] {
+    return this.#spans;
+  }
+
   /** The spans to validate, like reads, when the snapshot moves. */
   get spansToCheck(): readonly Span[] {
     return this.#relied === undefined ? this.#spans : [];

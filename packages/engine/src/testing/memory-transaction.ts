@@ -1,5 +1,5 @@
 import { assert } from "#base/assert.ts";
-import { hex } from "#base/bytes.ts";
+import { hex, keyAfter } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
@@ -13,6 +13,7 @@ import type {
   KvTransaction,
   LockedKeys,
   LockOptions,
+  NewestValue,
   ReadOptions,
   ScanChunk,
   ScanOptions,
@@ -236,6 +237,17 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
     });
     return { values, skipped, isStale: false };
   }
+
+  /** No lock is lost here, so nobody can write the key after this. */
+  async lockNewest(key: Uint8Array, timeoutMs: number): Promise<NewestValue> {
+    const options = { strength: "update", conflict: "wait", timeoutMs } as const;
+    const { values } = await this.lock([key], { ...options, onlyExistence: true });
+    this.overrule({ start: key, end: keyAfter(key) });
+    return { value: values[0], timestamp: { wallMs: this.#kv.sequence, logical: 0 } };
+  }
+
+  /** The snapshot never moves past a change of what was read. */
+  forgetOutdated(): void {}
 
   /** Nobody is kept waiting here: who comes second finds a conflict. */
   lockTable(): Promise<boolean> {

@@ -1,6 +1,6 @@
+import { entriesOf, showEntry } from "./stored-entries.ts";
 import { expect, vi } from "vitest";
 import { assert } from "#base/assert.ts";
-import { hex } from "#base/bytes.ts";
 import type { KnobValues } from "#base/knobs.ts";
 import { catalogSpan, indexSpan, tablePrefix } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
@@ -9,10 +9,6 @@ import { VirtualTables } from "#catalog/snapshot.ts";
 import { CatalogStore } from "#catalog/store.ts";
 import { JobRunner } from "#jobs/job-runner.ts";
 import type { KeyValue, ScanChunk } from "#kv/api.ts";
-import { IndexEntries, type IndexEntry } from "#sql/execute/index-entries.ts";
-import { tableCodec } from "#sql/execute/row-codec.ts";
-import { unpaced } from "#sql/execute/index-values.ts";
-import { allSteps } from "#sql/types/steps.ts";
 import { SimCluster } from "./sim-cluster.ts";
 import { runText, showResult, SqlClient } from "./sql-client.ts";
 
@@ -157,20 +153,4 @@ export async function openSplitTable({ seed, statements, knobs = {} }: SplitTabl
     keepWriting,
     untilJobBegins,
   };
-}
-
-/** What the table's indexes have for these rows. */
-export function entriesOf(table: TableDescriptor, rows: readonly KeyValue[]): IndexEntry[] {
-  const codec = tableCodec(table);
-  const indexes = new IndexEntries(codec);
-  return rows.flatMap(({ key, value }) => {
-    const row = codec.rowDecoder.decode(key, value);
-    const entries = [...indexes.of(row, key, unpaced)];
-    allSteps(indexes.termsOf(row, key, unpaced)((entry) => entries.push(entry)));
-    return entries;
-  });
-}
-
-export function showEntry({ key, value }: KeyValue): string {
-  return `${hex(key)} ${hex(value)}`;
 }

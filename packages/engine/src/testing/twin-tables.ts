@@ -1,9 +1,10 @@
+import { entriesOf, showEntry } from "./stored-entries.ts";
 import { expect } from "vitest";
 import { indexSpan, tableSpan } from "#base/keys.ts";
 import type { KnobValues } from "#base/knobs.ts";
 import { garbageSpan, readGarbageKey } from "#catalog/record.ts";
 import { writeBesideJobs } from "./beside-jobs.ts";
-import { entriesOf, openSplitTable, showEntry, splitTableId } from "./split-table.ts";
+import { openSplitTable, splitTableId } from "./split-table.ts";
 
 export const rowCount = 500;
 

@@ -170,12 +170,14 @@ export class MetadataMigrator {
     const { store, kv } = this.#options;
     const catalog = new TransactionCatalog(store, transaction, kv);
     await catalog.reload();
-    return checkpoint.isReverse
-      ? this.#reverse(transaction, catalog, checkpoint, step)
+    const next = checkpoint.isReverse
+      ? await this.#reverse(transaction, catalog, checkpoint, step)
       : this.#forward(transaction, catalog, checkpoint, {
           step,
           isLast: checkpoint.step === steps.length - 1,
         });
+    catalog.publishAlone();
+    return next;
   }
 
   #forward(

@@ -87,7 +87,7 @@ export interface SchemaJobs {
 
 /** Oids, allocated in one go. */
 export async function takeOids(run: StatementRun, count: number): Promise<OidSource> {
-  let next = await run.catalog.allocateIds(count);
+  let next = await run.reserveOids(count);
   return () => next++;
 }
 
@@ -256,8 +256,7 @@ export async function truncate(
         restartSequence(options.run, sequence);
       }
     }
-    // An empty table stays as it is: pg_restore truncates each one before it fills it, several at once, and of two
-    // transactions that change the schema one fails.
+    // An empty table stays as it is, and so do the plans of all sessions: test suites truncate every table after each test.
     await options.run.lockTable(table);
     if (!(await hasRows(table, options.run))) continue;
     await options.spread(catalog.putTable(truncated(table)));

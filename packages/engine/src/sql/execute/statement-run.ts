@@ -84,6 +84,8 @@ export interface StatementRunOptions {
   readonly block: StagedRows | undefined;
   readonly virtualRows: VirtualRows;
   readonly rowIds: RowIds;
+  /** Returns the first of so many oids for new objects. */
+  readonly reserveOids: (count: number) => Promise<number>;
   /** Where it counts what it reads and writes. */
   readonly usage: Usage;
   readonly sequences: SessionSequences;
@@ -175,6 +177,7 @@ export class StatementRun {
   readonly block: StagedRows | undefined;
   readonly virtualRows: VirtualRows;
   readonly rowIds: RowIds;
+  readonly reserveOids: (count: number) => Promise<number>;
   readonly usage: Usage;
   readonly sequences: SessionSequences;
   readonly advisoryLocks: AdvisoryLocks;
@@ -211,6 +214,7 @@ export class StatementRun {
     this.block = options.block;
     this.virtualRows = options.virtualRows;
     this.rowIds = options.rowIds;
+    this.reserveOids = options.reserveOids;
     this.usage = options.usage;
     this.sequences = options.sequences;
     this.advisoryLocks = options.advisoryLocks;
@@ -398,6 +402,8 @@ export class StatementRun {
     table: TableDescriptor,
     { mayWait = true, mode = "exclusive", mayStay = false }: TableLockOptions = {},
   ): Promise<void> {
+    // The lock would move the snapshot, which a changed row that was read before makes a conflict.
+    if (this.catalog.isNew(table)) return;
     const timeoutMs = mayWait ? this.lockTimeoutMs : 1;
     const locking = this.transaction.lockTable(table.id, {
       timeoutMs,

@@ -13,7 +13,7 @@ import { tableCodec } from "./row-codec.ts";
 import type { IndexCodec, StoredEntry } from "./row-codec.ts";
 import type { SchemaChangeOptions } from "./schema-change.ts";
 import type { StatementRun } from "./statement-run.ts";
-import { holdOffSchemaChanges, isLarger, tableRows, type Size } from "./table-rows.ts";
+import { isLarger, tableRows, type Size } from "./table-rows.ts";
 import { rowTicks } from "./ticks.ts";
 
 /** Less is not worth staging, however much the transaction has written. */
@@ -132,7 +132,6 @@ async function putWithPlace(
   const room = Math.max(stagedBytesMin, stage.keptBytesMax - run.transaction.writeBytes);
   const limit = { rows: stage.keptRowsMax, bytes: room / fresh.reduce(addWeight, 0) };
   if (!(await source.isLarge(limit))) return keep(Infinity);
-  await holdOffSchemaChanges(kept, run);
   const staging = await stage.begin(kept.id, fresh.length);
   const staged = (index: IndexDescriptor): IndexDescriptor => {
     const id = staging.indexIds[fresh.findIndex((one) => one.id === index.id)];

@@ -1,13 +1,9 @@
 import { indexSpan } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
-import { versionKey } from "#catalog/record.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { StatementRun } from "./statement-run.ts";
-
-/** A schema change that reads more rows takes long enough for others to come in between. */
-const fewRowsMax = 10_000;
 
 export interface TableRow {
   readonly key: Uint8Array;
@@ -26,28 +22,16 @@ export async function* tableRows(
   const decoder = tableCodec(table).rowDecoder;
   const all = indexSpan(table.id, table.primaryIndex.id);
   await run.lockTable(table);
-  let count = 0;
   let span: Span | undefined = all;
   while (span !== undefined) {
     const chunk = await run.scan(span, { rowsMax: 1_024 });
     if (span === all) run.transaction.watch(all);
     span = chunk.rest;
-    const wereFew = count <= fewRowsMax;
-    count += chunk.rows.length;
-    if (wereFew && count > fewRowsMax) await holdOffSchemaChanges(table, run);
     const rows = chunk.rows.map(({ key, value }) => ({ key, row: decoder.decode(key, value) }));
     if (rows.length > 0) yield rows;
     const pause = run.pacer.pace();
     if (pause !== undefined) await pause;
   }
-}
-
-/** Any other schema change that commits first, even of a temporary table, would make this transaction lose all its work. */
-export async function holdOffSchemaChanges(
-  table: TableDescriptor,
-  run: StatementRun,
-): Promise<void> {
-  await run.lock([versionKey], { strength: "update", conflict: "wait", table });
 }
 
 export async function hasRows(table: TableDescriptor, run: StatementRun): Promise<boolean> {

@@ -57,8 +57,7 @@ export class AdmissionSlot implements StatementPlace {
     this.#hasPaused = false;
     this.#isWrite = kind === "write";
     const of = settings.isBackground ? "background" : this.#foreground();
-    const holds =
-      transaction !== undefined && (transaction.isHolding || transaction.kv.writeCount > 0);
+    const holds = transaction !== undefined && (transaction.isHolding || transaction.hasWritten);
     this.#holds = holds;
     if (goesAhead || holds) engine.admission.enterAhead(of);
     else if (!engine.admission.tryEnter(of)) return this.#wait(of);

@@ -11,7 +11,6 @@ import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { warn } from "./notices.ts";
 import type { ResultSink } from "./protocol.ts";
 import { newRun } from "./run-query.ts";
-import { lockSchema } from "./schema-lock.ts";
 import type { SessionState } from "./session-state.ts";
 import { requireVersionForTexts } from "./schema-version-needs.ts";
 
@@ -32,7 +31,6 @@ export async function commitChecked(
     }
   }
   if (state.temporaries.isUsed) await emptyTemporaries(state);
-  if (state.settings.timeouts.lockMs > 0) await lockChangedSchema(state);
   if (state.transaction?.catalog.isChanged === true) await finishSchemaChange(state);
   const notifications = state.transaction?.notifications;
   const committing = state.commit();
@@ -40,22 +38,13 @@ export async function commitChecked(
   return state.notifications.afterCommit(committing, notifications);
 }
 
-/** A commit that waits for others does not look at lock_timeout. */
-async function lockChangedSchema(state: SessionState): Promise<void> {
-  if (state.transaction?.catalog.isChanged !== true) return;
-  try {
-    await lockSchema(state);
-  } catch (error) {
-    await state.rollback();
-    throw error;
-  }
-}
-
 async function finishSchemaChange(state: SessionState): Promise<void> {
   const { catalog, staged } = state.requireTransaction();
   try {
     requireVersionForTexts(catalog.snapshot, state.engine.knobs);
     await staged?.publish();
+    const options = { timeoutMs: state.settings.timeouts.lockMs, signal: state.signal };
+    await state.slot.releaseWhile("lock", catalog.publish(options));
   } catch (error) {
     await state.rollback();
     throw error;

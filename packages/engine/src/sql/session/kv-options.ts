@@ -1,4 +1,5 @@
 import type { Timestamp } from "#base/hlc.ts";
+import type { Span } from "#base/ids.ts";
 import { schemaRecordsSpan } from "#catalog/record.ts";
 import type { AttemptStart, BeginOptions, Isolation, StatementTrace } from "#kv/api.ts";
 import { describeKey } from "#sql/execute/key-description.ts";
@@ -34,6 +35,10 @@ export class KvOptions implements BeginOptions {
 
   get signal(): AbortSignal {
     return this.#options.signal();
+  }
+
+  outdatedAt(timestamp: Timestamp): Promise<readonly Span[] | undefined> {
+    return this.#transaction.catalog.outdatedAt(timestamp, this.signal);
   }
 
   describeKey(key: Uint8Array): string {

@@ -105,7 +105,7 @@ export async function planStatement(
   if (!optimistic.has(kind)) await catalog.reload();
   if (makesTemporary(parsed.node)) {
     requireClusterVersion(state.engine.knobs, 3, "temporary tables");
-    await state.temporaries.prepare(catalog);
+    await state.temporaries.prepare(catalog, state.reserveOids);
   }
   for (;;) {
     const known = findCached(state, parsed, parameterTypeOids);

@@ -14,6 +14,7 @@ import { nodeKind, planStatement, takesSnapshot } from "./plan-statement.ts";
 import type { Notice, ResultSink } from "./protocol.ts";
 import { runQuery } from "./run-query.ts";
 import { rollBackTo, takeSavepoint } from "./savepoints.ts";
+import { planToRun } from "./schema-targets.ts";
 import type { SessionState } from "./session-state.ts";
 import { SilentSink } from "./temporary/silent-sink.ts";
 
@@ -206,7 +207,7 @@ class BlockRun {
       throw notSupported("SELECT INTO in DO");
     }
     if (takesSnapshot(parsed)) await state.beginStatement();
-    const planned = await planStatement(state, parsed, []);
+    const planned = await planToRun(state, parsed, [], false);
     const { columns, parameterTypeOids } = planned.kind === "query" ? planned.query : planned.bound;
     if (parameterTypeOids.length > 0) {
       throw new SqlError("undefined_parameter", "there is no parameter $1");

@@ -21,7 +21,7 @@ export async function runLockTable(
   // Nodes of before know no shared lock.
   const mode = wanted === "share" && state.engine.knobs.clusterVersion < 3 ? "exclusive" : wanted;
   const { kv } = transaction;
-  const isAtStart = transaction.hasRun !== "queries" && kv.writeCount === 0;
+  const isAtStart = transaction.hasRun !== "queries" && !transaction.hasWritten;
   const run = newRun(state, parameters);
   if (isAtStart) transaction.hasRun = "locks";
   try {

@@ -64,6 +64,7 @@ export function newRun(
     block: transaction.isBlock && options.isBulk !== true ? transaction : undefined,
     virtualRows: engine.virtualRows,
     rowIds: engine.rowIds,
+    reserveOids: state.reserveOids,
     usage: engine.usage,
     sequences: state.sequences,
     advisoryLocks: state.advisoryLocks,
@@ -134,7 +135,7 @@ export async function startQuery(
     if (!planned.isReadOnly) trace.add("write", startMs);
     // Under READ COMMITTED, rows that were only read may change. Locks are void where rows were written anew meanwhile.
     const isHeld = !planned.isReadOnly || planned.lockingPhrase !== undefined;
-    if (isHeld || (transaction.isBlock && !transaction.isReadCommitted)) {
+    if (isHeld || (transaction.isInBlock && !transaction.isReadCommitted)) {
       for (const table of planned.tables) catalog.watch(table);
     }
     return execution;
@@ -231,7 +232,7 @@ async function runPoint(
     return undefined;
   }
   const transaction = state.requireTransaction();
-  if (transaction.isBlock && !transaction.isReadCommitted) transaction.catalog.watch(point.table);
+  if (transaction.isInBlock && !transaction.isReadCommitted) transaction.catalog.watch(point.table);
   if (invocation.describes && query.columns !== undefined) sink.columns(query.columns);
   if (row === undefined) return "SELECT 0";
   if (!sink.row(row)) await state.slot.releaseWhile("client", sink.drained());

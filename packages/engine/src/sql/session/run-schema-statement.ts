@@ -1,5 +1,4 @@
 import { SqlError } from "#base/errors.ts";
-import { indexSpan } from "#base/keys.ts";
 import type { CreateIndexStatement, Statement } from "#sql/bind/statement.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import { bindStoredExpressions } from "#sql/bind/bind-statement.ts";
@@ -83,7 +82,7 @@ async function change(
   refuseHashKeys(statement, knobs);
   await requireChecked(state, statement);
   requireVersionFor(statement, knobs);
-  if (!isAlone) await lockChanged(state, statement, run);
+  run.catalog.expectChanges();
   const options: SchemaChangeOptions = {
     run,
     rewriteRowsMax: knobs.schemaChangeRowsMax,
@@ -209,25 +208,6 @@ async function change(
     default:
   }
   return undefined;
-}
-
-/**
- * Migrations count on ALTER TABLE to keep writers out until their block ends: they add a column, copy another into it and drop
- * that one. Below SERIALIZABLE, nothing else would notice a row that came in between, and it would lose its value.
- */
-async function lockChanged(
-  state: SessionState,
-  statement: Statement,
-  run: StatementRun,
-): Promise<void> {
-  const altered = statement.kind === "alterTable" ? statement.table : undefined;
-  const tables = statement.kind === "dropTable" ? statement.tables : [altered];
-  for (const table of tables) {
-    if (table === undefined || table.schemaName === state.temporaries.name) continue;
-    await run.lockTable(table);
-    // The lock is lost if its node dies.
-    run.transaction.watch(indexSpan(table.id, table.primaryIndex.id));
-  }
 }
 
 /** Undefined: releases that would not clear up what is staged may serve the cluster. */

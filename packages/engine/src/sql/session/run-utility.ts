@@ -42,6 +42,7 @@ import {
   runSetTransaction,
   runTransactionStatement,
 } from "./run-transaction-statement.ts";
+import { planToRun } from "./schema-targets.ts";
 import { PassedRows, ScrolledRows } from "./scrolled-rows.ts";
 import type { SessionState } from "./session-state.ts";
 import { runAnalyze } from "./statistics/run-analyze.ts";
@@ -165,6 +166,7 @@ export async function runUtility(
       const command = schemaCommand(statement.kind);
       if (command === undefined) throw notSupported(`statement ${statement.kind}`);
       if (state.requireTransaction().isReadOnly) throw readOnlyError(command);
+      watchSources(state, bound);
       const tag = (await runSchemaStatement(state, statement, invocation)) ?? command;
       for (const message of bound.warnings ?? []) warn(state, sink, "warning", message);
       if (statement.kind === "createSchema" && statement.elements.length > 0) {
@@ -175,6 +177,13 @@ export async function runUtility(
       return tag;
     }
   }
+}
+
+/** The commit's check of the rows that were read would not notice a TRUNCATE, which leaves them where they are. */
+function watchSources(state: SessionState, { statement, tables }: BoundStatement): void {
+  const { catalog, isolation } = state.requireTransaction();
+  const readsRows = statement.kind === "createTableAs" || statement.kind === "refreshView";
+  if (readsRows && isolation === "serializable") for (const table of tables) catalog.watch(table);
 }
 
 function onlyInBlocks(command: string): SqlError {
@@ -304,7 +313,7 @@ async function planAndRun(
     const query = await queryOf(state, prepared);
     return runQuery(state, query, invocation, () => queryOf(state, prepared));
   }
-  const planned = await planStatement(state, parsed, prepared.parameterTypeOids);
+  const planned = await planToRun(state, parsed, prepared.parameterTypeOids, invocation.isAlone);
   if (planned.kind === "query") {
     return runQuery(state, planned.query, invocation, () => queryOf(state, prepared));
   }

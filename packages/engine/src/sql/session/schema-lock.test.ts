@@ -79,7 +79,7 @@ test("a block that changes the schema gets 40P01 when an index waits for its tab
   const indexing = run("CREATE INDEX ON t (v)");
   await time.runFor(1_000);
   // So it loses, and then keeps others from changing the schema.
-  expect(await time.run(other("CREATE TABLE a (a int)"))).toBe("CREATE TABLE");
+  expect(await time.run(other("COMMENT ON TABLE t IS 'new'"))).toBe("COMMENT");
   await time.run(second("BEGIN"));
   const locking = second("LOCK TABLE t");
   await time.runFor(1_000);

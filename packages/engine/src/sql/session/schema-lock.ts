@@ -2,9 +2,8 @@ import { versionKey } from "#catalog/record.ts";
 import type { SessionState } from "./session-state.ts";
 
 /**
- * Makes other schema changes wait until this one ends. They all write one key, so one that reads many rows would lose to
- * each short one that comes in between. Only for transactions that end with the statement, and only where it has lost
- * before or is about to commit: it may have to wait for the lock of a table, and nobody else should.
+ * Makes the commits of other schema changes wait until this transaction ends. Only for a statement that is alone and has lost to
+ * one before: it might lose to each that comes in between.
  */
 export async function lockSchema(state: SessionState): Promise<void> {
   const { kv } = state.requireTransaction();

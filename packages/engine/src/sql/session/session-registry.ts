@@ -48,7 +48,7 @@ export class SessionRegistry {
     for (const { state } of this.#sessions.values()) {
       const { transaction, slot } = state;
       if (transaction === undefined) continue;
-      if (slot.isWriting || transaction.kv.writeCount > 0) writers.push(transaction.kv);
+      if (slot.isWriting || transaction.hasWritten) writers.push(transaction.kv);
     }
     return writers;
   }

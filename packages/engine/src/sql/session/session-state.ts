@@ -3,6 +3,7 @@ import { isSqlError, SqlError } from "#base/errors.ts";
 import { compareTimestamps, type Timestamp } from "#base/hlc.ts";
 import type { CatalogSource } from "#catalog/catalog-source.ts";
 import { firstDatabase } from "#catalog/database.ts";
+import { reserveOids } from "#catalog/oids.ts";
 import type { AttemptStart, CommitOutcome } from "#kv/api.ts";
 import type { Cancel } from "#runtime/ports.ts";
 import type { IsolationLevel, TransactionModes } from "#sql/bind/statement.ts";
@@ -118,6 +119,12 @@ export class SessionState {
   get inputContext(): InputContext {
     return this.scope.inputContext;
   }
+
+  /** Returns the first of so many oids for new objects. */
+  readonly reserveOids = (count: number): Promise<number> => {
+    const { kv, knobs } = this.engine;
+    return reserveOids(kv, count, { clusterVersion: knobs.clusterVersion, signal: this.signal });
+  };
 
   /** An open cursor or portal, held or not. */
   findCursor(name: string): Portal | undefined {
@@ -271,10 +278,12 @@ export class SessionState {
   beginStatement(): Promise<void> | undefined {
     const { transaction } = this;
     transaction?.kv.nameNextWriter();
-    if (transaction?.isReadCommitted !== true) return undefined;
-    if (transaction.kv.readTimestamp === undefined) return undefined;
-    if (transaction.staged !== undefined || this.#hasOpenPortals())
-      return this.#moveOn(transaction);
+    if (transaction === undefined) return undefined;
+    const { catalog, kv, staged } = transaction;
+    if (!transaction.isReadCommitted && !catalog.isBehind) return undefined;
+    if (catalog.isChanged || catalog.isBehind) return this.#moveOn(transaction);
+    if (kv.readTimestamp === undefined) return undefined;
+    if (staged !== undefined || this.#hasOpenPortals()) return this.#moveOn(transaction);
     transaction.beginStatement();
     return undefined;
   }
@@ -290,6 +299,7 @@ export class SessionState {
   async #moveOn(transaction: SqlTransaction): Promise<void> {
     for (const { execution } of this.portals.values()) await execution?.settle();
     transaction.beginStatement();
+    if (transaction.catalog.isChanged) await transaction.catalog.reload();
     if (transaction.staged !== undefined) await transaction.staged.requireKept();
   }
 
@@ -365,6 +375,7 @@ export class SessionState {
         held = await this.#takeHeld(transaction);
         await this.closePortals();
       } else this.portals.clear();
+      assert(transaction.catalog.mayCommit, "schema changes were not published");
       if (transaction.kv.writeCount === 0) {
         // A transaction that only read is already consistent, so there is nothing to commit.
         if (held.length === 0 || transaction.isHolding) transaction.kv.rollback();

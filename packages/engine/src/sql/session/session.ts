@@ -38,6 +38,7 @@ import {
   unknownPrepared,
   startPortal,
 } from "./run-utility.ts";
+import { planToRun } from "./schema-targets.ts";
 import { SessionState } from "./session-state.ts";
 import type { FoundText, SharedStatement } from "./shared-plans.ts";
 import { endsFailure, queryKinds, withoutTransaction } from "./statement-kinds.ts";
@@ -188,7 +189,7 @@ export class SqlSession implements Session {
     if (shared !== undefined) state.lastStatement = shared.plan.labelled(shared.literals);
     if (takesSnapshot(parsed)) await state.beginStatement();
     if (shared !== undefined) return runShared(state, shared, invocation);
-    const planned = await planStatement(state, parsed, noParameters);
+    const planned = await planToRun(state, parsed, noParameters, invocation.isAlone);
     const { parameterTypeOids } = planned.kind === "utility" ? planned.bound : planned.query;
     if (parameterTypeOids.length > 0) {
       throw new SqlError("undefined_parameter", "there is no parameter $1");

@@ -1,9 +1,8 @@
 import { assert } from "#base/assert.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import { timestampToBigint } from "#base/hlc.ts";
-import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { CatalogSource } from "#catalog/catalog-source.ts";
-import { TransactionCatalog } from "#catalog/transaction-catalog.ts";
+import { TransactionCatalog, type CatalogMark } from "#catalog/transaction-catalog.ts";
 import type {
   AttemptStart,
   Isolation,
@@ -26,7 +25,7 @@ import type { StagedIndexes } from "./staged-indexes.ts";
 export interface Savepoint {
   readonly name: string;
   readonly kv: KvSavepoint;
-  readonly catalog: CatalogSnapshot | undefined;
+  readonly catalog: CatalogMark | undefined;
   readonly settings: SettingsMark;
   readonly isReadOnly: boolean;
   /** Those that were open then. The others end with a rollback to it. */
@@ -148,6 +147,10 @@ export class SqlTransaction {
   /** Whether objects such as cursors may last until the end of the transaction. */
   get isInBlock(): boolean {
     return this.isBlock || this.isTextBlock;
+  }
+
+  get hasWritten(): boolean {
+    return this.kv.writeCount > 0 || this.catalog.isChanged;
   }
 
   /** Each statement sees what was committed when it began. */

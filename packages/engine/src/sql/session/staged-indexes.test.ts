@@ -1,8 +1,9 @@
+import { entriesOf } from "#testing/stored-entries.ts";
 import { expect, test } from "vitest";
 import { indexSpan, firstStagedIndexId, tableSpan } from "#base/keys.ts";
 import { garbageSpan, stagingSpan } from "#catalog/record.ts";
 import { collectStagings } from "#catalog/staging.ts";
-import { entriesOf, openSplitTable, splitTableId } from "#testing/split-table.ts";
+import { openSplitTable, splitTableId } from "#testing/split-table.ts";
 
 const rowCount = 600;
 

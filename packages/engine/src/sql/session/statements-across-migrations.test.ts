@@ -58,6 +58,8 @@ test("a check of keys, which takes a new snapshot, hides no change of the statem
     WITH gone AS (DELETE FROM parent RETURNING id) UPDATE t SET n = 7 WHERE id IN (TABLE gone); COMMIT`);
   await time.runFor(200);
   expect(await run("CREATE INDEX ON t (n)")).toBe("CREATE INDEX");
+  // While the index's commit is cleared up, a lock would move the snapshot.
+  await time.runFor(2_000);
   await time.run(holder("ROLLBACK"));
   const answer = await time.run(waiting);
   await checkIndexes();

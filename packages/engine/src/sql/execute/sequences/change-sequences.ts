@@ -30,7 +30,7 @@ export async function createSequence(
   const { catalog } = options.run;
   const found = catalog.snapshot.findSchema(schema);
   assert(found !== undefined, `schema ${schema} was not checked by the binder`);
-  const id = await catalog.allocateIds(1);
+  const id = await options.run.reserveOids(1);
   catalog.putSequence(newSequence(id, found, name, rules, ownedBy));
 }
 
@@ -207,7 +207,7 @@ export async function planNumbering(
   const { catalog } = run;
   const schema = catalog.snapshot.findSchemaById(table.schemaId);
   assert(schema !== undefined, `table ${table.name} has a schema`);
-  let id = await catalog.allocateIds(numbered.length);
+  let id = await run.reserveOids(numbered.length);
   let changed = table;
   for (const { name, sequenceName, rules, identity } of numbered) {
     const column = table.columns.find((one) => one.name === name);

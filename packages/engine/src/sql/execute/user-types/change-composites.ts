@@ -16,14 +16,14 @@ import { columnsHolding, keepFields } from "./composite-values.ts";
 
 export async function createComposite(
   { type }: CreateCompositeStatement,
-  { run: { catalog } }: SchemaChangeOptions,
+  { run: { catalog, reserveOids } }: SchemaChangeOptions,
 ): Promise<void> {
   const schema = catalog.snapshot.findSchema(type.schemaName);
   assert(schema !== undefined, `schema ${type.schemaName} was not checked by the binder`);
   catalog.putType({
     ...type,
     kind: "composite",
-    id: await catalog.allocateIds(1),
+    id: await reserveOids(1),
     schemaId: schema.id,
     owner: roleName,
     comment: undefined,

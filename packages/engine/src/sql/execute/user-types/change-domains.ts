@@ -17,11 +17,11 @@ import { eachPaced } from "#sql/execute/each-paced.ts";
 
 export async function createDomain(
   { domain }: CreateDomainStatement,
-  { run: { catalog } }: SchemaChangeOptions,
+  { run: { catalog, reserveOids } }: SchemaChangeOptions,
 ): Promise<void> {
   const schema = catalog.snapshot.findSchema(domain.schemaName);
   assert(schema !== undefined, `schema ${domain.schemaName} was not checked by the binder`);
-  const id = await catalog.allocateIds(1 + domain.checks.length);
+  const id = await reserveOids(1 + domain.checks.length);
   catalog.putType({
     ...domain,
     id,
@@ -38,7 +38,7 @@ export async function alterDomain(
 ): Promise<void> {
   for (const message of notices) notice(message);
   const { catalog } = run;
-  const oid = change.checks?.some((check) => check.oid === 0) ? await catalog.allocateIds(1) : 0;
+  const oid = change.checks?.some((check) => check.oid === 0) ? await run.reserveOids(1) : 0;
   const checks = change.checks?.map((check) => (check.oid === 0 ? { ...check, oid } : check));
   const changed = { ...domain, ...change, ...(checks && { checks }) };
   const users = columnsOf(catalog.snapshot, domain);

@@ -8,11 +8,11 @@ import { userTypeOid } from "#sql/types/user-type.ts";
 
 export async function createType(
   { schema: schemaName, name, labels }: CreateTypeStatement,
-  { run: { catalog } }: SchemaChangeOptions,
+  { run: { catalog, reserveOids } }: SchemaChangeOptions,
 ): Promise<void> {
   const schema = catalog.snapshot.findSchema(schemaName);
   assert(schema !== undefined, `schema ${schemaName} was not checked by the binder`);
-  const id = await catalog.allocateIds(1 + labels.length);
+  const id = await reserveOids(1 + labels.length);
   requireDifferent(labels, userTypeOid("enum", id));
   const ranks = firstRanks(labels.length);
   catalog.putType({
@@ -47,7 +47,7 @@ function requireDifferent(labels: readonly string[], typeOid: number): void {
 /** Rows have the ranks of values, which stay: no row is ever rewritten here. */
 export async function alterType(
   { type, change, values, newValue, presentLabel }: AlterTypeStatement,
-  { run: { catalog }, notice }: SchemaChangeOptions,
+  { run: { catalog, reserveOids }, notice }: SchemaChangeOptions,
 ): Promise<void> {
   if (presentLabel !== undefined) {
     notice(`enum label "${presentLabel}" already exists, skipping`, "duplicate_object");
@@ -58,6 +58,6 @@ export async function alterType(
     return;
   }
   const { at, label, rank } = newValue;
-  const oid = await catalog.allocateIds(1);
+  const oid = await reserveOids(1);
   catalog.putType({ ...type, values: type.values.toSpliced(at, 0, { oid, rank, label }) });
 }

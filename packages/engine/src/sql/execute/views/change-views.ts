@@ -18,7 +18,7 @@ import { lostRelation, lostViews, removeOwner, shownOwner } from "./lost-views.t
 
 export async function createView(
   { schema, name, replaced, columns, query, checkOption, options }: CreateViewStatement,
-  { run: { catalog } }: SchemaChangeOptions,
+  { run: { catalog, reserveOids } }: SchemaChangeOptions,
 ): Promise<void> {
   const found = catalog.snapshot.findSchema(schema);
   assert(found !== undefined, `schema ${schema} was not checked by the binder`);
@@ -29,7 +29,7 @@ export async function createView(
     catalog.putView({ ...replaced, ...definition, columns: kept });
     return;
   }
-  const id = await catalog.allocateIds(1);
+  const id = await reserveOids(1);
   catalog.putView({
     id,
     schemaId: found.id,

@@ -187,6 +187,7 @@ export class BackgroundWork implements StatementPlace {
         const catalog = new TransactionCatalog(this.#catalogs, transaction, kv);
         await catalog.reload();
         await change(catalog, transaction);
+        await catalog.publish({ timeoutMs: 0, signal: this.signal });
       },
       this.#options,
     );

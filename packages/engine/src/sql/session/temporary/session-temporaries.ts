@@ -60,13 +60,16 @@ export class SessionTemporaries {
   }
 
   /** Makes the schema in the statement's transaction, unless it is there. */
-  async prepare(catalog: TransactionCatalog): Promise<void> {
+  async prepare(
+    catalog: TransactionCatalog,
+    reserveOids: StatementRun["reserveOids"],
+  ): Promise<void> {
     const { name } = this;
     await catalog.reload();
     if (catalog.snapshot.findSchema(name) !== undefined) return;
     this.#schemas.use(name);
     this.#isUsed = true;
-    const id = await catalog.allocateIds(1);
+    const id = await reserveOids(1);
     const { nodeId: temporaryOn } = this.#schemas;
     catalog.putSchema({ id, name, owner: roleName, comment: undefined, temporaryOn });
   }
