@@ -160,8 +160,9 @@ const clusterFeatures: readonly ClusterFeature[] = [
   },
   {
     clusterVersion: 10,
-    name: "Faster migrations under load",
-    sentence: "A new table, index or constraint gets its id without waiting for busy nodes.",
+    name: "Gentler migrations",
+    sentence:
+      "Open transactions still commit when their table gets a new column, or an index by a job.",
   },
 ];
 

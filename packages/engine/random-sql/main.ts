@@ -1,3 +1,4 @@
+import { setMaxListeners } from "node:events";
 import { statSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { runMigrations } from "#testing/random-sql/migration-run.ts";
@@ -34,6 +35,9 @@ calls       Calls each function and operator with arguments of some 60 kB, and s
 
 Exit code 0: nothing found; 1: something was; 2: wrong option.
 `;
+
+// As in a node: one statement may wait for the answers of many ranges.
+setMaxListeners(0);
 
 class WrongOption extends Error {
   override readonly name = "WrongOption";

@@ -22,7 +22,7 @@ import { version, type Release } from "./version.ts";
  * - 8: databases have settings. There is the extension pg_trgm, with its operators in stored expressions and its GIN indexes.
  * - 9: there are range types and the extension hstore. Stored expressions may call the input and output functions of types.
  *   An index keeps the method that it was declared with.
- * - 10: the counter of oids lies apart from the descriptors.
+ * - 10: the counter of oids lies apart from the descriptors. Blocks count on schema changes to set fences.
  *
  * For a change of a format or message, add a version here, write the new form only where the cluster has reached it, tell
  * operators of it in admin-api's cluster-features.ts, and write its golden file (testing/golden/README.md).

@@ -17,6 +17,7 @@ import type { ViewDescriptor } from "./view.ts";
  *   'q' id     a sequence
  *   's' id     a schema
  *   't' id     a table with its columns, indexes and constraints
+ *   't' id version   a fence for the table's writers: only ever removed, so no release reads it
  *   'u' id     a type that a user has made
  *   'w' id     a view
  *   'x' table index   keys that no descriptor names any more and that may be removed;
@@ -62,6 +63,10 @@ export function schemaKey(id: number): Uint8Array {
 
 export function tableKey(id: number): Uint8Array {
   return recordKey(kinds.table, id);
+}
+
+export function fenceKey(tableId: number, version: number): Uint8Array {
+  return catalogKey(new KeyWriter().u8(kinds.table).id(tableId).id(version).finish());
 }
 
 export function sequenceKey(id: number): Uint8Array {

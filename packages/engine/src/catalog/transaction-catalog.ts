@@ -3,13 +3,14 @@ import { keyAfter } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
-import { indexSpan, tableSpan } from "#base/keys.ts";
+import { indexSpan, prefixSpan, tableSpan } from "#base/keys.ts";
 import type { KvClient, KvTransaction, QuietSpan } from "#kv/api.ts";
 import { virtualSchemas } from "./builtin-objects.ts";
 import { builtinRecords, requireOwnDatabase } from "./builtin-records.ts";
 import type { CatalogSource } from "./catalog-source.ts";
 import { firstDatabase, maintenanceDatabase, type DatabaseDescriptor } from "./database.ts";
 import type { SchemaDescriptor, TableDescriptor } from "./descriptor.ts";
+import { fencesFor, fencesOf } from "./fence.ts";
 import { findInterference } from "./interference.ts";
 import {
   changesBetween,
@@ -54,6 +55,8 @@ type CatalogKv = Pick<KvClient, "promiseOn" | "begin">;
  * - No record is written before `publish`, so the transaction's reads of the catalog show only what is committed.
  */
 export class TransactionCatalog {
+  /** `watch` lets harmless changes pass. Only from cluster version 10 on, since earlier releases set no fences. */
+  watchesFences = false;
   readonly #store: CatalogSource;
   readonly #transaction: KvTransaction;
   readonly #kv: CatalogKv;
@@ -69,6 +72,8 @@ export class TransactionCatalog {
   #changes: ObjectChange[] | undefined;
   /** Of what lies in a database that the transaction makes or drops, and that `snapshot` does not show. */
   #changesElsewhere: readonly ObjectChange[] | undefined;
+  /** Tables that it has watched since its first own change: it may have filled a new column. */
+  #backfilled: Set<number> | undefined;
   #expectsChanges = false;
   /** What others have changed between the base and the transaction's snapshot, which has moved on. */
   #missed: readonly ObjectChange[] | undefined;
@@ -169,10 +174,11 @@ export class TransactionCatalog {
 
   /** Makes the commit fail when a table that this transaction writes was changed meanwhile. */
   watch(table: TableDescriptor): void {
+    if (this.isChanged) (this.#backfilled ??= new Set()).add(table.id);
     this.#watched ??= new Set();
     if (this.#watched.has(table.id)) return;
     this.#watched.add(table.id);
-    this.expectUnchanged(table);
+    this.#transaction.watch(this.watchesFences ? this.#fencesOf(table) : recordSpanOf(table));
     for (const { id, isBuilding, unique } of table.secondaryIndexes) {
       // A job may have written the entry of a row that this transaction changes. What is right follows from the row, and who
       // changes a row is checked there. A unique entry may also be another row's.
@@ -181,7 +187,7 @@ export class TransactionCatalog {
     for (const span of settledCopies(table)) this.#transaction.overrule(span);
   }
 
-  /** The same, without leave to write entries unchecked: for who fills an index. */
+  /** The same for any change, and without leave to write entries unchecked. */
   expectUnchanged(table: TableDescriptor): void {
     this.#transaction.watch(recordSpanOf(table));
   }
@@ -202,10 +208,8 @@ export class TransactionCatalog {
     if (outdated.some(({ kind, after }) => kind === "type" && after !== undefined))
       return undefined;
     this.#missed = missed;
-    return outdated.flatMap(({ kind, id, before }) => {
-      if (kind === "table" && before !== undefined) return [tableSpan(id), recordSpanOf(before)];
-      return kind === "sequence" ? [tableSpan(id)] : [];
-    });
+    const stored = outdated.filter(({ kind }) => kind === "table" || kind === "sequence");
+    return stored.flatMap(({ id }) => [tableSpan(id), prefixSpan(tableKey(id))]);
   }
 
   /** 40001 if the snapshot has moved past a change of others that a change of these tables would interfere with. */
@@ -303,7 +307,7 @@ export class TransactionCatalog {
     const schemas = content.schemas.filter((schema) => !virtualSchemas.includes(schema));
     for (const { id } of [...tables, ...sequences]) this.addGarbage(id, undefined);
     this.#changeElsewhere([
-      ...tables.map(({ id }) => ({ kind: "table", id }) as const),
+      ...tables.map((before) => ({ kind: "table", id: before.id, before }) as const),
       ...sequences.map(({ id }) => ({ kind: "sequence", id }) as const),
       ...types.map(({ id }) => ({ kind: "type", id }) as const),
       ...views.map(({ id }) => ({ kind: "view", id }) as const),
@@ -376,6 +380,11 @@ export class TransactionCatalog {
     this.#changesElsewhere = [...(this.#changesElsewhere ?? []), ...changes];
   }
 
+  /** Others do not know the versions that this transaction has made. */
+  #fencesOf(table: TableDescriptor): Span {
+    return fencesOf((this.isChanged ? this.#base.findTableById(table.id) : undefined) ?? table);
+  }
+
   #allChanges(): readonly ObjectChange[] {
     return [...netChanges(this.#changes ?? []), ...(this.#changesElsewhere ?? [])];
   }
@@ -420,6 +429,8 @@ export class TransactionCatalog {
       if (record.after === undefined) this.#transaction.remove(keyOfChange(record));
       else this.#transaction.put(keyOfChange(record), encodeRecord(record.after));
     }
+    const steps = [...(this.#changes ?? []), ...(this.#changesElsewhere ?? [])];
+    for (const key of fencesFor(steps, this.#backfilled)) this.#transaction.remove(key);
     this.#published = { version, keys: records.map(keyOfChange) };
   }
 }

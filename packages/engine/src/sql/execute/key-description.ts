@@ -18,7 +18,9 @@ export function describeKey(
   context: InputContext,
 ): string {
   for (const table of snapshot.tables) {
-    if (equalBytes(key, tableKey(table.id))) return `The definition of table "${table.name}"`;
+    const record = tableKey(table.id);
+    if (equalBytes(key.subarray(0, record.length), record))
+      return `The definition of table "${table.name}"`;
     for (const index of indexesOf(table)) {
       const prefix = indexPrefix(table.id, index.id);
       if (equalBytes(key.subarray(0, prefix.length), prefix)) {

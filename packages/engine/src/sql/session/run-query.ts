@@ -47,6 +47,10 @@ export function newRun(
   const transaction = state.requireTransaction();
   const locksWrites = options.locksWrites ?? transaction.locksWrites;
   transaction.hasRun = "queries";
+  // One key is quicker to check, and other statements are simply run again.
+  if (transaction.isInBlock || options.isBulk === true) {
+    transaction.catalog.watchesFences = engine.knobs.clusterVersion >= 10;
+  }
   return new StatementRun({
     transaction: transaction.kv,
     catalog: transaction.catalog,

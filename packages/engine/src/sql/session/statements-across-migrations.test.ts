@@ -65,3 +65,75 @@ test("a check of keys, which takes a new snapshot, hides no change of the statem
   await checkIndexes();
   expect(answer).toContain('The definition of table "t"');
 });
+
+/** A block has written the table when the change begins, and commits after the pause. */
+async function commitAcross(change: string, { pauseMs = 1_500, clusterVersion = 10 } = {}) {
+  const knobs = { schemaChangeJobRows: 1, clusterVersion };
+  const { time, run, connect, checkIndexes } = await openSplitTable({ seed: 7, statements, knobs });
+  const [writer, migrator] = [await connect(2), await connect(3)];
+  await time.run(writer(`${begin}; INSERT INTO t VALUES (3, NULL), (4, 1)`));
+  const changing = migrator(change);
+  await time.runFor(pauseMs);
+  const answers = [await time.run(writer("COMMIT")), await time.run(changing)];
+  await checkIndexes();
+  return [...answers, await run("SELECT * FROM t WHERE id = 4")];
+}
+
+test.each([
+  ["ALTER TABLE t ADD m int", "ALTER TABLE", "4 | 1 | ∅"],
+  [
+    "ALTER TABLE t ADD m int NOT NULL DEFAULT 7; ALTER TABLE t ALTER m DROP DEFAULT",
+    "ALTER TABLE",
+    "4 | 1 | 7",
+  ],
+  ["COMMENT ON TABLE t IS 'new'", "COMMENT", "4 | 1"],
+  ["CREATE INDEX ON t (n)", "CREATE INDEX", "4 | 1"],
+  ["CREATE UNIQUE INDEX ON t (n)", "23505", "4 | 1"],
+  ["ALTER TABLE t ADD CHECK (id < 4)", "23514", "4 | 1"],
+  ["ALTER TABLE t ALTER n SET NOT NULL", "23502", "4 | 1"],
+])("an open block commits across %s, which heeds its rows", async (change, answer, row) => {
+  const expected = ["COMMIT", answer, row].map((part) => expect.stringContaining(part) as unknown);
+  expect(await commitAcross(change)).toEqual(expected);
+});
+
+test.each([
+  ["ALTER TABLE t ADD m int; UPDATE t SET m = n", {}],
+  ["ALTER TABLE t ALTER n SET DEFAULT 1", {}],
+  ["ALTER TABLE t RENAME TO old", {}],
+  ["CREATE TABLE child (id int REFERENCES t)", {}],
+  ["CREATE INDEX ON t (n)", { pauseMs: 11_000 }],
+  ["ALTER TABLE t ADD m int", { clusterVersion: 9 }],
+])("it gets 40001 across %s %o", async (change, options) => {
+  const [committed, changed] = await commitAcross(change, options);
+  expect(committed).toMatch(/40001[^]*The definition of table "t"/);
+  expect(changed).not.toContain("ERROR");
+});
+
+test("blocks that follow each other all commit while a job makes an index", async () => {
+  const knobs = { schemaChangeJobRows: 1 };
+  const { run, keepWriting, checkIndexes } = await openSplitTable({ seed: 7, statements, knobs });
+  const writers = keepWriting(
+    [1, 2, 3],
+    1,
+    (_, session) =>
+      `${begin}; UPDATE t SET n = n + 1 WHERE id = ${1 + (session % 2)}; SELECT pg_sleep(0.1); COMMIT`,
+  );
+  expect(await run("CREATE INDEX ON t (n)")).toBe("CREATE INDEX");
+  expect(await writers.stop()).toEqual([]);
+  await checkIndexes();
+});
+
+test("an action of a foreign key wipes no column that was added and filled while its statement waited", async () => {
+  const { time, run, connect } = await openSplitTable({ seed: 7, statements });
+  await run(
+    "CREATE TABLE child (id int REFERENCES t ON DELETE SET NULL); INSERT INTO child VALUES (1)",
+  );
+  const deleter = await connect(2);
+  const deleting = deleter(`${begin};
+    WITH gone AS (DELETE FROM t WHERE id = 1 RETURNING id) SELECT pg_sleep(3 * id) FROM gone; COMMIT`);
+  await time.runFor(200);
+  await run("ALTER TABLE child ADD m int");
+  await run("UPDATE child SET m = 7");
+  await time.run(deleting);
+  expect(await run("SELECT m FROM child")).toBe("m\n7\nSELECT 1");
+});

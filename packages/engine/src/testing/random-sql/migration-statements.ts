@@ -7,7 +7,7 @@ export const lastingCount = 12;
 export const migratedSchema = [
   "CREATE DOMAIN grade AS int",
   "CREATE TABLE owners (id int PRIMARY KEY, v int)",
-  "CREATE TABLE counters (id int PRIMARY KEY, n int NOT NULL, k int, g grade, owner int)",
+  "CREATE TABLE counters (id int PRIMARY KEY, n int NOT NULL, k int, g grade, owner int, copied bool DEFAULT false)",
   "CREATE TABLE notes (id serial PRIMARY KEY, owner int REFERENCES owners ON DELETE SET NULL DEFERRABLE)",
   "INSERT INTO owners SELECT generate_series(1, 5)",
   `INSERT INTO counters SELECT g, 0, g, 1 FROM generate_series(1, ${lastingCount}) g`,
@@ -84,7 +84,7 @@ export interface Migration {
 }
 
 export function orphansOf(table: string): string {
-  return `SELECT id FROM ${table} WHERE owner IS NOT NULL AND owner NOT IN (SELECT id FROM owners)`;
+  return `SELECT id::int FROM ${table} WHERE owner IS NOT NULL AND owner NOT IN (SELECT id FROM owners)`;
 }
 
 /** `name` is new. Several of these may run at the same time. */
@@ -113,11 +113,15 @@ export function migration(random: SimRandom, name: string): Migration {
     index,
     index,
     { steps: index.steps },
-    constraint("k = -id WHERE k = 0", "CHECK (k <> 0)", "SELECT id FROM counters WHERE k + 0 = 0"),
+    constraint(
+      "k = -id WHERE k = 0",
+      "CHECK (k <> 0)",
+      "SELECT id::int FROM counters WHERE k + 0 = 0",
+    ),
     constraint(
       "k = -id WHERE k = 0",
       `UNIQUE (k) ${timing}`,
-      "SELECT k + 0 FROM counters GROUP BY 1 HAVING count(k) > 1",
+      "SELECT k::int + 0 FROM counters GROUP BY 1 HAVING count(k) > 1",
     ),
     constraint(
       `owner = NULL WHERE id IN (${orphansOf("counters")})`,
@@ -129,12 +133,12 @@ export function migration(random: SimRandom, name: string): Migration {
         "UPDATE counters SET g = 1 WHERE g = 0",
         `ALTER DOMAIN grade ADD CONSTRAINT ${name} CHECK (VALUE > 0)`,
       ],
-      violations: "SELECT id FROM counters WHERE g = 0",
+      violations: "SELECT id::int FROM counters WHERE g = 0",
       undo: `ALTER DOMAIN grade DROP CONSTRAINT ${name}`,
     },
     {
       steps: [`${alter} ADD ${name} int GENERATED ALWAYS AS (g + 1) STORED`],
-      violations: `SELECT id FROM counters WHERE ${name} IS DISTINCT FROM g + 1`,
+      violations: `SELECT id::int FROM counters WHERE ${name} IS DISTINCT FROM g + 1`,
       undo: `${alter} DROP ${name}`,
     },
     {
@@ -144,6 +148,10 @@ export function migration(random: SimRandom, name: string): Migration {
     },
     { steps: [`${alter} ALTER ${random.pick(["n", "id", "k"])} TYPE ${integer}`] },
     { steps: [`ALTER TABLE ${random.pick(["owners", "notes"])} ALTER id TYPE ${integer}`] },
+    {
+      steps: [`${alter} ADD ${name} int DEFAULT 1`, `UPDATE counters SET ${name} = 2`],
+      violations: `SELECT id::int FROM counters WHERE id <= ${lastingCount} AND ${name} = 1 AND NOT copied`,
+    },
     { steps: ["TRUNCATE notes"] },
     {
       steps: [
@@ -159,7 +167,7 @@ export function migration(random: SimRandom, name: string): Migration {
         "LOCK TABLE counters",
         `CREATE TABLE ${name} AS SELECT id, n, k, g, owner FROM counters`,
         "TRUNCATE counters",
-        `INSERT INTO counters (id, n, k, g, owner) TABLE ${name}`,
+        `INSERT INTO counters (id, n, k, g, owner, copied) SELECT *, true FROM ${name}`,
         `DROP TABLE ${name}`,
       ],
       needsBlock: true,

@@ -1,5 +1,9 @@
 import type { SqlError } from "#base/errors.ts";
-import type { ForeignKeyAction, TableDescriptor } from "#catalog/descriptor.ts";
+import type {
+  ForeignKeyAction,
+  ForeignKeyDescriptor,
+  TableDescriptor,
+} from "#catalog/descriptor.ts";
 import { tableCodec } from "#sql/execute/row-codec.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { deleteReferring, updateReferring } from "./child-actions.ts";
@@ -119,6 +123,10 @@ function watchTables({ catalog }: StatementRun, events: readonly KeyEvent[]): vo
   for (const event of events) if (event.kind === "parent") reached.add(event.reference.child);
   for (const table of reached) {
     catalog.watch(table);
+    // An action writes rows of the new snapshot, which may have more columns and entries than this version knows.
+    const acts = ({ onDelete, onUpdate }: ForeignKeyDescriptor) =>
+      changesRows(onDelete) || changesRows(onUpdate);
+    if (table.foreignKeys?.some(acts) === true) catalog.expectUnchanged(table);
     for (const { child } of catalog.snapshot.referrersOf(table.id)) reached.add(child);
     for (const { parentId } of table.foreignKeys ?? []) {
       const parent = catalog.snapshot.findTableById(parentId);

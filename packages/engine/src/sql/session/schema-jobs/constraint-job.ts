@@ -15,6 +15,7 @@ import type { NewConstraint } from "#sql/execute/schema-change.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { SqlEngine } from "#sql/session/engine.ts";
 import { BackgroundWork, type SchemaTarget } from "./background-work.ts";
+import { outlastEarlierWriters } from "./earlier-writers.ts";
 import { estimateRows } from "./row-estimate.ts";
 
 export interface ConstraintTarget extends SchemaTarget {
@@ -32,13 +33,13 @@ const pieceRows = 20_000;
 const batchRows = 1_000;
 /** Rows are read as they were so long ago: longer than clocks differ, so nothing more is written at or below that time. */
 const agoMs = 500;
-/** By then, that time is after the job's beginning. */
+/** By then, that time is after the job's fence. */
 const settledMs = 2 * agoMs;
 
 /**
  * Looks at the rows from before a constraint, which everybody who changes rows heeds already.
  *
- * - So a row that satisfies it at any time after the constraint was made does so from then on. Each piece may be read at a
+ * - So a row that satisfies it at any time after the fence was set does so from then on. Each piece may be read at a
  *   time of its own, and reads of the past meet no writers.
  * - A constraint that some row does not satisfy goes in one transaction with the job's end.
  */
@@ -54,8 +55,8 @@ export class ConstraintJob implements JobKind {
     const target = job.record.target as ConstraintTarget;
     const work = new BackgroundWork(engine, job);
     try {
+      await outlastEarlierWriters(work, target.tableId);
       await estimateRows(work, job);
-      // The constraint is older than the job.
       await engine.runtime.clock.sleep(settledMs, job.signal);
       while (await work.inTurn(() => checkPiece(work, job, target), { onlyReads: true })) {
         // Until all rows were looked at.

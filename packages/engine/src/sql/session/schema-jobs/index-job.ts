@@ -14,6 +14,7 @@ import { SortedEntries } from "#sql/execute/spill/sorted-entries.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { SqlEngine } from "#sql/session/engine.ts";
 import { BackgroundWork, type SchemaTarget } from "./background-work.ts";
+import { outlastEarlierWriters } from "./earlier-writers.ts";
 import { FillProgress, RowsMoved, type FillPlace, type Published } from "./fill-progress.ts";
 import { estimateRows } from "./row-estimate.ts";
 
@@ -28,12 +29,12 @@ const readShare = 1 / 3;
 /**
  * Fills an index that all writers know already, and then lets readers have it.
  *
- *   descriptor with isBuilding ── pieces ── unique: none is missing? ── descriptor without it, and the job is over
+ *   descriptor with isBuilding ── fence ── pieces ── unique: none is missing? ── descriptor without it, and the job is over
  *
  * A piece is as many rows as there is room to sort. Their entries are made from one snapshot, sorted, and written where nobody
  * has written since (KvClient.fill).
  *
- * Invariant: each entry is either as some writer of its row has left it since the mark was set, or as the row was then, or
+ * Invariant: each entry is either as some writer of its row has left it since the fence was set, or as the row was then, or
  * still missing. When no piece is left, none is missing.
  *
  * - No entry is written after the index was dropped or published, however many nodes work on it: each request names the
@@ -100,6 +101,7 @@ class IndexBuild {
   }
 
   async run(): Promise<void> {
+    await outlastEarlierWriters(this.#work, this.#target.tableId);
     await estimateRows(this.#work, this.#job);
     for (;;) {
       try {

@@ -1,0 +1,113 @@
+import type { Span } from "#base/ids.ts";
+import { prefixSpan } from "#base/keys.ts";
+import type { ColumnDescriptor, TableDescriptor } from "./descriptor.ts";
+import type { ObjectChange } from "./object-change.ts";
+import { fenceKey, tableKey } from "./record.ts";
+
+/*
+ * A transaction that has written rows by one version of a table may commit under a later one, unless a fence says otherwise
+ * (decision 18). The fence of a version is the removal of a key that never has a value. It fails all who have written by that
+ * version or an earlier one.
+ *
+ * Such a writer has only changed rows that nobody has written since a snapshot with its version. So it overwrites no value of a
+ * new column, and leaves no entry of a new index behind.
+ */
+
+/** Kept, because each block that writes asks for those of its tables. */
+const spans = new WeakMap<TableDescriptor, Span>();
+
+/** What has to stay unchanged for who has written by this version. */
+export function fencesOf(table: TableDescriptor): Span {
+  let span = spans.get(table);
+  if (span === undefined) {
+    span = { start: fenceKey(table.id, table.version), end: prefixSpan(tableKey(table.id)).end };
+    spans.set(table, span);
+  }
+  return span;
+}
+
+/** The keys that a transaction with these changes, in their order, has to remove. Rows of others would miss a backfill. */
+export function fencesFor(
+  changes: readonly ObjectChange[],
+  backfilled: ReadonlySet<number> | undefined,
+): readonly Uint8Array[] {
+  /** Undefined for a new table. */
+  const committed = new Map<number, number | undefined>();
+  const fenced = new Map<number, number>();
+  for (const { kind, id, before, after } of changes) {
+    if (kind !== "table") continue;
+    if (!committed.has(id)) committed.set(id, before?.version);
+    const version = committed.get(id);
+    if (version === undefined || fenced.get(id) === version) continue;
+    const writers =
+      before && after && !backfilled?.has(id) ? outdatedWriters(before, after) : "all";
+    if (writers !== "none") fenced.set(id, writers === "all" ? version : version - 1);
+  }
+  return [...fenced].map(([id, version]) => fenceKey(id, version));
+}
+
+/**
+ * Whose rows may be wrong under the changed table: those of `all` writers, of those by an `earlier` version than `before`, or of
+ * `none`. Whatever is not known to be harmless concerns all, and so does a new version without a difference, which has no other purpose.
+ */
+function outdatedWriters(
+  before: TableDescriptor,
+  after: TableDescriptor,
+): "all" | "earlier" | "none" {
+  const changed = { ...after, version: before.version };
+  if (before.successor !== undefined || isSame(before, changed)) return "all";
+  if (isSame(before, withoutHarmless(changed, before))) return "none";
+  // The writers of `before` heed what a job has finished, and earlier ones might not.
+  return isSame(withoutMarks(before), withoutMarks(changed)) ? "earlier" : "all";
+}
+
+/**
+ * Takes back new comments, dropped defaults and NOT NULL, and new columns that rows without them have right. So it does with indexes and
+ * constraints that a job will see to, since that sets a fence before it reads.
+ *
+ * A new name or default is not harmless: the next step of a migration counts on all uncommitted rows to have gone by it.
+ */
+function withoutHarmless(after: TableDescriptor, before: TableDescriptor): TableDescriptor {
+  const { comment, partComments, nextColumnId, nextIndexId } = before;
+  const oids = new Set([...before.secondaryIndexes, ...before.checks].map(({ oid }) => oid));
+  const oldColumns = new Map(before.columns.map((column) => [column.id, column]));
+  const columns = after.columns.flatMap((column) => {
+    const old = oldColumns.get(column.id);
+    if (old === undefined) return needsNoValue(column) ? [] : [column];
+    const allowsNulls = !column.notNull || column.isCheckingNulls === true;
+    const { notNull, isCheckingNulls } = allowsNulls ? old : column;
+    const defaultSql = column.defaultSql ?? old.defaultSql;
+    return [{ ...column, notNull, isCheckingNulls, defaultSql, comment: old.comment }];
+  });
+  return {
+    ...after,
+    comment,
+    partComments,
+    nextColumnId,
+    nextIndexId,
+    columns,
+    secondaryIndexes: after.secondaryIndexes.filter((one) => oids.has(one.oid) || !one.isBuilding),
+    checks: after.checks.filter((one) => oids.has(one.oid) || !one.isChecking),
+  };
+}
+
+function needsNoValue(column: ColumnDescriptor): boolean {
+  if (column.hidden || column.generated !== undefined || column.domain !== undefined) return false;
+  return column.missingValue !== undefined || (!column.notNull && column.defaultSql === undefined);
+}
+
+/** As if all rows were known to fit its indexes and constraints. */
+function withoutMarks(table: TableDescriptor): TableDescriptor {
+  const { columns, secondaryIndexes, checks, foreignKeys } = table;
+  return {
+    ...table,
+    columns: columns.map((one) => ({ ...one, isCheckingNulls: undefined })),
+    secondaryIndexes: secondaryIndexes.map((one) => ({ ...one, isBuilding: undefined })),
+    checks: checks.map((one) => ({ ...one, isChecking: undefined, validated: undefined })),
+    foreignKeys: foreignKeys?.map((one) => ({ ...one, isChecking: undefined, validated: true })),
+  };
+}
+
+function isSame(one: TableDescriptor, other: TableDescriptor): boolean {
+  return JSON.stringify(one) === JSON.stringify(other);
+}
