@@ -32,6 +32,9 @@ const snapshotsMax = 8;
 /** After a change of more records, all are read. */
 const changedKeysMax = 256;
 
+/** Each change of a record writes the version, too. */
+const afterVersion = { isCertain: true } as const;
+
 interface Loaded {
   readonly snapshot: CatalogSnapshot;
   /** The records the snapshot was made from, in key order: unchanged ones keep their objects. */
@@ -159,7 +162,7 @@ async function readAll(
   const records: LoadedRecord[] = [];
   let span: Span | undefined = schemaRecordsSpan;
   while (span !== undefined) {
-    const chunk = await transaction.scan(span);
+    const chunk = await transaction.scan(span, afterVersion);
     for (const row of chunk.rows) records.push(loadRecord(row, previous));
     span = chunk.rest;
   }
@@ -174,7 +177,7 @@ async function readChanged(
   keys: readonly Uint8Array[],
 ): Promise<ReadRecords> {
   const distinct = [...new Map(keys.map((key) => [keyString(key), key])).values()];
-  const values = await transaction.getMany(distinct);
+  const values = await transaction.getMany(distinct, afterVersion);
   const records = [...previous];
   const gone: LoadedRecord[] = [];
   const added: LoadedRecord[] = [];

@@ -105,7 +105,7 @@ export class TransactionCatalog {
     return this.#snapshot.version === undefined;
   }
 
-  /** The transaction's snapshot may have a newer catalog, so the next statement needs `beginStatement` at any isolation level. */
+  /** The transaction's snapshot may have a newer catalog, so the next statement needs `catchUp` or `beginStatement`. */
   get isBehind(): boolean {
     return this.#missed !== undefined;
   }
@@ -124,6 +124,15 @@ export class TransactionCatalog {
     this.#watched = undefined;
     this.#isVerified = false;
     this.#promise = undefined;
+  }
+
+  /** Takes the catalog of the snapshot, where that has only moved. To read the version again might move it further. */
+  async catchUp(signal: AbortSignal): Promise<void> {
+    const { readTimestamp } = this.#transaction;
+    assert(readTimestamp !== undefined, "a snapshot that has moved is gone");
+    this.#rebase(await this.#committedAt(readTimestamp, signal));
+    this.#missed = undefined;
+    this.#transaction.forgetOutdated();
   }
 
   /** Checks what was read at versionKey. Throws StaleCatalog when the assumption was wrong. */

@@ -210,6 +210,11 @@ export interface ReadOptions {
    * whichever these are. The locked ones are checked all the same.
    */
   readonly isUnchecked?: boolean;
+  /**
+   * No version above the snapshot is uncertain here: whoever writes these keys also writes one that the transaction has read, and
+   * that read would have met it.
+   */
+  readonly isCertain?: boolean;
 }
 
 export interface ScanOptions extends ReadOptions {

@@ -50,6 +50,12 @@ const scanBytesDefault = 256 * 1024;
 /** A read that meets one uncertain value after another gives up in the end. */
 const uncertaintyRestartsMax = 10;
 
+interface ReadPlace {
+  readonly location: RangeLocation;
+  readonly key: Uint8Array;
+  readonly options: ReadOptions | undefined;
+}
+
 /**
  * Reads for a transaction, or for its present statement, at one snapshot.
  *
@@ -253,8 +259,7 @@ export class TransactionSnapshot {
         const wanted = asked.map((place) => keyAt(keys, place));
         const mayShorten = wanted.length > 1;
         const answer = await this.#read(
-          location,
-          firstOf(wanted),
+          { location, key: firstOf(wanted), options },
           (snapshot) => ({ kind: "get", keys: wanted, mayShorten, ...snapshot }),
           (found) => {
             if (found.kind !== "values") return;
@@ -333,8 +338,7 @@ export class TransactionSnapshot {
     const task = isUnwritten ? this.#taskFor(location, options) : undefined;
     if (options.isLong === true && task === undefined) await this.#close(location);
     const answer = await this.#read(
-      location,
-      part.start,
+      { location, key: part.start, options },
       (snapshot) => ({
         kind: "scan",
         span: part,
@@ -386,23 +390,22 @@ export class TransactionSnapshot {
    * before the snapshot can move again.
    */
   async #read(
-    location: RangeLocation,
-    key: Uint8Array,
+    { location, key, options }: ReadPlace,
     request: (snapshot: SnapshotRead) => GetRequest | ScanRequest,
     accept: (answer: RangeAnswer) => void,
   ): Promise<RangeAnswer | Moved> {
     const { signal, trace } = this.#options;
     const { clock } = this.#node.runtime;
     let startMs = trace === undefined ? 0 : clock.monotonicMs();
-    /** All of it was read before, so versions above the snapshot were written later and are not uncertain. */
-    let isRepeated = false;
+    /** Where all of it was read before, versions above the snapshot were written later and are not uncertain. */
+    let isCertain = options?.isCertain === true;
     for (let restarts = 0; restarts <= uncertaintyRestartsMax;) {
       const room = this.#router.makeRoom();
       if (room !== undefined) await room;
       const { timestamp } = this.#time;
       const snapshot = this.#snapshotFor(location);
       const wanted = request(
-        isRepeated && timestamp !== undefined
+        isCertain && timestamp !== undefined
           ? { ...snapshot, uncertaintyLimit: timestamp }
           : snapshot,
       );
@@ -416,7 +419,7 @@ export class TransactionSnapshot {
       switch (answer.kind) {
         case "uncertain":
           restarts++;
-          if (this.#reads.holds(spansOf(wanted))) isRepeated = true;
+          if (this.#reads.holds(spansOf(wanted))) isCertain = true;
           else await this.#moveSnapshot(answer.timestamp);
           break;
         case "intents": {

@@ -36,6 +36,19 @@ describe.each(["read committed", "repeatable read", "serializable"])("under %s",
     expect(await b("TABLE t UNION ALL TABLE u")).toBe("of\na\nb\nSELECT 2");
   });
 
+  test("many such blocks at once meet no conflict", async () => {
+    const { time, keepWriting } = await open(level);
+    const builders = keepWriting(
+      [1, 1, 2, 2, 3, 3],
+      1,
+      (_, at) => `BEGIN ISOLATION LEVEL ${level};
+      CREATE TABLE IF NOT EXISTS model_${at} (a int); CREATE TABLE new_${at} AS TABLE t;
+      DROP TABLE model_${at}; ALTER TABLE new_${at} RENAME TO model_${at}; CREATE INDEX ON model_${at} (n); COMMIT`,
+    );
+    await time.runUntil(() => builders.count() > 40, 60_000);
+    expect(await builders.stop()).toEqual([]);
+  });
+
   test("a migration that stages an index neither fails for temporary tables of others nor makes them wait", async () => {
     const { a, b, checkIndexes } = await open(level);
     const steps = ["BEGIN; TABLE u", "ALTER TABLE t ADD m int", "CREATE INDEX ON t (n)", "COMMIT"];

@@ -280,9 +280,11 @@ export class SessionState {
     transaction?.kv.nameNextWriter();
     if (transaction === undefined) return undefined;
     const { catalog, kv, staged } = transaction;
-    if (!transaction.isReadCommitted && !catalog.isBehind) return undefined;
-    if (catalog.isChanged || catalog.isBehind) return this.#moveOn(transaction);
-    if (kv.readTimestamp === undefined) return undefined;
+    if (!transaction.isReadCommitted) {
+      return catalog.isBehind ? catalog.catchUp(this.signal) : undefined;
+    }
+    if (catalog.isChanged) return this.#moveOn(transaction);
+    if (kv.readTimestamp === undefined && !transaction.hasRunQuery) return undefined;
     if (staged !== undefined || this.#hasOpenPortals()) return this.#moveOn(transaction);
     transaction.beginStatement();
     return undefined;

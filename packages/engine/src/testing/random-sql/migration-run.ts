@@ -47,7 +47,7 @@ interface Client {
   readonly session: Session;
 }
 
-/** Two clients migrate the tables that five others write to, on three simulated nodes whose leases move. */
+/** Two clients migrate the tables that five others write to, on three simulated nodes whose clocks differ and whose leases move. */
 export function runMigrations(seed: number): Promise<MigrationResult> {
   return new MigrationRun(seed).run();
 }
@@ -55,6 +55,8 @@ export function runMigrations(seed: number): Promise<MigrationResult> {
 class MigrationRun {
   readonly #cluster: SimCluster;
   readonly #random: SimRandom;
+  /** Of node 1, which has no clients then. The locks of its ranges die with it. */
+  readonly #hasCrashes: boolean;
   readonly #history: string[] = [];
   readonly #outcomes = new Map<string, number>();
   /** What clients were told. No id is used again, so the order of their answers does not matter. */
@@ -67,6 +69,7 @@ class MigrationRun {
   constructor(seed: number) {
     this.#cluster = new SimCluster(seed);
     this.#random = new SimRandom(seed, "migrations");
+    this.#hasCrashes = seed % 2 === 1;
     for (let id = 1; id <= lastingCount; id++) this.#raised.set(id, 0);
   }
 
@@ -79,6 +82,7 @@ class MigrationRun {
       this.#repeat(() => (at < 2 ? this.#migrate(client) : this.#write(client))),
     );
     loops.push(this.#repeat(() => this.#watch(checker)));
+    loops.push(this.#repeat(() => this.#disturb()));
     time.schedule(durationMs, () => (this.#isOver = true));
     Promise.all(loops)
       .then(() => this.#checkCounters(checker))
@@ -91,14 +95,16 @@ class MigrationRun {
 
   async #open(): Promise<readonly Client[]> {
     const [cluster, random] = [this.#cluster, this.#random];
+    for (const id of [1, 2, 3]) cluster.node(id).clockOffsetMs = random.between(-100, 100);
     await cluster.bootstrap(3);
     const knobs = { schemaChangeJobRows: random.pick([3, 10_000]) };
-    const nodes = await Promise.all([1, 2, 3].map((id) => SqlClient.onNode(cluster, id, knobs)));
+    const ids = this.#hasCrashes ? [2, 3] : [1, 2, 3];
+    const nodes = await Promise.all(ids.map((id) => SqlClient.onNode(cluster, id, knobs)));
     const clients: Client[] = [];
     for (const name of "abcdefgh") {
       const [node, level] = [random.pick(nodes), random.pick(levels)];
       const session = await node.connect(new Map([["default_transaction_isolation", level]]));
-      const client = { name: `${name} on ${nodes.indexOf(node) + 1}, ${level}`, session };
+      const client = { name: `${name} on ${ids[nodes.indexOf(node)]}, ${level}`, session };
       for (const text of [...(name === "a" ? migratedSchema : []), preparedStatement]) {
         await cluster.time.run(this.#send(client, text));
       }
@@ -192,12 +198,18 @@ class MigrationRun {
   async #watch(client: Client): Promise<void> {
     await this.#pause(600);
     await this.#expectNone(client, orphansOf("notes"));
-    const reader = this.#cluster.kv(1).begin({ readOnly: true });
+    const reader = this.#cluster.kv(2).begin({ readOnly: true });
     await this.#checkIndexes(reader).catch((error: unknown) => {
       if (!isSqlError(error) || error.condition !== "serialization_failure") throw error;
     });
-    if (!this.#random.chance(0.05)) return;
-    await this.#random.pick(this.#cluster.upNodes).running.stores.transferLeases(2_000);
+  }
+
+  async #disturb(): Promise<void> {
+    await this.#pause(8_000);
+    if (this.#hasCrashes && this.#random.chance(0.5)) {
+      this.#cluster.crash(1);
+      await this.#cluster.startUp(1);
+    } else await this.#random.pick(this.#cluster.upNodes).running.stores.transferLeases(2_000);
   }
 
   async #expectNone(client: Client, text: string): Promise<void> {
