@@ -44,7 +44,7 @@ const unit = {
 /** Node loads the engine's thousand modules in a third of the time that Vite takes. Such tests cannot use `vi.mock`. */
 const loadedByNode = {
   experimental: { viteModuleRunner: false, nodeLoader: false },
-  execArgv: ["--import", "tsx"],
+  execArgv: ["--import", new URL("scripts/lib/strip-types.mjs", import.meta.url).href],
 };
 
 export default defineConfig({

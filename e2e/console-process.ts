@@ -30,7 +30,8 @@ export async function startConsole(options: {
   const url = `http://127.0.0.1:${options.port}`;
   const child = spawn(
     process.execPath,
-    [nextProgram, "start", "-H", "127.0.0.1", "-p", String(options.port)],
+    // It lives for a minute, in which optimised code would not earn what it costs to compile.
+    ["--no-opt", nextProgram, "start", "-H", "127.0.0.1", "-p", String(options.port)],
     {
       cwd: join(root, "apps/console"),
       stdio: ["ignore", "ignore", "inherit"],

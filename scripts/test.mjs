@@ -139,11 +139,11 @@ const steps = {
     }
   },
   async simulation(tally) {
-    const words = ["packages/engine/sim/main.ts", "--seeds", seeds];
+    const words = ["run", "--silent", "sim", "--", "--seeds", seeds];
     if (!isThorough) words.push("--past", "5");
     await Promise.all([
       vitest(tally, "simulation", ["simulated"], { isNice: true }),
-      counted(tally, run("nice", [tool("tsx"), ...words])),
+      counted(tally, run("nice", ["npm", ...words])),
     ]);
   },
   build: (tally) =>
