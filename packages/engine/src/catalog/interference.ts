@@ -20,13 +20,20 @@ export function findInterference(
   const changed = new Set(ours.map(({ id }) => id));
   const needed = new Set(ours.flatMap((change) => idsNeededBy(change, base)));
   const names = new Set(ours.flatMap(namesTakenBy));
-  return theirs.find(
+  const others = theirs.filter((change) => changed.has(change.id) || !isRestart(change));
+  return others.find(
     (change) =>
       concernsAll(change, base) ||
       needed.has(change.id) ||
       idsNeededBy(change, base).some((id) => changed.has(id)) ||
       namesTakenBy(change).some((name) => names.has(name)),
   );
+}
+
+/** setval does that in a transaction of its own, also for a block that has just changed the sequence's table. */
+function isRestart({ kind, before, after }: ObjectChange): boolean {
+  if (kind !== "sequence" || before === undefined || after === undefined) return false;
+  return JSON.stringify({ ...before, restarts: after.restarts }) === JSON.stringify(after);
 }
 
 /** Nothing names the database that it is in, and expressions call the functions of extensions by name. */

@@ -24,7 +24,9 @@ export function bindCreateTableAs(
   const place = placeNewTable(environment, into.rel, ifNotExists);
   const select: SelectStmt = { ...query.SelectStmt };
   delete select.intoClause;
-  const { plan } = bindQueryStatement(environment, { SelectStmt: select });
+  const { plan, isReadOnly, lockingPhrase } = bindQueryStatement(environment, {
+    SelectStmt: select,
+  });
   const names = nameParts(into.colNames);
   if (names.length > plan.columns.length) {
     throw new SqlError("syntax_error", "too many column names were specified");
@@ -57,5 +59,6 @@ export function bindCreateTableAs(
     isUnlogged: into.rel.relpersistence === "u",
     plan,
     withData: into.skipData !== true,
+    holdsRows: !isReadOnly || lockingPhrase !== undefined,
   };
 }

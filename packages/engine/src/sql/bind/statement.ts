@@ -191,6 +191,8 @@ export interface CreateTableAsStatement {
   readonly isUnlogged?: boolean;
   readonly plan: QueryPlan;
   readonly withData: boolean;
+  /** The query changes or locks rows of other tables. */
+  readonly holdsRows?: boolean;
   /** Of a materialized view. */
   readonly materialized?: MaterializedQuery;
 }

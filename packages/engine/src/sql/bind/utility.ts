@@ -319,11 +319,14 @@ function bindExplain(
   const { query, options = [] } = node;
   if (query === undefined) throw notSupported("EXPLAIN without a statement");
   if ("CreateTableAsStmt" in query) {
-    const { query: inner, into, if_not_exists } = query.CreateTableAsStmt;
+    const { query: inner, into, objtype, if_not_exists } = query.CreateTableAsStmt;
     if (inner === undefined || into === undefined) throw notSupported("EXPLAIN of this");
     return {
       kind: "explain",
-      query: bindCreateTableAs(environment, inner, into, if_not_exists === true),
+      query:
+        objtype === "OBJECT_MATVIEW"
+          ? bindCreateMaterialized(environment, query.CreateTableAsStmt)
+          : bindCreateTableAs(environment, inner, into, if_not_exists === true),
       options: explainOptions(options),
     };
   }

@@ -76,9 +76,14 @@ export class InsertOperator implements Operator {
     this.runSingle = runSingle && ((frame) => this.#insertSingle(runSingle, frame));
   }
 
+  /** Another part of the statement might remove a unique entry that was there before, and with it the commit's check. */
+  #isBlind({ mayInsertBlind, writes }: StatementRun): boolean {
+    return mayInsertBlind && this.#plan.onConflict === undefined && !writes.hasSeveralWriters;
+  }
+
   #insertSingle(source: RunSingle, frame: Frame): Eventual<readonly Row[]> {
     const { run } = frame;
-    const isBlind = run.mayInsertBlind && this.#plan.onConflict === undefined;
+    const isBlind = this.#isBlind(run);
     const finding = run.verifyCatalog(this.#prefix)?.then(() => source(frame)) ?? source(frame);
     const place = { number: 0, isStored: false };
     const inserting = andThen(finding, (rows) =>
@@ -101,7 +106,7 @@ export class InsertOperator implements Operator {
   async *#insertAll(frame: Frame): AsyncGenerator<Batch> {
     const { run } = frame;
     await run.verifyCatalog(this.#prefix);
-    const isBlind = run.mayInsertBlind && this.#plan.onConflict === undefined;
+    const isBlind = this.#isBlind(run);
     const changed = new Set<string>();
     const { bulk } = run;
     const place: RowPlace = { number: 0, isStored: false };
@@ -280,7 +285,7 @@ export class InsertOperator implements Operator {
           ? proposed.primary.key
           : this.#writer.codec.primaryKeyOfEntry(conflict.entry.codec, conflict.value);
       const named: NamedKey = { key: primaryKey, name: keyString(primaryKey) };
-      if (changed.has(named.name)) throw secondChange();
+      if (changed.has(named.name) || run.writes.hasChanged(named)) throw secondChange();
       const updated = await this.#updateExisting(named, proposed, view, frame);
       changed.add(named.name);
       if (updated === undefined) continue;
@@ -329,6 +334,7 @@ export class InsertOperator implements Operator {
     const after = await this.#writer.encode(row, run);
     const uniqueKeys = this.#writer.changedUniqueKeys(before, after);
     if (uniqueKeys.length > 0) await view.load(uniqueKeys, this.#plan.table);
+    if (run.writes.hasChanged(primaryKey)) return undefined;
     const writing = this.#writer.update(before, after, view, run);
     if (writing !== undefined) await writing;
     run.changesOf(this.#plan.table)?.updated(before, after);

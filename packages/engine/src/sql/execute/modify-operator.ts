@@ -145,7 +145,7 @@ class RowUpdate {
   async #change(found: readonly Found[], frame: Frame): Promise<readonly Row[]> {
     const { run } = frame;
     const { table } = this.#plan;
-    const changes: { before: EncodedRow; after: EncodedRow; source: Row }[] = [];
+    let changes: { before: EncodedRow; after: EncodedRow; source: Row }[] = [];
     const uniqueKeys: NamedKey[] = [];
     for (const { target, source, encoded } of found) {
       const making = this.#values.make(source, frame);
@@ -160,6 +160,9 @@ class RowUpdate {
     }
     const view = new KeyView(run);
     if (uniqueKeys.length > 0) await view.load(uniqueKeys, table);
+    // Only now: a subquery among the values may have run another part of the statement.
+    if (run.writes.hasSeveralWriters)
+      changes = changes.filter(({ before }) => !run.writes.hasChanged(before.primary));
     const keyChanges = run.changesOf(table);
     for (const { before, after } of changes) {
       const writing = this.#writer.update(before, after, view, run);
@@ -217,8 +220,9 @@ class RowDeletion {
     this.#returning = plan.returning === undefined ? undefined : compiler.maker(plan.returning);
   }
 
-  async #remove(found: readonly Found[], frame: Frame): Promise<readonly Row[]> {
+  async #remove(seen: readonly Found[], frame: Frame): Promise<readonly Row[]> {
     const { run } = frame;
+    const found = seen.filter(({ encoded }) => !run.writes.hasChanged(encoded.primary));
     const { table } = this.#plan;
     if (run.locksWrites) {
       // Lock the entries of unique indexes too: a transaction that inserts the same value must wait until

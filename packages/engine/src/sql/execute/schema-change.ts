@@ -19,6 +19,7 @@ import type { Row } from "#sql/types/datum.ts";
 import { compilePlan } from "./compile-plan.ts";
 import { putForeignKey } from "./foreign-keys/define-key.ts";
 import { dropKeysTo } from "./foreign-keys/drop-referrers.ts";
+import { finishWrites } from "./foreign-keys/enforce.ts";
 import { tablesToTruncate } from "./foreign-keys/truncated-tables.ts";
 import { Frame } from "./frame.ts";
 import type { StatementRun } from "./statement-run.ts";
@@ -135,7 +136,7 @@ export async function createTableAs(
   const table = await createTable(statement, options);
   if (table === undefined || !statement.withData) return 0;
   const { run } = options;
-  const batches = compilePlan(statement.plan).run(new Frame(run, undefined, []));
+  const batches = rowsOfQuery(statement, run);
   if (run.bulk === undefined && options.stage !== undefined) {
     return fillFromQuery(table, batches, options);
   }
@@ -166,6 +167,15 @@ export async function createTableAs(
   await bulk?.finish(run, writer);
   await run.writes.flush(run.transaction, run.pacer);
   return count;
+}
+
+/** What the query changes is finished at its own snapshot: staging the new table's rows moves that. */
+async function* rowsOfQuery(
+  { plan, holdsRows }: CreateTableAsStatement,
+  run: StatementRun,
+): AsyncGenerator<readonly Row[]> {
+  yield* compilePlan(plan).run(new Frame(run, undefined, []));
+  if (holdsRows === true) await finishWrites(run);
 }
 
 /** With the sequences of its columns. */

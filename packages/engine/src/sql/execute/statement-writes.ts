@@ -20,6 +20,8 @@ interface PendingWrite extends NamedKey {
  * Uniqueness is checked against both.
  */
 export class StatementWrites {
+  /** A WITH query changes data, so two parts of the statement may meet at one key. */
+  hasSeveralWriters = false;
   /** Of several writes of a key, the last counts. */
   #writes: PendingWrite[] = [];
   /** The last write of each key. It is made for the first question: most UPDATEs and DELETEs have none. */
@@ -29,6 +31,14 @@ export class StatementWrites {
   find(name: string): Uint8Array | undefined | null {
     const write = this.#lastOf(name);
     return write === undefined ? null : write.value;
+  }
+
+  /**
+   * Whether another part of the statement has changed the row since its scans saw it. As in PostgreSQL, the first change is the only
+   * one: a second would take the index entries of the row's earlier state for the present ones.
+   */
+  hasChanged(row: NamedKey): boolean {
+    return this.hasSeveralWriters && this.#lastOf(row.name) !== undefined;
   }
 
   put(key: NamedKey, value: Uint8Array): void {

@@ -78,7 +78,7 @@ export async function fillFromQuery(
   const batches = query[Symbol.asyncIterator]();
   const first: (readonly Row[])[] = [];
   let firstBytes = 0;
-  // Their number does not count: other schema changes would have to wait for each temporary table of some size.
+  // Their number does not count: staging takes several commits, and moves the snapshot.
   const isLarge = async (limit: Size): Promise<boolean> => {
     while (firstBytes <= limit.bytes) {
       const next = await batches.next();

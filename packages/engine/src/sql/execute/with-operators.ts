@@ -87,11 +87,13 @@ export class WithOperator implements Operator {
     for (const definition of this.#ctes) {
       const rows = new CteRows(definition.operator, frame);
       frame.setNamedRows(definition.id, rows);
+      if (definition.changesData) frame.run.writes.hasSeveralWriters = true;
       opened.push({ definition, rows });
     }
     try {
       yield* this.#body.run(frame);
-      for (const { definition, rows } of opened) {
+      // PostgreSQL's order: it decides which of two changes of a row takes place.
+      for (const { definition, rows } of opened.toReversed()) {
         if (definition.changesData) await rows.finish();
       }
     } finally {

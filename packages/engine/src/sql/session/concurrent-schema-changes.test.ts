@@ -115,3 +115,11 @@ test("a serializable copy of a table fails when that was emptied by one who has 
   await b("BEGIN; SELECT FROM t WHERE id = 0; TRUNCATE u; COMMIT");
   expect(await time.run(first("COMMIT"))).toContain("40001");
 });
+
+test("a block sets the sequence of a table that it has changed, and another node gives up its numbers", async () => {
+  const { a, b } = await open("serializable");
+  await b("CREATE TABLE s (id serial)");
+  await b("INSERT INTO s DEFAULT VALUES");
+  await a("BEGIN; ALTER TABLE s ADD n int; SELECT setval('s_id_seq', 500); COMMIT");
+  expect(await b("INSERT INTO s DEFAULT VALUES RETURNING id")).toContain("\n501\n");
+});

@@ -4,6 +4,8 @@ import type { TableDescriptor } from "#catalog/descriptor.ts";
 import { StaleCatalog } from "#catalog/transaction-catalog.ts";
 import type { CommitOutcome } from "#kv/api.ts";
 import type { SetConstraintsStatement, Statement } from "#sql/bind/statement.ts";
+import { dropTables } from "#sql/execute/drop-tables.ts";
+import { underCatalog } from "#sql/execute/foreign-keys/deferred-keys.ts";
 import { requireDistinct } from "#sql/execute/foreign-keys/distinct-keys.ts";
 import { enforceKeys } from "#sql/execute/foreign-keys/enforce.ts";
 import type { KeyEvent, UniqueEvent } from "#sql/execute/foreign-keys/key-changes.ts";
@@ -55,7 +57,20 @@ async function emptyTemporaries(state: SessionState): Promise<void> {
   if (state.transaction === undefined || state.transaction.isReadOnly) return;
   const run = newRun(state, []);
   try {
-    await state.temporaries.beforeCommit(run);
+    await state.temporaries.beforeCommit(run, async (tables) => {
+      await run.catalog.reload();
+      await dropTables(
+        { kind: "dropTable", tables, cascade: true, notices: [] },
+        {
+          run,
+          rewriteRowsMax: state.engine.knobs.schemaChangeRowsMax,
+          stage: undefined,
+          jobs: undefined,
+          spread: () => Promise.resolve(),
+          notice: () => undefined,
+        },
+      );
+    });
   } catch (error) {
     await state.rollback();
     throw error;
@@ -94,7 +109,8 @@ async function runDue(
   const run = newRun(state, [], { mayInsertBlind });
   try {
     await requireCatalog(run, events);
-    await enforceKeys(run, events, true);
+    const { isChanged, snapshot } = run.catalog;
+    await enforceKeys(run, isChanged ? underCatalog(events, snapshot, run.context) : events, true);
   } finally {
     run.memory.close();
   }

@@ -10,7 +10,7 @@ import { requireClusterVersion } from "./cluster-version-need.ts";
 import { PlannedQuery } from "./planned-query.ts";
 import type { SessionState } from "./session-state.ts";
 import { withStatistics } from "./statistics/with-statistics.ts";
-import { makesTemporary } from "./temporary/session-temporaries.ts";
+import { makesTemporary, newRelation } from "./temporary/session-temporaries.ts";
 import { planCacheKey } from "./statement-cache.ts";
 
 /** Statements that look neither at the catalog nor, of themselves, at any rows. */
@@ -102,7 +102,7 @@ export async function planStatement(
     };
   }
   const { catalog } = state.requireTransactionAt(parsed.systemTime);
-  if (!optimistic.has(kind)) await catalog.reload();
+  if (!optimistic.has(kind) || newRelation(parsed.node) !== undefined) await catalog.reload();
   if (makesTemporary(parsed.node)) {
     requireClusterVersion(state.engine.knobs, 3, "temporary tables");
     await state.temporaries.prepare(catalog, state.reserveOids);

@@ -8,7 +8,9 @@ import type { ExplainRun } from "#sql/plan/explain.ts";
 import { sendRows } from "./invocation.ts";
 import type { Invocation } from "./invocation.ts";
 import { PlannedQuery } from "./planned-query.ts";
+import type { QueryExecution } from "./query-execution.ts";
 import { startQuery } from "./run-query.ts";
+import { admitSchemaStatement, runSchemaStatement } from "./run-schema-statement.ts";
 import { textColumns } from "./run-setting-statement.ts";
 import type { SessionState } from "./session-state.ts";
 import { withStatistics } from "./statistics/with-statistics.ts";
@@ -44,10 +46,19 @@ export async function runExplain(
   // A constant that cannot be computed is an error here as well.
   void planned?.operator;
   let run: ExplainRun | undefined;
-  if (planned !== undefined && options.analyze) {
+  if (options.analyze) {
     const planningMs = clock.monotonicMs() - startMs;
     state.trace.add("plan", startMs);
-    run = await analyze(state, planned, invocation, planningMs);
+    run = await analyze(state, planningMs, async (measures) => {
+      if (planned !== undefined)
+        await dropRows(
+          await startQuery(state, planned, invocation.parameters, undefined, { measures }),
+        );
+      else {
+        admitSchemaStatement(state, { ...bound, statement: query });
+        await runSchemaStatement(state, { ...query, plan }, invocation, measures);
+      }
+    });
   }
   const lines = explain(plan, options, { run, estimate }, state.inputContext);
   await sendRows(
@@ -60,23 +71,23 @@ export async function runExplain(
 
 async function analyze(
   state: SessionState,
-  planned: PlannedQuery,
-  invocation: Invocation,
   planningMs: number,
+  execute: (measures: Map<QueryPlan, NodeMeasure>) => Promise<void>,
 ): Promise<ExplainRun> {
   const { clock } = state.engine.runtime;
   const actuals = new Map<QueryPlan, NodeMeasure>();
   const startMs = clock.monotonicMs();
-  const execution = await startQuery(state, planned, invocation.parameters, undefined, {
-    measures: actuals,
-  });
+  await execute(actuals);
+  const executionMs = clock.monotonicMs() - startMs;
+  const { execution: executionId, current } = state.trace;
+  const stages = (current?.stages ?? []).toSorted((a, b) => a.firstAtMs - b.firstAtMs);
+  return { executionId, planningMs, executionMs, stages, actuals };
+}
+
+async function dropRows(execution: QueryExecution): Promise<void> {
   try {
     while ((await execution.take(1_024)).length > 0);
   } finally {
     await execution.close();
   }
-  const executionMs = clock.monotonicMs() - startMs;
-  const { execution: executionId, current } = state.trace;
-  const stages = (current?.stages ?? []).toSorted((a, b) => a.firstAtMs - b.firstAtMs);
-  return { executionId, planningMs, executionMs, stages, actuals };
 }

@@ -1,5 +1,5 @@
 import { SqlError } from "#base/errors.ts";
-import type { CreateIndexStatement, Statement } from "#sql/bind/statement.ts";
+import type { BoundStatement, CreateIndexStatement, Statement } from "#sql/bind/statement.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import { bindStoredExpressions } from "#sql/bind/bind-statement.ts";
 import { alterTable } from "#sql/execute/alter-table.ts";
@@ -30,13 +30,13 @@ import { dropTypes } from "#sql/execute/user-types/drop-types.ts";
 import { refreshView } from "#sql/execute/views/refresh-view.ts";
 import { alterView, createView, dropViews } from "#sql/execute/views/change-views.ts";
 import { optimise } from "#sql/optimise/optimise.ts";
-import type { StatementRun } from "#sql/execute/statement-run.ts";
+import type { NodeMeasure, StatementRun } from "#sql/execute/statement-run.ts";
 import { requireChecked } from "./deferred-checks.ts";
 import type { SessionKnobs } from "./engine.ts";
 import type { Invocation } from "./invocation.ts";
 import { notify } from "./notices.ts";
 import { settleCursors } from "./open-cursors.ts";
-import { newRun } from "./run-query.ts";
+import { newRun, readOnlyError } from "./run-query.ts";
 import { withSetting } from "./run-setting-statement.ts";
 import { schemaJobsOf } from "./schema-jobs/run-as-job.ts";
 import { requireVersionFor } from "./schema-version-needs.ts";
@@ -48,11 +48,38 @@ import { StagedIndexes } from "./staged-indexes.ts";
 /** A third of what a commit may carry: the block has other writes, too. */
 const keptBytesMax = 16 * 1024 * 1024;
 
-/** Runs a schema change as writes of the session's transaction. Returns its tag where that is not its command. */
+/**
+ * 25006 in a read-only transaction. Watches the tables of the statement's query as those of any other: the commit's check of
+ * their rows would not notice a TRUNCATE, which leaves them where they are.
+ */
+export function admitSchemaStatement(
+  state: SessionState,
+  { statement, tables }: BoundStatement,
+): void {
+  const { catalog, isolation, isReadOnly } = state.requireTransaction();
+  if (isReadOnly) throw readOnlyError(schemaCommand(statement.kind) ?? "");
+  if (holdsRows(statement) || (fillsTable(statement) && isolation === "serializable")) {
+    for (const table of tables) catalog.watch(table);
+  }
+}
+
+function fillsTable({ kind }: Statement): boolean {
+  return kind === "createTableAs" || kind === "refreshView";
+}
+
+function holdsRows(statement: Statement): boolean {
+  return statement.kind === "createTableAs" && statement.holdsRows === true;
+}
+
+/**
+ * Runs a schema change as writes of the session's transaction. Returns its tag where that is not its command. With `measures`, of
+ * EXPLAIN ANALYZE, its plan is optimised already.
+ */
 export async function runSchemaStatement(
   state: SessionState,
   statement: Statement,
   { parameters, sink, isAlone }: Invocation,
+  measures?: Map<QueryPlan, NodeMeasure>,
 ): Promise<string | undefined> {
   if ("isConcurrent" in statement && statement.isConcurrent) {
     requireNoBlock(state, `${schemaCommand(statement.kind) ?? ""} CONCURRENTLY`, isAlone);
@@ -61,9 +88,8 @@ export async function runSchemaStatement(
     requireNoBlock(state, schemaCommand(statement.kind) ?? "", isAlone);
   }
   if (statement.kind !== "createTable") await settleCursors(state, undefined);
-  const fillsTable = statement.kind === "createTableAs" || statement.kind === "refreshView";
-  const mayWriteAhead = isAlone && fillsTable;
-  const run = newRun(state, parameters, { mayWriteAhead });
+  const mayWriteAhead = isAlone && fillsTable(statement) && !holdsRows(statement);
+  const run = newRun(state, parameters, { mayWriteAhead, ...(measures && { measures }) });
   try {
     return await change(state, statement, run, { sink, isAlone });
   } finally {
@@ -103,7 +129,7 @@ async function change(
       await createTable(statement, options);
       break;
     case "createTableAs": {
-      const plan = await optimised(state, statement.plan);
+      const plan = run.measures ? statement.plan : await optimised(state, statement.plan);
       const count = await createTableAs({ ...statement, plan }, options);
       if (!statement.alreadyExists && statement.withData) return `SELECT ${count}`;
       return statement.materialized === undefined ? "CREATE TABLE AS" : "CREATE MATERIALIZED VIEW";

@@ -34,7 +34,12 @@ import { newRun, readOnlyError, runQuery, startQuery } from "./run-query.ts";
 import { runConfigureZone, runShowRanges, runShowZone, runSplitAt } from "./run-range-statement.ts";
 import { runControlJob, runShowJobs } from "./run-job-statement.ts";
 import { runSetKnob, runShowKnobs } from "./run-knob-statement.ts";
-import { requireNoBlock, runSchemaStatement, schemaCommand } from "./run-schema-statement.ts";
+import {
+  admitSchemaStatement,
+  requireNoBlock,
+  runSchemaStatement,
+  schemaCommand,
+} from "./run-schema-statement.ts";
 import { createElements } from "./schema-elements.ts";
 import { runSet, runShow } from "./run-setting-statement.ts";
 import {
@@ -165,8 +170,7 @@ export async function runUtility(
     default: {
       const command = schemaCommand(statement.kind);
       if (command === undefined) throw notSupported(`statement ${statement.kind}`);
-      if (state.requireTransaction().isReadOnly) throw readOnlyError(command);
-      watchSources(state, bound);
+      admitSchemaStatement(state, bound);
       const tag = (await runSchemaStatement(state, statement, invocation)) ?? command;
       for (const message of bound.warnings ?? []) warn(state, sink, "warning", message);
       if (statement.kind === "createSchema" && statement.elements.length > 0) {
@@ -177,13 +181,6 @@ export async function runUtility(
       return tag;
     }
   }
-}
-
-/** The commit's check of the rows that were read would not notice a TRUNCATE, which leaves them where they are. */
-function watchSources(state: SessionState, { statement, tables }: BoundStatement): void {
-  const { catalog, isolation } = state.requireTransaction();
-  const readsRows = statement.kind === "createTableAs" || statement.kind === "refreshView";
-  if (readsRows && isolation === "serializable") for (const table of tables) catalog.watch(table);
 }
 
 function onlyInBlocks(command: string): SqlError {

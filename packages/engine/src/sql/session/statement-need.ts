@@ -121,6 +121,7 @@ const changing: ReadonlySet<string> = new Set([
   "UpdateStmt",
   "DeleteStmt",
   "lockingClause",
+  "intoClause",
 ]);
 
 function isCatalogTable(range: unknown): boolean {

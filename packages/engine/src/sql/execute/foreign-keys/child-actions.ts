@@ -1,7 +1,7 @@
 import { SqlError } from "#base/errors.ts";
 import type { ForeignKeyAction } from "#catalog/descriptor.ts";
 import type { BoundTableExpressions } from "#sql/bind/table-expressions.ts";
-import type { Datum } from "#sql/types/datum.ts";
+import type { Datum, Row } from "#sql/types/datum.ts";
 import { formatType } from "#sql/types/type.ts";
 import { compileScalar } from "#sql/execute/compile-plan.ts";
 import { Frame } from "#sql/execute/frame.ts";
@@ -9,8 +9,10 @@ import { evaluateOne } from "#sql/execute/operator.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { KeyView, TableWriter } from "#sql/execute/table-writer.ts";
 import type { EncodedRow } from "#sql/execute/table-writer.ts";
+import { typmodCoercion } from "#sql/types/typmod.ts";
 import type { ReferringRow } from "./child-search.ts";
 import type { ParentEvent } from "./key-changes.ts";
+import { missingParent } from "./key-violation.ts";
 import type { Reference } from "./reference.ts";
 
 /**
@@ -77,11 +79,11 @@ export async function updateReferring(
 
 const noDefaults: BoundTableExpressions["defaults"] = new Map();
 
-/** The row with the values that its parent has now. 22003 for one that the column cannot hold. */
+/** The row with the values that its parent has now. 22001 or 22003 for one that the column cannot hold. */
 function followParent(
   row: readonly Datum[],
   reference: Reference,
-  { after = [] }: ParentEvent,
+  { after = [], parentKey }: ParentEvent,
   { context }: StatementRun,
 ): Datum[] {
   const { child, childSlots } = reference;
@@ -90,8 +92,15 @@ function followParent(
     const types = childSlots.map((slot) => formatType(child.columns[slot]?.type.oid ?? 0));
     throw new SqlError("numeric_value_out_of_range", `${types.join(", ")} out of range`);
   }
+  const fitted = values.map((value, at) => {
+    const type = child.columns[childSlots[at] ?? 0]?.type;
+    return (type && typmodCoercion(type.oid, type.typmod, false))?.(value) ?? value;
+  });
+  // A value that is rounded to what it was would pass for unchanged, and not be checked.
+  const isLost = (key: Row) => reference.parentKey(key, context)?.name === parentKey.name;
+  if (isLost(fitted) && !isLost(values)) throw missingParent(reference, fitted, context);
   const changed = [...row];
-  for (const [at, slot] of childSlots.entries()) changed[slot] = values[at] ?? null;
+  for (const [at, slot] of childSlots.entries()) changed[slot] = fitted[at] ?? null;
   return changed;
 }
 

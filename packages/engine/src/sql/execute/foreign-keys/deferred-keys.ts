@@ -1,5 +1,8 @@
 import type { ForeignKeyDescriptor } from "#catalog/descriptor.ts";
+import type { CatalogSnapshot } from "#catalog/snapshot.ts";
+import type { EvalContext } from "#sql/types/function.ts";
 import type { KeyEvent, UniqueEvent } from "./key-changes.ts";
+import { Reference } from "./reference.ts";
 
 /** What constraints of all kinds say about when they are looked at. */
 type Deferrable = Pick<ForeignKeyDescriptor, "oid" | "deferrable" | "initiallyDeferred">;
@@ -95,4 +98,35 @@ export class DeferredKeys {
     this.#all = all;
     this.#modes = modes;
   }
+}
+
+/**
+ * The events for a transaction that has changed the schema since. The table of an event's own rows must not change, but the key's
+ * other table may have been emptied or written anew, and the key may be gone.
+ */
+export function underCatalog(
+  events: readonly KeyEvent[],
+  snapshot: CatalogSnapshot,
+  context: EvalContext,
+): readonly KeyEvent[] {
+  const present = new Map<number, Reference | undefined>();
+  return events.flatMap((event): readonly KeyEvent[] => {
+    if (event.kind === "unique") return [event];
+    const { oid } = event.reference.key;
+    if (!present.has(oid)) present.set(oid, findAgain(event.reference, snapshot));
+    const reference = present.get(oid);
+    if (reference === undefined) return [];
+    // Its keys and values are those of the rows as they were.
+    const { kind } = event;
+    if (reference[kind].primaryIndex.id !== event.reference[kind].primaryIndex.id) return [event];
+    if (kind === "parent" || event.isMixed) return [{ ...event, reference }];
+    return [{ ...event, reference, parentKey: reference.parentKey(event.values, context) }];
+  });
+}
+
+function findAgain(before: Reference, snapshot: CatalogSnapshot): Reference | undefined {
+  const child = snapshot.findTableById(before.child.id);
+  const parent = snapshot.findTableById(before.parent.id);
+  const key = child?.foreignKeys?.find(({ oid }) => oid === before.key.oid);
+  return child && parent && key && new Reference(key, child, parent);
 }

@@ -125,6 +125,7 @@ export class SequenceBlocks {
         const current = (await catalog.reload()).findSequenceById(sequence.id);
         if (current !== undefined) {
           catalog.putSequence({ ...current, restarts: current.restarts + 1 });
+          catalog.publishAlone();
         }
       },
       { label: `setval of ${sequence.name}`, untracked: schemaRecordsSpan },

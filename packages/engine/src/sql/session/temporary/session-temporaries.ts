@@ -1,3 +1,4 @@
+import { SqlError } from "#base/errors.ts";
 import { tableSpan } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
 import { roleName } from "#catalog/builtin-objects.ts";
@@ -5,7 +6,6 @@ import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { TransactionCatalog } from "#catalog/transaction-catalog.ts";
 import type { Node, RangeVar } from "#sql/parse/ast.ts";
-import { removeTables } from "#sql/execute/schema-change.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { TemporarySchemas } from "./temporary-schemas.ts";
 
@@ -75,14 +75,27 @@ export class SessionTemporaries {
   }
 
   /** ON COMMIT DELETE ROWS and ON COMMIT DROP. */
-  async beforeCommit(run: StatementRun): Promise<void> {
-    const { catalog, transaction } = run;
+  async beforeCommit(
+    { catalog, transaction }: StatementRun,
+    drop: (tables: readonly TableDescriptor[]) => Promise<void>,
+  ): Promise<void> {
     const changing = this.#changingOnCommit(catalog.snapshot);
     const dropped = changing.filter(({ onCommit }) => onCommit === "drop");
-    if (dropped.length > 0) await catalog.reload();
-    removeTables(dropped, run);
-    for (const { id, onCommit } of changing) {
+    if (dropped.length > 0) await drop(dropped);
+    for (const { id, name, onCommit } of changing) {
       if (onCommit !== "deleteRows") continue;
+      const kept = catalog.snapshot
+        .referrersOf(id)
+        .find(({ child }) => child.onCommit === undefined);
+      if (kept !== undefined) {
+        throw new SqlError(
+          "feature_not_supported",
+          "unsupported ON COMMIT and foreign key combination",
+          {
+            detail: `Table "${kept.child.name}" references "${name}", but they do not have the same ON COMMIT setting.`,
+          },
+        );
+      }
       for (let rest: Span | undefined = tableSpan(id); rest !== undefined;) {
         const chunk = await transaction.scan(rest);
         for (const { key } of chunk.rows) transaction.remove(key);
@@ -119,7 +132,8 @@ export function makesTemporary(node: Node): boolean {
   return relation?.relpersistence === "t" || relation?.schemaname === alias;
 }
 
-function newRelation(node: Node): RangeVar | undefined {
+export function newRelation(node: Node): RangeVar | undefined {
+  if ("ExplainStmt" in node) return node.ExplainStmt.query && newRelation(node.ExplainStmt.query);
   if ("SelectStmt" in node) return node.SelectStmt.intoClause?.rel;
   if ("CreateStmt" in node) return node.CreateStmt.relation;
   if ("CreateTableAsStmt" in node) return node.CreateTableAsStmt.into?.rel;

@@ -1,0 +1,11 @@
+create table wide_keys (name text unique, amount numeric unique);
+create table narrow_keys (name varchar(2) references wide_keys (name) on update cascade, amount numeric(3, 1) references wide_keys (amount) on update cascade);
+insert into wide_keys values ('a', 1);
+insert into narrow_keys values ('a', 1);
+update wide_keys set name = 'long';
+update wide_keys set amount = 1.25;
+update wide_keys set amount = 1000;
+update wide_keys set amount = 2.000;
+select * from narrow_keys;
+update wide_keys set name = null;
+select * from narrow_keys;

@@ -1,0 +1,23 @@
+-- A check that was put off looks at the key's other table as it is at the commit.
+create table late_parent (id int primary key);
+create table late_child (parent int references late_parent initially deferred);
+begin;
+insert into late_child values (1);
+alter table late_parent alter id type bigint;
+insert into late_parent values (1);
+commit;
+begin;
+delete from late_parent;
+alter table late_child alter parent type bigint;
+commit;
+begin;
+delete from late_parent;
+truncate late_child;
+commit;
+begin;
+insert into late_child values (2);
+alter table late_parent drop constraint late_parent_pkey cascade;
+commit;
+select * from late_child;
+create temp table emptied (id int primary key) on commit delete rows;
+create temp table not_emptied (id int references emptied);
