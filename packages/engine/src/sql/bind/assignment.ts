@@ -222,5 +222,5 @@ function bindMultiSource(
   const position = context.environment.position(source.SubLink.location);
   const plan = bindSubqueryPlan(context, source.SubLink.subselect, position);
   if (plan.columns.length !== columnCount) throw columnCountMismatch(position);
-  return rowFields(plan, position);
+  return rowFields(plan, position, {});
 }

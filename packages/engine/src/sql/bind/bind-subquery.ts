@@ -205,8 +205,12 @@ export function bindRowSubqueryComparison(
 }
 
 /** The fields of a subquery that gives at most one row; all of them NULL when it gives none. */
-export function rowFields(plan: QueryPlan, position: number | undefined): readonly Expression[] {
-  const row = subquery("row", plan, typeRef(oids.record), position);
+export function rowFields(
+  plan: QueryPlan,
+  position: number | undefined,
+  identity?: Subquery["identity"],
+): readonly Expression[] {
+  const row = { ...subquery("row", plan, typeRef(oids.record), position), identity };
   return plan.columns.map((column, index) => ({
     kind: "field",
     arg: row,

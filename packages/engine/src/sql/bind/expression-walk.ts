@@ -173,6 +173,14 @@ export function someExpression(
   return false;
 }
 
+/** Queues pick jobs with `WHERE pg_try_advisory_lock(id) LIMIT 1`, and count on no further row being locked. */
+export function takesLocks(expression: Expression): boolean {
+  return someExpression(
+    expression,
+    (one) => one.kind === "call" && one.fn.name.includes("_advisory_"),
+  );
+}
+
 /** Whether it may have another value each time. What subqueries call does not count. */
 export function callsVolatile(expression: Expression): boolean {
   return someExpression(

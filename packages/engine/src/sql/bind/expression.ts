@@ -251,6 +251,8 @@ export interface Subquery extends Typed {
   readonly isCorrelated: boolean;
   readonly operands: readonly Expression[];
   readonly test: Expression | undefined;
+  /** Subqueries with the same one run once together, as those in `SET (a, b) = (SELECT …)`. It outlasts rewrites of the plan. */
+  readonly identity?: object | undefined;
 }
 
 export interface AggregateCall {

@@ -366,3 +366,7 @@ function mapOnConflict(
     ? onConflict
     : { ...onConflict, action: { kind: "update", assignments, where } };
 }
+
+export function changesData(plan: QueryPlan): boolean {
+  return plan.kind === "modify" || inputsOf(plan).some(changesData);
+}

@@ -2,9 +2,8 @@ import { SqlError } from "#base/errors.ts";
 import type { Node } from "#sql/parse/ast.ts";
 import type { Environment } from "./environment.ts";
 import { bindModification } from "./modification.ts";
-import { inputsOf } from "./plan-walk.ts";
+import { changesData } from "./plan-walk.ts";
 import { bindQuery } from "./query.ts";
-import type { QueryPlan } from "./query-plan.ts";
 import type { QueryStatement } from "./statement.ts";
 
 export function isQueryNode(node: Node): boolean {
@@ -28,13 +27,15 @@ export function bindQueryStatement(environment: Environment, node: Node): QueryS
     }
     const plan = bindQuery(environment, node.SelectStmt, request);
     const { lockingPhrase } = environment;
-    return { kind: "query", command: "SELECT", plan, isReadOnly: !modifies(plan), lockingPhrase };
+    return {
+      kind: "query",
+      command: "SELECT",
+      plan,
+      isReadOnly: !changesData(plan),
+      lockingPhrase,
+    };
   }
   const { plan, command } = bindModification(environment, node, request);
   const { lockingPhrase } = environment;
   return { kind: "query", command, plan, isReadOnly: false, lockingPhrase };
-}
-
-function modifies(plan: QueryPlan): boolean {
-  return plan.kind === "modify" || inputsOf(plan).some(modifies);
 }

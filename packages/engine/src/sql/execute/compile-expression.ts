@@ -39,6 +39,8 @@ export interface ExpressionCompiler {
   noteSuspension(): void;
   /** Called for a call that can go in steps; says whether it is to. Absent: none is. */
   takesSteps?(): boolean;
+  /** Called for a volatile call; says whether the expression may be evaluated again for a row, after a suspension. */
+  keepsVolatile?(): boolean;
   /** Parts of large expressions that were compiled beforehand. */
   readonly compiled?: ReadonlyMap<Expression, Evaluator> | undefined;
 }
@@ -93,7 +95,10 @@ export function compileExpression(
       if (fn.steps !== undefined && compiler.takesSteps?.() === true) {
         return compileLongCall(fn, fn.steps, args, ticksOfCall(expression));
       }
-      return isCounted ? compileCountedCall(expression, args) : compileCall(fn, args);
+      const call = isCounted ? compileCountedCall(expression, args) : compileCall(fn, args);
+      return fn.volatility === "volatile" && compiler.keepsVolatile?.() === true
+        ? onceForRow(call)
+        : call;
     }
     case "and":
       return compileAnd(expression.args.map(compile));
@@ -161,6 +166,17 @@ export function compileExpression(
     default:
       return unreachable(expression);
   }
+}
+
+/** Otherwise `random() < 0.5 AND EXISTS (…)` would draw again after its subquery, and hold for a quarter of the rows. */
+function onceForRow(call: Evaluator): Evaluator {
+  return (row, frame) => {
+    const known = frame.subqueryResult(call, row);
+    if (known !== undefined) return known;
+    const value = call(row, frame);
+    frame.keepSubqueryResult(call, row, value);
+    return value;
+  };
 }
 
 /** Compiles operands that are compared. That takes no longer than the shorter is long, so constants need not be counted. */

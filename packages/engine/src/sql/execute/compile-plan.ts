@@ -2,8 +2,13 @@ import { assert, unreachable } from "#base/assert.ts";
 import { isSqlError } from "#base/errors.ts";
 import { partsOf } from "#sql/bind/expression-parts.ts";
 import type { Expression, SortKey, Subquery } from "#sql/bind/expression.ts";
-import { callsVolatile, childrenOf, someExpression } from "#sql/bind/expression-walk.ts";
-import { inputsOf, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
+import {
+  callsVolatile,
+  childrenOf,
+  someExpression,
+  takesLocks,
+} from "#sql/bind/expression-walk.ts";
+import { changesData, inputsOf, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type {
   AggregatePlan,
   InsertPlan,
@@ -26,7 +31,7 @@ import type { ExpressionCompiler } from "./compile-expression.ts";
 import { compileSubquery } from "./compile-subquery.ts";
 import { ComputedColumns } from "./computed-columns.ts";
 import { mayDouble, withCheckedParts } from "./doubling-values.ts";
-import type { Evaluator } from "./frame.ts";
+import { forgetting, type Evaluator } from "./frame.ts";
 import { HashJoinOperator } from "./hash-join-operator.ts";
 import { LateralJoinOperator, LookupJoinOperator, NestedLoopOperator } from "./join-operator.ts";
 import type { JoinParts } from "./join-operator.ts";
@@ -56,6 +61,7 @@ import { DistinctOnOperator, DistinctOperator, SetOperator } from "./set-operato
 import { SortOperator } from "./sort-operator.ts";
 import { compileSubqueryKeys } from "./subquery-keys.ts";
 import { VirtualScanOperator } from "./virtual-scan-operator.ts";
+import { waitingFunctions } from "./waiting-functions.ts";
 import { compileWindow } from "./window/compile-window.ts";
 import { CteScanOperator, RecursiveOperator, WithOperator } from "./with-operators.ts";
 
@@ -120,7 +126,13 @@ function compileAhead(part: Expression, compiled: Map<Expression, Evaluator>): v
   let isAlone = true;
   const tell = (): false => (isAlone = false);
   const subquery = (): Evaluator => (tell(), () => null);
-  const compiler = { compiled, subquery, noteSuspension: tell, takesSteps: tell };
+  const compiler = {
+    compiled,
+    subquery,
+    noteSuspension: tell,
+    takesSteps: tell,
+    keepsVolatile: tell,
+  };
   const evaluator = compileExpression(part, compiler);
   if (isAlone) compiled.set(part, evaluator);
 }
@@ -138,6 +150,7 @@ export function compileScalar(expression: Expression): Compiled {
 class WholeExpression {
   readonly #expression: Expression;
   #isRepeatable: boolean | undefined;
+  #maySuspend: boolean | undefined;
   hasSteps = false;
 
   constructor(expression: Expression) {
@@ -147,6 +160,14 @@ class WholeExpression {
   /** Nobody could tell that it is evaluated once more. */
   get isRepeatable(): boolean {
     return (this.#isRepeatable ??= !callsVolatile(this.#expression));
+  }
+
+  get maySuspend(): boolean {
+    return (this.#maySuspend ??= someExpression(
+      this.#expression,
+      (one) =>
+        one.kind === "subquery" || (one.kind === "call" && waitingFunctions.has(one.fn.name)),
+    ));
   }
 }
 
@@ -196,8 +217,9 @@ export class PlanCompiler implements ExpressionCompiler {
     this.#whole = whole;
     const plain = compileExpression(expression, this);
     this.#whole = outer;
-    const evaluate = mayDouble(expression) ? withCheckedParts(plain) : plain;
+    const checked = mayDouble(expression) ? withCheckedParts(plain) : plain;
     const suspends = this.#suspensionCount > before;
+    const evaluate = suspends && !whole.isRepeatable ? forgetting(checked) : checked;
     return { evaluate, suspends, hasSteps: whole.hasSteps, rowWork: rowWorkOf(expression) };
   };
 
@@ -226,6 +248,10 @@ export class PlanCompiler implements ExpressionCompiler {
     if (this.#whole?.isRepeatable !== true) return false;
     this.#whole.hasSteps = true;
     return true;
+  }
+
+  keepsVolatile(): boolean {
+    return this.#whole?.maySuspend === true;
   }
 
   noteSuspension(): void {
@@ -272,7 +298,11 @@ export class PlanCompiler implements ExpressionCompiler {
       case "filter":
         return new FilterOperator(plan, this.operator(plan.input), this.expression(plan.condition));
       case "project":
-        return new ProjectOperator(this.operator(plan.input), this.maker(plan.expressions));
+        return new ProjectOperator(
+          this.operator(plan.input),
+          this.maker(plan.expressions),
+          plan.expressions.some(takesLocks),
+        );
       case "projectSet":
         return new ProjectSetOperator(
           this.operator(plan.input),
@@ -377,7 +407,7 @@ export class PlanCompiler implements ExpressionCompiler {
       plan.ctes.map((cte) => ({
         id: cte.id,
         operator: this.#part(cte.plan),
-        changesData: cte.plan.kind === "modify",
+        changesData: changesData(cte.plan),
       })),
       this.operator(plan.body),
     );

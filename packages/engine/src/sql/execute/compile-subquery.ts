@@ -43,11 +43,12 @@ export function compileSubquery(
   const reduce = (rowFrame: Frame, row: Row): Promise<Datum> =>
     singleResult(expression, operator, new Frame(rowFrame.run, rowFrame, row));
   if (expression.isCorrelated) {
+    const { identity = expression } = expression;
     return (row, frame) => {
-      const known = frame.subqueryResult(expression, row);
+      const known = frame.subqueryResult(identity, row);
       if (known !== undefined) return known;
       return suspend(async () => {
-        frame.keepSubqueryResult(expression, row, await reduce(frame, row));
+        frame.keepSubqueryResult(identity, row, await reduce(frame, row));
       });
     };
   }

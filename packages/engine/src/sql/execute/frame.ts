@@ -76,6 +76,10 @@ export class Frame {
     return this.#resultsRow === row ? this.#results?.get(node) : undefined;
   }
 
+  forgetResults(): void {
+    this.#resultsRow = undefined;
+  }
+
   keepSubqueryResult(node: object, row: Row, result: Datum): void {
     if (this.#resultsRow !== row || this.#results === undefined) {
       this.#resultsRow = row;
@@ -97,6 +101,15 @@ export class SuspendedSubquery {
   constructor(settle: () => Promise<void>) {
     this.settle = settle;
   }
+}
+
+/** For an expression with volatile calls. The next row may be the very same object, and must get other results. */
+export function forgetting(evaluator: Evaluator): Evaluator {
+  return (row, frame) => {
+    const value = evaluator(row, frame);
+    frame.forgetResults();
+    return value;
+  };
 }
 
 /** Evaluates an expression that may hold subqueries. */

@@ -1,5 +1,6 @@
 import { andThen } from "#base/and-then.ts";
 import { SqlError } from "#base/errors.ts";
+import { takesLocks } from "#sql/bind/expression-walk.ts";
 import type { SortKey } from "#sql/bind/expression.ts";
 import type { FilterPlan } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
@@ -8,7 +9,7 @@ import type { SetReturningFunction } from "#sql/types/function.ts";
 import type { Frame } from "./frame.ts";
 import { noteRowsRemoved } from "./measure.ts";
 import { rowBytes } from "./memory-account.ts";
-import { batchRowsMax, evaluateOne, filterBatch } from "./operator.ts";
+import { batchesOf, batchRowsMax, evaluateOne, filterBatch } from "./operator.ts";
 import type { Batch, Compiled, Operator, RowMaker, RunSingle } from "./operator.ts";
 import { rowOrder } from "./row-order.ts";
 import { BatchBuilder } from "./set-operators.ts";
@@ -43,18 +44,23 @@ export class FilterOperator implements Operator {
   readonly #plan: FilterPlan;
   readonly #input: Operator;
   readonly #condition: Compiled;
+  /** Of the rows that are tested before any is handed on. */
+  readonly #rowsMax: number;
 
   constructor(plan: FilterPlan, input: Operator, condition: Compiled) {
     this.#plan = plan;
     this.#input = input;
     this.#condition = condition;
+    this.#rowsMax = takesLocks(plan.condition) ? 1 : Infinity;
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
     for await (const batch of this.#input.run(frame)) {
-      const kept = await filterBatch(this.#condition, batch, frame);
-      noteRowsRemoved(frame.run, this.#plan, batch.length - kept.length);
-      if (kept.length > 0) yield kept;
+      for (const rows of batchesOf(batch, this.#rowsMax)) {
+        const kept = await filterBatch(this.#condition, rows, frame);
+        noteRowsRemoved(frame.run, this.#plan, rows.length - kept.length);
+        if (kept.length > 0) yield kept;
+      }
     }
   }
 }
@@ -67,11 +73,13 @@ const batchBytesMax = 8 * 1024 * 1024;
 export class ProjectOperator implements Operator {
   readonly #input: Operator;
   readonly #expressions: RowMaker;
+  readonly #rowsMax: number;
   readonly runSingle: RunSingle | undefined;
 
-  constructor(input: Operator, expressions: RowMaker) {
+  constructor(input: Operator, expressions: RowMaker, isRowByRow = false) {
     this.#input = input;
     this.#expressions = expressions;
+    this.#rowsMax = isRowByRow ? 1 : Math.ceil(valuesMax / expressions.rowWork);
     const { runSingle } = input;
     this.runSingle =
       runSingle &&
@@ -80,7 +88,7 @@ export class ProjectOperator implements Operator {
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
     const expressions = this.#expressions;
-    const rowsMax = Math.ceil(valuesMax / expressions.rowWork);
+    const rowsMax = this.#rowsMax;
     for await (const batch of this.#input.run(frame)) {
       for (let from = 0; from < batch.length;) {
         const making = expressions.make(batch[from++] ?? [], frame);

@@ -16,13 +16,13 @@ export type KeptResults = Map<object, KeptResult>;
  * further out that does, so the result counts only as long as all WITH queries that it reads have the same rows.
  */
 export class SubqueryResult<Result> {
-  readonly #subquery: Subquery;
+  readonly #subquery: object;
   readonly #cteIds: readonly number[];
 
   constructor(subquery: Subquery) {
     const cteIds = new Set<number>();
     eachCteRead(subquery.plan, (cteId) => cteIds.add(cteId));
-    this.#subquery = subquery;
+    this.#subquery = subquery.identity ?? subquery;
     this.#cteIds = [...cteIds];
   }
 

@@ -67,6 +67,20 @@ export function isVolatilePlan(plan: QueryPlan): boolean {
   return found || inputsOf(plan).some(isVolatilePlan);
 }
 
+/**
+ * Whether ordinary values make it fail: it divides by something that may be 0, or reads a text as another type. It should then
+ * not be computed for rows that the query as written leaves out. Nearly anything may overflow, so that does not count.
+ */
+export function failsOften(expression: Expression): boolean {
+  return someExpression(expression, (one) => {
+    if (one.kind !== "call") return false;
+    const [first, second] = one.args;
+    if (one.fn.name === "/" || one.fn.name === "%") return readsAny(second ?? one, () => true);
+    const isOfText = first?.result.type.category === "S" && readsAny(first, () => true);
+    return one.syntax === "cast" && isOfText && one.result.type.category !== "S";
+  });
+}
+
 export function hasSubquery(expression: Expression): boolean {
   return someExpression(expression, (one) => one.kind === "subquery");
 }

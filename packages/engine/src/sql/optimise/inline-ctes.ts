@@ -2,7 +2,7 @@ import { eachCteRead } from "#sql/bind/cte-reads.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { mapChildren, mapSubquery } from "#sql/bind/expression-walk.ts";
 import { hasOuterColumns } from "#sql/bind/outer-columns.ts";
-import { inputsOf, mapInputs, mapOwnExpressions, pushesLeftRow } from "#sql/bind/plan-walk.ts";
+import { changesData, mapInputs, mapOwnExpressions, pushesLeftRow } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan, WithPlan } from "#sql/bind/query-plan.ts";
 import { isVolatilePlan } from "./expression-facts.ts";
 import { shiftOuterPlan } from "./shift-outer.ts";
@@ -37,13 +37,9 @@ function isInlinable(cte: Cte): boolean {
   return (
     cte.materialized !== true &&
     cte.plan.kind !== "recursive" &&
-    !containsModification(cte.plan) &&
+    !changesData(cte.plan) &&
     !isVolatilePlan(cte.plan)
   );
-}
-
-function containsModification(plan: QueryPlan): boolean {
-  return plan.kind === "modify" || inputsOf(plan).some(containsModification);
 }
 
 function inlinedOf({ ctes, body }: WithPlan): ReadonlySet<number> {

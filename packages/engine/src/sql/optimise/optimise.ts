@@ -20,6 +20,7 @@ import { mergeProjects } from "./merge-projects.ts";
 import { minMaxByIndex } from "./min-max-by-index.ts";
 import { orderJoins } from "./order-joins.ts";
 import { postponeSubqueries } from "./postpone-subqueries.ts";
+import { postponeVolatile } from "./postpone-volatile.ts";
 import { pruneColumns } from "./prune-columns.ts";
 import { pushFilters } from "./push-filters.ts";
 import { requireLockable } from "./require-lockable.ts";
@@ -58,7 +59,7 @@ function* optimiseLevel(
   const passes: readonly ((input: QueryPlan) => QueryPlan)[] = [
     // The logical plan: fewer and simpler nodes with the same rows.
     (input) => inlineLaterals(dropIdleSorts(input)),
-    postponeSubqueries,
+    (input) => postponeSubqueries(postponeVolatile(input)),
     unnestSubqueries,
     (input) => unnestAggregates(input, estimator, context.evalContext),
     pushFilters,

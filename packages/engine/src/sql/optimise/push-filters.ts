@@ -1,10 +1,10 @@
 import type { Expression } from "#sql/bind/expression.ts";
-import { mapColumns } from "#sql/bind/expression-walk.ts";
+import { mapColumns, takesLocks } from "#sql/bind/expression-walk.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { JoinPlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import { carriedConditions, isMadeWhole } from "./carry-conditions.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
-import { isVolatile, readsOnly, rejectsNulls, visitSlots } from "./expression-facts.ts";
+import { failsOften, isVolatile, readsOnly, rejectsNulls, visitSlots } from "./expression-facts.ts";
 import { impliedByAlternatives } from "./implied-by-alternatives.ts";
 import { shiftOuter } from "./shift-outer.ts";
 
@@ -23,8 +23,19 @@ export function pushFilters(plan: QueryPlan): QueryPlan {
 /** The plan with only the rows for which the conditions, over its row, hold. */
 function push(plan: QueryPlan, conditions: readonly Expression[]): QueryPlan {
   switch (plan.kind) {
-    case "filter":
-      return push(plan.input, [...conditions, ...conjunctsOf(plan.condition)]);
+    case "filter": {
+      // Its own come first: a view that casts a text keeps out those that are no numbers.
+      const all = [...conjunctsOf(plan.condition), ...conditions];
+      if (!takesLocks(plan.condition)) return push(plan.input, all);
+      // A scan would test a whole batch of rows.
+      return filtered(
+        push(
+          plan.input,
+          all.filter((one) => !takesLocks(one)),
+        ),
+        all.filter(takesLocks),
+      );
+    }
     case "scan":
     case "virtualScan": {
       if (conditions.length === 0) return plan;
@@ -71,13 +82,12 @@ function push(plan: QueryPlan, conditions: readonly Expression[]): QueryPlan {
           : undefined,
       );
     case "setOperation": {
-      const movable = conditions.filter((condition) => !isVolatile(condition));
+      const stays = (one: Expression) =>
+        isVolatile(one) || (plan.operation !== "union" && failsOften(one));
+      const movable = conditions.filter((condition) => !stays(condition));
       const left = push(plan.left, movable);
       const right = push(plan.right, movable);
-      return filtered(
-        { ...plan, left, right },
-        conditions.filter((condition) => isVolatile(condition)),
-      );
+      return filtered({ ...plan, left, right }, conditions.filter(stays));
     }
     case "with": {
       const movable = conditions.filter((condition) => !isVolatile(condition));
@@ -187,6 +197,15 @@ function throughJoin(join: JoinPlan, given: readonly Expression[]): QueryPlan {
     );
     return join.isLateral ? shiftOuter(moved, 1) : moved;
   };
+  // If the join drops unmatched rows of a side, ON conditions about it may be checked before the join.
+  const leftMayVanish = type === "inner" || type === "right" || type === "semi";
+  const rightMayVanish = type === "inner" || type === "left" || type === "semi" || type === "anti";
+  for (const condition of withImplied(conjunctsOf(join.condition))) {
+    if (isVolatile(condition)) both.push(condition);
+    else if (leftMayVanish && readsOnly(condition, isLeft)) left.push(condition);
+    else if (rightMayVanish && readsOnly(condition, isRight)) right.push(toRight(condition));
+    else both.push(condition);
+  }
   // If the join may fill a side with nulls, WHERE conditions about it must stay above the join.
   const leftIsKept = type === "inner" || type === "left" || type === "semi" || type === "anti";
   const rightIsKept = type === "inner" || type === "right";
@@ -196,15 +215,6 @@ function throughJoin(join: JoinPlan, given: readonly Expression[]): QueryPlan {
     else if (rightIsKept && readsOnly(condition, isRight)) right.push(toRight(condition));
     else if (type === "inner") both.push(condition);
     else above.push(condition);
-  }
-  // If the join drops unmatched rows of a side, ON conditions about it may be checked before the join.
-  const leftMayVanish = type === "inner" || type === "right" || type === "semi";
-  const rightMayVanish = type === "inner" || type === "left" || type === "semi" || type === "anti";
-  for (const condition of withImplied(conjunctsOf(join.condition))) {
-    if (isVolatile(condition)) both.push(condition);
-    else if (leftMayVanish && readsOnly(condition, isLeft)) left.push(condition);
-    else if (rightMayVanish && readsOnly(condition, isRight)) right.push(toRight(condition));
-    else both.push(condition);
   }
   if (!join.isLateral) {
     const ofBoth = [...conditions, ...conjunctsOf(join.condition)];

@@ -16,7 +16,13 @@ import { boolType } from "#sql/bind/type-ref.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
-import { hasSubquery, isVolatilePlan, readsAny, readsOnly } from "./expression-facts.ts";
+import {
+  failsOften,
+  hasSubquery,
+  isVolatilePlan,
+  readsAny,
+  readsOnly,
+} from "./expression-facts.ts";
 import { keepsLeftRows } from "./idle-joins.ts";
 import { joinKey } from "./join-keys.ts";
 import { withoutWidening } from "./key-parts.ts";
@@ -236,6 +242,8 @@ function groupedShape({ mode, plan }: Subquery, context: EvalContext): GroupedSh
   if (groups.length + groupingCalls.length > 0 || groupingSets !== undefined) return undefined;
   // These have no accumulator to say what they answer over no rows.
   if (aggregates.some((call) => call.fn.orderedSet !== undefined)) return undefined;
+  // The join would also compute the groups that no outer row asks for.
+  if (aggregates.some(({ args }) => args.some(failsOften))) return undefined;
   const rows = correlatedRows(aggregate.input);
   if (rows === undefined || planMentionsOuterRow({ ...aggregate, input: rows.input }))
     return undefined;

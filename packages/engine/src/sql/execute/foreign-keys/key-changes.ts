@@ -118,7 +118,11 @@ export class KeyChanges {
     const parentKey = reference.keyOfParent(values);
     const valuesAfter = after && valuesAt(after, reference.parentSlots);
     if (valuesAfter !== undefined && reference.keyOfParent(valuesAfter).name === parentKey.name) {
-      return;
+      // A citext in other letters is the same key, and a cascade still copies it.
+      const isRespelt = values.some(
+        (value, at) => typeof value === "string" && value !== valuesAfter[at],
+      );
+      if (!isRespelt || reference.key.onUpdate !== "cascade") return;
     }
     this.#memory.grow(eventBytes + parentKey.name.length * 2);
     this.#events.push({ kind: "parent", reference, values, parentKey, after: valuesAfter });

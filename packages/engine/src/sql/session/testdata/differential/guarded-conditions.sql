@@ -1,0 +1,22 @@
+-- Nothing is computed for rows that an inner query has left out.
+create table answers (id int primary key, kind int, value text);
+insert into answers select g, g % 2, case when g % 2 = 0 then 'x' else g::text end from generate_series(1, 3000) g;
+create view numbers as select id, value::int as number from answers where kind = 1;
+select * from numbers where number = 5;
+select count(*), sum(number) from numbers where number > 5;
+select * from numbers where number > 2990 order by id limit 2;
+update numbers set id = -id where number = 7;
+select * from (select value::int n from answers where value ~ '^\d+$') x where n < 2;
+with odd as (select * from answers where value <> 'x') select count(*) from odd where value::int > 5;
+select * from (select value from answers where kind = 1 group by value) x where value::int = 5;
+select * from (select value from answers where kind = 1 union all select '5') x where value::int = 5;
+select * from (select value from answers except select 'x') x where value::int = 5;
+select * from (select kind from answers group by kind having kind <> 0) x where 10 / kind > 1;
+select a.id from answers a join answers b on b.id = a.id and b.kind = 1 where b.value::int = 5;
+select a.id from answers a join numbers b on b.number = a.id where a.id < 4 order by 1;
+select a.id from answers a join numbers b using (id) where a.id in (2, 3) and b.number > 0;
+select id, (select sum(10 / b.kind) from answers b where b.value = a.value) from answers a where id in (1, 3, 5) order by 1;
+select id, (select max(b.value::int) from answers b where b.kind = a.kind) from answers a where id in (1, 3, 5) order by 1;
+create index on answers (value);
+select * from numbers where number = 5;
+select id from (select * from answers where kind = 1 and value > '998') x where value::int > 0;
