@@ -354,6 +354,11 @@ export function isNamedIndex(table: TableDescriptor, index: IndexDescriptor): bo
   return !(index.isPrimary && hasHiddenKey(table));
 }
 
+/** While a job looks for nulls, NOT NULL only holds for writers. */
+export function hasNoNulls(column: ColumnDescriptor | undefined): boolean {
+  return column?.notNull === true && column.isCheckingNulls !== true;
+}
+
 export function isRowId({ hidden, id }: ColumnDescriptor): boolean {
   return hidden && id === 0;
 }

@@ -18,13 +18,39 @@ import type { AlterTableAction } from "./alter-table-statement.ts";
 import { bindWrittenDefault, checkAsStoredNow, tableScope } from "./stored-expression.ts";
 import { bindTypeName } from "./type-name.ts";
 
-/** ALTER COLUMN … TYPE … [USING …]: what each row gets, from the row as it was. */
-export function bindAlterType(
+/** All of one statement. Each reads the row as it was, and checks and indexes get all new types at once. */
+export function bindAlterTypes(
+  environment: Environment,
+  changes: readonly { readonly command: AlterTableCmd; readonly column: ColumnDescriptor }[],
+  before: TableDescriptor,
+): readonly AlterTableAction[] {
+  let table = before;
+  const bound = changes.map(({ command, column }, at) => {
+    if (changes.findIndex((one) => one.column === column) < at) {
+      throw new SqlError(
+        "feature_not_supported",
+        `cannot alter type of column "${column.name}" twice`,
+      );
+    }
+    const action = bindAlterType(environment, command, before, column);
+    const { type, typmod, domain } = action.type;
+    table = changeColumn(table, column.id, { type: { oid: type.oid, typmod }, domain });
+    return { action, column };
+  });
+  return bound.map(({ action, column }) => {
+    const dependents = dependentsOf(environment, table, column);
+    table = { ...table, checks: dependents.checks, secondaryIndexes: dependents.secondaryIndexes };
+    return { ...action, ...dependents };
+  });
+}
+
+/** ALTER COLUMN … TYPE … [USING …]. */
+function bindAlterType(
   environment: Environment,
   command: AlterTableCmd,
   table: TableDescriptor,
   column: ColumnDescriptor,
-): AlterTableAction {
+): Omit<AlterTableAction & { readonly kind: "alterType" }, keyof Dependents> {
   const definition =
     command.def !== undefined && "ColumnDef" in command.def ? command.def.ColumnDef : undefined;
   if (definition?.typeName === undefined) throw notSupported("ALTER COLUMN TYPE without a type");
@@ -53,10 +79,6 @@ export function bindAlterType(
   const value = coerce(environment, source, type, "assignment");
   if (value === undefined) throw notCastable(column, type, using !== undefined);
   requireDefault(environment, table, column, type);
-  const changed = changeColumn(table, column.id, {
-    type: { oid: type.type.oid, typmod: type.typmod },
-    domain: type.domain,
-  });
   const [sequence] =
     column.identity === undefined
       ? []
@@ -68,7 +90,6 @@ export function bindAlterType(
     type,
     value: isAsStored ? undefined : value,
     conversion: isAsStored ? undefined : storedConversion(table, column, type, { source, value }),
-    ...dependentsOf(environment, changed, column),
     sequenceRules:
       sequence === undefined
         ? undefined

@@ -6,7 +6,7 @@ import type { KeyClause } from "#sql/parse/key-clause.ts";
 import { refuseItself } from "./composite-type.ts";
 import { bindAlterConstraint, bindValidate } from "./alter-foreign-key.ts";
 import { bindAlterIndex } from "./alter-index.ts";
-import { bindAlterType } from "./alter-column-type.ts";
+import { bindAlterTypes } from "./alter-column-type.ts";
 import { tableAfter, turnOf } from "./alter-order.ts";
 import { bindAdoptIndex, refuseSecondKey } from "./adopt-index.ts";
 import type { ConstraintNames } from "./constraint-name.ts";
@@ -84,7 +84,7 @@ export function bindAlterTable(
   const actions: AlterTableAction[] = [];
   let { table } = found;
   for (const command of commands.toSorted((left, right) => turnOf(left) - turnOf(right))) {
-    const context = { table, names, notices, keyClause, earlier: actions };
+    const context = { table, names, notices, keyClause, earlier: actions, commands };
     for (const action of bindCommand(environment, command, context)) {
       if (action.kind === "addColumn")
         refuseItself(environment, table, action.column.type.type.oid);
@@ -116,6 +116,8 @@ interface AlterContext {
   readonly keyClause: KeyClause | undefined;
   /** The actions that happen before this one. */
   readonly earlier: readonly AlterTableAction[];
+  /** All of the statement. */
+  readonly commands: readonly AlterTableCmd[];
 }
 
 function findColumn(table: TableDescriptor, name: string): ColumnDescriptor {
@@ -254,8 +256,15 @@ function bindCommand(
     }
     case "AT_ResetRelOptions":
       return [];
-    case "AT_AlterColumnType":
-      return [bindAlterType(environment, command, table, findColumn(table, name))];
+    case "AT_AlterColumnType": {
+      const all = context.commands.filter(({ subtype }) => subtype === command.subtype);
+      if (command !== all[0]) return [];
+      const changes = all.map((one) => ({
+        command: one,
+        column: findColumn(table, one.name ?? ""),
+      }));
+      return bindAlterTypes(environment, changes, table);
+    }
     case "AT_SetStatistics":
     case "AT_SetStorage":
     case "AT_SetCompression":

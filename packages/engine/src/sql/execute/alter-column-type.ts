@@ -4,13 +4,14 @@ import { changeColumn } from "#catalog/changed-table.ts";
 import { readsColumn, indexesOf } from "#catalog/descriptor.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { AlterTableAction } from "#sql/bind/alter-table-statement.ts";
+import type { Row } from "#sql/types/datum.ts";
 import type { AlterTableOptions } from "./alter-table.ts";
 import { compileScalar } from "./compile-plan.ts";
 import type { DropOptions } from "./drop-options.ts";
 import { requireCheck, requireNoNulls } from "./existing-rows.ts";
 import { validateForeignKey } from "./foreign-keys/define-key.ts";
 import { Frame } from "./frame.ts";
-import { evaluateOne } from "./operator.ts";
+import { evaluateOne, type Compiled } from "./operator.ts";
 import type { PlannedSuccessor } from "./rewrite/plan-successor.ts";
 import { rewriteByJob } from "./rewrite/rewrite-by-job.ts";
 import { alterSequence } from "./sequences/change-sequences.ts";
@@ -19,36 +20,43 @@ import { rewriteTable } from "./table-rewrite.ts";
 import { refuseRowHolders } from "./user-types/change-composites.ts";
 import { lostColumn, lostViews, shownOwner } from "./views/lost-views.ts";
 
-/** Gives every row its value of the new type, and has all that speaks of the column hold for the new values. */
-export async function alterColumnType(
+/** Gives every row its values of the new types in one pass, and has all that speaks of the columns hold for them. */
+export async function alterColumnTypes(
   before: TableDescriptor,
-  action: AlterTableAction & { readonly kind: "alterType" },
+  actions: readonly (AlterTableAction & { readonly kind: "alterType" })[],
   options: AlterTableOptions,
 ): Promise<TableDescriptor> {
   const { run } = options;
-  const { columnId, value, sequenceRules } = action;
-  const typed = withType(before, action, options);
-  const rewritten = withNewIndexIds(changeColumn(typed, columnId, { missingValue: undefined }));
-  const planned = copiesWithType(before, rewritten, action, options);
+  const typed = actions.reduce((table, action) => withType(table, action, options), before);
+  const rewritten = actions.reduce(
+    (table, { columnId }) => changeColumn(table, columnId, { missingValue: undefined }),
+    withNewIndexIds(typed),
+  );
+  const [only] = actions.length === 1 ? actions : [];
+  const planned = only && copiesWithType(before, rewritten, only, options);
   const copied = planned && (await rewriteByJob(before, planned, options));
   if (copied !== undefined) return copied;
-  const [sequence] = run.catalog.snapshot.sequencesOf(before.id, columnId);
-  if (sequence !== undefined && sequenceRules !== undefined) {
-    const change = { kind: "alterSequence", sequence, change: sequenceRules, notices: [] } as const;
-    await alterSequence(change, options);
+  const values = new Map<number, Compiled>();
+  for (const { columnId, value, sequenceRules: change } of actions) {
+    const [sequence] = run.catalog.snapshot.sequencesOf(before.id, columnId);
+    if (sequence !== undefined && change !== undefined) {
+      await alterSequence({ kind: "alterSequence", sequence, change, notices: [] }, options);
+    }
+    if (value !== undefined) values.set(columnId, compileScalar(value));
   }
-  if (value === undefined) return run.catalog.putTable(typed);
+  if (values.size === 0) return run.catalog.putTable(typed);
 
-  const slot = before.columns.findIndex(({ id }) => id === columnId);
-  const compiled = compileScalar(value);
+  const bySlot = before.columns.map(({ id }) => values.get(id));
   const frame = new Frame(run, undefined, []);
-  const table = await rewriteTable(
-    before,
-    rewritten,
-    async (row) => row.with(slot, await evaluateOne(compiled, row, frame)),
-    options,
-  );
-  await requireConstraints(table, columnId, options);
+  const convert = async (row: Row): Promise<Row> => {
+    const converted = [...row];
+    for (const [slot, value] of bySlot.entries()) {
+      if (value !== undefined) converted[slot] = await evaluateOne(value, row, frame);
+    }
+    return converted;
+  };
+  const table = await rewriteTable(before, rewritten, convert, options);
+  for (const columnId of values.keys()) await requireConstraints(table, columnId, options);
   return table;
 }
 
@@ -125,9 +133,9 @@ async function requireConstraints(
   assert(column !== undefined, `table ${table.name} has no column ${columnId}`);
   if (column.notNull) await requireNoNulls(table, column, run);
   const bound = bindChecks(table);
-  for (const { name, columnIds } of table.checks) {
+  for (const { name, columnIds, validated } of table.checks) {
     const check = bound.find((one) => one.name === name);
-    if (check === undefined || !columnIds.includes(columnId)) continue;
+    if (check === undefined || validated === false || !columnIds.includes(columnId)) continue;
     await requireCheck(table, name, check.condition, run);
   }
   for (const key of table.foreignKeys ?? []) {
@@ -136,8 +144,7 @@ async function requireConstraints(
     }
   }
   for (const { child, key } of run.catalog.snapshot.referrersOf(table.id)) {
-    const isOther = child.id !== table.id;
-    if (isOther && key.validated && key.parentColumnIds.includes(columnId)) {
+    if (key.validated && key.parentColumnIds.includes(columnId)) {
       await validateForeignKey(run, child, key.name);
     }
   }

@@ -23,7 +23,7 @@ import type { ForeignKeyDefinition } from "#sql/bind/table-elements.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { TableCheck } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
-import { alterColumnType } from "./alter-column-type.ts";
+import { alterColumnTypes } from "./alter-column-type.ts";
 import { compileScalar } from "./compile-plan.ts";
 import {
   putForeignKey,
@@ -84,7 +84,11 @@ export async function alterTable(
   if (!isOne && (await changeByJob(table, actions, options))) return;
   // A job for one of the changes would commit what those before it have done.
   const rest = isOne ? options : { ...options, jobs: undefined };
-  for (const action of actions) table = await apply(table, action, rest);
+  const retyped = actions.filter((action) => action.kind === "alterType");
+  for (const action of actions) {
+    if (action.kind !== "alterType") table = await apply(table, action, rest);
+    else if (action === retyped[0]) table = await alterColumnTypes(table, retyped, rest);
+  }
 }
 
 /** As in PostgreSQL, foreign keys are looked at when all columns have their new types, and before any row is. */
@@ -123,7 +127,7 @@ function isOneChange([action, ...others]: readonly AlterTableAction[]): boolean 
 
 async function apply(
   table: TableDescriptor,
-  action: AlterTableAction,
+  action: Exclude<AlterTableAction, { readonly kind: "alterType" }>,
   options: AlterTableOptions,
 ): Promise<TableDescriptor> {
   const { catalog } = options.run;
@@ -149,8 +153,6 @@ async function apply(
       );
     case "dropDefault":
       return catalog.putTable(changeColumn(table, action.columnId, { defaultSql: undefined }));
-    case "alterType":
-      return alterColumnType(table, action, options);
     case "addIdentity": {
       const { name } = requireColumn(table, action.columnId);
       const { numbering } = action;

@@ -1,3 +1,4 @@
+import { hasNoNulls } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
@@ -13,7 +14,7 @@ export function dropKnownNotNull(plan: QueryPlan): QueryPlan {
     // A row that is there is not NOT NULL while a field of it is null.
     if (arg.kind !== "column" || arg.result.type.kind === "composite") return false;
     const columnId = plan.columnIds[arg.slot];
-    return plan.table.columns.find((column) => column.id === columnId)?.notNull === true;
+    return hasNoNulls(plan.table.columns.find((column) => column.id === columnId));
   };
   const conditions = conjunctsOf(plan.filter);
   const kept = conditions.filter((condition) => !isKnown(condition));

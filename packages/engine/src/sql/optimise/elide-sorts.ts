@@ -1,5 +1,5 @@
 import { coversColumns } from "#catalog/covered-columns.ts";
-import { indexesOf, type IndexDescriptor } from "#catalog/descriptor.ts";
+import { hasNoNulls, indexesOf, type IndexDescriptor } from "#catalog/descriptor.ts";
 import type { Expression, SortKey } from "#sql/bind/expression.ts";
 import { sameExpression } from "#sql/bind/expression-walk.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
@@ -230,7 +230,5 @@ function tieBreakers({ table }: ScanPlan, index: IndexDescriptor): readonly numb
 }
 
 function areAllNotNull(scan: ScanPlan, columnIds: readonly number[]): boolean {
-  return columnIds.every(
-    (id) => scan.table.columns.find((column) => column.id === id)?.notNull === true,
-  );
+  return columnIds.every((id) => hasNoNulls(scan.table.columns.find((column) => column.id === id)));
 }

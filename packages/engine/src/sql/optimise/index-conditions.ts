@@ -1,4 +1,4 @@
-import { idOfExpression } from "#catalog/descriptor.ts";
+import { hasNoNulls, idOfExpression } from "#catalog/descriptor.ts";
 import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { mapColumns, sameExpression } from "#sql/bind/expression-walk.ts";
@@ -93,7 +93,7 @@ function isNeverNull({ table }: ScanPlan, condition: Expression): boolean {
     condition.kind === "nullTest" &&
     condition.negated &&
     condition.arg.kind === "column" &&
-    table.columns[condition.arg.slot]?.notNull === true
+    hasNoNulls(table.columns[condition.arg.slot])
   );
 }
 

@@ -1,3 +1,4 @@
+import { hasNoNulls } from "#catalog/descriptor.ts";
 import type { AggregateCall, Expression, SortKey } from "#sql/bind/expression.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { AggregatePlan, QueryPlan } from "#sql/bind/query-plan.ts";
@@ -73,7 +74,7 @@ function withoutNulls(plan: QueryPlan, slot: number): QueryPlan | undefined {
   const columnId = plan.columnIds[slot];
   const column = plan.table.columns.find((one) => one.id === columnId);
   if (column === undefined) return undefined;
-  if (column.notNull) return plan;
+  if (hasNoNulls(column)) return plan;
   const shape = plan.columns[slot];
   if (shape === undefined) return undefined;
   const arg: Expression = {

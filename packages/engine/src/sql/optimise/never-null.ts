@@ -1,3 +1,4 @@
+import { hasNoNulls } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 
@@ -25,7 +26,7 @@ export function isColumnNeverNull(plan: QueryPlan, slot: number): boolean {
   switch (plan.kind) {
     case "scan": {
       const columnId = plan.columnIds[slot];
-      return plan.table.columns.find((column) => column.id === columnId)?.notNull === true;
+      return hasNoNulls(plan.table.columns.find((column) => column.id === columnId));
     }
     case "values":
       return plan.rows.every((row) => {

@@ -4,6 +4,7 @@ import type { CommitOutcome } from "#kv/api.ts";
 import { attemptStart } from "#kv/retry-transaction.ts";
 import type { SystemTime } from "#sql/parse/system-time.ts";
 import { commitChecked } from "./deferred-checks.ts";
+import { markEffects, rewindEffects } from "./lasting-effects.ts";
 import { complete } from "./notices.ts";
 import type { ResultSink } from "./protocol.ts";
 import { waitForTable } from "./schema-jobs/wait-for-table.ts";
@@ -44,7 +45,7 @@ async function attempt(
   const { runtime, retries } = state.engine;
   let attempts = retries.statement();
   let mayInsertBlind = true;
-  state.sequences.beginStatement();
+  const effects = markEffects(state);
   let writeCount = 0;
   let hasChangedSchema = false;
   for (let attemptNumber = 1; ; attemptNumber++) {
@@ -54,7 +55,7 @@ async function attempt(
       if (state.trace.current !== undefined) state.trace.current.attempt = attemptNumber;
       // After a lost conflict, the statement locks what it writes.
       transaction = state.begin({}, systemTime, attemptNumber === 1);
-      state.sequences.beginAttempt();
+      if (attemptNumber > 1) rewindEffects(state, effects);
       transaction.locksTables = writeCount >= manyWrites;
       state.firstAttempt ??= attemptStart(transaction.kv);
       if (hasChangedSchema) await lockSchema(state);

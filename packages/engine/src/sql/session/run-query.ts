@@ -13,6 +13,7 @@ import type { NodeMeasure, RowSource } from "#sql/execute/statement-run.ts";
 import { StatementWrites } from "#sql/execute/statement-writes.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { Invocation } from "./invocation.ts";
+import { markEffects, rewindEffects } from "./lasting-effects.ts";
 import { complete, sendWarnings } from "./notices.ts";
 import { settleCursors } from "./open-cursors.ts";
 import type { PlannedQuery } from "./planned-query.ts";
@@ -100,7 +101,7 @@ export async function startQuery(
   const { engine, trace } = state;
   let options = firstOptions;
   let planned = query.forValues(parameters, state.scope);
-  if (state.requireTransaction().isBlock) state.sequences.beginStatement();
+  const effects = markEffects(state);
   const notificationMark = state.requireTransaction().notifications?.mark() ?? 0;
   for (let restarts = 0; ;) {
     const transaction = state.requireTransaction();
@@ -128,7 +129,7 @@ export async function startQuery(
       } else if (error instanceof StaleCatalog) await catalog.reload();
       else throw error;
       options.measures?.clear();
-      state.sequences.beginAttempt();
+      rewindEffects(state, effects);
       // A new snapshot begins with the node's newest catalog, and no read would tell that the plan is older.
       if (catalog.snapshot === plannedWith) continue;
       if (replan === undefined) requireSameTables(planned, catalog.snapshot);

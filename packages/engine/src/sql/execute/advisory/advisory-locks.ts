@@ -29,6 +29,12 @@ interface HeldLock {
   readonly counts: Record<AdvisoryScope, Record<AdvisoryMode, number>>;
 }
 
+interface SessionStep {
+  readonly name: string;
+  readonly mode: AdvisoryMode;
+  readonly isRelease: boolean;
+}
+
 export interface AdvisoryLocksOptions {
   readonly kv: Pick<KvClient, "begin">;
   readonly clock: Clock;
@@ -52,6 +58,10 @@ export class AdvisoryLocks {
   readonly #held = new Map<string, HeldLock>();
   /** What the present transaction has taken, in order. */
   readonly #taken: { readonly name: string; readonly mode: AdvisoryMode }[] = [];
+  /** What the present statement has done to the session's own locks, in order. */
+  readonly #done: SessionStep[] = [];
+  /** What an earlier attempt of it has released. That cannot be taken back, so this one is only told that it has. */
+  readonly #released: SessionStep[] = [];
   /** Ends the present wait. */
   #waitSignal: AbortSignal | undefined;
 
@@ -88,13 +98,41 @@ export class AdvisoryLocks {
     }
     held.counts[scope][mode]++;
     if (scope === "transaction") this.#taken.push({ name, mode });
+    else this.#done.push({ name, mode, isRelease: false });
     return true;
   }
 
   /** Takes back one `take` of the session's. Returns false if there was none. */
   release(id: AdvisoryLockId, mode: AdvisoryMode): boolean {
     const name = keyString(this.#keyOf(id));
-    return this.#countDown(name, "session", mode);
+    const step = { name, mode, isRelease: true };
+    if (!this.#undo(step)) return false;
+    this.#done.push(step);
+    return true;
+  }
+
+  /** Nothing before this is run again. */
+  beginStatement(): void {
+    if (this.#done.length + this.#released.length > 0)
+      this.#done.length = this.#released.length = 0;
+  }
+
+  mark(): number {
+    return this.#done.length;
+  }
+
+  /** What came after the mark is run again. */
+  rewind(mark: number): void {
+    for (const step of this.#done.splice(mark).reverse()) {
+      if (step.isRelease) this.#released.push(step);
+      else this.#undo(step);
+    }
+  }
+
+  #undo({ name, mode }: SessionStep): boolean {
+    const at = this.#released.findLastIndex((one) => one.name === name && one.mode === mode);
+    if (at >= 0) this.#released.splice(at, 1);
+    return at >= 0 || this.#countDown(name, "session", mode);
   }
 
   /** All that do not end with the transaction. */

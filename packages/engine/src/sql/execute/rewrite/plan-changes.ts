@@ -244,11 +244,6 @@ class Changes {
 
   #alterType(action: Action<"alterType">): boolean {
     const { table, conversions, newKeyOids, sequence } = this.#planned;
-    // A conversion is computed from the present row, and was bound to the columns as earlier actions leave them.
-    const isAsBefore = (id: number): boolean =>
-      table.columns.find((one) => one.id === id)?.type ===
-      this.#before.columns.find((one) => one.id === id)?.type;
-    if (![action.columnId, ...(action.conversion?.columnIds ?? [])].every(isAsBefore)) return false;
     const typed = withType(table, action, this.#trial);
     // The type of an identity column that is stored as before is the same, and so is its sequence.
     if (action.value === undefined) return this.#set(typed);

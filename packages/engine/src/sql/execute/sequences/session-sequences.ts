@@ -14,6 +14,9 @@ import type { SequenceBlocks } from "./sequence-blocks.ts";
 /** Numbers that a statement keeps for another attempt; one that takes more leaves gaps when it is run again. */
 const keptCountMax = 1_000;
 
+/** By sequence, how many numbers were given. */
+export type SequenceMark = ReadonlyMap<number, number> | undefined;
+
 /** The transaction in which a statement asks for numbers. */
 export interface SequenceUser {
   readonly transaction: KvTransaction;
@@ -37,14 +40,20 @@ export class SessionSequences {
     this.#blocks = blocks;
   }
 
-  /** A statement begins. */
+  /** Nothing before this is run again. */
   beginStatement(): void {
     if (this.#kept.size > 0) this.#kept.clear();
   }
 
-  /** The statement is run again: it gets the same numbers. */
-  beginAttempt(): void {
-    for (const kept of this.#kept.values()) kept.at = 0;
+  mark(): SequenceMark {
+    return this.#kept.size === 0
+      ? undefined
+      : new Map([...this.#kept].map(([id, { at }]) => [id, at]));
+  }
+
+  /** What came after the mark is run again, and gets the same numbers. */
+  rewind(mark: SequenceMark): void {
+    for (const [id, kept] of this.#kept) kept.at = mark?.get(id) ?? 0;
   }
 
   next(sequence: SequenceDescriptor, user: SequenceUser): bigint | Promise<bigint> {

@@ -122,3 +122,17 @@ test("a foreign key changes no rows until its job has found it valid", async () 
   expect(await run("DELETE FROM customers WHERE id = 7")).toBe("DELETE 1");
   expect(await run("SELECT id FROM orders")).toMatch(/\nSELECT 95$/);
 });
+
+test("queries reckon with nulls for as long as a job looks for them", async () => {
+  const { time, run, connect } = await open(29);
+  await run("INSERT INTO orders VALUES (0, 1, NULL); CREATE INDEX ON orders (n)");
+  const queries = `SELECT count(*) FROM orders WHERE n IS NOT NULL; SELECT max(n) FROM orders;
+    SELECT id FROM orders ORDER BY n NULLS FIRST LIMIT 1;
+    SELECT count(*) FROM orders WHERE id NOT IN (SELECT n FROM orders)`;
+  const before = await run(queries);
+  const altering = (await connect(2))("ALTER TABLE orders ALTER n SET NOT NULL");
+  await time.runFor(600);
+  expect(await run("INSERT INTO orders VALUES (-1, 1, NULL)")).toContain("23502");
+  expect(await run(queries)).toBe(before);
+  expect(await time.run(altering)).toContain("23502");
+});

@@ -63,3 +63,18 @@ SELECT i.indexrelid::regclass, (SELECT array_agg(opcname ORDER BY opcname) FROM 
 INSERT INTO o VALUES (1, 'abc', 'x%', 1), (2, 'abd', 'y', 2);
 SELECT id FROM o WHERE a LIKE 'ab%' ORDER BY id;
 SELECT count(*) FROM o WHERE a LIKE 'abd%';
+create table own_parent (id int primary key, parent int references own_parent, n int);
+insert into own_parent values (1, null, 0), (2, 1, 0);
+alter table own_parent alter id type bigint using id + 100;
+alter table own_parent add check (n > 0) not valid;
+alter table own_parent alter n type bigint;
+alter table own_parent alter id type bigint using id + 100, alter parent type bigint using parent + 100;
+alter table own_parent alter parent type text, alter id type text;
+select * from own_parent order by id;
+create table both_ends (first int, last int, check (first < last));
+insert into both_ends values (1, 2);
+alter table both_ends alter first type bigint using first * 100, alter last type bigint using last * 100;
+alter table both_ends alter first type int using last * 2, alter last type int using first * 8;
+select * from both_ends;
+alter table both_ends alter first type text, alter last type text;
+alter table both_ends alter first type int using 1, alter first type bigint using 1;
