@@ -10,24 +10,20 @@ import type {
   StoredExpression,
   TableDescriptor,
 } from "#catalog/descriptor.ts";
-import { deparse, quoteIdentifier, storedStyle } from "./deparse.ts";
+import { deparse, quoteIdentifier } from "./deparse.ts";
 import type { Environment } from "./environment.ts";
 import type { Expression } from "./expression.ts";
 import { expressionsOf } from "./index-binding.ts";
 import { bindIndexExpression, bindIndexPredicate } from "./index-expression.ts";
 import { bindGinClass } from "./operator-class.ts";
-import { parseStored } from "./stored-expression.ts";
+import { parseStored, styleWithNames } from "./stored-expression.ts";
 
 /** The secondary indexes of a table, with the names that its columns have in `renamed`. */
 export function indexesWithNames(
   table: TableDescriptor,
   renamed: TableDescriptor,
 ): readonly IndexDescriptor[] {
-  const style = {
-    ...storedStyle,
-    column: ({ slot }: { readonly slot: number }) =>
-      quoteIdentifier(renamed.columns[slot]?.name ?? "?"),
-  };
+  const style = styleWithNames(renamed);
   const rename = <Stored extends StoredExpression>(
     stored: Stored,
     expression: Expression | undefined,

@@ -6,7 +6,7 @@ import { assignTo } from "./assign-to.ts";
 import { clauses } from "./bind-context.ts";
 import { coerce } from "./coerce.ts";
 import type { ConstraintNames } from "./constraint-name.ts";
-import { deparse, prettyStyle, quoteIdentifier, storedStyle } from "./deparse.ts";
+import { deparse, prettyStyle, quoteIdentifier } from "./deparse.ts";
 import type { Environment } from "./environment.ts";
 import type { Expression } from "./expression.ts";
 import { bindExpression } from "./expression-binding.ts";
@@ -14,7 +14,7 @@ import { someExpression } from "./expression-walk.ts";
 import { indexEnvironment } from "./index-binding.ts";
 import { isMutable, refuseAttributes } from "./index-expression.ts";
 import type { GeneratedDefinition } from "./table-elements.ts";
-import { parseStored, tableScope } from "./stored-expression.ts";
+import { parseStored, tableScope, styleWithNames } from "./stored-expression.ts";
 import { newTableScope, storedText, type NamedColumn } from "./table-definition.ts";
 import { typeRef } from "./type-ref.ts";
 
@@ -125,11 +125,7 @@ export function columnsWithNames(
   table: TableDescriptor,
   renamed: TableDescriptor,
 ): readonly ColumnDescriptor[] {
-  const style = {
-    ...storedStyle,
-    column: ({ slot }: { readonly slot: number }) =>
-      quoteIdentifier(renamed.columns[slot]?.name ?? "?"),
-  };
+  const style = styleWithNames(renamed);
   return renamed.columns.map((column) => {
     const written = writtenGeneration(table, column);
     return column.generated === undefined || written === undefined

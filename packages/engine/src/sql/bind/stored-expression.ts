@@ -2,6 +2,7 @@ import { InvariantViolation } from "#base/assert.ts";
 import type { CheckDescriptor, ColumnDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { Node } from "#sql/parse/ast.ts";
 import { parseStatements } from "#sql/parse/parser.ts";
+import { quoteIdentifier } from "#sql/types/object-names.ts";
 import { assignTo } from "./assign-to.ts";
 import { bindCondition, bindExpression } from "./expression-binding.ts";
 import { deparse, storedStyle } from "./deparse.ts";
@@ -90,6 +91,24 @@ export function checkAsStoredNow(
   const scope = tableScope(environment, table);
   const context = { environment, scope, clause: clauses.check };
   return deparse(bindCondition(context, node, "CHECK"), storedStyle);
+}
+
+/** For stored expressions over the table's row that were bound before a column got its present name. */
+export function styleWithNames({ columns }: TableDescriptor): typeof storedStyle {
+  return { ...storedStyle, column: ({ slot }) => quoteIdentifier(columns[slot]?.name ?? "?") };
+}
+
+/** The checks of a table in which this column has got another name. `bound` has them from before. */
+export function checksWithNames(
+  renamed: TableDescriptor,
+  columnId: number,
+  bound: readonly TableCheck[],
+): readonly CheckDescriptor[] {
+  return renamed.checks.map((check) => {
+    const condition = bound.find(({ name }) => name === check.name)?.condition;
+    if (condition === undefined || !check.columnIds.includes(columnId)) return check;
+    return { ...check, conditionSql: deparse(condition, styleWithNames(renamed)) };
+  });
 }
 
 /** Names of the table's own columns over the table's row. */

@@ -19,6 +19,7 @@ import { columnsWithNames } from "#sql/bind/generated-column.ts";
 import { callsVolatile } from "#sql/bind/expression-walk.ts";
 import { indexesWithNames } from "#sql/bind/changed-indexes.ts";
 import type { AlterTableAction, AlterTableStatement } from "#sql/bind/alter-table-statement.ts";
+import { checksWithNames } from "#sql/bind/stored-expression.ts";
 import type { ForeignKeyDefinition } from "#sql/bind/table-elements.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { TableCheck } from "#sql/bind/query-plan.ts";
@@ -47,7 +48,6 @@ import { rewriteByJob, withNewKey } from "./rewrite/rewrite-by-job.ts";
 import { putWithNewIndex, takeOids } from "./schema-change.ts";
 import type { SchemaChangeOptions } from "./schema-change.ts";
 import {
-  renameInExpression,
   withCheck,
   withColumn,
   withNewIndexIds,
@@ -61,7 +61,6 @@ import { keepFields } from "./user-types/composite-values.ts";
 import { requireDomain } from "./user-types/domain-rules.ts";
 import { containsNulls, fillLastIndex, rewriteTable } from "./table-rewrite.ts";
 import { hasRows } from "./table-rows.ts";
-import { quoteIdentifier } from "#sql/types/object-names.ts";
 
 export interface AlterTableOptions extends SchemaChangeOptions {
   /** The defaults of a table version, bound, by column id. */
@@ -140,7 +139,7 @@ async function apply(
       return dropColumn(left, id, options);
     }
     case "renameColumn":
-      return catalog.putTable(renameColumn(table, action.columnId, action.name));
+      return catalog.putTable(renameColumn(table, action, options));
     case "renameTable":
       return catalog.putTable({ ...table, name: action.name });
     case "renameIndex":
@@ -500,21 +499,17 @@ async function dropPrimaryKey(
   );
 }
 
-function renameColumn(table: TableDescriptor, columnId: number, name: string): TableDescriptor {
-  const from = requireColumn(table, columnId).name;
+function renameColumn(
+  table: TableDescriptor,
+  { columnId, name }: AlterTableAction & { readonly kind: "renameColumn" },
+  { bindChecks }: AlterTableOptions,
+): TableDescriptor {
   const renamed = changeColumn(table, columnId, { name });
   return {
     ...renamed,
     columns: columnsWithNames(table, renamed),
     secondaryIndexes: indexesWithNames(table, renamed),
-    checks: renamed.checks.map((check) =>
-      check.columnIds.includes(columnId)
-        ? {
-            ...check,
-            conditionSql: renameInExpression(check.conditionSql, from, quoteIdentifier(name)),
-          }
-        : check,
-    ),
+    checks: checksWithNames(renamed, columnId, bindChecks(table)),
   };
 }
 
@@ -550,7 +545,7 @@ function renameConstraint(table: TableDescriptor, from: string, to: string): Tab
     checks: table.checks.map(rename),
     foreignKeys: table.foreignKeys?.map(rename),
     primaryIndex: rename(table.primaryIndex),
-    secondaryIndexes: table.secondaryIndexes.map(rename),
+    secondaryIndexes: table.secondaryIndexes.map((one) => (one.isConstraint ? rename(one) : one)),
   };
 }
 

@@ -31,7 +31,7 @@ export async function dropSchemas(
   options: SchemaChangeOptions,
 ): Promise<void> {
   for (const message of statement.notices) options.notice(message);
-  for (const name of statement.names) await dropSchema(name, statement.cascade, options);
+  for (const name of new Set(statement.names)) await dropSchema(name, statement.cascade, options);
 }
 
 /** Something in the schema, with what depends on it elsewhere. */

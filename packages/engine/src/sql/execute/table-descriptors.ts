@@ -280,18 +280,3 @@ export function truncated(table: TableDescriptor): TableDescriptor {
   };
   return withSuccessor(renewed, { ...successor, table: copies });
 }
-
-/** A column's name in a stored expression, wherever it stands for the column. */
-export function renameInExpression(sql: string, from: string, to: string): string {
-  const token = /'(?:[^']|'')*'|"((?:[^"]|"")+)"|([A-Za-z_][\w$]*)|::|./gs;
-  let previous = "";
-  return sql.replace(token, (text: string, quoted?: string, bare?: string, ...rest: unknown[]) => {
-    const name = quoted?.replaceAll('""', '"') ?? bare;
-    const offset = rest.find((part) => typeof part === "number") ?? 0;
-    const follows = sql.slice(offset + text.length).trimStart();
-    const isColumn =
-      name === from && previous !== "::" && previous !== "." && !follows.startsWith("(");
-    if (text.trim() !== "") previous = text;
-    return isColumn ? to : text;
-  });
-}

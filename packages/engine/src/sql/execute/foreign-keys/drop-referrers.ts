@@ -1,5 +1,6 @@
 import { SqlError } from "#base/errors.ts";
-import type { TableDescriptor } from "#catalog/descriptor.ts";
+import { generatedFrom } from "#catalog/changed-table.ts";
+import { readsColumn, type TableDescriptor } from "#catalog/descriptor.ts";
 import type { Referrer } from "#catalog/relations.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
 import type { DropOptions } from "#sql/execute/drop-options.ts";
@@ -85,20 +86,25 @@ export function dropDependents(
   }
 }
 
-/** The foreign keys to a column. Its own go with it. */
+/** The foreign keys to a column, to one that is generated from it, or to an index that includes either. Its own go with it. */
 export function dependentsOnColumn(
   options: DropOptions,
   table: TableDescriptor,
   column: { readonly id: number; readonly name: string },
 ): readonly Dependent[] {
-  const needs = `column ${column.name} of table ${shownRelation(options, table)}`;
-  return options.run.catalog.snapshot
-    .referrersOf(table.id)
-    .filter(({ child, key }) => {
-      const isOwn = child.id === table.id && key.columnIds.includes(column.id);
-      return !isOwn && key.parentColumnIds.includes(column.id);
-    })
-    .map((referrer) => ({ ...referrer, needs }));
+  const lost = [column, ...generatedFrom(table, column.id)];
+  return options.run.catalog.snapshot.referrersOf(table.id).flatMap(({ child, key }) => {
+    if (child.id === table.id && lost.some(({ id }) => key.columnIds.includes(id))) return [];
+    const named = lost.find(({ id }) => key.parentColumnIds.includes(id));
+    if (named !== undefined) {
+      return [
+        { child, key, needs: `column ${named.name} of table ${shownRelation(options, table)}` },
+      ];
+    }
+    const index = table.secondaryIndexes.find(({ oid }) => oid === key.parentIndexOid);
+    const isLost = index !== undefined && lost.some(({ id }) => readsColumn(index, id));
+    return isLost ? [{ child, key, needs: `index ${index.name}` }] : [];
+  });
 }
 
 /** Drops the foreign keys to a column of the table, or to one of its indexes. Returns the table without its own. */

@@ -3,7 +3,7 @@ import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { StoredQuery, ViewDescriptor } from "#catalog/view.ts";
 import type { DropOptions } from "#sql/execute/drop-options.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
-import { typesIn } from "#sql/types/user-type.ts";
+import { rowArrayOid, rowTypeOid, typeReference, typesIn } from "#sql/types/user-type.ts";
 
 /** What has a stored query, and cannot be without what the query reads. */
 export type QueryOwner =
@@ -46,7 +46,9 @@ export function lostRelation(id: number, name: string): LostObject {
   return {
     name,
     isNeededBy: ({ sql, reads }) =>
-      reads.some(({ relationId }) => relationId === id) || sql.includes(`'${id}'::regclass`),
+      reads.some(({ relationId }) => relationId === id) ||
+      sql.includes(`'${id}'::regclass`) ||
+      [rowTypeOid(id), rowArrayOid(id)].some((oid) => sql.includes(typeReference(oid))),
   };
 }
 
