@@ -103,7 +103,8 @@ async function browser(tally) {
   }
   const report = join(reports, "browser.json");
   rmSync(report, { force: true });
-  const code = await run(tool("playwright"), ["test", "--reporter=list,json"], {
+  const chosen = isThorough ? [] : ["--grep-invert", "@thorough"];
+  const code = await run(tool("playwright"), ["test", "--reporter=list,json", ...chosen], {
     env: {
       HOLO_CHROMIUM: chromium,
       PLAYWRIGHT_JSON_OUTPUT_NAME: report,

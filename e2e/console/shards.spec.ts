@@ -310,7 +310,7 @@ test.describe("shards, conflicts and plans", () => {
   });
 });
 
-test.describe("5,000 shards", () => {
+test.describe("5,000 shards", { tag: "@thorough" }, () => {
   const cluster = new FakeCluster({ firstPort: 26_451, nodes: 3, ranges: 5_000 });
   let running: RunningConsole;
   let page: Page;

@@ -10,7 +10,7 @@ const patient = { timeout: 60_000 };
 test.describe.configure({ mode: "serial" });
 
 /** A browser has six connections to a server, so seven tabs get answers only when they share one stream. */
-test.describe("seven tabs of one browser", () => {
+test.describe("seven tabs of one browser", { tag: "@thorough" }, () => {
   const cluster = new FakeCluster({ firstPort: 26_551 });
   const port = 26_580;
   let running: RunningConsole;

@@ -4,7 +4,7 @@ import { UpgradableCluster } from "./upgradable-cluster.ts";
 
 test.describe.configure({ mode: "serial" });
 
-test.describe("a node without an agent is upgraded by hand", () => {
+test.describe("a node without an agent is upgraded by hand", { tag: "@thorough" }, () => {
   const upgradable = new UpgradableCluster(27_651);
   let page: Page;
 

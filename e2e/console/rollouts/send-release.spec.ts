@@ -11,7 +11,7 @@ const archiveOf = (version: string) => ({
   buffer: fakeArchive({ version }, 3_000_000),
 });
 
-test.describe("a release that comes from the administrator's machine", () => {
+test.describe("a release that comes from the administrator's machine", { tag: "@thorough" }, () => {
   const upgradable = new UpgradableCluster(27_451);
   let page: Page;
 

@@ -1,3 +1,4 @@
+import { sampledCount } from "#testing/sampled.ts";
 import { describe, expect, test } from "vitest";
 import { versionKey } from "#catalog/record.ts";
 import { openSplitTable } from "#testing/split-table.ts";
@@ -45,7 +46,7 @@ describe.each(["read committed", "repeatable read", "serializable"])("under %s",
       CREATE TABLE IF NOT EXISTS model_${at} (a int); CREATE TABLE new_${at} AS TABLE t;
       DROP TABLE model_${at}; ALTER TABLE new_${at} RENAME TO model_${at}; CREATE INDEX ON model_${at} (n); COMMIT`,
     );
-    await time.runUntil(() => builders.count() > 40, 60_000);
+    await time.runUntil(() => builders.count() > sampledCount(60), 60_000);
     expect(await builders.stop()).toEqual([]);
   });
 
