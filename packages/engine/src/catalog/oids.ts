@@ -1,6 +1,7 @@
-import { isSqlError } from "#base/errors.ts";
+import { isSqlError, SqlError } from "#base/errors.ts";
 import type { KvClient, KvTransaction } from "#kv/api.ts";
 import { mayRetryTransaction } from "#kv/retry-transaction.ts";
+import { objectIdMax } from "#sql/types/user-type.ts";
 import { firstUserOid } from "./builtin-objects.ts";
 import { decodeNumber, encodeRecord, nextIdKey, nextOidKey } from "./record.ts";
 
@@ -45,6 +46,11 @@ async function advance(
   const { values } = await transaction.lock([nextIdKey, nextOidKey], options);
   const [earlier, moved] = values;
   const first = decodeNumber(moved ?? earlier, firstUserOid);
+  if (first + count - 1 > objectIdMax) {
+    throw new SqlError("program_limit_exceeded", "the cluster has used up its oids", {
+      hint: "Dump its databases, and restore them into a new cluster.",
+    });
+  }
   const key = moved !== undefined || clusterVersion >= 10 ? nextOidKey : nextIdKey;
   transaction.put(key, encodeRecord(first + count));
   return first;

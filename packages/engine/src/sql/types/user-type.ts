@@ -17,6 +17,9 @@ const ranges = {
   composite: { first: 1_000_000_000, firstArray: 1_500_000_000, length: 500_000_000 },
 } as const;
 
+/** A domain with a higher id would have the oid of an array. */
+export const objectIdMax = ranges.domain.length - 1;
+
 export type UserTypeKind = keyof typeof ranges;
 
 export interface UserType {
