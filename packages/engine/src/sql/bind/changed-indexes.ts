@@ -10,7 +10,7 @@ import type {
   StoredExpression,
   TableDescriptor,
 } from "#catalog/descriptor.ts";
-import { deparse, quoteIdentifier } from "./deparse.ts";
+import { deparse } from "./deparse.ts";
 import type { Environment } from "./environment.ts";
 import type { Expression } from "./expression.ts";
 import { expressionsOf } from "./index-binding.ts";

@@ -6,7 +6,7 @@ import { assignTo } from "./assign-to.ts";
 import { clauses } from "./bind-context.ts";
 import { coerce } from "./coerce.ts";
 import type { ConstraintNames } from "./constraint-name.ts";
-import { deparse, prettyStyle, quoteIdentifier } from "./deparse.ts";
+import { deparse, prettyStyle } from "./deparse.ts";
 import type { Environment } from "./environment.ts";
 import type { Expression } from "./expression.ts";
 import { bindExpression } from "./expression-binding.ts";

@@ -30,7 +30,7 @@ import { Portal } from "./portal.ts";
 import type { PreparedStatement } from "./prepared-statement.ts";
 import { currentQuery, prepareStatement, queryOf } from "./prepare.ts";
 import { runLockTable } from "./run-lock-table.ts";
-import { newRun, readOnlyError, runQuery, startQuery } from "./run-query.ts";
+import { newRun, runQuery, startQuery } from "./run-query.ts";
 import { runConfigureZone, runShowRanges, runShowZone, runSplitAt } from "./run-range-statement.ts";
 import { runControlJob, runShowJobs } from "./run-job-statement.ts";
 import { runSetKnob, runShowKnobs } from "./run-knob-statement.ts";
