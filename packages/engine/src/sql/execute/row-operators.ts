@@ -88,13 +88,12 @@ export class ProjectOperator implements Operator {
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
     const expressions = this.#expressions;
-    const rowsMax = this.#rowsMax;
     for await (const batch of this.#input.run(frame)) {
       for (let from = 0; from < batch.length;) {
         const making = expressions.make(batch[from++] ?? [], frame);
         const first = making instanceof Promise ? await making : making;
         const count =
-          from === batch.length ? 1 : Math.min(rowsMax, batchBytesMax / rowBytes(first));
+          from === batch.length ? 1 : Math.min(this.#rowsMax, batchBytesMax / rowBytes(first));
         const others = batch.slice(from, from + Math.ceil(count) - 1);
         from += others.length;
         yield [first].concat(await expressions.makeBatch(others, frame));

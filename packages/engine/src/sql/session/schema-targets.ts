@@ -49,7 +49,7 @@ async function lockTargets(state: SessionState, statement: Statement): Promise<v
   const [targets, keys] = [targetsOf(statement), newKeysOf(statement)];
   if (targets.length + keys.length === 0) return;
   const { catalog, kv, isolation, isReadOnly } = state.requireTransaction();
-  // The statement is refused, or it is a TRUNCATE, which locks for itself as well.
+  // The statement is refused, or it is a TRUNCATE or REFRESH, whose commit finds any conflict.
   if (isReadOnly || !state.engine.knobs.schemaChangesEnabled) return;
   const isShared = (table: TableDescriptor): boolean =>
     table.schemaName !== state.temporaries.name && !catalog.isNew(table);

@@ -106,7 +106,7 @@ function isPutOff({ deferredKeys }: StatementRun, event: KeyEvent): boolean {
 }
 
 /**
- * Makes the commit fail if one of the tables gets another version: those of the events, and those that actions may reach.
+ * Makes the commit fail if one of the tables gets a version that outdates this one: those of the events, and those that actions may reach.
  * Before the snapshot moves, because the catalog stays as it was.
  */
 function watchTables({ catalog }: StatementRun, events: readonly KeyEvent[]): void {
