@@ -7,7 +7,8 @@ import type { AlterTableAction } from "#sql/bind/alter-table-statement.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { AlterTableOptions } from "./alter-table.ts";
 import { compileScalar } from "./compile-plan.ts";
-import type { DropOptions } from "./drop-options.ts";
+import type { DropOptions } from "./dependencies/drop-options.ts";
+import { relationObject, shownObject } from "./dependencies/schema-object.ts";
 import { requireCheck, requireNoNulls } from "./existing-rows.ts";
 import { validateForeignKey } from "./foreign-keys/define-key.ts";
 import { Frame } from "./frame.ts";
@@ -18,7 +19,7 @@ import { alterSequence } from "./sequences/change-sequences.ts";
 import { withNewIndexIds } from "./table-descriptors.ts";
 import { rewriteTable } from "./table-rewrite.ts";
 import { refuseRowHolders } from "./user-types/change-composites.ts";
-import { lostColumn, lostViews, shownOwner } from "./views/lost-views.ts";
+import { viewOfColumn } from "./views/query-owners.ts";
 
 /** Gives every row its values of the new types in one pass, and has all that speaks of the columns hold for them. */
 export async function alterColumnTypes(
@@ -114,12 +115,14 @@ export function copiesWithType(
 /** 0A000: the columns of views keep their types. */
 function refuseUnderView(table: TableDescriptor, columnId: number, options: DropOptions): void {
   const name = table.columns.find(({ id }) => id === columnId)?.name ?? "";
-  const [first] = lostViews(options, [lostColumn(table.id, columnId, name)]);
-  if (first === undefined) return;
+  const { catalog, context } = options.run;
+  const owner = viewOfColumn(catalog.snapshot, table.id, columnId);
+  if (owner === undefined) return;
+  const shown = shownObject(relationObject(owner.view.id), catalog.snapshot, context.catalog);
   throw new SqlError(
     "feature_not_supported",
     "cannot alter type of a column used by a view or rule",
-    { detail: `rule _RETURN on ${shownOwner(options, first.owner)} depends on column "${name}"` },
+    { detail: `rule _RETURN on ${shown} depends on column "${name}"` },
   );
 }
 

@@ -1,18 +1,12 @@
 import { assert, unreachable } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
-import { readsColumn, hasHiddenKey, indexesOf } from "#catalog/descriptor.ts";
+import { hasHiddenKey, indexesOf } from "#catalog/descriptor.ts";
 import type {
   ColumnDescriptor,
   ForeignKeyDescriptor,
   TableDescriptor,
 } from "#catalog/descriptor.ts";
-import {
-  changeColumn,
-  changeForeignKey,
-  generatedFrom,
-  withoutColumn,
-  withoutIndex,
-} from "#catalog/changed-table.ts";
+import { changeColumn, changeForeignKey } from "#catalog/changed-table.ts";
 import { constraintsOf } from "#catalog/table-constraints.ts";
 import { tableAfter } from "#sql/bind/alter-order.ts";
 import { columnsWithNames } from "#sql/bind/generated-column.ts";
@@ -26,6 +20,9 @@ import type { TableCheck } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { alterColumnTypes } from "./alter-column-type.ts";
 import { compileScalar } from "./compile-plan.ts";
+import { dropIdentitySequences } from "./dependencies/drop-dependents.ts";
+import { dropObjects } from "./dependencies/drop-objects.ts";
+import { columnObject, type SchemaObject } from "./dependencies/schema-object.ts";
 import {
   putForeignKey,
   requireReferableTypes,
@@ -36,12 +33,7 @@ import { Frame } from "./frame.ts";
 import { GeneratedColumns } from "./generated-columns.ts";
 import { evaluateOne } from "./operator.ts";
 import { encodeMissing } from "./row-codec.ts";
-import {
-  alterSequence,
-  dropSequences,
-  numberColumns,
-  removeSequences,
-} from "./sequences/change-sequences.ts";
+import { alterSequence, numberColumns } from "./sequences/change-sequences.ts";
 import { changeByJob } from "./rewrite/change-by-job.ts";
 import { dropsPrimaryKey } from "./rewrite/plan-changes.ts";
 import { rewriteByJob, withNewKey } from "./rewrite/rewrite-by-job.ts";
@@ -55,9 +47,7 @@ import {
   withUnique,
 } from "./table-descriptors.ts";
 import type { OidSource } from "./table-descriptors.ts";
-import { dropDependentsOfColumn, dropDependentsOfKey } from "./table-dependents.ts";
 import { refuseRowHolders } from "./user-types/change-composites.ts";
-import { keepFields } from "./user-types/composite-values.ts";
 import { requireDomain } from "./user-types/domain-rules.ts";
 import { containsNulls, fillLastIndex, rewriteTable } from "./table-rewrite.ts";
 import { hasRows } from "./table-rows.ts";
@@ -133,11 +123,8 @@ async function apply(
   switch (action.kind) {
     case "addColumn":
       return addColumn(table, action, options);
-    case "dropColumn": {
-      const { columnId: id, cascade } = action;
-      const left = dropDependentsOfColumn(options, table, requireColumn(table, id), cascade);
-      return dropColumn(left, id, options);
-    }
+    case "dropColumn":
+      return dropPart(columnObject(table.id, action.columnId), action.cascade, options);
     case "renameColumn":
       return catalog.putTable(renameColumn(table, action, options));
     case "renameTable":
@@ -168,7 +155,7 @@ async function apply(
     }
     case "dropIdentity": {
       const sequences = catalog.snapshot.sequencesOf(table.id, action.columnId);
-      dropSequences({ kind: "dropSequence", sequences, cascade: false, notices: [] }, options);
+      dropIdentitySequences(options, sequences);
       const without = { identity: undefined, defaultSql: undefined };
       return catalog.putTable(changeColumn(table, action.columnId, without));
     }
@@ -272,8 +259,11 @@ async function apply(
       const { name, deferrable, initiallyDeferred } = action;
       return catalog.putTable(changeForeignKey(table, name, { deferrable, initiallyDeferred }));
     }
-    case "dropConstraint":
-      return dropConstraint(table, action, options);
+    case "dropConstraint": {
+      const id = constraintsOf(table).find(({ name }) => name === action.name)?.oid;
+      assert(id !== undefined, `constraint ${action.name} was not checked by the binder`);
+      return dropPart({ kind: "constraint", ownerId: table.id, id }, action.cascade, options);
+    }
     case "setSchema": {
       const schema = catalog.snapshot.findSchema(action.schema);
       assert(schema !== undefined, `schema ${action.schema} was not checked by the binder`);
@@ -463,42 +453,6 @@ function lastVisible(table: TableDescriptor): ColumnDescriptor {
   return column;
 }
 
-/** Indexes, checks and generated columns on the column go with it; a primary key on it gives way to the hidden one. */
-export async function dropColumn(
-  before: TableDescriptor,
-  columnId: number,
-  options: SchemaChangeOptions,
-): Promise<TableDescriptor> {
-  const { catalog } = options.run;
-  const visible = before.columns.filter(({ hidden }) => !hidden);
-  const kept = [...visible.keys()].filter((at) => visible[at]?.id !== columnId);
-  await keepFields(before.id, kept, options);
-  let table = before;
-  for (const { id } of generatedFrom(before, columnId))
-    table = await dropColumn(table, id, options);
-  if (table.primaryIndex.columnIds.includes(columnId)) table = await dropPrimaryKey(table, options);
-  for (const index of table.secondaryIndexes) {
-    if (readsColumn(index, columnId)) catalog.addGarbage(table.id, index.id);
-  }
-  const changed = catalog.putTable(withoutColumn(table, columnId));
-  const sequences = catalog.snapshot.sequencesOf(table.id, columnId);
-  removeSequences(options.run, sequences);
-  return catalog.snapshot.findTableById(table.id) ?? changed;
-}
-
-async function dropPrimaryKey(
-  table: TableDescriptor,
-  options: SchemaChangeOptions,
-): Promise<TableDescriptor> {
-  const nextOid = await takeOids(options.run, 2);
-  return rewriteTable(
-    table,
-    withPrimaryKey(table, undefined, nextOid),
-    (row) => [...row, options.run.rowIds.next()],
-    options,
-  );
-}
-
 function renameColumn(
   table: TableDescriptor,
   { columnId, name }: AlterTableAction & { readonly kind: "renameColumn" },
@@ -549,27 +503,13 @@ function renameConstraint(table: TableDescriptor, from: string, to: string): Tab
   };
 }
 
-async function dropConstraint(
-  before: TableDescriptor,
-  { name, cascade }: { readonly name: string; readonly cascade: boolean },
+async function dropPart(
+  part: SchemaObject,
+  cascade: boolean,
   options: SchemaChangeOptions,
 ): Promise<TableDescriptor> {
-  const { catalog } = options.run;
-  if (before.foreignKeys?.some((key) => key.name === name) === true) {
-    const foreignKeys = before.foreignKeys.filter((key) => key.name !== name);
-    return catalog.putTable({ ...before, foreignKeys });
-  }
-  const key = indexesOf(before).find((one) => one.isConstraint && one.name === name);
-  const table = key === undefined ? before : dropDependentsOfKey(options, before, key, cascade);
-  if (table.checks.some((check) => check.name === name)) {
-    return catalog.putTable({
-      ...table,
-      checks: table.checks.filter((check) => check.name !== name),
-    });
-  }
-  if (table.primaryIndex.name === name) return dropPrimaryKey(table, options);
-  const index = table.secondaryIndexes.find((one) => one.isConstraint && one.name === name);
-  assert(index !== undefined, `constraint ${name} was not checked by the binder`);
-  catalog.addGarbage(table.id, index.id);
-  return catalog.putTable(withoutIndex(table, index.id));
+  await dropObjects([part], cascade, options);
+  const table = options.run.catalog.snapshot.findTableById(part.ownerId);
+  assert(table !== undefined, "no table goes with a part of itself");
+  return table;
 }

@@ -1,7 +1,6 @@
 import { andThen } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
-import { SqlError } from "#base/errors.ts";
-import { changeColumn, withoutIndex } from "#catalog/changed-table.ts";
+import { changeColumn } from "#catalog/changed-table.ts";
 import type { TableDescriptor, TableSuccessor } from "#catalog/descriptor.ts";
 import { roleName } from "#catalog/builtin-objects.ts";
 import type { Staging } from "#catalog/staging.ts";
@@ -12,18 +11,16 @@ import type {
   CreateSchemaStatement,
   CreateTableAsStatement,
   CreateTableStatement,
-  DropIndexStatement,
   TruncateStatement,
 } from "#sql/bind/statement.ts";
 import type { Row } from "#sql/types/datum.ts";
 import { compilePlan } from "./compile-plan.ts";
 import { putForeignKey } from "./foreign-keys/define-key.ts";
-import { dropKeysTo } from "./foreign-keys/drop-referrers.ts";
 import { finishWrites } from "./foreign-keys/enforce.ts";
 import { tablesToTruncate } from "./foreign-keys/truncated-tables.ts";
 import { Frame } from "./frame.ts";
 import type { StatementRun } from "./statement-run.ts";
-import { numberColumns, removeSequences, restartSequence } from "./sequences/change-sequences.ts";
+import { numberColumns, restartSequence } from "./sequences/change-sequences.ts";
 import { newTable, oidsNeeded, truncated, withPlainIndex } from "./table-descriptors.ts";
 import type { OidSource, TableDefinition } from "./table-descriptors.ts";
 import { fillFromQuery, fillLastIndex } from "./table-rewrite.ts";
@@ -178,16 +175,6 @@ async function* rowsOfQuery(
   if (holdsRows === true) await finishWrites(run);
 }
 
-/** With the sequences of its columns. */
-export function removeTables(tables: readonly TableDescriptor[], run: StatementRun): void {
-  for (const table of tables) run.catalog.removeTable(table);
-  const { snapshot } = run.catalog;
-  removeSequences(
-    run,
-    tables.flatMap(({ id }) => snapshot.sequencesOf(id)),
-  );
-}
-
 export async function createSchema(
   statement: CreateSchemaStatement,
   options: SchemaChangeOptions,
@@ -231,27 +218,6 @@ export async function putWithNewIndex(
     return changed;
   }
   return fillLastIndex(changed, options);
-}
-
-export function dropIndexes(statement: DropIndexStatement, options: SchemaChangeOptions): void {
-  const { catalog } = options.run;
-  for (const message of statement.notices) options.notice(message);
-  for (const { table, index } of statement.indexes) {
-    if (index.isConstraint) {
-      throw new SqlError(
-        "dependent_objects_still_exist",
-        `cannot drop index ${index.name} because constraint ${index.name} on table ${table.name} requires it`,
-        { hint: `You can drop constraint ${index.name} on table ${table.name} instead.` },
-      );
-    }
-    // One statement may drop several indexes of one table.
-    const known = catalog.snapshot.findTableById(table.id) ?? table;
-    const { cascade } = statement;
-    const subject = `index ${index.name}`;
-    const current = dropKeysTo(options, known, { kind: "index", ...index }, { subject, cascade });
-    catalog.putTable(withoutIndex(current, index.id));
-    catalog.addGarbage(table.id, index.id);
-  }
 }
 
 /** The rows stay behind under index ids that nothing names any more. */

@@ -32,10 +32,15 @@ export function withNames(sql: string, context: InputContext): string {
   const qualified = styleConstants(sql, context).replace(quotedOrCall, (part, name?: string) =>
     name === undefined ? part : context.catalog.functionPrefix(name) + part,
   );
-  return nameTypesInSql(qualified, context).replace(/'(\d+)'::regclass/g, (stored, oid: string) => {
-    const name = context.catalog.relationName(Number(oid));
-    return name === undefined ? stored : `'${name.replaceAll("'", "''")}'::regclass`;
-  });
+  return nameTypesInSql(qualified, context).replace(
+    /'(\d+)'::(regclass|regtype)\b/g,
+    (stored, oid: string, type: string) => {
+      const { catalog } = context;
+      const name =
+        type === "regclass" ? catalog.relationName(Number(oid)) : catalog.typeName(Number(oid));
+      return name === undefined ? stored : `'${name.replaceAll("'", "''")}'::${type}`;
+    },
+  );
 }
 
 export function columnNames(table: TableDescriptor, columnIds: readonly number[]): string[] {

@@ -1,6 +1,7 @@
 import { readsColumn, type TableDescriptor } from "#catalog/descriptor.ts";
 import { constraintsOf, type Constraint } from "#catalog/table-constraints.ts";
-import { defaultsBySequence } from "#sql/execute/sequences/change-sequences.ts";
+import { definitionsIn, outwardDependencies } from "#sql/execute/dependencies/dependency-graph.ts";
+import type { SchemaObject } from "#sql/execute/dependencies/schema-object.ts";
 import { findType } from "#sql/types/type.ts";
 import { rowArrayOid, rowTypeOid, userTypeOf, userTypeOid } from "#sql/types/user-type.ts";
 import { catalogOids, defaultOid } from "./catalog-oids.ts";
@@ -56,6 +57,7 @@ function* dependRows(source: RowSource): Generator<NamedRow> {
     }
   }
   yield* sequenceDependRows(source);
+  yield* referenceRows(source);
   yield* typeDependRows(source);
   yield* viewDependRows(source);
   yield* extensionDependRows(source);
@@ -114,9 +116,8 @@ function* constraintDependRows(constraint: Constraint): Generator<NamedRow> {
   yield depends(own, "n", [pgClass, parentIndexOid]);
 }
 
-/** A sequence goes with its column, and the default of a column needs the sequence that it names. */
-function* sequenceDependRows({ snapshot, sequences }: RowSource): Generator<NamedRow> {
-  const defaults = defaultsBySequence(snapshot);
+/** A sequence goes with its column. */
+function* sequenceDependRows({ sequences }: RowSource): Generator<NamedRow> {
   for (const { id, schemaId, ownedBy } of sequences) {
     const own: Address = [pgClass, id];
     yield depends(own, "n", [pgNamespace, schemaId]);
@@ -124,10 +125,27 @@ function* sequenceDependRows({ snapshot, sequences }: RowSource): Generator<Name
       const { isIdentity, tableId, columnId } = ownedBy;
       yield depends(own, isIdentity ? "i" : "a", [pgClass, tableId, columnId]);
     }
-    for (const { table, column } of defaults.get(id) ?? []) {
-      if (!column.hidden) yield depends([pgAttrdef, defaultOid(table, column)], "n", own);
+  }
+}
+
+/** Types and relations that columns and expressions name. By these, pg_dump knows what to write first. */
+function* referenceRows({ snapshot }: RowSource): Generator<NamedRow> {
+  for (const definition of definitionsIn(snapshot)) {
+    const hidden =
+      "primaryIndex" in definition ? definition.columns.filter((one) => one.hidden) : [];
+    for (const { dependent, needed } of outwardDependencies(definition)) {
+      // What a query needs stands under its rule.
+      if (dependent.kind === "relation" || hidden.some(({ id }) => id === dependent.id)) continue;
+      if (needed.kind !== "type" && needed.kind !== "relation") continue;
+      yield depends(addressOf(dependent), "n", addressOf(needed));
     }
   }
+}
+
+function addressOf({ kind, ownerId, id }: SchemaObject): Address {
+  if (kind === "column") return [pgClass, ownerId, id];
+  if (kind === "default") return [pgAttrdef, defaultOid({ id: ownerId }, { id })];
+  return [kind === "type" ? pgType : kind === "constraint" ? pgConstraint : pgClass, id];
 }
 
 export const dependRelationRows: RelationRows = { pg_depend: dependRows };

@@ -1,14 +1,7 @@
 import { builtinOids } from "#catalog/builtin-objects.ts";
-import { usesOfTypes, type TypeUse } from "#sql/execute/user-types/type-uses.ts";
 import { getType } from "#sql/types/type.ts";
-import {
-  rowArrayOid,
-  rowTypeOid,
-  userArrayOid,
-  userTypeOf,
-  userTypeOid,
-} from "#sql/types/user-type.ts";
-import { catalogOids, defaultOid } from "./catalog-oids.ts";
+import { rowArrayOid, rowTypeOid, userArrayOid, userTypeOid } from "#sql/types/user-type.ts";
+import { catalogOids } from "./catalog-oids.ts";
 import { domainTypeRows } from "./domain-rows.ts";
 import { arrayNameOf, typeRow } from "./type-row.ts";
 import type { NamedRow, RelationRows, RowSource } from "./virtual-relation.ts";
@@ -82,15 +75,6 @@ export function* typeDependRows({ snapshot }: RowSource): Generator<NamedRow> {
         deptype: "i",
       };
     }
-    if (type.kind === "domain" && userTypeOf(type.over.oid) !== undefined) {
-      yield {
-        classid: catalogOids.pgType,
-        objid: oid,
-        refclassid: catalogOids.pgType,
-        refobjid: type.over.oid,
-        deptype: "n",
-      };
-    }
     yield {
       classid: catalogOids.pgType,
       objid: oid,
@@ -105,28 +89,6 @@ export function* typeDependRows({ snapshot }: RowSource): Generator<NamedRow> {
       refobjid: oid,
       deptype: "i",
     };
-  }
-  for (const use of [...usesOfTypes(snapshot).values()].flat()) {
-    yield {
-      ...userOf(use),
-      refclassid: catalogOids.pgType,
-      refobjid: use.typeOid,
-      deptype: "n",
-    };
-  }
-}
-
-function userOf(use: TypeUse): NamedRow {
-  switch (use.kind) {
-    case "column":
-      return { classid: catalogOids.pgClass, objid: use.table.id, objsubid: use.column.id };
-    case "default":
-      return { classid: catalogOids.pgAttrdef, objid: defaultOid(use.table, use.column) };
-    case "attribute":
-      return { classid: catalogOids.pgClass, objid: use.owner.id, objsubid: use.attribute.id };
-    case "check":
-    case "domainCheck":
-      return { classid: catalogOids.pgConstraint, objid: use.check.oid };
   }
 }
 

@@ -1,12 +1,12 @@
 import { builtinOids } from "#catalog/builtin-objects.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
+import { needsOfSql } from "#sql/execute/dependencies/needs.ts";
 import { rowTypeOid } from "#sql/types/user-type.ts";
 import type { ViewDescriptor } from "#catalog/view.ts";
 import { tablesWithNeededKeys } from "#sql/bind/views/needs-key.ts";
 import { bindCatalogOf } from "#sql/execute/bind-catalog-of.ts";
-import { queryOf, queryOwners, type QueryOwner } from "#sql/execute/views/lost-views.ts";
+import { queryOf, queryOwners, type QueryOwner } from "#sql/execute/views/query-owners.ts";
 import { oids } from "#sql/types/builtin-types.ts";
-import { typesIn, userTypeOf } from "#sql/types/user-type.ts";
 import { catalogOids, defaultOid, firstRuleOid } from "./catalog-oids.ts";
 import { viewDefinition } from "./view-definition.ts";
 import { arrayValue } from "./virtual-relation.ts";
@@ -96,12 +96,10 @@ export function* viewDependRows({ snapshot, context }: RowSource): Generator<Nam
         yield { ...relation, refobjid: relationId, refobjsubid, deptype: "n" };
       }
     }
-    for (const [, digits] of sql.matchAll(/'(\d+)'::regclass/g)) {
-      yield { ...relation, refobjid: Number(digits), deptype: "n" };
-    }
-    for (const oid of new Set(typesIn(sql))) {
-      if (userTypeOf(oid) === undefined) continue;
-      yield { ...rule, refclassid: catalogOids.pgType, refobjid: oid, deptype: "n" };
+    for (const { needed } of needsOfSql(sql)) {
+      if (needed.kind === "extension") continue;
+      const refclassid = needed.kind === "type" ? catalogOids.pgType : catalogOids.pgClass;
+      yield { ...rule, refclassid, refobjid: needed.id, deptype: "n" };
     }
   }
 }

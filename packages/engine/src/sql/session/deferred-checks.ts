@@ -4,7 +4,7 @@ import type { TableDescriptor } from "#catalog/descriptor.ts";
 import { StaleCatalog } from "#catalog/transaction-catalog.ts";
 import type { CommitOutcome } from "#kv/api.ts";
 import type { SetConstraintsStatement, Statement } from "#sql/bind/statement.ts";
-import { dropTables } from "#sql/execute/drop-tables.ts";
+import { drop } from "#sql/execute/dependencies/drop-objects.ts";
 import { underCatalog } from "#sql/execute/foreign-keys/deferred-keys.ts";
 import { requireDistinct } from "#sql/execute/foreign-keys/distinct-keys.ts";
 import { enforceKeys } from "#sql/execute/foreign-keys/enforce.ts";
@@ -59,7 +59,7 @@ async function emptyTemporaries(state: SessionState): Promise<void> {
   try {
     await state.temporaries.beforeCommit(run, async (tables) => {
       await run.catalog.reload();
-      await dropTables(
+      await drop(
         { kind: "dropTable", tables, cascade: true, notices: [] },
         {
           run,

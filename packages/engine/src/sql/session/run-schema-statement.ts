@@ -4,31 +4,24 @@ import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import { bindStoredExpressions } from "#sql/bind/bind-statement.ts";
 import { alterTable } from "#sql/execute/alter-table.ts";
 import { alterDatabase, createDatabase, dropDatabase } from "#sql/execute/databases.ts";
-import { dropTables } from "#sql/execute/drop-tables.ts";
-import { dropSchemas } from "#sql/execute/drop-schema.ts";
+import { drop } from "#sql/execute/dependencies/drop-objects.ts";
 import { renameSchema } from "#sql/execute/rename-schema.ts";
-import { createExtension, dropExtensions, moveExtension } from "#sql/execute/extensions.ts";
+import { createExtension, moveExtension } from "#sql/execute/extensions.ts";
 import {
   comment,
   createIndex,
   createSchema,
   createTable,
   createTableAs,
-  dropIndexes,
   truncate,
 } from "#sql/execute/schema-change.ts";
 import type { SchemaChangeOptions, Stage } from "#sql/execute/schema-change.ts";
-import {
-  alterSequence,
-  createSequence,
-  dropSequences,
-} from "#sql/execute/sequences/change-sequences.ts";
+import { alterSequence, createSequence } from "#sql/execute/sequences/change-sequences.ts";
 import { alterComposite, createComposite } from "#sql/execute/user-types/change-composites.ts";
 import { alterDomain, createDomain } from "#sql/execute/user-types/change-domains.ts";
 import { alterType, createType } from "#sql/execute/user-types/change-types.ts";
-import { dropTypes } from "#sql/execute/user-types/drop-types.ts";
 import { refreshView } from "#sql/execute/views/refresh-view.ts";
-import { alterView, createView, dropViews } from "#sql/execute/views/change-views.ts";
+import { alterView, createView } from "#sql/execute/views/change-views.ts";
 import { optimise } from "#sql/optimise/optimise.ts";
 import type { NodeMeasure, StatementRun } from "#sql/execute/statement-run.ts";
 import { requireChecked } from "./deferred-checks.ts";
@@ -138,7 +131,11 @@ async function change(
       await refreshView({ ...statement, plan: await optimised(state, statement.plan) }, options);
       break;
     case "dropTable":
-      await dropTables(statement, options);
+    case "dropSequence":
+    case "dropIndex":
+    case "dropExtension":
+    case "dropSchema":
+      await drop(statement, options);
       break;
     case "dropAbsent":
       for (const message of statement.notices) options.notice(message);
@@ -157,16 +154,13 @@ async function change(
       alterView(statement, options);
       return statement.command;
     case "dropView":
-      await dropViews(statement, options);
+      await drop(statement, options);
       return statement.isMaterialized ? "DROP MATERIALIZED VIEW" : "DROP VIEW";
     case "createSequence":
       await createSequence(statement, options);
       break;
     case "alterSequence":
       await alterSequence(statement, options);
-      break;
-    case "dropSequence":
-      dropSequences(statement, options);
       break;
     case "createType":
       await createType(statement, options);
@@ -187,16 +181,13 @@ async function change(
       await alterDomain(statement, options);
       break;
     case "dropType":
-      await dropTypes(statement, options);
+      await drop(statement, options);
       return statement.command;
     case "createExtension":
       await createExtension(statement, options);
       break;
     case "moveExtension":
       moveExtension(statement, options);
-      break;
-    case "dropExtension":
-      await dropExtensions(statement, options);
       break;
     case "createDatabase":
       await createDatabase(statement, options);
@@ -216,14 +207,8 @@ async function change(
     case "renameSchema":
       renameSchema(statement, options);
       break;
-    case "dropSchema":
-      await dropSchemas(statement, options);
-      break;
     case "createIndex":
       await createIndex(asOfVersion(statement, knobs), options);
-      break;
-    case "dropIndex":
-      dropIndexes(statement, options);
       break;
     case "truncate":
       await truncate(statement, options);

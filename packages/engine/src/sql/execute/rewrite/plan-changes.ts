@@ -28,14 +28,19 @@ import type {
 } from "#sql/bind/table-elements.ts";
 import { copiesWithType, withType } from "#sql/execute/alter-column-type.ts";
 import { compileScalar } from "#sql/execute/compile-plan.ts";
-import type { DropOptions } from "#sql/execute/drop-options.ts";
+import {
+  dropDependents,
+  dropIdentitySequences,
+  keyObject,
+} from "#sql/execute/dependencies/drop-dependents.ts";
+import type { DropOptions } from "#sql/execute/dependencies/drop-options.ts";
+import { columnObject, type SchemaObject } from "#sql/execute/dependencies/schema-object.ts";
 import { foreignKeyOf } from "#sql/execute/foreign-keys/define-key.ts";
 import { Frame } from "#sql/execute/frame.ts";
 import { evaluateOne } from "#sql/execute/operator.ts";
 import { encodeMissing } from "#sql/execute/row-codec.ts";
 import { takeOids, type SchemaChangeOptions } from "#sql/execute/schema-change.ts";
-import { dropSequences, planNumbering } from "#sql/execute/sequences/change-sequences.ts";
-import { dropDependentsOfColumn, dropDependentsOfKey } from "#sql/execute/table-dependents.ts";
+import { planNumbering } from "#sql/execute/sequences/change-sequences.ts";
 import {
   withCheck,
   withColumn,
@@ -338,13 +343,16 @@ class Changes {
     return this.#trial.run.catalog.putTable(this.#table);
   }
 
+  #dropDependents(part: SchemaObject, cascade: boolean): boolean {
+    if (!dropDependents(this.#trial, this.#inTrial(), part, cascade)) return false;
+    return this.#set(this.#trial.run.catalog.snapshot.findTableById(part.ownerId) ?? this.#table);
+  }
+
   async #dropColumn({ columnId, cascade }: Action<"dropColumn">): Promise<boolean> {
     const ids = [...generatedFrom(this.#table, columnId).map(({ id }) => id), columnId];
     const { cascadingColumnIds = [] } = this.#planned;
-    this.#set(
-      dropDependentsOfColumn(this.#trial, this.#inTrial(), this.#column(columnId), cascade),
-      cascade ? { cascadingColumnIds: [...cascadingColumnIds, ...ids] } : {},
-    );
+    if (!this.#dropDependents(columnObject(this.#table.id, columnId), cascade)) return false;
+    this.#set(this.#table, cascade ? { cascadingColumnIds: [...cascadingColumnIds, ...ids] } : {});
     for (const id of ids) {
       if (readsColumn(this.#table.primaryIndex, id)) await this.#dropPrimaryKey();
       this.#set(withoutColumn(this.#table, id));
@@ -363,10 +371,8 @@ class Changes {
       });
     }
     const { cascadingIndexOids = [] } = this.#planned;
-    this.#set(
-      dropDependentsOfKey(this.#trial, this.#inTrial(), key, cascade),
-      cascade ? { cascadingIndexOids: [...cascadingIndexOids, key.oid] } : {},
-    );
+    if (!this.#dropDependents(keyObject(this.#table, key), cascade)) return false;
+    this.#set(this.#table, cascade ? { cascadingIndexOids: [...cascadingIndexOids, key.oid] } : {});
     return key.isPrimary ? this.#dropPrimaryKey() : this.#set(withoutIndex(this.#table, key.id));
   }
 
@@ -403,7 +409,7 @@ class Changes {
       return this.#set(changeColumn(this.#table, columnId, { identity }));
     }
     this.#inTrial();
-    dropSequences({ kind: "dropSequence", sequences, cascade: false, notices: [] }, this.#trial);
+    dropIdentitySequences(this.#trial, sequences);
     for (const { id } of sequences) this.#changeSequence({ kind: "drop", id });
     return this.#set(
       changeColumn(this.#table, columnId, { identity: undefined, defaultSql: undefined }),

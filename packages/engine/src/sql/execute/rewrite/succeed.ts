@@ -1,20 +1,22 @@
 import { SqlError } from "#base/errors.ts";
-import { indexesOf, isNamedIndex } from "#catalog/descriptor.ts";
+import { indexesOf, isNamedIndex, isRowId } from "#catalog/descriptor.ts";
 import type { ColumnDescriptor, TableDescriptor, TableSuccessor } from "#catalog/descriptor.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import { indexesBeyond, succeeded, withoutSuccessor } from "#catalog/successor.ts";
 import type { TransactionCatalog } from "#catalog/transaction-catalog.ts";
-import type { DropOptions } from "#sql/execute/drop-options.ts";
-import { renewParents, requireReferableTypes } from "#sql/execute/foreign-keys/define-key.ts";
 import {
-  alterSequence,
-  dropSequences,
+  dropDependents,
+  dropIdentitySequences,
+  keyObject,
   removeSequences,
-} from "#sql/execute/sequences/change-sequences.ts";
+} from "#sql/execute/dependencies/drop-dependents.ts";
+import type { DropOptions } from "#sql/execute/dependencies/drop-options.ts";
+import { columnObject, type SchemaObject } from "#sql/execute/dependencies/schema-object.ts";
+import { renewParents, requireReferableTypes } from "#sql/execute/foreign-keys/define-key.ts";
+import { alterSequence } from "#sql/execute/sequences/change-sequences.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
-import { dropDependentsOfColumn, dropDependentsOfKey } from "#sql/execute/table-dependents.ts";
 import { refuseRowHolders } from "#sql/execute/user-types/change-composites.ts";
-import { lostColumn, queryOf, queryOwners } from "#sql/execute/views/lost-views.ts";
+import { viewOfColumn } from "#sql/execute/views/query-owners.ts";
 import { keepsReferences } from "./plan-successor.ts";
 
 export type SucceededTable = TableDescriptor & { readonly successor: TableSuccessor };
@@ -40,7 +42,7 @@ export async function succeed(table: SucceededTable, run: Run): Promise<void> {
   replaceTable(catalog, table, after);
   // The statement has told its client what it drops.
   const options = { run, notice: () => undefined };
-  dropDependents(table, options);
+  dropDependentsOfParts(table, options);
   removeSequencesBeyond(catalog, table, after);
   requireSuitable(catalog.snapshot, table);
   const isLate = ({ oid }: { readonly oid: number }): boolean =>
@@ -81,14 +83,30 @@ function removeSequencesBeyond(
   const sequences = columnsBeyond(gone, kept).flatMap(({ id }) =>
     catalog.snapshot.sequencesOf(gone.id, id),
   );
-  removeSequences({ catalog }, sequences);
+  removeSequences(catalog, sequences);
 }
 
 /** Of the dropped columns and keys. What a CASCADE takes goes first, so that it is in the way of no other drop. */
-function dropDependents(table: SucceededTable, options: DropOptions): void {
+function dropDependentsOfParts(table: SucceededTable, options: DropOptions): void {
   const { table: after, cascadingColumnIds = [], cascadingIndexOids = [] } = table.successor;
   const columns = columnsBeyond(table, after);
-  const left = { ...table, columns: table.columns.filter((column) => !columns.includes(column)) };
+  const drop = (part: SchemaObject, cascade: boolean): void => {
+    // The table is as the job leaves it, but the dropped parts are still there to be needed.
+    const present = options.run.catalog.snapshot.findTableById(table.id) ?? after;
+    const bare = columns.map((one) => ({ ...one, generated: undefined, defaultSql: undefined }));
+    const whole = {
+      ...present,
+      columns: [
+        ...present.columns.filter(({ hidden }) => !hidden),
+        ...bare,
+        ...table.columns.filter(isRowId),
+      ],
+      primaryIndex: table.primaryIndex,
+      secondaryIndexes: table.secondaryIndexes,
+    };
+    // What came meanwhile and is more than a job can drop ends it, as if there were no CASCADE.
+    if (!dropDependents(options, whole, part, cascade)) dropDependents(options, whole, part, false);
+  };
   // An index that is no constraint goes only with a column.
   const keys = indexesOf(table).filter(
     (key) =>
@@ -99,11 +117,11 @@ function dropDependents(table: SucceededTable, options: DropOptions): void {
   for (const cascade of [true, false]) {
     for (const column of columns) {
       if (cascadingColumnIds.includes(column.id) !== cascade) continue;
-      dropDependentsOfColumn(options, left, column, cascade);
+      drop(columnObject(table.id, column.id), cascade);
     }
     for (const key of keys) {
       if (cascadingIndexOids.includes(key.oid) !== cascade) continue;
-      dropDependentsOfKey(options, table, key, cascade);
+      drop(keyObject(table, key), cascade);
     }
   }
 }
@@ -113,9 +131,7 @@ function requireSuitable(snapshot: CatalogSnapshot, table: SucceededTable): void
   const { successor } = table;
   const { conversions, parents = [] } = successor;
   const isViewed = (columnId: number): boolean =>
-    queryOwners(snapshot).some((owner) =>
-      lostColumn(table.id, columnId, "").isNeededBy(queryOf(owner)),
-    );
+    viewOfColumn(snapshot, table.id, columnId) !== undefined;
   const after = (id: number) => successor.table.columns.find((column) => column.id === id);
   const isRetyped = ({ id, type }: ColumnDescriptor): boolean =>
     conversions.some(({ columnId }) => columnId === id) ||
@@ -168,10 +184,7 @@ async function changeSequences(
     const sequence = catalog.snapshot.findSequenceById(change.id);
     if (sequence === undefined) continue;
     if (change.kind === "drop") {
-      dropSequences(
-        { kind: "dropSequence", sequences: [sequence], cascade: false, notices: [] },
-        options,
-      );
+      dropIdentitySequences(options, [sequence]);
       continue;
     }
     const restart = change.restart === undefined ? undefined : BigInt(change.restart);

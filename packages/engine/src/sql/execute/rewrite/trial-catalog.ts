@@ -1,6 +1,7 @@
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
-import type { DropCatalog } from "#sql/execute/drop-options.ts";
+import type { ViewDescriptor } from "#catalog/view.ts";
+import type { DropCatalog } from "#sql/execute/dependencies/drop-options.ts";
 
 /** Takes changes and writes nothing, so that each action of a job is planned on what the ones before it will leave. */
 export class TrialCatalog implements DropCatalog {
@@ -13,6 +14,10 @@ export class TrialCatalog implements DropCatalog {
   putTable(table: TableDescriptor): TableDescriptor {
     this.snapshot = this.snapshot.with(undefined, new Map([[table.id, { kind: "table", table }]]));
     return table;
+  }
+
+  putView(view: ViewDescriptor): void {
+    this.snapshot = this.snapshot.with(undefined, new Map([[view.id, { kind: "view", view }]]));
   }
 
   removeTable({ id }: TableDescriptor): void {

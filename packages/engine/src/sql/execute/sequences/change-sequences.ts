@@ -1,21 +1,13 @@
 import { assert } from "#base/assert.ts";
 import { roleName } from "#catalog/builtin-objects.ts";
 import { changeColumn } from "#catalog/changed-table.ts";
-import type { ColumnDescriptor, SchemaDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
+import type { SchemaDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { SequenceDescriptor, SequenceOwner } from "#catalog/sequence.ts";
-import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import { requireWithin, type SequenceRules } from "#sql/bind/sequence-options.ts";
-import type {
-  AlterSequenceStatement,
-  CreateSequenceStatement,
-  DropSequenceStatement,
-} from "#sql/bind/statement.ts";
+import type { AlterSequenceStatement, CreateSequenceStatement } from "#sql/bind/statement.ts";
 import type { ColumnDefinition } from "#sql/bind/table-elements.ts";
-import type { DropOptions } from "#sql/execute/drop-options.ts";
-import { dropDependents, shownRelation } from "#sql/execute/foreign-keys/drop-referrers.ts";
 import type { SchemaChangeOptions } from "#sql/execute/schema-change.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
-import { lostRelation, lostViews } from "#sql/execute/views/lost-views.ts";
 import { encodeState, stateKey } from "./sequence-state.ts";
 
 export async function createSequence(
@@ -91,90 +83,6 @@ export function restartSequence(run: StatementRun, sequence: SequenceDescriptor)
 function putNext(run: Pick<StatementRun, "transaction">, sequenceId: number, next: bigint): void {
   const state = { last: next, isCalled: false, nodes: [] };
   run.transaction.put(stateKey(sequenceId), encodeState(state));
-}
-
-export function dropSequences(
-  { sequences, cascade, notices }: DropSequenceStatement,
-  options: DropOptions,
-): void {
-  for (const message of notices) options.notice(message);
-  const [only] = sequences.length === 1 ? sequences : [];
-  const subject = only && `sequence ${shownRelation(options, only)}`;
-  // Of what is dropped together, the last goes first.
-  const others = lostDefaults(options, sequences.toReversed());
-  const lost = sequences.map((one) =>
-    lostRelation(one.id, `sequence ${shownRelation(options, one)}`),
-  );
-  const views = lostViews(options, lost);
-  dropDependents(options, [], { subject, cascade, others, views });
-  removeSequences(options.run, sequences);
-}
-
-/** Without it, columns that took their default from it have none. */
-export function removeSequences(
-  { catalog }: Pick<DropOptions["run"], "catalog">,
-  sequences: readonly SequenceDescriptor[],
-): void {
-  if (sequences.length === 0) return;
-  const uses = defaultsBySequence(catalog.snapshot);
-  for (const { table, column } of sequences.flatMap(({ id }) => uses.get(id) ?? [])) {
-    const current = catalog.snapshot.findTableById(table.id) ?? table;
-    catalog.putTable(changeColumn(current, column.id, { defaultSql: undefined }));
-  }
-  for (const sequence of sequences) catalog.removeSequence(sequence);
-}
-
-export interface DefaultUse {
-  readonly table: TableDescriptor;
-  readonly column: ColumnDescriptor;
-}
-
-type DefaultsBySequence = ReadonlyMap<number, readonly DefaultUse[]>;
-
-/** Whoever drops many objects asks for each of them. */
-const knownDefaults = new WeakMap<CatalogSnapshot, DefaultsBySequence>();
-
-/** The columns whose default speaks of a sequence, by its id. The identity column of a sequence does not count. */
-export function defaultsBySequence(snapshot: CatalogSnapshot): DefaultsBySequence {
-  const known = knownDefaults.get(snapshot);
-  if (known !== undefined) return known;
-  const found = findDefaults(snapshot);
-  knownDefaults.set(snapshot, found);
-  return found;
-}
-
-function findDefaults(snapshot: CatalogSnapshot): DefaultsBySequence {
-  const uses = new Map<number, DefaultUse[]>();
-  for (const table of snapshot.tables) {
-    for (const column of table.columns) {
-      if (column.defaultSql === undefined || column.identity !== undefined) continue;
-      for (const [, digits] of column.defaultSql.matchAll(/'(\d+)'::regclass/g)) {
-        const id = Number(digits);
-        const known = uses.get(id);
-        if (known === undefined) uses.set(id, [{ table, column }]);
-        else if (known.at(-1)?.column !== column) known.push({ table, column });
-      }
-    }
-  }
-  return uses;
-}
-
-/** What `dropDependents` has to know of the defaults that are lost with these sequences. */
-export function lostDefaults(
-  options: DropOptions,
-  sequences: readonly SequenceDescriptor[],
-  isDropped: (user: DefaultUse) => boolean = () => false,
-): readonly { readonly name: string; readonly needs: string }[] {
-  if (sequences.length === 0) return [];
-  const uses = defaultsBySequence(options.run.catalog.snapshot);
-  return sequences.flatMap((sequence) =>
-    (uses.get(sequence.id) ?? [])
-      .filter((user) => !isDropped(user))
-      .map(({ table, column }) => ({
-        name: `default value for column ${column.name} of table ${shownRelation(options, table)}`,
-        needs: `sequence ${shownRelation(options, sequence)}`,
-      })),
-  );
 }
 
 /** Stored expressions name a relation by its id, so that a new name changes none of them. */

@@ -9,7 +9,7 @@ import type {
   CreateCompositeStatement,
 } from "#sql/bind/composite-statements.ts";
 import type { SchemaChangeOptions } from "#sql/execute/schema-change.ts";
-import { queryOf, queryOwners } from "#sql/execute/views/lost-views.ts";
+import { queryOf, queryOwners } from "#sql/execute/views/query-owners.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
 import { rowArrayOid, rowTypeOid, typesIn } from "#sql/types/user-type.ts";
 import { columnsHolding, keepFields } from "./composite-values.ts";

@@ -1,10 +1,10 @@
 import type { TransactionCatalog } from "#catalog/transaction-catalog.ts";
-import type { SchemaChangeOptions } from "./schema-change.ts";
-import type { StatementRun } from "./statement-run.ts";
+import type { SchemaChangeOptions } from "#sql/execute/schema-change.ts";
+import type { StatementRun } from "#sql/execute/statement-run.ts";
 
 export type DropCatalog = Pick<
   TransactionCatalog,
-  "snapshot" | "putTable" | "removeTable" | "removeView" | "removeSequence"
+  "snapshot" | "putTable" | "removeTable" | "putView" | "removeView" | "removeSequence"
 >;
 
 /** What it takes to drop an object with its dependents: in a statement, in the plan of a job, and at the job's end. */
