@@ -22,6 +22,7 @@ import { alterColumnTypes } from "./alter-column-type.ts";
 import { compileScalar } from "./compile-plan.ts";
 import { dropIdentitySequences } from "./dependencies/drop-dependents.ts";
 import { dropObjects } from "./dependencies/drop-objects.ts";
+import { requireRenamable } from "./dependencies/field-readers.ts";
 import { columnObject, type SchemaObject } from "./dependencies/schema-object.ts";
 import {
   putForeignKey,
@@ -126,6 +127,7 @@ async function apply(
     case "dropColumn":
       return dropPart(columnObject(table.id, action.columnId), action.cascade, options);
     case "renameColumn":
+      requireRenamable(options, columnObject(table.id, action.columnId));
       return catalog.putTable(renameColumn(table, action, options));
     case "renameTable":
       return catalog.putTable({ ...table, name: action.name });

@@ -32,15 +32,7 @@ export function withNames(sql: string, context: InputContext): string {
   const qualified = styleConstants(sql, context).replace(quotedOrCall, (part, name?: string) =>
     name === undefined ? part : context.catalog.functionPrefix(name) + part,
   );
-  return nameTypesInSql(qualified, context).replace(
-    /'(\d+)'::(regclass|regtype)\b/g,
-    (stored, oid: string, type: string) => {
-      const { catalog } = context;
-      const name =
-        type === "regclass" ? catalog.relationName(Number(oid)) : catalog.typeName(Number(oid));
-      return name === undefined ? stored : `'${name.replaceAll("'", "''")}'::${type}`;
-    },
-  );
+  return nameTypesInSql(qualified, context);
 }
 
 export function columnNames(table: TableDescriptor, columnIds: readonly number[]): string[] {

@@ -20,7 +20,8 @@ const schema = `
   CREATE TABLE children (
     id numbered PRIMARY KEY, parent_id int REFERENCES parents, twice int REFERENCES parents (twice),
     word sized, other checked, history moods, p pair, copy parent, next like_id,
-    origin regclass DEFAULT 'parents', kind regtype DEFAULT 'size');
+    origin regclass DEFAULT 'parents', kind regtype DEFAULT 'size', home regnamespace DEFAULT 'public',
+    maker regproc DEFAULT 'now', catalogs regclass[] DEFAULT '{pg_class}');
   ALTER TABLE children ADD CONSTRAINT counted CHECK (twice < 100 + nextval('numbers'));
   CREATE INDEX by_size ON children (twice) WHERE 'small'::size < 'large';
   CREATE TABLE holo_needs_other.toys (child_id bigint REFERENCES children, m mood REFERENCES parents (m));
@@ -31,6 +32,8 @@ const schema = `
   CREATE MATERIALIZED VIEW kept AS SELECT id FROM doubled;
   CREATE TABLE archive (id int, line doubled, lines kept[]);
   CREATE VIEW holo_needs_other.archived AS SELECT line IS NULL AS is_empty FROM archive;
+  ALTER TABLE children ADD CONSTRAINT copied CHECK ((copy).n > 0);
+  CREATE VIEW parsed AS SELECT (json_populate_record(NULL::parents, '{}')).m FROM parents;
   INSERT INTO parents (m, n) VALUES ('sad', 1);
   INSERT INTO children (parent_id, twice, p, copy) VALUES (1, 2, ('glad', 5, 'five'), ROW(1, 'sad', 1, 2)::parents);
   INSERT INTO archive VALUES (1, (1, 2))`;
@@ -64,7 +67,7 @@ const whatIsLeft = [
    LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum WHERE relnamespace${ours} AND attnum > 0 AND NOT attisdropped`,
   `SELECT conname FROM pg_constraint WHERE connamespace${ours}`,
   `SELECT typname FROM pg_type WHERE typnamespace${ours} AND typtype IN ('d', 'e')`,
-  "SELECT to_jsonb(c) - 'origin' - 'kind' FROM children c",
+  "SELECT to_jsonb(c) - '{origin,kind}'::text[] FROM children c",
   "SELECT * FROM archive",
   "INSERT INTO children DEFAULT VALUES",
 ];
@@ -93,3 +96,22 @@ test.skipIf(oracleUrl === undefined)(
     }
   },
 );
+
+test("a column that is read as a field of a row keeps its name", async () => {
+  const side = await holoFusion("holo_needs");
+  await side.run(`${schema}; ALTER TABLE archive ADD CHECK ((line).id > 0)`);
+  expect(await side.run("ALTER TABLE parents RENAME n TO count")).toEqual([
+    "ERROR 0A000 renaming column n of table parents while constraint copied on table children reads it as a field of a row is not supported",
+  ]);
+  expect((await side.run("ALTER VIEW doubled RENAME id TO key"))[0]).toMatch(/^ERROR 0A000/);
+  expect(await side.run("ALTER TABLE parents RENAME id TO key")).toEqual(["ALTER"]);
+  await side.close();
+});
+
+test("a column stays while a stored expression spells out a row of its table", async () => {
+  const side = await holoFusion("holo_needs");
+  await side.run("CREATE TABLE t (a int, b int); CREATE VIEW v AS SELECT ROW(1, 2)::t");
+  expect((await side.run("ALTER TABLE t DROP a"))[0]).toMatch(/^ERROR 0A000/);
+  expect(await side.run("DROP VIEW v; ALTER TABLE t DROP a")).toEqual(["ALTER"]);
+  await side.close();
+});

@@ -38,20 +38,36 @@ const styledTypes: ReadonlyMap<string, number> = new Map([
   ["date", oids.date],
   ["timestamp without time zone", oids.timestamp],
   ["timestamp with time zone", oids.timestamptz],
+  ["regclass", oids.regclass],
+  ["regtype", oids.regtype],
+  ["regnamespace", oids.regnamespace],
+  ["regproc", oids.regproc],
+  ["regprocedure", oids.regprocedure],
+  ["regrole", oids.regrole],
 ]);
 
 /** Quoted names and other constants match too, so that nothing in them is taken for such a constant. */
 const styledConstant = new RegExp(
-  `"[^"]*"|'([^']*)'(?:::(${[...styledTypes.keys()].join("|")})(?![\\w[]))?`,
+  `"[^"]*"|'([^']*)'(?:::(${[...styledTypes.keys()].join("|")})(\\[\\])?(?![\\w[]))?`,
   "g",
 );
 
-/** A stored expression with its dates, times and intervals in the session's styles and time zone. */
+/** A stored expression with its dates, times and intervals in the session's styles and time zone, and with names for oids. */
 export function styleConstants(sql: string, context: InputContext): string {
-  return sql.replace(styledConstant, (part, value: string, typeName: string = "") => {
-    const oid = styledTypes.get(typeName);
-    if (oid === undefined || getType(oid).text.isTimeDependent?.(value) === true) return part;
-    const datum = parseText(oid, -1, value, context);
-    return `'${formatText(oid, datum, context)}'::${typeName}`;
-  });
+  return sql.replace(
+    styledConstant,
+    (part, value: string, typeName: string = "", brackets: string = "") => {
+      const item = styledTypes.get(typeName);
+      if (item === undefined) return part;
+      const oid = brackets === "" ? item : getType(item).arrayOid;
+      if (
+        (value.match(/[^{},"]+/g) ?? []).some(
+          (one) => getType(item).text.isTimeDependent?.(one) === true,
+        )
+      )
+        return part;
+      const text = formatText(oid, parseText(oid, -1, value, context), context);
+      return `'${text.replaceAll("'", "''")}'::${typeName}${brackets}`;
+    },
+  );
 }

@@ -1,6 +1,7 @@
 import { changeColumn } from "#catalog/changed-table.ts";
 import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { SequenceDescriptor } from "#catalog/sequence.ts";
+import { refuseWrittenRows } from "#sql/execute/user-types/change-composites.ts";
 import { DependencyGraph } from "./dependency-graph.ts";
 import type { DropCatalog, DropOptions } from "./drop-options.ts";
 import { DropPlan } from "./drop-plan.ts";
@@ -35,6 +36,7 @@ export function dropDependents(
   if (cascade && !others.every(isPlain)) return false;
   plan.announce(cascade, notice);
   for (const object of others) removePlain(catalog, object);
+  if (part.kind === "column") refuseWrittenRows(catalog.snapshot, table);
   return true;
 }
 

@@ -8,7 +8,7 @@ import { removeExtension } from "#sql/execute/extensions.ts";
 import { takeOids, type SchemaChangeOptions } from "#sql/execute/schema-change.ts";
 import { withPrimaryKey } from "#sql/execute/table-descriptors.ts";
 import { rewriteTable } from "#sql/execute/table-rewrite.ts";
-import { alterComposite } from "#sql/execute/user-types/change-composites.ts";
+import { alterComposite, refuseWrittenRows } from "#sql/execute/user-types/change-composites.ts";
 import { keepFields } from "#sql/execute/user-types/composite-values.ts";
 import { removePlain } from "./drop-dependents.ts";
 import { DropPlan } from "./drop-plan.ts";
@@ -122,6 +122,7 @@ async function removeOfTable(
   const { run } = options;
   const { kind, id } = object;
   if (kind === "column") {
+    refuseWrittenRows(run.catalog.snapshot, table);
     const visible = table.columns.filter(({ hidden }) => !hidden);
     const kept = [...visible.keys()].filter((at) => visible[at]?.id !== id);
     await keepFields(table.id, kept, options);

@@ -9,6 +9,7 @@ import type { EvalContext } from "#sql/types/function.ts";
 import { DependencyGraph } from "./dependency-graph.ts";
 import { needing, type Dependency } from "./dependency.ts";
 import type { DropOptions } from "./drop-options.ts";
+import { fieldReaders } from "./field-readers.ts";
 import { extensionName, isWhole, keyOf, relationObject, shownObject } from "./schema-object.ts";
 import type { SchemaObject } from "./schema-object.ts";
 
@@ -94,7 +95,11 @@ export class DropPlan {
     const visit = { object, reason };
     this.#visits.set(key, visit);
     if (isWhole(object, this.#snapshot)) this.#wholeIds.add(object.ownerId);
-    const dependencies = [...this.#graph.on(object), ...this.#groupingBy(object)];
+    const dependencies = [
+      ...this.#graph.on(object),
+      ...this.#groupingBy(object),
+      ...this.#readingField(object),
+    ];
     dependencies.sort((one, other) => this.#birth(other.dependent) - this.#birth(one.dependent));
     for (const { dependent, member, isAutomatic } of dependencies) {
       this.#visit(dependent, isAutomatic ? undefined : { needed: object, member });
@@ -116,6 +121,12 @@ export class DropPlan {
     if (kind === "default" || isGenerated) return ownerId + 1 - 1 / (id + 1);
     const tableId = this.#snapshot.findSequenceById(ownerId)?.ownedBy?.tableId;
     return tableId === undefined ? ownerId : tableId - 1 / id;
+  }
+
+  #readingField(needed: SchemaObject): readonly Dependency[] {
+    if (needed.kind !== "column" || this.#wholeIds.has(needed.ownerId)) return [];
+    const readers = fieldReaders(this.#snapshot, this.#context, needed);
+    return readers.flatMap((reader) => needing(reader, [{ needed }]));
   }
 
   /** Views that group by a primary key and read other columns. Only binding them tells. */

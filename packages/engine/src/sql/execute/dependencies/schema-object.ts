@@ -62,6 +62,15 @@ export function isWhole({ kind, ownerId, id }: SchemaObject, snapshot: CatalogSn
   return type !== undefined && typeObject(type).id === id;
 }
 
+export function columnsOf(
+  snapshot: CatalogSnapshot,
+  ownerId: number,
+): readonly { readonly id: number; readonly name: string }[] {
+  const type = snapshot.findTypeById(ownerId);
+  if (type?.kind === "composite") return type.attributes;
+  return (snapshot.findTableById(ownerId) ?? snapshot.findViewById(ownerId))?.columns ?? [];
+}
+
 /** In the words of PostgreSQL, as `column total of table orders`. A name has its schema if that is not in the search path. */
 export function shownObject(
   object: SchemaObject,
@@ -83,13 +92,8 @@ export function shownObject(
     }
     case "type":
       return `type ${names.typeName(id)}`;
-    case "column": {
-      const columns =
-        type?.kind === "composite"
-          ? type.attributes
-          : (table ?? snapshot.findViewById(ownerId))?.columns;
-      return `column ${columns?.find((one) => one.id === id)?.name ?? id} of ${owner()}`;
-    }
+    case "column":
+      return `column ${columnsOf(snapshot, ownerId).find((one) => one.id === id)?.name ?? id} of ${owner()}`;
     case "default":
       return `default value for ${shownObject(columnObject(ownerId, id), snapshot, names)}`;
     case "index": {

@@ -8,9 +8,10 @@ import type {
   AlterCompositeStatement,
   CreateCompositeStatement,
 } from "#sql/bind/composite-statements.ts";
+import { fieldReaders } from "#sql/execute/dependencies/field-readers.ts";
+import { columnObject } from "#sql/execute/dependencies/schema-object.ts";
 import type { SchemaChangeOptions } from "#sql/execute/schema-change.ts";
 import { queryOf, queryOwners } from "#sql/execute/views/query-owners.ts";
-import { quoteIdentifier } from "#sql/types/object-names.ts";
 import { rowArrayOid, rowTypeOid, typesIn } from "#sql/types/user-type.ts";
 import { columnsHolding, keepFields } from "./composite-values.ts";
 
@@ -47,7 +48,7 @@ export async function alterComposite(
     );
   });
   if (isRetyped) refuseHolders(catalog.snapshot, type);
-  refuseUnderExpressions(catalog.snapshot, type, attributes);
+  refuseUnderExpressions(options, type, attributes);
   if (kept.length < type.attributes.length) await keepFields(type.id, kept, options);
   catalog.putType({ ...type, attributes, lastAttributeId });
 }
@@ -73,21 +74,31 @@ export function refuseRowHolders(snapshot: CatalogSnapshot, table: TableDescript
 
 /** Stored expressions have attributes by their names, and rows as texts. So what these say must go on being true. */
 function refuseUnderExpressions(
-  snapshot: CatalogSnapshot,
+  { run }: SchemaChangeOptions,
   type: CompositeDescriptor,
   attributes: readonly CompositeDescriptor["attributes"][number][],
 ): void {
-  const lost = type.attributes.find((before) => {
+  const { snapshot } = run.catalog;
+  const changed = type.attributes.filter((before) => {
     const after = attributes.find(({ id }) => id === before.id);
     return after?.name !== before.name || after.type.oid !== before.type.oid;
   });
-  if (lost === undefined) return;
   const oids = [rowTypeOid(type.id), rowArrayOid(type.id)];
-  const mention = `).${quoteIdentifier(lost.name)}`;
-  const reads = (sql: string): boolean =>
-    typesIn(sql).some((oid) => oids.includes(oid)) || sql.includes(mention);
-  if (!storedExpressions(snapshot).some(reads)) return;
+  const namesType = (sql: string): boolean => typesIn(sql).some((oid) => oids.includes(oid));
+  const lost = changed.find(
+    ({ id }) =>
+      storedExpressions(snapshot).some(namesType) ||
+      fieldReaders(snapshot, run.context, columnObject(type.id, id)).length > 0,
+  );
+  if (lost === undefined) return;
   throw notSupported(`changing attribute "${lost.name}" while stored expressions may read it`);
+}
+
+/** 0A000 for the drop of a column if a stored expression spells out a whole row of its table, as `ROW(1, 2)::orders`. */
+export function refuseWrittenRows(snapshot: CatalogSnapshot, { id, name }: TableDescriptor): void {
+  const written = new RegExp(`[')]::pg_type\\."(?:${rowTypeOid(id)}|${rowArrayOid(id)})"`);
+  if (!storedExpressions(snapshot).some((sql) => written.test(sql))) return;
+  throw notSupported(`dropping a column of "${name}" while a stored expression has a row of it`);
 }
 
 function storedExpressions(snapshot: CatalogSnapshot): readonly string[] {

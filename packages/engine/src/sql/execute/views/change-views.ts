@@ -2,6 +2,8 @@ import { assert } from "#base/assert.ts";
 import { roleName } from "#catalog/builtin-objects.ts";
 import type { ViewColumn } from "#catalog/view.ts";
 import type { AlterViewStatement, CreateViewStatement } from "#sql/bind/views/view-statement.ts";
+import { requireRenamable } from "#sql/execute/dependencies/field-readers.ts";
+import { columnObject } from "#sql/execute/dependencies/schema-object.ts";
 import type { SchemaChangeOptions } from "#sql/execute/schema-change.ts";
 
 export async function createView(
@@ -35,5 +37,9 @@ export function alterView(
   options: SchemaChangeOptions,
 ): void {
   for (const message of notices) options.notice(message);
-  if (view !== undefined) options.run.catalog.putView({ ...view, ...change });
+  if (view === undefined) return;
+  for (const [at, { id, name }] of (change.columns ?? []).entries()) {
+    if (name !== view.columns[at]?.name) requireRenamable(options, columnObject(view.id, id));
+  }
+  options.run.catalog.putView({ ...view, ...change });
 }

@@ -74,3 +74,16 @@ select oprname, oprleft::regtype from pg_operator where oprleft::regtype::text =
 create extension citext;
 select oprname, oprleft::regtype, oprnamespace::regnamespace = current_schema()::regnamespace from pg_operator where oprleft::regtype::text = 'citext' and oprright = oprleft and oprname in ('=', '<') order by 1;
 drop extension citext;
+
+-- Domains need extensions, too, and so do their columns and the foreign keys to those.
+create extension citext;
+create extension "uuid-ossp";
+create domain email as citext;
+create domain token as uuid default uuid_generate_v4();
+create table accounts (address email unique, secret token, name text check (name::citext is not null));
+create table letters (address text references accounts (address));
+drop extension citext;
+drop extension "uuid-ossp";
+drop extension citext, "uuid-ossp" cascade;
+insert into accounts values ('ann') returning *;
+insert into letters values ('nobody') returning *;
