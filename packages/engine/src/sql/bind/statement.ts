@@ -26,6 +26,7 @@ import type {
   SetInDatabaseStatement,
 } from "./database-statements.ts";
 import type { AlterDomainStatement, CreateDomainStatement } from "./domain-statements.ts";
+import type { ReindexStatement } from "./reindex.ts";
 import type { SequenceRules } from "./sequence-options.ts";
 import type { ViewStatement } from "./views/view-statement.ts";
 import type { InsertPlan, OutputColumn, QueryPlan } from "./query-plan.ts";
@@ -113,6 +114,7 @@ export type Statement =
   | ShowStatement
   | DiscardStatement
   | MaintainStatement
+  | ReindexStatement
   | DeclareCursorStatement
   | FetchStatement
   | CloseCursorStatement
@@ -540,10 +542,10 @@ export interface AnalyzedTable {
   readonly columns: readonly ColumnDescriptor[] | undefined;
 }
 
-/** ANALYZE collects statistics. What VACUUM and REINDEX ask for happens by itself here. */
+/** ANALYZE collects statistics. What VACUUM asks for happens by itself here. */
 export interface MaintainStatement {
   readonly kind: "maintain";
-  readonly command: "VACUUM" | "ANALYZE" | "REINDEX";
+  readonly command: "VACUUM" | "ANALYZE";
   readonly isVerbose: boolean;
   /** Named, although they have no rows of their own. */
   readonly skippedViews?: readonly string[];

@@ -20,18 +20,28 @@ import { rowTicks } from "./ticks.ts";
 const stagedBytesMin = 64 * 1024;
 
 /** Stores a version whose last index is new, with that index's entries. 23505 when a unique one cannot be. */
-export async function fillLastIndex(
+export function fillLastIndex(
   changed: TableDescriptor,
   options: SchemaChangeOptions,
 ): Promise<TableDescriptor> {
+  return fillIndexes(changed, changed.secondaryIndexes.slice(-1), options);
+}
+
+/** The same for any of its secondary indexes. */
+export async function fillIndexes(
+  changed: TableDescriptor,
+  fresh: readonly IndexDescriptor[],
+  options: SchemaChangeOptions,
+): Promise<TableDescriptor> {
   const { run } = options;
-  const fresh = changed.secondaryIndexes.slice(-1);
   const isLarge = (limit: Size) => isLarger(changed, limit, run);
   const place = await putWithPlace(changed, { fresh, isLarge }, options);
-  const last = tableCodec(place.table).secondary.slice(-1);
+  const codecs = place.table.secondaryIndexes
+    .filter(({ oid }) => fresh.some((one) => one.oid === oid))
+    .map(({ id }) => tableCodec(place.table).indexCodec(id));
   for await (const rows of tableRows(place.table, run)) {
     for (const row of rows) {
-      const writing = putEntries(row, last, place);
+      const writing = putEntries(row, codecs, place);
       if (writing !== undefined) await writing;
     }
   }

@@ -170,6 +170,8 @@ function changedTables(statement: Statement): readonly [string, readonly TableDe
       return ["CREATE INDEX", [statement.table]];
     case "dropTable":
       return ["DROP TABLE", statement.tables];
+    case "reindex":
+      return ["REINDEX", statement.tables];
     case "truncate":
       return ["TRUNCATE", statement.tables];
     default:

@@ -5,6 +5,7 @@ import { bindStoredExpressions } from "#sql/bind/bind-statement.ts";
 import { alterTable } from "#sql/execute/alter-table.ts";
 import { alterDatabase, createDatabase, dropDatabase } from "#sql/execute/databases.ts";
 import { drop } from "#sql/execute/dependencies/drop-objects.ts";
+import { reindex } from "#sql/execute/reindex.ts";
 import { renameSchema } from "#sql/execute/rename-schema.ts";
 import { createExtension, moveExtension } from "#sql/execute/extensions.ts";
 import {
@@ -210,6 +211,9 @@ async function change(
     case "createIndex":
       await createIndex(asOfVersion(statement, knobs), options);
       break;
+    case "reindex":
+      await reindex(statement, options);
+      break;
     case "truncate":
       await truncate(statement, options);
       break;
@@ -369,6 +373,7 @@ const commands: Readonly<Partial<Record<Statement["kind"], string>>> = {
   dropSchema: "DROP SCHEMA",
   createIndex: "CREATE INDEX",
   dropIndex: "DROP INDEX",
+  reindex: "REINDEX",
   truncate: "TRUNCATE TABLE",
   comment: "COMMENT",
 };

@@ -34,6 +34,7 @@ import { newRun, runQuery, startQuery } from "./run-query.ts";
 import { runConfigureZone, runShowRanges, runShowZone, runSplitAt } from "./run-range-statement.ts";
 import { runControlJob, runShowJobs } from "./run-job-statement.ts";
 import { runSetKnob, runShowKnobs } from "./run-knob-statement.ts";
+import { runReindex } from "./run-reindex.ts";
 import {
   admitSchemaStatement,
   requireNoBlock,
@@ -125,6 +126,9 @@ export async function runUtility(
       return runDeallocate(state, statement);
     case "discard":
       return runDiscard(state, statement, invocation);
+    case "reindex":
+      admitSchemaStatement(state, bound);
+      return runReindex(state, statement, invocation);
     case "maintain":
       return runMaintain(state, statement, invocation);
     case "explain":
@@ -363,12 +367,7 @@ async function dropTemporaries(state: SessionState, invocation: Invocation): Pro
   await runSchemaStatement(state, statement, { ...invocation, sink: new SilentSink() });
 }
 
-const nothingToDo = {
-  VACUUM: "nothing to vacuum: old versions of rows are removed by themselves",
-  REINDEX: "nothing to reindex: an index changes with its table and does not bloat",
-} as const;
-
-/** Tools end their loads with these. Only ANALYZE has something to do; of the others, VERBOSE says that they have not. */
+/** Tools end their loads with these. Only ANALYZE has something to do; VACUUM VERBOSE says that it has not. */
 async function runMaintain(
   state: SessionState,
   { command, isVerbose, needsNoBlock, skippedViews = [], analyzed }: MaintainStatement,
@@ -381,7 +380,10 @@ async function runMaintain(
   }
   if (analyzed !== undefined) await runAnalyze(state, { tables: analyzed, isVerbose }, sink);
   if (!isVerbose || command === "ANALYZE") return command;
-  const error = new SqlError("successful_completion", nothingToDo[command]);
+  const error = new SqlError(
+    "successful_completion",
+    "nothing to vacuum: old versions of rows are removed by themselves",
+  );
   notify(state, sink, { severity: "NOTICE", error });
   return command;
 }

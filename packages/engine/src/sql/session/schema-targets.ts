@@ -81,6 +81,7 @@ function targetsOf(statement: Statement): readonly TableDescriptor[] {
     case "refreshView":
       return [statement.table];
     case "dropTable":
+    case "reindex":
     case "truncate":
       return statement.tables;
     default:

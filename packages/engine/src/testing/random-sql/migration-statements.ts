@@ -113,6 +113,7 @@ export function migration(random: SimRandom, name: string): Migration {
     index,
     index,
     { steps: index.steps },
+    { steps: [...index.steps, `REINDEX ${random.pick([`INDEX ${name}`, "TABLE counters"])}`] },
     constraint(
       "k = -id WHERE k = 0",
       "CHECK (k <> 0)",

@@ -13,6 +13,12 @@ export function titleOf(statement: Statement): string | undefined {
     const { name, definition } = statement;
     return `CREATE ${definition.unique ? "UNIQUE " : ""}INDEX ${name} ON`;
   }
+  if (statement.kind === "reindex") {
+    const index = statement.tables[0]?.secondaryIndexes.find(
+      ({ oid }) => oid === statement.indexOid,
+    );
+    return index === undefined ? "REINDEX TABLE" : `REINDEX INDEX ${index.name} OF`;
+  }
   if (statement.kind !== "alterTable") return undefined;
   const { table, actions } = statement;
   const [action, ...others] = actions;
