@@ -10,7 +10,7 @@ import type { BindCatalog } from "./bind-catalog.ts";
 import { binders } from "./binders.ts";
 import { bindExpression } from "./expression-binding.ts";
 import { coerce } from "./coerce.ts";
-import { bindCreateTableAs } from "./create-table-as.ts";
+import { bindCreateTableAs, intoOf } from "./create-table-as.ts";
 import { Environment } from "./environment.ts";
 import { LongWork } from "./long-work.ts";
 import type { Expression } from "./expression.ts";
@@ -110,9 +110,8 @@ function bindNode(environment: Environment, statement: ParsedStatement): Stateme
   }
   if (statement.knobStatement !== undefined) return statement.knobStatement;
   if (statement.jobStatement !== undefined) return statement.jobStatement;
-  if ("SelectStmt" in node && node.SelectStmt.intoClause !== undefined) {
-    return bindCreateTableAs(environment, node, node.SelectStmt.intoClause, false);
-  }
+  const into = "SelectStmt" in node ? intoOf(node.SelectStmt) : undefined;
+  if (into !== undefined) return bindCreateTableAs(environment, node, into, false);
   if (isQueryNode(node)) return bindQueryStatement(environment, node);
   return bindUtility(environment, statement);
 }

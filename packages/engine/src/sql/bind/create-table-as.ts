@@ -10,6 +10,21 @@ import type { CreateTableAsStatement } from "./statement.ts";
 import type { ColumnDefinition } from "./table-elements.ts";
 import { textType, typeOfColumn } from "./type-ref.ts";
 
+/** The INTO of a UNION stands in its first query. */
+export function intoOf(select: SelectStmt): IntoClause | undefined {
+  let first = select;
+  while (first.larg !== undefined) first = first.larg;
+  return first.intoClause;
+}
+
+function withoutInto(select: SelectStmt): SelectStmt {
+  const copy = { ...select };
+  let first = copy;
+  while (first.larg !== undefined) first = first.larg = { ...first.larg };
+  delete first.intoClause;
+  return copy;
+}
+
 /** CREATE TABLE … AS query, SELECT … INTO. */
 export function bindCreateTableAs(
   environment: Environment,
@@ -22,8 +37,7 @@ export function bindCreateTableAs(
     throw notSupported("CREATE TABLE AS from a statement other than a query");
   }
   const place = placeNewTable(environment, into.rel, ifNotExists);
-  const select: SelectStmt = { ...query.SelectStmt };
-  delete select.intoClause;
+  const select = withoutInto(query.SelectStmt);
   const { plan, isReadOnly, lockingPhrase } = bindQueryStatement(environment, {
     SelectStmt: select,
   });

@@ -4,6 +4,7 @@ import type { Datum } from "#sql/types/datum.ts";
 import { defaultFormatSettings, emptyCatalogLookup } from "#sql/types/format-settings.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
 import type { ScalarFunction } from "#sql/types/function.ts";
+import { quoteIdentifier } from "#sql/types/object-names.ts";
 import { formatText } from "#sql/types/text-format.ts";
 import { formatType, formatUnambiguousType, isArrayType } from "#sql/types/type.ts";
 import { typeReference } from "#sql/types/user-type.ts";
@@ -399,24 +400,3 @@ export function deparseSortKey(key: SortKey, style: DeparseStyle): string {
 export function quoteLiteral(text: string): string {
   return `'${text.replaceAll("'", "''")}'`;
 }
-
-/** Quotes a name when it would not be read back as itself. */
-export function quoteIdentifier(name: string): string {
-  if (/^[a-z_][a-z0-9_$]*$/.test(name) && !reservedWords.has(name)) return name;
-  return `"${name.replaceAll('"', '""')}"`;
-}
-
-/** Words that PostgreSQL's grammar does not take as a column name without quotes. */
-const reservedWords = new Set(
-  (
-    "all analyse analyze and any array as asc asymmetric authorization between bigint binary bit boolean both case cast char character " +
-    "check coalesce collate collation column concurrently constraint create cross current_catalog current_date current_role " +
-    "current_schema current_time current_timestamp current_user dec decimal default deferrable desc distinct do else end " +
-    "except exists extract false fetch float for foreign freeze from full grant greatest group grouping having ilike in initially inner " +
-    "inout int integer intersect interval into is isnull join lateral leading least left like limit localtime localtimestamp national natural nchar none " +
-    "normalize not notnull null nullif numeric offset on only or order out outer overlaps overlay placing position precision primary real references returning " +
-    "right row select session_user setof similar smallint some substring symmetric system_user table tablesample then time timestamp to trailing treat trim true union " +
-    "unique user using values varchar variadic verbose when where window with xmlattributes xmlconcat xmlelement xmlexists xmlforest xmlnamespaces " +
-    "xmlparse xmlpi xmlroot xmlserialize xmltable"
-  ).split(" "),
-);

@@ -1,6 +1,7 @@
 import { expressionAt, placeOfExpression } from "#catalog/descriptor.ts";
 import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
-import { deparse, listed, prettyStyle, quoteIdentifier, storedStyle } from "./deparse.ts";
+import { quoteIdentifier } from "#sql/types/object-names.ts";
+import { deparse, listed, prettyStyle, storedStyle } from "./deparse.ts";
 import type { Expression } from "./expression.ts";
 import { expressionsOf } from "./index-binding.ts";
 

@@ -3,9 +3,9 @@ import { SqlError, notSupported } from "#base/errors.ts";
 import type { Node, VariableSetStmt, VariableShowStmt } from "#sql/parse/ast.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { Interval } from "#sql/types/datum.ts";
+import { quoteIdentifier } from "#sql/types/object-names.ts";
 import { formatText, parseText } from "#sql/types/text-format.ts";
 import { fixedTimeZone } from "#sql/types/time-zone.ts";
-import { quoteIdentifier } from "./deparse.ts";
 import type { Environment } from "./environment.ts";
 import type {
   ResetStatement,

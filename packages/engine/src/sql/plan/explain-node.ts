@@ -1,7 +1,7 @@
 import { coversColumns } from "#catalog/covered-columns.ts";
 import { indexesOf } from "#catalog/descriptor.ts";
 import type { IndexDescriptor } from "#catalog/descriptor.ts";
-import { deparse, deparseAggregate, deparseSortKey, quoteIdentifier } from "#sql/bind/deparse.ts";
+import { deparse, deparseAggregate, deparseSortKey } from "#sql/bind/deparse.ts";
 import type { DeparseStyle } from "#sql/bind/deparse.ts";
 import type { Expression, Subquery } from "#sql/bind/expression.ts";
 import { sameExpression, someExpression } from "#sql/bind/expression-walk.ts";
@@ -10,6 +10,7 @@ import { inputsOf, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type { JoinPlan, QueryPlan, ScanPlan, TermSearch } from "#sql/bind/query-plan.ts";
 import type { ExplainOptions } from "#sql/bind/statement.ts";
 import { windowOrder } from "#sql/bind/window-reach.ts";
+import { quoteIdentifier } from "#sql/types/object-names.ts";
 
 /**
  * One line of EXPLAIN with what hangs below it. Projections and filters are shown at the node

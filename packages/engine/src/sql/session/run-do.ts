@@ -1,5 +1,6 @@
 import { assert, unreachable } from "#base/assert.ts";
 import { isSqlError, notSupported, SqlError, sqlStates, type SqlCondition } from "#base/errors.ts";
+import { intoOf } from "#sql/bind/create-table-as.ts";
 import { statementName } from "#sql/bind/statement-name.ts";
 import type { BoundStatement } from "#sql/bind/statement.ts";
 import { withTypeNames } from "#sql/bind/type-names-in-error.ts";
@@ -203,7 +204,7 @@ class BlockRun {
       const name = "TransactionStmt" in node ? "transaction control" : statementName(node);
       throw notSupported(`${name} in DO`);
     }
-    if ("SelectStmt" in node && node.SelectStmt.intoClause !== undefined) {
+    if ("SelectStmt" in node && intoOf(node.SelectStmt) !== undefined) {
       throw notSupported("SELECT INTO in DO");
     }
     if (takesSnapshot(parsed)) await state.beginStatement();

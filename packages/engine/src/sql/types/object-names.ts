@@ -30,7 +30,9 @@ const keywords: ReadonlySet<string> = new Set(
     "character coalesce dec decimal exists extract float greatest grouping inout int integer interval least national " +
     "nchar none normalize nullif numeric out overlay position precision real row setof smallint substring time " +
     "timestamp treat trim values varchar xmlattributes xmlconcat xmlelement xmlexists xmlforest xmlnamespaces " +
-    "xmlparse xmlpi xmlroot xmlserialize xmltable"
+    "xmlparse xmlpi xmlroot xmlserialize xmltable " +
+    // The parser is that of a later PostgreSQL, which reserves this one, too.
+    "system_user"
   ).split(" "),
 );
 

@@ -1,12 +1,12 @@
 import { notSupported } from "#base/errors.ts";
 import type { SubLink } from "#sql/parse/ast.ts";
+import { quoteIdentifier } from "#sql/types/object-names.ts";
 import { formatType } from "#sql/types/type.ts";
 import {
   deparse,
   deparseAggregate,
   deparseSortKey,
   listed,
-  quoteIdentifier,
   storedStyle,
   writtenArguments,
 } from "#sql/bind/deparse.ts";

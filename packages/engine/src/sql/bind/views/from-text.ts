@@ -1,9 +1,10 @@
 import { notSupported } from "#base/errors.ts";
 import type { Alias, JoinExpr, Node, RangeFunction } from "#sql/parse/ast.ts";
-import { quoteIdentifier, writtenArguments } from "#sql/bind/deparse.ts";
+import { writtenArguments } from "#sql/bind/deparse.ts";
 import type { FromItem } from "#sql/bind/from-item.ts";
 import type { FunctionScanPlan } from "#sql/bind/query-plan.ts";
 import type { Scope, ScopeColumn, ScopeRelation } from "#sql/bind/scope.ts";
+import { quoteIdentifier } from "#sql/types/object-names.ts";
 import { formatUnambiguousType } from "#sql/types/type.ts";
 import { ExpressionText } from "./expression-text.ts";
 import type { QueryPlace, QueryText } from "./query-text.ts";

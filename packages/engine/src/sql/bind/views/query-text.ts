@@ -1,6 +1,6 @@
 import { notSupported } from "#base/errors.ts";
 import type { CommonTableExpr, Node, SelectStmt, WithClause } from "#sql/parse/ast.ts";
-import { deparseSortKey, listed, quoteIdentifier } from "#sql/bind/deparse.ts";
+import { deparseSortKey, listed } from "#sql/bind/deparse.ts";
 import type { DeparseStyle } from "#sql/bind/deparse.ts";
 import { nameParts } from "#sql/bind/environment.ts";
 import { phraseOf, strengths } from "#sql/bind/locking.ts";
@@ -8,6 +8,7 @@ import { someExpression } from "#sql/bind/expression-walk.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { Scope } from "#sql/bind/scope.ts";
 import type { Target } from "#sql/bind/target-list.ts";
+import { quoteIdentifier } from "#sql/types/object-names.ts";
 import { ExpressionText } from "./expression-text.ts";
 import { FromText } from "./from-text.ts";
 import type { QueryNotes, SelectNote } from "./query-notes.ts";

@@ -1,8 +1,8 @@
-import { quoteIdentifier } from "#sql/bind/deparse.ts";
 import type { FrameBound, WindowFrame } from "#sql/bind/expression.ts";
 import type { PendingWindow } from "#sql/bind/pending.ts";
 import { frameBits } from "#sql/bind/bind-window-frame.ts";
 import type { WindowDef } from "#sql/parse/ast.ts";
+import { quoteIdentifier } from "#sql/types/object-names.ts";
 import type { ExpressionText } from "./expression-text.ts";
 import type { WindowNote } from "./query-notes.ts";
 

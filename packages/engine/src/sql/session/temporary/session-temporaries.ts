@@ -5,6 +5,7 @@ import { roleName } from "#catalog/builtin-objects.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { TransactionCatalog } from "#catalog/transaction-catalog.ts";
+import { intoOf } from "#sql/bind/create-table-as.ts";
 import type { Node, RangeVar } from "#sql/parse/ast.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { TemporarySchemas } from "./temporary-schemas.ts";
@@ -134,7 +135,7 @@ export function makesTemporary(node: Node): boolean {
 
 export function newRelation(node: Node): RangeVar | undefined {
   if ("ExplainStmt" in node) return node.ExplainStmt.query && newRelation(node.ExplainStmt.query);
-  if ("SelectStmt" in node) return node.SelectStmt.intoClause?.rel;
+  if ("SelectStmt" in node) return intoOf(node.SelectStmt)?.rel;
   if ("CreateStmt" in node) return node.CreateStmt.relation;
   if ("CreateTableAsStmt" in node) return node.CreateTableAsStmt.into?.rel;
   if ("ViewStmt" in node) return node.ViewStmt.view;

@@ -112,3 +112,8 @@ INSERT INTO brief VALUES ('more');
 DISCARD TEMP;
 COMMIT;
 SELECT * FROM brief;
+
+-- INTO stands in the first query of a UNION, and in no other.
+SELECT 1 AS n INTO TEMP united UNION SELECT 2 UNION ALL SELECT 2;
+SELECT n FROM united ORDER BY n;
+SELECT 1 UNION SELECT 2 INTO TEMP not_first;
