@@ -240,6 +240,8 @@ export interface Runtime {
   readonly random: Random;
   readonly log: Log;
   readonly metrics: Metrics;
+  /** The hash of a password. It is slow on purpose, so it is made outside the event loop. */
+  readonly bcrypt: (password: string, salt: string, signal: AbortSignal) => Promise<string>;
   /**
    * Stops the process because going on could lose or corrupt data (failed sync, broken
    * invariant). In simulation it crashes the simulated node. Does not return.

@@ -1,4 +1,5 @@
 import type { Log, Metrics, Runtime } from "#runtime/ports.ts";
+import { BcryptThread } from "./bcrypt-thread.ts";
 import { RealClock } from "./real-clock.ts";
 import { RealRandom } from "./real-random.ts";
 
@@ -7,11 +8,13 @@ export const fatalExitCode = 70;
 
 export function realRuntime(parts: { readonly log: Log; readonly metrics: Metrics }): Runtime {
   const { log, metrics } = parts;
+  const thread = new BcryptThread();
   return {
     clock: new RealClock(),
     random: new RealRandom(),
     log,
     metrics,
+    bcrypt: (password, salt, signal) => thread.hash(password, salt, signal),
     fatal(reason, cause) {
       log.error("the node stops to protect its data", { reason, cause });
       process.exit(fatalExitCode);

@@ -1,3 +1,4 @@
+import { hashSync } from "bcryptjs";
 import type { Runtime } from "#runtime/ports.ts";
 import { SimClock } from "./sim-clock.ts";
 import { SimulatedCrash } from "./sim-crash.ts";
@@ -27,6 +28,7 @@ export function simRuntime(seed: number, options: SimRuntimeOptions = {}): SimRu
     random: options.random ?? new SimRandom(seed),
     log: new SimLog(options.onLog),
     metrics: new SimMetrics(),
+    bcrypt: (password, salt) => Promise.resolve(hashSync(password, salt)),
     fatal(reason, cause) {
       options.onFatal?.(reason, cause);
       throw new SimulatedCrash(reason, { cause });

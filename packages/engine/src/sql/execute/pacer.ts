@@ -106,9 +106,15 @@ export class Pacer {
   }
 
   /** A wait that the statement itself asks for. */
-  async sleep(delayMs: number): Promise<void> {
-    await this.place.releaseWhile("time", this.#clock.sleep(delayMs, this.#signal()));
+  sleep(delayMs: number): Promise<void> {
+    return this.waitFor((signal) => this.#clock.sleep(delayMs, signal));
+  }
+
+  /** For what takes time, but none of the event loop's. Others may use the statement's slot meanwhile. */
+  async waitFor<Result>(begin: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
+    const result = await this.place.releaseWhile("time", begin(this.#signal()));
     this.#sliceStartMs = this.#clock.monotonicMs();
+    return result;
   }
 
   async #letOthersRun(workedMs: number): Promise<void> {

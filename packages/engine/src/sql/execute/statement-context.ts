@@ -1,5 +1,6 @@
 import { assert } from "#base/assert.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
+import type { Runtime } from "#runtime/ports.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { CatalogLookup, FormatSettings } from "#sql/types/format-settings.ts";
 import type { EvalContext, SessionFacts } from "#sql/types/function.ts";
@@ -22,6 +23,7 @@ export interface ServerFacts {
   readonly startedAt: bigint;
   readonly functions: FunctionRegistry;
   now(): bigint;
+  readonly bcrypt: Runtime["bcrypt"];
   readonly locks: LockView;
   readonly sessions: SessionView;
   readonly usage: UsageView;

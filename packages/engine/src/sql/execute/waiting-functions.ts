@@ -54,7 +54,7 @@ export const waitingFunctions: ReadonlyMap<string, WaitingFunction> = new Map<
       fork === "main" ? relationBytes(Number(relation), "main", run) : sizeOfFork(fork),
   ],
   ["pg_export_snapshot", (_args, run) => exportSnapshot(run)],
-  ["crypt", ([password, salt]) => hashPassword(String(password), String(salt))],
+  ["crypt", ([password, salt], run) => hashPassword(String(password), String(salt), run)],
   ["pg_table_size", ([relation], run) => relationBytes(Number(relation), "main", run)],
   ["pg_indexes_size", ([relation], run) => relationBytes(Number(relation), "indexes", run)],
   ["pg_total_relation_size", ([relation], run) => relationBytes(Number(relation), "total", run)],

@@ -183,6 +183,7 @@ class SqlSessions implements SqlSessionFactory {
       functions,
       now,
       locks,
+      bcrypt: options.runtime.bcrypt,
       sessions: this.everywhere,
       usage: new ClusterUsage(usage, nodeId, peers),
       statistics,
