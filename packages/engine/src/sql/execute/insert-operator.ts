@@ -47,6 +47,8 @@ export class InsertOperator implements Operator {
   readonly #columns: readonly ColumnSource[];
   /** The source has just the table's columns, in their order. */
   readonly #isSame: boolean;
+  /** A proposed row need not be one of the view unless it is inserted. */
+  readonly #checksViewsLast: boolean;
   readonly #update: CompiledUpdate | undefined;
   readonly #returning: RowMaker | undefined;
   readonly #prefix: Uint8Array;
@@ -56,6 +58,8 @@ export class InsertOperator implements Operator {
     this.#plan = plan;
     this.#source = source;
     this.#writer = new TableWriter(plan.table, plan.checks, compiler.expression);
+    this.#checksViewsLast =
+      plan.onConflict !== undefined && plan.checks.some(({ isOfView }) => isOfView === true);
     this.#columns = plan.table.columns.map((column): ColumnSource => {
       // Carriers are filled by the writer, which leaves LASTVAL alone.
       if (column.hidden) return { kind: isRowId(column) ? "rowId" : "null" };
@@ -178,7 +182,7 @@ export class InsertOperator implements Operator {
       const row = this.#newRow(source, frame);
       const made = row instanceof Promise ? await row : row;
       this.#writer.complete(made, frame.run);
-      const checking = this.#writer.check(made, frame);
+      const checking = this.#writer.check(made, frame, !this.#checksViewsLast);
       if (checking !== undefined) await checking;
       const encoding = this.#writer.encode(made, frame.run);
       const one = encoding instanceof Promise ? await encoding : encoding;
@@ -271,6 +275,7 @@ export class InsertOperator implements Operator {
           ? undefined
           : findConflict(proposed, table.primaryIndex.id, onConflict, view);
       if (conflict === undefined) {
+        if (this.#checksViewsLast) await this.#writer.checkViews(proposed.row, frame);
         const writing = this.#writer.insert(proposed, view, run);
         if (writing !== undefined) await writing;
         changes?.inserted(proposed);
@@ -287,7 +292,7 @@ export class InsertOperator implements Operator {
       const named: NamedKey = { key: primaryKey, name: keyString(primaryKey) };
       if (changed.has(named.name) || run.writes.hasChanged(named)) throw secondChange();
       const updated = await this.#updateExisting(named, proposed, view, frame);
-      changed.add(named.name);
+      // A row that WHERE has left as it is may be proposed again.
       if (updated === undefined) continue;
       changed.add(updated.primary.name);
       rows.push(

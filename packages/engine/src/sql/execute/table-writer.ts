@@ -129,11 +129,9 @@ export class TableWriter {
   readonly #compile: (expression: Expression) => Compiled;
   readonly #domains: readonly { readonly slot: number; readonly domain: number }[];
   readonly #notNull: readonly { readonly slot: number; readonly column: ColumnDescriptor }[];
-  readonly #checks: readonly {
-    readonly name: string;
-    readonly condition: Compiled;
-    readonly isOfView: boolean;
-  }[];
+  /** By their names: of several that a row breaks, PostgreSQL reports the first in that order. */
+  readonly #checks: readonly { readonly name: string; readonly condition: Compiled }[];
+  readonly #viewChecks: readonly { readonly name: string; readonly condition: Compiled }[];
 
   /** With `changedColumnIds`, the writer is only for updates that leave all other columns as they are. */
   constructor(
@@ -154,11 +152,12 @@ export class TableWriter {
     this.#notNull = table.columns.flatMap((column, slot) =>
       column.notNull ? [{ slot, column }] : [],
     );
-    this.#checks = checks.map((check) => ({
-      name: check.name,
-      condition: compile(check.condition),
-      isOfView: check.isOfView === true,
-    }));
+    const compiled = ({ name, condition }: TableCheck) => ({ name, condition: compile(condition) });
+    this.#viewChecks = checks.filter(({ isOfView }) => isOfView === true).map(compiled);
+    this.#checks = checks
+      .filter(({ isOfView }) => isOfView !== true)
+      .map(compiled)
+      .sort((one, other) => (one.name < other.name ? -1 : 1));
   }
 
   /**
@@ -174,21 +173,27 @@ export class TableWriter {
   }
 
   /** 23502, 23514, 44000. A check passes when it is true or null; that of a view, when it is true. Fills carriers, too. */
-  check(row: Datum[], frame: Frame): Promise<void> | undefined {
+  check(row: Datum[], frame: Frame, withViews = true): Promise<void> | undefined {
     this.#checkNotNull(row, frame);
-    const hasMore = this.#checks.length > 0 || this.#copies?.needPreparation === true;
-    return hasMore ? this.#checkConditions(row, frame) : undefined;
+    const hasMore =
+      this.#checks.length + this.#viewChecks.length > 0 || this.#copies?.needPreparation === true;
+    return hasMore ? this.#checkConditions(row, frame, withViews) : undefined;
   }
 
-  async #checkConditions(row: Datum[], frame: Frame): Promise<void> {
+  async #checkConditions(row: Datum[], frame: Frame, withViews: boolean): Promise<void> {
     if (this.#copies?.needPreparation === true)
       await this.#copies.prepare(row, frame.run, this.#compile);
-    for (const { name, condition, isOfView } of this.#checks) {
+    for (const { name, condition } of this.#checks) {
       const result = await evaluateOne(condition, row, frame);
-      if (isOfView && result !== true) {
-        throw viewCheckViolation(this.table, name, row, frame.run.context);
-      }
       if (result === false) throw checkViolation(this.table, name, row, frame.run.context);
+    }
+    if (withViews && this.#viewChecks.length > 0) await this.checkViews(row, frame);
+  }
+
+  async checkViews(row: Row, frame: Frame): Promise<void> {
+    for (const { name, condition } of this.#viewChecks) {
+      const result = await evaluateOne(condition, row, frame);
+      if (result !== true) throw viewCheckViolation(this.table, name, row, frame.run.context);
     }
   }
 
