@@ -60,8 +60,9 @@ function simplified(condition: Expression): Expression {
   return condition;
 }
 
+/** Its operand stays as it is: `a IS TRUE` is false where `a` is null, and NOT tells the two apart. */
 function negation(arg: Expression): Expression {
-  return { kind: "not", arg: simplified(arg), result: boolType };
+  return { kind: "not", arg, result: boolType };
 }
 
 /** Whether the condition is never true where this expression is null. */

@@ -66,3 +66,10 @@ DELETE FROM u WHERE status = 'new';
 TRUNCATE u;
 INSERT INTO u (id, n, status) SELECT g, g, CASE WHEN g % 2 = 0 THEN 'new' ELSE 'old' END FROM generate_series(1, 50) g;
 SELECT id FROM u WHERE status = 'new' AND n BETWEEN 10 AND 15 ORDER BY id;
+
+-- Null is not true, but an index of what is false does not have it.
+create table flagged (id int primary key, k int, f bool);
+insert into flagged values (1, 1, true), (2, 1, false), (3, 1, null);
+create index on flagged (k) where not f;
+select id from flagged where k = 1 and (f is true) = false order by id;
+select id from flagged where k = 1 and (f is true) is false order by id;
