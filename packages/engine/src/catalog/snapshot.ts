@@ -235,6 +235,11 @@ export class CatalogSnapshot {
       : owned.filter(({ ownedBy }) => ownedBy?.columnId === columnId);
   }
 
+  /** A column that was `serial` before may still own that sequence as well. */
+  identitySequenceOf(tableId: number, columnId: number): SequenceDescriptor | undefined {
+    return this.sequencesOf(tableId, columnId).find(({ ownedBy }) => ownedBy?.isIdentity === true);
+  }
+
   findType(schemaName: string, name: string): TypeDescriptor | undefined {
     return this.#surroundings.typesByName.get(`${schemaName}.${name}`);
   }

@@ -5,7 +5,7 @@ import type { AlterTableCmd } from "#sql/parse/ast.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { formatType } from "#sql/types/type.ts";
 import { clauses } from "./bind-context.ts";
-import { indexesWithTypes } from "./changed-indexes.ts";
+import { indexesWithTypes, requireClasses } from "./changed-indexes.ts";
 import { coerce } from "./coerce.ts";
 import { storedConversion } from "./copied-rows.ts";
 import { acceptCollation } from "./collation.ts";
@@ -79,11 +79,12 @@ function bindAlterType(
   const value = coerce(environment, source, type, "assignment");
   if (value === undefined) throw notCastable(column, type, using !== undefined);
   requireDefault(environment, table, column, type);
-  const [sequence] =
-    column.identity === undefined
-      ? []
-      : environment.catalog.snapshot.sequencesOf(table.id, column.id);
-  const isAsStored = isStoredAlike(column, type) && isColumnItself(source, column);
+  const sequence =
+    column.identity && environment.catalog.snapshot.identitySequenceOf(table.id, column.id);
+  const isAsStored =
+    isStoredAlike(column, type) &&
+    isColumnItself(source, column) &&
+    keepsEntries(environment, table, column, type);
   return {
     kind: "alterType",
     columnId: column.id,
@@ -121,6 +122,7 @@ function dependentsOf(
         { detail: `Column "${column.name}" is used by generated column "${dependent.name}".` },
       );
     }
+    requireClasses(environment, table, table.primaryIndex);
     const checks = table.checks.map((check) =>
       check.columnIds.includes(column.id)
         ? { ...check, conditionSql: checkAsStoredNow(environment, table, check) }
@@ -181,8 +183,22 @@ function isStoredAlike(
   return typmod < 0 || (from.typmod >= 0 && typmod >= from.typmod);
 }
 
+/** An index on `(name::text)` becomes one on the column, whose entries have other values in them. */
+function keepsEntries(
+  environment: Environment,
+  table: TableDescriptor,
+  column: ColumnDescriptor,
+  { type, typmod }: TypeRef,
+): boolean {
+  const changed = changeColumn(table, column.id, { type: { oid: type.oid, typmod } });
+  return dependentsOf(environment, changed, column).secondaryIndexes.every(
+    ({ columnIds }, at) => columnIds.join() === table.secondaryIndexes[at]?.columnIds.join(),
+  );
+}
+
+/** A cast to a shorter `varchar` cuts values. */
 function isColumnItself(source: Expression, column: ColumnDescriptor): boolean {
   if (source.kind === "column") return source.name === column.name;
   const [only] = source.kind === "call" && source.syntax === "cast" ? source.args : [];
-  return only !== undefined && texts.has(source.result.type.oid) && isColumnItself(only, column);
+  return only !== undefined && isStoredAlike(column, source.result) && isColumnItself(only, column);
 }

@@ -22,7 +22,7 @@ import type { AlterTableAction, AlterTableStatement } from "./alter-table-statem
 import type { AlterSequenceStatement } from "./statement.ts";
 import type { UniqueOptions } from "./table-elements.ts";
 import { checkStorageParameters } from "./storage-parameters.ts";
-import { systemColumns } from "./system-column.ts";
+import { refuseSystemName } from "./system-column.ts";
 import {
   bindCheck,
   bindColumnDefinition,
@@ -298,7 +298,8 @@ function switchForeignKeys(
   enabled: boolean,
 ): readonly AlterTableAction[] {
   const hasKeys = foreignKeys.length > 0 || catalog.snapshot.referrersOf(id).length > 0;
-  return hasKeys && (ignoresForeignKeys === true) === enabled
+  // They may have been dropped while they were off, and the next ones must be checked.
+  return (hasKeys || enabled) && (ignoresForeignKeys === true) === enabled
     ? [{ kind: "checkForeignKeys", enabled }]
     : [];
 }
@@ -332,13 +333,9 @@ function bindAddColumn(
       `column "${colname}" of relation "${table.name}" already exists`,
     );
   }
-  if (systemColumns.has(colname)) {
-    throw new SqlError(
-      "duplicate_column",
-      `column name "${colname}" conflicts with a system column name`,
-    );
-  }
+  refuseSystemName(colname);
   const bound = bindColumnDefinition(environment, command.def.ColumnDef, names);
+  if (bound.primaryKey !== undefined) refuseSecondKey(table);
   const { generation } = bound;
   let { column } = bound;
   const columns = [...namedColumns(table), column];

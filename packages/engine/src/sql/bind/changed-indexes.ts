@@ -1,21 +1,18 @@
-import {
-  expressionAt,
-  idOfExpression,
-  placeOfExpression,
-  readsColumn,
-} from "#catalog/descriptor.ts";
+import { expressionAt, idOfExpression, readsColumn } from "#catalog/descriptor.ts";
 import type {
   IndexDescriptor,
   IndexExpression,
   StoredExpression,
   TableDescriptor,
 } from "#catalog/descriptor.ts";
+import { formatType } from "#sql/types/type.ts";
 import { deparse } from "./deparse.ts";
 import type { Environment } from "./environment.ts";
 import type { Expression } from "./expression.ts";
 import { expressionsOf } from "./index-binding.ts";
 import { bindIndexExpression, bindIndexPredicate } from "./index-expression.ts";
-import { bindGinClass } from "./operator-class.ts";
+import { bindGinClass, bindOperatorClass, noOperatorClass } from "./operator-class.ts";
+import { isOrderable } from "./orderable.ts";
 import { parseStored, styleWithNames } from "./stored-expression.ts";
 
 /** The secondary indexes of a table, with the names that its columns have in `renamed`. */
@@ -63,14 +60,7 @@ export function indexesWithTypes(
       expressions.push({ ...part, name: before.name });
       return idOfExpression(expressions.length - 1);
     });
-    if (index.method === "gin") {
-      for (const [at, id] of columnIds.entries()) {
-        const part = id < 0 ? expressions[placeOfExpression(id)] : undefined;
-        const { type } = part ?? table.columns.find((column) => column.id === id) ?? {};
-        if (type !== undefined)
-          bindGinClass(caller, index.columnOrders?.[at]?.operatorClass, type.oid);
-      }
-    }
+    requireClasses(caller, table, { ...index, columnIds, expressions });
     const where = predicate && parseStored(caller, predicate.sql);
     return {
       ...index,
@@ -79,4 +69,20 @@ export function indexesWithTypes(
       predicate: where && bindIndexPredicate(where.environment, table, where.node),
     };
   });
+}
+
+/** Throws unless the index's operator classes take the types of its columns. */
+export function requireClasses(
+  environment: Environment,
+  table: TableDescriptor,
+  index: IndexDescriptor,
+): void {
+  for (const [at, id] of index.columnIds.entries()) {
+    const { type } = expressionAt(index, id) ?? table.columns.find((one) => one.id === id) ?? {};
+    if (type === undefined) continue;
+    const name = index.columnOrders?.[at]?.operatorClass;
+    if (index.method === "gin") bindGinClass(environment, name, type.oid);
+    else if (isOrderable(type.oid)) bindOperatorClass(name, type.oid);
+    else throw noOperatorClass(formatType(type.oid));
+  }
 }

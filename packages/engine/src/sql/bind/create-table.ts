@@ -11,7 +11,7 @@ import { bindLike, copiedIndexes, type CopiedTable } from "./like-clause.ts";
 import { onCommitOf, placeNewTable } from "./new-relation.ts";
 import { requireTablespace } from "./storage-clause.ts";
 import { checkStorageParameters } from "./storage-parameters.ts";
-import { systemColumns } from "./system-column.ts";
+import { refuseSystemName } from "./system-column.ts";
 import type { CreateTableStatement } from "./statement.ts";
 import type {
   CheckDefinition,
@@ -161,12 +161,7 @@ function refuseOptions(node: CreateStmt): void {
 function checkColumnNames(columns: readonly ColumnDefinition[]): void {
   const seen = new Set<string>();
   for (const { name } of columns) {
-    if (systemColumns.has(name)) {
-      throw new SqlError(
-        "duplicate_column",
-        `column name "${name}" conflicts with a system column name`,
-      );
-    }
+    refuseSystemName(name);
     if (seen.has(name)) {
       throw new SqlError("duplicate_column", `column "${name}" specified more than once`);
     }

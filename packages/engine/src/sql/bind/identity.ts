@@ -45,7 +45,7 @@ export function bindIdentityChange(
     return [];
   }
   if (command.subtype === "AT_DropIdentity") return [{ kind: "dropIdentity", columnId }];
-  const [sequence] = environment.catalog.snapshot.sequencesOf(table.id, columnId);
+  const sequence = environment.catalog.snapshot.identitySequenceOf(table.id, columnId);
   const options =
     command.def !== undefined && "List" in command.def ? (command.def.List.items ?? []) : [];
   const { rules, restart } = bindSequenceOptions(

@@ -137,7 +137,7 @@ function copiedNumbering(
   { id, name, identity }: ColumnDescriptor,
   names: ConstraintNames,
 ): ColumnNumbering | undefined {
-  const [sequence] = environment.catalog.snapshot.sequencesOf(table.id, id);
+  const sequence = environment.catalog.snapshot.identitySequenceOf(table.id, id);
   if (sequence === undefined) return undefined;
   const { typeOid, start, increment, min, max, cache, cycle } = sequence;
   const base = constraintName(names.table, name, "seq");

@@ -8,6 +8,7 @@ import { refuseTaken, refuseTakenInSchema, schemaToMoveTo } from "./new-relation
 import { bindSequenceRename, bindSequenceSchema } from "./sequence.ts";
 import type { AlterTableAction, AlterTableStatement } from "./alter-table-statement.ts";
 import type { AlterSequenceStatement } from "./statement.ts";
+import { refuseSystemName } from "./system-column.ts";
 import { bindViewRename, bindViewSchema, isAboutView } from "./views/alter-view.ts";
 import type { AlterViewStatement } from "./views/view-statement.ts";
 import { findAlterTarget } from "./alter-target.ts";
@@ -69,6 +70,7 @@ export function bindRename(
             `column "${to}" of relation "${table.name}" already exists`,
           );
         }
+        refuseSystemName(to);
         return { kind: "renameColumn", columnId: column.id, name: to };
       }
     }

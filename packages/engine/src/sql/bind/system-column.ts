@@ -13,6 +13,14 @@ const versionColumns: ReadonlySet<string> = new Set(["xmin", "xmax", "cmin", "cm
 /** Names that no column of a table can have. */
 export const systemColumns: ReadonlySet<string> = new Set(["tableoid", "ctid", ...versionColumns]);
 
+export function refuseSystemName(name: string): void {
+  if (!systemColumns.has(name)) return;
+  throw new SqlError(
+    "duplicate_column",
+    `column name "${name}" conflicts with a system column name`,
+  );
+}
+
 /** Whether the relation has the column without declaring it. Views have none but tableoid. */
 export function hasSystemColumn(
   snapshot: CatalogSnapshot,

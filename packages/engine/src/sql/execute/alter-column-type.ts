@@ -39,7 +39,7 @@ export async function alterColumnTypes(
   if (copied !== undefined) return copied;
   const values = new Map<number, Compiled>();
   for (const { columnId, value, sequenceRules: change } of actions) {
-    const [sequence] = run.catalog.snapshot.sequencesOf(before.id, columnId);
+    const sequence = run.catalog.snapshot.identitySequenceOf(before.id, columnId);
     if (sequence !== undefined && change !== undefined) {
       await alterSequence({ kind: "alterSequence", sequence, change, notices: [] }, options);
     }
@@ -95,7 +95,7 @@ export function copiesWithType(
 ): PlannedSuccessor | undefined {
   if (conversion === undefined) return undefined;
   const { keepsValues = false } = conversion;
-  const [sequence] = catalog.snapshot.sequencesOf(before.id, columnId);
+  const sequence = catalog.snapshot.identitySequenceOf(before.id, columnId);
   const newKeys = indexesOf(table).filter(
     (index) => index.unique && !keepsValues && readsColumn(index, columnId),
   );

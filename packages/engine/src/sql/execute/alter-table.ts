@@ -20,7 +20,7 @@ import type { TableCheck } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { alterColumnTypes } from "./alter-column-type.ts";
 import { compileScalar } from "./compile-plan.ts";
-import { dropIdentitySequences } from "./dependencies/drop-dependents.ts";
+import { dropIdentitySequence } from "./dependencies/drop-dependents.ts";
 import { dropObjects } from "./dependencies/drop-objects.ts";
 import { requireRenamable } from "./dependencies/field-readers.ts";
 import { columnObject, type SchemaObject } from "./dependencies/schema-object.ts";
@@ -148,7 +148,7 @@ async function apply(
     }
     case "setIdentity": {
       const { columnId, identity, rules, restart } = action;
-      const [sequence] = catalog.snapshot.sequencesOf(table.id, columnId);
+      const sequence = catalog.snapshot.identitySequenceOf(table.id, columnId);
       await alterSequence(
         { kind: "alterSequence", sequence, change: rules, restart, notices: [] },
         options,
@@ -156,8 +156,8 @@ async function apply(
       return catalog.putTable(changeColumn(table, columnId, { identity }));
     }
     case "dropIdentity": {
-      const sequences = catalog.snapshot.sequencesOf(table.id, action.columnId);
-      dropIdentitySequences(options, sequences);
+      const sequence = catalog.snapshot.identitySequenceOf(table.id, action.columnId);
+      if (sequence !== undefined) dropIdentitySequence(options, sequence);
       const without = { identity: undefined, defaultSql: undefined };
       return catalog.putTable(changeColumn(table, action.columnId, without));
     }
@@ -365,12 +365,6 @@ async function addColumn(
   }
   if (action.primaryKey !== undefined) {
     const nextOid = await takeOids(run, 2);
-    if (!hasHiddenKey(table)) {
-      throw new SqlError(
-        "invalid_table_definition",
-        `multiple primary keys for table "${table.name}" are not allowed`,
-      );
-    }
     table = await rewriteTable(
       table,
       withPrimaryKey(table, action.primaryKey, nextOid),

@@ -38,7 +38,7 @@ export function identityFacts(
   table: TableDescriptor,
   { id, identity }: ColumnDescriptor,
 ): NamedRow {
-  const [sequence] = snapshot.sequencesOf(table.id, id);
+  const sequence = snapshot.identitySequenceOf(table.id, id);
   return {
     is_identity: "YES",
     identity_generation: identity === "always" ? "ALWAYS" : "BY DEFAULT",

@@ -12,6 +12,7 @@ import type { Environment } from "#sql/bind/environment.ts";
 import { storedRelationName } from "#sql/bind/lookup-relation.ts";
 import { isTemporary, placeNewTable, schemaFor } from "#sql/bind/new-relation.ts";
 import type { OutputColumn } from "#sql/bind/query-plan.ts";
+import { typeReference } from "#sql/types/user-type.ts";
 import { QueryNotes } from "./query-notes.ts";
 import { QueryText } from "./query-text.ts";
 import { RelationNames } from "./relation-names.ts";
@@ -239,10 +240,14 @@ function requireSameColumns(view: ViewDescriptor, columns: readonly ViewColumn[]
       );
     }
     const { oid, typmod } = column.type;
-    if (now.type.oid === oid && now.type.typmod === typmod) return;
+    if (now.type.oid === oid && now.type.typmod === typmod && now.domain === column.domain) return;
     throw new SqlError(
       "invalid_table_definition",
-      `cannot change data type of view column "${column.name}" from ${formatType(oid, typmod)} to ${formatType(now.type.oid, now.type.typmod)}`,
+      `cannot change data type of view column "${column.name}" from ${shownType(column)} to ${shownType(now)}`,
     );
   });
+}
+
+function shownType({ type, domain }: ViewColumn): string {
+  return domain === undefined ? formatType(type.oid, type.typmod) : typeReference(domain);
 }

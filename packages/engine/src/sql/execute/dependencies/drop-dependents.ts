@@ -41,13 +41,12 @@ export function dropDependents(
 }
 
 /** DROP IDENTITY: 2BP01 if anything else needs the column's sequence. */
-export function dropIdentitySequences(
+export function dropIdentitySequence(
   { run: { catalog, context }, notice }: DropOptions,
-  sequences: readonly SequenceDescriptor[],
+  sequence: SequenceDescriptor,
 ): void {
-  const targets = sequences.map(({ id }) => relationObject(id));
-  new DropPlan(catalog.snapshot, context, targets).announce(false, notice);
-  for (const sequence of sequences) catalog.removeSequence(sequence);
+  new DropPlan(catalog.snapshot, context, [relationObject(sequence.id)]).announce(false, notice);
+  catalog.removeSequence(sequence);
 }
 
 /** For the end of a job, which may not fail any more. Columns that took their default from them have none. */

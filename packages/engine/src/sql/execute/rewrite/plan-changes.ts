@@ -30,7 +30,7 @@ import { copiesWithType, withType } from "#sql/execute/alter-column-type.ts";
 import { compileScalar } from "#sql/execute/compile-plan.ts";
 import {
   dropDependents,
-  dropIdentitySequences,
+  dropIdentitySequence,
   keyObject,
 } from "#sql/execute/dependencies/drop-dependents.ts";
 import type { DropOptions } from "#sql/execute/dependencies/drop-options.ts";
@@ -395,22 +395,22 @@ class Changes {
       for (const sequence of sequences) this.#changeSequence({ kind: "create", sequence });
       return this.#set(table);
     }
-    const sequences = this.#trial.run.catalog.snapshot.sequencesOf(this.#table.id, columnId);
+    const sequence = this.#trial.run.catalog.snapshot.identitySequenceOf(this.#table.id, columnId);
     // The statement has made the identity itself.
-    if (sequences[0] === undefined) return false;
+    if (sequence === undefined) return false;
     if (action.kind === "setIdentity") {
       const { identity, rules, restart } = action;
       this.#changeSequence({
         kind: "alter",
-        id: sequences[0].id,
+        id: sequence.id,
         rules,
         restart: restart?.toString(),
       });
       return this.#set(changeColumn(this.#table, columnId, { identity }));
     }
     this.#inTrial();
-    dropIdentitySequences(this.#trial, sequences);
-    for (const { id } of sequences) this.#changeSequence({ kind: "drop", id });
+    dropIdentitySequence(this.#trial, sequence);
+    this.#changeSequence({ kind: "drop", id: sequence.id });
     return this.#set(
       changeColumn(this.#table, columnId, { identity: undefined, defaultSql: undefined }),
     );

@@ -6,7 +6,7 @@ import { indexesBeyond, succeeded, withoutSuccessor } from "#catalog/successor.t
 import type { TransactionCatalog } from "#catalog/transaction-catalog.ts";
 import {
   dropDependents,
-  dropIdentitySequences,
+  dropIdentitySequence,
   keyObject,
   removeSequences,
 } from "#sql/execute/dependencies/drop-dependents.ts";
@@ -184,7 +184,7 @@ async function changeSequences(
     const sequence = catalog.snapshot.findSequenceById(change.id);
     if (sequence === undefined) continue;
     if (change.kind === "drop") {
-      dropIdentitySequences(options, [sequence]);
+      dropIdentitySequence(options, sequence);
       continue;
     }
     const restart = change.restart === undefined ? undefined : BigInt(change.restart);

@@ -12,7 +12,7 @@ import { tableRows } from "#sql/execute/table-rows.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { userTypeOf } from "#sql/types/user-type.ts";
 import { columnsHolding } from "./composite-values.ts";
-import { compileDomainCheck, domainsBelow } from "./domain-rules.ts";
+import { compileDomainCheck } from "./domain-rules.ts";
 import { eachPaced } from "#sql/execute/each-paced.ts";
 
 export async function createDomain(
@@ -58,20 +58,23 @@ interface DomainUser {
 function columnsOf(snapshot: CatalogSnapshot, domain: DomainDescriptor): readonly DomainUser[] {
   return snapshot.tables.flatMap((table) =>
     table.columns.flatMap((column) => {
-      if (!usesDomain(snapshot, column.domain, domain)) return [];
-      return [{ table, column, isArray: userTypeOf(column.domain ?? 0)?.isArray === true }];
+      const use = useOf(snapshot, column.domain, domain);
+      return use === undefined ? [] : [{ table, column, isArray: use === "inArrays" }];
     }),
   );
 }
 
-/** Whether values of the domain with this oid keep the rules of the other one. */
-function usesDomain(
+/** How values of the type with this oid keep the domain's rules; undefined: they do not. */
+function useOf(
   snapshot: CatalogSnapshot,
-  domainOid: number | undefined,
-  { id }: DomainDescriptor,
-): boolean {
-  const domain = snapshot.findTypeById(userTypeOf(domainOid ?? 0)?.id ?? 0);
-  return domain?.kind === "domain" && domainsBelow(snapshot, domain).some((one) => one.id === id);
+  oid: number | undefined,
+  wanted: DomainDescriptor,
+): "whole" | "inArrays" | undefined {
+  const { id = 0, isArray = false } = userTypeOf(oid ?? 0) ?? {};
+  const domain = snapshot.findTypeById(id);
+  if (domain?.kind !== "domain") return undefined;
+  const use = id === wanted.id ? "whole" : useOf(snapshot, domain.over.oid, wanted);
+  return use !== undefined && isArray ? "inArrays" : use;
 }
 
 /** 23502 and 23514 if there are values that a new rule forbids. */
@@ -116,12 +119,12 @@ function rowsWith(
   { catalog: { snapshot } }: StatementRun,
 ): ReturnType<typeof columnsHolding> {
   const hasDomain = ({ domain: oid }: { readonly domain?: number | undefined }): boolean =>
-    usesDomain(snapshot, oid, domain);
+    useOf(snapshot, oid, domain) !== undefined;
   const owners = [
     ...snapshot.types.filter(
       (type) => type.kind === "composite" && type.attributes.some(hasDomain),
     ),
-    ...snapshot.tables.filter(({ columns }) => columns.some(hasDomain)),
+    ...[...snapshot.tables, ...snapshot.views].filter(({ columns }) => columns.some(hasDomain)),
   ];
   return owners.flatMap(({ id }) => columnsHolding(snapshot, id));
 }
