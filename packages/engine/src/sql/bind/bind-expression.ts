@@ -257,7 +257,10 @@ function subscript(
   }
   const fields = fieldsOf(context.environment, container);
   if (fields !== undefined && first !== undefined && "String" in first) {
-    return subscript(context, knownField(container, fields, first.String.sval ?? ""), rest);
+    const { sval: name = "" } = first.String;
+    // The row of a relation in FROM has the names from when the view was made.
+    if (container.kind !== "row") context.environment.notes?.fields.push({ typeOid: oid, name });
+    return subscript(context, knownField(container, fields, name), rest);
   }
   const fieldAt = indirection.findIndex((step) => "String" in step);
   const isElement = fieldAt > 0 && isArrayType(oid);

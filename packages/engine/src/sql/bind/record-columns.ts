@@ -62,7 +62,10 @@ export function withColumns(
   if (fields !== undefined && definitions !== undefined) {
     throw redundant("returning a named composite type");
   }
-  if (fields !== undefined) return withRules(fn.forColumns(fields), row);
+  if (fields !== undefined) {
+    environment.notes?.fields.push({ typeOid: row?.result.type.oid ?? 0 });
+    return withRules(fn.forColumns(fields), row);
+  }
   if (definitions === undefined) {
     throw new SqlError(
       "syntax_error",
@@ -83,6 +86,7 @@ export function expandRows(
   const attributes = attributesOf(environment.catalog.snapshot, typeOid);
   if (attributes === undefined || fn.columns.length !== 1) return fn;
   environment.readsLabels = true;
+  environment.notes?.fields.push({ typeOid });
   return {
     ...fn,
     rowTypeOid: typeOid,

@@ -8,7 +8,8 @@ import type { Row } from "#sql/types/datum.ts";
 import type { AlterTableOptions } from "./alter-table.ts";
 import { compileScalar } from "./compile-plan.ts";
 import type { DropOptions } from "./dependencies/drop-options.ts";
-import { relationObject, shownObject } from "./dependencies/schema-object.ts";
+import { fieldReaders } from "./dependencies/field-readers.ts";
+import { columnObject, relationObject, shownObject } from "./dependencies/schema-object.ts";
 import { requireCheck, requireNoNulls } from "./existing-rows.ts";
 import { validateForeignKey } from "./foreign-keys/define-key.ts";
 import { Frame } from "./frame.ts";
@@ -117,8 +118,14 @@ function refuseUnderView(table: TableDescriptor, columnId: number, options: Drop
   const name = table.columns.find(({ id }) => id === columnId)?.name ?? "";
   const { catalog, context } = options.run;
   const owner = viewOfColumn(catalog.snapshot, table.id, columnId);
-  if (owner === undefined) return;
-  const shown = shownObject(relationObject(owner.view.id), catalog.snapshot, context.catalog);
+  const [reader] =
+    owner === undefined
+      ? fieldReaders(catalog.snapshot, context, columnObject(table.id, columnId)).filter(
+          ({ kind }) => kind === "relation",
+        )
+      : [relationObject(owner.view.id)];
+  if (reader === undefined) return;
+  const shown = shownObject(reader, catalog.snapshot, context.catalog);
   throw new SqlError(
     "feature_not_supported",
     "cannot alter type of a column used by a view or rule",

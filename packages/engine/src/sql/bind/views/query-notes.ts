@@ -26,6 +26,12 @@ export interface WindowNote {
   };
 }
 
+/** A field that is taken out of rows of a composite type. Without a name: all of them, by their places. */
+export interface FieldRead {
+  readonly typeOid: number;
+  readonly name?: string | undefined;
+}
+
 export interface JoinNote {
   readonly condition: Expression | undefined;
   /** Of the columns that USING or NATURAL makes one of two. */
@@ -62,6 +68,7 @@ export class QueryNotes {
   readonly windowCalls = new Map<WindowCall, WindowDef>();
   /** Columns that are mentioned, by the oid of their relation. */
   readonly uses = new Map<number, Set<number>>();
+  readonly fields: FieldRead[] = [];
   readonly #aliases = new Map<ScopeRelation, string>();
 
   /**

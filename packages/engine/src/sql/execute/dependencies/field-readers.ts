@@ -1,77 +1,61 @@
 import { isSqlError, notSupported } from "#base/errors.ts";
-import { withChanges, type ObjectChange } from "#catalog/object-change.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
-import type { BindCatalog } from "#sql/bind/bind-catalog.ts";
 import { bindStoredExpressions } from "#sql/bind/bind-statement.ts";
 import { bindStoredCheck } from "#sql/bind/domain-check.ts";
+import type { Expression } from "#sql/bind/expression.ts";
+import { someExpression } from "#sql/bind/expression-walk.ts";
+import { QueryNotes, type FieldRead } from "#sql/bind/views/query-notes.ts";
 import { bindStoredQuery } from "#sql/bind/views/view-item.ts";
 import { withoutText } from "#sql/bind/without-text.ts";
 import { bindCatalogOf } from "#sql/execute/bind-catalog-of.ts";
 import { statementContext } from "#sql/execute/statement-context.ts";
 import { queryOf, queryOwners } from "#sql/execute/views/query-owners.ts";
 import type { EvalContext } from "#sql/types/function.ts";
+import { rowTypeOid } from "#sql/types/user-type.ts";
 import type { DropOptions } from "./drop-options.ts";
 import { columnsOf, relationObject, shownObject, type SchemaObject } from "./schema-object.ts";
 
 /*
- * A column of a table or view is also a field of its rows, as in `(old_row).total`. Stored texts have such a field by its name, and
- * do not say whose it is. So its readers are those that can no longer be bound when it has another name.
+ * A column is also a field of its relation's rows. Stored texts read it by name, as in `(old_row).total`, or by place, as in
+ * `FROM unnest(old_rows) r(id, total)`. Neither says whose field it is: only binding the text tells.
  */
 
-interface Reader {
-  readonly object: SchemaObject;
-  bind(catalog: BindCatalog): unknown;
-}
-
+/** The views and checks that read the column as a field. A new name does no harm to those that go by place. */
 export function fieldReaders(
   snapshot: CatalogSnapshot,
   context: EvalContext,
   { ownerId, id }: SchemaObject,
+  { onlyByName = false } = {},
 ): readonly SchemaObject[] {
-  const name = columnsOf(snapshot, ownerId)
-    .find((one) => one.id === id)
-    ?.name.replaceAll('"', '""');
-  if (name === undefined) return [];
-  const suspects = [...readers(snapshot, (sql) => sql.includes(name) && /[)\]]\./.test(sql))];
-  if (suspects.length === 0) return [];
-  const renamed = withChanges(snapshot, renaming(snapshot, ownerId, id));
-  const binds = (reader: Reader, under: CatalogSnapshot): boolean => {
-    try {
-      reader.bind({ ...bindCatalogOf(statementContext(context)), snapshot: under });
-      return true;
-    } catch (error) {
-      if (isSqlError(error)) return false;
-      throw error;
-    }
-  };
-  return suspects
-    .filter((one) => !binds(one, renamed) && binds(one, snapshot))
-    .map(({ object }) => object);
-}
-
-/** Gives the column a name that no text can have. */
-function renaming(
-  snapshot: CatalogSnapshot,
-  id: number,
-  columnId: number,
-): readonly ObjectChange[] {
-  const renamed = <Column extends { readonly id: number }>(columns: readonly Column[]): Column[] =>
-    columns.map((one) => (one.id === columnId ? { ...one, name: "" } : one));
-  const owner = snapshot.findRelationById(id);
-  switch (owner?.kind) {
-    case "table":
-      return [
-        { kind: "table", id, after: { ...owner.table, columns: renamed(owner.table.columns) } },
-      ];
-    case "view":
-      return [{ kind: "view", id, after: { ...owner.view, columns: renamed(owner.view.columns) } }];
-    case "composite":
-      return [
-        { kind: "type", id, after: { ...owner.type, attributes: renamed(owner.type.attributes) } },
-      ];
-    default:
-      return [];
+  const wanted = columnsOf(snapshot, ownerId).find((one) => one.id === id)?.name;
+  const isWanted = ({ typeOid, name }: FieldRead): boolean =>
+    typeOid === rowTypeOid(ownerId) && (name === undefined ? !onlyByName : name === wanted);
+  const catalog = { ...bindCatalogOf(statementContext(context)), snapshot };
+  const found: SchemaObject[] = [];
+  for (const owner of queryOwners(snapshot)) {
+    const query = queryOf(owner);
+    const reads = remembered(query, query.sql, () => {
+      const notes = new QueryNotes();
+      bindStoredQuery(withoutText(catalog), 0, query, { notes });
+      return notes.fields;
+    });
+    if (reads.some(isWanted)) found.push(relationObject(owner.view.id));
   }
+  for (const owner of [...snapshot.tables, ...snapshot.types]) {
+    if (!("checks" in owner)) continue;
+    for (const [at, check] of owner.checks.entries()) {
+      const reads = remembered(check, check.conditionSql, () =>
+        fieldsIn(
+          "base" in owner
+            ? bindStoredCheck(owner, check.conditionSql, snapshot)
+            : bindStoredExpressions(catalog, owner).checks[at]?.condition,
+        ),
+      );
+      if (reads.some(isWanted))
+        found.push({ kind: "constraint", ownerId: owner.id, id: check.oid });
+    }
+  }
+  return found;
 }
 
 /** 0A000 if another name for the column would break a view or check. */
@@ -79,7 +63,7 @@ export function requireRenamable(
   { run: { catalog, context } }: DropOptions,
   column: SchemaObject,
 ): void {
-  const [reader] = fieldReaders(catalog.snapshot, context, column);
+  const [reader] = fieldReaders(catalog.snapshot, context, column, { onlyByName: true });
   if (reader === undefined) return;
   const shown = (object: SchemaObject) => shownObject(object, catalog.snapshot, context.catalog);
   throw notSupported(
@@ -87,32 +71,34 @@ export function requireRenamable(
   );
 }
 
-function* readers(
-  snapshot: CatalogSnapshot,
-  isSuspect: (sql: string) => boolean,
-): Generator<Reader> {
-  for (const owner of queryOwners(snapshot)) {
-    const query = queryOf(owner);
-    if (!isSuspect(query.sql)) continue;
-    yield {
-      object: relationObject(owner.view.id),
-      bind: (catalog) => bindStoredQuery(withoutText(catalog), 0, query),
-    };
+/** What a text reads cannot change while it is there. */
+const known = new WeakMap<object, readonly FieldRead[]>();
+
+/** A field behind a parenthesis, or a list of columns behind a call. Most texts have neither, and need no binding. */
+const mayReadFields = /[)\]]\.|\) (?:WITH ORDINALITY )?(?:\w+\(|")/;
+
+function remembered(
+  holder: object,
+  sql: string,
+  find: () => readonly FieldRead[],
+): readonly FieldRead[] {
+  try {
+    const reads = known.get(holder) ?? (mayReadFields.test(sql) ? find() : []);
+    known.set(holder, reads);
+    return reads;
+  } catch (error) {
+    // What an earlier release has left unreadable must not keep other columns from being changed.
+    if (isSqlError(error)) return [];
+    throw error;
   }
-  for (const owner of [...snapshot.tables, ...snapshot.types]) {
-    if (!("checks" in owner)) continue;
-    for (const { oid, conditionSql } of owner.checks) {
-      if (!isSuspect(conditionSql)) continue;
-      yield {
-        object: { kind: "constraint", ownerId: owner.id, id: oid },
-        bind: (catalog) =>
-          "base" in owner
-            ? bindStoredCheck(owner, conditionSql, catalog.snapshot)
-            : bindStoredExpressions(catalog, {
-                ...owner,
-                checks: owner.checks.filter((one) => one.oid === oid),
-              }),
-      };
-    }
-  }
+}
+
+function fieldsIn(condition: Expression | undefined): readonly FieldRead[] {
+  const reads: FieldRead[] = [];
+  if (condition === undefined) return reads;
+  someExpression(condition, (one) => {
+    if (one.kind === "field") reads.push({ typeOid: one.arg.result.type.oid, name: one.name });
+    return false;
+  });
+  return reads;
 }

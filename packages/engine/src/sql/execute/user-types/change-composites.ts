@@ -86,9 +86,11 @@ function refuseUnderExpressions(
   const oids = [rowTypeOid(type.id), rowArrayOid(type.id)];
   const namesType = (sql: string): boolean => typesIn(sql).some((oid) => oids.includes(oid));
   const lost = changed.find(
-    ({ id }) =>
+    ({ id, type: { oid } }) =>
       storedExpressions(snapshot).some(namesType) ||
-      fieldReaders(snapshot, run.context, columnObject(type.id, id)).length > 0,
+      fieldReaders(snapshot, run.context, columnObject(type.id, id), {
+        onlyByName: attributes.some((one) => one.id === id && one.type.oid === oid),
+      }).length > 0,
   );
   if (lost === undefined) return;
   throw notSupported(`changing attribute "${lost.name}" while stored expressions may read it`);

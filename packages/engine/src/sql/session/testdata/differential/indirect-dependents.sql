@@ -23,3 +23,18 @@ drop table keyed cascade;
 select * from of_row_type;
 create schema named_twice;
 drop schema named_twice, named_twice;
+
+-- Views that take rows of a table apart without reading the table.
+create table shaped (x int, y int);
+create view by_place as select * from json_populate_record(null::shaped, '{"x": 1, "y": 2}');
+create view unnested as select u.x from unnest(array[null::shaped]) with ordinality u;
+alter table shaped alter x type text;
+alter table shaped drop x;
+alter table shaped rename x to first;
+select x + 1 from by_place;
+drop view by_place, unnested;
+create view by_name as select (json_populate_record(null::shaped, '{"y": 2}')).y;
+create view of_own_row as select (s).first from shaped s;
+alter table shaped alter y type text;
+alter table shaped rename first to x;
+select * from by_name left join of_own_row on true;
