@@ -298,10 +298,10 @@ export class TransactionCatalog {
     return this.#store.ofDatabase(database.id).at(this.#transaction);
   }
 
-  /** A new one, with its first schema. Not inside a savepoint. */
-  addDatabase(database: DatabaseDescriptor, schema: SchemaDescriptor): void {
-    const after = { ...schema, databaseId: database.id };
-    this.#changeElsewhere([{ kind: "schema", id: schema.id, after }]);
+  /** A new one, with its first schemas. Not inside a savepoint. */
+  addDatabase(database: DatabaseDescriptor, schemas: readonly SchemaDescriptor[]): void {
+    const own = schemas.map((schema) => ({ ...schema, databaseId: database.id }));
+    this.#changeElsewhere(own.map((after) => ({ kind: "schema", id: after.id, after })));
     this.putDatabase(database);
   }
 

@@ -1,5 +1,5 @@
 import { SqlError, notSupported } from "#base/errors.ts";
-import { maintenanceDatabase, type DatabaseDescriptor } from "#catalog/database.ts";
+import type { DatabaseDescriptor } from "#catalog/database.ts";
 import type {
   AlterDatabaseSetStmt,
   AlterDatabaseStmt,
@@ -21,11 +21,7 @@ import type {
 } from "./database-statements.ts";
 
 /** Names that stand for a database with nothing in it. */
-const emptyTemplates: ReadonlySet<string> = new Set([
-  "template0",
-  "template1",
-  maintenanceDatabase.name,
-]);
+const emptyTemplates: ReadonlySet<string> = new Set(["template0", "template1"]);
 
 /** What all databases here have alike, so that nothing else can be asked for. */
 const fixedOptions: Readonly<Record<string, readonly string[]>> = {

@@ -1,6 +1,8 @@
 import { SqlError, notSupported } from "#base/errors.ts";
 import { firstDatabase, type DatabaseDescriptor } from "#catalog/database.ts";
-import { publicSchema, roleName } from "#catalog/builtin-objects.ts";
+import { publicSchema, roleName, virtualSchemas } from "#catalog/builtin-objects.ts";
+import type { SchemaDescriptor } from "#catalog/descriptor.ts";
+import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type {
   AlterDatabaseStatement,
   CreateDatabaseStatement,
@@ -11,8 +13,9 @@ import { takeOids, type SchemaChangeOptions } from "./schema-change.ts";
 import type { StatementRun } from "./statement-run.ts";
 import { endSession } from "./waiting-functions.ts";
 
-/** How long DROP DATABASE … WITH (FORCE) waits for each session to end. */
-const forceWaitMsMax = 5_000;
+/** How long a statement waits for sessions to end, as in PostgreSQL. */
+const endWaitMsMax = 5_000;
+const lookMs = 100;
 
 export async function createDatabase(
   { name, options, templateId }: CreateDatabaseStatement,
@@ -20,16 +23,31 @@ export async function createDatabase(
 ): Promise<void> {
   const { catalog } = run;
   const template = catalog.snapshot.databases.find(({ id }) => id === templateId);
-  if (template !== undefined) {
-    const { tables, sequences, types, views } = await catalog.contentOf(template);
-    if (tables.length + sequences.length + types.length + views.length > 0) {
-      throw notSupported("CREATE DATABASE from a template that is not empty");
-    }
+  const schemas =
+    template === undefined ? [publicSchema] : schemasOf(await catalog.contentOf(template));
+  const extensions = schemas.flatMap((schema) => schema.extensions ?? []);
+  const nextOid = await takeOids(run, 1 + schemas.length + extensions.length);
+  const database = { id: nextOid(), name, owner: roleName, comment: undefined };
+  const copies = schemas.map((schema) => ({
+    ...schema,
+    id: nextOid(),
+    extensions: schema.extensions?.map((one) => ({ ...one, oid: nextOid() })),
+  }));
+  catalog.addDatabase(withOptions(database, options), copies);
+}
+
+/** 0A000 if the template has more than schemas and extensions. */
+function schemasOf({
+  schemas,
+  tables,
+  sequences,
+  types,
+  views,
+}: CatalogSnapshot): readonly SchemaDescriptor[] {
+  if (tables.length + sequences.length + types.length + views.length > 0) {
+    throw notSupported("CREATE DATABASE from a template that is not empty");
   }
-  const nextOid = await takeOids(run, 2);
-  const id = nextOid();
-  const database = { id, name, owner: roleName, comment: undefined };
-  catalog.addDatabase(withOptions(database, options), { ...publicSchema, id: nextOid() });
+  return schemas.filter((one) => !virtualSchemas.includes(one) && one.temporaryOn === undefined);
 }
 
 /** Throws 55006 while anybody is connected to it, unless FORCE ends their sessions. */
@@ -45,7 +63,7 @@ export async function dropDatabase(
   refuseFirst(database, "dropped");
   if (isForced) {
     for (const processId of await sessionsIn(database, run)) {
-      await endSession(processId, forceWaitMsMax, run);
+      await endSession(processId, endWaitMsMax, run);
     }
   }
   await requireUnused(database, run);
@@ -77,7 +95,12 @@ function refuseFirst(database: DatabaseDescriptor, what: string): void {
 }
 
 async function requireUnused(database: DatabaseDescriptor, run: StatementRun): Promise<void> {
-  const { length } = await sessionsIn(database, run);
+  let { length } = await sessionsIn(database, run);
+  // A client that has just closed its connection cannot know when its session is gone.
+  for (let waitedMs = 0; length > 0 && waitedMs < endWaitMsMax; waitedMs += lookMs) {
+    await run.pacer.sleep(lookMs);
+    ({ length } = await sessionsIn(database, run));
+  }
   if (length === 0) return;
   const others = length === 1 ? "There is 1 other session" : `There are ${length} other sessions`;
   throw new SqlError(

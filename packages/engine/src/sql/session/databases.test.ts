@@ -1,3 +1,4 @@
+import type { SimTime } from "#runtime/sim/sim-time.ts";
 import { beforeEach, expect, test } from "vitest";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
@@ -5,10 +6,13 @@ import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
 import type { Session } from "./protocol.ts";
 
 let client: SqlClient;
+let time: SimTime;
 let home: Session;
 
 beforeEach(async () => {
-  client = await SqlClient.inMemory();
+  const runtime = simRuntime(1);
+  ({ time } = runtime.clock);
+  client = await SqlClient.open(new MemoryKv(), runtime);
   home = await client.connect();
 });
 
@@ -49,12 +53,15 @@ test("a database goes with all that is in it, and not under its users", async ()
   expect(await show(shop, "DROP DATABASE shop")).toContain(
     "55006 cannot drop the currently open database",
   );
-  expect(await show(home, "DROP DATABASE shop")).toContain(
+  expect(await time.run(show(home, "DROP DATABASE shop"))).toContain(
     '55006 database "shop" is being accessed by other users\n' +
       "detail: There is 1 other session using the database.",
   );
+  // A session that is about to end is waited for.
+  const dropping = show(home, "DROP DATABASE shop");
+  await time.runFor(300);
   await shop.close();
-  expect(await show(home, "DROP DATABASE shop")).toBe("DROP DATABASE");
+  expect(await time.run(dropping)).toBe("DROP DATABASE");
   await expect(connect("shop")).rejects.toThrow('database "shop" does not exist');
   await runText(home, "CREATE DATABASE shop");
   expect(await show(await connect("shop"), "SELECT * FROM items")).toContain("42P01");
@@ -178,3 +185,16 @@ test.each([
 ])("ALTER DATABASE %s is %s", async (rest, code) => {
   expect(await show(home, `ALTER DATABASE ${rest}`)).toContain(code);
 });
+
+test.each(["datafusion", "postgres"])(
+  "the template %s passes on its schemas and extensions",
+  async (name) => {
+    await runText(home, `CREATE DATABASE bare TEMPLATE ${name}`);
+    expect(await show(await connect("bare"), "CREATE TABLE t ()")).toBe("CREATE TABLE");
+    await runText(await connect(name), "CREATE SCHEMA stock; CREATE EXTENSION citext");
+    await runText(home, `CREATE DATABASE shop TEMPLATE ${name}`);
+    expect(await show(await connect("shop"), "CREATE TABLE stock.t (name citext)")).toBe(
+      "CREATE TABLE",
+    );
+  },
+);
