@@ -42,6 +42,8 @@ export interface WantedTerms {
   readonly terms: ReadonlySet<string>;
   /** With `any`: how many of them at least. Absent: one. */
   readonly countMin?: number;
+  /** For some of the terms, another one that does as well. */
+  readonly standIns?: ReadonlyMap<string, string>;
 }
 
 /**
@@ -189,10 +191,15 @@ const jsonTerms: TermClass = {
   wantedBy(operator, value) {
     if (operator === "@>") return { mode: "all", terms: this.termsOf(value) };
     if (operator === "@?" || operator === "@@") {
-      return wantedByPath(operator, value, (part) => {
+      const standIns = new Map<string, string>();
+      const wanted = wantedByPath(operator, value, (part) => {
         if (part.kind === "key") return termOfName(part.key);
-        return typeof part.value === "string" ? termOfName(part.value) : scalarTerm(part.value);
+        const term = scalarTerm(part.value);
+        // A path does not tell whether a text stands in an array, where it has the term of a name.
+        if (typeof part.value === "string") standIns.set(term, termOfName(part.value));
+        return term;
       });
+      return { ...wanted, standIns };
     }
     const names = value instanceof SqlArray ? value.items : [value];
     const terms = new Set<string>();

@@ -40,10 +40,15 @@ export class FoundRows {
     const cursors: EntryCursor[] = [];
     for (const { search, value } of this.#searches) {
       const datum = await evaluateOne(value, frame.row, frame);
-      const { mode, terms, countMin = 1 } = this.#terms.wantedBy(search, datum, frame.run.context);
+      const wanted = this.#terms.wantedBy(search, datum, frame.run.context);
+      const { mode, terms, countMin = 1, standIns } = wanted;
+      const cursorOf = (term: string): EntryCursor =>
+        new TermCursor(Buffer.concat([this.#prefix, termPlace(search.column, term)]), scan);
       const found = Array.from(terms, (term) => {
-        const place = Buffer.concat([this.#prefix, termPlace(search.column, term)]);
-        return new TermCursor(place, scan);
+        const other = standIns?.get(term);
+        return other === undefined
+          ? cursorOf(term)
+          : new UnionCursor([term, other].map(cursorOf), 1);
       });
       if (mode === "all") cursors.push(...found);
       else cursors.push(new UnionCursor(found, countMin));

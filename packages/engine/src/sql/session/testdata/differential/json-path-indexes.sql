@@ -41,3 +41,10 @@ SELECT id FROM docs WHERE body @@ '$ == 1' ORDER BY id;
 SELECT id FROM docs WHERE body @? '$ ? (@.b.c.d == 1)' ORDER BY id;
 SELECT id FROM docs WHERE body @? '$.n ? (@ == 101 || @ == 102)' ORDER BY id;
 DROP TABLE docs;
+-- A text has one term as the value of a key, and another in an array.
+CREATE TABLE texts (id int PRIMARY KEY, body jsonb);
+INSERT INTO texts VALUES (1, '{"a": "x"}'), (2, '{"a": ["x"]}'), (3, '{"a": 1}'), (4, '{"a": "a", "x": 1}');
+CREATE INDEX ON texts USING gin (body);
+SELECT id FROM texts WHERE body @@ '$.a == "x"' ORDER BY id;
+SELECT id FROM texts WHERE body @@ '$.a == 1 || $.a == "x"' ORDER BY id;
+SELECT id FROM texts WHERE body @? '$.a ? (@ == "a")' ORDER BY id;
