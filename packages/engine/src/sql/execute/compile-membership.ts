@@ -1,4 +1,5 @@
 import type { ArrayComparison, Expression, InList } from "#sql/bind/expression.ts";
+import { oids } from "#sql/types/builtin-types.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { ItemSet, itemSetSteps, knownItemSet } from "#sql/types/item-set.ts";
@@ -15,7 +16,17 @@ const hashedListMin = 9;
 /** Items that are made into a set at once; of more, others have their turn meanwhile. */
 const itemsAtOnce = 16_384;
 
-/** x [NOT] IN (…) by one look into a set; undefined when the items may differ from row to row, or are few. */
+/** Types whose equal values have equal hashes, once an integer is widened to the bigint that it is compared with. */
+const families: readonly (readonly number[])[] = [
+  [oids.int2, oids.int4, oids.int8],
+  [oids.float4, oids.float8],
+  [oids.text, oids.name],
+];
+
+/**
+ * x [NOT] IN (…) by one look into a set. Undefined when the items may differ from row to row, are few, or have a type that
+ * only the operator can compare with x, as a timestamp with a date.
+ */
 export function compileInSet(
   expression: InList,
   argument: Evaluator,
@@ -23,7 +34,13 @@ export function compileInSet(
 ): Evaluator | undefined {
   const { items, negated } = expression;
   if (items.length < hashedListMin || !items.every(isFixed)) return undefined;
-  const typeOid = expression.arg.result.type.oid;
+  const [argOid = 0, itemOid = 0] = expression.equals.argTypes;
+  const isMixed = argOid !== itemOid;
+  if (isMixed && !families.some((one) => one.includes(argOid) && one.includes(itemOid))) {
+    return undefined;
+  }
+  const typeOid = isMixed ? itemOid : expression.arg.result.type.oid;
+  const widens = isMixed && itemOid === oids.int8;
   const evaluators = items.map(compile);
   const setOf = oncePerRun(items.every(isConstant), (frame) =>
     ItemSet.of(
@@ -35,7 +52,7 @@ export function compileInSet(
     const value = argument(row, frame);
     if (value === null) return null;
     const set = setOf(frame);
-    if (set.has(value)) return !negated;
+    if (set.has(widens ? BigInt(Number(value)) : value)) return !negated;
     return set.hasNull ? null : negated;
   };
 }
