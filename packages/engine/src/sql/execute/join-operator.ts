@@ -181,13 +181,19 @@ export class LookupJoinOperator implements Operator {
     const { left, condition } = this.#parts;
     const output = new JoinOutput(this.#parts);
     for await (const batch of left.run(frame)) {
-      const found = await this.#scan.lookup(batch, frame);
+      let found: readonly Batch[] = [];
+      let foundFrom = 0;
       for (let at = 0; at < batch.length; at++) {
+        if (at === foundFrom + found.length) {
+          found = await this.#scan.lookup(at === 0 ? batch : batch.slice(at), frame);
+          foundFrom = at;
+        }
         const leftRow = batch[at] ?? [];
+        const own = found[at - foundFrom] ?? [];
         const rightRows =
           this.#output === undefined
-            ? (found[at] ?? [])
-            : await this.#output.makeBatch(found[at] ?? [], new Frame(frame.run, frame, leftRow));
+            ? own
+            : await this.#output.makeBatch(own, new Frame(frame.run, frame, leftRow));
         let hasMatch = false;
         for (const rightRow of rightRows) {
           const joined = joinedRow(leftRow, rightRow);
@@ -196,6 +202,7 @@ export class LookupJoinOperator implements Operator {
           }
           hasMatch = true;
           if (!output.match(leftRow, joined)) break;
+          if (output.isFull) yield output.take();
         }
         if (!hasMatch) output.unmatchedLeft(leftRow);
       }

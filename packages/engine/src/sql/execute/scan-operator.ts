@@ -42,6 +42,9 @@ const rowsBeforeColumns = 4 * batchRowsMax;
 const gatheredSpansMax = 64;
 const gatheredBytesMax = 256 * 1024;
 
+/** A lookup takes no further outer row once it has so many keys. Each may bring an array of them. */
+const lookupKeysMax = 16 * batchRowsMax;
+
 /** For a scan by whole primary key, whose one row is locked by the request that reads it. */
 export interface ScanLock extends LockRequest {
   /** Only where statements lock what they write. */
@@ -220,12 +223,12 @@ export class ScanOperator implements Operator {
     );
   }
 
-  /** Whether each outer row finds at most one row here, so that `lookup` can read with one request. */
+  /** Whether each outer row gives whole keys, so that `lookup` can read with one request. */
   get isPointLookup(): boolean {
     return this.#ranges.isPoints;
   }
 
-  /** The rows that each of these outer rows finds, in their order. */
+  /** The rows that each of these outer rows finds, in their order. With many keys, only for the first ones: one at least. */
   lookup(outerRows: readonly Row[], frame: Frame): Promise<readonly Batch[]> {
     return measureLookup(this.#plan, frame.run, () => this.#lookup(outerRows, frame));
   }
@@ -233,21 +236,30 @@ export class ScanOperator implements Operator {
   async #lookup(outerRows: readonly Row[], frame: Frame): Promise<readonly Batch[]> {
     const keys: Uint8Array[] = [];
     const owners: number[] = [];
-    const frames = outerRows.map((row) => new Frame(frame.run, frame, row));
-    for (const [owner, inner] of frames.entries()) {
+    const frames: Frame[] = [];
+    const found: Row[][] = [];
+    for (const [owner, outerRow] of outerRows.entries()) {
+      if (keys.length >= lookupKeysMax) break;
+      const inner = new Frame(frame.run, frame, outerRow);
+      const own: Row[] = [];
+      frames.push(inner);
+      found.push(own);
       const range = await this.#ranges.make(inner);
+      if (range.kind === "prefixes") {
+        for await (const rows of this.#scanPrefixes(range.prefixes, true, inner)) own.push(...rows);
+        break;
+      }
       if (range.kind !== "points") continue;
       for (const key of range.keys) {
         keys.push(key);
         owners.push(owner);
       }
     }
-    const found: Row[][] = outerRows.map(() => []);
     // Many outer rows may find one row, which is read and decoded once.
     const distinct = new DistinctKeys(keys);
     const rows = distinct.spread(await this.#fetch(distinct.keys, frame));
     const reads = this.#reads(frame);
-    reads.scans += outerRows.length;
+    reads.scans += found.length;
     reads.rows += rows.filter(isRow).length;
     for (const [at, row] of rows.entries()) {
       const owner = owners[at];

@@ -5,3 +5,8 @@ SELECT a @> b, b @> a, a @> (b || '[{"a": 1, "b": 2}]'), a @> (b || '["1"]'), a 
 SELECT a ?| ARRAY['x', 'k7'], a ?& ARRAY['k1', 'x'], a ?& ARRAY['k1', 'k99'], jsonb_array_length(a - ARRAY['k1', 'k2']) FROM (SELECT jsonb_agg('k' || g) AS a FROM generate_series(1, 99) g) s;
 SELECT ROW(ROW('a"b\c', ''), ARRAY['"', '\', 'x y'])::text;
 SELECT ' 1.5  '::numeric, '1.'::float8, '( 1. , .5 )'::point, '-  3 days + 1:30'::interval, 'int [] [3] '::regtype;
+-- Rows are looked up by the keys in arrays of any length.
+CREATE TABLE sought (id int PRIMARY KEY, v int);
+INSERT INTO sought VALUES (1, 1), (2, 2), (3, 3), (16500, 4);
+SELECT n, s.v FROM (SELECT n, ARRAY(SELECT generate_series(1, n)) AS ids FROM unnest('{2,17000,0,16384,1}'::int[]) n) l
+  LEFT JOIN LATERAL (SELECT v FROM sought WHERE id = ANY (ids) AND v <> 3) s ON true ORDER BY 1, 2;
