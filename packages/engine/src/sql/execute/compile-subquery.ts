@@ -108,6 +108,7 @@ async function singleResult(
 /** The subquery's rows. Where the test has keys, those without a null are in a table, too. */
 interface QuantifiedRows {
   readonly rows: readonly Row[];
+  readonly bytes: number;
   readonly table: RowTable | undefined;
   readonly rowsWithNulls: readonly Row[];
 }
@@ -150,8 +151,8 @@ function compileQuantified(
   }
 
   const load = async (frame: Frame): Promise<QuantifiedRows> => {
-    const { rows } = await collectRows(operator, frame, rowBytes);
-    if (keys === undefined) return { rows, table: undefined, rowsWithNulls: [] };
+    const { rows, bytes } = await collectRows(operator, frame, rowBytes);
+    if (keys === undefined) return { rows, bytes, table: undefined, rowsWithNulls: [] };
     const table = new RowTable(keys.key);
     const rowsWithNulls: Row[] = [];
     const noOperands = operands.map(() => null);
@@ -160,7 +161,7 @@ function compileQuantified(
       if (key.includes(null)) rowsWithNulls.push(row);
       else table.numberOf(key);
     });
-    return { rows, table, rowsWithNulls };
+    return { rows, bytes, table, rowsWithNulls };
   };
 
   if (expression.isCorrelated) {
@@ -171,6 +172,7 @@ function compileQuantified(
       return suspend(async () => {
         const held = await load(new Frame(frame.run, frame, row));
         const result = await inSteps(testSteps(values, held.rows, frame), frame.run.pacer);
+        frame.run.memory.shrink(held.bytes);
         frame.keepSubqueryResult(expression, row, result);
       });
     };
@@ -180,7 +182,8 @@ function compileQuantified(
     const held = kept.find(frame);
     if (held === undefined) {
       return suspend(async () => {
-        kept.keep(frame, await load(new Frame(frame.run, frame, row)));
+        const loaded = await load(new Frame(frame.run, frame, row));
+        kept.keep(frame, loaded, loaded.bytes);
       });
     }
     const known = frame.subqueryResult(held, row);

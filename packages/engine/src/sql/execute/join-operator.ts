@@ -86,38 +86,41 @@ export class NestedLoopOperator implements Operator {
     const output = new JoinOutput(this.#parts);
     const inner = await collectRows(right, frame, rowBytes);
     const isMatched = new Uint8Array(inner.rows.length);
-    for await (const batch of left.run(frame)) {
-      for (const leftRow of batch) {
-        let hasMatch = false;
-        for (let at = 0; at < inner.rows.length; at++) {
-          const rightRow = inner.rows[at] ?? [];
-          const joined = joinedRow(leftRow, rightRow);
-          if (condition !== undefined) {
-            const pause = pacer.paceAfter(condition.rowWork);
-            if (pause !== undefined) await pause;
-            const verdict = condition.suspends
-              ? await evaluateOne(condition, joined, frame)
-              : condition.evaluate(joined, frame);
-            if (verdict !== true) continue;
+    try {
+      for await (const batch of left.run(frame)) {
+        for (const leftRow of batch) {
+          let hasMatch = false;
+          for (let at = 0; at < inner.rows.length; at++) {
+            const rightRow = inner.rows[at] ?? [];
+            const joined = joinedRow(leftRow, rightRow);
+            if (condition !== undefined) {
+              const pause = pacer.paceAfter(condition.rowWork);
+              if (pause !== undefined) await pause;
+              const verdict = condition.suspends
+                ? await evaluateOne(condition, joined, frame)
+                : condition.evaluate(joined, frame);
+              if (verdict !== true) continue;
+            }
+            hasMatch = true;
+            isMatched[at] = 1;
+            if (!output.match(leftRow, joined)) break;
+            if (output.isFull) yield output.take();
           }
-          hasMatch = true;
-          isMatched[at] = 1;
-          if (!output.match(leftRow, joined)) break;
+          if (!hasMatch) output.unmatchedLeft(leftRow);
           if (output.isFull) yield output.take();
+          const pause = pacer.paceAfter(rowTicks + inner.rows.length);
+          if (pause !== undefined) await pause;
         }
-        if (!hasMatch) output.unmatchedLeft(leftRow);
-        if (output.isFull) yield output.take();
-        const pause = pacer.paceAfter(rowTicks + inner.rows.length);
-        if (pause !== undefined) await pause;
       }
-    }
-    if (output.keepsUnmatchedRight) {
-      for (const [at, rightRow] of inner.rows.entries()) {
-        if (isMatched[at] === 0) output.unmatchedRight(rightRow);
+      if (output.keepsUnmatchedRight) {
+        for (const [at, rightRow] of inner.rows.entries()) {
+          if (isMatched[at] === 0) output.unmatchedRight(rightRow);
+        }
       }
+      if (output.rows.length > 0) yield output.take();
+    } finally {
+      frame.run.memory.shrink(inner.bytes);
     }
-    if (output.rows.length > 0) yield output.take();
-    frame.run.memory.shrink(inner.bytes);
   }
 }
 

@@ -5,6 +5,7 @@ import type { NamedRows } from "./with-operators.ts";
 
 interface KeptResult {
   readonly result: unknown;
+  readonly bytes: number;
   readonly sources: readonly (NamedRows | undefined)[];
 }
 
@@ -32,8 +33,11 @@ export class SubqueryResult<Result> {
     return isPresent ? (kept?.result as Result | undefined) : undefined;
   }
 
-  keep(frame: Frame, result: Result): void {
+  /** `bytes`: what the statement's memory has counted for it. That is given back when another result takes its place. */
+  keep(frame: Frame, result: Result, bytes = 0): void {
+    const { memory, subqueryResults } = frame.run;
+    memory.shrink(subqueryResults.get(this.#subquery)?.bytes ?? 0);
     const sources = this.#cteIds.map((id) => frame.findNamedRows(id));
-    frame.run.subqueryResults.set(this.#subquery, { result, sources });
+    subqueryResults.set(this.#subquery, { result, bytes, sources });
   }
 }

@@ -2,6 +2,7 @@ import { assert } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { Frame } from "./frame.ts";
+import { KeptBytes } from "./kept-bytes.ts";
 import { rowBytes } from "./memory-account.ts";
 import { batchesOf } from "./operator.ts";
 import type { Batch, Operator } from "./operator.ts";
@@ -11,14 +12,14 @@ import { SeenRows } from "./set-operators.ts";
 /** The rows of a WITH query while its statement runs. They are read as far as needed, and kept. */
 export class CteRows {
   readonly #source: AsyncIterator<Batch>;
-  readonly #frame: Frame;
+  readonly #memory: KeptBytes;
   readonly #batches: Batch[] = [];
   #isDone = false;
   #reading: Promise<void> | undefined;
 
   constructor(operator: Operator, frame: Frame) {
     this.#source = operator.run(frame)[Symbol.asyncIterator]();
-    this.#frame = frame;
+    this.#memory = new KeptBytes(frame.run);
   }
 
   async *read(): AsyncGenerator<Batch> {
@@ -37,6 +38,7 @@ export class CteRows {
 
   async close(): Promise<void> {
     await this.#source.return?.();
+    this.#memory.release();
   }
 
   async #readOne(): Promise<void> {
@@ -51,7 +53,7 @@ export class CteRows {
       this.#isDone = true;
       return;
     }
-    for (const row of step.value) this.#frame.run.memory.grow(rowBytes(row));
+    for (const row of step.value) this.#memory.grow(rowBytes(row));
     this.#batches.push(step.value);
   }
 }
@@ -147,29 +149,33 @@ export class RecursiveOperator implements Operator {
     // even while the recursion continues.
     const stepFrame = frame.withNamedRows(this.#cteId, working);
     const { start, step, wide } = this.#parts;
+    const memory = new KeptBytes(frame.run);
     let source = start;
-    for (let round = 0; round < roundsMax; round++) {
-      const next: Row[] = [];
-      for await (const batch of source.run(round === 0 ? frame : stepFrame)) {
-        const fresh = seen === undefined ? batch : batch.filter((row) => seen.add(row));
-        if (fresh.length === 0) continue;
-        for (const row of fresh) {
-          frame.run.memory.grow(rowBytes(row));
-          next.push(row);
+    try {
+      for (let round = 0; round < roundsMax; round++) {
+        const next: Row[] = [];
+        const workingBytes = memory.bytes;
+        for await (const batch of source.run(round === 0 ? frame : stepFrame)) {
+          const fresh = seen === undefined ? batch : batch.filter((row) => seen.add(row));
+          if (fresh.length === 0) continue;
+          for (const row of fresh) {
+            memory.grow(rowBytes(row));
+            next.push(row);
+          }
+          yield fresh;
+          const pause = frame.run.pacer.pace();
+          if (pause !== undefined) await pause;
         }
-        yield fresh;
+        memory.shrink(workingBytes);
+        if (next.length === 0) return;
+        working.rows = next;
+        source = wide !== undefined && next.length >= wide.rowsMin ? wide.step : step;
         const pause = frame.run.pacer.pace();
         if (pause !== undefined) await pause;
       }
-      for (const row of working.rows) frame.run.memory.shrink(rowBytes(row));
-      if (next.length === 0) {
-        seen?.release();
-        return;
-      }
-      working.rows = next;
-      source = wide !== undefined && next.length >= wide.rowsMin ? wide.step : step;
-      const pause = frame.run.pacer.pace();
-      if (pause !== undefined) await pause;
+    } finally {
+      memory.release();
+      seen?.release();
     }
     throw new SqlError(
       "program_limit_exceeded",

@@ -130,3 +130,15 @@ test("a cursor that has lost rows, for lack of room, does not look complete afte
   expect((await runText(session, "DELETE FROM t WHERE n = 1")).error?.code).toBe("53400");
   expect((await runText(session, "ROLLBACK TO s; MOVE ALL c")).error?.code).toBe("55000");
 });
+
+test.for([
+  "'y' > ALL (SELECT note)",
+  "(WITH w AS MATERIALIZED (SELECT note) SELECT 'y' NOT IN (SELECT * FROM w))",
+  "EXISTS (WITH RECURSIVE w(t) AS (SELECT note UNION SELECT t || 'x' FROM w) SELECT FROM w)",
+  "(SELECT a < b FROM (SELECT note a OFFSET 0) l LEFT JOIN (SELECT note || 'x' b OFFSET 0) r ON a < b LIMIT 1)",
+])("a subquery gives its memory back after each row: %s", async (condition) => {
+  const { session } = await openSpillingSession();
+  const notes = "SELECT repeat('x', 30000) || g AS note FROM generate_series(1, 100) g OFFSET 0";
+  const rows = await rowsOf(session, `SELECT count(*) FROM (${notes}) s WHERE ${condition}`);
+  expect(rows).toEqual([["100"]]);
+});
