@@ -58,12 +58,16 @@ export class CteRows {
   }
 }
 
-/** The rows of the last round of a recursive query. */
+/** The rows of the last round of a recursive query. Each round has its own, by which subqueries know to run again. */
 class WorkingRows {
-  rows: readonly Row[] = [];
+  readonly #rows: readonly Row[];
+
+  constructor(rows: readonly Row[]) {
+    this.#rows = rows;
+  }
 
   async *read(): AsyncGenerator<Batch> {
-    yield* batchesOf(this.rows);
+    yield* batchesOf(this.#rows);
   }
 }
 
@@ -144,18 +148,15 @@ export class RecursiveOperator implements Operator {
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
     const seen = this.#hash === undefined ? undefined : new SeenRows(this.#hash, frame);
-    const working = new WorkingRows();
-    // Only the recursive step sees the working rows under the query's name. All other readers see all rows,
-    // even while the recursion continues.
-    const stepFrame = frame.withNamedRows(this.#cteId, working);
     const { start, step, wide } = this.#parts;
     const memory = new KeptBytes(frame.run);
     let source = start;
+    let roundFrame = frame;
     try {
       for (let round = 0; round < roundsMax; round++) {
         const next: Row[] = [];
         const workingBytes = memory.bytes;
-        for await (const batch of source.run(round === 0 ? frame : stepFrame)) {
+        for await (const batch of source.run(roundFrame)) {
           const fresh = seen === undefined ? batch : batch.filter((row) => seen.add(row));
           if (fresh.length === 0) continue;
           for (const row of fresh) {
@@ -168,7 +169,9 @@ export class RecursiveOperator implements Operator {
         }
         memory.shrink(workingBytes);
         if (next.length === 0) return;
-        working.rows = next;
+        // Only the recursive step sees the working rows under the query's name. All other readers see all rows,
+        // even while the recursion continues.
+        roundFrame = frame.withNamedRows(this.#cteId, new WorkingRows(next));
         source = wide !== undefined && next.length >= wide.rowsMin ? wide.step : step;
         const pause = frame.run.pacer.pace();
         if (pause !== undefined) await pause;
