@@ -54,6 +54,7 @@ function prune(plan: QueryPlan, needed: ReadonlySet<number>): Pruned {
     }
     case "values": {
       if (needed.size === plan.columns.length) return identity(plan);
+      if (plan.rows.some((row) => row.some(isVolatile))) return identity(plan);
       const isKept = (_: unknown, slot: number): boolean => needed.has(slot);
       const { kept, places } = keepSlots(plan.columns, needed);
       const rows = plan.rows.map((row) => row.filter(isKept));

@@ -48,8 +48,10 @@ function push(plan: QueryPlan, conditions: readonly Expression[]): QueryPlan {
       return throughJoin(plan, conditions);
     case "aggregate": {
       const width = plan.groupingSets === undefined ? plan.groups.length : 0;
+      // A volatile key would have another value below than the one that its row is grouped by.
+      const isFirm = plan.groups.map((group) => !isVolatile(group));
       return split(plan, conditions, (condition) =>
-        width > 0 && readsOnly(condition, (slot) => slot < width)
+        width > 0 && readsOnly(condition, (slot) => isFirm[slot] === true)
           ? substitute(condition, plan.groups)
           : undefined,
       );

@@ -33,3 +33,8 @@ select classid, count(*) from pg_locks where locktype = 'advisory' and pid = pg_
 commit;
 with unread as (with nested as materialized (select 0 id) insert into queued table nested) select 1;
 select id from queued where id = 0;
+-- A volatile key of a group is computed once for each row, and so are VALUES that nobody reads.
+CREATE SEQUENCE dealt;
+SELECT * FROM (SELECT nextval('dealt') % 2 AS hand, count(*) FROM generate_series(1, 10) GROUP BY 1) s WHERE hand = 1;
+SELECT count(*) FROM (VALUES (nextval('dealt')), (nextval('dealt'))) v;
+SELECT nextval('dealt');
