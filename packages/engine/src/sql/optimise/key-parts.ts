@@ -38,9 +38,11 @@ export function withoutWidening(expression: Expression): Expression {
   if (expression.kind !== "call") return expression;
   const [arg] = expression.args;
   if (arg === undefined || expression.args.length !== 1) return expression;
-  if (expression.syntax === "relabel") return withoutWidening(arg);
   const from = arg.result.type.oid;
   const to = expression.result.type.oid;
+  // As a char(n), a text is compared without its trailing blanks.
+  if (to === oids.bpchar && from !== to) return expression;
+  if (expression.syntax === "relabel") return withoutWidening(arg);
   const isWidening =
     expression.syntax === "cast" &&
     isInteger(from) &&

@@ -6,6 +6,7 @@ import { boolType, int8Type } from "#sql/bind/type-ref.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import { provideOrder } from "./elide-sorts.ts";
 import { isVolatilePlan } from "./expression-facts.ts";
+import { withoutWidening } from "./key-parts.ts";
 import { append } from "./split-alternatives.ts";
 
 /** min(key) and max(key) read one end of an index. Scans have their indexes by now. */
@@ -35,7 +36,7 @@ export function readEnds(plan: AggregatePlan): QueryPlan {
 }
 
 function endOf(input: QueryPlan, call: AggregateCall): QueryPlan | undefined {
-  const arg = underRelabels(call.args[0]);
+  const arg = call.args[0] && withoutWidening(call.args[0]);
   if (arg?.kind !== "column") return undefined;
   const isMax = call.fn.name === "max";
   const filtered = withoutNulls(input, arg.slot);
@@ -54,13 +55,6 @@ function endOf(input: QueryPlan, call: AggregateCall): QueryPlan | undefined {
     tieKeys: undefined,
     columns: ordered.columns,
   };
-}
-
-/** A varchar is compared as the text that it is, and a domain's value as one of the type below. */
-function underRelabels(expression: Expression | undefined): Expression | undefined {
-  return expression?.kind === "call" && expression.syntax === "relabel"
-    ? underRelabels(expression.args[0])
-    : expression;
 }
 
 /** The plan without the rows in which the column is null; undefined when it is not a plain read of a table. */

@@ -138,3 +138,8 @@ SELECT * FROM exec_s2.x;
 DROP SCHEMA exec_s2;
 DROP SCHEMA exec_s2 CASCADE;
 SELECT * FROM exec_s2.x;
+-- An index on texts does not have the order of char(n).
+CREATE TABLE padded (id int PRIMARY KEY, v varchar);
+CREATE INDEX ON padded (v);
+INSERT INTO padded VALUES (1, 'a '), (2, 'a');
+SELECT id FROM padded ORDER BY v::bpchar, id LIMIT 1;
