@@ -110,7 +110,9 @@ function isNullWith(expression: Expression, isNull: (slot: number) => boolean): 
 
 /** Nothing is equal to any item of an empty array, not even null. */
 function hasItems(array: Expression): boolean {
-  if (array.kind === "array") return array.items.length > 0;
+  if (array.kind === "array") {
+    return array.items.some((item) => item.result.type.category !== "A" || hasItems(item));
+  }
   return (
     array.kind === "constant" && array.value instanceof SqlArray && array.value.items.length > 0
   );

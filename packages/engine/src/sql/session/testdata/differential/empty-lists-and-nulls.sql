@@ -22,3 +22,5 @@ SELECT n FROM a WHERE n <> ALL ('{}'::int[]) ORDER BY n;
 -- Lists of nine items and more, of another type than the value.
 SELECT g, g IN (1, 3, 4, 5, 6, 7, 8, 9, 5000000000), g::int2 NOT IN (1::int8, 3, 4, 5, 6, 7, 8, 9, NULL) FROM generate_series(1, 2) g ORDER BY g;
 SELECT g, date '2020-01-01' + g IN (timestamp '2020-01-02', 'epoch', 'epoch', 'epoch', 'epoch', 'epoch', 'epoch', 'epoch', '2020-01-03 12:00') FROM generate_series(1, 2) g ORDER BY g;
+-- An array of empty arrays is empty, so that null differs from all of its items.
+SELECT a FROM generate_series(1, 2) a LEFT JOIN generate_series(1, 1) b ON a = b WHERE b <> ALL (ARRAY['{}'::int[]]) ORDER BY a;
