@@ -50,7 +50,7 @@ export interface PartialStates {
 }
 
 /** The results are those of the function's own accumulator. */
-export function newGroupStates({ fn, result }: AggregateCall): GroupStates {
+export function newGroupStates({ fn, result }: Pick<AggregateCall, "fn" | "result">): GroupStates {
   const [argOid] = fn.argTypes;
   if (fn.name === "count") return new Counts();
   if (fn.name === "min" || fn.name === "max") {

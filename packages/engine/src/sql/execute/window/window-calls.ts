@@ -1,14 +1,17 @@
 import type { FrameBound, WindowCall } from "#sql/bind/expression.ts";
 import { reachOf, type FrameOffsets, type Reach } from "#sql/bind/window-reach.ts";
+import { newGroupStates } from "#sql/execute/aggregate/group-states.ts";
 import type { Frame } from "#sql/execute/frame.ts";
 import type { KeptBytes } from "#sql/execute/kept-bytes.ts";
 import { datumBytes } from "#sql/execute/memory-account.ts";
 import { evaluateOne, type Compiled } from "#sql/execute/operator.ts";
 import type { SlotKey } from "#sql/execute/row-order.ts";
-import type { Datum } from "#sql/types/datum.ts";
-import type { Accumulator, AggregateFunction, EvalContext } from "#sql/types/function.ts";
+import type { StatementRun } from "#sql/execute/statement-run.ts";
+import type { Datum, Row } from "#sql/types/datum.ts";
+import type { Accumulator, AggregateFunction } from "#sql/types/function.ts";
 import { stepLength, type Steps } from "#sql/types/steps.ts";
 import type { HeldPartition } from "./held-partition.ts";
+import { SlidingFrame } from "./sliding-frame.ts";
 import { checkOffset, frameOf, isExcluded, isValueRange, rowInFrame } from "./window-frame.ts";
 import type { FrameBounds, ValueEdges } from "./window-frame.ts";
 import { edgeSteps } from "./window-value-edges.ts";
@@ -23,7 +26,7 @@ export interface CompiledWindowCall {
 }
 
 export interface CallSurroundings {
-  readonly context: EvalContext;
+  readonly run: StatementRun;
   /** Of the window's ORDER BY. */
   readonly firstKey: SlotKey | undefined;
   /** Takes what results hold on to. */
@@ -38,7 +41,12 @@ interface Running {
   end: number;
   /** Undefined: rows were added since it was asked for. */
   result: Datum | undefined;
+  /** Has taken over for the rest of the partition. */
+  sliding?: SlidingFrame;
 }
+
+/** Frames that have fewer rows in common with the one before are sooner computed anew. */
+const sharedRowsMin = 64;
 
 /** One call in one run of its window. It is asked for the rows in their order. */
 export class CallRun {
@@ -99,12 +107,12 @@ export class CallRun {
   }
 
   *#valueEdges({ rows }: HeldPartition): Steps<ValueEdges> {
-    const { firstKey: key, context } = this.#surroundings;
+    const { firstKey: key, run } = this.#surroundings;
     if (key === undefined) return { start: [], end: [] };
     const values = rows.map((row) => row[key.slot] ?? null);
     function* edgesOf(bound: FrameBound, offset: Datum, isEnd: boolean): Steps<number[]> {
       if (key === undefined || !("offset" in bound)) return [];
-      return yield* edgeSteps({ values, key, bound, offset, isEnd }, context);
+      return yield* edgeSteps({ values, key, bound, offset, isEnd }, run.context);
     }
     const { frame } = this.#compiled.call;
     return {
@@ -113,7 +121,7 @@ export class CallRun {
     };
   }
 
-  /** Frames that only grow at their end share an accumulator; all others are computed separately. */
+  /** Frames that only grow at their end share an accumulator, wide ones slide where they can, and all others are computed separately. */
   *#aggregate(
     fn: AggregateFunction,
     partition: HeldPartition,
@@ -121,29 +129,44 @@ export class CallRun {
     boundsOf: (row: number) => FrameBounds,
   ): Steps<Datum[]> {
     const { call, argSlots, filterSlot } = this.#compiled;
-    const { context, memory } = this.#surroundings;
+    const { run, memory } = this.#surroundings;
+    const { context } = run;
     const { frame } = call;
     const dropped = partition.before.rows;
     const results = new Array<Datum>(endRow).fill(null);
     const args = argSlots.map((): Datum => null);
+    const argsAt = (row: number): Row | undefined => {
+      const other = partition.rows[row - dropped] ?? [];
+      if (filterSlot !== undefined && other[filterSlot] !== true) return undefined;
+      for (let at = 0; at < args.length; at++) args[at] = other[argSlots[at] ?? 0] ?? null;
+      return fn.strict && args.includes(null) ? undefined : args;
+    };
     for (let row = partition.doneCount; row < endRow; row++) {
       const bounds = boundsOf(row);
       const start = frame.start.kind === "unboundedPreceding" ? 0 : dropped + bounds.start;
       const end = Math.max(start, dropped + bounds.end);
       let running = frame.exclude === "no others" ? this.#running : undefined;
+      if (running?.partition === partition && start > running.start) {
+        if (running.sliding === undefined && running.end - start >= sharedRowsMin) {
+          const own = { fn, result: call.result };
+          if (newGroupStates(own).parts !== undefined) running.sliding = new SlidingFrame(own, run);
+        }
+        if (running.sliding !== undefined) {
+          if (++this.#addedCount % stepLength === 0) yield;
+          results[row] = yield* running.sliding.result(start, end, argsAt);
+          continue;
+        }
+      }
       if (running?.partition !== partition || running.start !== start || running.end > end) {
         const accumulator = fn.newAccumulator();
         running = this.#running = { partition, accumulator, start, end: start, result: undefined };
       }
       for (; running.end < end; running.end++) {
         if (++this.#addedCount % stepLength === 0) yield;
-        const place = running.end - dropped;
-        const other = partition.rows[place] ?? [];
-        if (filterSlot !== undefined && other[filterSlot] !== true) continue;
-        for (let at = 0; at < args.length; at++) args[at] = other[argSlots[at] ?? 0] ?? null;
-        if ((fn.strict && args.includes(null)) || isExcluded(frame, row, place, partition))
+        const values = argsAt(running.end);
+        if (values === undefined || isExcluded(frame, row, running.end - dropped, partition))
           continue;
-        running.accumulator.add(args, context);
+        running.accumulator.add(values, context);
         running.result = undefined;
       }
       if (running.result === undefined) {

@@ -35,7 +35,7 @@ export class WindowOperator implements Operator {
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
     const memory = new KeptBytes(frame.run);
-    const surroundings = { context: frame.run.context, firstKey: this.#parts.firstKey, memory };
+    const surroundings = { run: frame.run, firstKey: this.#parts.firstKey, memory };
     const calls: CallRun[] = [];
     for (const call of this.#parts.calls) {
       calls.push(await CallRun.begin(call, surroundings, frame));

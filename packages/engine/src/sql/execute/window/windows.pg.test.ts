@@ -1,6 +1,8 @@
 import { expect, test, vi } from "vitest";
+import { NumericSum } from "#sql/types/functions-aggregate.ts";
 import { oracleUrl } from "#testing/postgres-oracle.ts";
 import { openSpillingSession } from "#testing/spilling-session.ts";
+import { runText } from "#testing/sql-client.ts";
 import { answerOf, comparable } from "#testing/statement-comparison.ts";
 import { StatementOracle } from "#testing/statement-oracle.ts";
 
@@ -24,6 +26,7 @@ const calls = [
     "2 FOLLOWING AND 7 FOLLOWING",
     "2 PRECEDING AND 2 FOLLOWING EXCLUDE CURRENT ROW",
     "1 PRECEDING AND 4 PRECEDING",
+    "90 PRECEDING AND 10 FOLLOWING",
   ].map(
     (frame) => `avg(v + g) OVER (p ROWS BETWEEN ${frame}), max(v) OVER (p ROWS BETWEEN ${frame})`,
   ),
@@ -62,4 +65,18 @@ test("a partition that is needed whole has to fit", async () => {
   const { session, files } = await openSpillingSession();
   expect(await answerOf(session, over("ntile(3) OVER p"))).toMatchObject({ code: "53200" });
   expect(files()).toEqual([]);
+});
+
+test("a frame up to the partition's end is not added up anew for each row", async () => {
+  const { session } = await openSpillingSession({ queryMemoryBytesMax: 2 ** 30 });
+  const add = vi.spyOn(NumericSum.prototype, "add");
+  const { results } = await runText(
+    session,
+    `SELECT sum(rest) FROM (SELECT sum(g::numeric) OVER (ORDER BY g ROWS BETWEEN CURRENT ROW AND UNBOUNDED FOLLOWING) AS rest
+       FROM generate_series(1, 300) g) s`,
+  );
+  const addedCount = add.mock.calls.length;
+  add.mockRestore();
+  expect(results[0]?.rows).toEqual([["9045050"]]);
+  expect(addedCount).toBeLessThan(3_000);
 });

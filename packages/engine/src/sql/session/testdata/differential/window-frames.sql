@@ -37,3 +37,8 @@ SELECT sum(id) OVER (ORDER BY x RANGE (SELECT 2) PRECEDING), sum(id) OVER (ORDER
 SELECT sum(id) OVER (ORDER BY x ROWS BETWEEN CURRENT ROW AND 1 PRECEDING) FROM points;
 SELECT sum(id) OVER (ORDER BY d RANGE '300000 years' PRECEDING) FROM points;
 SELECT g, sum(count(*)) OVER (ORDER BY min(x) RANGE BETWEEN 5 PRECEDING AND 5 FOLLOWING) FROM points GROUP BY g ORDER BY g;
+-- Frames that are wide enough to slide, with gaps, nulls and a NaN that passes through them.
+SELECT g, count(*) OVER r, sum(v) OVER r, min(v::text) OVER r, avg(g) FILTER (WHERE g % 3 = 0) OVER e, count(v) OVER e, max(g % 190) OVER e
+  FROM (SELECT g, CASE WHEN g = 99 THEN 'NaN' WHEN g % 7 > 0 THEN round(g, 3 - g / 200) END AS v FROM generate_series(1, 600) g) s
+  WINDOW r AS (ORDER BY nullif(g / 2 + g / 400 * 500, 7) RANGE BETWEEN 50 PRECEDING AND 2 PRECEDING),
+    e AS (PARTITION BY g % 2 ORDER BY g ROWS BETWEEN 3 FOLLOWING AND UNBOUNDED FOLLOWING) ORDER BY g;
