@@ -388,6 +388,8 @@ export class PgConnection {
       if (step !== undefined) return this.#finishQuery(step);
     } catch (error) {
       this.#report(error);
+      this.#results.finish();
+      return this.#endBatch();
     }
     this.#results.finish();
     this.#readyForQuery();

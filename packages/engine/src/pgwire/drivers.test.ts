@@ -193,3 +193,43 @@ test("FETCH from a binary cursor gives binary values", async () => {
     fields: [{ format: "binary" }, { format: "binary" }],
   });
 });
+
+/** Two clients and a table. Each sends its messages in one piece, texts as simple queries. */
+async function twoClients() {
+  const { connect, time } = await serveEngine();
+  const open = async () => {
+    const client = await connect();
+    const send = (...messages: readonly (string | Buffer)[]) => {
+      const all = messages.map((one) => (typeof one === "string" ? serialize.query(one) : one));
+      return exchange(client, Buffer.concat(all));
+    };
+    return Object.assign(send, { client });
+  };
+  const [a, b] = [await open(), await open()];
+  await a("CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t VALUES (1, 0), (2, 0)");
+  return { a, b, time };
+}
+
+const unsynced = (text: string, values: string[] = [], rows = 0): Buffer =>
+  Buffer.concat([
+    serialize.parse({ text }),
+    serialize.bind({ values }),
+    serialize.execute({ rows }),
+  ]);
+
+const lockAll = "SELECT FROM t FOR UPDATE NOWAIT";
+
+test("a batch with a value that Bind refuses commits nothing", async () => {
+  const { a, b } = await twoClients();
+  expect(await a(unsynced("INSERT INTO t VALUES ($1)", ["3"]), ...run("", ["x"]))).toContain(
+    "error 22P02",
+  );
+  expect(await b("SELECT count(*) FROM t")).toContain("dataRow 2");
+});
+
+test("a block that fails at Bind gives up its locks", async () => {
+  const { a, b } = await twoClients();
+  await a("BEGIN; UPDATE t SET n = 1; SELECT pg_advisory_xact_lock(1)");
+  await a(unsynced("SELECT $1::int", ["x"]), serialize.sync());
+  expect(await b(`${lockAll}; SELECT pg_try_advisory_lock(1)`)).toContain("dataRow t");
+});

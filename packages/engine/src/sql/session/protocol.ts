@@ -55,7 +55,7 @@ export interface Session {
   sync(sink?: ResultSink): Promise<void> | undefined;
   /** The client's next notification. The client is told between transactions only. */
   takeNotification(): Notification | undefined;
-  /** Tells the session that an error ended a batch or text, so that an open block is marked failed. */
+  /** Tells the session that an error ended a batch or text, which fails its transaction. `sync` undoes what is left of that. */
   failed(): void;
 
   /** Ends what is running with the reason (57014, 57P01 …). Nothing running: no effect. */

@@ -468,6 +468,7 @@ export class SessionState {
       // not wait.
       const savepoint = transaction.savepoints.at(-1);
       await this.closePortals(savepoint?.portals);
+      this.advisoryLocks.rollbackTo(savepoint?.advisoryLocks ?? 0);
       if (transaction.kv.isFinished) return;
       if (savepoint === undefined) transaction.kv.rollback();
       else transaction.kv.rollbackTo(savepoint.kv);

@@ -52,6 +52,8 @@ export class SqlSession implements Session {
   readonly #closed: () => void;
   #timeout: Cancel | undefined;
   #hasTimedOut = false;
+  /** An error outside of a statement, as of Bind, has failed the transaction. Sync has yet to undo its work. */
+  #isFailureOpen = false;
 
   constructor(
     engine: SqlEngine,
@@ -471,9 +473,12 @@ export class SqlSession implements Session {
   }
 
   async #sync(sink: ResultSink | undefined): Promise<void> {
+    const { state } = this;
+    const isToUndo = this.#isFailureOpen && state.transaction?.isFailed === true;
+    this.#isFailureOpen = false;
     this.#enter(undefined);
     try {
-      await commitImplicit(this.state);
+      await (isToUndo ? state.fail(undefined) : commitImplicit(state));
     } catch (error) {
       throw this.#reasonFor(error);
     } finally {
@@ -483,13 +488,9 @@ export class SqlSession implements Session {
 
   failed(): void {
     const { transaction } = this.state;
-    if (transaction === undefined) return;
-    if (transaction.isBlock) transaction.isFailed = true;
-    else {
-      this.state.rollback().catch((error: unknown) => {
-        this.state.engine.runtime.log.warn("a rollback did not end cleanly", { error });
-      });
-    }
+    if (transaction === undefined || transaction.isFailed) return;
+    transaction.isFailed = true;
+    this.#isFailureOpen = true;
   }
 
   takeNotification(): Notification | undefined {
