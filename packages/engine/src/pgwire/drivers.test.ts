@@ -233,3 +233,12 @@ test("a block that fails at Bind gives up its locks", async () => {
   await a(unsynced("SELECT $1::int", ["x"]), serialize.sync());
   expect(await b(`${lockAll}; SELECT pg_try_advisory_lock(1)`)).toContain("dataRow t");
 });
+
+test.each(["DELETE FROM t WHERE id = 0", ""])(
+  "a text commits a batch without Sync: %j",
+  async (text) => {
+    const { a, b } = await twoClients();
+    await a(unsynced("INSERT INTO t VALUES (3)"), serialize.flush(), text);
+    expect(await b("SELECT count(*) FROM t")).toContain("dataRow 3");
+  },
+);

@@ -113,8 +113,10 @@ export class SqlSession implements Session {
       const admission = state.slot.take(needOfAll(statements));
       if (admission !== undefined) await admission;
       const [only] = statements;
-      if (only === undefined) sink.empty();
-      else if (statements.length === 1) await this.#runAlone(only, found, sink);
+      if (only === undefined) {
+        await commitImplicit(state);
+        sink.empty();
+      } else if (statements.length === 1) await this.#runAlone(only, found, sink);
       else await this.#runTogether(statements, sink);
     } catch (error) {
       await state.fail(error);
@@ -136,8 +138,14 @@ export class SqlSession implements Session {
         { parameters: noParameters, sink, describes: true, mayInsertBlind, isAlone },
         found,
       );
-    if (isAlone) await autocommit(state, sink, run, parsed.systemTime);
-    else complete(state, sink, await run(false));
+    if (isAlone) {
+      await autocommit(state, sink, run, parsed.systemTime);
+      return;
+    }
+    const tag = await run(false);
+    // A text also ends the batch that a client has left without Sync.
+    if (state.transaction?.isBlock === false) await commitImplicit(state);
+    complete(state, sink, tag);
   }
 
   /** Several statements are one transaction, unless they say otherwise themselves. */
