@@ -242,3 +242,9 @@ test.each(["DELETE FROM t WHERE id = 0", ""])(
     expect(await b("SELECT count(*) FROM t")).toContain("dataRow 3");
   },
 );
+
+test("FETCH ALL sends its first rows before it has the last", async () => {
+  const { a } = await twoClients();
+  await a("BEGIN; DECLARE c CURSOR FOR SELECT 1 / (1500 - g) FROM generate_series(1, 1500) g");
+  expect((await a("FETCH ALL c")).slice(-3)).toEqual(["dataRow 0", "error 22012", "readyForQuery"]);
+});

@@ -19,9 +19,8 @@ export async function sendRows(
   invocation: Invocation,
   columns: readonly OutputColumn[],
   rows: readonly Row[],
-  isBinary = false,
 ): Promise<void> {
   const { sink } = invocation;
-  if (invocation.describes) sink.columns(columns, isBinary);
+  if (invocation.describes) sink.columns(columns);
   for (const row of rows) if (!sink.row(row)) await sink.drained();
 }

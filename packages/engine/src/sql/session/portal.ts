@@ -1,7 +1,8 @@
 import type { OutputColumn } from "#sql/bind/query-plan.ts";
+import type { FetchStatement } from "#sql/bind/statement.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { PreparedStatement } from "./prepared-statement.ts";
-import type { QueryExecution } from "./query-execution.ts";
+import type { QueryExecution, RowSink } from "./query-execution.ts";
 import type { PassedRows, ScrolledRows } from "./scrolled-rows.ts";
 
 /**
@@ -42,6 +43,29 @@ export class Portal {
 
   get isScrollable(): boolean {
     return this.scrolled !== undefined;
+  }
+
+  /** Sends the rows as they come, since FETCH ALL may have more than fit into memory. Returns their number. */
+  async fetch(statement: FetchStatement, sink: RowSink): Promise<number> {
+    const { execution, scrolled, passed } = this;
+    if (scrolled !== undefined) {
+      const rows = scrolled.fetch(statement);
+      for (const row of rows) if (!sink.row(row)) await sink.drained();
+      return rows.length;
+    }
+    if (execution === undefined || statement.count === 0) return 0;
+    let count = 0;
+    const isAtEnd = await execution.send(statement.count, {
+      row: (row) => {
+        count++;
+        passed?.add(row);
+        return sink.row(row);
+      },
+      prepareRow: (row) => sink.prepareRow(row),
+      drained: () => sink.drained(),
+    });
+    if (isAtEnd) passed?.end();
+    return count;
   }
 
   async close(): Promise<void> {

@@ -27,7 +27,7 @@ export function mayComeFromSchema(error: unknown): boolean {
   return isSqlError(error) && !circumstances.test(error.code);
 }
 
-type RowSink = Pick<ResultSink, "row" | "prepareRow" | "drained">;
+export type RowSink = Pick<ResultSink, "row" | "prepareRow" | "drained">;
 
 /**
  * A query on its way: rows are pulled as the client wants them.

@@ -483,11 +483,11 @@ async function runFetch(
       hint: "Declare it with SCROLL option to enable backward scan.",
     });
   }
-  const rows = portal.scrolled?.fetch(statement) ?? (await execution?.take(statement.count)) ?? [];
-  if (portal.scrolled === undefined) portal.passed?.add(rows, statement.count);
-  if (statement.isMove) return `MOVE ${rows.length}`;
-  await sendRows(invocation, portal.columns ?? [], rows, portal.isBinary);
-  return `FETCH ${rows.length}`;
+  const { isMove } = statement;
+  const { sink } = invocation;
+  if (!isMove && invocation.describes) sink.columns(portal.columns ?? [], portal.isBinary);
+  const count = await portal.fetch(statement, isMove ? new SilentSink() : sink);
+  return `${isMove ? "MOVE" : "FETCH"} ${count}`;
 }
 
 function goesForward({ direction, count }: FetchStatement): boolean {

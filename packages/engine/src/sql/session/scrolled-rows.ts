@@ -13,11 +13,15 @@ export class PassedRows {
   #bytes = 0;
   #isAtEnd = false;
 
-  add(rows: readonly Row[], wanted: number): void {
-    for (const row of rows) this.#bytes += rowBytes(row);
+  add(row: Row): void {
+    if (this.#rows === undefined) return;
+    this.#bytes += rowBytes(row);
     if (this.#bytes > passedBytesMax) this.#rows = undefined;
-    this.#rows?.push(...rows);
-    this.#isAtEnd ||= rows.length < wanted;
+    else this.#rows.push(row);
+  }
+
+  end(): void {
+    this.#isAtEnd = true;
   }
 
   /** All rows, at the present place; undefined: too many have passed. */
