@@ -248,3 +248,9 @@ test("FETCH ALL sends its first rows before it has the last", async () => {
   await a("BEGIN; DECLARE c CURSOR FOR SELECT 1 / (1500 - g) FROM generate_series(1, 1500) g");
   expect((await a("FETCH ALL c")).slice(-3)).toEqual(["dataRow 0", "error 22012", "readyForQuery"]);
 });
+
+test("a cursor over one row has it once after going back", async () => {
+  const { a } = await twoClients();
+  await a("BEGIN; DECLARE c CURSOR FOR SELECT * FROM t WHERE id = 1; FETCH c; FETCH FIRST c");
+  expect(await a("FETCH ALL c")).toContain("commandComplete FETCH 0");
+});

@@ -160,10 +160,10 @@ export class QueryExecution {
     this.#held = rest;
   }
 
-  /** Every row, to go back to as long as this is open. */
+  /** Every row that is left, to go back to as long as this is open. */
   async all(): Promise<Batch> {
     await this.#hold();
-    return this.#held;
+    return this.#held.slice(this.#heldFrom);
   }
 
   get commandTag(): string {
