@@ -254,3 +254,29 @@ test("a cursor over one row has it once after going back", async () => {
   await a("BEGIN; DECLARE c CURSOR FOR SELECT * FROM t WHERE id = 1; FETCH c; FETCH FIRST c");
   expect(await a("FETCH ALL c")).toContain("commandComplete FETCH 0");
 });
+
+test("a held cursor has the settings of its transaction", async () => {
+  const { a } = await twoClients();
+  await a("BEGIN; SET LOCAL app.tenant = '0'");
+  await a(`DECLARE c CURSOR WITH HOLD FOR
+    SELECT FROM generate_series(1, 3000) g WHERE (g % 2)::text = current_setting('app.tenant')`);
+  expect(await a("COMMIT", "MOVE ALL c")).toContain("commandComplete MOVE 1500");
+});
+
+test("a held cursor keeps no locks", async () => {
+  const { a, b } = await twoClients();
+  await a(`BEGIN; ${lockAll}; DECLARE c CURSOR WITH HOLD FOR SELECT 1; COMMIT`);
+  expect(await b(lockAll)).toContain("commandComplete SELECT 2");
+});
+
+test("nor does a commit that is cancelled while the cursor reads its rest", async () => {
+  const { a, b, time } = await twoClients();
+  await a(
+    `BEGIN; UPDATE t SET n = 1; SET LOCAL statement_timeout = 100;
+    DECLARE c CURSOR WITH HOLD FOR SELECT 'a' UNION ALL SELECT pg_sleep(9)::text`,
+    "COMMIT",
+  );
+  await time.runFor(200);
+  expect(await b(lockAll)).toContain("commandComplete SELECT 2");
+  expect(await a("FETCH c")).toContain("error 34000");
+});

@@ -1,3 +1,7 @@
+import { someExpression } from "#sql/bind/expression-walk.ts";
+import type { Expression } from "#sql/bind/expression.ts";
+import { mapPlanExpressions } from "#sql/bind/plan-walk.ts";
+import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import type { Portal } from "./portal.ts";
 import type { SqlTransaction } from "./sql-transaction.ts";
 
@@ -19,7 +23,7 @@ interface HeldTransaction {
  * Cursors WITH HOLD whose transactions have committed.
  *
  * - If the transaction only read, its cursors keep reading at its snapshot, however many rows they have.
- * - Otherwise they read their remaining rows before the commit, and keep them.
+ * - Otherwise, or if their rows depend on the moment, they read their remaining rows before the commit, and keep them.
  */
 export class HeldCursors {
   readonly #held = new Map<string, Held>();
@@ -58,4 +62,20 @@ export class HeldCursors {
   async closeAll(): Promise<void> {
     for (const name of [...this.#held.keys()]) await this.close(name);
   }
+}
+
+/** Whether rows that are computed after the commit may differ, even at the same snapshot: SET LOCAL has ended by then. */
+export function dependsOnMoment(plan: QueryPlan): boolean {
+  const depends = (one: Expression): boolean => {
+    if (one.kind === "subquery") return dependsOnMoment(one.plan);
+    return (
+      one.kind === "call" && (one.fn.volatility === "volatile" || one.fn.name === "current_setting")
+    );
+  };
+  let isFound = false;
+  mapPlanExpressions(plan, 0, (expression) => {
+    isFound ||= someExpression(expression, depends);
+    return expression;
+  });
+  return isFound;
 }

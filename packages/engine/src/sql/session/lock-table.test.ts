@@ -120,3 +120,10 @@ test("a block that begins with its locks sees the migration that it has waited f
   expect(await time.run(other("INSERT INTO added SELECT v FROM t RETURNING v"))).toContain("\n7\n");
   expect(await time.run(other("COMMIT"))).toBe("COMMIT");
 });
+
+test("a held cursor does not keep the lock", async () => {
+  const { time, holder, other } = await open(7);
+  await time.run(holder("BEGIN; LOCK t; DECLARE c CURSOR WITH HOLD FOR SELECT 1; COMMIT"));
+  await time.runFor(100);
+  expect(await time.run(other("BEGIN; LOCK t NOWAIT"))).not.toContain("ERROR");
+});

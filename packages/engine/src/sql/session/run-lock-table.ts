@@ -23,6 +23,7 @@ export async function runLockTable(
   const { kv } = transaction;
   const isAtStart = transaction.hasRun !== "queries" && !transaction.hasWritten;
   const run = newRun(state, parameters);
+  transaction.isHolding = true;
   if (isAtStart) transaction.hasRun = "locks";
   try {
     for (const table of tables) {

@@ -140,6 +140,7 @@ export async function startQuery(
     if (!planned.isReadOnly) trace.add("write", startMs);
     // Under READ COMMITTED, rows that were only read may change. Locks are void where rows were written anew meanwhile.
     const isHeld = !planned.isReadOnly || planned.lockingPhrase !== undefined;
+    if (isHeld) transaction.isHolding = true;
     if (isHeld || (transaction.isInBlock && !transaction.isReadCommitted)) {
       for (const table of planned.tables) catalog.watch(table);
     }

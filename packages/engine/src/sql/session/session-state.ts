@@ -19,7 +19,7 @@ import { isSameSystemTime, type SystemTime } from "#sql/parse/system-time.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
 import { AdmissionSlot } from "./admission-slot.ts";
 import type { SqlEngine } from "./engine.ts";
-import { HeldCursors } from "./held-cursors.ts";
+import { dependsOnMoment, HeldCursors } from "./held-cursors.ts";
 import { SessionNotifications } from "./notifications/session-notifications.ts";
 import type { Portal } from "./portal.ts";
 import type { PreparedStatement } from "./prepared-statement.ts";
@@ -395,6 +395,11 @@ export class SessionState {
     } finally {
       if (isCommitted && held.length > 0) this.heldCursors.keep(held, transaction);
       else for (const portal of held) await portal.close();
+      if (!isCommitted) {
+        // The error may have come before the commit began, while cursors read their rest.
+        await this.closePortals();
+        if (!transaction.kv.isFinished) transaction.kv.rollback();
+      }
       this.#end(transaction, isCommitted && held.length > 0);
       this.#countEnd(transaction, isCommitted);
       if (isCommitted) this.settings.endTransaction();
@@ -495,7 +500,10 @@ export class SessionState {
   async #takeHeld(transaction: SqlTransaction): Promise<readonly Portal[]> {
     const held = [...this.portals.values()].filter((portal) => portal.isHoldable);
     const readsOn = transaction.kv.writeCount === 0 && !transaction.isHolding;
-    if (!readsOn) for (const { execution } of held) await execution?.settle();
+    for (const { execution } of held) {
+      if (execution === undefined) continue;
+      if (!readsOn || dependsOnMoment(execution.planned.plan)) await execution.settle();
+    }
     for (const { name } of held) this.portals.delete(name);
     return held;
   }
