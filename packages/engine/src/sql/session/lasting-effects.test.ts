@@ -49,3 +49,15 @@ test.each(["", `${readCommitted};`])(
     expect(await run(tryBoth)).toContain("t | t");
   },
 );
+
+test("setval counts on all nodes in and after a block that alters the sequence", async () => {
+  const { time, run, connect } = await openSplitTable({ seed: 7, statements });
+  const other = await connect(2);
+  const next = () => time.run(other("SELECT nextval('s')"));
+  await next();
+  await run("ALTER SEQUENCE s OWNED BY t.n; SELECT setval('s', 500)");
+  expect(await next()).toContain("501");
+  await run("ALTER SEQUENCE s OWNED BY NONE; SELECT nextval('s')");
+  await run("SELECT setval('s', 900)");
+  expect(await next()).toContain("901");
+});

@@ -109,6 +109,11 @@ export class SessionSequences {
     }
     if (user.catalog.hasChanged(sequence)) {
       await this.takeOver(sequence, user);
+      if ((await readOwn(sequence, user)).nodes.length > 0) {
+        // A new name or owner has left the nodes their numbers. Now they must throw these away.
+        const current = (await user.catalog.reload()).findSequenceById(sequence.id) ?? sequence;
+        user.catalog.putSequence({ ...current, restarts: current.restarts + 1 });
+      }
       const state = { last: value, isCalled, nodes: [] };
       user.transaction.put(stateKey(sequence.id), encodeState(state));
     } else {
@@ -167,8 +172,9 @@ export class SessionSequences {
 
   async #nextOfOwn(sequence: SequenceDescriptor, user: SequenceUser): Promise<bigint> {
     await this.takeOver(sequence, user);
-    const { block, state } = takeBlock(sequence, await readOwn(sequence, user), 1, 0);
-    user.transaction.put(stateKey(sequence.id), encodeState({ ...state, nodes: [] }));
+    const before = await readOwn(sequence, user);
+    const { block, state } = takeBlock(sequence, before, 1, 0);
+    user.transaction.put(stateKey(sequence.id), encodeState({ ...state, nodes: before.nodes }));
     this.#remember(sequence, block.first);
     return block.first;
   }
