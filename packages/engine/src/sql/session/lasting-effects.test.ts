@@ -61,3 +61,11 @@ test("setval counts on all nodes in and after a block that alters the sequence",
   await run("SELECT setval('s', 900)");
   expect(await next()).toContain("901");
 });
+
+test("currval and lastval know nothing of a lost attempt", async () => {
+  const { next } = await runTwice(
+    "CREATE SEQUENCE p START 70; SELECT nextval('s'), nextval('p')",
+    "UPDATE t SET n = (SELECT lastval() + currval('s') + 100 * nextval('s')) WHERE id + 0 = 2",
+  );
+  expect(await next("SELECT n FROM t WHERE id = 2")).toBe("n\n271\nSELECT 1");
+});

@@ -14,8 +14,23 @@ import type { SequenceBlocks } from "./sequence-blocks.ts";
 /** Numbers that a statement keeps for another attempt; one that takes more leaves gaps when it is run again. */
 const keptCountMax = 1_000;
 
-/** By sequence, how many numbers were given. */
-export type SequenceMark = ReadonlyMap<number, number> | undefined;
+/** By sequence, how many numbers were given and what currval said; and which one lastval meant. */
+export type SequenceMark =
+  | {
+      readonly given: ReadonlyMap<
+        number,
+        { readonly at: number; readonly last: bigint | undefined }
+      >;
+      readonly lastId: number | undefined;
+    }
+  | undefined;
+
+interface Kept {
+  readonly values: bigint[];
+  at: number;
+  /** What currval said before the statement. */
+  readonly lastBefore: bigint | undefined;
+}
 
 /** The transaction in which a statement asks for numbers. */
 export interface SequenceUser {
@@ -31,10 +46,12 @@ export interface SequenceUser {
  */
 export class SessionSequences {
   readonly #blocks: SequenceBlocks;
-  readonly #lastValues = new Map<number, bigint>();
+  readonly #lastValues = new Map<number, bigint | undefined>();
   #lastId: number | undefined;
+  /** The same before the present statement. */
+  #lastIdBefore: number | undefined;
   /** By sequence, what earlier attempts of the present statement were given, and how much of it this one has had. */
-  readonly #kept = new Map<number, { readonly values: bigint[]; at: number }>();
+  readonly #kept = new Map<number, Kept>();
 
   constructor(blocks: SequenceBlocks) {
     this.#blocks = blocks;
@@ -42,18 +59,26 @@ export class SessionSequences {
 
   /** Nothing before this is run again. */
   beginStatement(): void {
+    this.#lastIdBefore = this.#lastId;
     if (this.#kept.size > 0) this.#kept.clear();
   }
 
   mark(): SequenceMark {
-    return this.#kept.size === 0
-      ? undefined
-      : new Map([...this.#kept].map(([id, { at }]) => [id, at]));
+    if (this.#kept.size === 0) return undefined;
+    const given = new Map(
+      [...this.#kept].map(([id, { at }]) => [id, { at, last: this.#lastValues.get(id) }]),
+    );
+    return { given, lastId: this.#lastId };
   }
 
   /** What came after the mark is run again, and gets the same numbers. */
   rewind(mark: SequenceMark): void {
-    for (const [id, kept] of this.#kept) kept.at = mark?.get(id) ?? 0;
+    for (const [id, kept] of this.#kept) {
+      const given = mark?.given.get(id);
+      kept.at = given?.at ?? 0;
+      this.#lastValues.set(id, given?.last ?? kept.lastBefore);
+    }
+    this.#lastId = mark?.lastId ?? this.#lastIdBefore;
   }
 
   next(sequence: SequenceDescriptor, user: SequenceUser): bigint | Promise<bigint> {
@@ -119,7 +144,8 @@ export class SessionSequences {
     } else {
       await this.#blocks.set(sequence, value, isCalled);
     }
-    this.#kept.delete(sequence.id);
+    const kept = this.#keptOf(sequence);
+    kept.values.length = kept.at = 0;
     if (isCalled) this.#lastValues.set(sequence.id, value);
   }
 
@@ -175,13 +201,18 @@ export class SessionSequences {
     const before = await readOwn(sequence, user);
     const { block, state } = takeBlock(sequence, before, 1, 0);
     user.transaction.put(stateKey(sequence.id), encodeState({ ...state, nodes: before.nodes }));
+    // Its numbers go back with the transaction, so only what currval said is kept.
+    this.#keptOf(sequence);
     this.#remember(sequence, block.first);
     return block.first;
   }
 
-  #keptOf({ id }: SequenceDescriptor): { readonly values: bigint[]; at: number } {
+  #keptOf({ id }: SequenceDescriptor): Kept {
     let kept = this.#kept.get(id);
-    if (kept === undefined) this.#kept.set(id, (kept = { values: [], at: 0 }));
+    if (kept === undefined) {
+      kept = { values: [], at: 0, lastBefore: this.#lastValues.get(id) };
+      this.#kept.set(id, kept);
+    }
     return kept;
   }
 
