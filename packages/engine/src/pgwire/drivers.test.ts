@@ -280,3 +280,10 @@ test("nor does a commit that is cancelled while the cursor reads its rest", asyn
   expect(await b(lockAll)).toContain("commandComplete SELECT 2");
   expect(await a("FETCH c")).toContain("error 34000");
 });
+
+test("'now' as a parameter is the time of Bind", async () => {
+  const { a, time } = await twoClients();
+  await a(serialize.parse({ text: "SELECT now() - $1::timestamptz < '1s'" }), serialize.sync());
+  await time.runFor(5_000);
+  expect(await a(...run("", ["now"]))).toContain("dataRow t");
+});

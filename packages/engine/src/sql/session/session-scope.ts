@@ -168,7 +168,10 @@ function liveInputContext(state: SessionState, scope: SessionScope): InputContex
       return state.settings.format;
     },
     get transactionTimestamp() {
-      return state.transaction?.startedAt ?? state.statementTimestamp;
+      // Bind reads its values between statements, and the last one may be long ago.
+      return (
+        state.transaction?.startedAt ?? (state.isRunning ? state.statementTimestamp : state.now())
+      );
     },
     get catalog() {
       return scope.names;
