@@ -287,3 +287,11 @@ test("'now' as a parameter is the time of Bind", async () => {
   await time.runFor(5_000);
   expect(await a(...run("", ["now"]))).toContain("dataRow t");
 });
+
+test("a parameter may name a table that is newer than the last statement", async () => {
+  const { a, b } = await twoClients();
+  await a("BEGIN ISOLATION LEVEL READ COMMITTED; TABLE t");
+  await a(serialize.parse({ text: "SELECT $1::regclass::text" }), serialize.sync());
+  await b("CREATE TABLE u ()");
+  expect(await a(...run("", ["u"]))).toContain("dataRow u");
+});

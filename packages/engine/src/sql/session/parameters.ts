@@ -1,4 +1,5 @@
-import { SqlError } from "#base/errors.ts";
+import { isSqlError, SqlError } from "#base/errors.ts";
+import { inSteps } from "#sql/execute/pacer.ts";
 import { parseBinary } from "#sql/types/binary-format.ts";
 import type { ClientEncoding } from "#sql/types/client-encoding.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
@@ -6,10 +7,11 @@ import type { InputContext } from "#sql/types/format-settings.ts";
 import { longInputMin, parseTextInSteps } from "#sql/types/long-input.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { parseText } from "#sql/types/text-format.ts";
-import { getType } from "#sql/types/type.ts";
+import { getType, hasLabels, isCatalogName } from "#sql/types/type.ts";
 import { decodeText } from "#sql/types/utf8.ts";
 import type { PreparedStatement } from "./prepared-statement.ts";
 import type { BindRequest } from "./protocol.ts";
+import type { SessionState } from "./session-state.ts";
 
 /** Values read in one go. */
 const stepValues = 1_024;
@@ -45,8 +47,32 @@ export function readParameters(
   });
 }
 
-/** The same in steps. */
-export function* readParametersInSteps(
+/** A label or a table that is missing here may have been added elsewhere since this node last looked. */
+export function mayLackNames({ parameterTypeOids }: PreparedStatement, error: unknown): boolean {
+  return isSqlError(error) && parameterTypeOids.some((oid) => hasLabels(oid) || isCatalogName(oid));
+}
+
+/** Others have their turn while the values are read, and a missing name is looked up in a newer catalog. */
+export async function readParametersSlowly(
+  statement: PreparedStatement,
+  request: BindRequest,
+  state: SessionState,
+): Promise<Row> {
+  const read = () => inSteps(readParametersInSteps(statement, request, state), state.newPacer());
+  try {
+    return await read();
+  } catch (error) {
+    if (!mayLackNames(statement, error)) throw error;
+  }
+  const hadTransaction = state.transaction !== undefined;
+  await state.beginStatement();
+  const { catalog } = state.requireTransaction();
+  if (!catalog.isVerified) await catalog.reload();
+  if (!hadTransaction) state.dropUnusedTransaction();
+  return read();
+}
+
+function* readParametersInSteps(
   statement: PreparedStatement,
   request: BindRequest,
   context: ParameterContext,

@@ -2,19 +2,22 @@ import { SqlError, isSqlError } from "#base/errors.ts";
 import type { OutputColumn } from "#sql/bind/query-plan.ts";
 import { markEscapeStrings } from "#sql/parse/literals.ts";
 import type { ParsedStatement } from "#sql/parse/parser.ts";
-import { inSteps } from "#sql/execute/pacer.ts";
 import type { ClientEncoding } from "#sql/types/client-encoding.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
 import { withTypeNames } from "#sql/bind/type-names-in-error.ts";
-import { hasLabels } from "#sql/types/type.ts";
 import type { Cancel } from "#runtime/ports.ts";
 import { autocommit, commitImplicit } from "./autocommit.ts";
 import type { SqlEngine } from "./engine.ts";
 import type { Invocation } from "./invocation.ts";
 import { complete, sendWarnings } from "./notices.ts";
 import type { Notification } from "./notifications/notification.ts";
-import { hasLongParameters, readParameters, readParametersInSteps } from "./parameters.ts";
+import {
+  hasLongParameters,
+  mayLackNames,
+  readParameters,
+  readParametersSlowly,
+} from "./parameters.ts";
 import { limitOf } from "./limit-error.ts";
 import { nodeKind, planStatement, takesSnapshot } from "./plan-statement.ts";
 import type { PlannedQuery } from "./planned-query.ts";
@@ -265,40 +268,21 @@ export class SqlSession implements Session {
     if (request.portal !== "" && state.portals.has(request.portal)) {
       throw new SqlError("duplicate_cursor", `cursor "${request.portal}" already exists`);
     }
-    if (hasLongParameters(request)) return this.#bindLong(statement, request);
+    if (hasLongParameters(request)) return this.#bindSlowly(statement, request);
     let parameters: Row;
     try {
       parameters = readParameters(statement, request, state);
     } catch (error) {
-      if (!isSqlError(error) || !statement.parameterTypeOids.some(hasLabels)) throw error;
-      return this.#bindAgain(statement, request, error);
+      if (!mayLackNames(statement, error)) throw error;
+      return this.#bindSlowly(statement, request);
     }
     return this.#openPortal(statement, request, parameters);
   }
 
-  /** A label that is missing here may have been added elsewhere since this node last looked. */
-  async #bindAgain(
-    statement: PreparedStatement,
-    request: BindRequest,
-    error: SqlError,
-  ): Promise<void> {
-    const { state } = this;
-    const hadTransaction = state.transaction !== undefined;
-    const { catalog } = state.requireTransaction();
-    const before = catalog.snapshot;
-    const isNewer = !catalog.isVerified && (await catalog.reload()) !== before;
-    if (!hadTransaction) state.dropUnusedTransaction();
-    if (!isNewer) throw error;
-    await this.#openPortal(statement, request, readParameters(statement, request, state));
-  }
-
-  /** Others have their turn while the values are read. */
-  async #bindLong(statement: PreparedStatement, request: BindRequest): Promise<void> {
-    const { state } = this;
+  async #bindSlowly(statement: PreparedStatement, request: BindRequest): Promise<void> {
     this.#enter(statement.text, true);
     try {
-      const steps = readParametersInSteps(statement, request, state);
-      const parameters = await inSteps(steps, state.newPacer());
+      const parameters = await readParametersSlowly(statement, request, this.state);
       await this.#openPortal(statement, request, parameters);
     } catch (error) {
       throw this.#reasonFor(error);
