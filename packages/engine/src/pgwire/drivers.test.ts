@@ -295,3 +295,12 @@ test("a parameter may name a table that is newer than the last statement", async
   await b("CREATE TABLE u ()");
   expect(await a(...run("", ["u"]))).toContain("dataRow u");
 });
+
+test("a cancel does not reach the next text", async () => {
+  const { a, time } = await twoClients();
+  await a("BEGIN; SET LOCAL statement_timeout = 100; SELECT pg_sleep(9)");
+  await time.runFor(200);
+  expect(await a("ROLLBACK; BEGIN")).toContain("commandComplete BEGIN");
+  await a("SELECT pg_cancel_backend(pg_backend_pid())");
+  expect(await a("TABLE t")).not.toContain("error 57014");
+});

@@ -112,8 +112,7 @@ export class AdmissionSlot implements StatementPlace {
   }
 
   async #wait(of: AdmissionClass): Promise<void> {
-    const { engine, statementTimeoutMs } = this.#state;
-    const signal = this.#state.renewSignal();
+    const { engine, statementTimeoutMs, signal } = this.#state;
     const startMs = engine.runtime.clock.monotonicMs();
     this.waitsFor = "admission";
     try {

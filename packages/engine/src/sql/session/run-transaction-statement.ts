@@ -133,7 +133,6 @@ export async function runSavepointStatement(
     return "RELEASE";
   }
   transaction.savepoints.length = at + 1;
-  state.forgetAbort();
   await state.closePortals(savepoint.portals);
   rollBackTo(state, savepoint);
   transaction.isFailed = false;

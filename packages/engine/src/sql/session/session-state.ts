@@ -70,7 +70,7 @@ export class SessionState {
   readonly trace: SessionTrace;
   readonly slot = new AdmissionSlot(this);
   #stateChangedAt: bigint;
-  /** Ends what runs now; renewed after an abort by the first transaction, or by going back to a savepoint. */
+  /** Ends what runs now; renewed between messages, never within one. */
   #controller = new AbortController();
   #idleTimeout: Cancel | undefined;
   #keepAliveMs: number | undefined;
@@ -160,18 +160,15 @@ export class SessionState {
 
   /** A pacer for the statement that begins now. */
   newPacer(): Pacer {
-    this.renewSignal();
     return new Pacer(this.engine.runtime.clock, () => this.signal, this.slot);
   }
 
-  /** The signal for what begins now: an abort is for the statement that it ended, and its transaction. */
-  renewSignal(): AbortSignal {
-    if (this.transaction === undefined) this.forgetAbort();
-    return this.signal;
+  /** A text or batch is over. A cancel that came too late to end it is not meant for the next one. */
+  forgetLateAbort(): void {
+    if (this.transaction?.isFailed === false) this.#forgetAbort();
   }
 
-  /** Call it when the effects of an abort have been undone. */
-  forgetAbort(): void {
+  #forgetAbort(): void {
     if (this.signal.aborted) this.#controller = new AbortController();
   }
 
@@ -186,6 +183,8 @@ export class SessionState {
     this.#stateChangedAt = this.statementTimestamp;
     if (text !== undefined) this.statementText = text;
     this.isRunning = true;
+    // In the middle of a batch, an abort that no statement has noticed yet still counts.
+    if (this.transaction?.isFailed !== false) this.#forgetAbort();
     this.#idleTimeout?.();
     this.#idleTimeout = undefined;
   }
@@ -312,7 +311,6 @@ export class SessionState {
     isRepeatable = false,
   ): SqlTransaction {
     assert(this.transaction === undefined, "a transaction is open already");
-    this.renewSignal();
     const { settings } = this;
     if (systemTime !== undefined && modes.readOnly === false) {
       throw new SqlError(

@@ -125,6 +125,7 @@ export class SqlSession implements Session {
       await state.fail(error);
       throw this.#reasonFor(error);
     } finally {
+      state.forgetLateAbort();
       this.#leave(sink);
     }
   }
@@ -474,6 +475,7 @@ export class SqlSession implements Session {
     } catch (error) {
       throw this.#reasonFor(error);
     } finally {
+      state.forgetLateAbort();
       this.#leave(sink);
     }
   }
