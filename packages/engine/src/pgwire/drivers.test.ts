@@ -304,3 +304,22 @@ test("a cancel does not reach the next text", async () => {
   await a("SELECT pg_cancel_backend(pg_backend_pid())");
   expect(await a("TABLE t")).not.toContain("error 57014");
 });
+
+test.each([
+  ["", ["commandComplete"]],
+  ["RETURNING n", ["dataRow", "portalSuspended"]],
+])("Execute with a limit is run again after a conflict: %j", async (returning, names) => {
+  const { a, b, time } = await twoClients();
+  const update = "UPDATE t SET n = n + 1 WHERE n >= 0";
+  await b(`BEGIN; ${update}`);
+  await a(unsynced(`${update} ${returning}`, [], 1), serialize.sync());
+  await b("COMMIT");
+  await time.runFor(1_000);
+  expect(a.client.takeNames()).toEqual([
+    "parseComplete",
+    "bindComplete",
+    ...names,
+    "readyForQuery",
+  ]);
+  expect(await b("SELECT sum(n) FROM t")).toContain("dataRow 4");
+});

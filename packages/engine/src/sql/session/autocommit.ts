@@ -17,12 +17,12 @@ const manyWrites = 1_000;
 
 /**
  * Runs the body in a transaction of its own and commits. A conflict is met with another attempt
- * as long as the client has seen nothing of this one.
+ * as long as the client has seen nothing of this one. The body returns its command tag, unless a limit has cut off its rows.
  */
 export async function autocommit(
   state: SessionState,
   sink: ResultSink,
-  body: (mayInsertBlind: boolean) => Promise<string>,
+  body: (mayInsertBlind: boolean) => Promise<string | undefined>,
   systemTime?: SystemTime,
 ): Promise<void> {
   let isCommitted = false;
@@ -39,7 +39,7 @@ export async function autocommit(
 async function attempt(
   state: SessionState,
   sink: ResultSink,
-  body: (mayInsertBlind: boolean) => Promise<string>,
+  body: (mayInsertBlind: boolean) => Promise<string | undefined>,
   systemTime: SystemTime | undefined,
 ): Promise<void> {
   const { runtime, retries } = state.engine;
@@ -64,7 +64,7 @@ async function attempt(
       const outcome = await commitImplicit(state, mayInsertBlind);
       if (outcome?.kind !== "keyExists") {
         attempts.succeeded();
-        complete(state, sink, tag);
+        if (tag !== undefined) complete(state, sink, tag);
         return;
       }
       // Run again with reads: they find which key it is, or that it has gone.

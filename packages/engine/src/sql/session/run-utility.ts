@@ -17,18 +17,21 @@ import { compileScalar } from "#sql/execute/compile-plan.ts";
 import { Frame } from "#sql/execute/frame.ts";
 import { evaluateOne } from "#sql/execute/operator.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
+import { autocommit } from "./autocommit.ts";
 import { runCopyFrom, runCopyTo } from "./run-copy.ts";
 import { runSetConstraints } from "./deferred-checks.ts";
 import { runDo } from "./run-do.ts";
 import { runExplain } from "./run-explain.ts";
 import { sendRows } from "./invocation.ts";
 import type { Invocation } from "./invocation.ts";
-import { notify, warn } from "./notices.ts";
+import { notify, sendWarnings, warn } from "./notices.ts";
 import { PlannedQuery } from "./planned-query.ts";
 import { planStatement } from "./plan-statement.ts";
 import { Portal } from "./portal.ts";
 import type { PreparedStatement } from "./prepared-statement.ts";
 import { currentQuery, prepareStatement, queryOf } from "./prepare.ts";
+import type { ResultSink } from "./protocol.ts";
+import type { QueryExecution } from "./query-execution.ts";
 import { runLockTable } from "./run-lock-table.ts";
 import { newRun, runQuery, startQuery } from "./run-query.ts";
 import { runConfigureZone, runShowRanges, runShowZone, runSplitAt } from "./run-range-statement.ts";
@@ -456,10 +459,35 @@ async function runDeclare(
 }
 
 /** Starts the query of a portal that Bind has made, for rows that are taken in parts. */
-export async function startPortal(state: SessionState, portal: Portal): Promise<void> {
+export async function startPortal(state: SessionState, portal: Portal): Promise<QueryExecution> {
   state.requireTransactionAt(portal.statement.parsed?.systemTime);
   const plan = (): Promise<PlannedQuery> => queryOf(state, portal.statement);
-  portal.execution = await startQuery(state, await plan(), portal.parameters, plan);
+  portal.execution = await startQuery(state, await plan(), portal.parameters, plan, {
+    locksWrites: true,
+  });
+  return portal.execution;
+}
+
+/** Execute with a limit, as a transaction of its own: Sync follows, so nobody gets the other rows. False: there may be some. */
+export async function runFirstRows(
+  state: SessionState,
+  portal: Portal,
+  rowsMax: number,
+  sink: ResultSink,
+): Promise<boolean> {
+  let isComplete = false;
+  const run = async (): Promise<string | undefined> => {
+    const execution = await startPortal(state, portal);
+    try {
+      sendWarnings(state, sink);
+      isComplete = await execution.send(rowsMax, sink);
+      return isComplete ? execution.commandTag : undefined;
+    } finally {
+      await portal.close();
+    }
+  };
+  await autocommit(state, sink, run, portal.statement.parsed?.systemTime);
+  return isComplete;
 }
 
 async function runFetch(

@@ -36,6 +36,7 @@ import { runPointNow, runQuery } from "./run-query.ts";
 import { runShared } from "./run-shared.ts";
 import {
   duplicatePrepared,
+  runFirstRows,
   runPrepared,
   runUtility,
   unknownPrepared,
@@ -388,14 +389,16 @@ export class SqlSession implements Session {
       }
       const beginning = takesSnapshot(statement.parsed) ? state.beginStatement() : undefined;
       if (beginning !== undefined) await beginning;
-      if (statement.kind === "query" && rowsMax > 0) {
+      const kind = nodeKind(statement.parsed);
+      const isAlone =
+        syncFollows && state.transaction === undefined && !withoutTransaction.has(kind);
+      // Some drivers set a limit for statements that return no rows, too.
+      if (statement.kind === "query" && rowsMax > 0 && statement.columns !== undefined) {
+        if (isAlone) return await runFirstRows(state, portal, rowsMax, sink);
         await startPortal(state, portal);
         return await this.#continue(portal, rowsMax, sink);
       }
       portal.isDone = true;
-      const kind = nodeKind(statement.parsed);
-      const isAlone =
-        syncFollows && state.transaction === undefined && !withoutTransaction.has(kind);
       const run = (mayInsertBlind: boolean): Promise<string> =>
         runPrepared(state, statement, {
           parameters: portal.parameters,
