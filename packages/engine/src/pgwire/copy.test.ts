@@ -107,3 +107,12 @@ test("a load in a block, as pgbench -i makes it, may have more rows than other c
   );
   expect(await exchange(client, serialize.query("UPDATE t SET b = 'c'"))).toContain("error 54000");
 });
+
+test("a deferred foreign key that a line breaks is reported as such", async () => {
+  const { client } = await serve();
+  await exchange(client, serialize.query("CREATE TABLE c (a int REFERENCES t INITIALLY DEFERRED)"));
+  const copy = serialize.query("COPY c FROM STDIN");
+  expect((await exchange(client, copy, data("9\n"), serialize.copyDone()))[1]).toMatch(
+    /^error 23503/,
+  );
+});

@@ -61,7 +61,8 @@ async function attempt(
       if (hasChangedSchema) await lockSchema(state);
       const tag = await body(mayInsertBlind);
       writeCount = transaction.kv.writeCount;
-      const outcome = await commitImplicit(state, mayInsertBlind);
+      // COPY and long results cannot run again. They have not inserted blindly either.
+      const outcome = await commitImplicit(state, mayInsertBlind && !sink.hasFlushed);
       if (outcome?.kind !== "keyExists") {
         attempts.succeeded();
         if (tag !== undefined) complete(state, sink, tag);
