@@ -323,3 +323,13 @@ test.each([
   ]);
   expect(await b("SELECT sum(n) FROM t")).toContain("dataRow 4");
 });
+
+test.each([
+  ["DECLARE c CURSOR FOR", "FETCH c", "CLOSE c"],
+  ["PREPARE c AS", "EXECUTE c", "DEALLOCATE c"],
+])("a prepared statement has the columns of the latest %s", async (make, text, drop) => {
+  const { a } = await twoClients();
+  await a(`BEGIN; ${make} SELECT 1`, serialize.parse({ name: "f", text }), serialize.sync());
+  await a(`${drop}; ${make} SELECT date '2020-01-01'`);
+  expect(await a(...run("f"))).toContain("dataRow 2020-01-01");
+});

@@ -100,6 +100,18 @@ function columnsOf(
   }
 }
 
+/** At Bind. The name in FETCH or EXECUTE may mean another query than it did at Parse. */
+export function portalColumns(
+  state: SessionState,
+  { kind, parsed, columns }: PreparedStatement,
+): readonly OutputColumn[] | undefined {
+  if (kind !== "utility" || parsed === undefined) return columns;
+  const { node } = parsed;
+  if ("ExecuteStmt" in node) return state.prepared.get(node.ExecuteStmt.name ?? "")?.columns;
+  if (!("FetchStmt" in node) || node.FetchStmt.ismove === true) return columns;
+  return state.findCursor(node.FetchStmt.portalname ?? "")?.columns;
+}
+
 /** The plan a prepared statement has, when it may be run as it is. */
 export function currentQuery(
   state: SessionState,

@@ -22,7 +22,7 @@ import { limitOf } from "./limit-error.ts";
 import { nodeKind, planStatement, takesSnapshot } from "./plan-statement.ts";
 import type { PlannedQuery } from "./planned-query.ts";
 import { Portal } from "./portal.ts";
-import { currentQuery, prepareStatement } from "./prepare.ts";
+import { currentQuery, portalColumns, prepareStatement } from "./prepare.ts";
 import type { PreparedStatement } from "./prepared-statement.ts";
 import type {
   BindRequest,
@@ -304,7 +304,7 @@ export class SqlSession implements Session {
       statement,
       parameters,
       state.statementTimestamp,
-      statement.columns,
+      portalColumns(state, statement),
     );
     const replaced = state.portals.get(request.portal);
     state.portals.set(request.portal, portal);
