@@ -361,7 +361,8 @@ export class PgConnection {
     if (this.#isSkippingToSync && type !== frontend.sync) return undefined;
     // What a client still sends after its COPY was refused is dropped, as the protocol asks.
     if (copyTypes.has(type)) return undefined;
-    this.#isBusy = true;
+    // A Flush by itself begins no batch, and no ReadyForQuery would end one.
+    if (type !== frontend.flush) this.#isBusy = true;
     switch (type) {
       case frontend.query:
         return this.#query();
@@ -436,6 +437,8 @@ export class PgConnection {
   #sync(): Promise<void> | undefined {
     this.#reader.end();
     this.#isSkippingToSync = false;
+    // A later error must not take back a Bind of this batch, and its ReadyForQuery with it.
+    this.#output.endCall();
     return this.#endBatch();
   }
 

@@ -333,3 +333,18 @@ test.each([
   await a(`${drop}; ${make} SELECT date '2020-01-01'`);
   expect(await a(...run("f"))).toContain("dataRow 2020-01-01");
 });
+
+test("a listener hears after a Flush, and each Sync is answered", async () => {
+  const { a, b } = await twoClients();
+  await a("LISTEN x", serialize.flush());
+  await b("NOTIFY x");
+  expect.soft(a.client.takeNames()).toEqual(["notification"]);
+  await a("BEGIN", serialize.parse({ text: "SELECT 1 / 0" }), serialize.sync());
+  const answer = await a(
+    serialize.bind({}),
+    serialize.sync(),
+    serialize.execute({}),
+    serialize.sync(),
+  );
+  expect(answer.filter((name) => name === "readyForQuery")).toHaveLength(2);
+});
