@@ -1,6 +1,7 @@
 import { SqlError, notSupported } from "#base/errors.ts";
 import { isPrimaryKey, hasHiddenKey, indexesOf } from "#catalog/descriptor.ts";
 import type { ColumnDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
+import { constraintsOf } from "#catalog/table-constraints.ts";
 import type { AlterTableCmd, AlterTableStmt } from "#sql/parse/ast.ts";
 import type { KeyClause } from "#sql/parse/key-clause.ts";
 import { refuseItself } from "./composite-type.ts";
@@ -210,9 +211,7 @@ function bindCommand(
     case "AT_AddConstraint":
       return bindAddConstraint(environment, command, context);
     case "AT_DropConstraint": {
-      const exists =
-        [...table.checks, ...(table.foreignKeys ?? [])].some((one) => one.name === name) ||
-        indexesOf(table).some((index) => index.isConstraint && index.name === name);
+      const exists = constraintsOf(table).some((one) => one.name === name);
       if (exists) return [{ kind: "dropConstraint", name, cascade }];
       if (command.missing_ok === true) {
         context.notices.push(

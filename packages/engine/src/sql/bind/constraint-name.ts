@@ -10,14 +10,32 @@ export interface ConstraintNames {
 /** PostgreSQL cuts names at this many bytes; made-up names give way before the label does. */
 const nameBytesMax = 63;
 
-/** `orders_total_cents_check`: table and columns are shortened until the whole fits. */
-export function constraintName(table: string, columns: string, label: string): string {
-  let first = table;
-  let second = columns;
-  const overhead = label.length + 1 + (columns === "" ? 0 : 1);
-  while (first.length + second.length + overhead > nameBytesMax) {
-    if (first.length > second.length) first = first.slice(0, -1);
-    else second = second.slice(0, -1);
+/** What a name is made up of. `columns` may be empty. */
+export type NameParts = readonly [table: string, columns: string, label: string];
+
+/** `orders_total_cents_check`, with a number behind it if that is taken. */
+export function freeName(
+  [table, columns, label]: NameParts,
+  isTaken: (name: string) => boolean,
+): string {
+  for (let number = 0; ; number++) {
+    const name = fitted([table, columns, number === 0 ? label : `${label}${number}`]);
+    if (!isTaken(name)) return name;
   }
-  return [first, second, label].filter((part) => part !== "").join("_");
+}
+
+/** A longer name could not be said: the parser would cut it to another one. */
+function fitted([table, columns, label]: NameParts): string {
+  let [first, second] = [Buffer.byteLength(table), Buffer.byteLength(columns)];
+  const overhead = label.length + 1 + (columns === "" ? 0 : 1);
+  while (first + second + overhead > nameBytesMax) {
+    if (first > second) first--;
+    else second--;
+  }
+  return [cut(table, first), cut(columns, second), label].filter((part) => part !== "").join("_");
+}
+
+/** As many whole characters as fit. */
+function cut(text: string, bytes: number): string {
+  return text.slice(0, new TextEncoder().encodeInto(text, new Uint8Array(bytes)).read);
 }

@@ -3,7 +3,6 @@ import { idOfExpression } from "#catalog/descriptor.ts";
 import type { IndexColumnOrder, IndexExpression, TableDescriptor } from "#catalog/descriptor.ts";
 import type { IndexElem, IndexStmt, Node, RangeVar } from "#sql/parse/ast.ts";
 import { outputName } from "./column-name.ts";
-import { constraintName } from "./constraint-name.ts";
 import { acceptCollation } from "./collation.ts";
 import { nameParts, type Environment } from "./environment.ts";
 import { bindIndexExpression, bindIndexPredicate } from "./index-expression.ts";
@@ -25,12 +24,7 @@ export function bindCreateIndex(environment: Environment, node: IndexStmt): Crea
   const { definition, names } = bindDefinition(environment, table, node);
   const name =
     node.idxname ??
-    chooseRelationName(
-      environment,
-      schemaName,
-      constraintName(table.name, names.join("_"), "idx"),
-      new Set(),
-    );
+    chooseRelationName(environment, schemaName, [table.name, names.join("_"), "idx"], new Set());
   const alreadyExists = environment.catalog.snapshot.findRelation(schemaName, name) !== undefined;
   if (alreadyExists && node.if_not_exists !== true) {
     throw new SqlError("duplicate_table", `relation "${name}" already exists`);

@@ -34,6 +34,16 @@ import type { BoundColumn } from "./table-definition.ts";
 /** As many columns as PostgreSQL's tables hold. */
 const columnsMax = 1600;
 
+const noElements = {
+  columns: [],
+  primaryKey: undefined,
+  uniques: [],
+  checks: [],
+  foreignKeys: [],
+  indexes: [],
+  onCommit: undefined,
+} as const;
+
 /** CREATE TABLE with columns and constraints; names of constraints are decided as PostgreSQL decides them. */
 export function bindCreateTable(
   environment: Environment,
@@ -44,6 +54,8 @@ export function bindCreateTable(
   refuseOptions(node);
   const ifNotExists = node.if_not_exists === true;
   const place = placeNewTable(environment, node.relation, ifNotExists);
+  // Programs say it at each start, when the names of its keys are taken and what it refers to may be gone.
+  if (place.alreadyExists) return { kind: "createTable", ...place, ifNotExists, ...noElements };
   const names: ConstraintNames = { schema: place.schema, table: place.name, taken: new Set() };
   const bound: BoundColumn[] = [];
   const constraints: Constraint[] = [];
@@ -78,10 +90,15 @@ export function bindCreateTable(
   const ownChecks = bindChecks(environment, bound, constraints, names);
   for (const { name } of copiedChecks) takeName(names, name, true);
   const checks = [...ownChecks, ...copiedChecks];
+  const parts = [
+    primaryKey?.name,
+    ...uniques.map(({ name }) => name),
+    ...columns.map(({ numbering }) => numbering?.sequenceName),
+  ];
+  if (parts.includes(place.name))
+    throw new SqlError("duplicate_table", `relation "${place.name}" already exists`);
   const table = newKeyedTable(place, columns, { primaryKey, uniques });
-  const foreignKeys = place.alreadyExists
-    ? []
-    : bindForeignKeys(environment, bound, constraints, { table, names });
+  const foreignKeys = bindForeignKeys(environment, bound, constraints, { table, names });
   return {
     kind: "createTable",
     ...place,

@@ -7,7 +7,7 @@ import type {
   Node,
   RenameStmt,
 } from "#sql/parse/ast.ts";
-import { constraintName } from "./constraint-name.ts";
+import { freeName } from "./constraint-name.ts";
 import { bindDomainCheck, bindStoredCheck, domainCheckText } from "./domain-check.ts";
 import { acceptCollation } from "./collation.ts";
 import { nameParts, type Environment } from "./environment.ts";
@@ -124,7 +124,7 @@ function bindCheck(
   if (conname !== undefined && taken.has(conname)) throw alreadyThere(conname, domain.name);
   const type = typeRef(domain.base.oid, domain.base.typmod);
   const conditionSql = domainCheckText(bindDomainCheck(environment, type, node));
-  const name = conname ?? freeName(constraintName(domain.name, "", "check"), taken);
+  const name = conname ?? freeName([domain.name, "", "check"], (one) => taken.has(one));
   const check = { oid: 0, name, conditionSql, validated: skip_validation !== true };
   // What cannot be read back must not be stored.
   bindStoredCheck(domain, conditionSql, environment.catalog.snapshot);
@@ -134,12 +134,6 @@ function bindCheck(
 function alreadyThere(name: string, domain: string): SqlError {
   const message = `constraint "${name}" for domain "${domain}" already exists`;
   return new SqlError("duplicate_object", message);
-}
-
-function freeName(base: string, taken: ReadonlySet<string>): string {
-  let name = base;
-  for (let suffix = 1; taken.has(name); suffix++) name = `${base}${suffix}`;
-  return name;
 }
 
 export function lookupDomain(environment: Environment, parts: readonly string[]): DomainDescriptor {

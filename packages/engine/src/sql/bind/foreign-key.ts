@@ -6,7 +6,7 @@ import { constraintsOf } from "#catalog/table-constraints.ts";
 import type { Constraint, RangeVar } from "#sql/parse/ast.ts";
 import { canReferTo } from "#sql/types/equal-value.ts";
 import { formatType } from "#sql/types/type.ts";
-import { constraintName, type ConstraintNames } from "./constraint-name.ts";
+import { freeName, type ConstraintNames } from "./constraint-name.ts";
 import { nameParts } from "./environment.ts";
 import type { Environment } from "./environment.ts";
 import type { Neighbour } from "./generated-column.ts";
@@ -282,11 +282,7 @@ function chooseName(
     if (table.schemaName !== names.schema || table.name === names.table) continue;
     for (const { name } of constraintsOf(table)) used.add(name);
   }
-  for (let number = 0; ; number++) {
-    const label = number === 0 ? "fkey" : `fkey${number}`;
-    const name = constraintName(names.table, columns.join("_"), label);
-    if (!used.has(name)) return name;
-  }
+  return freeName([names.table, columns.join("_"), "fkey"], (name) => used.has(name));
 }
 
 function matchOf(letter: string | undefined): ForeignKeyDefinition["match"] {

@@ -7,7 +7,7 @@ import type {
   TableDescriptor,
 } from "#catalog/descriptor.ts";
 import type { Constraint, Node, TableLikeClause } from "#sql/parse/ast.ts";
-import { constraintName, type ConstraintNames } from "./constraint-name.ts";
+import type { ConstraintNames } from "./constraint-name.ts";
 import type { Environment } from "./environment.ts";
 import { findRelation, lookupRelation } from "./lookup-relation.ts";
 import { chooseRelationName } from "./new-relation.ts";
@@ -140,7 +140,7 @@ function copiedNumbering(
   const sequence = environment.catalog.snapshot.identitySequenceOf(table.id, id);
   if (sequence === undefined) return undefined;
   const { typeOid, start, increment, min, max, cache, cycle } = sequence;
-  const base = constraintName(names.table, name, "seq");
+  const base = [names.table, name, "seq"] as const;
   const sequenceName = chooseRelationName(environment, names.schema, base, names.taken);
   names.taken.add(sequenceName);
   return { sequenceName, rules: { typeOid, start, increment, min, max, cache, cycle }, identity };
@@ -180,7 +180,7 @@ export function copiedIndexes(
     const attributes = [...columnIds, ...(includedColumnIds ?? [])].map(
       (id) => expressionAt(index, id)?.name ?? namesOf(table, [id])[0] ?? "",
     );
-    const base = constraintName(names.table, attributes.join("_"), "idx");
+    const base = [names.table, attributes.join("_"), "idx"] as const;
     const name = chooseRelationName(environment, names.schema, base, names.taken);
     names.taken.add(name);
     return {

@@ -2,6 +2,7 @@ import { SqlError, notSupported } from "#base/errors.ts";
 import { virtualSchemas } from "#catalog/builtin-objects.ts";
 import type { SchemaDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { OnCommitAction, RangeVar } from "#sql/parse/ast.ts";
+import { freeName, type NameParts } from "./constraint-name.ts";
 import type { Environment } from "./environment.ts";
 import { refuseTakenType } from "./named-type.ts";
 
@@ -156,16 +157,12 @@ export function refuseTakenInSchema(environment: Environment, schema: string, na
 export function chooseRelationName(
   environment: Environment,
   schema: string,
-  base: string,
+  parts: NameParts,
   taken: ReadonlySet<string>,
   freed: ReadonlySet<string> = new Set(),
 ): string {
   const isTaken = (name: string): boolean =>
     taken.has(name) ||
     (!freed.has(name) && environment.catalog.snapshot.findRelation(schema, name) !== undefined);
-  if (!isTaken(base)) return base;
-  for (let suffix = 1; ; suffix++) {
-    const name = `${base}${suffix}`;
-    if (!isTaken(name)) return name;
-  }
+  return freeName(parts, isTaken);
 }

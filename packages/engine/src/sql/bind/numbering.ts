@@ -3,7 +3,7 @@ import type { Constraint, Node, TypeName } from "#sql/parse/ast.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { nameParts, type Environment } from "./environment.ts";
 import type { TypeRef } from "./expression.ts";
-import { constraintName, type ConstraintNames } from "./constraint-name.ts";
+import type { ConstraintNames } from "./constraint-name.ts";
 import { chooseRelationName, refuseTaken } from "./new-relation.ts";
 import { bindSequenceOptions } from "./sequence-options.ts";
 import type { ColumnNumbering } from "./table-elements.ts";
@@ -44,12 +44,7 @@ export function bindNumbering(
   });
   const sequenceName =
     givenName(environment, identity?.options ?? [], names) ??
-    chooseRelationName(
-      environment,
-      names.schema,
-      constraintName(names.table, column.name, "seq"),
-      names.taken,
-    );
+    chooseRelationName(environment, names.schema, [names.table, column.name, "seq"], names.taken);
   names.taken.add(sequenceName);
   return { sequenceName, rules, identity: identity && identityKind(identity.generated_when) };
 }

@@ -33,13 +33,14 @@ export function bindCreateSequence(
 ): CreateSequenceStatement {
   const ifNotExists = node.if_not_exists === true;
   const place = placeNewRelation(environment, node.sequence ?? {}, ifNotExists);
-  const { rules, ownedBy } = bindSequenceOptions(environment, node.options ?? [], {
+  const { rules, ownedBy, restart } = bindSequenceOptions(environment, node.options ?? [], {
     before: undefined,
   });
   return {
     kind: "createSequence",
     ...place,
     rules,
+    restart,
     ownedBy: ownedBy === undefined ? undefined : bindOwner(environment, ownedBy, place.schema),
   };
 }

@@ -253,6 +253,8 @@ export interface NotifyStatement {
 
 export interface CreateSequenceStatement {
   readonly kind: "createSequence";
+  /** The first number, if it is not that of START. */
+  readonly restart: bigint | undefined;
   readonly schema: string;
   readonly name: string;
   readonly alreadyExists: boolean;

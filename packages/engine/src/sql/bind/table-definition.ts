@@ -11,7 +11,7 @@ import { nameParts } from "./environment.ts";
 import type { Environment } from "./environment.ts";
 import type { Expression, TypeRef } from "./expression.ts";
 import { someExpression } from "./expression-walk.ts";
-import { constraintName, type ConstraintNames } from "./constraint-name.ts";
+import { freeName, type ConstraintNames } from "./constraint-name.ts";
 import { noOperatorClass } from "./operator-class.ts";
 import { chooseRelationName } from "./new-relation.ts";
 import { isOrderable } from "./orderable.ts";
@@ -299,9 +299,8 @@ export function bindCheck(
   const [only] = used;
   const name =
     constraint.conname ??
-    chooseConstraintName(
-      names,
-      constraintName(names.table, used.length === 1 ? (only ?? "") : "", "check"),
+    freeName([names.table, used.length === 1 ? (only ?? "") : "", "check"], (one) =>
+      names.taken.has(one),
     );
   takeName(names, name, constraint.conname !== undefined);
   return {
@@ -317,14 +316,6 @@ function columnsOf(condition: Expression, columns: readonly NamedColumn[]): read
     return false;
   });
   return columns.filter((_, slot) => slots.has(slot)).map((column) => column.name);
-}
-
-function chooseConstraintName(names: ConstraintNames, base: string): string {
-  if (!names.taken.has(base)) return base;
-  for (let suffix = 1; ; suffix++) {
-    const name = `${base}${suffix}`;
-    if (!names.taken.has(name)) return name;
-  }
 }
 
 /** 42710 for a given name that another constraint of the table has. */
@@ -378,8 +369,8 @@ export function bindKey(
   });
   const base =
     kind === "primary"
-      ? constraintName(names.table, "", "pkey")
-      : constraintName(names.table, [...columnNames, ...included].join("_"), "key");
+      ? ([names.table, "", "pkey"] as const)
+      : ([names.table, [...columnNames, ...included].join("_"), "key"] as const);
   const name =
     request.name ?? chooseRelationName(environment, names.schema, base, names.taken, names.freed);
   if (

@@ -24,6 +24,7 @@ export async function createSequence(
   assert(found !== undefined, `schema ${schema} was not checked by the binder`);
   const id = await options.run.reserveOids(1);
   catalog.putSequence(newSequence(id, found, name, rules, ownedBy));
+  if (statement.restart !== undefined) putNext(options.run, id, statement.restart);
 }
 
 function newSequence(

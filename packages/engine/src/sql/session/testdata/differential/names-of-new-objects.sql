@@ -1,0 +1,18 @@
+-- IF NOT EXISTS does not look at the definition of a table that is there.
+create table if not exists history (id int, constraint pk_history primary key (id));
+create table if not exists history (id int, constraint pk_history primary key (id));
+create table if not exists history (id type_that_is_gone, like table_that_is_gone);
+create table same (id int constraint same primary key);
+create table same (id int generated always as identity (sequence name same));
+
+-- Names that are made up have 63 bytes at most, their numbers included.
+create table xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx (a int check (a > 0) check (a > 1));
+create index on xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx (a);
+create index on xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx (a);
+create table заказы_постоянных_покупателей (номер_заказа serial unique);
+select relname from pg_class where relnamespace = current_schema()::regnamespace order by 1;
+select conname from pg_constraint where connamespace = current_schema()::regnamespace order by 1;
+alter table заказы_постоянных_покупателей drop constraint hidden_row_id;
+
+create sequence restarted restart 5;
+select nextval('restarted');
