@@ -42,7 +42,7 @@ export function bindInsert(
   const isPassedOver = ({ id }: ColumnDescriptor): boolean =>
     keepsNumbers && table.columns.some((one) => one.id === id && one.identity !== undefined);
   const columnIds = columns.map((column) => (isPassedOver(column) ? -1 : column.id));
-  modified.refuseComputed(columnIds);
+  modified.refuseComputed(columns.map(({ id }) => id));
   const givenIds = new Set(columnIds);
 
   const target = modified.item(relation);

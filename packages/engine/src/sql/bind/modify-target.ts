@@ -32,7 +32,7 @@ export interface ModifyTarget {
   visibleItem(relation: RangeVar): FromItem;
   readonly checks: readonly TableCheck[];
   readonly defaults: ReadonlyMap<number, Expression>;
-  /** 0A000 for columns of a view that are computed. */
+  /** 0A000 for columns of a view that are computed, and 42601 for two that are the same column of the table. */
   refuseComputed(columnIds: readonly number[]): void;
 }
 
@@ -69,9 +69,15 @@ function viewTarget(
   command: Command,
 ): ModifyTarget {
   const updatable = boundView(environment, view, command);
-  const { table, expressions, conditions } = updatable;
+  const { expressions, conditions, defaults, table } = updatable;
   environment.tables.add(table);
-  const named = namedTable(view, table, expressions);
+  const columns = table.columns.map((one) => ({
+    ...one,
+    defaultSql: defaults.get(one.id) ?? one.defaultSql,
+  }));
+  // Checks, and the conversions of a job, speak of the table's own names.
+  const defaulted = { ...table, columns, checks: [], successor: undefined };
+  const named = namedTable(view, defaulted, expressions);
   const own = boundTableExpressions(environment, table);
   const item = (node: RangeVar): FromItem => updatableItem(environment, view, updatable, node);
   return {
@@ -83,8 +89,13 @@ function viewTarget(
       return { ...all, plan: filtered(all.plan, conjunction(conditions)) };
     },
     checks: [...own.checks, ...updatable.checks],
-    defaults: new Map([...own.defaults, ...boundTableExpressions(environment, named).defaults]),
+    defaults: (defaults.size === 0 ? own : boundTableExpressions(environment, defaulted)).defaults,
     refuseComputed: (columnIds) => {
+      const twice = table.columns.find(
+        ({ id }) => columnIds.indexOf(id) < columnIds.lastIndexOf(id),
+      );
+      if (twice !== undefined)
+        throw new SqlError("syntax_error", `multiple assignments to same column "${twice.name}"`);
       const column = named.columns.find(({ id }) => id < 0 && columnIds.includes(id));
       if (column === undefined) return;
       const action = command === "insert" ? "insert into" : "update";
@@ -119,11 +130,9 @@ function namedTable(
   table: TableDescriptor,
   expressions: readonly Expression[],
 ): TableDescriptor {
-  const columns = view.columns.map(({ id, name, type, defaultSql }, at): ColumnDescriptor => {
+  const columns = view.columns.map(({ id, name, type }, at): ColumnDescriptor => {
     const column = columnOf(table, expressions[at]);
-    if (column !== undefined) {
-      return { ...column, name, defaultSql: defaultSql ?? column.defaultSql };
-    }
+    if (column !== undefined) return { ...column, name };
     return {
       id: -id,
       name,
@@ -135,7 +144,7 @@ function namedTable(
       comment: undefined,
     };
   });
-  return { ...table, name: view.name, columns, checks: [] };
+  return { ...table, name: view.name, columns };
 }
 
 function conjunction(conditions: readonly Expression[]): Expression | undefined {

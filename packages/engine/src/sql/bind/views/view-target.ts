@@ -27,6 +27,8 @@ export interface UpdatableView {
   readonly conditions: readonly Expression[];
   /** What new rows must satisfy by WITH CHECK OPTION, the innermost view first. */
   readonly checks: readonly TableCheck[];
+  /** The defaults that these views give to the table's columns, by column id. The outermost counts. */
+  readonly defaults: ReadonlyMap<number, string>;
 }
 
 /** Why a view cannot be changed. */
@@ -90,9 +92,15 @@ export function bindUpdatableView(
   for (const { kind } of scope.pending) throw new NotUpdatable(view, pendingReasons[kind]);
   const expressions = targets.map(({ expression }) => expression);
   const isChecked = where !== undefined && (checksAll || view.checkOption !== undefined);
+  const defaults = new Map(base?.defaults);
+  for (const [at, { defaultSql }] of view.columns.entries()) {
+    const column = columnOf(table, expressions[at]);
+    if (column !== undefined && defaultSql !== undefined) defaults.set(column.id, defaultSql);
+  }
   return {
     table,
     expressions,
+    defaults,
     conditions: [...(base?.conditions ?? []), ...(where === undefined ? [] : [where])],
     checks: [
       ...(base?.checks ?? []),

@@ -103,6 +103,15 @@ test.each(
   ).toContain("\n0\n");
 });
 
+test("a view with other names takes writes while a job converts a column", async () => {
+  const { run, pause } = await open(1);
+  await run("CREATE VIEW renamed AS SELECT id AS key, v AS value FROM t");
+  const finish = await pause("ALTER TABLE t ALTER w TYPE numeric");
+  expect(await run("INSERT INTO renamed VALUES (0, 0)")).toBe("INSERT 0 1");
+  expect(await run("UPDATE renamed SET value = DEFAULT WHERE key = -1")).toBe("UPDATE 0");
+  expect(await finish("CANCEL")).toContain("57014");
+});
+
 test("nobody sees a carrier, and a job that is cancelled or fails with carriers leaves nothing", async () => {
   const { run, both, pause, check, checkCatalogs } = await open(1);
   const finish = await pause("ALTER TABLE t ADD y serial UNIQUE");
