@@ -99,3 +99,31 @@ test("new rows in a row are not looked for, but those that come to a stored one 
   expect(store.statistics(1).liveKeys).toBe(names.length);
   await clock.run(store.close());
 });
+
+async function openOn(clock: SimClock, backend: MemoryStore, flushRowsMax = 3_000) {
+  const disk = new SimDisk(clock.time, new SimRandom(1)).attach();
+  const options = { knobs: { diskReserveBytes: 0 }, flushRowsMax };
+  return clock.run(Store.open(simRuntime(1, { clock }), disk, backend, options));
+}
+
+test("after a crash within a flush, a range that is split off writes a key that was replayed", async () => {
+  const clock = new SimClock();
+  const tables = new MemoryTables();
+  const write = (store: Store, rangeId: number, wallMs: number) => {
+    const writes = [{ key, value: Buffer.from(`at ${wallMs}`) }];
+    const batch = { timestamp: at(wallMs), tag: Buffer.alloc(8), writes };
+    store.apply({ rangeId, appliedIndex: 11, batch });
+  };
+  const crashed = await openOn(clock, new MemoryStore(clock, tables), 1);
+  write(crashed, 1, 10);
+  void crashed.flush();
+  await clock.time.runUntil(() => tables.tables.newest.size > 0, 100);
+  tables.crash();
+
+  const store = await openOn(clock, new MemoryStore(clock, tables));
+  expect(store.appliedIndex(1)).toBe(0);
+  write(store, 1, 10);
+  write(store, 2, 20);
+  await clock.run(store.flush());
+  expect([10, 20].map((wallMs) => String(store.get(key, at(wallMs))))).toEqual(["at 10", "at 20"]);
+});

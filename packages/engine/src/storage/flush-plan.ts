@@ -83,9 +83,11 @@ export class FlushPlan {
       return;
     }
     const timestamp = readTimestamp(stored);
-    if (!isBefore(timestamp, oldestOf(newest).batch.timestamp)) {
+    // After a split, the later versions are of a range that has nothing to replay.
+    const oldest = oldestOf(newest).batch;
+    if (!isBefore(timestamp, oldest.timestamp)) {
       assert(
-        this.#isReplaying(batch.rangeId),
+        this.#isReplaying(oldest.rangeId),
         "a version was applied that is not newer than the stored one",
       );
       if (!isBefore(timestamp, batch.timestamp)) return;
