@@ -129,7 +129,7 @@ export class LmdbEnvironment implements OrderedReader {
 
   get(table: TableName, key: Uint8Array): Buffer | undefined {
     this.#mustBeOpen();
-    return viewOfValue(this.#tables[table].getBinaryFast(key));
+    return viewOfValue(this.#tables[table].getBinaryFast(cutKey(key)));
   }
 
   scan(
@@ -150,7 +150,7 @@ export class LmdbEnvironment implements OrderedReader {
       get: (table, key) => {
         assert(isOpen, "read from a closed view");
         this.#mustBeOpen();
-        return viewOfValue(this.#tables[table].getBinaryFast(key, { transaction }));
+        return viewOfValue(this.#tables[table].getBinaryFast(cutKey(key), { transaction }));
       },
       scan: (table, range, visit) => {
         assert(isOpen, "read from a closed view");
@@ -253,16 +253,20 @@ const headerPages = 2;
 /** With this status, lmdb settles what is finished and does nothing more. */
 const quietStatus = 1;
 
+/** More than any stored key has, even in the history, and less than lmdb takes. */
+const askedBytesMax = 1_950;
+
+/** Queries ask for keys of any length. Cut, they still lie on the same side of every stored key. */
+function cutKey(key: Uint8Array): Uint8Array {
+  return key.length > askedBytesMax ? key.subarray(0, askedBytesMax) : key;
+}
+
 /** When lmdb reads backwards from `start` to `end`, it includes the first key and not the second. */
 function rangeOptions(range: OrderedRange) {
-  if (range.reverse !== true) return { start: range.start, end: range.end };
-  return {
-    start: range.end,
-    exclusiveStart: true,
-    end: range.start,
-    inclusiveEnd: true,
-    reverse: true,
-  };
+  const start = cutKey(range.start);
+  const end = range.end && cutKey(range.end);
+  if (range.reverse !== true) return { start, end };
+  return { start: end, exclusiveStart: true, end: start, inclusiveEnd: true, reverse: true };
 }
 
 function scanTable(

@@ -275,3 +275,24 @@ test("a compaction that is cut short at any step leaves the content as it was", 
     await again.close();
   }
 });
+
+test("keys and bounds of any length can be asked for", async () => {
+  const store = await LmdbStore.open(newDisk("long"), runtime);
+  await fill(store, 0, 3, 1);
+  const long = Buffer.concat([key(1), Buffer.alloc(5_000, "m")]);
+  const found = (start: Buffer, end: Buffer, reverse: boolean) => {
+    const keys: Buffer[] = [];
+    store.scan("newest", { start, end, reverse }, (each) => keys.push(Buffer.from(each)) > 0);
+    return keys;
+  };
+  try {
+    expect(found(long, key(9), false)).toEqual([key(2)]);
+    expect(found(long, key(9), true)).toEqual([key(2)]);
+    expect(found(key(0), long, false)).toEqual([key(0), key(1)]);
+    expect(found(key(0), long, true)).toEqual([key(1), key(0)]);
+    for (const reverse of [false, true]) expect(found(long, long, reverse)).toEqual([]);
+    expect(store.get("newest", long)).toBeUndefined();
+  } finally {
+    await store.close();
+  }
+});
