@@ -21,7 +21,7 @@ const lookMs = 1_000;
 const digestMsMax = 120_000;
 /** Applying waits no longer than this for a flush. Otherwise the comparison is skipped this time. */
 const viewMsMax = 5_000;
-const keysPerSlice = 500;
+const rowsPerSlice = 500;
 
 export interface ReplicaComparisonOptions {
   readonly runtime: Runtime;
@@ -139,7 +139,7 @@ export class ReplicaComparison {
     const untilMs = clock.monotonicMs() + digestMsMax;
     try {
       for (;;) {
-        const bytes = walk.next(keysPerSlice);
+        const bytes = walk.next(rowsPerSlice);
         if (bytes === undefined) return walk.digest;
         const nowMs = clock.monotonicMs();
         if (nowMs > untilMs) return undefined;

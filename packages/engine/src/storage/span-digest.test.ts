@@ -47,7 +47,7 @@ async function fill(writes: readonly Write[], format: 1 | 2) {
     while (walk.next(keysPerSlice) !== undefined);
     return walk.digest;
   };
-  return { clock, store, digest };
+  return { clock, backend, store, digest };
 }
 
 /** What reads at the threshold and later can tell apart, as a plain list. */
@@ -106,4 +106,19 @@ test("two stores have the same sum exactly when reads can tell no difference", a
     ),
     { numRuns: 200 },
   );
+});
+
+test("the history of one key is summed up in slices, too", async () => {
+  const writes = Array.from({ length: 300 }, (_, n) => ({
+    key: n % 30 === 0 ? `${n}` : "2",
+    value: n % 7 === 0 ? undefined : `${n}`,
+    isFlushed: false,
+  }));
+  const { backend, store } = await fill(writes, 2);
+  const walk = new DigestWalk(backend, store.integrity, everything, at(50));
+  let slices = 0;
+  while (walk.next(4) !== undefined) slices++;
+  // Replicas of different releases compare their sums.
+  expect(walk.digest).toEqual({ sum: 1705534007315852472n, versions: 251 });
+  expect(slices).toBeGreaterThan(70);
 });

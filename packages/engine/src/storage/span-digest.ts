@@ -26,8 +26,10 @@ interface Row {
   readonly timestamp: Timestamp;
   readonly isTombstone: boolean;
   readonly sum: number;
-  readonly bytes: number;
 }
+
+/** Read from each table in one go. */
+const sliceBytes = 1024 * 1024;
 
 /**
  * Sums up what a view holds of a span, as reads at the threshold and later can tell it: the same on every replica at one
@@ -39,6 +41,13 @@ export class DigestWalk {
   readonly #threshold: Timestamp;
   #newest: OrderedRange | undefined;
   #history: OrderedRange;
+  /** Newest versions that are read and not summed up yet, the first key last. */
+  #waiting: Row[] = [];
+  /** What is left of the history that goes with them; undefined when the next ones are due. */
+  #older: OrderedRange | undefined;
+  /** The key that was begun last, and whether its further versions count. */
+  #key: Uint8Array | undefined;
+  #countsOlder = false;
   #a = 0;
   #b = 0;
   #versions = 0;
@@ -57,43 +66,30 @@ export class DigestWalk {
   }
 
   /**
-   * Processes so many more keys. Returns their size in bytes, or undefined at the end. Throws XX001 for a
-   * damaged row.
+   * Processes up to so many more rows of each table: a busy key has millions of versions. Returns their size in bytes, or
+   * undefined at the end. Throws XX001 for a damaged row.
    */
-  next(keysMax: number): number | undefined {
-    if (this.#newest === undefined) return undefined;
-    const rows = this.#readNewest(this.#newest, keysMax);
-    const last = rows.at(-1);
-    const end = this.#newest.end;
-    this.#newest =
-      last === undefined || rows.length < keysMax ? undefined : { start: keyAfter(last.key), end };
-    // A history without its newest version is damage too, and makes another sum.
-    const older = this.#readHistory(this.#newest === undefined ? undefined : last?.key);
-    let at = 0;
-    let bytes = 0;
-    for (const row of rows) {
-      while (at < older.length && compareBytes(older[at]?.key ?? row.key, row.key) < 0) {
-        this.#addKey([older[at++]]);
-      }
-      const versions: (Row | undefined)[] = [row];
-      while (at < older.length && equalBytes(older[at]?.key ?? row.key, row.key)) {
-        versions.push(older[at++]);
-      }
-      this.#addKey(versions);
-    }
-    while (at < older.length) this.#addKey([older[at++]]);
-    for (const row of [...rows, ...older]) bytes += row.bytes;
-    return bytes;
+  next(rowsMax: number): number | undefined {
+    const newest = this.#older === undefined ? this.#newest : undefined;
+    const bytes = newest === undefined ? 0 : this.#readNewest(newest, rowsMax);
+    return this.#older === undefined ? undefined : bytes + this.#addHistory(this.#older, rowsMax);
   }
 
-  /** Versions of one key, the newest first. */
-  #addKey(versions: readonly (Row | undefined)[]): void {
-    for (const version of versions) {
-      if (version === undefined) continue;
-      const isLast = !isBefore(this.#threshold, version.timestamp);
-      if (!isLast || !version.isTombstone) this.#add(version.sum);
-      if (isLast) return;
+  /** Those that wait, up to this key or all. */
+  #addNewest(upTo: Uint8Array | undefined): void {
+    for (let row = this.#waiting.at(-1); row !== undefined; row = this.#waiting.at(-1)) {
+      if (upTo !== undefined && compareBytes(row.key, upTo) > 0) return;
+      this.#waiting.pop();
+      this.#key = row.key;
+      this.#countsOlder = this.#addVersion(row);
     }
+  }
+
+  /** Returns whether reads can see what is older. */
+  #addVersion({ timestamp, isTombstone, sum }: Row): boolean {
+    const isLast = !isBefore(this.#threshold, timestamp);
+    if (!isLast || !isTombstone) this.#add(sum);
+    return !isLast;
   }
 
   #add(sum: number): void {
@@ -103,8 +99,10 @@ export class DigestWalk {
     this.#b = (Math.imul(this.#b, 0x85ebca77) + (sum ^ (sum >>> 13))) | 0;
   }
 
-  #readNewest(range: OrderedRange, keysMax: number): readonly Row[] {
+  #readNewest(range: OrderedRange, rowsMax: number): number {
     const rows: Row[] = [];
+    let bytes = 0;
+    let last: Uint8Array | undefined;
     this.#reader.scan("newest", range, (key, row) => {
       if (damagedKey("newest", key, row) !== undefined) this.#integrity.refuse(key);
       rows.push({
@@ -112,33 +110,41 @@ export class DigestWalk {
         timestamp: readTimestamp(row),
         isTombstone: isNewestTombstone(row),
         sum: sumOfNewest(key, row),
-        bytes: key.length + row.length,
       });
-      return rows.length < keysMax;
+      bytes += key.length + row.length;
+      if (rows.length >= rowsMax || bytes >= sliceBytes) last = Buffer.from(key);
+      return last === undefined;
     });
-    return rows;
+    this.#waiting = rows.reverse();
+    this.#newest = last === undefined ? undefined : { start: keyAfter(last), end: range.end };
+    const { start, end } = this.#history;
+    this.#older = { start, end: last === undefined ? end : historyEnd(last) };
+    if (last !== undefined) this.#history = { start: historyEnd(last), end };
+    return bytes;
   }
 
-  /** Up to the last version of the key, or to the end. */
-  #readHistory(last: Uint8Array | undefined): readonly Row[] {
-    const { start } = this.#history;
-    const end = last === undefined ? this.#history.end : historyEnd(last);
-    const rows: Row[] = [];
-    this.#reader.scan("history", { start, end }, (stored, value) => {
+  #addHistory(range: OrderedRange, rowsMax: number): number {
+    let count = 0;
+    let bytes = 0;
+    let rest: OrderedRange | undefined;
+    this.#reader.scan("history", range, (stored, value) => {
       const damaged = damagedKey("history", stored, value);
       if (damaged !== undefined) this.#integrity.refuse(damaged);
       const key = ungroupKey(stored);
       const timestamp = historyTimestamp(stored);
-      rows.push({
-        key,
-        timestamp,
-        isTombstone: isHistoryTombstone(value),
-        sum: sumOfHistory(key, timestamp, value),
-        bytes: stored.length + value.length,
-      });
-      return true;
+      const sum = sumOfHistory(key, timestamp, value);
+      const row = { key, timestamp, isTombstone: isHistoryTombstone(value), sum };
+      this.#addNewest(key);
+      // A history without its newest version is damage too, and makes another sum.
+      if (this.#key === undefined || !equalBytes(key, this.#key)) this.#addVersion(row);
+      else if (this.#countsOlder) this.#countsOlder = this.#addVersion(row);
+      bytes += stored.length + value.length;
+      if (++count < rowsMax && bytes < sliceBytes) return true;
+      rest = { start: keyAfter(stored), end: range.end };
+      return false;
     });
-    if (last !== undefined) this.#history = { start: historyEnd(last), end: this.#history.end };
-    return rows;
+    this.#older = rest;
+    if (rest === undefined) this.#addNewest(undefined);
+    return bytes;
   }
 }
