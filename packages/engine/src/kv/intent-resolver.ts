@@ -151,12 +151,12 @@ export class IntentResolver {
       if (known === undefined) byTransaction.set(name, [intent]);
       else known.push(intent);
     }
-    // The list of intents was cut off, so the last transaction in it may have more.
-    const { within } = options;
-    const end = intents.length < intentsMax ? undefined : within?.end;
+    // Where the list of intents was cut off, its transactions may have more. A cleaner is only shown the first ones.
+    const mayHaveMore = intents.length >= intentsMax || waiter.kind === "cleaner";
+    const within = mayHaveMore ? options.within : undefined;
     const ways = await Promise.all(
       [...byTransaction].map(([name, met]) =>
-        this.#resolveIntents(name, met, waiter, { ...options, end }),
+        this.#resolveIntents(name, met, waiter, { ...options, within }),
       ),
     );
     return ways.find(({ kind }) => kind === "giveUp") ?? { kind: "cleared" };
@@ -166,7 +166,7 @@ export class IntentResolver {
     name: string,
     met: readonly FoundIntent[],
     waiter: Waiter,
-    options: MakeWayOptions & { readonly end: Uint8Array | undefined },
+    options: MakeWayOptions,
   ): Promise<WayMade> {
     const hull = spanCovering(met);
     const [first] = met;
@@ -197,7 +197,7 @@ export class IntentResolver {
         const isTold =
           options.goesByOutcome === true && (await this.#tell(decisive.key, transaction.id, state));
         if (isTold) return { kind: "cleared" };
-        const span = { start: hull.start, end: options.end ?? hull.end };
+        const span = { start: hull.start, end: (options.within ?? hull).end };
         const rest = waiter.kind === "cleaner" ? this.#rest : undefined;
         await this.resolve(transaction.id, state, [span], rest);
         return { kind: "cleared" };
@@ -315,7 +315,9 @@ export class IntentResolver {
     const place = hex(within.start);
     if (this.#isClosed || this.#clearingStale.has(place)) return;
     this.#clearingStale.add(place);
-    this.resolveIntents(intents, { kind: "cleaner" }, { within })
+    // The clean-up of a large load outlasts its expiration, and keeps its own pace.
+    const left = intents.filter(({ transaction }) => !this.#clearing.has(hex(transaction.id)));
+    this.resolveIntents(left, { kind: "cleaner" }, { within })
       .catch((error: unknown) => {
         if (!isSqlError(error)) throw error;
         this.#runtime.log.debug("stale intents were left for later", { error: error.message });

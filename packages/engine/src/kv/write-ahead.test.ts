@@ -409,6 +409,14 @@ describe("what is written ahead", () => {
     expect(time.nowMs - diedAtMs).toBeLessThan(waitsMs);
   });
 
+  test("is cleaned up after its node has died, also in the range without an end", async () => {
+    const cluster = await twoRanges(74);
+    const many = Array.from({ length: 600 }, (_, at) => `q${1_000 + at}`);
+    await writtenAhead(cluster, 3, many);
+    cluster.crash(3);
+    expect(await cluster.time.runUntil(() => intents(cluster) === 0, 45_000)).toBe(true);
+  });
+
   /** Seed 24000311: a writer waited 15 s, until the expiration that the other intents name. */
   test("holds nobody up when its node has started again and its anchor is removed already", async () => {
     const cluster = await twoRanges(73);
