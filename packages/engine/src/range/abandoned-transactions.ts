@@ -82,11 +82,10 @@ export class AbandonedTransactions {
   #lookForIntents({ descriptor }: Replica): void {
     const { store, hlc } = this.#options;
     if (descriptor === undefined) return;
-    const stale = store
-      .intentsIn(descriptor.span, intentsLookedAt)
-      .filter(({ transaction }) =>
-        isBefore(addMs(transaction.expiration, staleIntentMs), hlc.latest),
-      );
+    const { intents } = store.intentSlice(descriptor.span, intentsLookedAt);
+    const stale = intents.filter(({ transaction }) =>
+      isBefore(addMs(transaction.expiration, staleIntentMs), hlc.latest),
+    );
     if (stale.length > 0) this.#onIntents?.(stale.slice(0, intentsMax), descriptor.span);
   }
 }

@@ -47,6 +47,7 @@ export class ReadsAmongIntents {
     const undecided: Intent[] = [];
     const committed = new Map<number, Intent>();
     let uncertain: Timestamp | undefined;
+    let bytes = 0;
     for (const [at, key] of request.keys.entries()) {
       const intent = this.#store.intentAt(key);
       if (intent === undefined) continue;
@@ -55,6 +56,9 @@ export class ReadsAmongIntents {
       else if (seen === "undecided") undecided.push(intent);
       else if (typeof seen === "object") uncertain ??= seen;
       if (undecided.length >= intentsMax) break;
+      // The answer ends here at the latest.
+      if (seen === "version") bytes += intent.value?.length ?? 0;
+      if (request.mayShorten === true && bytes >= answerBytesMax) break;
     }
     const inTheWay = answer(undecided);
     if (inTheWay !== undefined) return inTheWay;
@@ -110,8 +114,7 @@ export class ReadsAmongIntents {
   /** The span up to the last of a few intents, or all of it when it has no more. */
   #slice(request: ScanRequest, { timestamp, sight, passedOver, size }: Slice): RangeResponse {
     const { span, reverse, rowsMax } = request;
-    const met = this.#store.intentsIn(span, size, passedOver, reverse);
-    const last = met.length < size ? undefined : met.at(-1);
+    const { intents: met, last } = this.#store.intentSlice(span, size, passedOver, reverse);
     const part = last === undefined ? span : upTo(last.key, span, reverse);
     const found = evaluateScan(this.#store, { ...request, span: part }, timestamp);
     if (found.kind !== "rows") return found;

@@ -42,11 +42,17 @@ class CountingStore extends MemoryStore {
   }
 }
 
-async function openWorld(blockRowsMax: number) {
+async function openWorld(blockRowsMax: number, intentBytesMax = 2 ** 23) {
   const clock = new SimClock();
   const disk = new SimDisk(clock.time, new SimRandom(1)).attach();
   const backend = new CountingStore(clock, new MemoryTables());
-  const options = { format: 2, writesPacks: true, runWritesMin: 2, blockRowsMax } as const;
+  const options = {
+    format: 2,
+    writesPacks: true,
+    runWritesMin: 2,
+    blockRowsMax,
+    intentBytesMax,
+  } as const;
   const store = await clock.run(Store.open(simRuntime(1, { clock }), disk, backend, options));
   const among = new ReadsAmongIntents(store, { outcomeOf: (id) => outcomes[id[0] ?? 0] });
   const blocks = new ServingBlocks(store, among);
@@ -74,7 +80,7 @@ async function openWorld(blockRowsMax: number) {
     }
     return found;
   };
-  return { store, backend, scan, flush: () => clock.run(store.flush()) };
+  return { store, among, backend, scan, flush: () => clock.run(store.flush()) };
 }
 
 function runOf(rows: readonly (readonly [string, string | undefined])[]) {
@@ -170,4 +176,43 @@ test("runs that are resolved and not flushed yet are passed once, and not for ea
   expect(scan(3)).toHaveLength(800);
   // There are 200 runs, and as many blocks.
   expect(backend.runsSeen).toBeLessThan(600);
+});
+
+const everything = { start: Buffer.from("k"), end: Buffer.from("l") };
+const committed = {
+  timestamp: at(2),
+  transaction: {
+    id: Buffer.alloc(16),
+    anchorKey: everything.start,
+    startTimestamp: at(1),
+    expiration: at(9),
+    label: "",
+  },
+};
+
+test("long rows that are still intents come in answers of the usual size", async () => {
+  const { store, among, flush } = await openWorld(8, 2 ** 20);
+  const value = Buffer.alloc(600_000);
+  const keys = Array.from({ length: 7 }, (_, number) => Buffer.from(nameOf(2 * number)));
+  const intents = keys.map((key) => ({ key, intent: { key, value, ...committed } }));
+  store.apply({ rangeId: 1, appliedIndex: 1, intents });
+  const writes = runOf([20, 21].map((number) => [nameOf(number), "short"]));
+  store.apply({ rangeId: 1, appliedIndex: 2, run: { ...committed, writes } });
+  await flush();
+  const names = [...keys.map(keyString), nameOf(20), nameOf(21)];
+  const read = { timestamp: at(4), uncertaintyLimit: at(4), rowsMax: 0, bytesMax: Infinity };
+  for (const reverse of [false, true]) {
+    const found: string[] = [];
+    for (let span: Span | undefined = everything; span !== undefined;) {
+      const answer = among.scan({ kind: "scan", span, reverse, ...read }, at(4));
+      assert(answer.kind === "rows", answer.kind);
+      expect(answer.rows.filter((row) => row.value.length > 5).length).toBeLessThanOrEqual(2);
+      found.push(...answer.rows.map(({ key }) => keyString(key)));
+      span = answer.rest;
+    }
+    expect(found).toEqual(reverse ? names.toReversed() : names);
+  }
+  const got = among.get({ kind: "get", keys, mayShorten: true, ...read }, at(4));
+  assert(got.kind === "values", got.kind);
+  expect(got.values.map((each) => each?.length)).toEqual([value.length, value.length]);
 });

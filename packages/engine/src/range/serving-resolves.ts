@@ -220,15 +220,13 @@ export class ServingResolves {
     let rest: Span | undefined = span;
     let bytes = 0;
     for (let seen = 0; rest !== undefined && seen < intentsPerCommand && bytes < bytesPerCommand;) {
-      const some: readonly Intent[] = store.intentsIn(rest, intentsPerLook);
+      const { intents: some, last } = store.intentSlice(rest, intentsPerLook);
       for (const intent of some) {
         bytes += intent.value?.length ?? 0;
         if (equalBytes(intent.transaction.id, id)) intents.push(intent);
       }
       seen += some.length;
-      const last = some.at(-1);
-      const isAll = some.length < intentsPerLook || last === undefined;
-      rest = isAll ? undefined : { start: keyAfter(last.key), end: rest.end };
+      rest = last === undefined ? undefined : { start: keyAfter(last.key), end: rest.end };
     }
     return { intents, rest };
   }

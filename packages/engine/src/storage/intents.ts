@@ -28,6 +28,16 @@ const manyKeysMin = 16;
 /** So many intents of a run stay together. A chunk has few rows for each bucket of a key USING HASH. */
 const stretchCountMin = 8;
 
+/** The value that passes this is the last one of a slice. */
+const sliceBytes = 1024 * 1024;
+
+/** The first intents of a span. */
+export interface IntentSlice {
+  readonly intents: readonly Intent[];
+  /** The last of them, if the span may have more. */
+  readonly last: Intent | undefined;
+}
+
 export interface IntentLimits {
   /** Of those in memory. */
   readonly bytesMax: number;
@@ -89,14 +99,32 @@ export class Intents {
     return row === undefined ? undefined : this.#decoder.decode(key, row);
   }
 
-  /** In key order, or against it, up to `max` of them, without those of the transactions that are passed over. */
+  /** Like `within`, but fewer where values are long: each may have megabytes, and is copied from the table. */
+  slice(
+    span: Span,
+    max: number,
+    passedOver?: readonly TransactionId[],
+    reverse?: boolean,
+  ): IntentSlice {
+    const intents = this.within(span, max, passedOver, reverse, sliceBytes);
+    let bytes = 0;
+    const at = intents.findIndex(({ value }) => (bytes += value?.length ?? 0) >= sliceBytes);
+    if (at !== -1) return { intents: intents.slice(0, at + 1), last: intents[at] };
+    return { intents, last: intents[max - 1] };
+  }
+
+  /**
+   * In key order, or against it, up to `max` of them, without those of the transactions that are passed over. Behind the value
+   * that passes `bytesMax`, some may be missing.
+   */
   within(
     span: Span,
     max: number,
     passedOver: readonly TransactionId[] = [],
     reverse = false,
+    bytesMax = Infinity,
   ): readonly Intent[] {
-    const single = this.singlesWithin(span, max, passedOver, reverse);
+    const single = this.singlesWithin(span, max, passedOver, reverse, bytesMax);
     if (this.runs.count === 0) return single;
     const direction = reverse ? -1 : 1;
     const found: Intent[] = [];
@@ -122,6 +150,7 @@ export class Intents {
     max: number,
     passedOver: readonly TransactionId[] = [],
     reverse = false,
+    bytesMax = Infinity,
   ): readonly Intent[] {
     const found: Intent[] = [];
     const memory = new MemoryWalk(this.#byKey, span, reverse);
@@ -133,6 +162,7 @@ export class Intents {
     if (place !== undefined) {
       const direction = reverse ? -1 : 1;
       const isRemoved = this.#removalsAlong();
+      let bytes = 0;
       this.#reader.scan("lock", { ...place, reverse }, (key, row) => {
         let isInMemory = false;
         while (memory.intent !== undefined && found.length < max) {
@@ -144,8 +174,9 @@ export class Intents {
         if (found.length >= max) return false;
         if (isInMemory || isRemoved(key)) return true;
         if (passedOver.length > 0 && isAmong(passedOver, transactionOfRow(row))) return true;
-        found.push(this.#decoder.decode(key, row));
-        return found.length < max;
+        const intent = this.#decoder.decode(key, row);
+        bytes += intent.value?.length ?? 0;
+        return found.push(intent) < max && bytes < bytesMax;
       });
     }
     while (memory.intent !== undefined && found.length < max) takeFromMemory(memory);

@@ -13,7 +13,7 @@ import { FlushedLayers } from "./flushed-layers.ts";
 import { readFlushedTimestamp } from "./flushed-timestamp.ts";
 import type { Intent, IntentWrite, TransactionId } from "./intent.ts";
 import { intentWritesOf, type IntentRun } from "./intent-runs.ts";
-import { Intents } from "./intents.ts";
+import { Intents, type IntentSlice } from "./intents.ts";
 import { Integrity } from "./integrity.ts";
 import { KeptBlocks } from "./kept-blocks.ts";
 import { LayerFlusher } from "./layer-flusher.ts";
@@ -277,6 +277,16 @@ export class Store {
     reverse?: boolean,
   ): readonly Intent[] {
     return this.#intents.within(span, max, passedOver, reverse);
+  }
+
+  /** Like `intentsIn`, but no more than about a megabyte of them. */
+  intentSlice(
+    span: Span,
+    max: number,
+    passedOver?: readonly TransactionId[],
+    reverse?: boolean,
+  ): IntentSlice {
+    return this.#intents.slice(span, max, passedOver, reverse);
   }
 
   /** The whole run between whose first and last key this one lies. */
