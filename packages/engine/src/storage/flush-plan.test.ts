@@ -7,6 +7,7 @@ import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryStore, MemoryTables } from "./memory-store.ts";
 import type { OrderedRange, TableName } from "./ordered-store.ts";
 import { Store } from "./store.ts";
+import { decodeRunBatch, encodeWriteBatch } from "./write-batch.ts";
 
 const at = (wallMs: number) => ({ wallMs, logical: 0 });
 const key = Buffer.from("k");
@@ -127,3 +128,33 @@ test("after a crash within a flush, a range that is split off writes a key that 
   await clock.run(store.flush());
   expect([10, 20].map((wallMs) => String(store.get(key, at(wallMs))))).toEqual(["at 10", "at 20"]);
 });
+
+test.each(["one by one", "in a run"])(
+  "long rows that are deleted %s move to the history in parts",
+  async (how) => {
+    const clock = new SimClock();
+    let bytesMax = 0;
+    const hasRoom = (bytes: number) => (bytesMax = Math.max(bytesMax, bytes)) > 0;
+    const store = await openOn(clock, new MemoryStore(clock, new MemoryTables(), { hasRoom }));
+    const keys = Array.from({ length: 12 }, (_, n) => Buffer.of(1, n));
+    const batchOf = (wallMs: number, value: Buffer | undefined) => {
+      const writes = keys.map((each) => ({ key: each, value }));
+      return { timestamp: at(wallMs), tag: Buffer.alloc(8), writes };
+    };
+    store.apply({ rangeId: 1, appliedIndex: 1, batch: batchOf(1, Buffer.alloc(1e6)) });
+    await clock.run(store.flush());
+    bytesMax = 0;
+    const batch = batchOf(2, undefined);
+    const runBatches = [decodeRunBatch(encodeWriteBatch(batch), 1)!];
+    store.apply({
+      rangeId: 1,
+      appliedIndex: 2,
+      ...(how === "in a run" ? { runBatches } : { batch }),
+    });
+    await clock.run(store.flush());
+    expect(bytesMax).toBeLessThan(6e6);
+    for (const each of keys) {
+      expect([1, 2].map((wallMs) => store.get(each, at(wallMs))?.length)).toEqual([1e6, undefined]);
+    }
+  },
+);

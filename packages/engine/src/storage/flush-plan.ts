@@ -35,6 +35,8 @@ interface Row {
 
 /** To write a pack takes as long as to write so many rows. */
 const rowsPerPack = 8;
+/** The size of a layer says nothing of the rows that it replaces: a few deletions may move gigabytes to the history. */
+const movedBytesMax = 4 * 2 ** 20;
 
 /**
  * Computes the rows to write when a layer is flushed. The newest version of a key replaces the stored one,
@@ -48,6 +50,7 @@ export class FlushPlan {
   readonly #retired: Stretch[] = [];
   readonly #packWriter = new PackWriter();
   readonly #changes = new Map<RangeId, { liveKeys: number; liveBytes: number }>();
+  #movedBytes = 0;
 
   readonly #stored: NearbyReader;
   readonly #integrity: Integrity;
@@ -65,8 +68,10 @@ export class FlushPlan {
     this.#isReplaying = isReplaying;
   }
 
-  get rowCount(): number {
-    return this.#rows.length + this.#packs.length * rowsPerPack;
+  /** Whether it is to be written before more is added. */
+  isFull(rowsMax: number): boolean {
+    const rowCount = this.#rows.length + this.#packs.length * rowsPerPack;
+    return rowCount >= rowsMax || this.#movedBytes >= movedBytesMax;
   }
 
   /** Adds this key's versions, given the newest, and its row if that took long to make. Keys come in their order. */
@@ -105,20 +110,22 @@ export class FlushPlan {
     }
     const summed = this.#integrity.format > 1 ? withNewestChecksum(key, stored) : undefined;
     const value = Buffer.from((summed ?? stored).subarray(timestampBytes));
+    this.#movedBytes += value.length;
     this.#rows.push({ table: "history", key: historyKey(key, timestamp), value });
   }
 
-  /** Adds the versions of a run, wherever its keys lie. */
-  addRun(run: VersionRun): void {
+  /** Adds the versions of a run, wherever its keys lie. Returns how many: it may be full before the last. */
+  addRun(run: VersionRun): number {
     const { batch, writes } = run;
     let at = 0;
     for (const { from, to, places } of findReplacements(this.#reader, run)) {
-      this.#addAmongStored(batch, writes.slice(at, from));
+      at += this.#addAmongStored(batch, writes.slice(at, from));
+      if (at < from) return at;
       for (const place of places) this.#retire(place, batch.rangeId);
       this.#addInFreeSpan(run, from, to);
       at = to;
     }
-    this.#addAmongStored(batch, writes.slice(at));
+    return at + this.#addAmongStored(batch, writes.slice(at));
   }
 
   /** Moves all rows of a pack to the history. */
@@ -145,17 +152,19 @@ export class FlushPlan {
     }
   }
 
-  #addAmongStored(batch: OverlayBatch, writes: WriteRun | undefined): void {
-    if (writes === undefined) return;
+  #addAmongStored(batch: OverlayBatch, writes: WriteRun | undefined): number {
+    if (writes === undefined) return 0;
     const run = { batch, writes };
     const marks = runMayBeStored(this.#reader, run.writes);
     for (let from = 0; from < marks.length; from++) {
       const marked = marks.indexOf(1, from);
       this.#addNew(run, from, marked === -1 ? marks.length : marked);
-      if (marked === -1) return;
+      if (marked === -1) break;
       this.add(versionOf(run, marked));
+      if (this.#movedBytes >= movedBytesMax) return marked + 1;
       from = marked;
     }
+    return writes.count;
   }
 
   /** The writes [from, to), of whose keys none is stored. They go into packs wherever no other pack lies. */

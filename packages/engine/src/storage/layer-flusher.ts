@@ -65,13 +65,13 @@ export class LayerFlusher {
       const { value: version } = cursor;
       const length = version.value?.length ?? 0;
       plan.add(version, length > wholeValueBytesMax ? await this.#encodeLong(version) : undefined);
-      if (plan.rowCount >= this.#rowsMax) plan = await this.#writeEarly(layer, plan);
+      if (plan.isFull(this.#rowsMax)) plan = await this.#writeEarly(layer, plan);
       else if (this.#isSliceOver) await this.#yield();
     }
     for (const { batch, writes: all } of layer.runs()) {
-      for (const writes of this.#slicesOf(all)) {
-        plan.addRun({ batch, writes });
-        if (plan.rowCount >= this.#rowsMax) plan = await this.#writeEarly(layer, plan);
+      for (let rest: WriteRun | undefined = all; rest !== undefined;) {
+        rest = rest.slice(plan.addRun({ batch, writes: this.#firstSlice(rest) }));
+        if (plan.isFull(this.#rowsMax)) plan = await this.#writeEarly(layer, plan);
         else if (this.#isSliceOver) await this.#yield();
       }
     }
@@ -80,16 +80,9 @@ export class LayerFlusher {
   }
 
   /** A pack is only replaced if one slice has all its keys. */
-  *#slicesOf(all: WriteRun): Generator<WriteRun> {
-    for (let rest: WriteRun | undefined = all; rest !== undefined;) {
-      const [most = rest]: Iterable<WriteRun> = rest.parts(
-        Math.min(this.#rowsMax, sliceRows),
-        sliceBytes,
-      );
-      const count = countUpToPack(this.#parts.backend, rest, most.count);
-      yield most.slice(0, count) ?? most;
-      rest = rest.slice(count);
-    }
+  #firstSlice(run: WriteRun): WriteRun {
+    const [most = run] = run.parts(Math.min(this.#rowsMax, sliceRows), sliceBytes);
+    return most.slice(0, countUpToPack(this.#parts.backend, run, most.count)) ?? most;
   }
 
   /** Writes a part that is not the last one, and begins the next. */
