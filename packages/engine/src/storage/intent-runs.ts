@@ -74,7 +74,7 @@ export function decodeIntentRun(row: Uint8Array): IntentRun {
  *
  * - No run has a key between the first and the last one of another. So the first run that ends at or behind a key is the only
  *   one that may have it.
- * - A run lies within one range: a split divides it. So a snapshot replaces whole runs.
+ * - A run lies within one range: a split divides it, and so does a snapshot before it replaces whole runs.
  * - Replicas may divide the same intents into other runs, or have them one by one.
  */
 export class IntentRuns {

@@ -64,7 +64,7 @@ export class OverlayLayer implements RunChanges {
   }
 
   get isEmpty(): boolean {
-    return this.#applied.size === 0;
+    return this.#applied.size === 0 && this.#intentRuns.size === 0;
   }
 
   /** No version in the layer is above this. */

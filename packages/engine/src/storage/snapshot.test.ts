@@ -172,6 +172,21 @@ test("a snapshot carries the intents of runs, and replaces the runs of its span"
   expect(receiver.intentCount).toBe(700);
 });
 
+// A node that has missed a merge and a split gets ranges with other bounds than those of its data.
+test("a snapshot replaces its part of a run that reaches beyond its span", async () => {
+  const { clock, open } = newWorld(1);
+  const tables = new MemoryTables();
+  const store = await open(tables);
+  layRun(store, 2, "a", 6);
+  await clock.run(store.flush());
+  const span = { start: bytes("a1001"), end: bytes("a1005") };
+  await clock.run(SnapshotWriter.clear(store, { rangeId: 1, span }, []));
+  for (const each of [store, await open(tables.copy())]) {
+    expect(each.intentsIn(wholeSpan, 9).map(({ key }) => String(key))).toEqual(["a1000", "a1005"]);
+    expect(each.intentCount).toBe(2);
+  }
+});
+
 test("a crash at any moment of the installation leaves the old state or the new one", async () => {
   const outcomes = new Set<number>();
   await fc.assert(

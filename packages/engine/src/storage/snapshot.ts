@@ -222,6 +222,7 @@ export class SnapshotWriter {
       chunkCount: this.#chunkCount,
     };
     const store = this.#store;
+    store.divideRunsAround(replaced);
     let isRecorded = false;
     await store.patiently(`the snapshot of range ${this.#rangeId}`, async () => {
       // Everything that the range still has in memory belongs to the old state.

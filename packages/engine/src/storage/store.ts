@@ -447,6 +447,13 @@ export class Store {
     return this.#runtime.clock;
   }
 
+  /** A snapshot may bring bounds from splits that were never applied here. After the next flush, no run crosses them. */
+  divideRunsAround({ start, end }: Span): void {
+    const { runs } = this.#intents;
+    runs.divideAt(keyString(start), this.#activeLayer());
+    if (end !== undefined) runs.divideAt(keyString(end), this.#activeLayer());
+  }
+
   /** Before a snapshot takes the place of what the span holds. Everything is flushed. */
   forgetIntents(span: Span): Promise<void> {
     return this.#intents.forget(span);
