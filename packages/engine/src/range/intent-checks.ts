@@ -54,7 +54,8 @@ export function changeByIntents(
     // An intent above its transaction's commit timestamp was laid after the transaction was over. It will be
     // dropped.
     if (!isBefore(timestamp, laidAt)) change ??= { kind: "change", key, timestamp };
-    return "no";
+    // One change is enough, and a load has millions.
+    return change === undefined ? "no" : "never";
   };
   const found = onlyRemovals
     ? removals(store, spans, passedOver).filter((intent) => concernOf(intent) === "yes")

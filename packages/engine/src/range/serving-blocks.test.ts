@@ -11,6 +11,7 @@ import type { OrderedRange, TableName } from "#storage/ordered-store.ts";
 import { Store } from "#storage/store.ts";
 import { decodeRunBatch, encodeWriteBatch } from "#storage/write-batch.ts";
 import { rowsOf, wholeRows } from "#testing/text-extractor.ts";
+import { changeByIntents } from "./intent-checks.ts";
 import type { TransactionOutcome } from "./range-requests.ts";
 import { ReadsAmongIntents } from "./reads-among-intents.ts";
 import { ServingBlocks } from "./serving-blocks.ts";
@@ -215,4 +216,18 @@ test("long rows that are still intents come in answers of the usual size", async
   const got = among.get({ kind: "get", keys, mayShorten: true, ...read }, at(4));
   assert(got.kind === "values", got.kind);
   expect(got.values.map((each) => each?.length)).toEqual([value.length, value.length]);
+});
+
+test("the check of a read ends at the first change among the intents of a load", async () => {
+  const { store } = await openWorld(8);
+  const writes = runOf(Array.from({ length: 1_000 }, (_, number) => [nameOf(number), "new"]));
+  store.apply({ rangeId: 1, appliedIndex: 1, run: { ...committed, writes } });
+  let looked = 0;
+  const outcomeOf = () => {
+    looked++;
+    return outcomes[0];
+  };
+  const unchanged = { spans: [everything], after: at(1), onlyRemovals: false };
+  expect(changeByIntents(store, unchanged, { outcomeOf })).toMatchObject({ kind: "change" });
+  expect(looked).toBeLessThan(100);
 });
