@@ -93,3 +93,15 @@ test("only who says that it goes on by itself gets a short answer", async () => 
     expect(sizes(short.values)).toBeLessThan(1024 * 1024 + valueBytes);
   }
 });
+
+test("what a transaction remembers of a scan keeps no answer in memory", async () => {
+  const cluster = await withLongValues(75);
+  const span = { start: Uint8Array.from(key("a")), end: Uint8Array.from(key("z")) };
+  for (const node of [1, 2]) {
+    for (const reverse of [false, true]) {
+      const { rest } = await cluster.time.run(cluster.kv(node).begin().scan(span, { reverse }));
+      expect(rest?.start.buffer.byteLength).toBeLessThan(100);
+      expect(rest?.end?.buffer.byteLength).toBeLessThan(100);
+    }
+  }
+});

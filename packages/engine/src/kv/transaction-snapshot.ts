@@ -38,7 +38,7 @@ import {
   partsInOrder,
   partsOfKeys,
 } from "./over-ranges.ts";
-import { joinRest } from "./scan-rest.ts";
+import { joinRest, withOwnRest } from "./scan-rest.ts";
 import type { Moved, RangeAnswer, Router } from "./router.ts";
 import type { SearchTime } from "./search-time.ts";
 import { SnapshotTime } from "./snapshot-time.ts";
@@ -356,6 +356,7 @@ export class TransactionSnapshot {
         clearing.scanned(rowCountOf(found), runtime.clock.monotonicMs());
         const own = this.#buffer.within(coveredSpan(part, found.rest, reverse));
         chunk = own.length === 0 ? found : overlay(part, found, own, { reverse, rowsMax });
+        chunk = withOwnRest(chunk, part, reverse);
         this.#reads.addSpan(coveredSpan(part, chunk.rest, reverse), options);
       },
     );
