@@ -191,7 +191,8 @@ export class IntentWriter {
     const { expiration } = transaction;
     const hull = spanCovering(writes);
     assert(hull !== undefined, "a prewrite without writes");
-    if (!isPartOfEarlier) this.#written.add(hull);
+    // A copy, since the first key is a view that would keep all of its chunk in memory.
+    if (!isPartOfEarlier) this.#written.add({ start: new Uint8Array(hull.start), end: hull.end });
     const patientUntilMs = runtime.clock.monotonicMs() + lockPatienceMs;
     for (;;) {
       signal?.throwIfAborted();

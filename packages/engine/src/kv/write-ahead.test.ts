@@ -1,9 +1,10 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { compareTimestamps } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { tableIdOf } from "#base/keys.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import type { KvTransaction } from "./api.ts";
+import { IntentResolver } from "./intent-resolver.ts";
 
 const key = (name: string) => Buffer.concat([Uint8Array.of(2, 0x80), Buffer.from(name)]);
 const nameOf = (bytes: Uint8Array) => Buffer.from(bytes).subarray(2).toString();
@@ -415,6 +416,16 @@ describe("what is written ahead", () => {
     await writtenAhead(cluster, 3, many);
     cluster.crash(3);
     expect(await cluster.time.runUntil(() => intents(cluster) === 0, 45_000)).toBe(true);
+  });
+
+  test("is not kept in memory by the spans for its clean-up", async () => {
+    const cluster = await twoRanges(75);
+    const clearUp = vi.spyOn(IntentResolver.prototype, "clearUp");
+    onTestFinished(() => clearUp.mockRestore());
+    await cluster.time.run((await writtenAhead(cluster, 3, names)).commit());
+    const spans = clearUp.mock.calls.flatMap(([{ writtenSpans }]) => writtenSpans);
+    expect(spans.length).toBeGreaterThan(1);
+    for (const { start } of spans) expect(start.buffer.byteLength).toBe(start.length);
   });
 
   /** Seed 24000311: a writer waited 15 s, until the expiration that the other intents name. */

@@ -118,3 +118,10 @@ test("scans in columns do not count, since a split would not make them fewer", (
   sampler.turn(1_000);
   expect(sampler.requestsPerSecond).toBe(0);
 });
+
+test("a sample does not keep its request in memory", () => {
+  const sampler = new LoadSampler(7);
+  const request = Buffer.alloc(100_000);
+  for (let n = 0; n < 1_000; n++) sampler.note(get(request.subarray(0, 6)));
+  expect(sampler.divide()?.key.buffer.byteLength).toBeLessThan(request.length);
+});

@@ -122,7 +122,8 @@ export class LoadSampler {
     this.#offered++;
     const at =
       this.#samples.length < samplesMax ? this.#samples.length : this.#below(this.#offered);
-    if (at < samplesMax) this.#samples[at] = key;
+    // A copy, since the key may be a view into megabytes of a load.
+    if (at < samplesMax) this.#samples[at] = Buffer.from(key);
   }
 
   /** One key of the request. Undefined for requests that are not load of their own, such as clean-up. */
