@@ -56,6 +56,7 @@ export function invalidRegex(reason: string): SqlError {
 const classes: Readonly<Record<string, string>> = {
   alpha: "\\p{L}",
   digit: "\\p{Nd}",
+  ascii: "\\x00-\\x7f",
   alnum: "\\p{L}\\p{Nd}",
   upper: "\\p{Lu}",
   lower: "\\p{Ll}",
@@ -83,7 +84,12 @@ function literalOf(char: string): string {
 
 /** Inside brackets a hyphen has a meaning too. */
 function bracketLiteral(char: string): string {
-  return /[\\\]^[-]/.test(char) ? `\\${char}` : char;
+  return /[\\\]^\ud800-\udfff[-]/u.test(char) ? byNumber(char) : char;
+}
+
+/** Written so, a character joins nothing that stands beside it. */
+function byNumber(char: string): string {
+  return `\\u{${(char.codePointAt(0) ?? 0).toString(16)}}`;
 }
 
 function bracketRange(first: string, last: string): string {
@@ -96,80 +102,74 @@ const word = `[${classMembers("word")}]`;
 const wordStart = `(?<!${word})(?=${word})`;
 const wordEnd = `(?<=${word})(?!${word})`;
 
-function codePoint(digits: string): string {
-  return `\\u{${Number.parseInt(digits, 16).toString(16)}}`;
+/** By the letter behind the backslash. */
+const characterEscapes: Readonly<Record<string, string>> = {
+  a: "\x07",
+  b: "\b",
+  B: "\\",
+  e: "\x1b",
+  f: "\f",
+  n: "\n",
+  r: "\r",
+  t: "\t",
+  v: "\v",
+};
+const classEscapes: Readonly<Record<string, string>> = {
+  d: classMembers("digit"),
+  D: "\\P{Nd}",
+  s: "\\s",
+  S: "\\S",
+  w: classMembers("word"),
+};
+const placeEscapes: Readonly<Record<string, string>> = {
+  A: "^",
+  Z: "$",
+  m: wordStart,
+  M: wordEnd,
+  y: `(?:${wordStart}|${wordEnd})`,
+  Y: `(?:(?<=${word})(?=${word})|(?<!${word})(?!${word}))`,
+};
+
+const numberEscape = /^(?:x[\da-fA-F]+|u[\da-fA-F]{4}|U[\da-fA-F]{8}|([0-3][0-7]{2}|[0-7]{2}|0))/;
+
+/** An escape that stands for one character; `at` is behind its backslash. */
+function readCharacterEscape(pattern: string, at: number): { char: string; length: number } {
+  const rest = pattern.slice(at);
+  const [first = "", second] = rest;
+  const plain = /[^A-Za-z0-9]/.test(first) ? first : characterEscapes[first];
+  if (plain !== undefined) return { char: plain, length: first.length };
+  if (first === "c" && second !== undefined) {
+    return {
+      char: String.fromCharCode((second.codePointAt(0) ?? 0) & 0x1f),
+      length: 1 + second.length,
+    };
+  }
+  const [written, octal] = numberEscape.exec(rest) ?? [];
+  if (written === undefined) throw invalidRegex("invalid escape \\ sequence");
+  const code =
+    octal === undefined ? Number.parseInt(written.slice(1), 16) : Number.parseInt(octal, 8);
+  // PostgreSQL takes numbers beyond Unicode, which are of use as the end of a range.
+  return { char: String.fromCodePoint(Math.min(code, 0x10ffff)), length: written.length };
 }
 
-function translateEscape(pattern: string, at: number): { text: string; length: number } {
-  const char = pattern[at];
-  switch (char) {
-    case undefined:
-      throw invalidRegex("invalid escape \\ sequence");
-    case "d":
-      return { text: "\\p{Nd}", length: 1 };
-    case "D":
-      return { text: "\\P{Nd}", length: 1 };
-    case "w":
-      return { text: word, length: 1 };
-    case "W":
-      return { text: word.replace("[", "[^"), length: 1 };
-    case "s":
-    case "S":
-    case "n":
-    case "r":
-    case "t":
-    case "f":
-    case "v":
-      return { text: `\\${char}`, length: 1 };
-    case "a":
-      return { text: "\\x07", length: 1 };
-    case "b":
-      return { text: "\\x08", length: 1 };
-    case "e":
-      return { text: "\\x1b", length: 1 };
-    case "B":
-      return { text: "\\\\", length: 1 };
-    case "m":
-    case "<":
-      return { text: wordStart, length: 1 };
-    case "M":
-    case ">":
-      return { text: wordEnd, length: 1 };
-    case "y":
-      return { text: `(?:${wordStart}|${wordEnd})`, length: 1 };
-    case "Y":
-      return {
-        text: `(?:(?<=${word})(?=${word})|(?<!${word})(?!${word}))`,
-        length: 1,
-      };
-    case "A":
-      return { text: "^", length: 1 };
-    case "Z":
-      return { text: "$", length: 1 };
-    case "x": {
-      const digits = /^[0-9a-fA-F]{1,}/.exec(pattern.slice(at + 1))?.[0];
-      if (digits === undefined) throw invalidRegex("invalid escape \\ sequence");
-      return { text: codePoint(digits.slice(-6)), length: 1 + digits.length };
-    }
-    case "u":
-    case "U": {
-      const width = char === "u" ? 4 : 8;
-      const digits = pattern.slice(at + 1, at + 1 + width);
-      if (!/^[0-9a-fA-F]+$/.test(digits) || digits.length < width) {
-        throw invalidRegex("invalid escape \\ sequence");
-      }
-      return { text: codePoint(digits), length: 1 + width };
-    }
-    default:
-      break;
+/** An escape outside of brackets, behind so many groups that capture. */
+function translateEscape(
+  pattern: string,
+  at: number,
+  groups: number,
+): { text: string; length: number } {
+  const letter = pattern.charAt(at);
+  if (letter === "W") return { text: `[^${classMembers("word")}]`, length: 1 };
+  const members = classEscapes[letter];
+  const text = members === undefined ? placeEscapes[letter] : `[${members}]`;
+  if (text !== undefined) return { text, length: 1 };
+  // Several digits that are the number of no group are octal.
+  const digits = /^[1-9]\d*/.exec(pattern.slice(at))?.[0];
+  if (digits !== undefined && Number(digits) <= Math.max(groups, 9)) {
+    return { text: `(?:\\${digits})`, length: digits.length };
   }
-  if (/[1-9]/.test(char)) {
-    const digits = /^\d+/.exec(pattern.slice(at))?.[0] ?? char;
-    return { text: `\\${digits}(?:)`, length: digits.length };
-  }
-  if (char === "0") return { text: "\\x00", length: 1 };
-  if (/[A-Za-z]/.test(char)) throw invalidRegex("invalid escape \\ sequence");
-  return { text: literalOf(char), length: 1 };
+  const { char, length } = readCharacterEscape(pattern, at);
+  return { text: byNumber(char), length };
 }
 
 function translateBracket(
@@ -183,6 +183,7 @@ function translateBracket(
   const negated = pattern[at] === "^";
   if (negated) at++;
   let body = "";
+  let hasNonWords = false;
   /** A character of the pattern at `at`, read past; undefined for a class, which joins the body. */
   const readOne = (): string | undefined => {
     const char = pattern[at];
@@ -198,13 +199,16 @@ function translateBracket(
       return undefined;
     }
     if (char === "\\") {
-      const escape = translateEscape(pattern, at + 1);
+      const members = classEscapes[inner ?? ""];
+      if (members !== undefined || inner === "W") {
+        hasNonWords ||= inner === "W";
+        body += members ?? "";
+        at += 2;
+        return undefined;
+      }
+      const escape = readCharacterEscape(pattern, at + 1);
       at += 1 + escape.length;
-      const single = /^\\?([\s\S])$/.exec(escape.text)?.[1];
-      if (single !== undefined && !/^\\[a-z]$/i.test(escape.text)) return single;
-      // \w stands for a bracket of its own; its members join this one.
-      body += /^\[(?!\^)(.*)\]$/.exec(escape.text)?.[1] ?? escape.text;
-      return undefined;
+      return escape.char;
     }
     const whole = String.fromCodePoint(pattern.codePointAt(at) ?? 0);
     at += whole.length;
@@ -220,6 +224,14 @@ function translateBracket(
     }
     body += bracketRange(first, last);
   }
+  if (hasNonWords) {
+    // JavaScript's brackets cannot hold the complement of several classes.
+    const others = `(?![${body}])${word}`;
+    return {
+      text: negated ? `(?:${others})` : `(?:(?!${others})[\\s\\S])`,
+      length: at + 1 - start,
+    };
+  }
   const newline = negated && options.dotStopsAtNewline ? "\\n" : "";
   return { text: `[${negated ? "^" : ""}${body}${newline}]`, length: at + 1 - start };
 }
@@ -231,11 +243,12 @@ export function translateRegex(pattern: string, options: RegexOptions): string {
   }
   let out = "";
   let depth = 0;
+  let groups = 0;
   for (let at = 0; at < pattern.length;) {
     const char = pattern[at] ?? "";
     switch (char) {
       case "\\": {
-        const escape = translateEscape(pattern, at + 1);
+        const escape = translateEscape(pattern, at + 1, groups);
         out += escape.text;
         at += 1 + escape.length;
         continue;
@@ -270,6 +283,7 @@ export function translateRegex(pattern: string, options: RegexOptions): string {
           continue;
         }
         depth++;
+        groups++;
         out += char;
         break;
       case ")":
