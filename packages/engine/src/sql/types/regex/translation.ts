@@ -54,10 +54,10 @@ export function invalidRegex(reason: string): SqlError {
 }
 
 const classes: Readonly<Record<string, string>> = {
-  alpha: "\\p{L}",
-  digit: "\\p{Nd}",
+  alpha: "\\p{Alpha}",
+  digit: "\\d",
   ascii: "\\x00-\\x7f",
-  alnum: "\\p{L}\\p{Nd}",
+  alnum: "\\p{Alpha}\\p{Nd}",
   upper: "\\p{Lu}",
   lower: "\\p{Ll}",
   space: "\\s",
@@ -67,7 +67,7 @@ const classes: Readonly<Record<string, string>> = {
   cntrl: "\\x00-\\x1f\\x7f",
   print: "\\x20-\\x7e\\u00a0-\\u{10ffff}",
   graph: "\\x21-\\x7e\\u00a1-\\u{10ffff}",
-  word: "\\p{L}\\p{Nd}_",
+  word: "\\p{Alpha}\\p{Nd}_",
 };
 
 function classMembers(name: string): string {
@@ -116,7 +116,7 @@ const characterEscapes: Readonly<Record<string, string>> = {
 };
 const classEscapes: Readonly<Record<string, string>> = {
   d: classMembers("digit"),
-  D: "\\P{Nd}",
+  D: "\\D",
   s: "\\s",
   S: "\\S",
   w: classMembers("word"),
