@@ -1,4 +1,5 @@
 import { RegExpParser, type AST } from "@eslint-community/regexpp";
+import { isSecondHalf } from "#sql/types/characters.ts";
 import { safeLengthMax } from "./backtracking.ts";
 import { preferenceOf, type Preference } from "./preference.ts";
 import { compileProgram, type Program } from "./program.ts";
@@ -45,15 +46,23 @@ export class Regex {
     if (text.length > this.#nativeLengthMax)
       return this.#search(text).find(0, "first") !== undefined;
     this.#native.lastIndex = 0;
-    return this.#native.test(text);
+    if (!this.#native.test(text)) return false;
+    return !isSecondHalf(text, this.#native.lastIndex) || this.#firstMatch(text, 0) !== null;
+  }
+
+  /** JavaScript's engine also finds empty matches between the two halves of a character. */
+  #firstMatch(text: string, from: number): Match | null {
+    for (let at = from; ;) {
+      this.#native.lastIndex = at;
+      const match = this.#native.exec(text);
+      if (match === null || !isSecondHalf(text, match.index)) return match;
+      at = match.index + 1;
+    }
   }
 
   finderIn(text: string): MatchFinder {
     if (text.length > this.#nativeLengthMax) return this.searcherIn(text, this.#preference);
-    const first: MatchFinder = (from) => {
-      this.#native.lastIndex = from;
-      return this.#native.exec(text);
-    };
+    const first: MatchFinder = (from) => this.#firstMatch(text, from);
     if (this.#preference === "first") return first;
     // The longest match and the shortest begin where the first does.
     let preferred: MatchFinder | undefined;
