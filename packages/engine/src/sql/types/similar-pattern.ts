@@ -58,15 +58,22 @@ function translatePart(part: string, escape: string, isLazy: boolean): string {
     }
     if (inBracket) {
       if (char === "\\") out += "\\";
-      out += char;
+      // The end of a class such as [:alpha:] is not that of the bracket.
+      const member = /^\[:[a-z]+:\]/.exec(part.slice(at))?.[0] ?? char;
+      out += member;
+      at += member.length - 1;
       if (char === "]") inBracket = false;
       continue;
     }
     switch (char) {
-      case "[":
+      case "[": {
+        // As the first member, ] stands for itself.
+        const opening = /^\[\^?\]/.exec(part.slice(at))?.[0] ?? char;
         inBracket = true;
-        out += char;
+        out += opening;
+        at += opening.length - 1;
         break;
+      }
       case "%":
         out += isLazy ? ".*?" : ".*";
         break;
