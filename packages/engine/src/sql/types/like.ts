@@ -6,7 +6,7 @@ import { PatternMemo } from "./pattern-memo.ts";
 type Matcher = (text: string) => boolean;
 
 const matchers = new PatternMemo(compile);
-const lowerCaseMatchers = new PatternMemo((pattern) => compile(pattern.toLowerCase()));
+const lowerCaseMatchers = new PatternMemo((pattern) => compile(folded(pattern)));
 
 /** text LIKE pattern; backslash is the escape character. */
 export function isLike(text: string, pattern: string): boolean {
@@ -14,7 +14,15 @@ export function isLike(text: string, pattern: string): boolean {
 }
 
 export function isLikeIgnoringCase(text: string, pattern: string): boolean {
-  return lowerCaseMatchers.get(pattern)(text.toLowerCase());
+  return lowerCaseMatchers.get(pattern)(folded(text));
+}
+
+const unevenLetter = /ς|\u0307/;
+
+/** In lower case, Σ depends on its place in the word and İ becomes two characters. Here a part of a text has to stay one. */
+function folded(text: string): string {
+  const lower = text.toLowerCase();
+  return unevenLetter.test(lower) ? lower.replaceAll("ς", "σ").replaceAll("i\u0307", "i") : lower;
 }
 
 /** What stands between two %: texts, and for each row of _ the number of its characters. Two texts never follow each other. */

@@ -32,7 +32,7 @@ export const trigramTerms: TermClass = {
   },
 };
 
-/** ILIKE takes Σ for ς at the end of a word and for σ elsewhere, so the index has one letter for all three. */
+/** ILIKE tells no difference between Σ, σ and ς, so the index has one letter for all three. */
 function oneSigma(text: string): string {
   return text.replaceAll("ς", "σ");
 }
