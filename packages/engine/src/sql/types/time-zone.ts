@@ -46,6 +46,8 @@ interface Week {
   readonly after: number;
   /** First second of `after`; only meaningful when the two differ. */
   readonly transition: number;
+  /** By offset, once they were asked for. */
+  abbreviations?: Map<number, string | undefined>;
 }
 
 const weekSeconds = 7 * secondsPerDay;
@@ -64,6 +66,8 @@ export class IanaZone implements TimeZone {
   readonly name: string;
   readonly #format: Intl.DateTimeFormat;
   readonly #weeks = new Map<number, Week>();
+  /** By locale. Making one takes far longer than asking it. */
+  readonly #nameFormats = new Map<string, Intl.DateTimeFormat>();
 
   constructor(name: string, format: Intl.DateTimeFormat) {
     this.name = name;
@@ -79,10 +83,11 @@ export class IanaZone implements TimeZone {
     const before = this.offsetAt(localSeconds - secondsPerDay);
     const after = this.offsetAt(localSeconds + secondsPerDay);
     if (before === after) return before;
-    const transition = this.#findTransition(
-      localSeconds - secondsPerDay,
-      localSeconds + secondsPerDay,
-    );
+    const first = this.#week(Math.floor((localSeconds - secondsPerDay) / weekSeconds));
+    const { transition } =
+      first.after === before
+        ? this.#week(Math.floor((localSeconds + secondsPerDay) / weekSeconds))
+        : first;
     const asBefore = localSeconds - before;
     const asAfter = localSeconds - after;
     if (asBefore < transition && asAfter < transition) return before;
@@ -91,11 +96,23 @@ export class IanaZone implements TimeZone {
   }
 
   abbreviationAt(utcSeconds: number): string | undefined {
+    const week = this.#week(Math.floor(utcSeconds / weekSeconds));
+    const known = (week.abbreviations ??= new Map<number, string | undefined>());
+    const offset = this.offsetAt(utcSeconds);
+    if (!known.has(offset)) known.set(offset, this.#askAbbreviation(utcSeconds));
+    return known.get(offset);
+  }
+
+  #askAbbreviation(utcSeconds: number): string | undefined {
     for (const locale of ["en-US", "en-GB", "en-AU", "en-IN"]) {
-      const parts = new Intl.DateTimeFormat(locale, {
-        timeZone: this.#format.resolvedOptions().timeZone,
-        timeZoneName: "short",
-      }).formatToParts(intlMs(utcSeconds));
+      const format =
+        this.#nameFormats.get(locale) ??
+        new Intl.DateTimeFormat(locale, {
+          timeZone: this.#format.resolvedOptions().timeZone,
+          timeZoneName: "short",
+        });
+      this.#nameFormats.set(locale, format);
+      const parts = format.formatToParts(intlMs(utcSeconds));
       const name = parts.find((part) => part.type === "timeZoneName")?.value;
       if (name !== undefined && /^[A-Z]{3,5}$/.test(name)) return name;
     }
