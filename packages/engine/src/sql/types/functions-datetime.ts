@@ -284,6 +284,18 @@ export function zoneOf(name: string): TimeZone {
   return zone;
 }
 
+/** For make_timestamptz, `+02` lies east of Greenwich as in a timestamp's text. For AT TIME ZONE it lies west. */
+function offsetOrZoneOf(name: string): TimeZone {
+  const [, sign, hours, minutes = 0, seconds = 0] =
+    /^([+-])(\d\d?)(?::?(\d\d)(?::(\d\d))?)?$/.exec(name) ?? [];
+  if (sign === undefined) return zoneOf(name);
+  if (Number(hours) > 15 || Number(minutes) > 59 || Number(seconds) > 59) {
+    throw new SqlError("invalid_parameter_value", `numeric time zone "${name}" out of range`);
+  }
+  const offset = Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds);
+  return fixedTimeZone(sign === "-" ? -offset : offset);
+}
+
 export function zoneOfInterval(value: Interval, context: EvalContext): TimeZone {
   if (value.months !== 0 || value.days !== 0) {
     const shown = formatInterval(value, context.format.intervalStyle);
@@ -414,7 +426,7 @@ const makers: readonly ScalarFunction[] = [
     [...sixInts, text],
     timestamptz,
     (year, month, day, hour, minute, second, zone) =>
-      fromLocal(() => zoneOf(zone), makeTimestamp(year, month, day, hour, minute, second)),
+      fromLocal(() => offsetOrZoneOf(zone), makeTimestamp(year, month, day, hour, minute, second)),
     stable,
   ),
   scalar("make_interval", [int4, int4, int4, int4, int4, int4, float8], interval, makeInterval, {
