@@ -1,5 +1,7 @@
 import { SqlError } from "#base/errors.ts";
 import {
+  dateDayMax,
+  dateDayMin,
   dayFromCivil,
   dayFromIsoWeek,
   daysInMonth,
@@ -131,6 +133,23 @@ const skipLeniently: TextSkipper = (text, at, part, next) => {
   return end;
 };
 
+type Calendar = "ISO" | "Gregorian";
+
+const gregorianField = /^(?:Y|W|MM|MON|RM|D+$)/i;
+
+/** Fields of both calendars add up to no date. */
+function calendarWith(keyword: string, before: Calendar | undefined): Calendar | undefined {
+  const calendar = keyword.startsWith("I")
+    ? "ISO"
+    : gregorianField.test(keyword)
+      ? "Gregorian"
+      : before;
+  if (before === undefined || calendar === before) return calendar;
+  throw new SqlError("invalid_datetime_format", "invalid combination of date conventions", {
+    hint: "Do not mix Gregorian and ISO week date conventions in a formatting template.",
+  });
+}
+
 export function readValues(
   text: string,
   parts: readonly PatternPart[],
@@ -147,6 +166,7 @@ export function readValues(
     hasExcessDigits: false,
   };
   let at = 0;
+  let calendar: Calendar | undefined;
   for (const [index, part] of parts.entries()) {
     if (at >= text.length) return { values, end: at, partsRead: index };
     const { keyword } = part;
@@ -155,6 +175,7 @@ export function readValues(
       continue;
     }
     while (/\s/.test(text[at] ?? "a")) at++;
+    calendar = calendarWith(keyword, calendar);
     const width = digitWidths.get(keyword);
     if (keyword === "J" || width !== undefined) {
       const next = parts[index + 1];
@@ -295,7 +316,8 @@ function readDay(text: string, values: PatternValues): number {
   const astronomical = signedYear < 0 ? signedYear + 1 : signedYear;
   const dayOfYear = numbers.get("DDD");
   if (dayOfYear !== undefined) {
-    if (dayOfYear < 1 || dayOfYear > 366) throw outOfRange(text);
+    const days = dayFromCivil(astronomical + 1, 1, 1) - dayFromCivil(astronomical, 1, 1);
+    if (dayOfYear < 1 || dayOfYear > days) throw outOfRange(text);
     return dayFromCivil(astronomical, 1, 1) + dayOfYear - 1;
   }
   const weekOfYear = numbers.get("WW");
@@ -326,6 +348,9 @@ function readClock(text: string, values: PatternValues): number {
   const second = numbers.get("SS") ?? 0;
   const micros = numbers.get("micros") ?? 0;
   const ofDay = numbers.get("SSSS");
+  // A fraction with a sign is NaN.
+  if (!(Math.min(hour, minute, second, micros, ofDay ?? 0) >= 0) || (ofDay ?? 0) >= 86_400)
+    throw outOfRange(text);
   if (ofDay !== undefined) return ofDay * 1e6 + micros;
   if (hour > 23 || minute > 59 || second > 59) throw outOfRange(text);
   return (hour * 3600 + minute * 60 + second) * 1e6 + micros;
@@ -339,8 +364,12 @@ function readOffset(values: PatternValues): number | undefined {
 /** The moment that the fields add up to; `text` is for complaints. */
 export function readingOf(text: string, values: PatternValues): PatternReading {
   if (values.hasExcessDigits) throw outOfRange(text);
+  const day = readDay(text, values);
+  if (!(day >= dateDayMin && day <= dateDayMax)) {
+    throw new SqlError("datetime_field_overflow", `date out of range: "${text}"`);
+  }
   return {
-    day: readDay(text, values),
+    day,
     microOfDay: readClock(text, values),
     offset: readOffset(values),
   };

@@ -438,8 +438,9 @@ const makers: readonly ScalarFunction[] = [
     }
     if (seconds === Infinity) return timestampInfinity;
     if (seconds === -Infinity) return -timestampInfinity;
-    const micros = BigInt(roundHalfEven(seconds * 1e6)) + unixEpochMicros;
-    if (!isTimestampInRange(micros)) {
+    const rounded = roundHalfEven(seconds * 1e6);
+    const micros = Number.isFinite(rounded) ? BigInt(rounded) + unixEpochMicros : undefined;
+    if (micros === undefined || !isTimestampInRange(micros)) {
       throw new SqlError(
         "datetime_field_overflow",
         `timestamp out of range: "${formatFloat8(seconds)}"`,
