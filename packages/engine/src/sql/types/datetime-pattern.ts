@@ -131,10 +131,9 @@ function partsOf(pattern: string): readonly PatternPart[] {
   for (let at = 0; at < pattern.length;) {
     const char = pattern[at] ?? "";
     if (char === '"') {
-      const end = pattern.indexOf('"', at + 1);
-      const quoted = pattern.slice(at + 1, end === -1 ? undefined : end);
+      const quoted = /^(?:[^"\\]|\\.?)*/s.exec(pattern.slice(at + 1))?.[0] ?? "";
       addText(quoted.replace(/\\(.)/g, "$1"), "quoted");
-      at = end === -1 ? pattern.length : end + 1;
+      at += quoted.length + 2;
       continue;
     }
     if (char === "\\" && pattern[at + 1] === '"') {
@@ -144,7 +143,8 @@ function partsOf(pattern: string): readonly PatternPart[] {
     }
     const two = pattern.slice(at, at + 2).toUpperCase();
     if (two === "FM" || two === "TM" || two === "FX") {
-      if (two === "FM") fill = true;
+      // Names in the language of the session are not padded either.
+      fill ||= two === "FM" || (two === "TM" && /^(?:month|day)/i.test(pattern.slice(at + 2)));
       at += 2;
       continue;
     }
@@ -261,20 +261,21 @@ function showKeyword(keyword: Keyword, fields: Fields, fill: boolean): string {
       return digits(minute, 2);
     case "SS":
       return digits(second, 2);
+    // FM leaves the zeros with which a fraction begins.
     case "MS":
     case "FF3":
-      return digits(Math.trunc(micros / 1000), 3);
+      return padded(Math.trunc(micros / 1000), 3, false);
     case "US":
     case "FF6":
-      return digits(micros, 6);
+      return padded(micros, 6, false);
     case "FF1":
-      return digits(Math.trunc(micros / 100_000), 1);
+      return padded(Math.trunc(micros / 100_000), 1, false);
     case "FF2":
-      return digits(Math.trunc(micros / 10_000), 2);
+      return padded(Math.trunc(micros / 10_000), 2, false);
     case "FF4":
-      return digits(Math.trunc(micros / 100), 4);
+      return padded(Math.trunc(micros / 100), 4, false);
     case "FF5":
-      return digits(Math.trunc(micros / 10), 5);
+      return padded(Math.trunc(micros / 10), 5, false);
     case "SSSS":
     case "SSSSS":
       return String(hour * 3600 + minute * 60 + second);

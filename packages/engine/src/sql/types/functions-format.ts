@@ -1,4 +1,9 @@
-import { isTimestampInRange, joinTimestamp, microsPerSecondBig } from "./calendar.ts";
+import {
+  isTimestampInRange,
+  joinTimestamp,
+  microsPerSecondBig,
+  roundHalfEven,
+} from "./calendar.ts";
 import { isInfiniteTimestamp } from "./cast-table.ts";
 import { timestampOutOfRange } from "./datetime-parse.ts";
 import { showInterval, showTimestamp } from "./datetime-pattern.ts";
@@ -18,10 +23,22 @@ import {
 } from "./define.ts";
 import type { ScalarFunction } from "./function.ts";
 import { readNumber, showNumber } from "./number-pattern.ts";
-import { numericFromBigint, numericFromFloat, numericFromInteger } from "./numeric.ts";
+import {
+  numericFromBigint,
+  numericFromFloat,
+  numericFromInteger,
+  type Numeric,
+} from "./numeric.ts";
 import { formatOffset, getTimeZone, secondsOfMicros, toUtc } from "./time-zone.ts";
 
 const stable = { volatility: "stable" } as const;
+
+/** Unlike a cast to numeric, to_char keeps all digits before the point. */
+function shownFloat(value: number, digits: number): Numeric {
+  return Number.isFinite(value) && Math.abs(value) >= 10 ** digits
+    ? numericFromInteger(roundHalfEven(value))
+    : numericFromFloat(value, digits);
+}
 
 /** to_char and its inverses. */
 export const formatFunctions: readonly ScalarFunction[] = [
@@ -74,14 +91,14 @@ export const formatFunctions: readonly ScalarFunction[] = [
     "to_char",
     [float8, text],
     text,
-    (value, pattern) => showNumber(numericFromFloat(value, 15), pattern),
+    (value, pattern) => showNumber(shownFloat(value, 15), pattern),
     stable,
   ),
   scalar(
     "to_char",
     [float4, text],
     text,
-    (value, pattern) => showNumber(numericFromFloat(value, 6), pattern),
+    (value, pattern) => showNumber(shownFloat(value, 6), pattern),
     stable,
   ),
   scalar("to_number", [text, text], numeric, readNumber, stable),
