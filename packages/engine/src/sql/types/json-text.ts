@@ -287,8 +287,9 @@ class JsonReader {
 
   #readUnicodeEscape(): string {
     const first = this.#readHex4();
-    // In a document that is only checked it is as good as any other character.
-    if (first === 0 && this.#readNumber !== anyNumber) {
+    // In a document that is only checked, a zero or half a character is as good as any other.
+    if (this.#readNumber === anyNumber) return "";
+    if (first === 0) {
       throw new SqlError("untranslatable_character", "unsupported Unicode escape sequence", {
         detail: "\\u0000 cannot be converted to text.",
         where: this.#where(),
