@@ -66,6 +66,9 @@ export function power(base: number, exponent: number): number {
   }
   if (base === 1) return 1;
   if (base === -1 && !Number.isFinite(exponent)) return 1;
+  // Math.pow(10, -5) is 0.000009999999999999999. Powers of ten up to the 22nd are exact, so a quotient is rounded only once.
+  if (base === 10 && Number.isInteger(exponent) && exponent < 0 && exponent >= -22)
+    return 1 / 10 ** -exponent;
   const result = Math.pow(base, exponent);
   if (!Number.isFinite(result) && Number.isFinite(base) && Number.isFinite(exponent)) {
     throw floatOverflow();
