@@ -192,6 +192,9 @@ function castVolatility(sourceOid: number, targetOid: number): "immutable" | "st
   };
   const source = itemOf(sourceOid);
   const target = itemOf(targetOid);
+  // Settings say how these are written, but not how they are read.
+  if (target.oid === oids.float4 || target.oid === oids.float8 || target.oid === oids.bytea)
+    return "immutable";
   if (isText(source) && target.text.dependsOn !== "nothing") return "stable";
   if (isText(target) && source.text.dependsOn !== "nothing") return "stable";
   const usesZone = source.oid === oids.timestamptz || target.oid === oids.timestamptz;

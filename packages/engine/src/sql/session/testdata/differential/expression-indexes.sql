@@ -70,3 +70,8 @@ DELETE FROM p WHERE lower("eMail") = 'c@x';
 SELECT id FROM p ORDER BY id;
 ALTER TABLE p DROP CONSTRAINT p_pkey;
 SELECT id FROM p WHERE lower("eMail") = 'b@x';
+-- No setting says how floats and bytes are read.
+CREATE TABLE readings (id int PRIMARY KEY, doc jsonb, lat float8 GENERATED ALWAYS AS ((doc ->> 'lat')::float8) STORED);
+CREATE INDEX ON readings (((doc ->> 'lat')::real), sha256((doc ->> 'name')::bytea));
+INSERT INTO readings VALUES (1, '{"lat": 1.5, "name": "a"}'), (2, '{"lat": -2}');
+SELECT id, lat FROM readings WHERE (doc ->> 'lat')::real > 0;
