@@ -197,6 +197,7 @@ function castVolatility(sourceOid: number, targetOid: number): "immutable" | "st
     return "immutable";
   if (isText(source) && target.text.dependsOn !== "nothing") return "stable";
   if (isText(target) && source.text.dependsOn !== "nothing") return "stable";
+  if (source.oid === oids.time && target.oid === oids.timetz) return "stable";
   const usesZone = source.oid === oids.timestamptz || target.oid === oids.timestamptz;
   return usesZone && source !== target ? "stable" : "immutable";
 }

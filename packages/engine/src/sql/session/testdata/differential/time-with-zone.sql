@@ -33,3 +33,9 @@ select column_name, data_type, datetime_precision, udt_name from information_sch
 select format_type(1266, 3), format_type(1270, -1), '1266'::regtype;
 create view zoned_view as select current_time as a, current_time(2) as b, '11:00+02'::timetz as c, localtime(1) as d;
 select pg_get_viewdef('zoned_view');
+-- A plan does not keep the zone that it was made in.
+SET TIME ZONE 'UTC';
+PREPARE zoned AS SELECT time '10:00'::timetz;
+EXECUTE zoned;
+SET TIME ZONE 'Asia/Tokyo';
+EXECUTE zoned;
