@@ -32,6 +32,24 @@ export function checkArraySize(count: number): void {
   );
 }
 
+/** For dimensions that a client gives as numbers: an array without a text that reads back must not be stored. */
+export function checkDimensions(dimensions: readonly ArrayDimension[]): void {
+  if (dimensions.length > dimensionsMax) throw tooManyDimensions(dimensions.length);
+  for (const { length, lowerBound } of dimensions) {
+    if (length < 0)
+      throw new SqlError("program_limit_exceeded", "array length must not be negative");
+    if (lowerBound + length > int4Max)
+      throw new SqlError("program_limit_exceeded", `array lower bound is too large: ${lowerBound}`);
+  }
+}
+
+function tooManyDimensions(count: number): SqlError {
+  return new SqlError(
+    "program_limit_exceeded",
+    `number of array dimensions (${count}) exceeds the maximum allowed (${dimensionsMax})`,
+  );
+}
+
 /** The parts of a text between delimiters; its characters when there is none. */
 export function splitText(source: string, delimiter: string | null): readonly string[] {
   if (delimiter === "") return [source];
@@ -135,12 +153,7 @@ export function parseArray(
   };
 
   const readLevel = (depth: number): void => {
-    if (depth > dimensionsMax) {
-      throw new SqlError(
-        "program_limit_exceeded",
-        `number of array dimensions (${depth}) exceeds the maximum allowed (${dimensionsMax})`,
-      );
-    }
+    if (depth > dimensionsMax) throw tooManyDimensions(depth);
     at++;
     let count = 0;
     skipSpace();
@@ -201,13 +214,7 @@ export function parseArray(
       bounds.length === lengths.length &&
       bounds.every((bound, index) => bound.length === lengths[index]);
     if (!agrees) throw malformed(text, "Specified array dimensions do not match array contents.");
-    const [beyond] = bounds.filter(({ length, lowerBound }) => lowerBound + length > int4Max);
-    if (beyond !== undefined) {
-      throw new SqlError(
-        "program_limit_exceeded",
-        `array lower bound is too large: ${beyond.lowerBound}`,
-      );
-    }
+    checkDimensions(bounds);
     return new SqlArray(elementTypeOid, items, bounds);
   }
   return new SqlArray(

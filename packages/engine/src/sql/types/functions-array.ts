@@ -1,5 +1,5 @@
 import { SqlError } from "#base/errors.ts";
-import { arrayOf, checkArraySize } from "./array-text.ts";
+import { arrayOf, checkArraySize, checkDimensions } from "./array-text.ts";
 import { comparatorFor, hashKeyFor, isOrderable } from "./compare.ts";
 import { SqlArray } from "./datum.ts";
 import type { Datum } from "./datum.ts";
@@ -241,6 +241,7 @@ function fill(
     length: Number(length),
     lowerBound: Number(bounds?.items[index] ?? 1),
   }));
+  checkDimensions(dimensions);
   const count = dimensions.reduce((product, one) => product * one.length, 1);
   if (dimensions.length === 0 || count <= 0) return arrayOf(elementOid, []);
   checkArraySize(count);

@@ -1,6 +1,6 @@
 import type { ByteWriter } from "#base/byte-writer.ts";
 import { SqlError } from "#base/errors.ts";
-import { formatArray, parseArray } from "#sql/types/array-text.ts";
+import { checkDimensions, formatArray, parseArray } from "#sql/types/array-text.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
@@ -144,6 +144,7 @@ export function arrayBinary(element: SqlType, types: TypeDirectory): BinaryForm<
       if (count < 0 || count * 4 > reader.remaining) {
         throw new SqlError("protocol_violation", "insufficient data left in message");
       }
+      checkDimensions(dimensions);
       const items: Datum[] = [];
       for (let index = 0; index < count; index++) items.push(readField(element, reader, context));
       return new SqlArray(element.oid, items, count === 0 ? [] : dimensions);

@@ -46,3 +46,6 @@ INSERT INTO arrays (id, a[2:1]) VALUES (21, '{1,2}') RETURNING a;
 INSERT INTO arrays (id, n[1]) VALUES (22, 12345.6);
 INSERT INTO arrays (id, f[5]) VALUES (23, 5) RETURNING f;
 SELECT * FROM arrays ORDER BY id;
+-- Dimensions that no array can have.
+SELECT array_fill(1, ARRAY[-1, -1]);
+SELECT array_fill(1, ARRAY[2], ARRAY[2147483647]);
