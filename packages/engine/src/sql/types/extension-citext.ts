@@ -14,7 +14,7 @@ function flagsOf(flags: string): string {
 
 /** A pattern that finds the text as it stands. */
 function literalPattern(source: string): string {
-  return source.replace(/[^\w\s]/g, String.raw`\$&`);
+  return source.replace(/[^\w\s]/gu, String.raw`\$&`);
 }
 
 const noFlags = { defaults: [""] } as const;

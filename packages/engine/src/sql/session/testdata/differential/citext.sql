@@ -17,6 +17,7 @@ SELECT max(nick), min(nick), count(DISTINCT lower(nick)) FROM members;
 SELECT v FROM (VALUES ('b'::citext), ('A'), ('C'), ('a')) AS t (v) GROUP BY v ORDER BY count(*), v;
 SELECT DISTINCT ON (v) lower(v) FROM (VALUES ('b'::citext), ('B')) AS t (v);
 SELECT 'BLUE' = ANY (tags), tags @> '{red}', tags FROM members ORDER BY email;
+SELECT replace('a😀<b>'::citext, '😀<B', 'x');
 SELECT replace('abCabc'::citext, 'c', 'z'), strpos('abC'::citext, 'c'), split_part('axbXc'::citext, 'x', 2);
 SELECT split_part('axbXc'::citext, 'X', -1), split_part('a'::citext, 'x', 0);
 SELECT translate('abcABC'::citext, 'aB', '12'), regexp_replace('fooFOO'::citext, 'o+', '.', 'g');
