@@ -57,7 +57,7 @@ export async function commitAcrossRanges(
     }).run();
     if (result.kind !== "blocked") return result;
     await lockBlocked(plan, result.keys);
-    id = withNewAttempt(node.runtime.random, id);
+    id = withNewAttempt(id);
   }
 }
 

@@ -23,7 +23,7 @@ const attemptAt = incarnationAt + 4;
 
 /**
  * A new id says who coordinates the transaction, so that others need not wait for one whose node has died:
- * tag (8 random bytes), node (u16), incarnation (u32), attempt (2 random bytes).
+ * tag (8 random bytes), node (u16), incarnation (u32), attempt (u16, from a random start).
  *
  * Before cluster version 3 all bytes were random. Such an id names no life that a node has ever had, but for
  * one in many millions; others then end a transaction early that would have gone on.
@@ -40,9 +40,10 @@ export function newTransactionId(random: Random, coordinator: Coordinator): Tran
 }
 
 /** Locks and versions know the transaction by its tag; intents and the record go by the whole id. */
-export function withNewAttempt(random: Random, id: TransactionId): TransactionId {
+export function withNewAttempt(id: TransactionId): TransactionId {
   const next = Buffer.from(id);
-  next.set(random.bytes(transactionIdBytes - attemptAt), attemptAt);
+  // It counts, so that it is never the id of an attempt whose intents are still being removed.
+  next.writeUInt16LE((next.readUInt16LE(attemptAt) + 1) % 2 ** 16, attemptAt);
   return next;
 }
 
