@@ -176,7 +176,8 @@ const absorbedMax = 1_000;
  * in a split.
  */
 export function encodeAbsorbed(rangeIds: readonly RangeId[]): Uint8Array {
-  const kept = rangeIds.slice(-absorbedMax);
+  // Halves that merge again both bring the same ones, which would soon push out all others.
+  const kept = [...new Set(rangeIds)].slice(-absorbedMax);
   const writer = new ByteWriter().varint(kept.length);
   for (const rangeId of kept) writer.varint(rangeId);
   return writer.finish();
