@@ -1,3 +1,4 @@
+import { transactionIdBytes } from "#storage/intent.ts";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { addMs, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
@@ -48,6 +49,44 @@ test("what was closed for one snapshot does not serve a later one", async () => 
   };
   expect((await scanAt(timestamp))?.kind).toBe("rows");
   expect((await scanAt(addMs(timestamp, 1)))?.kind).toBe("notLeaseholder");
+});
+
+test("a follower does not pass over an intent because its node has heard that it was aborted", async () => {
+  const cluster = new SimCluster(3);
+  await cluster.bootstrap(3);
+  await cluster.time.runFor(1_000);
+  const leaseholder = cluster.leaseholder(1) ?? 0;
+  const { stores, hlc } = cluster.node(leaseholder).running;
+  const follower = cluster.node((leaseholder % 3) + 1).running.stores;
+  const ask = (node: typeof stores, request: RangeRequest) =>
+    cluster.time.run(Promise.resolve(node.replica(1)?.execute(request)));
+  const [id, expiration] = [new Uint8Array(transactionIdBytes), addMs(hlc.now(), 5_000)];
+  await ask(stores, {
+    kind: "prewrite",
+    transaction: { id, anchorKey: key(1), startTimestamp: hlc.now(), expiration, label: "" },
+    readTimestamp: undefined,
+    writes: [{ key: key(1), value: Buffer.from("1"), mustBeAbsent: false }],
+    deadline: expiration,
+    isRepeated: false,
+  });
+  const timestamp = hlc.now();
+  const answer = await ask(stores, { kind: "close", span: all, timestamp });
+  const position = answer?.kind === "closed" ? answer.position : undefined;
+  if (position === undefined) throw new Error("the range was not closed");
+  await cluster.time.runFor(100);
+  const read = {
+    kind: "get",
+    keys: [key(1)],
+    timestamp,
+    uncertaintyLimit: timestamp,
+    mayFollow: true,
+    closed: { timestamp, position },
+  } as const;
+  follower.finished.finished(id, { kind: "committed", timestamp });
+  expect(await ask(follower, read)).toMatchObject({ values: [expect.anything()] });
+  // This is what a reader passes on that has asked after the record was removed.
+  follower.finished.finished(id, { kind: "aborted" });
+  expect((await ask(follower, read))?.kind).toBe("notLeaseholder");
 });
 
 async function sumByChunks(transaction: KvTransaction) {

@@ -15,7 +15,7 @@ import {
 } from "./range-requests.ts";
 import { evaluateGet, evaluateScan, findRemoval } from "./evaluate.ts";
 import { clockOffsetMsMax } from "./hlc-clock.ts";
-import { changeByIntents } from "./intent-checks.ts";
+import { changeByIntents, type KnownOutcomes } from "./intent-checks.ts";
 import type { Latch } from "./latches.ts";
 import { ReadsAmongIntents } from "./reads-among-intents.ts";
 import { ServingBlocks } from "./serving-blocks.ts";
@@ -23,6 +23,11 @@ import { spanOfKeys, type ServedRange } from "./served-range.ts";
 
 /** Large loads leave intents of one transaction each. */
 const toldMax = 8;
+
+interface Readers {
+  readonly amongIntents: ReadsAmongIntents;
+  readonly blocks: ServingBlocks;
+}
 
 /**
  * Reads, and the check that what was read has not changed.
@@ -35,13 +40,24 @@ const toldMax = 8;
  */
 export class ServingReads {
   readonly #range: ServedRange;
-  readonly #amongIntents: ReadsAmongIntents;
-  readonly #blocks: ServingBlocks;
+  readonly #asLeaseholder: Readers;
+  readonly #asFollower: Readers;
 
   constructor(range: ServedRange) {
     this.#range = range;
-    this.#amongIntents = new ReadsAmongIntents(range.node.store, range.finished);
-    this.#blocks = new ServingBlocks(range.node.store, this.#amongIntents);
+    const readersBy = (outcomes: KnownOutcomes): Readers => {
+      const amongIntents = new ReadsAmongIntents(range.node.store, outcomes);
+      return { amongIntents, blocks: new ServingBlocks(range.node.store, amongIntents) };
+    };
+    this.#asLeaseholder = readersBy(range.finished);
+    // A committed transaction is called aborted once its record is gone. No leaseholder has an intent of it then, but a
+    // follower that lags may.
+    this.#asFollower = readersBy({
+      outcomeOf(id) {
+        const outcome = range.finished.outcomeOf(id);
+        return outcome?.kind === "committed" ? outcome : undefined;
+      },
+    });
   }
 
   /** Answers at once when nothing is in the way, which is the rule. */
@@ -79,7 +95,7 @@ export class ServingReads {
       if (writer !== undefined) return this.#readAfter(writer, request, signal);
     }
     range.count("reads");
-    return this.#evaluate(request, timestamp);
+    return this.#evaluate(request, timestamp, this.#asLeaseholder);
   }
 
   async close(
@@ -209,7 +225,7 @@ export class ServingReads {
   /** Undefined if a row is damaged here, which the store has reported. Other replicas have it as it was. */
   #evaluateIntact(request: GetRequest | ScanRequest, timestamp: Timestamp) {
     try {
-      return this.#evaluate(request, timestamp);
+      return this.#evaluate(request, timestamp, this.#asFollower);
     } catch (error) {
       if (isSqlError(error) && error.condition === "data_corrupted") return undefined;
       throw error;
@@ -236,17 +252,21 @@ export class ServingReads {
       : this.#range.holdsSpan(request.span);
   }
 
-  #evaluate(request: GetRequest | ScanRequest, timestamp: Timestamp): RangeResponse {
+  #evaluate(
+    request: GetRequest | ScanRequest,
+    timestamp: Timestamp,
+    { amongIntents, blocks }: Readers,
+  ): RangeResponse {
     const { store, memory, runtime } = this.#range.node;
     if (store.intentCount === 0) {
       return request.kind === "get"
         ? evaluateGet(store, request, timestamp)
-        : (this.#blocks.scan(request, timestamp) ?? evaluateScan(store, request, timestamp));
+        : (blocks.scan(request, timestamp) ?? evaluateScan(store, request, timestamp));
     }
     const answer =
       request.kind === "get"
-        ? this.#amongIntents.get(request, timestamp)
-        : (this.#blocks.scan(request, timestamp) ?? this.#amongIntents.scan(request, timestamp));
+        ? amongIntents.get(request, timestamp)
+        : (blocks.scan(request, timestamp) ?? amongIntents.scan(request, timestamp));
     if (answer.kind !== "values" && answer.kind !== "rows") return answer;
     if (answer.kind === "rows") {
       memory.clearing.scanned(rowCountOf(answer), runtime.clock.monotonicMs());
