@@ -88,7 +88,7 @@ function bindWith(environment: Environment, statement: ParsedStatement): BoundSt
 }
 
 function readsRows(statement: Statement): boolean {
-  if (statement.kind === "query") return true;
+  if (["query", "copyTo", "declareCursor"].includes(statement.kind)) return true;
   return (
     (statement.kind === "createTableAs" || statement.kind === "refreshView") && statement.withData
   );

@@ -154,7 +154,7 @@ export function bindUtility(environment: Environment, statement: ParsedStatement
   if ("AlterDatabaseStmt" in node) return bindAlterDatabase(environment, node.AlterDatabaseStmt);
   if ("CreateSchemaStmt" in node) {
     const { schemaname, if_not_exists, schemaElts, authrole } = node.CreateSchemaStmt;
-    const name = schemaname ?? authrole?.rolename ?? "";
+    const name = schemaname ?? authrole?.rolename ?? bindRole(environment, authrole);
     refuseReservedName(name);
     const alreadyExists = environment.catalog.snapshot.findSchema(name) !== undefined;
     if (alreadyExists && if_not_exists !== true) {

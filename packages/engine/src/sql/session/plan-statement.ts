@@ -30,11 +30,7 @@ const withoutSnapshot: ReadonlySet<string> = new Set([
 ]);
 
 /** Statements whose own text is bound without the catalog. */
-const withoutCatalog: ReadonlySet<string> = new Set([
-  ...withoutSnapshot,
-  "ExecuteStmt",
-  "PrepareStmt",
-]);
+const withoutCatalog: ReadonlySet<string> = new Set([...withoutSnapshot, "ExecuteStmt"]);
 
 /** Statements that are planned with the catalog this node knows, and checked by their first read. */
 const optimistic: ReadonlySet<string> = new Set([

@@ -170,6 +170,12 @@ export function bindViewRename(environment: Environment, node: RenameStmt): Alte
   });
   const { view } = target;
   if (view === undefined) return { kind: "alterView", ...target, change: {} };
+  if (renameType === "OBJECT_TABCONSTRAINT") {
+    throw new SqlError(
+      "undefined_object",
+      `constraint "${from}" for table "${view.name}" does not exist`,
+    );
+  }
   if (!isColumn) {
     refuseTaken(environment, view.schemaName, to);
     refuseTakenType(environment, view.schemaName, to);

@@ -16,3 +16,19 @@ alter table заказы_постоянных_покупателей drop constr
 
 create sequence restarted restart 5;
 select nextval('restarted');
+
+create type just_made as enum ('a');
+prepare typed (just_made) as select $1::text;
+execute typed ('a');
+deallocate typed;
+
+create view unconstrained as select 1 as n;
+alter table unconstrained rename constraint x to y;
+select * from unconstrained;
+
+create materialized view unfilled as select 1 as n with no data;
+begin;
+create schema authorization current_user;
+select count(*) from pg_namespace where nspname = current_user;
+declare unfilled_rows cursor for select * from unfilled;
+rollback;
