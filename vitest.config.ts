@@ -9,10 +9,14 @@ import { defineConfig } from "vitest/config";
  * - One asks the parser's library for tokens, which fails once another test has made the parser run out of stack.
  */
 const isolated = [
-  "packages/engine/src/node/!(agent-port|config|health|knob-page|live-checks|secret-files).test.ts",
   "packages/engine/src/storage/{lmdb-store,packed-store,store}.test.ts",
-  "packages/engine/src/testing/golden/golden-folder.test.ts",
   "packages/engine/src/sql/parse/tokens.test.ts",
+];
+
+/** Whole nodes in the process of the test. They close their stores, so they can share workers among themselves. */
+const wholeNodes = [
+  "packages/engine/src/node/!(agent-port|config|health|knob-page|live-checks|secret-files).test.ts",
+  "packages/engine/src/testing/golden/golden-folder.test.ts",
 ];
 
 /** To pack and install everything takes two minutes, and few changes bear on it. `npm test -- --thorough` does it. */
@@ -58,7 +62,12 @@ export default defineConfig({
           name: "unit",
           isolate: false,
           include: ["packages/engine/src/**/*.test.ts", ...plain],
-          exclude: ["packages/engine/src/testing/process/**", ...isolated, ...simulated],
+          exclude: [
+            "packages/engine/src/testing/process/**",
+            ...isolated,
+            ...wholeNodes,
+            ...simulated,
+          ],
         },
       },
       {
@@ -74,6 +83,10 @@ export default defineConfig({
         },
       },
       { extends: true, test: { ...unit, ...loadedByNode, name: "unit-stores", include: isolated } },
+      {
+        extends: true,
+        test: { ...unit, ...loadedByNode, name: "unit-nodes", isolate: false, include: wholeNodes },
+      },
       {
         extends: true,
         test: {

@@ -134,7 +134,7 @@ const steps = {
     if (url === undefined) console.log("No PostgreSQL here: differential tests are skipped.");
     try {
       const env = url === undefined ? {} : { HOLO_TEST_POSTGRES_URL: url };
-      await vitest(tally, "unit", ["unit", "unit-stores", "unit-isolated"], { env });
+      await vitest(tally, "unit", ["unit", "unit-stores", "unit-nodes", "unit-isolated"], { env });
     } finally {
       oracle?.stop();
     }
