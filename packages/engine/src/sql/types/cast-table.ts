@@ -262,7 +262,7 @@ const jsonCasts: readonly CastRow[] = [
   cast(jsonb, int4, "explicit", (v) => numericToInteger(jsonNumber(v, "integer"), "integer")),
   cast(jsonb, int8, "explicit", (v) => numericToInt8(jsonNumber(v, "bigint"))),
   cast(jsonb, float4, "explicit", (v) => toFloat4(numericToNumber(jsonNumber(v, "real")))),
-  cast(jsonb, float8, "explicit", (v) => numericToNumber(jsonNumber(v, "double precision"))),
+  cast(jsonb, float8, "explicit", (v) => numericToFloat8(jsonNumber(v, "double precision"))),
   cast(jsonb, numeric, "explicit", (v) => jsonNumber(v, "numeric")),
 ];
 

@@ -61,6 +61,13 @@ function decode(source: string, format: string): Uint8Array {
           hint: "Input data is missing padding, is truncated, or is otherwise corrupted.",
         });
       }
+      // Node.js stops at the first padding, and would drop the rest without a word.
+      if (/=[^=]|===/.test(digits)) {
+        throw new SqlError(
+          "invalid_parameter_value",
+          'unexpected "=" while decoding base64 sequence',
+        );
+      }
       return Buffer.from(digits, "base64");
     }
     case "escape":

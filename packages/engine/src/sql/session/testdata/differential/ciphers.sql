@@ -14,3 +14,4 @@ SELECT pgp_sym_decrypt(pgp_sym_encrypt('a', 'k'), 'other');
 SELECT pgp_sym_decrypt(pgp_sym_encrypt_bytea('a', 'k'), 'k');
 SELECT pgp_sym_decrypt('\xc30d04', 'k');
 DROP EXTENSION pgcrypto;
+select decode('a=bc', 'base64');

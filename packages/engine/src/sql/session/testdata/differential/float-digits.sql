@@ -5,3 +5,4 @@ SELECT (36028797018963968 + g * 8)::float8 FROM generate_series(0, 40) g ORDER B
 SELECT (1073741824 + g * 128)::float4 FROM generate_series(0, 400) g ORDER BY g;
 SELECT (4294967296 + g * 512)::float4, -(4294967296 + g * 512)::float4 FROM generate_series(0, 400) g ORDER BY g;
 SELECT to_json((18014398509481984 + g * 4)::float8), (18014398509481984 + g * 4)::float8::text, (18014398509481984 + g * 4)::float8::numeric FROM generate_series(0, 40) g ORDER BY g;
+select '1e400'::jsonb::float8;
