@@ -4,6 +4,7 @@ import type { Row } from "#sql/types/datum.ts";
 import type { PreparedStatement } from "./prepared-statement.ts";
 import type { QueryExecution, RowSink } from "./query-execution.ts";
 import type { PassedRows, ScrolledRows } from "./scrolled-rows.ts";
+import { SilentSink } from "./temporary/silent-sink.ts";
 
 /**
  * A statement with its parameters, ready to run or half-way through its rows. Ends with the
@@ -26,6 +27,9 @@ export class Portal {
   scrolled: ScrolledRows | undefined;
   /** Of a cursor that may become one. */
   passed: PassedRows | undefined;
+  /** Of a cursor that has only gone forward: how many rows have passed, and whether their end has. */
+  #position = 0;
+  #isAtEnd = false;
 
   constructor(
     name: string,
@@ -45,17 +49,43 @@ export class Portal {
     return this.scrolled !== undefined;
   }
 
+  /** Whether the statement needs a row that has passed. With a count of 0 that is the present one. */
+  needsPassed({ direction, count, isMove }: FetchStatement): boolean {
+    if (direction === "absolute") return count === 0 ? this.#position > 0 : count <= this.#position;
+    if (count === 0) return this.#isOnRow && !isMove;
+    return direction === "backward" || count < 0;
+  }
+
+  get #isOnRow(): boolean {
+    return this.#position > 0 && !this.#isAtEnd;
+  }
+
   /** Sends the rows as they come, since FETCH ALL may have more than fit into memory. Returns their number. */
-  async fetch(statement: FetchStatement, sink: RowSink): Promise<number> {
-    const { execution, scrolled, passed } = this;
+  async fetch(
+    statement: Pick<FetchStatement, "direction" | "count">,
+    sink: RowSink,
+  ): Promise<number> {
+    const { scrolled } = this;
     if (scrolled !== undefined) {
       const rows = scrolled.fetch(statement);
       for (const row of rows) if (!sink.row(row)) await sink.drained();
       return rows.length;
     }
-    if (execution === undefined || statement.count === 0) return 0;
+    const { direction, count } = statement;
+    if (count === 0) return this.#isOnRow ? 1 : 0;
+    if (direction === "forward") return this.#advance(count, sink);
+    await this.#advance(
+      count - 1 - (direction === "absolute" ? this.#position : 0),
+      new SilentSink(),
+    );
+    return this.#advance(1, sink);
+  }
+
+  async #advance(rowsMax: number, sink: RowSink): Promise<number> {
+    const { execution, passed } = this;
+    if (execution === undefined || rowsMax === 0 || this.#isAtEnd) return 0;
     let count = 0;
-    const isAtEnd = await execution.send(statement.count, {
+    await execution.send(rowsMax, {
       row: (row) => {
         count++;
         passed?.add(row);
@@ -64,7 +94,9 @@ export class Portal {
       prepareRow: (row) => sink.prepareRow(row),
       drained: () => sink.drained(),
     });
-    if (isAtEnd) passed?.end();
+    this.#position += count;
+    this.#isAtEnd = count < rowsMax;
+    if (this.#isAtEnd) passed?.end();
     return count;
   }
 

@@ -5,11 +5,9 @@ import type {
   BoundStatement,
   CreateTableAsExecuteStatement,
   DeallocateStatement,
-  DeclareCursorStatement,
   DiscardStatement,
   ExecuteStatement,
   ExplainExecuteStatement,
-  FetchStatement,
   MaintainStatement,
   PrepareStatement,
 } from "#sql/bind/statement.ts";
@@ -17,23 +15,19 @@ import { compileScalar } from "#sql/execute/compile-plan.ts";
 import { Frame } from "#sql/execute/frame.ts";
 import { evaluateOne } from "#sql/execute/operator.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
-import { autocommit } from "./autocommit.ts";
 import { runCopyFrom, runCopyTo } from "./run-copy.ts";
 import { runSetConstraints } from "./deferred-checks.ts";
 import { runDo } from "./run-do.ts";
 import { runExplain } from "./run-explain.ts";
 import { sendRows } from "./invocation.ts";
 import type { Invocation } from "./invocation.ts";
-import { notify, sendWarnings, warn } from "./notices.ts";
-import { PlannedQuery } from "./planned-query.ts";
+import { notify, warn } from "./notices.ts";
 import { planStatement } from "./plan-statement.ts";
-import { Portal } from "./portal.ts";
 import type { PreparedStatement } from "./prepared-statement.ts";
 import { currentQuery, prepareStatement, queryOf } from "./prepare.ts";
-import type { ResultSink } from "./protocol.ts";
-import type { QueryExecution } from "./query-execution.ts";
 import { runLockTable } from "./run-lock-table.ts";
-import { newRun, runQuery, startQuery } from "./run-query.ts";
+import { runDeclare, runFetch, unknownCursor } from "./run-portal.ts";
+import { newRun, runQuery } from "./run-query.ts";
 import { runConfigureZone, runShowRanges, runShowZone, runSplitAt } from "./run-range-statement.ts";
 import { runControlJob, runShowJobs } from "./run-job-statement.ts";
 import { runSetKnob, runShowKnobs } from "./run-knob-statement.ts";
@@ -52,10 +46,8 @@ import {
   runTransactionStatement,
 } from "./run-transaction-statement.ts";
 import { planToRun } from "./schema-targets.ts";
-import { PassedRows, ScrolledRows } from "./scrolled-rows.ts";
 import type { SessionState } from "./session-state.ts";
 import { runAnalyze } from "./statistics/run-analyze.ts";
-import { withStatistics } from "./statistics/with-statistics.ts";
 import { SilentSink } from "./temporary/silent-sink.ts";
 
 /** Runs a statement that is no query. Returns its command tag. */
@@ -394,134 +386,4 @@ async function runMaintain(
 async function closeAll(state: SessionState): Promise<void> {
   await state.closePortals();
   await state.heldCursors.closeAll();
-}
-
-async function runDeclare(
-  state: SessionState,
-  bound: BoundStatement,
-  statement: DeclareCursorStatement,
-  parameters: Row,
-): Promise<string> {
-  const { query, withHold } = statement;
-  if (withHold && query.lockingPhrase !== undefined) {
-    throw new SqlError(
-      "feature_not_supported",
-      `DECLARE CURSOR WITH HOLD ... ${query.lockingPhrase} is not supported`,
-      { detail: "Holdable cursors must be READ ONLY." },
-    );
-  }
-  if (!withHold && state.transaction?.isInBlock !== true) {
-    throw new SqlError(
-      "no_active_sql_transaction",
-      "DECLARE CURSOR can only be used in transaction blocks",
-    );
-  }
-  if (state.findCursor(statement.name) !== undefined) {
-    throw new SqlError("duplicate_cursor", `cursor "${statement.name}" already exists`);
-  }
-  const planned = await withStatistics(state, (statistics) =>
-    PlannedQuery.of({ ...bound, statement: query, columns: query.plan.columns }, query, {
-      statistics,
-      evalContext: state.scope.context(),
-    }),
-  );
-  const prepared: PreparedStatement = {
-    name: statement.name,
-    parsed: undefined,
-    text: state.statementText,
-    parameterTypeOids: bound.parameterTypeOids,
-    columns: planned.columns,
-    planned,
-    searchPath: state.settings.searchPathText,
-    kind: "query",
-    preparedAt: state.statementTimestamp,
-    isFromSql: true,
-    isOutdated: false,
-  };
-  const portal = new Portal(
-    statement.name,
-    prepared,
-    parameters,
-    state.statementTimestamp,
-    planned.columns,
-  );
-  portal.isHoldable = withHold;
-  portal.isBinary = statement.isBinary;
-  // The cursor sees what was there when it was declared, so it starts now.
-  portal.execution = await startQuery(state, planned, parameters, undefined);
-  if (statement.goesBack === "always") {
-    portal.scrolled = new ScrolledRows(await portal.execution.all());
-  } else if (statement.goesBack === "shortly") {
-    portal.passed = new PassedRows();
-  }
-  state.portals.set(statement.name, portal);
-  return "DECLARE CURSOR";
-}
-
-/** Starts the query of a portal that Bind has made, for rows that are taken in parts. */
-export async function startPortal(state: SessionState, portal: Portal): Promise<QueryExecution> {
-  state.requireTransactionAt(portal.statement.parsed?.systemTime);
-  const plan = (): Promise<PlannedQuery> => queryOf(state, portal.statement);
-  portal.execution = await startQuery(state, await plan(), portal.parameters, plan, {
-    locksWrites: true,
-  });
-  return portal.execution;
-}
-
-/** Execute with a limit, as a transaction of its own: Sync follows, so nobody gets the other rows. False: there may be some. */
-export async function runFirstRows(
-  state: SessionState,
-  portal: Portal,
-  rowsMax: number,
-  sink: ResultSink,
-): Promise<boolean> {
-  let isComplete = false;
-  const run = async (): Promise<string | undefined> => {
-    const execution = await startPortal(state, portal);
-    try {
-      sendWarnings(state, sink);
-      isComplete = await execution.send(rowsMax, sink);
-      return isComplete ? execution.commandTag : undefined;
-    } finally {
-      await portal.close();
-    }
-  };
-  await autocommit(state, sink, run, portal.statement.parsed?.systemTime);
-  return isComplete;
-}
-
-async function runFetch(
-  state: SessionState,
-  statement: FetchStatement,
-  invocation: Invocation,
-): Promise<string> {
-  const portal = state.findCursor(statement.name);
-  if (portal?.statement.kind !== "query") throw unknownCursor(statement.name);
-  // A portal that Bind has made is a cursor too, before its first Execute and after its last.
-  if (portal.execution === undefined && !portal.isDone) {
-    await state.beginStatement();
-    await startPortal(state, portal);
-  }
-  const { execution } = portal;
-  if (execution !== undefined && !goesForward(statement)) {
-    portal.scrolled ??= await portal.passed?.scrolled(() => execution.all());
-  }
-  if (portal.scrolled === undefined && !goesForward(statement)) {
-    throw new SqlError("object_not_in_prerequisite_state", "cursor can only scan forward", {
-      hint: "Declare it with SCROLL option to enable backward scan.",
-    });
-  }
-  const { isMove } = statement;
-  const { sink } = invocation;
-  if (!isMove && invocation.describes) sink.columns(portal.columns ?? [], portal.isBinary);
-  const count = await portal.fetch(statement, isMove ? new SilentSink() : sink);
-  return `${isMove ? "MOVE" : "FETCH"} ${count}`;
-}
-
-function goesForward({ direction, count }: FetchStatement): boolean {
-  return direction === "forward" && count >= 0;
-}
-
-export function unknownCursor(name: string): SqlError {
-  return new SqlError("invalid_cursor_name", `cursor "${name}" does not exist`);
 }

@@ -32,16 +32,10 @@ import type {
   StatementDescription,
   TransactionStatus,
 } from "./protocol.ts";
+import { continuePortal, executeCursor, runFirstRows, startPortal } from "./run-portal.ts";
 import { runPointNow, runQuery } from "./run-query.ts";
 import { runShared } from "./run-shared.ts";
-import {
-  duplicatePrepared,
-  runFirstRows,
-  runPrepared,
-  runUtility,
-  unknownPrepared,
-  startPortal,
-} from "./run-utility.ts";
+import { duplicatePrepared, runPrepared, runUtility, unknownPrepared } from "./run-utility.ts";
 import { planToRun } from "./schema-targets.ts";
 import { SessionState } from "./session-state.ts";
 import type { FoundText, SharedStatement } from "./shared-plans.ts";
@@ -377,6 +371,10 @@ export class SqlSession implements Session {
     statement.isOutdated = false;
     try {
       if (statement.parsed === undefined) {
+        if (statement.kind === "query") {
+          this.#requireUsable();
+          return await executeCursor(state, portal, rowsMax, sink);
+        }
         sink.empty();
         return true;
       }
@@ -385,7 +383,7 @@ export class SqlSession implements Session {
       if (admission !== undefined) await admission;
       this.#note(statement.parsed);
       if (portal.execution !== undefined || portal.isDone) {
-        return await this.#continue(portal, rowsMax, sink);
+        return await continuePortal(state, portal, rowsMax, sink);
       }
       const beginning = takesSnapshot(statement.parsed) ? state.beginStatement() : undefined;
       if (beginning !== undefined) await beginning;
@@ -396,7 +394,7 @@ export class SqlSession implements Session {
       if (statement.kind === "query" && rowsMax > 0 && statement.columns !== undefined) {
         if (isAlone) return await runFirstRows(state, portal, rowsMax, sink);
         await startPortal(state, portal);
-        return await this.#continue(portal, rowsMax, sink);
+        return await continuePortal(state, portal, rowsMax, sink);
       }
       portal.isDone = true;
       const run = (mayInsertBlind: boolean): Promise<string> =>
@@ -420,29 +418,6 @@ export class SqlSession implements Session {
     } finally {
       this.#leave(sink);
     }
-  }
-
-  async #continue(portal: Portal, rowsMax: number, sink: ResultSink): Promise<boolean> {
-    const { execution } = portal;
-    if (execution === undefined) {
-      if (portal.statement.columns === undefined) {
-        throw new SqlError(
-          "object_not_in_prerequisite_state",
-          `portal "${portal.name}" cannot be run`,
-        );
-      }
-      complete(this.state, sink, "SELECT 0");
-      return true;
-    }
-    sendWarnings(this.state, sink);
-    const isComplete = await execution.send(rowsMax, sink);
-    if (isComplete) {
-      portal.isDone = true;
-      const tag = execution.commandTag;
-      await portal.close();
-      complete(this.state, sink, tag);
-    }
-    return isComplete;
   }
 
   closeStatement(name: string): void {

@@ -31,3 +31,22 @@ declare c5 cursor for select a from backward_nums order by a for update;
 fetch 1 in c5;
 fetch backward 1 in c5;
 rollback;
+
+-- A cursor that cannot go back can still jump ahead.
+begin;
+declare ahead no scroll cursor for select g from generate_series(1, 9) g;
+fetch 0 from ahead;
+fetch absolute 0 from ahead;
+fetch absolute 3 from ahead;
+move 0 from ahead;
+fetch relative 2 from ahead;
+move absolute 8 from ahead;
+fetch relative 1 from ahead;
+fetch relative 5 from ahead;
+fetch 0 from ahead;
+declare plain cursor for select g from generate_series(1, 3) g;
+fetch 3 from plain;
+fetch 0 from plain;
+fetch prior from plain;
+fetch absolute 2 from ahead;
+rollback;
