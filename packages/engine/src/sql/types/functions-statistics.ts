@@ -18,7 +18,7 @@ import {
   subtractNumeric,
 } from "./numeric-arithmetic.ts";
 import { floatOverflow } from "./number-conversion.ts";
-import { sqrtNumeric } from "./numeric-functions.ts";
+import { rootAt } from "./numeric-functions.ts";
 
 /** Variance, deviation, correlation and regression. */
 
@@ -47,7 +47,7 @@ function newNumericSpread(spread: Spread, basis: Basis): () => Accumulator {
         if (numericSign(numerator) <= 0) return numericZero;
         const divisor = basis === "sample" ? count * (count - 1) : count * count;
         const variance = divideNumeric(numerator, numericFromBigint(BigInt(divisor)));
-        return spread === "variance" ? variance : sqrtNumeric(variance);
+        return spread === "variance" ? variance : rootAt(variance, variance.scale);
       },
     };
   };

@@ -60,7 +60,11 @@ export function sqrtNumeric(value: Numeric): Numeric {
   }
   const { weight } = leadingDigit(value);
   const rootWeight = Math.trunc(((weight + 1) * 4) / 2) - 1;
-  const scale = clampScale(Math.max(significantDigitsMin - rootWeight, value.scale));
+  return rootAt(value, clampScale(Math.max(significantDigitsMin - rootWeight, value.scale)));
+}
+
+/** The square root of a finite value that is not negative, rounded to a scale. */
+export function rootAt(value: Numeric, scale: number): Numeric {
   // sqrt(c / 10^s) at `scale` digits is sqrt(c * 10^(2 scale - s)); one more digit decides rounding.
   const shift = 2 * (scale + 1) - value.scale;
   const radicand =

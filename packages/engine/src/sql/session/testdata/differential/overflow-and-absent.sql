@@ -40,3 +40,5 @@ CREATE TABLE audit ("system_user" text, a int);
 INSERT INTO audit VALUES ('x', 1);
 SELECT system_user, a FROM audit WHERE system_user = 'x';
 SELECT system_user;
+-- A deviation has the scale of the variance.
+SELECT stddev(x)::text, stddev_pop(x)::text FROM (VALUES (100), (2000), (35000)) v (x);
