@@ -72,6 +72,17 @@ export class LexemeReader {
   }
 }
 
+/** Behind the blanks and comments that begin at `start`. */
+export function nextLexemeAt(text: string, start: number): number {
+  for (let at = start; ;) {
+    let char = text.charCodeAt(at);
+    while (char <= 0x20) char = text.charCodeAt(++at);
+    const comment = char === hyphen || char === slash ? literalAt(text, at) : undefined;
+    if (comment === undefined) return at;
+    at = comment.end;
+  }
+}
+
 function nameEnd(text: string, start: number): number {
   let at = start;
   while (isNamePart(text.charCodeAt(at))) at++;

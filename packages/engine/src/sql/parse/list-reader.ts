@@ -3,7 +3,7 @@ import type { Steps } from "#sql/types/steps.ts";
 import type { Node, TypeName } from "./ast.ts";
 import { CharacterIndex } from "./character-index.ts";
 import { parseTree } from "./grammar.ts";
-import { LexemeReader } from "./lexeme-reader.ts";
+import { LexemeReader, nextLexemeAt } from "./lexeme-reader.ts";
 import { isDigit, isNamePart, isWordChar } from "./literals.ts";
 import { LongList, nodeOf, type ListItem } from "./long-list.ts";
 import { originalLocations } from "./source-text.ts";
@@ -73,12 +73,13 @@ export function* readList(
     }
     width ??= found;
     if (row % 512 === 511) yield;
-    const next = skipBlanks(text, end);
+    // The stand-in must be all rows, also those behind a comment.
+    const next = nextLexemeAt(text, end);
     if (kind === "in" || text.charCodeAt(next) !== comma) {
       if (!reader.finish()) return undefined;
       return { list: new LongList(width, reader.items, reader.starts), end };
     }
-    at = skipBlanks(text, next + 1);
+    at = nextLexemeAt(text, next + 1);
   }
 }
 

@@ -16,6 +16,7 @@ const underscore = 0x5f;
 
 /** Where a literal may begin. */
 const mark = /['"$]|--|\/\*/g;
+const lineEnd = /[\n\r]/g;
 const commentMark = /\/\*|\*\//g;
 
 /** The literal, quoted name or comment that begins here, if one does: `at` lies in none. */
@@ -32,8 +33,8 @@ export function literalAt(text: string, at: number): Literal | undefined {
     }
     case hyphen: {
       if (text.charCodeAt(at + 1) !== hyphen) return undefined;
-      const lineEnd = text.indexOf("\n", at);
-      return { kind: "comment", end: lineEnd < 0 ? text.length : lineEnd };
+      lineEnd.lastIndex = at;
+      return { kind: "comment", end: lineEnd.exec(text)?.index ?? text.length };
     }
     case slash:
       if (text.charCodeAt(at + 1) !== star) return undefined;

@@ -151,3 +151,18 @@ test("a text is given up while it is still being read when its statement is canc
   expect(await running).toBe("57014 canceling statement due to user request");
   expect(await rows("SELECT 1")).toEqual([["1"]]);
 });
+
+/** Enough for a text to be long, whatever else it holds. */
+const blanks = " ".repeat(10_000);
+
+test.each(["/* c */", "-- c\n", "-- c\r"])(
+  "rows of a long VALUES go on behind %j",
+  async (comment) => {
+    const values = `VALUES ${list(200, (at) => `(${at})`)} ${comment}, (7), ${comment} (8)${blanks}\n`;
+    await rows(
+      `DROP TABLE IF EXISTS noted; CREATE TABLE noted (n int); INSERT INTO noted ${values}`,
+    );
+    expect(await rows("SELECT count(*) FROM noted")).toEqual([["202"]]);
+    expect(await rows(`SELECT count(*) FROM (${values}) v`)).toEqual([["202"]]);
+  },
+);
