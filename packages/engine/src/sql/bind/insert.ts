@@ -160,12 +160,14 @@ function bindValuesSource(
   target: InsertTarget,
 ): { readonly source: QueryPlan; readonly columns: readonly ColumnDescriptor[] } {
   const scope = new Scope(request.parent, request.ctes);
-  const rows = (select.valuesLists ?? []).map(rowItems);
+  const written = (select.valuesLists ?? []).map(rowItems);
+  const list = longListOf(environment, written[0] ?? []);
+  const isLong = list !== undefined && list.length > list.width;
+  const rows = isLong ? [] : (list?.rows() ?? written);
   // A single row is a SELECT without FROM, which can give several.
   const clause = rows.length === 1 ? clauses.insertRow : clauses.insert;
   const context: BindContext = { environment, scope, clause };
-  const list = longListOf(environment, rows[0] ?? []);
-  if (list !== undefined) {
+  if (isLong) {
     checkWidth(environment, target, list.width, () =>
       environment.position(list.location(target.named.columns.length)),
     );

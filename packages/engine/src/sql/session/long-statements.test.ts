@@ -166,3 +166,10 @@ test.each(["/* c */", "-- c\n", "-- c\r"])(
     expect(await rows(`SELECT count(*) FROM (${values}) v`)).toEqual([["202"]]);
   },
 );
+
+test("a long row of INSERT may call a set-returning function, if it is the only one", async () => {
+  await rows("CREATE TABLE unrolled (n int, body text)");
+  const insert = `INSERT INTO unrolled VALUES (generate_series(1, 2), '${blanks}')`;
+  expect(await rows(`${insert} RETURNING n`)).toEqual([["1"], ["2"]]);
+  expect(await rows(`${insert}, (3, '')`)).toMatch(/^0A000/);
+});
