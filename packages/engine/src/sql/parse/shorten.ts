@@ -157,5 +157,7 @@ class Piece {
 }
 
 function isLong(list: LongList, length: number): boolean {
+  // One item may be no list at all: position(a IN (b)).
+  if (list.length === 1) return false;
   return list.length >= listItemsMin || length >= listLengthMin;
 }

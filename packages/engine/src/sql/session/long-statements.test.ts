@@ -173,3 +173,7 @@ test("a long row of INSERT may call a set-returning function, if it is the only 
   expect(await rows(`${insert} RETURNING n`)).toEqual([["1"], ["2"]]);
   expect(await rows(`${insert}, (3, '')`)).toMatch(/^0A000/);
 });
+
+test("position() takes a long string in parentheses", async () => {
+  expect(await rows(`SELECT position('b' IN ('${blanks}b'))`)).toEqual([["10001"]]);
+});
