@@ -146,5 +146,8 @@ function bindGroup(context: BindContext, node: Node, targets: readonly Target[])
     parts.length === 1 &&
     context.scope.columns.some((column) => column.name === parts[0] && !column.hidden);
   const target = isFromColumn ? undefined : findNamedTarget(context, node, targets, "GROUP BY");
-  return target?.expression ?? resolveUnknown(context.environment, bindExpression(context, node));
+  if (target !== undefined) return target.expression;
+  const bound = resolveUnknown(context.environment, bindExpression(context, node));
+  // Another grouping set may mean the same target by its name or number.
+  return targets.find(({ expression }) => sameExpression(expression, bound))?.expression ?? bound;
 }

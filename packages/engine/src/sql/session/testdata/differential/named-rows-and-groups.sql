@@ -48,3 +48,11 @@ SET TIME ZONE 1000;
 RESET timezone;
 CREATE TABLE ctas_empty AS SELECT 1 AS a WITH NO DATA;
 SELECT repeat('[', 50000)::json;
+CREATE TABLE lefts (id int PRIMARY KEY, a int, b text);
+CREATE TABLE rights (id bigint PRIMARY KEY, a int, c text);
+INSERT INTO lefts VALUES (1, 10, 'x'), (2, 20, 'y'), (3, NULL, NULL);
+INSERT INTO rights VALUES (1, 10, 'x'), (4, 40, 'z');
+-- A group is the same by its text, its output name and its number.
+SELECT a AS k, b, count(*) FROM lefts GROUP BY GROUPING SETS ((a, b), (k));
+SELECT a, count(*) FROM lefts GROUP BY GROUPING SETS ((a), (1));
+SELECT 1 AS k, count(*) FROM lefts GROUP BY ROLLUP (1::int);
