@@ -1,3 +1,4 @@
+import { oids } from "#sql/types/builtin-types.ts";
 import { cannotCast, coerceType } from "./coerce.ts";
 import type { Environment } from "./environment.ts";
 import type { Expression, TypeRef } from "./expression.ts";
@@ -39,6 +40,10 @@ export function convertColumns(
   if (plan.kind === "project") {
     const expressions = plan.expressions.map(convert);
     return { ...plan, expressions, columns: retyped(plan, expressions) };
+  }
+  if (plan.kind === "with" && plan.columns.some(({ type }) => type.oid === oids.unknown)) {
+    const body = convertColumns(plan.body, convert);
+    return { ...plan, body, columns: body.columns };
   }
   const slots = plan.columns.map((column, slot): Expression => ({
     kind: "column",

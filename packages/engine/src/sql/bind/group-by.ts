@@ -25,7 +25,7 @@ const groupingSetsMax = 4096;
 export function bindGroupBy(
   context: BindContext,
   clause: { readonly nodes: readonly Node[]; readonly isDistinct: boolean },
-  targets: readonly Target[],
+  targets: Target[],
 ): GroupBy {
   const { nodes, isDistinct } = clause;
   const groups: Expression[] = [];
@@ -60,7 +60,7 @@ function withoutRepeats(sets: readonly (readonly number[])[]): readonly (readonl
 function bindItem(
   context: BindContext,
   node: Node,
-  targets: readonly Target[],
+  targets: Target[],
   groups: Expression[],
 ): readonly (readonly number[])[] {
   if ("RowExpr" in node && node.RowExpr.row_format === "COERCE_IMPLICIT_CAST") {
@@ -99,7 +99,7 @@ function bindItem(
 function addGroup(
   context: BindContext,
   node: Node,
-  targets: readonly Target[],
+  targets: Target[],
   groups: Expression[],
 ): number {
   const expression = bindGroup(context, node, targets);
@@ -140,7 +140,7 @@ function addGroup(
 }
 
 /** A bare name is a column of FROM if there is one, and only then an output name. */
-function bindGroup(context: BindContext, node: Node, targets: readonly Target[]): Expression {
+function bindGroup(context: BindContext, node: Node, targets: Target[]): Expression {
   const parts = "ColumnRef" in node ? nameParts(node.ColumnRef.fields) : [];
   const isFromColumn =
     parts.length === 1 &&

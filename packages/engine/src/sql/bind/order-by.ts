@@ -16,6 +16,22 @@ import type { Target } from "./target-list.ts";
 export function findNamedTarget(
   context: BindContext,
   node: Node,
+  targets: Target[],
+  word: string,
+): Target | undefined {
+  const target = lookUpTarget(context, node, targets, word);
+  if (target === undefined) return undefined;
+  // What is compared cannot wait for INSERT or UNION to give it a type.
+  const expression = resolveUnknown(context.environment, target.expression);
+  if (expression === target.expression) return target;
+  const settled = { ...target, expression };
+  targets[targets.indexOf(target)] = settled;
+  return settled;
+}
+
+function lookUpTarget(
+  context: BindContext,
+  node: Node,
   targets: readonly Target[],
   word: string,
 ): Target | undefined {

@@ -3,6 +3,7 @@ import type { Node, SelectStmt } from "#sql/parse/ast.ts";
 import { AggregateStage } from "./aggregate-stage.ts";
 import { bindCondition } from "./expression-binding.ts";
 import { resolveUnknown } from "./coerce.ts";
+import { convertColumns } from "./coerce-columns.ts";
 import { deparse } from "./deparse.ts";
 import type { QueryLevel } from "./environment.ts";
 import type { Expression, SortKey } from "./expression.ts";
@@ -24,6 +25,8 @@ import type { Target } from "./target-list.ts";
 import { bindWindowClause } from "./bind-window-call.ts";
 import { groupedSets, setStage, windowStage } from "./window-stage.ts";
 import { formatType } from "#sql/types/type.ts";
+import { oids } from "#sql/types/builtin-types.ts";
+import { textType } from "./type-ref.ts";
 import { startOf } from "./start-of.ts";
 
 /**
@@ -51,8 +54,7 @@ export function bindSelect(
 
   const distinctOn = distinctOnItems(select);
   const isDistinct = select.distinctClause !== undefined;
-  const keepUnknown =
-    request.keepUnknown === true && !isDistinct && select.sortClause === undefined;
+  const keepUnknown = request.keepUnknown === true && (!isDistinct || distinctOn.length > 0);
   const targets = bindTargetList(
     context(clauses.select),
     select.targetList ?? [],
@@ -105,11 +107,14 @@ export function bindSelect(
   ({ plan, rewrite } = windowStage(scope, plan, rewrite));
   ({ plan, rewrite } = setStage(scope, plan, rewrite, setsPlaced));
 
+  const computed = targets.map((target) =>
+    isUntyped(target) ? { ...target, expression: placeholder } : target,
+  );
   plan = {
     kind: "project",
     input: plan,
-    expressions: targets.map((target) => rewrite(target.expression)),
-    columns: targets.map(targetColumn),
+    expressions: computed.map((target) => rewrite(target.expression)),
+    columns: computed.map(targetColumn),
   };
   if (on.length > 0) {
     plan = distinctOnPlan(plan, targets, on, orderBy);
@@ -125,7 +130,23 @@ export function bindSelect(
     plan = { kind: "lockRows", input: plan, locks: placed, columns: plan.columns };
   }
   plan = limit(plan, overTargets(targets, orderBy));
-  return withoutJunk(plan, targets);
+  const output = withoutJunk(plan, targets);
+  return targets.some(isUntyped) ? withUntyped(output, targets) : output;
+}
+
+/** A literal or a parameter that INSERT or a set operation has yet to give a type. */
+function isUntyped({ expression: { kind, result } }: Target): boolean {
+  return result.type.oid === oids.unknown && (kind === "constant" || kind === "parameter");
+}
+
+const placeholder: Expression = { kind: "constant", value: null, result: textType };
+
+/** Puts the untyped targets into the topmost node, above ORDER BY and LIMIT, where `convertColumns` finds them. */
+function withUntyped(plan: QueryPlan, targets: readonly Target[]): QueryPlan {
+  return convertColumns(plan, (expression, at) => {
+    const target = targets[at];
+    return target !== undefined && isUntyped(target) ? target.expression : expression;
+  });
 }
 
 /** The definitions of the WINDOW clause, for what is computed over them. */

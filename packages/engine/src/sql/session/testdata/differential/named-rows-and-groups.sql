@@ -56,3 +56,14 @@ INSERT INTO rights VALUES (1, 10, 'x'), (4, 40, 'z');
 SELECT a AS k, b, count(*) FROM lefts GROUP BY GROUPING SETS ((a, b), (k));
 SELECT a, count(*) FROM lefts GROUP BY GROUPING SETS ((a), (1));
 SELECT 1 AS k, count(*) FROM lefts GROUP BY ROLLUP (1::int);
+-- Literals and parameters take their type from INSERT or UNION, unless they are sorted or grouped by.
+CREATE TABLE dated (id int, day date, note text);
+INSERT INTO dated SELECT id, NULL FROM lefts ORDER BY a;
+INSERT INTO dated SELECT DISTINCT ON (a) id, '2020-01-01' FROM lefts;
+INSERT INTO dated SELECT id, NULL, 'x' FROM lefts GROUP BY 1, 3;
+INSERT INTO dated SELECT id, '2020-01-02', 'y' FROM lefts ORDER BY 3, 1 LIMIT 1;
+PREPARE first_dated AS INSERT INTO dated WITH w AS (TABLE lefts) SELECT id, $1 FROM w ORDER BY id LIMIT 1;
+EXECUTE first_dated ('2020-01-03');
+TABLE dated;
+(SELECT id, NULL FROM lefts ORDER BY id LIMIT 1) UNION ALL SELECT 1, 2;
+SELECT 'a', count(*) FROM lefts GROUP BY ROLLUP (1) UNION ALL SELECT 'b', 0;
