@@ -222,7 +222,7 @@ function wholeRow(
   relation: ScopeRelation,
   position: number | undefined,
 ): Expression {
-  const { relationOid = 0 } = relation;
+  const { relationOid = 0, joinAlias } = relation;
   const attributes = attributesOf(context.environment.catalog.snapshot, rowTypeOid(relationOid));
   // The row has all columns, also those that a view over it is too old to know. A hidden key has no number.
   const all = relation.columns.filter((column) => column.attributeNumber !== 0);
@@ -238,7 +238,7 @@ function wholeRow(
     : recordRef(
         fields.map((field, at) => ({ name: names[at] ?? "", typeOid: field.result.type.oid })),
       );
-  const row: Expression = { kind: "row", fields, names, result, position };
+  const row: Expression = { kind: "row", fields, names, joinAlias, result, position };
   return wherePresent(context, scope, depth, relation, row);
 }
 

@@ -260,6 +260,7 @@ export function liftExpression(expression: Expression, levels: number, nesting =
         slot: expression.slot,
         name: expression.name,
         table: expression.table,
+        ...(expression.mention && { mention: expression.mention }),
         result: expression.result,
         position: expression.position,
       };

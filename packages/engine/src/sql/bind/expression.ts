@@ -159,6 +159,8 @@ export interface Case extends Typed {
   /** Written as CASE x WHEN value …; each condition is x = value. */
   readonly isSimple?: boolean;
   readonly isNullIf?: boolean;
+  /** Nobody wrote it: it makes a value null where an outer join has no row. */
+  readonly isPresence?: boolean;
   readonly otherwise: Expression;
 }
 
@@ -206,6 +208,8 @@ export interface RowConstructor extends Typed {
   readonly fields: readonly Expression[];
   /** The columns' names when the row is a relation's; ROW(…) has none. */
   readonly names?: readonly string[] | undefined;
+  /** See ScopeRelation. */
+  readonly joinAlias?: string | undefined;
   /** Written as ROW(…)::type. */
   readonly isCast?: boolean;
 }

@@ -12,7 +12,7 @@ import { operatorCall } from "./operator-call.ts";
 import type { JoinPlan } from "./query-plan.ts";
 import { padded } from "./row-presence.ts";
 import { Scope } from "./scope.ts";
-import type { ScopeColumn, ScopeRelation } from "./scope.ts";
+import type { ScopeColumn } from "./scope.ts";
 import { clauses } from "./bind-context.ts";
 import type { BindContext } from "./bind-context.ts";
 import { boolType } from "./type-ref.ts";
@@ -221,12 +221,14 @@ function aliased({ notes }: Environment, item: FromItem, node: JoinExpr): FromIt
   if (node.alias === undefined) {
     if (node.join_using_alias === undefined) return item;
     const names = nameParts(node.usingClause);
-    const relation: ScopeRelation = {
-      alias: node.join_using_alias.aliasname ?? "",
-      schema: undefined,
-      columns: item.columns.slice(0, names.length),
-      table: undefined,
-    };
+    const alias = node.join_using_alias.aliasname ?? "";
+    // Without the alias, the name of a computed column may mean another one in the text of a view.
+    const columns = item.columns.slice(0, names.length).map((column) => {
+      const { name, expression } = column;
+      if (notes === undefined || expression.mention === undefined) return column;
+      return { ...column, expression: { ...expression, mention: { table: alias, name } } };
+    });
+    const relation = { alias, joinAlias: alias, schema: undefined, columns, table: undefined };
     return { ...item, relations: [...item.relations, relation] };
   }
   const alias = node.alias.aliasname ?? "";
@@ -245,7 +247,7 @@ function aliased({ notes }: Environment, item: FromItem, node: JoinExpr): FromIt
       `join expression "${alias}" has ${index} columns available but ${aliases.length} columns specified`,
     );
   }
-  const relation: ScopeRelation = { alias, schema: undefined, columns, table: undefined };
+  const relation = { alias, joinAlias: table, schema: undefined, columns, table: undefined };
   if (table !== undefined) notes?.keepAlias(relation, table);
   return {
     plan: item.plan,

@@ -62,6 +62,7 @@ export function valueWherePresent(value: Expression, presence: Expression): Expr
   const isThere: Expression = { kind: "nullTest", arg: presence, negated: true, result: boolType };
   return {
     kind: "case",
+    isPresence: true,
     branches: [{ when: isThere, then: value }],
     otherwise: { kind: "constant", value: null, result },
     result,

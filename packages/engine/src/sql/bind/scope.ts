@@ -27,6 +27,8 @@ export interface ScopeRelation {
   readonly relationOid?: number | undefined;
   /** What the relation itself is called, whatever its alias. */
   readonly relationName?: string | undefined;
+  /** What the text of a view calls a join by. Its columns only know the relations within it. */
+  readonly joinAlias?: string | undefined;
   /** A function in FROM that gives one column. */
   readonly isScalarFunction?: boolean | undefined;
   /** Known, for better messages, but hidden by an alias over it. */

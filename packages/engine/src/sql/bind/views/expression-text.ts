@@ -165,11 +165,14 @@ export class ExpressionText {
     if (mention !== undefined && this.#query.options.spellsMerged !== true) {
       return { text: quoteIdentifier(mention.name), name: mention.name };
     }
-    const [branch] = expression.kind === "case" ? expression.branches : [];
+    const [branch] =
+      expression.kind === "case" && expression.isPresence === true ? expression.branches : [];
     const row = branch?.then.kind === "row" ? branch.then : expression;
-    if (row.kind !== "row" || row.names === undefined) return undefined;
+    if (row.kind !== "row" || row.names === undefined || row.isCast === true) return undefined;
     const [field] = row.fields;
-    const table = field?.kind === "column" || field?.kind === "outer" ? field.table : undefined;
+    const table =
+      row.joinAlias ??
+      (field?.kind === "column" || field?.kind === "outer" ? field.table : undefined);
     if (table === undefined) return undefined;
     return { text: `${quoteIdentifier(this.#place.names.of(table))}.*`, isRow: true };
   }

@@ -67,3 +67,14 @@ EXECUTE first_dated ('2020-01-03');
 TABLE dated;
 (SELECT id, NULL FROM lefts ORDER BY id LIMIT 1) UNION ALL SELECT 1, 2;
 SELECT 'a', count(*) FROM lefts GROUP BY ROLLUP (1) UNION ALL SELECT 'b', 0;
+-- Whole rows and aliases of joins mean in a view what they mean in its query.
+CREATE VIEW kept1 AS SELECT to_json(CASE WHEN id = 1 THEN l END) FROM lefts l;
+TABLE kept1;
+CREATE VIEW kept2 AS SELECT to_json(j) FROM lefts JOIN rights USING (a) AS j;
+TABLE kept2;
+CREATE VIEW kept3 AS SELECT to_json(j), (SELECT j.b) FROM (lefts FULL JOIN rights USING (id, a)) j;
+TABLE kept3;
+CREATE VIEW kept4 AS SELECT (SELECT j.a FROM rights r WHERE r.id = 4) FROM lefts FULL JOIN rights USING (a) AS j;
+TABLE kept4;
+CREATE VIEW kept5 AS SELECT to_json(s::lefts) FROM (SELECT 1 AS p, 1.5 AS q, 'x' AS r) s;
+TABLE kept5;
