@@ -1,10 +1,8 @@
 import { notSupported } from "#base/errors.ts";
 import type { CommonTableExpr, Node, SelectStmt, WithClause } from "#sql/parse/ast.ts";
-import { deparseSortKey, listed } from "#sql/bind/deparse.ts";
-import type { DeparseStyle } from "#sql/bind/deparse.ts";
+import { listed } from "#sql/bind/deparse.ts";
 import { nameParts } from "#sql/bind/environment.ts";
 import { phraseOf, strengths } from "#sql/bind/locking.ts";
-import { someExpression } from "#sql/bind/expression-walk.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { Scope } from "#sql/bind/scope.ts";
 import type { Target } from "#sql/bind/target-list.ts";
@@ -164,12 +162,11 @@ export class QueryText {
   }
 
   /**
-   * The number of the output column that this is. Read again, a subquery equals no other, so the stored text cannot
-   * repeat it.
+   * The number of the output column that this is. Written out, it might be read as another one: of two columns that are
+   * alike, or by a name that an output column has too.
    */
   #numberOf(expression: Expression, targets: readonly Target[]): string | undefined {
     if (this.options.namesAll !== true) return undefined;
-    if (!someExpression(expression, ({ kind }) => kind === "subquery")) return undefined;
     const at = targets.findIndex((target) => !target.isJunk && target.expression === expression);
     return at < 0 ? undefined : String(at + 1);
   }
@@ -229,17 +226,14 @@ export class QueryText {
     }
   }
 
-  /** Of set operations and VALUES, whose columns have numbers only. */
-  #order(select: SelectStmt, { indent }: QueryPlace): string {
+  /** Of set operations and VALUES, whose columns go by their numbers, except within an expression. */
+  #order(select: SelectStmt, place: QueryPlace): string {
     const keys = this.notes.orders.get(select) ?? [];
     if (keys.length === 0) return "";
-    const style: DeparseStyle = {
-      column: ({ slot }) => String(slot + 1),
-      subquery: () => "",
-      bareIntegers: true,
-    };
-    const items = keys.map((key) => deparseSortKey(key, style));
-    return `${lineAt(indent)}  ORDER BY ${items.join(", ")}`;
+    const expressions = new ExpressionText(this, undefined, place);
+    const show = (key: Expression): string =>
+      key.kind === "column" ? String(key.slot + 1) : expressions.item(key);
+    return `${lineAt(place.indent)}  ORDER BY ${expressions.keys(keys, show)}`;
   }
 
   #limit(select: SelectStmt, place: QueryPlace): string {

@@ -78,3 +78,10 @@ CREATE VIEW kept4 AS SELECT (SELECT j.a FROM rights r WHERE r.id = 4) FROM lefts
 TABLE kept4;
 CREATE VIEW kept5 AS SELECT to_json(s::lefts) FROM (SELECT 1 AS p, 1.5 AS q, 'x' AS r) s;
 TABLE kept5;
+-- So do ORDER BY and GROUP BY.
+CREATE VIEW kept6 AS VALUES (1, 5), (2, 3) ORDER BY column2 + 1 LIMIT 1;
+TABLE kept6;
+CREATE VIEW kept7 AS SELECT id AS k, -id AS id FROM lefts FULL JOIN rights USING (id) ORDER BY k LIMIT 1;
+TABLE kept7;
+CREATE VIEW kept8 AS SELECT a, a AS again FROM lefts GROUP BY GROUPING SETS ((1), (2));
+TABLE kept8;
