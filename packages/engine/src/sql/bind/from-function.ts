@@ -24,8 +24,8 @@ type FunctionCall = FunctionScanPlan["calls"][number];
 interface BoundFromCall {
   readonly call: FunctionCall;
   readonly columns: readonly OutputColumn[];
-  /** One column without a name of its own. */
-  readonly isUnnamed: boolean;
+  /** It gives rows, even if they have one column. */
+  readonly givesRows: boolean;
 }
 
 /** f(…) [WITH ORDINALITY] and ROWS FROM (f(…), g(…)) in FROM. */
@@ -66,7 +66,7 @@ export function bindFromFunction(level: FromLevel, node: RangeFunction): FromIte
     schema: undefined,
     table: undefined,
     columnAliases: node.alias,
-    isScalarFunction: columns.length === 1,
+    isScalarFunction: columns.length === 1 && calls[0]?.givesRows === false,
   });
 }
 
@@ -98,7 +98,7 @@ function bindCall(
     columns: [
       { ...scalar.result, name: alias ?? outputName(node), tableId: 0, attributeNumber: 0 },
     ],
-    isUnnamed: true,
+    givesRows: false,
   };
 }
 
@@ -139,10 +139,10 @@ function bindSetCall(
     called.forColumns === undefined && definitions === undefined
       ? expandRows(environment, called, resolved.returnType)
       : withColumns(environment, called, args[0], definitions);
+  const givesRows =
+    fn.columns.length !== 1 || called.forColumns !== undefined || fn.rowTypeOid !== undefined;
   const columns = fn.columns.map((column): OutputColumn => ({
-    ...(fn.columns.length === 1 && called.forColumns === undefined && fn.rowTypeOid === undefined
-      ? typeRef(resolved.returnType)
-      : typeRef(column.typeOid, column.typmod)),
+    ...(givesRows ? typeRef(column.typeOid, column.typmod) : typeRef(resolved.returnType)),
     name: column.name === "" ? (alias ?? name) : column.name,
     tableId: 0,
     attributeNumber: 0,
@@ -155,6 +155,6 @@ function bindSetCall(
       width: columns.length,
     },
     columns,
-    isUnnamed: fn.columns.length === 1 && fn.columns[0]?.name === "",
+    givesRows,
   };
 }

@@ -85,3 +85,5 @@ CREATE VIEW kept7 AS SELECT id AS k, -id AS id FROM lefts FULL JOIN rights USING
 TABLE kept7;
 CREATE VIEW kept8 AS SELECT a, a AS again FROM lefts GROUP BY GROUPING SETS ((1), (2));
 TABLE kept8;
+-- A record of one field is a row all the same.
+SELECT to_json(x) FROM json_to_recordset('[{"a":1}]') x (a int);
