@@ -338,6 +338,10 @@ export function sameExpression(left: Expression, right: Expression): boolean {
     case "rowComparison":
       if (right.kind !== "rowComparison" || left.operator !== right.operator) return false;
       break;
+    case "row":
+      // JSON shows the names.
+      if (right.kind !== "row" || left.names?.join("\0") !== right.names?.join("\0")) return false;
+      break;
     case "field":
       if (right.kind !== "field" || left.index !== right.index) return false;
       break;
@@ -362,7 +366,6 @@ export function sameExpression(left: Expression, right: Expression): boolean {
     case "caseOperand":
     case "coalesce":
     case "array":
-    case "row":
       break;
   }
   return sameExpressions(childrenOf(left), childrenOf(right));

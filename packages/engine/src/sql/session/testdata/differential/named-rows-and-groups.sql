@@ -87,3 +87,4 @@ CREATE VIEW kept8 AS SELECT a, a AS again FROM lefts GROUP BY GROUPING SETS ((1)
 TABLE kept8;
 -- A record of one field is a row all the same.
 SELECT to_json(x) FROM json_to_recordset('[{"a":1}]') x (a int);
+SELECT json_agg(x), json_agg(ROW(a)) FROM (SELECT 1 AS a) x;
