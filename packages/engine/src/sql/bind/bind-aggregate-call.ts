@@ -10,7 +10,7 @@ import { checkWithinGroup, orderedSetKeys, unifyHypothetical } from "./bind-orde
 import { bindSortKey } from "./bind-sort-key.ts";
 import { aggregateLabel } from "./deparse.ts";
 import type { AggregateCall, Expression } from "./expression.ts";
-import { mapChildren, sameExpressions, someExpression } from "./expression-walk.ts";
+import { mapChildren, mapSubquery, sameExpressions, someExpression } from "./expression-walk.ts";
 import { visitOuterColumns, visitOuterOfExpression } from "./outer-columns.ts";
 import type { Scope } from "./scope.ts";
 import { clauses } from "./bind-context.ts";
@@ -180,10 +180,16 @@ function bindOuterAggregate(
 }
 
 /** The expression as the row `levels` further out sees it, where its columns are own ones. */
-function lower(expression: Expression, levels: number): Expression {
-  if (expression.kind !== "outer") {
-    return mapChildren(expression, (child) => lower(child, levels));
+function lower(expression: Expression, levels: number, nesting = 0): Expression {
+  const lowerChild = (child: Expression): Expression => lower(child, levels, nesting);
+  if (expression.kind === "subquery") {
+    return mapSubquery(expression, lowerChild, (inner, depth) =>
+      lower(inner, levels, nesting + depth),
+    );
   }
+  if (expression.kind !== "outer") return mapChildren(expression, lowerChild);
+  // Rows within the expression's own subqueries move along.
+  if (expression.depth <= nesting) return expression;
   if (expression.depth > levels) return { ...expression, depth: expression.depth - levels };
   const { slot, name, table, result, position } = expression;
   return { kind: "column", slot, name, table, result, position };

@@ -88,3 +88,5 @@ TABLE kept8;
 -- A record of one field is a row all the same.
 SELECT to_json(x) FROM json_to_recordset('[{"a":1}]') x (a int);
 SELECT json_agg(x), json_agg(ROW(a)) FROM (SELECT 1 AS a) x;
+-- The aggregate moves to the outer query with its subquery.
+SELECT (SELECT sum((SELECT (SELECT l.a + r.a) FROM rights r WHERE r.id = 4))) FROM lefts l;
