@@ -172,7 +172,7 @@ export function bindArray(context: BindContext, node: A_ArrayExpr, targetOid?: n
 }
 
 export function bindRow(context: BindContext, node: RowExpr): Expression {
-  const fields = (node.args ?? []).flatMap((arg) => bindRowField(context, arg));
+  const fields = bindRowFields(context, node);
   return {
     kind: "row",
     fields,
@@ -185,6 +185,11 @@ export function bindRow(context: BindContext, node: RowExpr): Expression {
     ),
     position: context.environment.position(node.location),
   };
+}
+
+/** The fields of ROW(…), where `t.*` is as many as t has columns. */
+export function bindRowFields(context: BindContext, node: RowExpr): readonly Expression[] {
+  return (node.args ?? []).flatMap((arg) => bindRowField(context, arg));
 }
 
 function bindRowField(context: BindContext, node: Node): readonly Expression[] {

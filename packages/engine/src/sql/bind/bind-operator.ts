@@ -4,6 +4,7 @@ import { oids } from "#sql/types/builtin-types.ts";
 import { resolveOperator } from "#sql/types/resolve.ts";
 import { getType, itemTypeOf } from "#sql/types/type.ts";
 import { comparedFor } from "./case-operand.ts";
+import { bindRowFields } from "./bind-conditional.ts";
 import { bindExpression } from "./expression-binding.ts";
 import { bindRowSubqueryComparison } from "./bind-subquery.ts";
 import { coerceArgument, coerceType, ofAnyType } from "./coerce.ts";
@@ -103,7 +104,7 @@ function bindInnermost(context: BindContext, node: A_Expr): Expression {
       return bindRowComparison(context, symbol, node.lexpr.RowExpr, node.rexpr.RowExpr, position);
     }
     if ("SubLink" in node.rexpr && node.rexpr.SubLink.subLinkType === "EXPR_SUBLINK") {
-      const left = (node.lexpr.RowExpr.args ?? []).map((arg) => bindExpression(context, arg));
+      const left = bindRowFields(context, node.lexpr.RowExpr);
       return bindRowSubqueryComparison(context, {
         symbol,
         left,
@@ -117,19 +118,23 @@ function bindInnermost(context: BindContext, node: A_Expr): Expression {
   return operatorCall(context.environment, { symbol, left, right, position });
 }
 
+/** One of the comparisons that BETWEEN or IN stands for. Rows are compared field by field there too. */
+function bindComparison(
+  context: BindContext,
+  node: A_Expr,
+  symbol: string,
+  rexpr: Node,
+): Expression {
+  return bindInnermost(context, { ...node, name: [{ String: { sval: symbol } }], rexpr });
+}
+
 function bindBetween(context: BindContext, node: A_Expr): Expression {
   const position = context.environment.position(node.location);
   const [low, high] = listItems(node.rexpr);
-  const value = required(node.lexpr);
   const negated = node.kind === "AEXPR_NOT_BETWEEN" || node.kind === "AEXPR_NOT_BETWEEN_SYM";
   const symmetric = node.kind === "AEXPR_BETWEEN_SYM" || node.kind === "AEXPR_NOT_BETWEEN_SYM";
   const compare = (symbol: string, bound: Node | undefined): Expression =>
-    operatorCall(context.environment, {
-      symbol,
-      left: bindExpression(context, value),
-      right: bindExpression(context, required(bound)),
-      position,
-    });
+    bindComparison(context, node, symbol, required(bound));
   const between = (first: Node | undefined, last: Node | undefined): Expression => ({
     kind: negated ? "or" : "and",
     args: negated
@@ -158,14 +163,11 @@ function bindIn(context: BindContext, node: A_Expr, symbol: string): Expression 
   const negated = symbol === "<>";
   const leftNode = required(node.lexpr);
   const itemNodes = listItems(node.rexpr);
+  const list = longListOf(environment, itemNodes);
   if ("RowExpr" in leftNode) {
     const leftRow = leftNode.RowExpr;
-    const comparisons = itemNodes.map((item) => {
-      if (!("RowExpr" in item)) {
-        throw new SqlError("undefined_function", `operator does not exist: record ${symbol} …`, {
-          position,
-        });
-      }
+    const comparisons = (list?.rows().flat() ?? itemNodes).map((item) => {
+      if (!("RowExpr" in item)) return bindComparison(context, node, symbol, item);
       const compare = () => bindRowComparison(context, symbol, leftRow, item.RowExpr, position);
       return environment.kept?.bind(item, compare) ?? compare();
     });
@@ -174,7 +176,6 @@ function bindIn(context: BindContext, node: A_Expr, symbol: string): Expression 
     return { kind: negated ? "and" : "or", args: comparisons, result: boolType, position };
   }
   const arg = bindExpression(context, leftNode);
-  const list = longListOf(environment, itemNodes);
   const long = list && bindLongIn(context, { arg, list, negated, position });
   if (long !== undefined) return long;
   const items = (list?.rows().flat() ?? itemNodes).map((item) => bindExpression(context, item));
@@ -274,19 +275,11 @@ function bindDistinct(context: BindContext, node: A_Expr): Expression {
     return isRowValue(arg) ? { ...test, isOfWhole: true } : test;
   }
   if ("RowExpr" in leftNode && "RowExpr" in rightNode) {
-    const lefts = leftNode.RowExpr.args ?? [];
-    const rights = rightNode.RowExpr.args ?? [];
+    const lefts = bindRowFields(context, leftNode.RowExpr);
+    const rights = bindRowFields(context, rightNode.RowExpr);
     checkSameLength(lefts, rights, position);
     const args = lefts.map((left, index) =>
-      distinct(
-        context,
-        bindExpression(context, left),
-        bindExpression(context, required(rights[index])),
-        {
-          negated,
-          position,
-        },
-      ),
+      distinct(context, left, rights[index] ?? left, { negated, position }),
     );
     return { kind: negated ? "and" : "or", args, result: boolType, position };
   }
@@ -353,7 +346,7 @@ function bindRowComparison(
   right: RowExpr,
   position: number | undefined,
 ): Expression {
-  const leftFields = (left.args ?? []).map((arg) => bindExpression(context, arg));
-  const rightFields = (right.args ?? []).map((arg) => bindExpression(context, arg));
+  const leftFields = bindRowFields(context, left);
+  const rightFields = bindRowFields(context, right);
   return compareRows(context, { symbol, left: leftFields, right: rightFields, position });
 }

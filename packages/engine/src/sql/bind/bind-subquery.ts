@@ -1,6 +1,7 @@
 import { SqlError, notSupported } from "#base/errors.ts";
 import type { Node, SubLink } from "#sql/parse/ast.ts";
 import { oids } from "#sql/types/builtin-types.ts";
+import { bindRowFields } from "./bind-conditional.ts";
 import { bindExpression } from "./expression-binding.ts";
 import { compareRows } from "./row-comparison.ts";
 import { coerceArgument } from "./coerce.ts";
@@ -40,7 +41,7 @@ function bindLink(context: BindContext, node: SubLink): Expression {
       if (testexpr === undefined) throw notSupported("ANY without an operand", { position });
       const left =
         "RowExpr" in testexpr
-          ? (testexpr.RowExpr.args ?? []).map((arg) => bindExpression(context, arg))
+          ? bindRowFields(context, testexpr.RowExpr)
           : [bindExpression(context, testexpr)];
       const symbol = nameParts(node.operName).at(-1) ?? "=";
       const mode = node.subLinkType === "ANY_SUBLINK" ? "any" : "all";

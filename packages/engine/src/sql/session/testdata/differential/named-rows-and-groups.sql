@@ -90,3 +90,8 @@ SELECT to_json(x) FROM json_to_recordset('[{"a":1}]') x (a int);
 SELECT json_agg(x), json_agg(ROW(a)) FROM (SELECT 1 AS a) x;
 -- The aggregate moves to the outer query with its subquery.
 SELECT (SELECT sum((SELECT (SELECT l.a + r.a) FROM rights r WHERE r.id = 4))) FROM lefts l;
+-- Rows are compared field by field in every form.
+SELECT id, (id, a) BETWEEN (1, 1) AND (3, 5), (id, a) IN ((1, 10), NULL) FROM lefts;
+SELECT id FROM rights WHERE (id, a) BETWEEN (1, 1) AND (3, 5);
+SELECT id, ROW(l.*) = ROW(l.*), ROW(l.*) IN (TABLE rights), (1, 10, 'x'::text) IN (l) FROM lefts l;
+SELECT ROW(l.*) IS DISTINCT FROM ROW(r.*) FROM lefts l JOIN rights r USING (id);
