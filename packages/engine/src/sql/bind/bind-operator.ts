@@ -220,9 +220,15 @@ function bindArrayComparison(context: BindContext, node: A_Expr, symbol: string)
   const left = bindExpression(context, required(node.lexpr));
   let array = bindExpression(context, required(node.rexpr));
   const arrayPosition = array.position;
-  // An undecided array gets the element type of the left side.
+  // An undecided array gets the element type that the operator takes: that of the left side, for an equality.
   if (array.result.type.oid === oids.unknown) {
-    const elementOid = left.result.type.oid === oids.unknown ? oids.text : left.result.type.oid;
+    const leftOid = left.result.type.oid === oids.unknown ? oids.text : left.result.type.oid;
+    const { functions } = environment.catalog;
+    const taken =
+      symbol === "=" || symbol === "<>"
+        ? undefined
+        : resolveOperator(functions, symbol, leftOid, oids.unknown, position).argTypes[1];
+    const elementOid = taken === undefined || getType(taken).kind === "pseudo" ? leftOid : taken;
     const arrayOid = getType(elementOid).arrayOid;
     if (arrayOid !== 0) {
       array = coerceType(environment, array, typeRef(arrayOid), "implicit") ?? array;

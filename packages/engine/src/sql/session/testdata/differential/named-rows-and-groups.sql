@@ -95,3 +95,5 @@ SELECT id, (id, a) BETWEEN (1, 1) AND (3, 5), (id, a) IN ((1, 10), NULL) FROM le
 SELECT id FROM rights WHERE (id, a) BETWEEN (1, 1) AND (3, 5);
 SELECT id, ROW(l.*) = ROW(l.*), ROW(l.*) IN (TABLE rights), (1, 10, 'x'::text) IN (l) FROM lefts l;
 SELECT ROW(l.*) IS DISTINCT FROM ROW(r.*) FROM lefts l JOIN rights r USING (id);
+-- The operator decides the type of an array that has none.
+SELECT '{"a":1}'::jsonb ? ANY ('{a,b}'), 'a'::char(3) LIKE ANY ('{"a  "}');
