@@ -1,5 +1,5 @@
 import { SqlError, notSupported } from "#base/errors.ts";
-import type { CommonTableExpr, SelectStmt, WithClause } from "#sql/parse/ast.ts";
+import type { CommonTableExpr, Node, SelectStmt, WithClause } from "#sql/parse/ast.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { formatType } from "#sql/types/type.ts";
 import { coerceColumns } from "./coerce-columns.ts";
@@ -23,9 +23,10 @@ export function bindWith(
   const inner: QueryRequest = { ...request, ctes: frame };
   const names = new Set<string>();
   const ctes: BoundCte[] = [];
-  for (const node of clause.ctes ?? []) {
-    if (!("CommonTableExpr" in node)) continue;
-    const cte = node.CommonTableExpr;
+  const written = (clause.ctes ?? []).flatMap((node) =>
+    "CommonTableExpr" in node ? [node.CommonTableExpr] : [],
+  );
+  for (const cte of clause.recursive === true ? inOrderOfUse(written) : written) {
     const name = cte.ctename ?? "";
     if (names.has(name)) {
       throw new SqlError("duplicate_alias", `WITH query name "${name}" specified more than once`, {
@@ -42,6 +43,22 @@ export function bindWith(
   }
   const body = bindBody(inner);
   return { kind: "with", ctes, body, columns: body.columns };
+}
+
+/** Under RECURSIVE a query sees those behind it too, so what it reads is bound first. */
+function inOrderOfUse(ctes: readonly CommonTableExpr[]): readonly CommonTableExpr[] {
+  if (ctes.length === 1) return ctes;
+  const byName = new Map(ctes.map((cte) => [cte.ctename, cte]));
+  const waiting = new Set(ctes);
+  const ordered: CommonTableExpr[] = [];
+  const add = (cte: CommonTableExpr | undefined): void => {
+    if (cte === undefined || !waiting.delete(cte)) return;
+    const { read, defined } = relationNames(cte.ctequery);
+    for (const name of read) if (!defined.has(name)) add(byName.get(name));
+    ordered.push(cte);
+  };
+  for (const cte of ctes) add(cte);
+  return ordered;
 }
 
 interface CtePlace {
@@ -238,22 +255,23 @@ function numericRank(oid: number): number {
 
 /** Whether a name without schema is read anywhere in the tree. An inner WITH of the same name counts too. */
 function mentionsRelation(tree: unknown, name: string): boolean {
+  return relationNames(tree).read.has(name);
+}
+
+/** The names without schema that the tree reads, and those that a WITH in it defines. */
+function relationNames(tree: unknown): Record<"read" | "defined", ReadonlySet<string>> {
+  const [read, defined] = [new Set<string>(), new Set<string>()];
   // Long chains of operators nest too deep for a recursion.
   const ahead = [tree];
   while (ahead.length > 0) {
     const value = ahead.pop();
     if (typeof value !== "object" || value === null) continue;
-    if (
-      "RangeVar" in value &&
-      typeof value.RangeVar === "object" &&
-      value.RangeVar !== null &&
-      "relname" in value.RangeVar &&
-      value.RangeVar.relname === name &&
-      !("schemaname" in value.RangeVar)
-    ) {
-      return true;
+    const node = value as Node;
+    if ("CommonTableExpr" in node) defined.add(node.CommonTableExpr.ctename ?? "");
+    if ("RangeVar" in node && node.RangeVar.schemaname === undefined) {
+      read.add(node.RangeVar.relname ?? "");
     }
     for (const inner of Object.values(value) as readonly unknown[]) ahead.push(inner);
   }
-  return false;
+  return { read, defined };
 }

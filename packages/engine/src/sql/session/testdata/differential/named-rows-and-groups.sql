@@ -97,3 +97,6 @@ SELECT id, ROW(l.*) = ROW(l.*), ROW(l.*) IN (TABLE rights), (1, 10, 'x'::text) I
 SELECT ROW(l.*) IS DISTINCT FROM ROW(r.*) FROM lefts l JOIN rights r USING (id);
 -- The operator decides the type of an array that has none.
 SELECT '{"a":1}'::jsonb ? ANY ('{a,b}'), 'a'::char(3) LIKE ANY ('{"a  "}');
+-- Under RECURSIVE a later query hides a table.
+WITH RECURSIVE a AS (SELECT id FROM lefts), lefts AS (SELECT 7 AS id) TABLE a;
+WITH RECURSIVE a AS (WITH b AS (SELECT 1) TABLE b), b AS (TABLE a) TABLE b;
