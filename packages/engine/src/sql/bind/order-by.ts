@@ -5,12 +5,13 @@ import { sortKey } from "./bind-sort-key.ts";
 import { resolveUnknown } from "./coerce.ts";
 import { nameParts } from "./environment.ts";
 import type { Expression, SortKey } from "./expression.ts";
-import { sameExpression } from "./expression-walk.ts";
+import { sameExpression, someExpression } from "./expression-walk.ts";
+import { sameSyntax } from "./same-syntax.ts";
 import type { BindContext } from "./bind-context.ts";
 import type { Target } from "./target-list.ts";
 
 /**
- * The target that an item of ORDER BY, GROUP BY or DISTINCT ON names by alias or position;
+ * The target that an item of ORDER BY, GROUP BY or DISTINCT ON names by alias or position, or whose subquery it repeats;
  * undefined when it is an expression of its own.
  */
 export function findNamedTarget(
@@ -66,7 +67,13 @@ function lookUpTarget(
     }
     return target;
   }
-  return undefined;
+  // Bound subqueries cannot be compared, so one that is repeated is known by its syntax.
+  return targets.find(
+    ({ written, expression }) =>
+      written !== undefined &&
+      someExpression(expression, ({ kind }) => kind === "subquery") &&
+      sameSyntax(context.environment.source, written, node),
+  );
 }
 
 /** Binds ORDER BY; expressions that are not in the target list are added to it as junk. */
@@ -97,6 +104,7 @@ export function addTarget(context: BindContext, node: Node, targets: Target[]): 
   targets.push({
     name: `sort ${targets.length}`,
     expression: bound,
+    written: node,
     tableId: 0,
     attributeNumber: 0,
     isJunk: true,

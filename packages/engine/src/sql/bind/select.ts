@@ -71,7 +71,11 @@ export function bindSelect(
     { nodes: select.groupClause ?? [], isDistinct: select.groupDistinct === true },
     targets,
   );
-  const on = distinctOn.map((item) => bindDistinctOn(context(clauses.distinctOn), item, targets));
+  const on = [
+    ...new Set(
+      distinctOn.map((item) => bindDistinctOn(context(clauses.distinctOn), item, targets)),
+    ),
+  ];
   const limit = limited(context(clauses.limit), select);
   if (isDistinct && on.length === 0) checkDistinct(targets, orderBy);
   environment.notes?.selects.set(select, {

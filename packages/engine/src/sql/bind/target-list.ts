@@ -16,6 +16,8 @@ export interface Target {
   readonly tableId: number;
   readonly attributeNumber: number;
   readonly isJunk: boolean;
+  /** Absent for the columns of a star. */
+  readonly written?: Node;
 }
 
 /** Binds a SELECT or RETURNING list; `row` is the shape of the row it is over, for the origin of plain columns. */
@@ -44,6 +46,7 @@ export function bindTargetList(
     return [
       {
         name: name ?? outputName(val),
+        written: val,
         expression,
         tableId: origin?.tableId ?? 0,
         attributeNumber: origin?.attributeNumber ?? 0,

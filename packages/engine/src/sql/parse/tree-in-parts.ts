@@ -22,7 +22,7 @@ const forms: Readonly<Record<Link, { head: string; tail: string; standIn: string
 const listFields = { select: "targetList", values: "valuesLists", with: "withClause" } as const;
 
 /** The fields of a tree that hold places in the text, in bytes; -1 is no place. */
-const placeFields: ReadonlySet<string> = new Set([
+export const placeFields: ReadonlySet<string> = new Set([
   "location",
   "name_location",
   "list_start",

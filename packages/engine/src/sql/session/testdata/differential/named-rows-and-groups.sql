@@ -100,3 +100,9 @@ SELECT '{"a":1}'::jsonb ? ANY ('{a,b}'), 'a'::char(3) LIKE ANY ('{"a  "}');
 -- Under RECURSIVE a later query hides a table.
 WITH RECURSIVE a AS (SELECT id FROM lefts), lefts AS (SELECT 7 AS id) TABLE a;
 WITH RECURSIVE a AS (WITH b AS (SELECT 1) TABLE b), b AS (TABLE a) TABLE b;
+-- An item that repeats another one means it, also with a subquery.
+SELECT DISTINCT (SELECT l.a) FROM lefts l ORDER BY (SELECT l.a);
+SELECT (SELECT l.a) + 1, count(*) FROM lefts l GROUP BY (SELECT l.a) + 1;
+SELECT DISTINCT ON ((SELECT l.a)) id FROM lefts l ORDER BY (SELECT l.a), id;
+SELECT (SELECT l.id * 1) FROM lefts l ORDER BY (SELECT l.id * -1);
+SELECT DISTINCT ON (a, 1) a FROM lefts ORDER BY a, id;
