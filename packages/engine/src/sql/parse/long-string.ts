@@ -1,5 +1,4 @@
 import type { ParseResult } from "libpg-query";
-import { nextLexemeAt } from "./lexeme-reader.ts";
 
 /** Shorter strings go to the grammar as they are. */
 const lengthMin = 65_536;
@@ -22,7 +21,9 @@ export function longStringAt(text: string, start: number, end: number): string |
 
 /** 'a' and 'b' in two lines are one string. */
 function mayContinue(text: string, end: number): boolean {
-  return text.charAt(nextLexemeAt(text, end)) === "'";
+  let after = end;
+  while (text.charCodeAt(after) <= 0x20) after++;
+  return text.charAt(after) === "'";
 }
 
 /** Puts the strings where the grammar saw empty ones; answers the places of those that it took for something else. */

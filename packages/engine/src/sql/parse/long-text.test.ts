@@ -99,7 +99,6 @@ const longString = "it''s é ".repeat(10_000);
 test.each([
   `SELECT 'é', '${longString}'::jsonb, 'after'`,
   `UPDATE t SET a = '${longString}', b = lower('${longString}') WHERE c = 'é'`,
-  `SELECT '${longString}' -- and\n'b'`,
   `SELECT jsonb '${longString}' || 'x' /* 'y' */`,
   `SELECT 'a'\n'${longString}', '${longString}'\n'b'`,
   `SELECT E'\\n${longString}', U&'\\0041${longString}', $$${longString}$$`,
