@@ -102,9 +102,10 @@ function addGroup(
   targets: Target[],
   groups: Expression[],
 ): number {
-  const expression = bindGroup(context, node, targets);
+  const written = bindGroup(context, node, targets);
+  const expression = asTarget(written, targets);
   context.environment.notes?.groups.set(node, expression);
-  const position = startOf(expression);
+  const position = startOf(written);
   // An aggregate of this query may stand in a subquery.
   const pendingKinds = new Set<string | undefined>();
   mapColumns(expression, ({ slot }) => {
@@ -139,6 +140,12 @@ function addGroup(
   return groups.length - 1;
 }
 
+/** The target that is written alike, since another grouping set may mean it by its name or number. */
+function asTarget(group: Expression, targets: readonly Target[]): Expression {
+  if (targets.some(({ expression }) => expression === group)) return group;
+  return targets.find(({ expression }) => sameExpression(expression, group))?.expression ?? group;
+}
+
 /** A bare name is a column of FROM if there is one, and only then an output name. */
 function bindGroup(context: BindContext, node: Node, targets: Target[]): Expression {
   const parts = "ColumnRef" in node ? nameParts(node.ColumnRef.fields) : [];
@@ -146,8 +153,5 @@ function bindGroup(context: BindContext, node: Node, targets: Target[]): Express
     parts.length === 1 &&
     context.scope.columns.some((column) => column.name === parts[0] && !column.hidden);
   const target = isFromColumn ? undefined : findNamedTarget(context, node, targets, "GROUP BY");
-  if (target !== undefined) return target.expression;
-  const bound = resolveUnknown(context.environment, bindExpression(context, node));
-  // Another grouping set may mean the same target by its name or number.
-  return targets.find(({ expression }) => sameExpression(expression, bound))?.expression ?? bound;
+  return target?.expression ?? resolveUnknown(context.environment, bindExpression(context, node));
 }
