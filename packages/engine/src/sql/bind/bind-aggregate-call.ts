@@ -165,7 +165,7 @@ function bindOuterAggregate(
   if (node.agg_filter !== undefined || node.agg_order !== undefined) {
     throw notSupported("an aggregate of an outer query with FILTER or ORDER BY", { position });
   }
-  const args = request.args.map((arg) => lower(arg, levels));
+  const args = request.args.map((arg) => lower(context, arg, levels));
   const outer: BindContext = { ...context, scope };
   refuseNested(outer, args, position);
   const call = aggregateCall(outer, { ...request, args });
@@ -180,12 +180,22 @@ function bindOuterAggregate(
 }
 
 /** The expression as the row `levels` further out sees it, where its columns are own ones. */
-function lower(expression: Expression, levels: number, nesting = 0): Expression {
-  const lowerChild = (child: Expression): Expression => lower(child, levels, nesting);
+function lower(
+  context: BindContext,
+  expression: Expression,
+  levels: number,
+  nesting = 0,
+): Expression {
+  const lowerChild = (child: Expression): Expression => lower(context, child, levels, nesting);
   if (expression.kind === "subquery") {
-    return mapSubquery(expression, lowerChild, (inner, depth) =>
-      lower(inner, levels, nesting + depth),
+    const moved = mapSubquery(expression, lowerChild, (inner, depth) =>
+      lower(context, inner, levels, nesting + depth),
     );
+    // The text of a view finds a subquery by its plan.
+    const links = context.environment.notes?.subqueries;
+    const link = links?.get(expression.plan);
+    if (link !== undefined) links?.set(moved.plan, link);
+    return moved;
   }
   if (expression.kind !== "outer") return mapChildren(expression, lowerChild);
   // Rows within the expression's own subqueries move along.

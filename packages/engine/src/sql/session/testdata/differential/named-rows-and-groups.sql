@@ -106,3 +106,5 @@ SELECT (SELECT l.a) + 1, count(*) FROM lefts l GROUP BY (SELECT l.a) + 1;
 SELECT DISTINCT ON ((SELECT l.a)) id FROM lefts l ORDER BY (SELECT l.a), id;
 SELECT (SELECT l.id * 1) FROM lefts l ORDER BY (SELECT l.id * -1);
 SELECT DISTINCT ON (a, 1) a FROM lefts ORDER BY a, id;
+CREATE VIEW moved AS SELECT (SELECT sum((SELECT l.a))) FROM lefts l;
+TABLE moved;
