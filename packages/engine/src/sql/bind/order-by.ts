@@ -67,11 +67,13 @@ function lookUpTarget(
     }
     return target;
   }
-  // Bound subqueries cannot be compared, so one that is repeated is known by its syntax.
+  // Bound subqueries cannot be compared, so one that is repeated is known by its syntax. So is a parameter, whose
+  // target may have no type yet.
   return targets.find(
     ({ written, expression }) =>
       written !== undefined &&
-      someExpression(expression, ({ kind }) => kind === "subquery") &&
+      (expression.kind === "parameter" ||
+        someExpression(expression, ({ kind }) => kind === "subquery")) &&
       sameSyntax(context.environment.source, written, node),
   );
 }

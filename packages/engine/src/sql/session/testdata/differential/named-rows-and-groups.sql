@@ -108,3 +108,5 @@ SELECT (SELECT l.id * 1) FROM lefts l ORDER BY (SELECT l.id * -1);
 SELECT DISTINCT ON (a, 1) a FROM lefts ORDER BY a, id;
 CREATE VIEW moved AS SELECT (SELECT sum((SELECT l.a))) FROM lefts l;
 TABLE moved;
+PREPARE by_note AS INSERT INTO dated (note) SELECT $1 FROM lefts GROUP BY ROLLUP ($1) ORDER BY $1 RETURNING note;
+EXECUTE by_note ('z');
