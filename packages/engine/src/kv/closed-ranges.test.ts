@@ -1,8 +1,9 @@
-import { transactionIdBytes } from "#storage/intent.ts";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { addMs, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { RangeRequest } from "#range/range-requests.ts";
+import { newTransactionId } from "#range/transaction-id.ts";
+import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import type { KvTransaction } from "./api.ts";
 import { retryTransaction } from "./retry-transaction.ts";
@@ -60,7 +61,8 @@ test("a follower does not pass over an intent because its node has heard that it
   const follower = cluster.node((leaseholder % 3) + 1).running.stores;
   const ask = (node: typeof stores, request: RangeRequest) =>
     cluster.time.run(Promise.resolve(node.replica(1)?.execute(request)));
-  const [id, expiration] = [new Uint8Array(transactionIdBytes), addMs(hlc.now(), 5_000)];
+  const id = newTransactionId(new SimRandom(1), { nodeId: leaseholder, incarnation: 1 });
+  const expiration = addMs(hlc.now(), 5_000);
   await ask(stores, {
     kind: "prewrite",
     transaction: { id, anchorKey: key(1), startTimestamp: hlc.now(), expiration, label: "" },
