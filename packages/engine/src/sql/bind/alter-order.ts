@@ -1,10 +1,10 @@
 import { hiddenRowId } from "#catalog/builtin-objects.ts";
 import { changeColumn, generatedFrom, withoutColumn } from "#catalog/changed-table.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
-import { hasHiddenKey } from "#catalog/descriptor.ts";
+import { hasHiddenKey, indexesOf } from "#catalog/descriptor.ts";
 import type { AlterTableCmd } from "#sql/parse/ast.ts";
 import type { AlterTableAction } from "./alter-table-statement.ts";
-import type { ForeignKeyDefinition } from "./table-elements.ts";
+import type { ForeignKeyDefinition, KeyDefinition } from "./table-elements.ts";
 
 /*
  * Several actions in one ALTER TABLE do not happen in the order they are written in: what is dropped goes first,
@@ -70,7 +70,10 @@ export function tableAfter(table: TableDescriptor, action: AlterTableAction): Ta
         nextColumnId: table.nextColumnId + 1,
       };
       const keyed = action.primaryKey === undefined ? withColumn : withKey(withColumn, [column.id]);
-      return action.foreignKeys.reduce(withForeignKey, keyed);
+      return action.foreignKeys.reduce(
+        withForeignKey,
+        action.unique === undefined ? keyed : withUnique(keyed, action.unique),
+      );
     }
     case "dropColumn": {
       const { columnId } = action;
@@ -84,29 +87,18 @@ export function tableAfter(table: TableDescriptor, action: AlterTableAction): Ta
     }
     case "dropConstraint": {
       const { name } = action;
-      if (table.primaryIndex.name === name) return withoutKey(table);
+      const key = indexesOf(table).find((one) => one.isConstraint && one.name === name);
       return {
-        ...table,
-        secondaryIndexes: table.secondaryIndexes.filter((index) => index.name !== name),
+        ...(key?.isPrimary === true ? withoutKey(table) : table),
+        secondaryIndexes: table.secondaryIndexes.filter((index) => index !== key),
         checks: table.checks.filter((check) => check.name !== name),
-        foreignKeys: table.foreignKeys?.filter((key) => key.name !== name),
+        foreignKeys: table.foreignKeys?.filter(
+          (one) => one.name !== name && !(action.cascade && one.parentIndexOid === key?.oid),
+        ),
       };
     }
-    case "addUnique": {
-      const { name, columns } = action.key;
-      const columnIds = columns.map((each) => table.columns.find((one) => one.name === each)?.id);
-      const index = {
-        id: 0,
-        oid: 0,
-        constraintOid: 0,
-        name,
-        unique: true,
-        columnIds: columnIds.filter((id) => id !== undefined),
-        isConstraint: true,
-        isPrimary: false,
-      };
-      return { ...table, secondaryIndexes: [...table.secondaryIndexes, index] };
-    }
+    case "addUnique":
+      return withUnique(table, action.key);
     case "addCheck": {
       const { name, conditionSql, validated } = action.check;
       const check = { oid: 0, name, conditionSql, columnIds: [], validated };
@@ -121,13 +113,8 @@ export function tableAfter(table: TableDescriptor, action: AlterTableAction): Ta
             : index,
         ),
       };
-    case "addPrimaryKey": {
-      const ids = table.columns.filter(({ name }) => action.key.columns.includes(name));
-      return withKey(
-        table,
-        ids.map((column) => column.id),
-      );
-    }
+    case "addPrimaryKey":
+      return withKey(table, idsOf(table, action.key));
     case "addForeignKey":
       return withForeignKey(table, action.foreignKey);
     case "setNotNull":
@@ -153,6 +140,27 @@ export function tableAfter(table: TableDescriptor, action: AlterTableAction): Ta
     default:
       return table;
   }
+}
+
+/** In the key's order, which a foreign key that names no columns goes by. */
+function idsOf({ columns }: TableDescriptor, key: KeyDefinition): readonly number[] {
+  return key.columns.flatMap((name) => columns.find((one) => one.name === name)?.id ?? []);
+}
+
+function withUnique(table: TableDescriptor, key: KeyDefinition): TableDescriptor {
+  const { name, deferrable } = key;
+  const index = {
+    id: 0,
+    oid: 0,
+    constraintOid: 0,
+    name,
+    unique: deferrable === undefined,
+    deferrable,
+    columnIds: idsOf(table, key),
+    isConstraint: true,
+    isPrimary: false,
+  };
+  return { ...table, secondaryIndexes: [...table.secondaryIndexes, index] };
 }
 
 function withoutKey(table: TableDescriptor): TableDescriptor {

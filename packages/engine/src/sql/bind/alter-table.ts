@@ -372,7 +372,11 @@ function bindAddColumn(
       checks: bound.checks.map((check) => bindCheck(environment, check, columns, names).check),
       foreignKeys: bound.foreignKeys.map((constraint) => {
         const { id, schemaName: schema } = table;
-        const child = { ...keyedTable(table), columns, id, schema };
+        const own = keyedTable(table);
+        // It may refer to the key that the column itself brings.
+        const isKey = [unique, bound.primaryKey].some((one) => one && !one.unique.deferrable);
+        const uniques = isKey ? [...own.uniques, [column.name]] : own.uniques;
+        const child = { ...own, uniques, columns, id, schema };
         return bindForeignKey(environment, constraint, child, names, column.name);
       }),
     },

@@ -263,7 +263,8 @@ async function apply(
     }
     case "dropConstraint": {
       const id = constraintsOf(table).find(({ name }) => name === action.name)?.oid;
-      assert(id !== undefined, `constraint ${action.name} was not checked by the binder`);
+      // The CASCADE of an earlier action may have taken it.
+      if (id === undefined) return table;
       return dropPart({ kind: "constraint", ownerId: table.id, id }, action.cascade, options);
     }
     case "setSchema": {

@@ -2,7 +2,7 @@ import { andThen } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
 import { changeColumn } from "#catalog/changed-table.ts";
 import type { TableDescriptor, TableSuccessor } from "#catalog/descriptor.ts";
-import { roleName } from "#catalog/builtin-objects.ts";
+import { roleName, virtualSchemas } from "#catalog/builtin-objects.ts";
 import type { Staging } from "#catalog/staging.ts";
 import { copiedIndexes } from "#catalog/successor.ts";
 import type {
@@ -281,7 +281,8 @@ export function comment(statement: CommentStatement, options: SchemaChangeOption
     case "schema": {
       const schema = catalog.snapshot.findSchema(target.name);
       assert(schema !== undefined, `schema ${target.name} was not checked by the binder`);
-      catalog.putSchema({ ...schema, comment: text });
+      // With a record, a system schema would be there twice.
+      if (!virtualSchemas.includes(schema)) catalog.putSchema({ ...schema, comment: text });
     }
   }
 }

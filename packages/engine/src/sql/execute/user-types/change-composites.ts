@@ -44,7 +44,10 @@ export async function alterComposite(
   const isRetyped = type.attributes.some((before) => {
     const after = now.get(before.id);
     return (
-      after !== undefined && (after.type.oid !== before.type.oid || after.domain !== before.domain)
+      after !== undefined &&
+      (after.type.oid !== before.type.oid ||
+        after.type.typmod !== before.type.typmod ||
+        after.domain !== before.domain)
     );
   });
   if (isRetyped) refuseHolders(catalog.snapshot, type);

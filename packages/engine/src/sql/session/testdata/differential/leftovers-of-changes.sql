@@ -53,3 +53,21 @@ create view one as select 1::amount as a;
 create table ones (r one);
 alter domain amount add check (value > 0);
 create or replace view one as select 1 as a;
+
+-- Later actions of a statement see the keys that earlier ones have made or taken.
+create table tree (x int, y int, p int, q int);
+alter table tree add primary key (y, x), add foreign key (q, p) references tree;
+select pg_get_constraintdef(oid) from pg_constraint where conrelid = 'tree'::regclass order by 1;
+alter table tree drop constraint tree_pkey cascade, drop constraint if exists tree_q_p_fkey;
+alter table tree add u int unique references tree (u), add foreign key (x) references tree (u);
+alter table tree add unique (x) deferrable, add foreign key (y) references tree (x);
+alter table tree add primary key (x) deferrable, add primary key (y);
+
+create type label as (v varchar(9));
+create table labelled (l label);
+alter type label alter attribute v type varchar(2);
+
+begin;
+comment on schema pg_catalog is 'built in';
+select count(*) from pg_namespace where nspname = 'pg_catalog';
+rollback;
