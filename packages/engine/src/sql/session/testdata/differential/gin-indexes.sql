@@ -48,7 +48,7 @@ UPDATE posts SET id = id + 10 WHERE meta @> '{"n": 2}' RETURNING id;
 DELETE FROM posts WHERE tags @> '{new}' AND meta @> '{"n": 1}' RETURNING id;
 INSERT INTO posts VALUES (12, '{b}') ON CONFLICT (id) DO UPDATE SET tags = excluded.tags RETURNING id, tags;
 SELECT id FROM posts WHERE tags && '{new,b}' ORDER BY id;
-SELECT indexname, regexp_replace(indexdef, 'ON \w+\.', 'ON ') FROM pg_indexes WHERE tablename = 'posts' AND indexname <> 'posts_pkey' ORDER BY 1;
+SELECT indexname, regexp_replace(indexdef, 'ON \w+\.', 'ON ') FROM pg_indexes WHERE schemaname = current_schema() AND tablename = 'posts' AND indexname <> 'posts_pkey' ORDER BY 1;
 SELECT c.relname, a.amname, i.indclass, i.indoption, i.indkey, i.indcollation
   FROM pg_index i JOIN pg_class c ON c.oid = i.indexrelid JOIN pg_am a ON a.oid = c.relam
   WHERE i.indrelid = 'posts'::regclass ORDER BY 1;
@@ -75,7 +75,7 @@ ALTER TABLE posts RENAME tags TO labels;
 ALTER TABLE posts ALTER labels TYPE varchar(9)[];
 SELECT id FROM posts WHERE labels @> '{b}' ORDER BY id;
 ALTER TABLE posts ALTER labels TYPE text;
-SELECT regexp_replace(indexdef, 'ON \w+\.', 'ON ') FROM pg_indexes WHERE tablename = 'posts' AND indexname <> 'posts_pkey' ORDER BY 1;
+SELECT regexp_replace(indexdef, 'ON \w+\.', 'ON ') FROM pg_indexes WHERE schemaname = current_schema() AND tablename = 'posts' AND indexname <> 'posts_pkey' ORDER BY 1;
 ALTER TABLE posts DROP labels;
 DROP INDEX IF EXISTS posts_tags;
 TRUNCATE posts;
