@@ -7,7 +7,7 @@ import type { HlcClock } from "#range/hlc-clock.ts";
 import type { NodeReplicas } from "#range/node-replicas.ts";
 import type { Coordinator } from "#range/transaction-id.ts";
 import type { Calls } from "#runtime/calls.ts";
-import type { Runtime } from "#runtime/ports.ts";
+import type { Cancel, Runtime } from "#runtime/ports.ts";
 import type {
   BeginOptions,
   EncodedWrites,
@@ -62,6 +62,7 @@ export class DistributedKv implements KvClient {
   readonly #scans = { chunks: 0, duplicateRows: 0 };
   #tooLargeCount = 0;
   readonly #node: TransactionNode;
+  readonly #stopSweeping: Cancel;
 
   constructor(options: DistributedKvOptions) {
     const { runtime, hlc, calls, stores, directory, knobs } = options;
@@ -88,6 +89,7 @@ export class DistributedKv implements KvClient {
     this.#resolver = new IntentResolver(runtime, this.#router, stores.clearing, knobs);
     this.#promises = new QuietSpans(runtime, hlc, this.#router);
     const lockWaits = new LockWaits(runtime, calls, stores.nodeId);
+    this.#stopSweeping = lockWaits.startSweeping(stores.locks);
     this.locks = {
       locksHere: (locksMax) => stores.rowLocks(locksMax),
       waitsHere: () => lockWaits.waits(),
@@ -155,6 +157,7 @@ export class DistributedKv implements KvClient {
 
   /** Ends searches for a leaseholder with 57P01. */
   close(): void {
+    this.#stopSweeping();
     this.#resolver.close();
     this.#router.close();
     this.targets.close();

@@ -6,9 +6,10 @@ import { compareTimestamps, type Timestamp } from "#base/hlc.ts";
 import type { NodeId } from "#base/ids.ts";
 import type { TransactionId } from "#range/range-requests.ts";
 import { readOwners, writeOwners, type LockOwner, type LockStrength } from "#range/lock-owner.ts";
+import type { LockTable } from "#range/lock-table.ts";
 import { tagName } from "#range/transaction-id.ts";
 import { CallFailed, type Calls } from "#runtime/calls.ts";
-import type { Runtime } from "#runtime/ports.ts";
+import type { Cancel, Runtime } from "#runtime/ports.ts";
 import type { LockWait } from "./lock-reader.ts";
 import { readIds, writeIds } from "./transaction-codec.ts";
 
@@ -43,6 +44,8 @@ const waitsMethod = "locks.waits";
 const askTimeoutMs = 500;
 /** Most transactions in one search. Those in a larger cycle find it when they search themselves. */
 const transactionsMax = 512;
+/** How often a leaseholder asks whether the holders of its locks are over, and from which age of a lock on. */
+const sweepMs = 5_000;
 
 /**
  * Tracks what this node's transactions wait for, and searches for deadlocks.
@@ -148,6 +151,25 @@ export class LockWaits {
       visits = next;
     }
     return ended;
+  }
+
+  /**
+   * Keeps releasing the locks whose release has missed them, because their range was split, moved or out of reach. SKIP
+   * LOCKED and bulk inserts do not ask who is in their way, so for them such a row would stay locked for ever.
+   */
+  startSweeping(locks: LockTable): Cancel {
+    return this.#runtime.clock.every(sweepMs, () => {
+      if (locks.count > 0) void this.#sweep(locks);
+    });
+  }
+
+  async #sweep(locks: LockTable): Promise<void> {
+    const { clock } = this.#runtime;
+    const owners = locks.holdersSince(clock.wallMs() - sweepMs);
+    const standings = await this.#ask(owners);
+    for (const [at, { transactionId }] of owners.entries()) {
+      if (standings[at]?.kind === "over") locks.release(transactionId, clock.wallMs());
+    }
   }
 
   /** `path` leads from the transaction that this one waits for to the one that waits for it. */

@@ -273,6 +273,16 @@ export class LockTable {
     }
   }
 
+  /** The transactions that have held the first of their keys since this time, or longer. */
+  holdersSince(sinceMs: number): readonly LockOwner[] {
+    const owners: LockOwner[] = [];
+    for (const [by, [name = ""]] of this.#owned) {
+      const holder = this.#keys.get(name)?.holders.find((each) => each.by === by);
+      if (holder !== undefined && holder.sinceMs <= sinceMs) owners.push(holder.owner);
+    }
+    return owners;
+  }
+
   /** Drops all locks in the span, because another node serves it now. */
   forget(span: Span): void {
     for (const [name, entry] of this.#keys) {

@@ -345,6 +345,10 @@ export class NodeReplicas {
     return this.#memory.finished;
   }
 
+  get locks(): ServingMemory["locks"] {
+    return this.#memory.locks;
+  }
+
   get clearing(): ClearingPace {
     return this.#memory.clearing;
   }

@@ -1,0 +1,41 @@
+import { expect, test } from "vitest";
+import { SimCluster } from "#testing/sim-cluster.ts";
+import type { KvTransaction, LockOptions } from "./api.ts";
+
+const key = (name: string) => Buffer.concat([Uint8Array.of(2, 0x80), Buffer.from(name)]);
+
+/** Three nodes, and ranges that begin at h and at p. Node 1 holds their leases. */
+async function threeRanges(seed: number): Promise<SimCluster> {
+  const cluster = new SimCluster(seed);
+  await cluster.bootstrap(3);
+  const { splits } = cluster.node(1).running.cluster;
+  for (const start of ["h", "p"]) {
+    expect((await cluster.time.run(splits.splitAt(key(start)))).kind).toBe("done");
+  }
+  return cluster;
+}
+
+function lock(transaction: KvTransaction, names: string, conflict: LockOptions["conflict"]) {
+  return transaction.lock([...names].map(key), { strength: "update", conflict, timeoutMs: 0 });
+}
+
+/** Positions of the keys that SKIP LOCKED leaves out. */
+async function skipped(cluster: SimCluster, names: string): Promise<readonly number[]> {
+  const worker = cluster.kv(1).begin();
+  const locked = await cluster.time.run(lock(worker, names, "skip"));
+  worker.rollback();
+  return [...locked.skipped];
+}
+
+test("a lock that its transaction has left behind goes although nobody waits for it", async () => {
+  const cluster = await threeRanges(1);
+  const { time } = cluster;
+  const [ended, open] = [cluster.kv(2).begin(), cluster.kv(2).begin()];
+  await time.run(lock(ended, "ae", "wait"));
+  await time.run(lock(open, "f", "wait"));
+  await time.run(cluster.node(1).running.cluster.splits.splitAt(key("c")));
+  for (const name of "az") ended.put(key(name), Uint8Array.of(1));
+  await time.run(ended.commit());
+  await time.runFor(11_000);
+  expect(await skipped(cluster, "aef")).toEqual([2]);
+});
