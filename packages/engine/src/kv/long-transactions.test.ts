@@ -39,3 +39,22 @@ test("a lock that its transaction has left behind goes although nobody waits for
   await time.runFor(11_000);
   expect(await skipped(cluster, "aef")).toEqual([2]);
 });
+
+test("a rollback to a savepoint releases locks in a half that has gone to another node", async () => {
+  const cluster = await threeRanges(2);
+  const { time } = cluster;
+  const { stores, cluster: node } = cluster.node(1).running;
+  const holder = cluster.kv(1).begin();
+  const savepoint = holder.savepoint();
+  await time.run(lock(holder, "e", "wait"));
+  await time.run(node.splits.splitAt(key("c")));
+  await time.runFor(500);
+  const rangeId = stores.rowLocks(1).locks[0]?.rangeId ?? 0;
+  expect(stores.replica(rangeId)?.transferLease(2)).toBe(true);
+  expect(await time.runUntil(() => cluster.leaseholder(rangeId) === 2, 5_000)).toBe(true);
+  expect(await skipped(cluster, "e")).toEqual([0]);
+  await time.run(lock(holder, "a", "wait"));
+  holder.rollbackTo(savepoint);
+  await time.runFor(500);
+  expect(await skipped(cluster, "ae")).toEqual([]);
+});

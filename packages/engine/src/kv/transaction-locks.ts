@@ -16,7 +16,7 @@ import {
   type TransactionId,
 } from "#range/range-requests.ts";
 import { isTableLock } from "#range/lock-owner.ts";
-import { containsKey } from "#range/range-descriptor.ts";
+import { containsKey, containsSpan } from "#range/range-descriptor.ts";
 import type { BeginOptions, LockOptions } from "./api.ts";
 import type { TransactionNode } from "./commit-plan.ts";
 import { expectationsOf, type Seen } from "./expectations.ts";
@@ -269,7 +269,9 @@ export class TransactionLocks {
   #note({ descriptor: { rangeId, span } }: RangeLocation, keys: readonly Uint8Array[]): void {
     this.#savepointsAsked = this.#savepoints;
     // The key's range may change later. The locks requested here are within these bounds.
-    const bounds = this.#asked.has(rangeId) ? span : spanCovering(keys.map((key) => ({ key })));
+    const known = this.#asked.get(rangeId);
+    const bounds =
+      known === undefined ? spanCovering(keys.map((key) => ({ key }))) : widened(span, known);
     assert(bounds !== undefined, "no keys to lock");
     this.#asked.set(rangeId, bounds);
   }
@@ -330,6 +332,12 @@ export class TransactionLocks {
     if (keys.length > 0 && conflict === "fail") throw notAvailable();
     return keys.map(({ key }) => keyString(key));
   }
+}
+
+/** A range keeps its start, but earlier locks may lie in a half that it has lost since. */
+function widened(range: Span, earlier: Span): Span {
+  if (range === earlier || containsSpan(range, earlier)) return range;
+  return { start: range.start, end: earlier.end };
 }
 
 /** Where the lock meets intents of others. */
