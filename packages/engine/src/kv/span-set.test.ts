@@ -1,5 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { indexPrefix, tableSpan } from "#base/keys.ts";
+import { containsKey, spansOverlap } from "#range/range-descriptor.ts";
 import { SpanSet } from "./span-set.ts";
 
 const span = fc
@@ -29,4 +31,19 @@ test("it holds exactly what was added, and claims nothing when it has joined nei
       },
     ),
   );
+});
+
+test("it takes in other tables only if it would have too many spans without them", () => {
+  const spansOf = (tableIds: readonly number[]) => {
+    const set = new SpanSet(16);
+    const keys = tableIds.map((id, row) => Buffer.concat([indexPrefix(id, 1), Uint8Array.of(row)]));
+    for (const key of keys) set.addKey(key);
+    const spans = set.condensed();
+    expect(spans.length).toBeLessThanOrEqual(16);
+    expect(keys.every((key) => spans.some((one) => containsKey(one, key)))).toBe(true);
+    return spans;
+  };
+  const ofTwo = spansOf([1, ...Array.from({ length: 100 }, () => 3)]);
+  expect(ofTwo.some((one) => spansOverlap(one, tableSpan(2)))).toBe(false);
+  spansOf(Array.from({ length: 100 }, (_, at) => at + 1));
 });

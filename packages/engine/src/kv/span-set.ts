@@ -1,5 +1,6 @@
 import { compareBytes, keyAfter } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
+import { tableIdOf } from "#base/keys.ts";
 import { sortedBy } from "#base/sorted-by.ts";
 import { containsSpan } from "#range/range-descriptor.ts";
 
@@ -63,15 +64,26 @@ export class SpanSet {
     this.#spans = sortedSpans(this.#spans);
     this.#isCoarse = true;
     while (this.#spans.length > this.#spansMax / 2) {
-      const joined: Span[] = [];
-      for (let at = 0; at < this.#spans.length; at += 2) {
-        const first = this.#spans[at];
-        const second = this.#spans[at + 1];
-        if (first !== undefined) joined.push({ start: first.start, end: (second ?? first).end });
-      }
-      this.#spans = joined;
+      // Between two tables lie others, whose writers would fail a transaction that has never touched them.
+      const joined = joinPairs(this.#spans, (a, b) => tableIdOf(a.start) === tableIdOf(b.start));
+      this.#spans = joined.length < this.#spans.length ? joined : joinPairs(joined, () => true);
     }
   }
+}
+
+function joinPairs(spans: readonly Span[], mayJoin: (a: Span, b: Span) => boolean): Span[] {
+  const joined: Span[] = [];
+  let single: Span | undefined;
+  for (const span of spans) {
+    if (single !== undefined && mayJoin(single, span)) {
+      joined[joined.length - 1] = { start: single.start, end: span.end };
+      single = undefined;
+    } else {
+      joined.push(span);
+      single = span;
+    }
+  }
+  return joined;
 }
 
 /** Whether the first span ends at or before the start of the second. */
