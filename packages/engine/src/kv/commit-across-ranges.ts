@@ -20,6 +20,8 @@ import type { WriteAhead } from "./write-ahead.ts";
 /** How long a transaction may take from its first intent to its record. */
 const expirationMs = 5_000;
 const expirationMsPerWrite = 0.2;
+/** At worst, each takes a request of its own. */
+const expirationMsPerExpectation = 1;
 
 /**
  * Commits a transaction with writes in several ranges. If others have locked its keys, it removes its
@@ -41,7 +43,10 @@ export async function commitAcrossRanges(
       depth: () => knobs.writePipelineDepth,
       lockPatienceMs: 0,
     });
-    const allowedMs = expirationMs + Math.ceil(expirationMsPerWrite * plan.writes.length);
+    const allowedMs =
+      expirationMs +
+      Math.ceil(expirationMsPerWrite * plan.writes.length) +
+      expirationMsPerExpectation * plan.expected.length;
     const transaction: TransactionMeta = {
       id,
       anchorKey: firstKey(plan),

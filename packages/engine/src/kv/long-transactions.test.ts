@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import type { KvTransaction, LockOptions } from "./api.ts";
 
@@ -57,4 +57,49 @@ test("a rollback to a savepoint releases locks in a half that has gone to anothe
   holder.rollbackTo(savepoint);
   await time.runFor(500);
   expect(await skipped(cluster, "ae")).toEqual([]);
+});
+
+/** A transaction that has locked each of 600 keys in a statement of its own. Another writes a300 just before its turn. */
+async function lockOneByOne(cluster: SimCluster): Promise<KvTransaction> {
+  const transaction = cluster.kv(1).begin({ isolation: "readCommitted" });
+  const lockAll = async () => {
+    for (let row = 0; row < 600; row++) {
+      if (row === 300) await write(cluster, "a300", Uint8Array.of(1));
+      transaction.beginStatement();
+      const strength = row % 2 === 0 ? "share" : "keyShare";
+      await transaction.lock([key(`a${row}`)], { strength, conflict: "wait", timeoutMs: 0 });
+    }
+  };
+  await cluster.time.run(lockAll());
+  return transaction;
+}
+
+function write(cluster: SimCluster, name: string, value: Uint8Array | undefined) {
+  const transaction = cluster.kv(1).begin();
+  if (value === undefined) transaction.remove(key(name));
+  else transaction.put(key(name), value);
+  return transaction.commit();
+}
+
+test("the locks of many statements are checked in few requests, each since its own time", async () => {
+  const cluster = await threeRanges(3);
+  const { time } = cluster;
+  const { stores } = cluster.node(1).running;
+  const commit = (transaction: KvTransaction) => {
+    transaction.put(key("z"), Uint8Array.of(1));
+    return time.run(transaction.commit());
+  };
+  const first = await lockOneByOne(cluster);
+  const execute = vi.spyOn(stores, "execute");
+  expect(await commit(first)).toMatchObject({ kind: "committed" });
+  expect(execute.mock.calls.length).toBeLessThan(200);
+  execute.mockRestore();
+
+  await time.run(write(cluster, "a599", Uint8Array.of(1)));
+  for (const [name, value] of [["a2", Uint8Array.of(2)], ["a599"]] as const) {
+    const loser = await lockOneByOne(cluster);
+    stores.locks.forget({ start: key("a"), end: undefined });
+    await time.run(write(cluster, name, value));
+    await expect(commit(loser)).rejects.toMatchObject({ condition: "serialization_failure" });
+  }
 });

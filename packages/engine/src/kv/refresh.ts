@@ -1,8 +1,9 @@
 import { assert } from "#base/assert.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
-import type { TransactionId, TransactionMeta } from "#range/range-requests.ts";
+import type { Expectation, TransactionId, TransactionMeta } from "#range/range-requests.ts";
 import { labelOfWriter } from "#range/writer-labels.ts";
+import { checkInBatches, fewExpectationsMax } from "./check-expected.ts";
 import type { CommitBasis, Conflict, TransactionNode } from "./commit-plan.ts";
 import { isMoved, overRanges, partsOfSpans, type RangePart } from "./over-ranges.ts";
 import type { Moved } from "./router.ts";
@@ -108,11 +109,15 @@ export async function refreshBasis(
   const { to } = options;
   const refresh = (spans: readonly Span[], from: Timestamp, onlyRemovals = false) =>
     refreshSpans(node, { ...options, spans, from, onlyRemovals });
+  const check = ({ spans, since, onlyRemovals }: Expectation) =>
+    refresh(spans, since, onlyRemovals);
   const isGuarded = guard === undefined || !isBefore(guard.until, to);
   const changes = await Promise.all([
     readTimestamp === undefined ? undefined : refresh(readSpans, readTimestamp),
     isGuarded ? undefined : refresh(guard.spans, guard.until),
-    ...expected.map(({ spans, since, onlyRemovals }) => refresh(spans, since, onlyRemovals)),
+    ...(expected.length <= fewExpectationsMax
+      ? expected.map(check)
+      : [checkInBatches(expected, check)]),
   ]);
   return changes.find((change) => change !== undefined);
 }
