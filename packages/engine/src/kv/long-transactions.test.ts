@@ -103,3 +103,15 @@ test("the locks of many statements are checked in few requests, each since its o
     await expect(commit(loser)).rejects.toMatchObject({ condition: "serialization_failure" });
   }
 });
+
+test("a busy leaseholder commits after many statements within the time of one request", async () => {
+  const cluster = await threeRanges(4);
+  const { time } = cluster;
+  const transaction = await lockOneByOne(cluster);
+  for (let row = 0; row < 600; row++) transaction.put(key(`b${row}`), Uint8Array.of(1));
+  const { clock } = cluster.node(1).running.runtime;
+  vi.spyOn(clock, "yield").mockImplementation(() => clock.sleep(50));
+  const startMs = time.nowMs;
+  expect(await time.run(transaction.commit())).toMatchObject({ kind: "committed" });
+  expect(time.nowMs - startMs).toBeLessThan(1_000);
+});

@@ -157,11 +157,16 @@ export async function checkLargeCommit(
     if (verdict !== undefined) return verdict;
     await clock.yield();
   }
+  // Thousands of statements may have locked one key each, and a turn for each would outlast the request on a busy node.
+  let keysInTurn = 0;
   for (const { spans, ...expected } of request.expected) {
     for (let at = 0; at < spans.length; at += keysPerSlice) {
       const slice = { ...expected, spans: spans.slice(at, at + keysPerSlice) };
       const verdict = checkExpected(store, [slice], outcomes);
       if (verdict !== undefined) return verdict;
+      keysInTurn += slice.spans.length;
+      if (keysInTurn < keysPerSlice) continue;
+      keysInTurn = 0;
       await clock.yield();
     }
   }
