@@ -61,3 +61,21 @@ test("a key that is written again keeps the conditions of its first write", () =
   buffer.set(key, undefined, false, { wallMs: 9, logical: 0 });
   expect(buffer.sorted()).toEqual([{ key, value: undefined, mustBeAbsent: true, since }]);
 });
+
+test("values that no savepoint can bring back are not kept", () => {
+  const buffer = new WriteBuffer();
+  const key = Buffer.from("k");
+  const countFrom = (first: number) => {
+    for (let n = first; n < first + 50; n++) buffer.set(key, Uint8Array.of(n), false);
+  };
+  buffer.savepoint();
+  countFrom(0);
+  // A mark is the number of changes that are kept.
+  const mark = buffer.savepoint();
+  expect(mark).toBeLessThanOrEqual(2);
+  for (const first of [50, 100]) {
+    countFrom(first);
+    buffer.rollbackTo(mark);
+    expect(buffer.find(key)?.value).toEqual(Uint8Array.of(49));
+  }
+});

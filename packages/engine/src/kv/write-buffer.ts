@@ -11,8 +11,8 @@ interface Undo {
 }
 
 /**
- * The writes of a transaction before its commit: the last one for each key. After the first savepoint, every change is
- * recorded so that it can be undone.
+ * The writes of a transaction before its commit: the last one for each key. After the first savepoint, changes are
+ * recorded so that they can be undone.
  */
 export class WriteBuffer {
   /** Most transactions only read, and get none. */
@@ -20,6 +20,8 @@ export class WriteBuffer {
   #count = 0;
   #bytes = 0;
   #undo: Undo[] | undefined;
+  /** Writes that have replaced others since the last savepoint. No rollback returns to them. */
+  #passing: Set<CommitWrite> | undefined;
 
   get count(): number {
     return this.#count;
@@ -42,24 +44,29 @@ export class WriteBuffer {
   ): void {
     // Most keys are new, and so are looked for only once.
     const before = this.#replace(key, { key, value, mustBeAbsent, since });
-    this.#undo?.push({ key, before });
+    const isPassing = before !== undefined && this.#passing?.delete(before) === true;
+    if (!isPassing) this.#undo?.push({ key, before });
     if (before === undefined) return;
-    this.#replace(key, {
+    const after = {
       key,
       value,
       mustBeAbsent: mustBeAbsent || before.mustBeAbsent,
       since: before.since,
-    });
+    };
+    this.#replace(key, after);
+    if (this.#undo !== undefined) (this.#passing ??= new Set()).add(after);
   }
 
   savepoint(): number {
     this.#undo ??= [];
+    this.#passing = undefined;
     return this.#undo.length;
   }
 
   rollbackTo(savepoint: number): void {
     const undo = this.#undo;
     assert(undo !== undefined && savepoint <= undo.length, "no such savepoint");
+    this.#passing = undefined;
     while (undo.length > savepoint) {
       const last = undo.pop();
       if (last !== undefined) this.#replace(last.key, last.before);
@@ -68,6 +75,7 @@ export class WriteBuffer {
 
   clear(): void {
     this.#writes = undefined;
+    this.#passing = undefined;
     this.#undo = undefined;
     this.#count = 0;
     this.#bytes = 0;
@@ -92,6 +100,7 @@ export class WriteBuffer {
     if (taken.length === this.#count) this.clear();
     else for (const { key } of taken) this.#replace(key, undefined);
     this.#undo = undefined;
+    this.#passing = undefined;
     return taken;
   }
 
