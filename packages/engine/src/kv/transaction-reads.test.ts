@@ -108,6 +108,17 @@ describe("what a transaction watches", () => {
     expect(reads.forCommit(written, at(21)).readSpans).toEqual([span("a", "b")]);
   });
 
+  test("is checked from its statement on, not from the last change, if a promise replaced all reads", () => {
+    const sinceOf = (beganMs: number) => {
+      const reads = begun({ isolation: "readCommitted" });
+      reads.watched.relyOn({ span: untracked, changedAt: at(5), until: at(20) });
+      reads.watch(span("a", "b"), at(beganMs));
+      reads.startStatement(undefined);
+      return reads.watchedForCommit(written, at(30)).expected[0]?.since;
+    };
+    expect([4, 10, 21].map(sinceOf)).toEqual([at(5), at(10), at(20)]);
+  });
+
   test("must stay as the first statement that watched it saw it, if each has its own snapshot", () => {
     const reads = begun({ isolation: "readCommitted" });
     reads.watch(span("a", "b"), at(10));

@@ -82,7 +82,7 @@ export class TransactionReads {
   /** The span must not change after this time until the commit, whatever the isolation. */
   watch(span: Span, since: Timestamp): void {
     this.#requireCurrent(span);
-    if (this.watched.add(span)) return;
+    if (this.watched.add(span, since)) return;
     this.#watchesUnread = true;
     this.#checked.add(span);
     if (this.#isSerializable) return;

@@ -1,5 +1,5 @@
 import { keyString } from "#base/bytes.ts";
-import { isBefore, type Timestamp } from "#base/hlc.ts";
+import { isBefore, laterTimestamp, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { Expectation } from "#range/range-requests.ts";
 import { containsSpan } from "#range/range-descriptor.ts";
@@ -26,6 +26,7 @@ export class WatchedSpans {
   readonly #untracked: Span | undefined;
   readonly #spans: Span[] = [];
   #relied: QuietSpan | undefined;
+  #watchedAt = zeroTimestamp;
   /** By the start of the span. Created with the first, because most transactions have one snapshot. */
   #pinned: Map<string, Seen> | undefined;
 
@@ -35,7 +36,8 @@ export class WatchedSpans {
   }
 
   /** Returns false if the span is not among the untracked keys. */
-  add(span: Span): boolean {
+  add(span: Span, at: Timestamp): boolean {
+    this.#watchedAt = at;
     const isUntracked = this.#untracked !== undefined && containsSpan(this.#untracked, span);
     if (isUntracked) this.#spans.push(span);
     return isUntracked;
@@ -50,7 +52,7 @@ export class WatchedSpans {
    */
   pin(snapshot: Timestamp | undefined): void {
     if (this.#spans.length === 0) return;
-    const since = snapshot ?? this.#relied?.changedAt;
+    const since = snapshot ?? this.#withinPromise();
     const spans = this.#spans.splice(0);
     if (since === undefined) return;
     this.#pinned ??= new Map();
@@ -58,6 +60,13 @@ export class WatchedSpans {
       const name = keyString(span.start);
       if (!this.#pinned.has(name)) this.#pinned.set(name, { span, since });
     }
+  }
+
+  /** The spans are the same throughout the promise, but its start may be older than any version that is kept. */
+  #withinPromise(): Timestamp | undefined {
+    if (this.#relied === undefined) return undefined;
+    const { changedAt, until } = this.#relied;
+    return laterTimestamp(changedAt, isBefore(until, this.#watchedAt) ? until : this.#watchedAt);
   }
 
   /** The next snapshot may lie outside the present promise. */
