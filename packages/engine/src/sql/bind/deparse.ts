@@ -1,10 +1,12 @@
 import { unreachable } from "#base/assert.ts";
+import { builtinFunctionRegistry } from "#sql/types/builtin-functions.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { defaultFormatSettings, emptyCatalogLookup } from "#sql/types/format-settings.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
 import type { ScalarFunction } from "#sql/types/function.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
+import type { FunctionRegistry } from "#sql/types/registry.ts";
 import { formatText } from "#sql/types/text-format.ts";
 import { formatType, formatUnambiguousType, isArrayType } from "#sql/types/type.ts";
 import { typeReference } from "#sql/types/user-type.ts";
@@ -311,10 +313,9 @@ const valueFunctions = new Set([
 function deparseFunction(call: Call, args: readonly string[], style: DeparseStyle): string {
   const { name } = call.fn;
   if (valueFunctions.has(name.replace(/\(\d\)$/, ""))) return name;
-  const last = call.args.at(-1);
-  if (call.fn.variadic && last?.kind === "array" && last.items.length > 0) {
-    const gathered = (args.at(-1) ?? "").slice("ARRAY[".length, -1);
-    return `${quoteIdentifier(name)}(${listed([...args.slice(0, -1), gathered])})`;
+  if (call.fn.variadic) {
+    const last = lastOfVariadic(call, args.at(-1) ?? "");
+    return `${quoteIdentifier(name)}(${listed([...args.slice(0, -1), last])})`;
   }
   if (call.hasSqlSyntax === true) {
     const text = callInWords(call, {
@@ -325,6 +326,23 @@ function deparseFunction(call: Call, args: readonly string[], style: DeparseStyl
     if (text !== undefined) return text;
   }
   return `${functionReference(call.fn)}(${listed(call.named === undefined ? args : namedArguments(call, style))})`;
+}
+
+let builtIn: FunctionRegistry | undefined;
+
+/** An array in the last place may be one argument, or hold all the remaining ones. */
+function lastOfVariadic({ fn, args }: Call, text: string): string {
+  builtIn ??= builtinFunctionRegistry();
+  const declared = builtIn.functions(fn.name).find((one) => one.variadic);
+  if (declared === undefined) return text;
+  if (declared.argTypes.at(-1) === oids.any) {
+    // A call with VARIADIC has a copy of the declared function. Any other has one that is made anew for its types.
+    return fn.defaults === declared.defaults ? spaced("VARIADIC", text) : text;
+  }
+  const last = args.at(-1);
+  const [item] = last?.kind === "array" ? last.items : [];
+  const isList = item !== undefined && !isArrayType(item.result.type.oid);
+  return isList ? text.slice("ARRAY[".length, -1) : spaced("VARIADIC", text);
 }
 
 /** Those without a name come first. */

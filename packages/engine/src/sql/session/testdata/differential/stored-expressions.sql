@@ -12,3 +12,8 @@ CREATE TABLE parts (a timestamptz DEFAULT CURRENT_TIMESTAMP, b timestamp DEFAULT
 SELECT column_name, column_default FROM information_schema.columns WHERE table_schema = current_schema AND table_name = 'parts' ORDER BY ordinal_position;
 CREATE TABLE parts_checked (a int CHECK (a > 0 AND a < 10 OR a IS NULL), b text CHECK (b IN ('x','y')), c text CHECK (c ~ '^[a-z]+$' AND length(c) BETWEEN 1 AND 5), d int[] CHECK (array_length(d, 1) <= 3), e numeric CHECK (e::int % 2 = 0), f text COLLATE "C" CHECK (f LIKE 'a%' OR f ILIKE 'b%' OR NOT f = ''));
 SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'parts_checked'::regclass ORDER BY 1;
+-- An array is one argument, unless VARIADIC stands before it.
+CREATE TABLE spread (path text[], a jsonb DEFAULT jsonb_build_object('roles', ARRAY['user']), b text DEFAULT concat(VARIADIC ARRAY[[1, 2], [3, 4]]), c int GENERATED ALWAYS AS (num_nonnulls(VARIADIC path)) STORED, CHECK (jsonb_extract_path_text(a, VARIADIC path) = jsonb_extract_path_text(a, 'roles', '0')));
+INSERT INTO spread VALUES ('{roles,0}') RETURNING *;
+CREATE VIEW spread_out AS SELECT concat_ws('/', VARIADIC path) AS a, concat_ws('/', path) AS b, json_build_array(ARRAY[c, 1])::text AS c, format('%s', VARIADIC ARRAY[c]) AS d FROM spread;
+SELECT * FROM spread_out;
