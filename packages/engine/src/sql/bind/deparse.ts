@@ -180,7 +180,7 @@ function deparseItems(items: readonly Expression[], style: DeparseStyle): string
     `ARRAY[${listed(some.map((item) => deparse(item, style)))}]`;
   const plain = items.flatMap((item) => {
     const [arg] = item.kind === "call" && item.syntax === "relabel" ? item.args : [];
-    return arg?.result.type.oid === oids.varchar ? [arg] : [];
+    return arg?.result.type.oid === oids.varchar && item.result.type.oid === oids.text ? [arg] : [];
   });
   if (plain.length < items.length) return show(items);
   return style.isPretty === true ? `${show(plain)}::text[]` : `(${show(plain)})::text[]`;

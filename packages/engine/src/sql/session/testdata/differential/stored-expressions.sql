@@ -17,3 +17,6 @@ CREATE TABLE spread (path text[], a jsonb DEFAULT jsonb_build_object('roles', AR
 INSERT INTO spread VALUES ('{roles,0}') RETURNING *;
 CREATE VIEW spread_out AS SELECT concat_ws('/', VARIADIC path) AS a, concat_ws('/', path) AS b, json_build_array(ARRAY[c, 1])::text AS c, format('%s', VARIADIC ARRAY[c]) AS d FROM spread;
 SELECT * FROM spread_out;
+-- Beside char, a list of varchar is one of char, whose last blanks do not count.
+CREATE TABLE padded (c char(3), found bool GENERATED ALWAYS AS (c IN ('a '::varchar, 'b'::varchar)) STORED);
+INSERT INTO padded VALUES ('a') RETURNING *;
