@@ -215,9 +215,23 @@ function deparseCase(expression: Case, style: DeparseStyle): string {
 
 /** CASE x WHEN 1 … is kept as CASE WHEN x = 1 …; this is x. */
 function operandOf({ isSimple, branches }: Case): Expression | undefined {
-  const [first] = branches;
-  if (isSimple !== true || first?.when.kind !== "call") return undefined;
-  return first.when.args.length === 2 ? first.when.args[0] : undefined;
+  if (isSimple !== true) return undefined;
+  const [first, ...others] = branches.map(({ when }) =>
+    when.kind === "call" && when.args.length === 2 ? when.args[0] : undefined,
+  );
+  if (others.every((one) => one?.result.type.oid === first?.result.type.oid)) return first;
+  // Each comparison casts x as it needs, and the cast of the first must not hold for the others.
+  const isShared = (part: Expression): boolean =>
+    others.every((one) => layersOf(one).includes(part));
+  return layersOf(first).find(isShared) ?? first;
+}
+
+/** The expression, and what is below each of its casts. */
+function layersOf(expression: Expression | undefined): readonly Expression[] {
+  if (expression === undefined) return [];
+  const isCast =
+    expression.kind === "call" && (expression.syntax === "cast" || expression.syntax === "relabel");
+  return [expression, ...(isCast ? layersOf(expression.args[0]) : [])];
 }
 
 function joinedBy(word: string, operands: readonly string[]): string {

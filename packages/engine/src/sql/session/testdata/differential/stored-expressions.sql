@@ -20,3 +20,6 @@ SELECT * FROM spread_out;
 -- Beside char, a list of varchar is one of char, whose last blanks do not count.
 CREATE TABLE padded (c char(3), found bool GENERATED ALWAYS AS (c IN ('a '::varchar, 'b'::varchar)) STORED);
 INSERT INTO padded VALUES ('a') RETURNING *;
+-- Each WHEN compares in a type of its own.
+CREATE TABLE whens (b int8, which int GENERATED ALWAYS AS (CASE b WHEN 1::float8 THEN 1 WHEN 9007199254740992 THEN 2 ELSE 3 END) STORED);
+INSERT INTO whens VALUES (1), (9007199254740992), (9007199254740993) RETURNING *;
