@@ -1,4 +1,5 @@
 import { oids } from "#sql/types/builtin-types.ts";
+import { quoteIdentifier, quoteLiteral } from "#sql/types/object-names.ts";
 import type { Call, Expression } from "./expression.ts";
 
 /** Calls that the grammar makes of words between the arguments, as `SUBSTRING(x FROM 2)`; undefined: it is a plain call. */
@@ -40,7 +41,7 @@ export function callInWords(
     case "rtrim":
       return trimmed("TRAILING");
     case "extract":
-      return `EXTRACT(${wordOf(args[0])}${after("FROM", second)})`;
+      return `EXTRACT(${fieldOf(args[0])}${after("FROM", second)})`;
     case "normalize":
       return `NORMALIZE(${first ?? ""}${second === undefined ? "" : `, ${wordOf(args[1])}`})`;
     case "is_normalized":
@@ -61,6 +62,12 @@ export function spaced(left: string, right: string): string {
 
 function pair(first = "", second = ""): string {
   return spaced(`${first},`, second);
+}
+
+/** The field of EXTRACT may have been a string that cannot stand as a word, as 'dec' for decades cannot. */
+function fieldOf(arg: Expression | undefined): string {
+  const word = wordOf(arg);
+  return quoteIdentifier(word.toLowerCase()).startsWith('"') ? quoteLiteral(word) : word;
 }
 
 /** What the grammar has as a word and the function as a text. */

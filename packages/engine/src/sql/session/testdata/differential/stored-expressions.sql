@@ -23,3 +23,6 @@ INSERT INTO padded VALUES ('a') RETURNING *;
 -- Each WHEN compares in a type of its own.
 CREATE TABLE whens (b int8, which int GENERATED ALWAYS AS (CASE b WHEN 1::float8 THEN 1 WHEN 9007199254740992 THEN 2 ELSE 3 END) STORED);
 INSERT INTO whens VALUES (1), (9007199254740992), (9007199254740993) RETURNING *;
+-- This field is a keyword.
+CREATE TABLE decades (d date CHECK (extract('dec' FROM d) = 202));
+INSERT INTO decades VALUES ('2020-01-02');
