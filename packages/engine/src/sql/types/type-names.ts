@@ -17,8 +17,8 @@ export function nameTypes(message: string, context: InputContext): string {
   return message.replace(/pg_type\."(\d+)"/g, (_type, oid: string) => nameOf(oid, context));
 }
 
-/** A constant, perhaps with a type that a user has made, or such a type alone. */
-const sqlPart = /'((?:[^']|'')*)'(?:::pg_type\."(\d+)")?|pg_type\."(\d+)"/g;
+/** A constant, perhaps with a type that a user has made, or such a type alone. Quoted names match too: an apostrophe in one begins no constant. */
+const sqlPart = /'((?:[^']|'')*)'(?:::pg_type\."(\d+)")?|pg_type\."(\d+)"|"[^"]*"/g;
 
 /** A stored expression as users read it: with the names of types, and with values as they are called now. */
 export function nameTypesInSql(stored: string, context: InputContext): string {

@@ -26,3 +26,7 @@ INSERT INTO whens VALUES (1), (9007199254740992), (9007199254740993) RETURNING *
 -- This field is a keyword.
 CREATE TABLE decades (d date CHECK (extract('dec' FROM d) = 202));
 INSERT INTO decades VALUES ('2020-01-02');
+-- An apostrophe in a name begins no constant.
+CREATE TYPE answer AS ENUM ('yes', 'no');
+CREATE TABLE asked ("it's" answer CHECK ("it's" <> 'no'));
+SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'asked'::regclass;
