@@ -29,10 +29,7 @@ import { nameTypesInSql, styleConstants } from "#sql/types/type-names.ts";
 
 /** A stored expression with the names of relations and types, which it has by their oids. */
 export function withNames(sql: string, context: InputContext): string {
-  const qualified = styleConstants(sql, context).replace(quotedOrCall, (part, name?: string) =>
-    name === undefined ? part : context.catalog.functionPrefix(name) + part,
-  );
-  return nameTypesInSql(qualified, context);
+  return nameTypesInSql(qualifyCalls(styleConstants(sql, context), context), context);
 }
 
 export function columnNames(table: TableDescriptor, columnIds: readonly number[]): string[] {
@@ -208,5 +205,24 @@ export function constraintDefinition(
   }
 }
 
-/** A constant, a quoted name, or a word with the parenthesis of a call, which the first two may seem to have in them. */
-const quotedOrCall = /'[^']*'|"[^"]*"|(?<![\w.$])([a-z_]\w*)\(/g;
+/** A constant, a quoted name, a parenthesis or the word before one. The first two may seem to have the others in them. */
+const callPart = /'[^']*'|"[^"]*"|(?:OPERATOR|DISTINCT ON )?\(|\)|(?<![\w.$])([a-z_]\w*)(?=\()/g;
+const endOfFromItem = /(?:[a-z\d_")]|ORDINALITY) $/;
+const columnsOfWithQuery = /^\((?:[\w, ]|"[^"]*")+\) AS (?:NOT )?(?:MATERIALIZED )?\(/;
+
+/** Gives the functions of extensions their schema. An alias with its columns, as `each(key, value)`, only looks like a call. */
+function qualifyCalls(sql: string, { catalog }: InputContext): string {
+  const open: string[] = [];
+  // Behind OPERATOR(…) and DISTINCT ON (…) comes an expression; behind other parentheses, an alias.
+  let expressionStart = 0;
+  return sql.replace(callPart, (part, name: string | undefined, at: number) => {
+    if (part.endsWith("(")) open.push(part);
+    else if (part === ")" && open.pop() !== "(") expressionStart = at + ") ".length;
+    const prefix = name === undefined ? "" : catalog.functionPrefix(name);
+    if (prefix === "") return part;
+    const before = sql.slice(Math.max(expressionStart, at - "ORDINALITY ".length), at);
+    const isAlias =
+      endOfFromItem.test(before) || columnsOfWithQuery.test(sql.slice(at + part.length));
+    return isAlias ? part : prefix + part;
+  });
+}

@@ -32,3 +32,9 @@ SELECT opcname, opcdefault FROM pg_index JOIN pg_opclass ON oid = indclass[0] WH
 DROP VIEW pairs;
 DROP TABLE things;
 DROP EXTENSION hstore;
+-- Outside the search path, as in a dump, calls get the extension's schema and aliases do not.
+CREATE SCHEMA hstore_aside;
+CREATE EXTENSION hstore SCHEMA hstore_aside;
+CREATE VIEW pairs AS WITH slice(a) AS (SELECT 1) SELECT DISTINCT ON (key) hstore_aside.akeys('' OPERATOR(hstore_aside.||) hstore_aside.hstore(key, value)) FROM hstore_aside.each('a=>1'), slice defined(b), hstore_aside.skeys('a=>1') WITH ORDINALITY;
+SELECT pg_get_viewdef('pairs');
+DROP SCHEMA hstore_aside CASCADE;
