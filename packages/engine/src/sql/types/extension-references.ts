@@ -35,9 +35,12 @@ export function functionReference({ name, argTypes }: SqlFunction): string {
   return isOwn ? `${citextSchema}.${name}` : quoteIdentifier(name);
 }
 
-/** Constants and quoted names come first, so that nothing in them is taken for a reference. */
+/**
+ * Constants and quoted names come first, so that nothing in them is taken for a reference. A type stands in a cast, or
+ * behind a name in the columns that FROM defines for a function.
+ */
 const references =
-  /'[^']*'|"[^"]*"|OPERATOR\(pg_(citext|hstore)\.([^)]+)\)|\bpg_citext\.(?=\w+\()|::(citext|hstore)\b/g;
+  /'[^']*'|"[^"]*"|OPERATOR\(pg_(citext|hstore)\.([^)]+)\)|\bpg_citext\.(?=\w+\()|\b(citext|hstore)\b(?:(?<=::\w+)|(?=[[,)])(?<=(?:\(|, )(?:[a-z_]\w*|(?:"[^"]*")+) \w+))/g;
 
 const trigramReferences =
   /'[^']*'|"[^"]*"|OPERATOR\(pg_trgm\.([^)]+)\)|\bpg_trgm\.(?=gin_trgm_ops\b)/g;
@@ -67,7 +70,7 @@ function nameTypeParts(sql: string, { catalog }: InputContext): string {
     catalog.typeName((name === "citext" ? citext : hstore).oid)?.slice(0, -name.length) ?? "";
   return sql.replace(references, (part, owner: string, operator?: string, type?: string) => {
     if (operator !== undefined) return shownOperator(prefixOf(owner), operator);
-    if (type !== undefined) return `::${prefixOf(type)}${type}`;
+    if (type !== undefined) return prefixOf(type) + type;
     return part === `${citextSchema}.` ? prefixOf("citext") : part;
   });
 }

@@ -37,4 +37,6 @@ CREATE SCHEMA hstore_aside;
 CREATE EXTENSION hstore SCHEMA hstore_aside;
 CREATE VIEW pairs AS WITH slice(a) AS (SELECT 1) SELECT DISTINCT ON (key) hstore_aside.akeys('' OPERATOR(hstore_aside.||) hstore_aside.hstore(key, value)) FROM hstore_aside.each('a=>1'), slice defined(b), hstore_aside.skeys('a=>1') WITH ORDINALITY;
 SELECT pg_get_viewdef('pairs');
+CREATE VIEW records AS SELECT a AS hstore, "B" FROM jsonb_to_record('{}') x(a hstore_aside.hstore, "B" hstore_aside.hstore[]);
+SELECT pg_get_viewdef('records');
 DROP SCHEMA hstore_aside CASCADE;
