@@ -17,6 +17,7 @@ import {
   indexPredicateText,
   prettyIndexExpressions,
 } from "#sql/bind/index-text.ts";
+import { bindCatalogOf } from "#sql/execute/bind-catalog-of.ts";
 import { statementContext, type StatementContext } from "#sql/execute/statement-context.ts";
 import { trigramSchema } from "#sql/types/extension-references.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
@@ -108,10 +109,10 @@ function tableCheckText(
   table: TableDescriptor,
   check: CheckDescriptor,
   isPretty: boolean,
-  context: InputContext,
+  context: StatementContext,
 ): string {
   if (!isPretty) return checkText(check, false, context);
-  return `CHECK (${withNames(prettyCheckText(table, check), context)})`;
+  return `CHECK (${withNames(prettyCheckText(bindCatalogOf(context), table, check), context)})`;
 }
 
 function withoutOuterParentheses(sql: string): string {
@@ -136,7 +137,8 @@ export function prettyExpression(sql: string, tableId: number, context: EvalCont
     if (indexExpressionsText(index) === sql) return prettyIndexExpressions(table, index);
   }
   const check = table.checks.find(({ conditionSql }) => conditionSql === sql);
-  if (check !== undefined) return prettyCheckText(table, check);
+  if (check !== undefined)
+    return prettyCheckText(bindCatalogOf(statementContext(context)), table, check);
   const column = table.columns.find(({ generated }) => generated?.sql === sql);
   return (column && prettyGeneration(table, column)) ?? sql;
 }

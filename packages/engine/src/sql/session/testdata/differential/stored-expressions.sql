@@ -30,3 +30,8 @@ INSERT INTO decades VALUES ('2020-01-02');
 CREATE TYPE answer AS ENUM ('yes', 'no');
 CREATE TABLE asked ("it's" answer CHECK ("it's" <> 'no'));
 SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'asked'::regclass;
+-- Checks may use what indexes may not.
+CREATE TYPE span AS (low int, high int);
+CREATE DOMAIN digit AS int;
+CREATE TABLE spans (s span CHECK ((s).low > 0), d int CHECK (d::digit IS NOT NULL), tenant text CHECK (tenant = current_setting('app.tenant')));
+SELECT pg_get_constraintdef(oid, true), pg_get_expr(conbin, conrelid, true) FROM pg_constraint WHERE conrelid = 'spans'::regclass;
