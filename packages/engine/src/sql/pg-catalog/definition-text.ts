@@ -29,8 +29,15 @@ import { nameTypesInSql, styleConstants } from "#sql/types/type-names.ts";
 /** Definitions as SQL text, in the words of PostgreSQL's pg_get_…def functions. */
 
 /** A stored expression with the names of relations and types, which it has by their oids. */
-export function withNames(sql: string, context: InputContext): string {
-  return nameTypesInSql(qualifyCalls(styleConstants(sql, context), context), context);
+export function withNames(sql: string, context: EvalContext): string {
+  const named = nameTypesInSql(qualifyCalls(styleConstants(sql, context), context), context);
+  if (!named.includes("\\")) return named;
+  if (statementContext(context).settings.show("standard_conforming_strings") !== "off")
+    return named;
+  // A dump is restored under the setting that it was made under.
+  return named.replace(/"[^"]*"|E?(?:'[^']*')+/g, (part) =>
+    part.startsWith("'") ? part.replaceAll("\\", "\\\\") : part,
+  );
 }
 
 export function columnNames(table: TableDescriptor, columnIds: readonly number[]): string[] {
@@ -98,7 +105,7 @@ function bucketText({ hashBuckets }: IndexDescriptor): string {
 export function checkText(
   check: Pick<CheckDescriptor, "conditionSql">,
   isPretty: boolean,
-  context: InputContext,
+  context: EvalContext,
 ): string {
   const conditionSql = withNames(check.conditionSql, context);
   const condition = isPretty ? withoutOuterParentheses(conditionSql) : conditionSql;

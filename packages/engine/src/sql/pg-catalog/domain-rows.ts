@@ -1,7 +1,7 @@
 import { databaseName } from "#catalog/builtin-objects.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { DomainCheck, DomainDescriptor } from "#catalog/user-type.ts";
-import type { InputContext } from "#sql/types/format-settings.ts";
+import type { EvalContext } from "#sql/types/function.ts";
 import { supportFunctionOid } from "#sql/types/support-functions.ts";
 import { findType, formatType, getType } from "#sql/types/type.ts";
 import { userArrayOid, userTypeOf, userTypeOid } from "#sql/types/user-type.ts";
@@ -104,7 +104,7 @@ export function domainCheckDefinition(
   snapshot: CatalogSnapshot,
   oid: number,
   isPretty: boolean,
-  context: InputContext,
+  context: EvalContext,
 ): string | undefined {
   for (const [domain, check] of checksOf({ snapshot })) {
     if (check.oid !== oid) continue;

@@ -35,3 +35,9 @@ CREATE TYPE span AS (low int, high int);
 CREATE DOMAIN digit AS int;
 CREATE TABLE spans (s span CHECK ((s).low > 0), d int CHECK (d::digit IS NOT NULL), tenant text CHECK (tenant = current_setting('app.tenant')));
 SELECT pg_get_constraintdef(oid, true), pg_get_expr(conbin, conrelid, true) FROM pg_constraint WHERE conrelid = 'spans'::regclass;
+-- Constants are shown as the session would read them.
+CREATE TABLE slashed ("a\b" text CHECK ("a\b" ~ '^\d''\d$'));
+SET standard_conforming_strings = off;
+SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'slashed'::regclass;
+INSERT INTO slashed VALUES ('1''2');
+RESET standard_conforming_strings;
