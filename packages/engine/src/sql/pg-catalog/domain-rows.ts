@@ -24,7 +24,6 @@ const withoutModifier = { typmodin: 0, typmodout: 0 };
 export function* domainTypeRows(
   { id, name, over, base, notNull, defaultSql }: DomainDescriptor,
   own: NamedRow,
-  context: EvalContext,
 ): Generator<NamedRow> {
   const type = getType(base.oid);
   const oid = userTypeOid("domain", id);
@@ -46,7 +45,7 @@ export function* domainTypeRows(
     typbasetype: over.oid,
     typtypmod: over.typmod,
     typndims: type.category === "A" ? 1 : 0,
-    typdefault: defaultSql === undefined ? null : withNames(defaultSql, context),
+    typdefault: defaultSql ?? null,
     typdefaultbin: defaultSql ?? null,
   };
   yield {

@@ -7,7 +7,7 @@ import { arrayNameOf, typeRow } from "./type-row.ts";
 import type { NamedRow, RelationRows, RowSource } from "./virtual-relation.ts";
 
 /** In pg_type: each type, and that of arrays of it. */
-export function* userTypeRows({ snapshot, context }: RowSource): Generator<NamedRow> {
+export function* userTypeRows({ snapshot }: RowSource): Generator<NamedRow> {
   for (const type of snapshot.types) {
     const { kind, id, name, schemaId } = type;
     if (kind === "composite") {
@@ -16,7 +16,7 @@ export function* userTypeRows({ snapshot, context }: RowSource): Generator<Named
     }
     const own = { typnamespace: schemaId, typowner: builtinOids.role };
     if (type.kind === "domain") {
-      yield* domainTypeRows(type, own, context);
+      yield* domainTypeRows(type, own);
       continue;
     }
     yield { ...typeRow(getType(userTypeOid(kind, id))), ...own, typname: name };

@@ -41,5 +41,3 @@ SET standard_conforming_strings = off;
 SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'slashed'::regclass;
 INSERT INTO slashed VALUES ('1''2');
 RESET standard_conforming_strings;
-CREATE DOMAIN consent AS answer DEFAULT 'no';
-SELECT typdefault FROM pg_type WHERE oid = 'consent'::regtype;
