@@ -156,8 +156,14 @@ export function deparse(expression: Expression, style: DeparseStyle = nameStyle)
       return expression.isCast === true
         ? `ROW(${list(expression.fields)})::${formatType(expression.result.type.oid)}`
         : `ROW(${list(expression.fields)})`;
-    case "rowComparison":
-      return `(ROW(${list(expression.left)}) ${expression.operator} ROW(${list(expression.right)}))`;
+    case "rowComparison": {
+      const { left, operator, right } = expression;
+      // One name stands for the operators of all fields, so it has a schema only if they share it.
+      const [shared = operator, ...others] = new Set(
+        left.map(({ result }) => operatorReference(operator, result.type.oid)),
+      );
+      return `(ROW(${list(left)}) ${others.length === 0 ? shared : operator} ROW(${list(right)}))`;
+    }
     case "subscript":
       return deparseSubscript(expression, style);
     case "field": {

@@ -44,3 +44,10 @@ DROP EXTENSION citext;
 DROP EXTENSION citext CASCADE;
 SELECT 'a'::citext;
 DROP TABLE members;
+-- Outside the search path, as in a dump, a comparison of rows says whose operator it means.
+CREATE SCHEMA citext_aside;
+CREATE EXTENSION citext SCHEMA citext_aside;
+CREATE TABLE citext_aside.ordered (a citext_aside.citext, b citext_aside.citext, CHECK ((a, b) OPERATOR(citext_aside.<=) (b, a)));
+INSERT INTO citext_aside.ordered VALUES ('a', 'B');
+SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'citext_aside.ordered'::regclass;
+DROP SCHEMA citext_aside CASCADE;
