@@ -420,6 +420,8 @@ export interface KvTransaction {
    */
   savepoint(): KvSavepoint;
   rollbackTo(savepoint: KvSavepoint): void;
+  /** Gives up all later savepoints, or all, and with them the values that only those could bring back. */
+  releaseAfter(savepoint: KvSavepoint | undefined): void;
 
   /** Resolves when the writes are durable on a quorum and visible. */
   commit(): Promise<CommitOutcome>;

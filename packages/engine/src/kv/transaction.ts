@@ -349,6 +349,10 @@ export class Transaction implements KvTransaction {
     this.#locks?.rollbackTo(locks);
   }
 
+  releaseAfter(savepoint: KvSavepoint | undefined): void {
+    this.#buffer.releaseAfter(savepoint?.writes ?? 0);
+  }
+
   async writeAhead(what: Span | readonly EncodedWrites[]): Promise<WrittenAhead> {
     this.#expectWritable("write");
     const groups = "start" in what ? groupsOf(this.#buffer.take(what)) : what;

@@ -79,3 +79,18 @@ test("values that no savepoint can bring back are not kept", () => {
     expect(buffer.find(key)?.value).toEqual(Uint8Array.of(49));
   }
 });
+
+test("released savepoints keep no values, and the one before them still holds", () => {
+  const buffer = new WriteBuffer();
+  const [key, later] = [Buffer.from("k"), Buffer.from("l")];
+  buffer.savepoint();
+  buffer.set(key, Uint8Array.of(0), false);
+  const outer = buffer.savepoint();
+  for (let n = 1; n < 100; n++) {
+    expect(buffer.savepoint()).toBeLessThan(10);
+    for (const one of [key, later]) buffer.set(one, Uint8Array.of(n), false);
+    buffer.releaseAfter(outer);
+  }
+  buffer.rollbackTo(outer);
+  expect(buffer.sorted()).toMatchObject([{ key, value: Uint8Array.of(0) }]);
+});

@@ -1,4 +1,5 @@
 import { assert } from "#base/assert.ts";
+import { keyString } from "#base/bytes.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
@@ -22,6 +23,8 @@ export class WriteBuffer {
   #undo: Undo[] | undefined;
   /** Writes that have replaced others since the last savepoint. No rollback returns to them. */
   #passing: Set<CommitWrite> | undefined;
+  /** Of the writes that were recorded since `releaseAfter` last thinned them out. */
+  #recordedBytes = 0;
 
   get count(): number {
     return this.#count;
@@ -54,7 +57,9 @@ export class WriteBuffer {
       since: before.since,
     };
     this.#replace(key, after);
-    if (this.#undo !== undefined) (this.#passing ??= new Set()).add(after);
+    if (this.#undo === undefined) return;
+    (this.#passing ??= new Set()).add(after);
+    if (!isPassing) this.#recordedBytes += bytesOf(before);
   }
 
   savepoint(): number {
@@ -70,6 +75,20 @@ export class WriteBuffer {
     while (undo.length > savepoint) {
       const last = undo.pop();
       if (last !== undefined) this.#replace(last.key, last.before);
+    }
+  }
+
+  /** Nobody returns to a later savepoint than this one, so each key needs only its first record behind it. */
+  releaseAfter(savepoint: number): void {
+    const undo = this.#undo;
+    // It takes as long as there are keys, and so waits until there is as much to gain.
+    if (undo === undefined || this.#recordedBytes <= this.#bytes) return;
+    this.#recordedBytes = 0;
+    const seen = new Set<string>();
+    for (const record of undo.splice(savepoint)) {
+      const name = keyString(record.key);
+      if (!seen.has(name)) undo.push(record);
+      seen.add(name);
     }
   }
 

@@ -318,6 +318,9 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
     return { writes: this.#log.length, locks: this.#kv.locks.takenBy(this) };
   }
 
+  /** Its log is all that it has, so it keeps it. */
+  releaseAfter(): void {}
+
   rollbackTo({ writes, locks }: KvSavepoint): void {
     this.#kv.locks.undo(this, locks);
     this.#kept = this.#kept.filter((each) => each.writes <= writes);

@@ -183,6 +183,8 @@ export class SessionState {
     this.#stateChangedAt = this.statementTimestamp;
     if (text !== undefined) this.statementText = text;
     this.isRunning = true;
+    // Those that foreign keys and DO blocks take do not outlast a message.
+    this.transaction?.kv.releaseAfter(this.transaction.savepoints.at(-1)?.kv);
     // In the middle of a batch, an abort that no statement has noticed yet still counts.
     if (this.transaction?.isFailed !== false) this.#forgetAbort();
     this.#idleTimeout?.();
