@@ -352,13 +352,10 @@ let builtIn: FunctionRegistry | undefined;
 
 /** An array in the last place may be one argument, or hold all the remaining ones. */
 function lastOfVariadic({ fn, args }: Call, text: string): string {
+  if (fn.spreadsLast === true) return spaced("VARIADIC", text);
   builtIn ??= builtinFunctionRegistry();
   const declared = builtIn.functions(fn.name).find((one) => one.variadic);
-  if (declared === undefined) return text;
-  if (declared.argTypes.at(-1) === oids.any) {
-    // A call with VARIADIC has a copy of the declared function. Any other has one that is made anew for its types.
-    return fn.defaults === declared.defaults ? spaced("VARIADIC", text) : text;
-  }
+  if (declared === undefined || declared.argTypes.at(-1) === oids.any) return text;
   const last = args.at(-1);
   const [item] = last?.kind === "array" ? last.items : [];
   const isList = item !== undefined && !isArrayType(item.result.type.oid);

@@ -407,6 +407,7 @@ export function sameFunction(left: SqlFunction, right: SqlFunction): boolean {
     (left.kind === right.kind &&
       left.name === right.name &&
       left.returnType === right.returnType &&
+      left.spreadsLast === right.spreadsLast &&
       left.argTypes.length === right.argTypes.length &&
       left.argTypes.every((oid, index) => oid === right.argTypes[index]))
   );

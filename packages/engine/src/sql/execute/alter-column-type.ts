@@ -19,7 +19,7 @@ import { rewriteByJob } from "./rewrite/rewrite-by-job.ts";
 import { alterSequence } from "./sequences/change-sequences.ts";
 import { withNewIndexIds } from "./table-descriptors.ts";
 import { rewriteTable } from "./table-rewrite.ts";
-import { refuseRowHolders } from "./user-types/change-composites.ts";
+import { refuseRowHolders, refuseWrittenRows } from "./user-types/change-composites.ts";
 import { viewOfColumn } from "./views/query-owners.ts";
 
 /** Gives every row its values of the new types in one pass, and has all that speaks of the columns hold for them. */
@@ -71,6 +71,7 @@ export function withType(
   refuseUnderView(before, action.columnId, options);
   if (action.refusal !== undefined) throw action.refusal;
   refuseRowHolders(options.run.catalog.snapshot, before);
+  refuseWrittenRows(options.run.catalog.snapshot, before);
   const { columnId, type, checks, secondaryIndexes } = action;
   return {
     ...changeColumn(before, columnId, {

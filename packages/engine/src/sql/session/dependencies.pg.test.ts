@@ -112,6 +112,7 @@ test("a column stays while a stored expression spells out a row of its table", a
   const side = await holoFusion("holo_needs");
   await side.run("CREATE TABLE t (a int, b int); CREATE VIEW v AS SELECT ROW(1, 2)::t");
   expect((await side.run("ALTER TABLE t DROP a"))[0]).toMatch(/^ERROR 0A000/);
+  expect((await side.run("ALTER TABLE t ALTER a TYPE date USING NULL"))[0]).toMatch(/^ERROR 0A000/);
   expect(await side.run("DROP VIEW v; ALTER TABLE t DROP a")).toEqual(["ALTER"]);
   await side.close();
 });

@@ -52,6 +52,8 @@ interface FunctionSignature {
   readonly argTypes: readonly number[];
   /** The last argument type stands for any number of its elements. */
   readonly variadic: boolean;
+  /** Of a call with VARIADIC where the last type is "any": the items of the last argument are the arguments. */
+  readonly spreadsLast?: true;
   /** How many trailing arguments may be left out; `defaults` are their values. */
   readonly defaults: readonly Datum[];
   readonly returnType: number;

@@ -313,6 +313,7 @@ function spreadLastArray(
   return {
     ...open,
     argTypes,
+    spreadsLast: true,
     unary: undefined,
     binary: undefined,
     specialise: undefined,

@@ -2,6 +2,7 @@ import type { FrameBound, WindowFrame } from "#sql/bind/expression.ts";
 import type { PendingWindow } from "#sql/bind/pending.ts";
 import { frameBits } from "#sql/bind/bind-window-frame.ts";
 import type { WindowDef } from "#sql/parse/ast.ts";
+import { functionReference } from "#sql/types/extension-references.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
 import type { ExpressionText } from "./expression-text.ts";
 import type { WindowNote } from "./query-notes.ts";
@@ -16,7 +17,7 @@ export function windowCallText(
   const args = call.args.map((arg) => expressions.show(arg)).join(", ");
   const isCount = call.args.length === 0 && call.fn.kind === "aggregate";
   const filter = call.filter && ` FILTER (WHERE ${expressions.show(call.filter)})`;
-  const shown = `${quoteIdentifier(call.fn.name)}(${isCount ? "*" : args})${filter ?? ""}`;
+  const shown = `${functionReference(call.fn)}(${isCount ? "*" : args})${filter ?? ""}`;
   if (definition?.name !== undefined) return `${shown} OVER ${quoteIdentifier(definition.name)}`;
   const text = windowText(definition, { ...window, frame: call.frame }, expressions);
   // A window that has a name already goes by it.

@@ -99,11 +99,11 @@ function refuseUnderExpressions(
   throw notSupported(`changing attribute "${lost.name}" while stored expressions may read it`);
 }
 
-/** 0A000 for the drop of a column if a stored expression spells out a whole row of its table, as `ROW(1, 2)::orders`. */
+/** 0A000 for the drop of a column, or a new type, if a stored expression spells out a whole row of its table, as `ROW(1, 2)::orders`. */
 export function refuseWrittenRows(snapshot: CatalogSnapshot, { id, name }: TableDescriptor): void {
   const written = new RegExp(`[')]::pg_type\\."(?:${rowTypeOid(id)}|${rowArrayOid(id)})"`);
   if (!storedExpressions(snapshot).some((sql) => written.test(sql))) return;
-  throw notSupported(`dropping a column of "${name}" while a stored expression has a row of it`);
+  throw notSupported(`changing a column of "${name}" while a stored expression has a row of it`);
 }
 
 function storedExpressions(snapshot: CatalogSnapshot): readonly string[] {

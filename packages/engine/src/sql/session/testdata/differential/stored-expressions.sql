@@ -41,3 +41,6 @@ SET standard_conforming_strings = off;
 SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'slashed'::regclass;
 INSERT INTO slashed VALUES ('1''2');
 RESET standard_conforming_strings;
+
+-- These are two calls.
+select max(concat(variadic a)), max(concat(a)) from (values (array['x', 'y'])) v (a);
