@@ -13,6 +13,8 @@ test("a span has the writes that a plain map has there, through savepoints and t
     buffer.set(Buffer.from(name), Buffer.from(String(step)), false);
     naive.set(name, String(step));
     if (random.chance(0.05)) savepoints.push({ mark: buffer.savepoint(), naive: new Map(naive) });
+    if (step % 50 === 0) savepoints.pop();
+    buffer.releaseAfter(savepoints.at(-1)?.mark ?? 0);
     const back = random.chance(0.03) ? savepoints.pop() : undefined;
     if (back !== undefined) buffer.rollbackTo(back.mark);
     naive = back?.naive ?? naive;
@@ -87,8 +89,10 @@ test("released savepoints keep no values, and the one before them still holds", 
   buffer.set(key, Uint8Array.of(0), false);
   const outer = buffer.savepoint();
   for (let n = 1; n < 100; n++) {
-    expect(buffer.savepoint()).toBeLessThan(10);
+    const inner = buffer.savepoint();
+    expect(inner).toBeLessThan(10);
     for (const one of [key, later]) buffer.set(one, Uint8Array.of(n), false);
+    buffer.releaseAfter(inner);
     buffer.releaseAfter(outer);
   }
   buffer.rollbackTo(outer);

@@ -25,6 +25,8 @@ export class WriteBuffer {
   #passing: Set<CommitWrite> | undefined;
   /** Of the writes that were recorded since `releaseAfter` last thinned them out. */
   #recordedBytes = 0;
+  /** The savepoint that it had to stop at then. It goes on once that one is released, too. */
+  #thinnedFrom = 0;
 
   get count(): number {
     return this.#count;
@@ -82,8 +84,10 @@ export class WriteBuffer {
   releaseAfter(savepoint: number): void {
     const undo = this.#undo;
     // It takes as long as there are keys, and so waits until there is as much to gain.
-    if (undo === undefined || this.#recordedBytes <= this.#bytes) return;
+    const isDue = this.#recordedBytes > this.#bytes || savepoint < this.#thinnedFrom;
+    if (undo === undefined || !isDue) return;
     this.#recordedBytes = 0;
+    this.#thinnedFrom = savepoint;
     const seen = new Set<string>();
     for (const record of undo.splice(savepoint)) {
       const name = keyString(record.key);
