@@ -66,5 +66,5 @@ test("a language's collation is never dropped without a word", async () => {
 test("an extension stays while a domain has its type", async () => {
   const session = await (await SqlClient.inMemory()).connect();
   await runText(session, "CREATE EXTENSION hstore; CREATE DOMAIN tags AS hstore");
-  expect((await runText(session, "DROP EXTENSION hstore")).error?.code).toBe("0A000");
+  expect((await runText(session, "DROP EXTENSION hstore")).error?.code).toBe("2BP01");
 });

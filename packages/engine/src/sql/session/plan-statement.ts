@@ -104,7 +104,8 @@ export async function planStatement(
     await state.temporaries.prepare(catalog, state.reserveOids);
   }
   for (;;) {
-    const known = findCached(state, parsed, parameterTypeOids);
+    // The query of a PREPARE is kept under the text of the whole statement.
+    const known = optimistic.has(kind) ? findCached(state, parsed, parameterTypeOids) : undefined;
     if (known !== undefined) return { kind: "query", query: known };
     try {
       return await bindAndPlan(state, parsed, parameterTypeOids);

@@ -214,8 +214,8 @@ test("pg_sleep waits for its time, and can be cancelled", async () => {
 
 test.each([
   "SELECT count(*) FROM generate_series(1, 100000000)",
-  // All of the work is done after the last row has been read.
-  "SELECT sum(g) OVER (ROWS 1000 PRECEDING) FROM generate_series(1, 20000) g",
+  // All of the work is done after the last row has been read. Floats are added up anew for each frame.
+  "SELECT sum(g::float8) OVER (ROWS 1000 PRECEDING) FROM generate_series(1, 20000) g",
 ])("statement_timeout ends %s", async (text) => {
   const runtime = simRuntime(1);
   const client = await SqlClient.open(new MemoryKv(), { ...runtime, clock: busyClock(runtime) });
