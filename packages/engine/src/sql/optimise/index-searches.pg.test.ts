@@ -7,7 +7,7 @@ import { boundQueries, boundTables } from "#testing/random-bounds.ts";
 const zones = ["UTC", "America/New_York", "Pacific/Apia", "Asia/Kolkata"];
 const queryCount = 60;
 
-describe.skipIf(oracleUrl === undefined).for(keyLayouts)(
+describe.skipIf(oracleUrl === undefined).each(keyLayouts)(
   "searches of an index beside PostgreSQL, keys %s",
   (keyLayout) => {
     let comparison: PostgresComparison;
