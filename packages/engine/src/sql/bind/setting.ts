@@ -12,7 +12,7 @@ import type {
   SetStatement,
   SetTransactionStatement,
   ShowStatement,
-} from "./statement.ts";
+} from "./session-statements.ts";
 import { transactionModes } from "./transaction.ts";
 import { bindTypeName } from "./type-name.ts";
 import { constantText } from "./constant-text.ts";

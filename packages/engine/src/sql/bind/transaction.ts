@@ -5,7 +5,7 @@ import type {
   SavepointStatement,
   TransactionModes,
   TransactionStatement,
-} from "./statement.ts";
+} from "./session-statements.ts";
 
 export function bindTransaction(node: TransactionStmt): TransactionStatement | SavepointStatement {
   const name = node.savepoint_name ?? "";

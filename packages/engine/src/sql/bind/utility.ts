@@ -50,14 +50,13 @@ import { bindRename, bindSetSchema } from "./rename-relation.ts";
 import { bindRole } from "./role.ts";
 import { bindAlterSequence, bindCreateSequence } from "./sequence.ts";
 import { bindSet, bindShow } from "./setting.ts";
+import type { ExecuteStatement, PrepareStatement } from "./session-statements.ts";
 import type {
-  ExecuteStatement,
   ExplainExecuteStatement,
   ExplainOptions,
   ExplainStatement,
   FetchStatement,
   IdleStatement,
-  PrepareStatement,
   Statement,
 } from "./statement.ts";
 import { objectKindName, statementName } from "./statement-name.ts";

@@ -1,7 +1,7 @@
 import { SqlError } from "#base/errors.ts";
 import type { DatabaseDescriptor } from "#catalog/database.ts";
 import type { SetInDatabaseStatement } from "#sql/bind/database-statements.ts";
-import type { ResetStatement, SetStatement, ShowStatement } from "#sql/bind/statement.ts";
+import type { ResetStatement, SetStatement, ShowStatement } from "#sql/bind/session-statements.ts";
 import type { OutputColumn } from "#sql/bind/query-plan.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import type { Row } from "#sql/types/datum.ts";

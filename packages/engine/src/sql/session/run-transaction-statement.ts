@@ -5,7 +5,7 @@ import type {
   SetTransactionStatement,
   TransactionModes,
   TransactionStatement,
-} from "#sql/bind/statement.ts";
+} from "#sql/bind/session-statements.ts";
 import { commitChecked } from "./deferred-checks.ts";
 import { warn } from "./notices.ts";
 import type { ResultSink } from "./protocol.ts";

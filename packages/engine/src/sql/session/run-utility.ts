@@ -2,14 +2,16 @@ import { assert } from "#base/assert.ts";
 import { SqlError, notSupported } from "#base/errors.ts";
 import { bindExecuteArguments } from "#sql/bind/bind-statement.ts";
 import type {
-  BoundStatement,
   CreateTableAsExecuteStatement,
   DeallocateStatement,
   DiscardStatement,
   ExecuteStatement,
+  PrepareStatement,
+} from "#sql/bind/session-statements.ts";
+import type {
+  BoundStatement,
   ExplainExecuteStatement,
   MaintainStatement,
-  PrepareStatement,
 } from "#sql/bind/statement.ts";
 import { compileScalar } from "#sql/execute/compile-plan.ts";
 import { Frame } from "#sql/execute/frame.ts";

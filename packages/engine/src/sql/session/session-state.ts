@@ -6,7 +6,7 @@ import { firstDatabase } from "#catalog/database.ts";
 import { reserveOids } from "#catalog/oids.ts";
 import type { AttemptStart, CommitOutcome } from "#kv/api.ts";
 import type { Cancel } from "#runtime/ports.ts";
-import type { IsolationLevel, TransactionModes } from "#sql/bind/statement.ts";
+import type { IsolationLevel, TransactionModes } from "#sql/bind/session-statements.ts";
 import { AdvisoryLocks } from "#sql/execute/advisory/advisory-locks.ts";
 import type { IngestJob } from "#sql/execute/ingest-jobs.ts";
 import { inSteps, Pacer } from "#sql/execute/pacer.ts";

@@ -1,5 +1,5 @@
 import { SqlError } from "#base/errors.ts";
-import type { IsolationLevel } from "#sql/bind/statement.ts";
+import type { IsolationLevel } from "#sql/bind/session-statements.ts";
 import type { SettingRow } from "#sql/execute/statement-context.ts";
 import { clientEncoding, type ClientEncoding } from "#sql/types/client-encoding.ts";
 import type { DateStyle, FormatSettings, IntervalStyle } from "#sql/types/format-settings.ts";

@@ -11,7 +11,7 @@ import type {
   KvTransaction,
   StatementTrace,
 } from "#kv/api.ts";
-import type { IsolationLevel } from "#sql/bind/statement.ts";
+import type { IsolationLevel } from "#sql/bind/session-statements.ts";
 import { DeferredKeys, type DeferredMark } from "#sql/execute/foreign-keys/deferred-keys.ts";
 import { TransactionMemory, type NodeMemory } from "#sql/execute/memory-account.ts";
 import type { SystemTime } from "#sql/parse/system-time.ts";
