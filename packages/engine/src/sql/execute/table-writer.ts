@@ -327,7 +327,7 @@ export class TableWriter {
       if (entry?.isUnique === true) keys.push(entry);
       if (old?.isUnique === true) keys.push(old);
     }
-    if (after.copies.length > 0) keys.push(...changedKeys(before.copies, after.copies));
+    if (this.#copies !== undefined) keys.push(...changedKeys(before.copies, after.copies));
     return keys;
   }
 
@@ -358,7 +358,8 @@ export class TableWriter {
       }
       if (entry !== undefined) put(run, entry);
     }
-    if (after.copies.length > 0) this.#updateCopies(before, after, view, run);
+    // A row that leaves a partial index may have no copies left, and its old ones must still go.
+    if (this.#copies !== undefined) this.#updateCopies(before, after, view, run);
     return this.#changeTerms(before.terms, after.terms, run);
   }
 
