@@ -329,3 +329,21 @@ test("nothing is there when the node dies before it has made the job", async () 
   expect(await run("SHOW JOBS")).not.toContain("CREATE INDEX");
   expect(await checkIndexes()).toEqual([]);
 });
+
+test.each(["INDEX", "UNIQUE INDEX"])(
+  "a row that leaves a partial %s during REINDEX leaves no entry behind",
+  async (kind) => {
+    const { time, run, connect, checkIndexes, untilJobBegins } = await open(5);
+    const client = await connect(2);
+    expect(await run(`CREATE ${kind} i ON t (v) WHERE w < 0`)).toBe("CREATE INDEX");
+    const answered = client("REINDEX INDEX i");
+    await untilJobBegins();
+    expect(await run("PAUSE JOB 2")).not.toContain("ERROR");
+    await time.runFor(2_000);
+    expect(await run("UPDATE t SET w = -1 WHERE id IN (1, 2)")).toBe("UPDATE 2");
+    expect(await run("UPDATE t SET w = 1 WHERE id = 1")).toBe("UPDATE 1");
+    await run("RESUME JOB 2");
+    expect(await time.run(answered)).toBe("REINDEX");
+    expect(await checkIndexes()).toEqual(["i"]);
+  },
+);
