@@ -1,4 +1,4 @@
-// Statements that change or show the session alone: its transaction, prepared statements and settings.
+// Statements about a session's transaction, prepared statements and settings.
 import type { Node } from "#sql/parse/ast.ts";
 import type { ParsedStatement } from "#sql/parse/parser.ts";
 import type { SystemTime } from "#sql/parse/system-time.ts";
