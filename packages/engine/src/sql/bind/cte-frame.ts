@@ -7,8 +7,8 @@ export interface Cte {
   readonly columns: readonly OutputColumn[];
   /** A data-modifying statement without RETURNING has no row to read. */
   readonly isReadable: boolean;
-  /** Told of each mention; a recursive query counts those of itself. */
-  readonly onReference: ((position: number | undefined) => void) | undefined;
+  /** A recursive query as its own step sees it: the rows of the round before. */
+  readonly isRound: boolean;
 }
 
 /** The named queries of one WITH clause, before those of the clauses around it. */

@@ -136,7 +136,6 @@ function cteItem(level: FromLevel, cte: Cte, node: RangeVar): FromItem {
       { position },
     );
   }
-  cte.onReference?.(position);
   const plan: QueryPlan = {
     kind: "cteScan",
     cteId: cte.id,

@@ -51,7 +51,7 @@ export interface QueryPlace {
  *   multiple of one at most.
  * - Only expressions are kept that leave nothing behind in a scope: no aggregate, subquery or column of an outer query.
  * - A query is kept with the marks that it has left on the scopes around it. It is not kept if it has given one of them an
- *   aggregate, or may read a recursive query whose mentions are being counted.
+ *   aggregate.
  * - A WITH query has the same id in all attempts, since queries that are kept name it by that.
  * - A node that one attempt meets twice may mean two things, and is kept for the first.
  */
@@ -66,7 +66,6 @@ export class KeptExpressions {
   #nodesAgain = 0;
   #traces = 0;
   #isSuspended = false;
-  #recursiveSteps = 0;
 
   constructor(nodesAtOnce: number, endAttempt: () => never) {
     this.#nodesAtOnce = nodesAtOnce;
@@ -101,16 +100,6 @@ export class KeptExpressions {
     return id;
   }
 
-  /** For the part of a recursive query that reads the query itself. */
-  inRecursiveStep<Result>(bind: () => Result): Result {
-    this.#recursiveSteps++;
-    try {
-      return bind();
-    } finally {
-      this.#recursiveSteps--;
-    }
-  }
-
   /** `node` is a query, a subquery or a WITH query, and always gives the same type of result. */
   bindQuery<Result>(node: object, place: QueryPlace, bind: () => Result): Result {
     let visit = this.#queries.get(node);
@@ -131,7 +120,7 @@ export class KeptExpressions {
     }
     const [nodesBefore, pendingBefore] = [expansion.nodes, pendingCount(scopes)];
     const result = bind();
-    if (isClosed || (this.#recursiveSteps === 0 && pendingCount(scopes) === pendingBefore)) {
+    if (isClosed || pendingCount(scopes) === pendingBefore) {
       visit.kept = {
         result,
         nodes: isClosed ? 0 : expansion.nodes - nodesBefore,

@@ -17,6 +17,7 @@ import { addTarget, bindOrderBy, findNamedTarget } from "./order-by.ts";
 import { isOrderable } from "./orderable.ts";
 import { filtered, slotOf, sorted } from "./plan-steps.ts";
 import type { QueryPlan } from "./query-plan.ts";
+import { refuseAggregatedRounds } from "./recursion-rules.ts";
 import { Scope } from "./scope.ts";
 import { clauses } from "./bind-context.ts";
 import type { BindContext } from "./bind-context.ts";
@@ -98,6 +99,8 @@ export function bindSelect(
     scope.pending.some((pending) => pending.kind === "aggregate" || pending.kind === "grouping");
   let setsPlaced: ReadonlySet<number> = new Set();
   if (isGrouped) {
+    const computed = [...targets.map(({ expression }) => expression), ...(having ? [having] : [])];
+    refuseAggregatedRounds(environment, scope, select.fromClause ?? [], computed);
     const sets = groupedSets(scope, plan, groupBy.groups);
     const stage = new AggregateStage(scope, groupBy);
     plan = stage.plan(sets.plan, sets.place);

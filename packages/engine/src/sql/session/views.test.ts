@@ -1,4 +1,7 @@
 import { expect, test } from "vitest";
+import { encodeRecord, decodeRecord, versionKey, viewKey } from "#catalog/record.ts";
+import { readVersion } from "#catalog/store.ts";
+import type { ViewDescriptor } from "#catalog/view.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
@@ -88,4 +91,23 @@ test("there are no views until the cluster's upgrade is finalised", async () => 
   const refused = "55000 views need cluster version 3, and the cluster is at 2";
   expect(await run("CREATE VIEW v AS SELECT 1 AS n")).toContain(refused);
   expect(await run("CREATE MATERIALIZED VIEW m AS SELECT 1 AS n")).toContain(refused);
+});
+
+test("a view that an earlier release has stored with an ill-formed recursion can still be dumped", async () => {
+  const kv = new MemoryKv();
+  const run = await connect(kv);
+  await run(`CREATE VIEW v AS WITH RECURSIVE x(n) AS (
+    SELECT 1 UNION SELECT abs(n) FROM (SELECT 1) one JOIN x ON true) SELECT n FROM x`);
+  const key = viewKey(Number((await run("SELECT 'v'::regclass::oid")).split("\n")[1]));
+  const transaction = kv.begin();
+  const view = decodeRecord((await transaction.get(key)) ?? new Uint8Array()) as ViewDescriptor;
+  const sql = view.query.sql.replace("abs(", "max(").replace("JOIN", "LEFT JOIN");
+  transaction.put(key, encodeRecord({ ...view, query: { ...view.query, sql } }));
+  transaction.put(versionKey, encodeRecord(readVersion(await transaction.get(versionKey)) + 1));
+  await transaction.commit();
+
+  const later = await connect(kv, 2);
+  expect(await later("SELECT pg_get_viewdef('v'::regclass)")).toMatch(/max\(.*LEFT JOIN x/s);
+  expect(await later("SELECT * FROM v")).toBe("n\n1\nSELECT 1");
+  expect(await later("DROP VIEW v")).toBe("DROP VIEW");
 });
