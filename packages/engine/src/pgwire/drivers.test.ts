@@ -149,6 +149,32 @@ test("SET LOCAL lasts until Sync, though there is no block", async () => {
   expect(await exchange(client, ...show, serialize.sync())).toContain("dataRow 0");
 });
 
+test.each([
+  ["SELECT 1", "5s"],
+  ["SELECT 1 / 0", "0"],
+  ["SELEC", "0"],
+  ["SELECT $1::int", "0"],
+  ["SELECT 1; SELECT $1::int", "0"],
+  ["INSERT INTO once VALUES (1), (1)", "0"],
+  ["INSERT INTO once VALUES (1), (1); SELECT 1", "0"],
+  ["COMMIT; SELECT 1 / 0", "5s"],
+  ["ROLLBACK", "0"],
+  ["BEGIN; ROLLBACK", "0"],
+  ["BEGIN; COMMIT; SELECT 1 / 0", "5s"],
+])("SET goes with its batch: before %s it leaves %s", async (rest, left) => {
+  const client = await (await serveEngine()).connect();
+  await exchange(client, serialize.query("CREATE TABLE once (n int UNIQUE INITIALLY DEFERRED)"));
+  const batch = ["SET lock_timeout = '5s'", ...rest.split("; ")].flatMap((text) => [
+    serialize.parse({ text }),
+    serialize.bind({}),
+    serialize.execute({}),
+  ]);
+  await exchange(client, ...batch, serialize.sync());
+  // An error after Sync undoes nothing more.
+  await exchange(client, serialize.query("SELECT 1 / 0"));
+  expect(await exchange(client, serialize.query("SHOW lock_timeout"))).toContain(`dataRow ${left}`);
+});
+
 test.each(["text", "binary"] as const)(
   "a prepared statement gives and takes values of an enum as they are called now, in %s",
   async (format) => {

@@ -43,6 +43,7 @@ function beginBlock(state: SessionState, modes: TransactionModes, sink: ResultSi
   // In a text of several statements BEGIN turns what has run so far into the block's beginning.
   const transaction = open ?? state.begin(modes, modes.systemTime);
   transaction.isBlock = true;
+  transaction.settingsMark = state.settings.endBatch() ?? transaction.settingsMark;
   state.engine.counters.blocksBegun++;
   if (open === undefined) return;
   moveToSystemTime(state, open, modes);
@@ -80,7 +81,7 @@ async function endBlock(
       );
     }
     warn(state, sink, "no_active_sql_transaction", "there is no transaction in progress");
-    if (transaction === undefined) return isCommit ? "COMMIT" : "ROLLBACK";
+    if (transaction === undefined) return endBatch(state, isCommit);
   }
   const { isFailed } = transaction;
   const modes: TransactionModes = {
@@ -95,6 +96,13 @@ async function endBlock(
     state.begin(modes).isBlock = true;
     state.engine.counters.blocksBegun++;
   }
+  return endBatch(state, commits);
+}
+
+/** Without BEGIN they still end what the batch has set. Returns the command tag. */
+function endBatch({ settings }: SessionState, commits: boolean): string {
+  if (commits) settings.endBatch();
+  else settings.undoBatch();
   return commits ? "COMMIT" : "ROLLBACK";
 }
 

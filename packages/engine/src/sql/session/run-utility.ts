@@ -70,6 +70,7 @@ export async function runUtility(
     case "rollbackToSavepoint":
       return runSavepointStatement(state, statement);
     case "setTransaction":
+      joinBatch(state, invocation);
       return runSetTransaction(state, statement, sink);
     case "setConstraints":
       return runSetConstraints(state, statement, sink);
@@ -81,6 +82,7 @@ export async function runUtility(
         if (!invocation.describes) state.requireTransaction();
         if (state.transaction === undefined) return "SET";
       }
+      joinBatch(state, invocation);
       return runSet(state, statement);
     case "do":
       return runDo(state, statement.block, {
@@ -182,6 +184,11 @@ export async function runUtility(
       return tag;
     }
   }
+}
+
+/** In the extended protocol an error before Sync undoes a setting, also one from before the transaction has begun. */
+function joinBatch(state: SessionState, { describes }: Invocation): void {
+  if (!describes && state.transaction === undefined) state.settings.beginBatch();
 }
 
 function onlyInBlocks(command: string): SqlError {

@@ -465,7 +465,7 @@ export class SessionState {
   /** An error ended a statement: a block waits for ROLLBACK, an implicit transaction is gone. */
   async fail(error: unknown): Promise<void> {
     const transaction = this.transaction;
-    if (transaction === undefined) return;
+    if (transaction === undefined) return this.settings.undoBatch();
     this.#countConflict(transaction, error);
     if (transaction.isBlock) {
       transaction.isFailed = true;
@@ -479,6 +479,7 @@ export class SessionState {
       else transaction.kv.rollbackTo(savepoint.kv);
     } else {
       await this.rollback();
+      this.settings.undoBatch();
     }
   }
 

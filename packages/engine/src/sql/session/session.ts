@@ -97,6 +97,7 @@ export class SqlSession implements Session {
     if (!isAlone || query.point === undefined) return false;
     const invocation = { parameters: shared.values, sink, describes: true };
     const isDone = this.#readNow(shared.literals.text, query, invocation);
+    if (isDone) state.settings.endBatch();
     if (isDone) this.#sendReported(sink);
     return isDone;
   }
@@ -116,6 +117,7 @@ export class SqlSession implements Session {
         sink.empty();
       } else if (statements.length === 1) await this.#runAlone(only, found, sink);
       else await this.#runTogether(statements, sink);
+      state.settings.endBatch();
     } catch (error) {
       await state.fail(error);
       throw this.#reasonFor(error);
@@ -437,6 +439,7 @@ export class SqlSession implements Session {
     const { state } = this;
     if (state.transaction === undefined) {
       if (state.portals.size > 0) state.portals.clear();
+      state.settings.endBatch();
       if (sink !== undefined) this.#sendReported(sink);
       return undefined;
     }
@@ -450,6 +453,7 @@ export class SqlSession implements Session {
     this.#enter(undefined);
     try {
       await (isToUndo ? state.fail(undefined) : commitImplicit(state));
+      state.settings.endBatch();
     } catch (error) {
       throw this.#reasonFor(error);
     } finally {
@@ -460,6 +464,7 @@ export class SqlSession implements Session {
 
   failed(): void {
     const { transaction } = this.state;
+    if (transaction === undefined) this.state.settings.undoBatch();
     if (transaction === undefined || transaction.isFailed) return;
     transaction.isFailed = true;
     this.#isFailureOpen = true;

@@ -76,6 +76,7 @@ export class SessionSettings {
   /** The values that RESET restores. */
   readonly #defaults = new Map<string, string>();
   #state: SettingsState = { session: noValues, local: noValues };
+  #batchMark: SettingsMark | undefined;
   #format: FormatSettings | undefined;
   #encoding: { readonly of: ClientEncoding | undefined } | undefined;
   #timeouts: SessionTimeouts | undefined;
@@ -152,6 +153,25 @@ export class SessionSettings {
   /** Back to a mark of this transaction: ROLLBACK, ROLLBACK TO SAVEPOINT. */
   rollbackTo(mark: SettingsMark): void {
     this.#replace(mark);
+  }
+
+  /**
+   * Call it before a change in a batch of the extended protocol that has no transaction yet. To begin one would cost the
+   * statement that follows its automatic retries.
+   */
+  beginBatch(): void {
+    this.#batchMark ??= this.#state;
+  }
+
+  /** The batch's changes stay. Returns the mark from before them, for a block that takes them over. */
+  endBatch(): SettingsMark | undefined {
+    const mark = this.#batchMark;
+    this.#batchMark = undefined;
+    return mark;
+  }
+
+  undoBatch(): void {
+    this.#replace(this.endBatch() ?? this.#state);
   }
 
   /** The end of a transaction: what was set LOCAL ends with it. */

@@ -93,7 +93,7 @@ export class SqlTransaction {
   readonly asOf: Timestamp | undefined;
   readonly systemTime: SystemTime | undefined;
   /** Settings to go back to on rollback. */
-  readonly settingsMark: SettingsMark;
+  settingsMark: SettingsMark;
   readonly savepoints: Savepoint[] = [];
   /** Opened by BEGIN, so it lasts beyond the statement. */
   isBlock = false;
