@@ -38,6 +38,22 @@ export interface SequenceOwner {
   readonly isIdentity: boolean;
 }
 
+const counting = [
+  "typeOid",
+  "start",
+  "increment",
+  "min",
+  "max",
+  "cache",
+  "cycle",
+  "restarts",
+] as const;
+
+/** Whether two versions of a sequence differ at most in name, schema, owner and comment. */
+export function countsAlike(one: SequenceDescriptor, other: SequenceDescriptor): boolean {
+  return counting.every((rule) => one[rule] === other[rule]);
+}
+
 /** What SELECT … FROM a sequence shows, in its one row. */
 export function sequenceRelation({
   id,

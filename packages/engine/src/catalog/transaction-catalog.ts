@@ -20,7 +20,7 @@ import {
   type ObjectChange,
 } from "./object-change.ts";
 import { encodeRecord, garbageKey, schemaRecordsSpan, tableKey, versionKey } from "./record.ts";
-import type { SequenceDescriptor } from "./sequence.ts";
+import { countsAlike, type SequenceDescriptor } from "./sequence.ts";
 import type { CatalogSnapshot } from "./snapshot.ts";
 import { readVersion } from "./store.ts";
 import { requireNoCopiesOf, requireNoSuccessor, settledCopies } from "./successor.ts";
@@ -368,9 +368,16 @@ export class TransactionCatalog {
     this.#change({ kind: "view", id: view.id, before: view });
   }
 
-  /** Whether this transaction has made or changed the sequence: then only it sees its numbers until the commit. */
+  /** Whether this transaction has made or changed the sequence. */
   hasChanged(sequence: SequenceDescriptor): boolean {
     return this.isChanged && this.#base.findSequenceById(sequence.id) !== sequence;
+  }
+
+  /** Whether it has made the sequence, or changed how it counts: then only it sees its numbers until the commit. */
+  hasRenumbered(sequence: SequenceDescriptor): boolean {
+    if (!this.hasChanged(sequence)) return false;
+    const before = this.#base.findSequenceById(sequence.id);
+    return before === undefined || !countsAlike(before, sequence);
   }
 
   /** Whether this transaction has made the table, so that nobody else knows of it. */

@@ -42,7 +42,8 @@ export interface SequenceUser {
  * Sequences as one session sees them: what nextval has given it last, and again when a statement is run again.
  *
  * Numbers are given out for good, whatever becomes of the transaction. Only a sequence that the transaction itself has
- * made or changed goes by the transaction until it commits: nobody else knows it, or its new numbers, before.
+ * made, restarted or given other rules goes by the transaction until it commits: nobody else knows it, or its new numbers,
+ * before.
  */
 export class SessionSequences {
   readonly #blocks: SequenceBlocks;
@@ -82,7 +83,7 @@ export class SessionSequences {
   }
 
   next(sequence: SequenceDescriptor, user: SequenceUser): bigint | Promise<bigint> {
-    if (user.catalog.hasChanged(sequence)) return this.#nextOfOwn(sequence, user);
+    if (user.catalog.hasRenumbered(sequence)) return this.#nextOfOwn(sequence, user);
     const kept = this.#keptOf(sequence);
     const value = kept.values[kept.at] ?? this.#blocks.next(sequence);
     return value === undefined ? this.#nextOfBlock(sequence) : this.#give(sequence, value);
@@ -132,9 +133,11 @@ export class SessionSequences {
         `setval: value ${value} is out of bounds for sequence "${name}" (${min}..${max})`,
       );
     }
+    // Outside of the transaction it might have to change the descriptor too, and one of the two changes would fail.
     if (user.catalog.hasChanged(sequence)) {
       await this.takeOver(sequence, user);
-      if ((await readOwn(sequence, user)).nodes.length > 0) {
+      const { nodes } = await readOwn(sequence, user);
+      if (nodes.length > 0 || !user.catalog.hasRenumbered(sequence)) {
         // A new name or owner has left the nodes their numbers. Now they must throw these away.
         const current = (await user.catalog.reload()).findSequenceById(sequence.id) ?? sequence;
         user.catalog.putSequence({ ...current, restarts: current.restarts + 1 });
@@ -154,7 +157,7 @@ export class SessionSequences {
     sequences: readonly SequenceDescriptor[],
     user: SequenceUser,
   ): Promise<readonly SequenceState[]> {
-    const shared = sequences.filter((sequence) => !user.catalog.hasChanged(sequence));
+    const shared = sequences.filter((sequence) => !user.catalog.hasRenumbered(sequence));
     const states = shared.length === 0 ? [] : await this.#blocks.read(shared);
     const known = new Map(shared.map((sequence, at) => [sequence, states[at]]));
     return Promise.all(
@@ -164,7 +167,7 @@ export class SessionSequences {
 
   /** Before its rules change: how far the sequence is, once this node has given back the numbers that it has left. */
   async settle(sequence: SequenceDescriptor, user: SequenceUser): Promise<SequenceState> {
-    if (!user.catalog.hasChanged(sequence)) return this.#blocks.giveBack(sequence);
+    if (!user.catalog.hasRenumbered(sequence)) return this.#blocks.giveBack(sequence);
     await this.takeOver(sequence, user);
     return readOwn(sequence, user);
   }
@@ -230,7 +233,7 @@ export class SessionSequences {
   }
 }
 
-/** Of a sequence that the transaction itself has made or changed. */
+/** Of a sequence that the transaction itself has made or renumbered. */
 async function readOwn(
   sequence: SequenceDescriptor,
   { transaction }: SequenceUser,
