@@ -23,9 +23,20 @@ export interface DomainDescriptor extends TypeHead {
   /** Below all domains. */
   readonly base: TypeRefData;
   readonly notNull: boolean;
-  /** SQL text, deparsed. Absent: that of the domain below, if it is over one. */
+  /** SQL text, deparsed. Absent: that of the domain below, if it is over one. `noDefaultSql`: none at all. */
   readonly defaultSql?: string | undefined;
   readonly checks: readonly DomainCheck[];
+}
+
+/**
+ * Keeps the default of the domain below away. Every release reads it as a default that gives NULL, and no user's DEFAULT is
+ * stored in these words, since a NULL gets its type.
+ */
+export const noDefaultSql = "NULL";
+
+/** The default that the catalogs show. */
+export function shownDefault({ defaultSql }: DomainDescriptor): string | undefined {
+  return defaultSql === noDefaultSql ? undefined : defaultSql;
 }
 
 export interface DomainCheck {

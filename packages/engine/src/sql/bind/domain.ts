@@ -1,5 +1,5 @@
 import { SqlError, notSupported } from "#base/errors.ts";
-import type { DomainCheck, DomainDescriptor } from "#catalog/user-type.ts";
+import { noDefaultSql, type DomainCheck, type DomainDescriptor } from "#catalog/user-type.ts";
 import type {
   AlterDomainStmt,
   Constraint,
@@ -81,11 +81,19 @@ export function bindCreateDomain(
   }
   const bound = defaultNode && bindDefault(environment, { name, type }, defaultNode);
   // As in PostgreSQL, it begins with the default of the domain that it is over, and keeps that.
-  const defaultSql = defaultNode ? bound?.sql : domainDefault(environment, type.domain);
+  const own = defaultNode ? bound?.sql : domainDefault(environment, type.domain);
+  const defaultSql = own ?? withoutDefault(domain);
   return {
     kind: "createDomain",
     domain: { ...domain, notNull: nullability === true, defaultSql },
   };
+}
+
+function withoutDefault({
+  over,
+  base,
+}: Pick<DomainDescriptor, "over" | "base">): string | undefined {
+  return over.oid === base.oid ? undefined : noDefaultSql;
 }
 
 const impossible: Readonly<Record<string, string>> = {
@@ -154,7 +162,7 @@ export function bindAlterDomain(
     case "T": {
       const type: TypeRef = typeRef(domain.base.oid, domain.base.typmod);
       const bound = def && bindDefault(environment, { name: domain.name, type }, def);
-      return { ...base, change: { defaultSql: bound?.sql } };
+      return { ...base, change: { defaultSql: bound?.sql ?? withoutDefault(domain) } };
     }
     case "N":
       return { ...base, change: { notNull: false } };

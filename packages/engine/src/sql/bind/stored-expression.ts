@@ -1,5 +1,6 @@
 import { InvariantViolation } from "#base/assert.ts";
 import type { CheckDescriptor, ColumnDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
+import { shownDefault } from "#catalog/user-type.ts";
 import type { Node } from "#sql/parse/ast.ts";
 import { parseStatements } from "#sql/parse/parser.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
@@ -60,7 +61,8 @@ export function domainDefault(environment: Environment, domainOid = 0): string |
   const { id = 0, isArray = true } = userTypeOf(domainOid) ?? {};
   const domain = isArray ? undefined : environment.catalog.snapshot.findTypeById(id);
   if (domain?.kind !== "domain") return undefined;
-  return domain.defaultSql ?? domainDefault(environment, domain.over.oid);
+  if (domain.defaultSql !== undefined) return shownDefault(domain);
+  return domainDefault(environment, domain.over.oid);
 }
 
 /** A stored default as its text has it, which may be of another type than the column. */

@@ -1,6 +1,6 @@
 import { databaseName } from "#catalog/builtin-objects.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
-import type { DomainCheck, DomainDescriptor } from "#catalog/user-type.ts";
+import { shownDefault, type DomainCheck, type DomainDescriptor } from "#catalog/user-type.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import { supportFunctionOid } from "#sql/types/support-functions.ts";
 import { findType, formatType, getType } from "#sql/types/type.ts";
@@ -21,10 +21,9 @@ export function domainOf(snapshot: CatalogSnapshot, domainOid = 0): DomainDescri
 const withoutModifier = { typmodin: 0, typmodout: 0 };
 
 /** In pg_type: a domain, and the type of its arrays. */
-export function* domainTypeRows(
-  { id, name, over, base, notNull, defaultSql }: DomainDescriptor,
-  own: NamedRow,
-): Generator<NamedRow> {
+export function* domainTypeRows(domain: DomainDescriptor, own: NamedRow): Generator<NamedRow> {
+  const { id, name, over, base, notNull } = domain;
+  const defaultSql = shownDefault(domain);
   const type = getType(base.oid);
   const oid = userTypeOid("domain", id);
   const arrayOid = userArrayOid("domain", id);
@@ -127,7 +126,8 @@ export function domainRelationRows(
     *domains({ snapshot, context }) {
       for (const domain of snapshot.types) {
         if (domain.kind !== "domain") continue;
-        const { over, defaultSql } = domain;
+        const { over } = domain;
+        const defaultSql = shownDefault(domain);
         yield {
           ...typeFacts(snapshot, over.oid, over.typmod),
           ...(findType(over.oid)?.category === "A" && { data_type: formatType(over.oid) }),

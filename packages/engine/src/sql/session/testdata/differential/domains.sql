@@ -154,3 +154,17 @@ alter domain first_five set default 6;
 create table fives (a second_five);
 insert into fives default values returning a;
 select typdefault from pg_type where typname = 'second_five' and typnamespace = current_schema()::regnamespace;
+-- A domain over another has the default that it began with or was given, and never falls back on the other's.
+CREATE DOMAIN lowest AS int;
+CREATE DOMAIN too_early AS lowest;
+ALTER DOMAIN lowest SET DEFAULT 1;
+CREATE DOMAIN dropped_default AS lowest;
+CREATE DOMAIN kept_default AS lowest;
+CREATE DOMAIN null_default AS lowest DEFAULT NULL;
+ALTER DOMAIN dropped_default DROP DEFAULT;
+CREATE DOMAIN topmost AS dropped_default;
+CREATE TABLE stacked (a too_early, b dropped_default, c kept_default, d null_default, e topmost);
+INSERT INTO stacked DEFAULT VALUES RETURNING *;
+ALTER TABLE stacked ADD f dropped_default, ADD g kept_default;
+SELECT * FROM stacked;
+SELECT typname, typdefault, typdefaultbin IS NULL, domain_default FROM pg_type JOIN information_schema.domains ON domain_name = typname AND domain_schema = current_schema AND typnamespace = current_schema::regnamespace WHERE typname IN ('too_early', 'dropped_default', 'kept_default', 'topmost');
