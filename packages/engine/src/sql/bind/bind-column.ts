@@ -286,6 +286,10 @@ export interface StarColumn {
   readonly attributeNumber: number;
 }
 
+function isInStar({ hidden, isUnlisted }: ScopeColumn): boolean {
+  return !hidden && isUnlisted !== true;
+}
+
 /** The columns of `*` or `t.*`; undefined when the reference is no star. */
 export function expandStar(
   context: BindContext,
@@ -301,7 +305,7 @@ export function expandStar(
         position,
       });
     }
-    const columns = context.scope.columns.filter((column) => !column.hidden);
+    const columns = context.scope.columns.filter(isInStar);
     for (const column of columns) context.environment.notes?.use(column);
     return columns;
   }
@@ -314,12 +318,10 @@ export function expandStar(
     if (relation !== undefined) {
       const owner = scope;
       const distance = depth;
-      return relation.columns
-        .filter((column) => !column.hidden)
-        .map((column) => ({
-          ...column,
-          expression: columnFromScope(context, owner, distance, column, position),
-        }));
+      return relation.columns.filter(isInStar).map((column) => ({
+        ...column,
+        expression: columnFromScope(context, owner, distance, column, position),
+      }));
     }
     depth++;
   }

@@ -280,7 +280,8 @@ function subscript(
   if (oid === hstore.oid) throw notSupported("a subscript of hstore");
   if (oid === oids.jsonb) return bindJsonSubscripts(context, container, indirection);
   const hasParts = getType(oid).parts !== undefined;
-  const isSubscripted = isArrayType(oid) || oid === oids.name || hasParts;
+  const isSubscripted =
+    isArrayType(oid) || oid === oids.recordArray || oid === oids.name || hasParts;
   const elementOid = isSubscripted ? getType(oid).elementOid : 0;
   if (elementOid === 0) {
     throw new SqlError(

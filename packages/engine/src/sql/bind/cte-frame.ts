@@ -9,6 +9,8 @@ export interface Cte {
   readonly isReadable: boolean;
   /** A recursive query as its own step sees it: the rows of the round before. */
   readonly isRound: boolean;
+  /** `*` stands for so many columns only: in a step, those of SEARCH and CYCLE must be named. */
+  readonly ownCount?: number;
 }
 
 /** The named queries of one WITH clause, before those of the clauses around it. */

@@ -122,6 +122,8 @@ export function relationItem(
     readonly relationOid?: number;
     readonly relationName?: string;
     readonly isHidden?: (index: number) => boolean;
+    /** The columns behind so many are not in `*`. */
+    readonly listedCount?: number | undefined;
     readonly isScalarFunction?: boolean;
   },
 ): FromItem {
@@ -148,7 +150,8 @@ export function relationItem(
     const hidden = relation.isHidden?.(slot) === true || isNewer;
     const own = (hidden ? undefined : aliases[visibleIndex++]) ?? column.name;
     const { name, shown } = known ?? { name: own, shown: own };
-    return scopeColumn(column, { slot, name, shown, table, hidden });
+    const found = scopeColumn(column, { slot, name, shown, table, hidden });
+    return slot < (relation.listedCount ?? Infinity) ? found : { ...found, isUnlisted: true };
   });
   const scopeRelation: ScopeRelation = {
     alias: relation.alias,

@@ -147,6 +147,7 @@ function cteItem(level: FromLevel, cte: Cte, node: RangeVar): FromItem {
     schema: undefined,
     table: undefined,
     columnAliases: node.alias,
+    listedCount: cte.ownCount,
   });
 }
 

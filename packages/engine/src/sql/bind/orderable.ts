@@ -5,7 +5,7 @@ import { oids } from "#sql/types/builtin-types.ts";
 
 /** Whether values of the type can be sorted, grouped and compared. */
 export function isOrderable(oid: number): boolean {
-  if (oid === oids.record || oid === oids.unknown) return true;
+  if (oid === oids.record || oid === oids.recordArray || oid === oids.unknown) return true;
   if (getType(oid).kind === "pseudo") return false;
   try {
     comparatorFor(oid);

@@ -14,6 +14,8 @@ export interface ScopeColumn {
   readonly attributeNumber: number;
   /** A hidden row id: not in `*`, not found by name. */
   readonly hidden: boolean;
+  /** Not in `*`, but found by name. */
+  readonly isUnlisted?: boolean;
 }
 
 /** What can qualify a column: a table, a subquery, a function, a join with an alias. */

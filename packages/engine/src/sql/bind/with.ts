@@ -10,6 +10,7 @@ import { nameParts } from "./environment.ts";
 import type { Environment, QueryRequest } from "./environment.ts";
 import type { OutputColumn, QueryPlan, WithPlan } from "./query-plan.ts";
 import { inOrderOfUse, isExempt, recursiveForm, type RecursiveForm } from "./recursion-rules.ts";
+import { bindSearchAndCycle, handingOn, withAdded } from "./search-cycle.ts";
 import { targetPosition } from "./set-operation.ts";
 import { textType } from "./type-ref.ts";
 
@@ -65,8 +66,6 @@ function bindCte(
   const name = cte.ctename ?? "";
   const query = cte.ctequery;
   const position = environment.position(cte.location);
-  if (cte.search_clause !== undefined) throw notSupported("SEARCH", { position });
-  if (cte.cycle_clause !== undefined) throw notSupported("CYCLE", { position });
   if (query === undefined) throw notSupported("WITH query");
   const newId = (): number => environment.newCteId();
   const id = environment.kept?.cteId(cte, newId) ?? newId();
@@ -79,6 +78,8 @@ function bindCte(
   const form = place.recursive ? recursiveForm(environment, cte) : undefined;
   if (form !== undefined) {
     plan = bindRecursive(environment, cte, form, { ...place, id, request });
+  } else if ((cte.search_clause ?? cte.cycle_clause) !== undefined) {
+    throw new SqlError("syntax_error", "WITH query is not recursive", { position });
   } else if ("SelectStmt" in query) {
     plan = renamed(environment, environment.bindQuery(query.SelectStmt, request), cte);
   } else {
@@ -130,11 +131,12 @@ function renamedColumns(
 function bindRecursive(
   environment: Environment,
   cte: CommonTableExpr,
-  { select, start: larg, step: rarg }: RecursiveForm,
+  form: RecursiveForm,
   place: CtePlace & { readonly id: number; readonly request: QueryRequest },
 ): QueryPlan {
   const name = cte.ctename ?? "";
   const position = environment.position(cte.location);
+  const { select, start: larg, step: rarg } = form;
   if (select.withClause !== undefined) {
     throw notSupported("WITH inside a recursive query", { position });
   }
@@ -144,24 +146,31 @@ function bindRecursive(
     bound,
     bound.columns.map((column) => (column.type.oid === oids.unknown ? textType : column)),
   );
-  const columns = renamedColumns(
+  const own = renamedColumns(
     environment,
     settled.columns.map((column) => ({ ...column, tableId: 0, attributeNumber: 0 })),
     cte,
   );
-  place.frame.set({ id: place.id, name, columns, isReadable: true, isRound: true });
-  const step = environment.bindQuery(rarg, { ...place.request, keepUnknown: true });
+  const added = bindSearchAndCycle(environment, cte, form, own);
+  const start = withAdded(settled, own, added);
+  const columns = [...own, ...start.columns.slice(own.length)];
+  const ownCount = own.length;
+  place.frame.set({ id: place.id, name, columns, isReadable: true, isRound: true, ownCount });
+  const step = environment.bindQuery(handingOn(rarg, { name, ownCount }, added), {
+    ...place.request,
+    keepUnknown: true,
+  });
   if (step.columns.length !== columns.length) {
     throw new SqlError("syntax_error", "each UNION query must have the same number of columns", {
       position: targetPosition(environment, rarg),
     });
   }
-  const coerced = coerceStep(environment, { name, start: larg, step: rarg }, step, columns);
+  const coerced = coerceStep(environment, { name, start: larg, step: rarg }, step, own);
   return {
     kind: "recursive",
     cteId: place.id,
-    start: settled,
-    step: coerced,
+    start,
+    step: withAdded(coerced, own, added),
     distinct: select.all !== true,
     columns,
   };

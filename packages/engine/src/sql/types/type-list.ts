@@ -55,6 +55,7 @@ import type { SqlType, TypeDirectory } from "./sql-type.ts";
 
 /** Every type that is built in, in the order of pg_type's rows; those of arrays follow by themselves. */
 export function typeList(types: TypeDirectory): readonly SqlType[] {
+  const record = recordType(types);
   const anys = anyTypes(types);
   const list: readonly SqlType[] = [
     bool,
@@ -93,8 +94,8 @@ export function typeList(types: TypeDirectory): readonly SqlType[] {
     regtype(types),
     regnamespace,
     regrole,
-    recordType(types),
-    recordArray(types),
+    record,
+    recordArray(record, types),
     cstring,
     anys.any,
     anys.anyarray,

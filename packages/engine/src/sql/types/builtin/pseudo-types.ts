@@ -5,7 +5,7 @@ import { SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { defineType } from "#sql/types/sql-type.ts";
 import type { SqlType, TypeDefinition, TypeDirectory } from "#sql/types/sql-type.ts";
-import { arrayBytes } from "./array.ts";
+import { arrayBytes, arrayHash, arrayOrder } from "./array.ts";
 import { asWritten, textBinary, textCodec, textOrder } from "./string-forms.ts";
 
 /** Literals whose type is not settled yet. */
@@ -112,12 +112,18 @@ function openType(
   });
 }
 
-export function recordArray(types: TypeDirectory): SqlType {
+export function recordArray({ order, hash }: SqlType, types: TypeDirectory): SqlType {
   const type = openType(
     { oid: oids.recordArray, name: "_record", displayName: "record[]", length: -1, alignment: "d" },
     types,
   );
-  return { ...type, elementOid: oids.record, ioPrefix: "array_" };
+  return {
+    ...type,
+    elementOid: oids.record,
+    ioPrefix: "array_",
+    order: order && arrayOrder(order),
+    hash: hash && arrayHash(hash),
+  };
 }
 
 /** `any` and its relatives, by name. */
