@@ -4,6 +4,7 @@ import { rowTypeOid } from "#sql/types/user-type.ts";
 import { nameParts } from "./environment.ts";
 import type { Expression } from "./expression.ts";
 import { liftExpression } from "./expression-walk.ts";
+import { callOf, ifCallable } from "./functional-notation.ts";
 import { invalidFromReference, missingColumn } from "./missing-name.ts";
 import { valueWherePresent } from "./row-presence.ts";
 import type { Scope, ScopeColumn, ScopeRelation } from "./scope.ts";
@@ -43,7 +44,24 @@ export function bindColumnReference(context: BindContext, node: ColumnRef): Expr
   refuseInDefinition(context.clause, name.column);
   return name.relation === undefined
     ? bindUnqualified(context, name.column, position)
-    : bindQualified(context, { ...name, relation: name.relation }, position);
+    : (bindQualified(context, { ...name, relation: name.relation }, position) ??
+        bindCallOnRow(context, node, name));
+}
+
+/** `t.count` is count(t) where t has no such column. */
+function bindCallOnRow(
+  context: BindContext,
+  { fields = [], location = -1 }: ColumnRef,
+  { relation, column }: QualifiedColumnName,
+): Expression {
+  const { environment } = context;
+  const row = { ColumnRef: { fields: [...fields.slice(0, -1), { A_Star: {} }], location } };
+  const call = { FuncCall: callOf(column, row, location) };
+  const found = environment.isFunctionName(column)
+    ? ifCallable(() => environment.bindExpression(context, call))
+    : undefined;
+  if (found !== undefined) return found;
+  throw missingColumn(context.scope, relation, column, environment.position(location));
 }
 
 function splitName(
@@ -130,11 +148,12 @@ function findWholeRow(
   return undefined;
 }
 
+/** Undefined when the relation has no such column. */
 function bindQualified(
   context: BindContext,
   name: QualifiedColumnName & { readonly relation: string },
   position: number | undefined,
-): Expression {
+): Expression | undefined {
   let depth = 0;
   for (let scope: Scope | undefined = context.scope; scope !== undefined; scope = scope.parent) {
     const relation = findRelation(scope, name.relation, name.schema, position);
@@ -145,7 +164,7 @@ function bindQualified(
         const system = { name: name.column, column: systemColumn(relation, name.column, position) };
         return systemColumnFromScope(context, scope, depth, relation, system);
       }
-      throw missingColumn(context.scope, name.relation, name.column, position);
+      return undefined;
     }
     depth++;
   }
@@ -272,7 +291,9 @@ export function findWholeRowColumn(
     if (relation !== undefined) {
       const column = findColumn(relation.columns, field, position);
       if (column !== undefined) return columnFromScope(context, scope, depth, column, position);
-      throw missingColumn(context.scope, alias, field, position);
+      const fields = [...(node.fields ?? []), { String: { sval: field } }];
+      const name = { schema: undefined, relation: alias, column: field };
+      return bindCallOnRow(context, { ...node, fields }, name);
     }
     depth++;
   }

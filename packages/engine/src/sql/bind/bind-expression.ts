@@ -19,7 +19,8 @@ import { formatType, getType, isArrayType } from "#sql/types/type.ts";
 import { userTypeOf } from "#sql/types/user-type.ts";
 import { bindArray, bindCase, bindCoalesce, bindMinMax, bindRow } from "./bind-conditional.ts";
 import { bindColumnReference, findWholeRowColumn } from "./bind-column.ts";
-import { bindFunctionCall, bindGroupingFunction } from "./bind-function.ts";
+import { callOf, ifCallable } from "./functional-notation.ts";
+import { bindBoundCall, bindFunctionCall, bindGroupingFunction } from "./bind-function.ts";
 import { bindCondition, bindExpression } from "./expression-binding.ts";
 import { bindOperatorExpression } from "./bind-operator.ts";
 import { bindJsonSubscripts } from "./json-subscript.ts";
@@ -256,6 +257,11 @@ function subscript(
     return subscript(context, rowField(container, first.String.sval ?? ""), rest);
   }
   const fields = fieldsOf(context.environment, container);
+  const selected = first !== undefined && "String" in first ? (first.String.sval ?? "") : undefined;
+  if (selected !== undefined && fields?.some(({ name }) => name === selected) !== true) {
+    const call = ifCallable(() => bindBoundCall(context, callOf(selected, undefined), [container]));
+    if (call !== undefined) return subscript(context, call, rest);
+  }
   if (fields !== undefined && first !== undefined && "String" in first) {
     const { sval: name = "" } = first.String;
     // The row of a relation in FROM has the names from when the view was made.

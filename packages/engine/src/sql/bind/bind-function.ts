@@ -5,6 +5,7 @@ import type { ScalarFunction, SetReturningFunction, SqlFunction } from "#sql/typ
 import type { ResolvedCall } from "#sql/types/resolve.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { findTypeByName, findTypeOfExtension, type SqlType } from "#sql/types/type.ts";
+import { isComposite } from "#sql/types/user-type.ts";
 import { bindAggregate } from "./bind-aggregate-call.ts";
 import { bindOrderedArguments } from "./bind-ordered-set.ts";
 import {
@@ -24,6 +25,8 @@ import type { BindContext } from "./bind-context.ts";
 import { namesOfArguments } from "./named-arguments.ts";
 import { withColumnsOfRow } from "./record-columns.ts";
 import { findUserType } from "./find-type.ts";
+import { asField, ifCallable } from "./functional-notation.ts";
+import { attributesOf } from "./row-attributes.ts";
 import { bindTypeName } from "./type-name.ts";
 import { int4Type, recordRef, typeRef } from "./type-ref.ts";
 
@@ -39,6 +42,24 @@ export function bindFunctionCall(context: BindContext, node: FuncCall): Expressi
   }
   if (node.over !== undefined) return bindWindowCall(context, node, { name, position });
   const args = [...bindArguments(context, node), ...bindOrderedArguments(context, node)];
+  const [row] = args;
+  const field = row !== undefined && isRow(row) ? asField(node) : undefined;
+  const call = (): Expression => bindBoundCall(context, node, args);
+  if (row === undefined || field === undefined) return call();
+  const { snapshot } = context.environment.catalog;
+  const fields = attributesOf(snapshot, row.result.type.oid) ?? row.result.type.fields;
+  if (fields?.some((one) => one.name === field.name) !== true) return call();
+  return ifCallable(call) ?? bindExpression(context, field.node);
+}
+
+/** The same when the arguments are bound already. */
+export function bindBoundCall(
+  context: BindContext,
+  node: FuncCall,
+  args: readonly Expression[],
+): Expression {
+  const position = context.environment.position(node.location);
+  const name = functionName(context, node, position);
   const asCast = typeNameCall(context, name, args, position);
   if (asCast !== undefined) return asCast;
   const resolved = resolveCall(context.environment, { name, args, node, position });
@@ -82,6 +103,10 @@ export function bindFunctionCall(context: BindContext, node: FuncCall): Expressi
   }
 }
 
+function isRow({ result: { type } }: Expression): boolean {
+  return type.oid === oids.record || isComposite(type.oid);
+}
+
 /** A row has short texts in fewer bytes than an expression gives them. */
 function sizeOf(value: Expression | undefined, stored: ScalarFunction): ScalarFunction {
   if (value === undefined || value.kind === "column" || value.kind === "outer") return stored;
@@ -108,6 +133,8 @@ function typeNameCall(
     return undefined;
   }
   if (type?.kind === "pseudo") return undefined;
+  // Otherwise `t.name` would be the row as a name wherever t has no such column.
+  if (type?.category === "S" && isRow(arg)) return undefined;
   if (type === undefined && findUserType(snapshot, searchPath, [name], false) === undefined) {
     return undefined;
   }

@@ -16,7 +16,7 @@ import type { Scope, ScopeRelation } from "./scope.ts";
 import type { BoundStatement } from "./statement.ts";
 import type { QueryNotes } from "./views/query-notes.ts";
 import type { StoredNames } from "./views/stored-names.ts";
-import { wholeRowNames } from "./whole-row-names.ts";
+import { wholeRowNames, type RowNames } from "./whole-row-names.ts";
 import { LongWork } from "./long-work.ts";
 
 /** How a query inside a statement is bound. */
@@ -92,7 +92,7 @@ export class Environment {
   /** The statement or view that reads the view whose query this is, and so on outwards. */
   readonly reader: { readonly environment: Environment; readonly viewId: number } | undefined;
   readonly #statement: Node | undefined;
-  #wholeRowNames: ReadonlySet<string> | undefined;
+  #wholeRowNames: RowNames | undefined;
   #nextCteId = 1;
   readonly #binders: Binders;
 
@@ -213,15 +213,22 @@ export class Environment {
     return this.source.position(location);
   }
 
-  /** Whether some part of the statement may take the row of what goes by this name as one value. */
-  readsWholeRow(alias: string): boolean {
+  /** Whether some part of the statement may take the relation's row as one value. */
+  readsWholeRow({ alias, columns }: ScopeRelation): boolean {
     if (this.#statement === undefined) return false;
     const statement = this.#statement;
     this.#wholeRowNames ??=
       this.kept !== undefined
         ? this.longWork.resultOf("whole rows", () => wholeRowNames(statement))
         : allSteps(wholeRowNames(statement));
-    return this.#wholeRowNames.has(alias);
+    const { whole, selected } = this.#wholeRowNames;
+    const isCall = (name: string): boolean =>
+      this.isFunctionName(name) && !columns.some((column) => column.name === name);
+    return whole.has(alias) || [...(selected.get(alias) ?? [])].some(isCall);
+  }
+
+  isFunctionName(name: string): boolean {
+    return this.catalog.functions.functions(name).length > 0;
   }
 
   newCteId(): number {

@@ -14,7 +14,7 @@ import { boolType, typeOfColumn } from "./type-ref.ts";
 /** The item on a side that an outer join may fill with nulls. */
 export function padded(environment: Environment, item: FromItem): FromItem {
   const needsMark = item.relations.some(
-    (relation) => relation.presence === undefined && environment.readsWholeRow(relation.alias),
+    (relation) => relation.presence === undefined && environment.readsWholeRow(relation),
   );
   const marked = needsMark ? withMark(item) : undefined;
   return {

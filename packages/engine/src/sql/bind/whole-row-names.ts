@@ -4,9 +4,16 @@ import type { Steps } from "#sql/types/steps.ts";
 /** Parts of the tree that are looked at in one go. */
 const stepParts = 8_192;
 
-/** Names that may stand for a whole row: `t` by itself, and `t.*` anywhere but as an item of a SELECT list. */
-export function* wholeRowNames(statement: Node): Steps<ReadonlySet<string>> {
+export interface RowNames {
+  /** They may stand for a whole row: `t` by itself, and `t.*` anywhere but as an item of a SELECT list. */
+  readonly whole: ReadonlySet<string>;
+  /** For each `t`, all `x` of `t.x`. One that is no column may be a function of the whole row. */
+  readonly selected: ReadonlyMap<string, ReadonlySet<string>>;
+}
+
+export function* wholeRowNames(statement: Node): Steps<RowNames> {
   const names = new Set<string>();
+  const selected = new Map<string, Set<string>>();
   // Long chains of operators nest too deep for a recursion.
   const ahead: { readonly value: unknown; readonly isTarget: boolean }[] = [
     { value: statement, isTarget: false },
@@ -23,10 +30,16 @@ export function* wholeRowNames(statement: Node): Steps<ReadonlySet<string>> {
       if (key === "ColumnRef") {
         const { fields = [] } = part as ColumnRef;
         const last = fields.at(-1);
-        // t.tableoid is null where t has no row.
-        const isOid = last !== undefined && "String" in last && last.String.sval === "tableoid";
-        const owner = isOid ? fields.at(-2) : undefined;
-        if (owner !== undefined && "String" in owner) names.add(owner.String.sval ?? "");
+        const owner = fields.at(-2);
+        if (owner !== undefined && "String" in owner && last !== undefined && "String" in last) {
+          const { sval: alias = "" } = owner.String;
+          selected.set(
+            alias,
+            (selected.get(alias) ?? new Set<string>()).add(last.String.sval ?? ""),
+          );
+          // t.tableoid is null where t has no row.
+          if (last.String.sval === "tableoid") names.add(alias);
+        }
         const isStar = last !== undefined && "A_Star" in last;
         const named = isStar ? fields.at(-2) : last;
         if (named === undefined || !("String" in named) || (isStar && isTarget)) continue;
@@ -39,5 +52,5 @@ export function* wholeRowNames(statement: Node): Steps<ReadonlySet<string>> {
       }
     }
   }
-  return names;
+  return { whole: names, selected };
 }
