@@ -1,12 +1,13 @@
 import { SqlError, notSupported } from "#base/errors.ts";
 import type { Constraint, CreateStmt, Node } from "#sql/parse/ast.ts";
-import type { KeyClause } from "#sql/parse/key-clause.ts";
+import type { ParsedStatement } from "#sql/parse/parser.ts";
 import type { ConstraintNames } from "./constraint-name.ts";
 import type { Environment } from "./environment.ts";
 import type { ReferringTable } from "./foreign-key.ts";
 import { bindForeignKey, newKeyedTable } from "./foreign-key.ts";
 import { bindGenerated } from "./generated-column.ts";
 import { isBucketOption, keyBuckets } from "./hash-key.ts";
+import { LateDefaults } from "./late-defaults.ts";
 import { bindLike, copiedIndexes, type CopiedTable } from "./like-clause.ts";
 import { onCommitOf, placeNewTable } from "./new-relation.ts";
 import { requireTablespace } from "./storage-clause.ts";
@@ -22,7 +23,6 @@ import type {
 } from "./table-elements.ts";
 import {
   bindCheck,
-  bindColumnDefinition,
   bindKey,
   keyColumns,
   takeName,
@@ -48,7 +48,7 @@ const noElements = {
 export function bindCreateTable(
   environment: Environment,
   node: CreateStmt,
-  keyClause: KeyClause | undefined,
+  statement: ParsedStatement,
 ): CreateTableStatement {
   if (node.relation === undefined) throw notSupported("CREATE TABLE without a name");
   refuseOptions(node);
@@ -58,11 +58,12 @@ export function bindCreateTable(
   if (place.alreadyExists) return { kind: "createTable", ...place, ifNotExists, ...noElements };
   const names: ConstraintNames = { schema: place.schema, table: place.name, taken: new Set() };
   const bound: BoundColumn[] = [];
+  const late = new LateDefaults(environment, names);
   const constraints: Constraint[] = [];
   const copies: CopiedTable[] = [];
   for (const element of node.tableElts ?? []) {
     if ("ColumnDef" in element) {
-      bound.push(bindColumnDefinition(environment, element.ColumnDef, names));
+      bound.push(late.bindColumn(element.ColumnDef));
     } else if ("Constraint" in element) {
       constraints.push(element.Constraint);
     } else if ("TableLikeClause" in element) {
@@ -84,7 +85,7 @@ export function bindCreateTable(
     names,
   );
   const hashBuckets =
-    keyBuckets(keyClause, [...keyOptions, ...(node.options ?? [])]) ??
+    keyBuckets(statement.keyClause, [...keyOptions, ...(node.options ?? [])]) ??
     copies.find((copied) => copied.hashBuckets !== undefined)?.hashBuckets;
   const copiedChecks = copies.flatMap((copied) => copied.checks);
   const ownChecks = bindChecks(environment, bound, constraints, names);
@@ -113,6 +114,11 @@ export function bindCreateTable(
     onCommit: onCommitOf(environment, node.relation, node.oncommit),
     isUnlogged: node.relation.relpersistence === "u",
     indexes: copies.flatMap((copied) => copiedIndexes(environment, copied, columns, names)),
+    lateDefaults: late.statement && {
+      source: statement.source,
+      text: statement.text,
+      node: late.statement,
+    },
   };
 }
 

@@ -82,7 +82,7 @@ export function bindUtility(environment: Environment, statement: ParsedStatement
   }
   if ("DeallocateStmt" in node) return { kind: "deallocate", name: node.DeallocateStmt.name };
   if ("CreateStmt" in node) {
-    return bindCreateTable(environment, node.CreateStmt, statement.keyClause);
+    return bindCreateTable(environment, node.CreateStmt, statement);
   }
   if ("CreateTableAsStmt" in node) {
     const { query, into, objtype, if_not_exists } = node.CreateTableAsStmt;

@@ -176,10 +176,15 @@ export async function runUtility(
       admitSchemaStatement(state, bound);
       const tag = (await runSchemaStatement(state, statement, invocation)) ?? command;
       for (const message of bound.warnings ?? []) warn(state, sink, "warning", message);
+      const runPart = (part: BoundStatement): Promise<string> =>
+        runUtility(state, part, { ...invocation, isAlone: false, mayInsertBlind: false });
       if (statement.kind === "createSchema" && statement.elements.length > 0) {
-        await createElements(state, statement, (part) =>
-          runUtility(state, part, { ...invocation, isAlone: false, mayInsertBlind: false }),
-        );
+        await createElements(state, statement, runPart);
+      }
+      if (statement.kind === "createTable" && statement.lateDefaults !== undefined) {
+        const planned = await planStatement(state, statement.lateDefaults, []);
+        assert(planned.kind === "utility", "ALTER TABLE is no query");
+        await runPart(planned.bound);
       }
       return tag;
     }

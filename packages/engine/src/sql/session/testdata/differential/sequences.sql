@@ -260,3 +260,13 @@ ALTER SEQUENCE never_used OWNED BY using_up.id;
 SELECT setval('never_used', 100), nextval('never_used');
 COMMIT;
 SELECT nextval('never_used');
+-- Defaults may name what their own CREATE TABLE makes.
+CREATE TABLE own (before int DEFAULT nextval('own_id_seq') NOT NULL, id serial PRIMARY KEY, code text DEFAULT 'n' || currval('own_id_seq'::regclass), home regclass DEFAULT 'own');
+INSERT INTO own DEFAULT VALUES RETURNING *;
+SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = 'own'::regclass ORDER BY adnum;
+DROP TABLE own;
+CREATE TEMP TABLE own (id int GENERATED ALWAYS AS IDENTITY, twin int DEFAULT currval('own_id_seq'));
+INSERT INTO own DEFAULT VALUES RETURNING *;
+DROP TABLE own;
+CREATE TABLE own (id serial, other int DEFAULT nextval('nobodys_seq'));
+SELECT to_regclass('own'), to_regclass('own_id_seq');
