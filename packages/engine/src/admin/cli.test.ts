@@ -110,21 +110,28 @@ test("topology prints one row per node and range, then totals", async () => {
   expect(code).toBe(0);
   expect(out).toBe(
     [
-      "+------+-----------------+-------------+-------+-------------------------------+--------------+------------+",
-      "| NODE | NODE_STATE      | ROLE        | SHARD | RANGE                         | RECORDS      | STATE      |",
-      "+------+-----------------+-------------+-------+-------------------------------+--------------+------------+",
-      "| 1    | Active          | leaseholder | 1     | [start, m)                    | 1,234,567    |            |",
-      "| 1    | Active          | leaseholder | 2     | [m, 0x02ff01020...08090a0b0c) | 0            |            |",
-      "| 2    | Active          | replica     | 1     | [start, m)                    | ERR(timeout) |            |",
-      "| 3    | Decommissioning | replica     | 1     | [start, m)                    | 12           | in:Learner |",
-      "| 4    | Removed         | -           | -     | -                             | -            |            |",
-      "+------+-----------------+-------------+-------+-------------------------------+--------------+------------+",
+      "+------+-----------------+-------------+-------+-------------------------------+--------------+------------+----------+",
+      "| NODE | NODE_STATE      | ROLE        | SHARD | RANGE                         | RECORDS      | STATE      | LIVENESS |",
+      "+------+-----------------+-------------+-------+-------------------------------+--------------+------------+----------+",
+      "| 1    | Active          | leaseholder | 1     | [start, m)                    | 1,234,567    |            | live     |",
+      "| 1    | Active          | leaseholder | 2     | [m, 0x02ff01020...08090a0b0c) | 0            |            | live     |",
+      "| 2    | Active          | replica     | 1     | [start, m)                    | ERR(timeout) |            | DOWN     |",
+      "| 3    | Decommissioning | replica     | 1     | [start, m)                    | 12           | in:Learner | live     |",
+      "| 4    | Removed         | -           | -     | -                             | -            |            | -        |",
+      "+------+-----------------+-------------+-------+-------------------------------+--------------+------------+----------+",
       "TOTALS | nodes: 4 | states: Active: 2, Decommissioning: 1, Removed: 1 | shards: 2 | unique: 1,234,567 | replicated: 1,234,579 (partial)",
       "SPLIT | attempts: 0 | success: 0 | failures: 0 (transient: 0) | backoff: 0 | attempts_by: -",
       "did not answer: node 2",
       "",
     ].join("\n"),
   );
+});
+
+test("topology marks a node that gave no answer before it counts as dead", async () => {
+  const silent = adminTopology({ nodes: [sampleNode(1), sampleNode(2)], missingNodes: [2] });
+  const api = adminApi({ topology: () => Promise.resolve(silent) });
+  const { out } = await run("topology", { connect: () => ({ ...api, close: () => {} }) });
+  expect(out).toMatch(/^\| 2 +\| Active .*\| NO_ANSWER \|$/m);
 });
 
 test("topology names the nodes whose disks are full", async () => {

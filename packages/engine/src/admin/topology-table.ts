@@ -1,18 +1,24 @@
 import { membershipName } from "./state-document.ts";
-import type { RangeSummary, ReplicaSummary, Topology } from "@holo-fusion/admin-api/topology";
+import type {
+  NodeSummary,
+  RangeSummary,
+  ReplicaSummary,
+  Topology,
+} from "@holo-fusion/admin-api/topology";
 
-const header = ["NODE", "NODE_STATE", "ROLE", "SHARD", "RANGE", "RECORDS", "STATE"];
+const header = ["NODE", "NODE_STATE", "ROLE", "SHARD", "RANGE", "RECORDS", "STATE", "LIVENESS"];
 const boundCharactersMax = 24;
 
 /**
  * The topology as `holoctl topology` prints it: one row per node and range, then totals.
  *
- *   | 1 | Active | leaseholder | 1 | all_keys | 1,204 | |
+ *   | 1 | Active | leaseholder | 1 | all_keys | 1,204 | | live |
  */
 export function renderTopologyTable(topology: Topology): string {
   const rows: (readonly string[])[] = [];
   for (const node of [...topology.nodes].sort((a, b) => a.nodeId - b.nodeId)) {
     const state = membershipName(node.membership);
+    const liveness = showLiveness(node, topology);
     const served = topology.ranges
       .flatMap((range) =>
         range.replicas
@@ -20,7 +26,7 @@ export function renderTopologyTable(topology: Topology): string {
           .map((replica) => ({ range, replica })),
       )
       .sort((a, b) => a.range.rangeId - b.range.rangeId);
-    if (served.length === 0) rows.push([`${node.nodeId}`, state, "-", "-", "-", "-", ""]);
+    if (served.length === 0) rows.push([`${node.nodeId}`, state, "-", "-", "-", "-", "", liveness]);
     for (const { range, replica } of served) {
       rows.push([
         `${node.nodeId}`,
@@ -30,6 +36,7 @@ export function renderTopologyTable(topology: Topology): string {
         showRange(range),
         showRecords(replica),
         showState(range, replica),
+        liveness,
       ]);
     }
   }
@@ -48,6 +55,17 @@ export function renderTable(
   const line = (cells: readonly string[]): string =>
     `|${widths.map((width, index) => ` ${(cells[index] ?? "").padEnd(width)} `).join("|")}|`;
   return [rule, line(columns), rule, ...rows.map(line), rule].join("\n");
+}
+
+/**
+ * NODE_STATE is membership, which a node keeps when it dies. Trouble is in capitals, to stand out. A node that was killed a
+ * moment ago still counts as live, but has not answered.
+ */
+function showLiveness({ nodeId, membership, liveness }: NodeSummary, topology: Topology): string {
+  if (membership === "removed") return "-";
+  if (liveness === "dead") return "DOWN";
+  if (topology.missingNodes.includes(nodeId)) return "NO_ANSWER";
+  return liveness === "live" ? liveness : liveness.toUpperCase();
 }
 
 function showRange(range: RangeSummary): string {
