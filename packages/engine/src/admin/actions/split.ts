@@ -10,6 +10,7 @@ import {
 import type { NamedPlace } from "#admin/key-names.ts";
 import type { Planning, ClusterSnapshot } from "#admin/cluster-snapshot.ts";
 import { rangeSpan } from "#admin/range-span.ts";
+import { quoteIdentifier } from "#sql/types/object-names.ts";
 import type { RangeSummary } from "@holo-fusion/admin-api/topology";
 import { allAnswered, isIdle, observedRange, servesWrites, unknownShard } from "./requirements.ts";
 import { countWords, keyFlags, shardName, shardTarget, shardWords, spanWords } from "./wording.ts";
@@ -235,10 +236,7 @@ function splitSql(place: NamedPlace | undefined): string {
   return `ALTER ${target} SPLIT AT VALUES (${values.join(", ")})`;
 }
 
-/** Each part of a name, in quotes where SQL would fold it. */
+/** Each part of a name, in quotes where SQL would fold it or take it for a keyword. */
 function quoted(name: string): string {
-  return name
-    .split(".")
-    .map((part) => (/^[a-z_][a-z0-9_]*$/.test(part) ? part : `"${part.replaceAll('"', '""')}"`))
-    .join(".");
+  return name.split(".").map(quoteIdentifier).join(".");
 }
