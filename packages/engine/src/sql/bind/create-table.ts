@@ -192,6 +192,15 @@ function checkColumnNames(columns: readonly ColumnDefinition[]): void {
   }
 }
 
+interface KeyRequest {
+  readonly kind: "primary" | "unique";
+  readonly name: string | undefined;
+  readonly columnNames: readonly string[];
+  readonly position: number | undefined;
+  readonly options?: readonly Node[];
+  readonly unique?: UniqueOptions;
+}
+
 function bindKeys(
   environment: Environment,
   bound: readonly BoundColumn[],
@@ -206,14 +215,7 @@ function bindKeys(
   readonly keyNames: ReadonlySet<string>;
 } {
   const columns = bound.map((one) => one.column);
-  const requests: {
-    readonly kind: "primary" | "unique";
-    readonly name: string | undefined;
-    readonly columnNames: readonly string[];
-    readonly position: number | undefined;
-    readonly options?: readonly Node[];
-    readonly unique?: UniqueOptions;
-  }[] = [];
+  const requests: KeyRequest[] = [];
   for (const { column, primaryKey, uniques } of bound) {
     const columnNames = [column.name];
     if (primaryKey !== undefined) {
@@ -254,32 +256,31 @@ function bindKeys(
       { position: second.position },
     );
   }
-  const key =
-    primary === undefined ? undefined : bindKey(environment, { ...primary, columns, names });
-  const uniques = requests
-    .filter((request) => request.kind === "unique")
-    .map((request) => bindKey(environment, { ...request, columns, names }));
+  const keys = withoutRepeats([
+    ...primaries,
+    ...requests.filter(({ kind }) => kind === "unique"),
+  ]).map((request) => bindKey(environment, { ...request, columns, names }));
+  const key = primary === undefined ? undefined : keys[0];
   const isDeferrable = key?.deferrable !== undefined;
   return {
     primaryKey: isDeferrable ? undefined : key,
-    uniques: withoutRepeats(isDeferrable ? [key, ...uniques] : uniques),
+    uniques: key === undefined || isDeferrable ? keys : keys.slice(1),
     keyOptions: primary?.options ?? [],
     keyNames: new Set(key?.columns),
   };
 }
 
-/** UNIQUE said twice of the same columns is one index. */
-function withoutRepeats(keys: readonly KeyDefinition[]): readonly KeyDefinition[] {
-  return keys.filter(
-    (key, index) =>
-      keys.findIndex((other) => JSON.stringify(partsOf(other)) === JSON.stringify(partsOf(key))) ===
-      index,
-  );
-}
-
-function partsOf(key: KeyDefinition): readonly unknown[] {
-  const { columns, included, nullsNotDistinct, deferrable } = key;
-  return [columns, included, nullsNotDistinct, deferrable];
+/** UNIQUE of what is a key already adds no index. It gives that key its name, if that has none. */
+function withoutRepeats(requests: readonly KeyRequest[]): readonly KeyRequest[] {
+  const firsts = new Map<string, KeyRequest>();
+  for (const request of requests) {
+    const { included, nullsNotDistinct, deferrable } = request.unique ?? {};
+    const parts = [request.columnNames, included, nullsNotDistinct, deferrable?.initiallyDeferred];
+    const identity = JSON.stringify(parts);
+    const first = firsts.get(identity) ?? request;
+    firsts.set(identity, { ...first, name: first.name ?? request.name });
+  }
+  return [...firsts.values()];
 }
 
 function bindChecks(
