@@ -7,6 +7,7 @@ import { resolveUnknown } from "./coerce.ts";
 import { outputName } from "./column-name.ts";
 import type { Expression } from "./expression.ts";
 import type { OutputColumn } from "./query-plan.ts";
+import { bindTypeName } from "./type-name.ts";
 import type { BindContext } from "./bind-context.ts";
 
 /** One column of the output, or one computed only for ORDER BY and DISTINCT ON. */
@@ -18,6 +19,8 @@ export interface Target {
   readonly isJunk: boolean;
   /** Absent for the columns of a star. */
   readonly written?: Node;
+  /** A cast has taken the length or precision from the expression's type. */
+  readonly isUnlimited?: boolean;
 }
 
 /** Binds a SELECT or RETURNING list; `row` is the shape of the row it is over, for the origin of plain columns. */
@@ -42,18 +45,30 @@ export function bindTargetList(
     }
     const bound = bindExpression(context, val);
     const expression = keepUnknown ? bound : resolveUnknown(context.environment, bound);
-    const origin = originOf(expression, row);
+    const isUnlimited = expression.result.typmod !== -1 && dropsModifier(context, val);
+    const origin = isUnlimited ? undefined : originOf(expression, row);
     return [
       {
         name: name ?? outputName(val),
         written: val,
         expression,
+        isUnlimited,
         tableId: origin?.tableId ?? 0,
         attributeNumber: origin?.attributeNumber ?? 0,
         isJunk: false,
       },
     ];
   });
+}
+
+/**
+ * `price::numeric` of a numeric(8,2) is bound as the column alone, which is how stored indexes and views have it. But a table
+ * that is made of the result must not round. Views keep the modifier, or OR REPLACE would refuse those that there are.
+ */
+function dropsModifier({ environment }: BindContext, node: Node): boolean {
+  const typeName = "TypeCast" in node ? node.TypeCast.typeName : undefined;
+  if (typeName === undefined || (environment.notes ?? environment.storedNames)) return false;
+  return bindTypeName(environment, typeName).typmod === -1;
 }
 
 function originOf(expression: Expression, row: readonly OutputColumn[]): OutputColumn | undefined {
@@ -92,6 +107,7 @@ function expandWholeRow(
 export function targetColumn(target: Target): OutputColumn {
   return {
     ...target.expression.result,
+    ...(target.isUnlimited === true && { typmod: -1 }),
     name: target.name,
     tableId: target.tableId,
     attributeNumber: target.attributeNumber,

@@ -7,3 +7,9 @@ INSERT INTO t DEFAULT VALUES RETURNING *;
 CREATE VIEW v AS SELECT '0.01'::numeric(20,1) a, 'abcdef'::varchar(3) b, make_interval(days => 1) c, 1 d, 'abc'::char(2) e, numeric(5,1) '1.25' f, -1.5::numeric(5,1) g, (-1.5)::numeric(5,1) h FROM t WHERE n1 = 0.01::numeric(20,1) AND n5 IN ('abcd'::varchar(3), 'x');
 SELECT pg_get_viewdef('v'::regclass), pg_get_viewdef('v'::regclass, true);
 SELECT * FROM v;
+-- A cast to the bare type takes length and precision from a result, and so from a table that is made of it.
+CREATE TABLE limited (name varchar(3), price numeric(4,1), at timestamp(0), tags varchar(1)[]);
+INSERT INTO limited VALUES ('one', 1.5, '2020-01-01', '{a}');
+CREATE TABLE unlimited AS SELECT DISTINCT name::varchar, price::numeric, at::timestamp, tags::varchar[], name::varchar(3) AS kept FROM limited ORDER BY name::varchar;
+INSERT INTO unlimited VALUES ('three', 1.25, '2020-01-01 00:00:00.4', '{ab}') RETURNING *;
+SELECT attname, format_type(atttypid, atttypmod) FROM pg_attribute WHERE attrelid = 'unlimited'::regclass AND attnum > 0;
