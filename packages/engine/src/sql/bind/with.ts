@@ -172,7 +172,10 @@ function bindRecursive(
     start,
     step: withAdded(coerced, own, added),
     distinct: select.all !== true,
-    columns,
+    // Nothing cuts the step's values to the start's length, so whoever stores them has to check it.
+    columns: columns.map((column, at) =>
+      column.typmod === step.columns[at]?.typmod ? column : { ...column, typmod: -1 },
+    ),
   };
 }
 

@@ -44,3 +44,6 @@ WITH RECURSIVE x(n) AS (SELECT 1 UNION SELECT n::text FROM x) SELECT * FROM x;
 WITH RECURSIVE x(n, s) AS (SELECT a, name FROM e UNION SELECT b, name FROM x JOIN e ON a = n) SELECT * FROM x;
 WITH RECURSIVE x(n, s) AS (SELECT 1::int8, name::varchar FROM e UNION SELECT b, s || name FROM x JOIN e ON a = n) SELECT * FROM x;
 WITH RECURSIVE x(n, s) AS (SELECT a, name::text FROM e UNION SELECT b, NULL FROM x JOIN e ON a = n) SELECT * FROM x;
+-- What has outgrown the start's length is not stored. The SQLSTATEs differ, so the outcome is compared.
+DO $$ BEGIN INSERT INTO e (name) WITH RECURSIVE x(n, s) AS (SELECT 1, name FROM e UNION SELECT n + 1, s || '12345678' FROM x WHERE n < 2) SELECT s FROM x; EXCEPTION WHEN OTHERS THEN NULL; END $$;
+SELECT name FROM e;
