@@ -23,6 +23,17 @@ export function bindWith(
   request: QueryRequest,
   bindBody: (request: QueryRequest) => QueryPlan,
 ): QueryPlan {
+  const { ctes, inner } = bindCtes(environment, clause, request);
+  const body = bindBody(inner);
+  return { kind: "with", ctes, body, columns: body.columns };
+}
+
+/** `inner` is for the queries that see them. */
+function bindCtes(
+  environment: Environment,
+  clause: WithClause,
+  request: QueryRequest,
+): { readonly ctes: readonly BoundCte[]; readonly inner: QueryRequest } {
   const frame = new CteFrame(request.ctes ?? request.parent?.ctes);
   const inner: QueryRequest = { ...request, ctes: frame };
   const ctes: BoundCte[] = [];
@@ -34,10 +45,9 @@ export function bindWith(
       bindCte(environment, cte, place),
     );
     frame.set(seen);
-    ctes.push(bound);
+    ctes.push(...bound);
   }
-  const body = bindBody(inner);
-  return { kind: "with", ctes, body, columns: body.columns };
+  return { ctes, inner };
 }
 
 function refuseRepeatedNames(environment: Environment, ctes: readonly CommonTableExpr[]): void {
@@ -62,7 +72,7 @@ function bindCte(
   environment: Environment,
   cte: CommonTableExpr,
   place: CtePlace,
-): { readonly bound: BoundCte; readonly seen: Cte } {
+): { readonly bound: readonly BoundCte[]; readonly seen: Cte } {
   const name = cte.ctename ?? "";
   const query = cte.ctequery;
   const position = environment.position(cte.location);
@@ -76,8 +86,19 @@ function bindCte(
   let plan: QueryPlan;
   let isReadable = true;
   const form = place.recursive ? recursiveForm(environment, cte) : undefined;
+  const own = form?.select.withClause;
+  // The release before must be able to read every view, until an upgrade is finalised.
+  if (own !== undefined && environment.notes !== undefined) {
+    throw notSupported("WITH inside a recursive query in a view", { position });
+  }
+  // They cannot read the recursion, so they go before it and are computed once for all rounds.
+  const before = own && bindCtes(environment, own, request);
   if (form !== undefined) {
-    plan = bindRecursive(environment, cte, form, { ...place, id, request });
+    plan = bindRecursive(environment, cte, form, {
+      ...place,
+      id,
+      request: before?.inner ?? request,
+    });
   } else if ((cte.search_clause ?? cte.cycle_clause) !== undefined) {
     throw new SqlError("syntax_error", "WITH query is not recursive", { position });
   } else if ("SelectStmt" in query) {
@@ -101,7 +122,7 @@ function bindCte(
       : cte.ctematerialized === "CTEMaterializeNever"
         ? false
         : undefined;
-  return { bound: { id, name, plan, materialized }, seen };
+  return { bound: [...(before?.ctes ?? []), { id, name, plan, materialized }], seen };
 }
 
 /** Gives the columns the names that WITH name (a, b) lists. */
@@ -135,11 +156,7 @@ function bindRecursive(
   place: CtePlace & { readonly id: number; readonly request: QueryRequest },
 ): QueryPlan {
   const name = cte.ctename ?? "";
-  const position = environment.position(cte.location);
   const { select, start: larg, step: rarg } = form;
-  if (select.withClause !== undefined) {
-    throw notSupported("WITH inside a recursive query", { position });
-  }
   const bound = environment.bindQuery(larg, place.request);
   const settled = coerceColumns(
     environment,

@@ -47,3 +47,9 @@ WITH RECURSIVE x(n, s) AS (SELECT a, name::text FROM e UNION SELECT b, NULL FROM
 -- What has outgrown the start's length is not stored. The SQLSTATEs differ, so the outcome is compared.
 DO $$ BEGIN INSERT INTO e (name) WITH RECURSIVE x(n, s) AS (SELECT 1, name FROM e UNION SELECT n + 1, s || '12345678' FROM x WHERE n < 2) SELECT s FROM x; EXCEPTION WHEN OTHERS THEN NULL; END $$;
 SELECT name FROM e;
+-- A WITH at the head of the recursive query serves start and step, and nothing outside.
+WITH RECURSIVE x(n) AS (WITH e AS (SELECT max(b) m FROM e) SELECT m FROM e UNION ALL SELECT n + m FROM x, e WHERE n < 9) SELECT * FROM x, e;
+WITH RECURSIVE x(n) AS (WITH k AS MATERIALIZED (SELECT m FROM y) SELECT 1 UNION ALL SELECT n + 1 FROM x, k WHERE n < m), y AS (SELECT 3 m) SELECT * FROM x;
+SELECT a, (WITH RECURSIVE x(n) AS (WITH RECURSIVE k(m) AS (SELECT b UNION SELECT m FROM k) SELECT 1 UNION ALL SELECT n + 1 FROM x, k WHERE n < m) SELECT sum(n) FROM x) FROM e;
+WITH RECURSIVE x(n) AS (WITH k AS (SELECT 1) SELECT 1 UNION SELECT n FROM x) SELECT * FROM k;
+WITH RECURSIVE x(n) AS (WITH k AS (DELETE FROM e RETURNING a) SELECT a FROM k UNION SELECT n FROM x) SELECT * FROM x;
