@@ -4,6 +4,7 @@ import type { CopyStmt, Node, RangeVar, SelectStmt } from "#sql/parse/ast.ts";
 import { findTargetColumn } from "./assignment.ts";
 import { bindCopyCondition } from "./copy-condition.ts";
 import { bindCopyFormat } from "./copy-format.ts";
+import { intoOf } from "./create-table-as.ts";
 import type { Environment } from "./environment.ts";
 import { nameParts } from "./environment.ts";
 import { asTable, lookupRelation, withoutPosition } from "./lookup-relation.ts";
@@ -100,7 +101,7 @@ function bindCopyTo(environment: Environment, node: CopyStmt): CopyToStatement {
 function sourceOf(environment: Environment, node: CopyStmt): Node {
   const { relation, query, attlist } = node;
   if (query !== undefined) {
-    if ("SelectStmt" in query && query.SelectStmt.intoClause !== undefined) {
+    if ("SelectStmt" in query && intoOf(query.SelectStmt) !== undefined) {
       throw new SqlError("feature_not_supported", "COPY (SELECT INTO) is not supported");
     }
     return query;

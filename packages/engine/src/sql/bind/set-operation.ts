@@ -118,6 +118,15 @@ function balanced(plan: SetOperationPlan): SetOperationPlan {
 
 function bindSide(level: QueryLevel, side: SelectStmt | undefined): QueryPlan {
   if (side === undefined) throw notSupported("set operation");
+  if (side.intoClause !== undefined) {
+    throw new SqlError(
+      "syntax_error",
+      "INTO is only allowed on first SELECT of UNION/INTERSECT/EXCEPT",
+      {
+        position: level.environment.position(side.intoClause.rel?.location),
+      },
+    );
+  }
   return level.environment.bindQuery(side, { ...level.request, isTop: false, keepUnknown: true });
 }
 

@@ -19,7 +19,7 @@ import { bindReindex } from "./reindex.ts";
 import { bindRenameSchema, refuseReservedName } from "./rename-schema.ts";
 import { bindSetConstraints } from "./set-constraints.ts";
 import { bindCreateTable } from "./create-table.ts";
-import { bindCreateTableAs } from "./create-table-as.ts";
+import { bindCreateTableAs, intoOf } from "./create-table-as.ts";
 import {
   bindAlterDatabase,
   bindCreateDatabase,
@@ -338,9 +338,13 @@ function bindExplain(
     };
   }
   if (!isQueryNode(query)) throw notSupported(`EXPLAIN ${statementName(query)}`);
+  const into = "SelectStmt" in query ? intoOf(query.SelectStmt) : undefined;
   return {
     kind: "explain",
-    query: bindQueryStatement(environment, query),
+    query:
+      into === undefined
+        ? bindQueryStatement(environment, query)
+        : bindCreateTableAs(environment, query, into, false),
     options: explainOptions(options),
   };
 }

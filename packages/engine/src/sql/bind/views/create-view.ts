@@ -7,6 +7,7 @@ import type { Node, RangeVar, SelectStmt, ViewStmt } from "#sql/parse/ast.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
 import { formatType } from "#sql/types/type.ts";
+import { intoOf } from "#sql/bind/create-table-as.ts";
 import { nameParts } from "#sql/bind/environment.ts";
 import type { Environment } from "#sql/bind/environment.ts";
 import { storedRelationName } from "#sql/bind/lookup-relation.ts";
@@ -92,7 +93,7 @@ export function requireUpdatable(
 export function viewQuery(query: Node): SelectStmt {
   if (!("SelectStmt" in query)) throw notSupported("a view of a statement other than a query");
   const { SelectStmt: select } = query;
-  if (select.intoClause !== undefined) {
+  if (intoOf(select) !== undefined) {
     throw new SqlError("feature_not_supported", "views must not contain SELECT INTO");
   }
   for (const cte of select.withClause?.ctes ?? []) {
