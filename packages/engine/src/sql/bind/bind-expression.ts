@@ -26,7 +26,7 @@ import { bindOperatorExpression } from "./bind-operator.ts";
 import { bindJsonSubscripts } from "./json-subscript.ts";
 import { bindSubquery } from "./bind-subquery.ts";
 import { cannotCast, coerce, coerceArgument, ofAnyType } from "./coerce.ts";
-import { requireCollation } from "./collation.ts";
+import { requireCollatable, requireCollation } from "./collation.ts";
 import type { Constant, Expression, TypeRef } from "./expression.ts";
 import { clauses } from "./bind-context.ts";
 import type { BindContext } from "./bind-context.ts";
@@ -221,13 +221,7 @@ function bindCollate(context: BindContext, node: CollateClause): Expression {
   requireCollation(node.collname, position);
   const oid = arg.result.type.oid;
   if (oid === oids.unknown) return coerceArgument(context.environment, arg, oids.text);
-  if (getType(oid).category !== "S" && !isArrayType(oid)) {
-    throw new SqlError(
-      "datatype_mismatch",
-      `collations are not supported by type ${formatType(oid)}`,
-      { position },
-    );
-  }
+  requireCollatable(oid, position);
   return arg;
 }
 

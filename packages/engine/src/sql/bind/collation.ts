@@ -1,5 +1,6 @@
 import { SqlError, notSupported } from "#base/errors.ts";
 import type { Node } from "#sql/parse/ast.ts";
+import { formatType, getType, itemTypeOf } from "#sql/types/type.ts";
 import { nameParts, type Environment } from "./environment.ts";
 
 /** Text has one order here, by code points. These collations mean it. */
@@ -19,6 +20,13 @@ export function requireCollation(
   throw new SqlError("undefined_object", `collation "${name}" for encoding "UTF8" does not exist`, {
     position,
   });
+}
+
+/** 42804 unless the type's values are texts, or arrays of texts. */
+export function requireCollatable(oid: number, position: number | undefined): void {
+  if (getType(itemTypeOf(oid) ?? oid).category === "S") return;
+  const message = `collations are not supported by type ${formatType(oid)}`;
+  throw new SqlError("datatype_mismatch", message, { position });
 }
 
 /** For COLLATE in a definition. Migrations have to run, and equal texts are the same under any of them, so this only warns. */

@@ -6,7 +6,7 @@ import { columnConstraints } from "./constraint-attributes.ts";
 import { bindCondition, bindExpression } from "./expression-binding.ts";
 import { coerce } from "./coerce.ts";
 import { deparse, storedStyle } from "./deparse.ts";
-import { acceptCollation } from "./collation.ts";
+import { acceptCollation, requireCollatable } from "./collation.ts";
 import { nameParts } from "./environment.ts";
 import type { Environment } from "./environment.ts";
 import type { Expression, TypeRef } from "./expression.ts";
@@ -76,6 +76,14 @@ export function bindColumnDefinition(
       { position },
     );
   }
+  if (node.collClause !== undefined) {
+    requireCollatable(type.type.oid, environment.position(node.collClause.location));
+  }
+  const contradiction = (what: string, { location }: Constraint): SqlError =>
+    new SqlError("syntax_error", `${what} for column "${name}" of table "${tableName}"`, {
+      position: environment.position(location),
+    });
+  const conflictingNulls = "conflicting NULL/NOT NULL declarations";
   let nullability = node.is_not_null === true || serial !== undefined ? true : undefined;
   let identity: Constraint | undefined;
   let defaultNode: Node | undefined;
@@ -90,33 +98,22 @@ export function bindColumnDefinition(
       case "CONSTR_NULL": {
         const saysNotNull = constraint.contype === "CONSTR_NOTNULL";
         if (nullability !== undefined && nullability !== saysNotNull) {
-          throw new SqlError(
-            "syntax_error",
-            `conflicting NULL/NOT NULL declarations for column "${name}" of table "${tableName}"`,
-            { position: environment.position(constraint.location) },
-          );
+          throw contradiction(conflictingNulls, constraint);
         }
         nullability = saysNotNull;
         break;
       }
       case "CONSTR_IDENTITY":
         if (identity !== undefined) {
-          throw new SqlError(
-            "syntax_error",
-            `multiple identity specifications for column "${name}" of table "${tableName}"`,
-            { position: environment.position(constraint.location) },
-          );
+          throw contradiction("multiple identity specifications", constraint);
         }
+        if (nullability === false) throw contradiction(conflictingNulls, constraint);
         identity = constraint;
         nullability = true;
         break;
       case "CONSTR_GENERATED":
         if (generation !== undefined) {
-          throw new SqlError(
-            "syntax_error",
-            `multiple generation clauses specified for column "${name}" of table "${tableName}"`,
-            { position: environment.position(constraint.location) },
-          );
+          throw contradiction("multiple generation clauses specified", constraint);
         }
         if (constraint.generated_kind === "v") {
           throw new SqlError("syntax_error", `generated column "${name}" is not STORED`, {
@@ -126,6 +123,9 @@ export function bindColumnDefinition(
         generation = constraint;
         break;
       case "CONSTR_DEFAULT":
+        if (defaultNode !== undefined) {
+          throw contradiction("multiple default values specified", constraint);
+        }
         defaultNode = constraint.raw_expr;
         break;
       case "CONSTR_CHECK":

@@ -17,3 +17,9 @@ SELECT ('{}'::int[])[1][2][3][4][5][6][7];
 SELECT to_regnamespace('a.b');
 SELECT to_regrole('a.b');
 SELECT to_regnamespace('nothing'), to_regnamespace('pg_catalog');
+-- A column that contradicts itself.
+CREATE TABLE contradictory (a int DEFAULT 1 DEFAULT 2);
+CREATE TABLE contradictory (a int NULL GENERATED ALWAYS AS IDENTITY);
+CREATE TABLE contradictory (a int COLLATE "C");
+SELECT ARRAY[1] COLLATE "C";
+CREATE TABLE collated (a name COLLATE "C", b varchar(3)[] COLLATE "C", c char(2) COLLATE "POSIX");
