@@ -39,7 +39,7 @@ export function unify(
       { position: startOf(expression) },
     );
   });
-  const [first] = unified;
+  const first = unified.find(({ result }) => result.isUnlimited === true) ?? unified[0];
   const sameModifier =
     first !== undefined && unified.every((one) => sameType(one.result, first.result));
   return { expressions: unified, result: sameModifier ? first.result : target };

@@ -32,7 +32,15 @@ import { clauses } from "./bind-context.ts";
 import type { BindContext } from "./bind-context.ts";
 import { bindTypeName } from "./type-name.ts";
 import { bindValueFunction } from "./value-function.ts";
-import { boolType, int4Type, int8Type, itemOf, typeRef, unknownType } from "./type-ref.ts";
+import {
+  boolType,
+  int4Type,
+  int8Type,
+  itemOf,
+  typeRef,
+  unknownType,
+  withModifierOf,
+} from "./type-ref.ts";
 import { fieldsOf, knownField } from "./record-field.ts";
 import { startOf } from "./start-of.ts";
 import { requireSubscripts } from "./subscript-count.ts";
@@ -169,7 +177,12 @@ function bindTypeCast(context: BindContext, node: TypeCast): Expression {
   if (cast === undefined) {
     throw cannotCast(arg, target.type.oid, { position: position ?? startOf(arg) });
   }
-  return cast;
+  const { result } = cast;
+  // Views keep the modifier, or OR REPLACE would refuse those that there are.
+  const isInView = (context.environment.notes ?? context.environment.storedNames) !== undefined;
+  const isUnlimited = target.typmod === -1 && result.typmod !== -1 && !isInView;
+  if (isUnlimited === (result.isUnlimited === true)) return cast;
+  return { ...cast, result: { ...result, isUnlimited } };
 }
 
 function bindNullTest(
@@ -326,7 +339,7 @@ function subscript(
 function resultOfSubscript(container: TypeRef, isSlice: boolean): TypeRef {
   const { type, typmod, domain } = container;
   if (domain === undefined && typmod >= 0)
-    return typeRef(isSlice ? type.oid : type.elementOid, typmod);
+    return withModifierOf(container, isSlice ? type.oid : type.elementOid);
   if (!isSlice) return itemOf(container);
   const plain = typeRef(type.oid);
   return userTypeOf(domain ?? 0)?.isArray === true ? { ...plain, domain } : plain;

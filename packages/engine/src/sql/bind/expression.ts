@@ -10,6 +10,11 @@ export interface TypeRef {
   readonly typmod: number;
   /** The oid of the domain that was named, or of arrays of it. */
   readonly domain?: number | undefined;
+  /**
+   * A cast to the bare type has dropped the modifier, so a column that is made of the value has none. `typmod` stays all the
+   * same: stored indexes leave such casts out, and queries must still match them.
+   */
+  readonly isUnlimited?: boolean | undefined;
 }
 
 /**

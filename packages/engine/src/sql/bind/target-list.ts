@@ -7,7 +7,7 @@ import { resolveUnknown } from "./coerce.ts";
 import { outputName } from "./column-name.ts";
 import type { Expression } from "./expression.ts";
 import type { OutputColumn } from "./query-plan.ts";
-import { bindTypeName } from "./type-name.ts";
+import { asOutput } from "./type-ref.ts";
 import type { BindContext } from "./bind-context.ts";
 
 /** One column of the output, or one computed only for ORDER BY and DISTINCT ON. */
@@ -19,7 +19,7 @@ export interface Target {
   readonly isJunk: boolean;
   /** Absent for the columns of a star. */
   readonly written?: Node;
-  /** A cast has taken the length or precision from the expression's type. */
+  /** As in its type. Grouping may replace the expression by an equal one that lacks the mark. */
   readonly isUnlimited?: boolean;
 }
 
@@ -45,7 +45,7 @@ export function bindTargetList(
     }
     const bound = bindExpression(context, val);
     const expression = keepUnknown ? bound : resolveUnknown(context.environment, bound);
-    const isUnlimited = expression.result.typmod !== -1 && dropsModifier(context, val);
+    const isUnlimited = expression.result.isUnlimited === true;
     const origin = isUnlimited ? undefined : originOf(expression, row);
     return [
       {
@@ -59,16 +59,6 @@ export function bindTargetList(
       },
     ];
   });
-}
-
-/**
- * `price::numeric` of a numeric(8,2) is bound as the column alone, which is how stored indexes and views have it. But a table
- * that is made of the result must not round. Views keep the modifier, or OR REPLACE would refuse those that there are.
- */
-function dropsModifier({ environment }: BindContext, node: Node): boolean {
-  const typeName = "TypeCast" in node ? node.TypeCast.typeName : undefined;
-  if (typeName === undefined || (environment.notes ?? environment.storedNames)) return false;
-  return bindTypeName(environment, typeName).typmod === -1;
 }
 
 function originOf(expression: Expression, row: readonly OutputColumn[]): OutputColumn | undefined {
@@ -105,9 +95,9 @@ function expandWholeRow(
 }
 
 export function targetColumn(target: Target): OutputColumn {
+  const { result } = target.expression;
   return {
-    ...target.expression.result,
-    ...(target.isUnlimited === true && { typmod: -1 }),
+    ...asOutput(target.isUnlimited === true ? { ...result, isUnlimited: true } : result),
     name: target.name,
     tableId: target.tableId,
     attributeNumber: target.attributeNumber,

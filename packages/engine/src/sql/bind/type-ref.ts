@@ -51,7 +51,17 @@ export function arrayOf({ type, domain }: TypeRef): TypeRef {
 export function constructedFrom(item: TypeRef): TypeRef {
   const { type, typmod, domain } = item;
   const array = isTrueArrayType(type.oid) ? typeRef(type.oid) : arrayOf(item);
-  return domain === undefined && typmod >= 0 ? typeRef(array.type.oid, typmod) : array;
+  return domain === undefined && typmod >= 0 ? withModifierOf(item, array.type.oid) : array;
+}
+
+/** An array's type with the modifier of its items, or the other way round. */
+export function withModifierOf({ typmod, isUnlimited }: TypeRef, oid: number): TypeRef {
+  return { ...typeRef(oid, typmod), ...(isUnlimited === true && { isUnlimited }) };
+}
+
+/** The type that a query's column has for such values. */
+export function asOutput(result: TypeRef): TypeRef {
+  return result.isUnlimited === true ? typeRef(result.type.oid) : result;
 }
 
 /** The items of an array, which may be a domain's values. */

@@ -15,6 +15,7 @@ import { clauses } from "./bind-context.ts";
 import type { BindContext } from "./bind-context.ts";
 import { startOfNode } from "./start-of.ts";
 import type { Target } from "./target-list.ts";
+import { asOutput } from "./type-ref.ts";
 
 /** VALUES as a query: columns column1, column2 …, of the types their rows have in common. */
 export function bindValues(level: QueryLevel, select: SelectStmt): QueryPlan {
@@ -46,7 +47,9 @@ export function bindValues(level: QueryLevel, select: SelectStmt): QueryPlan {
     values.forEach((value, row) => settled[row]?.push(value));
     const [first] = values;
     columns.push({
-      ...(keepUnknown && allUnknown && first !== undefined ? first.result : unified.result),
+      ...(keepUnknown && allUnknown && first !== undefined
+        ? first.result
+        : asOutput(unified.result)),
       name: `column${index + 1}`,
       tableId: 0,
       attributeNumber: 0,

@@ -13,3 +13,14 @@ INSERT INTO limited VALUES ('one', 1.5, '2020-01-01', '{a}');
 CREATE TABLE unlimited AS SELECT DISTINCT name::varchar, price::numeric, at::timestamp, tags::varchar[], name::varchar(3) AS kept FROM limited ORDER BY name::varchar;
 INSERT INTO unlimited VALUES ('three', 1.25, '2020-01-01 00:00:00.4', '{ab}') RETURNING *;
 SELECT attname, format_type(atttypid, atttypmod) FROM pg_attribute WHERE attrelid = 'unlimited'::regclass AND attnum > 0;
+-- The modifier is gone for whatever is made of the cast, too.
+CREATE TABLE with_limits (price numeric(8,2), code varchar(5), codes varchar(3)[]);
+INSERT INTO with_limits VALUES (1.25, 'abc', '{a}');
+CREATE TABLE of_casts AS SELECT coalesce(price, price::numeric) a, CASE WHEN price > 0 THEN price::numeric ELSE price END b,
+  greatest(price::numeric, price) c, ARRAY[code::varchar] d, (codes::varchar[])[1] e, code::varchar COLLATE "C" f,
+  price::numeric::numeric(8,2) g, coalesce(price, price) h, v.column1 i
+  FROM with_limits, (VALUES (1.5::numeric(3,1)::numeric)) v GROUP BY price, code, codes, v.column1;
+SELECT attname, format_type(atttypid, atttypmod) FROM pg_attribute WHERE attrelid = 'of_casts'::regclass AND attnum > 0 ORDER BY 1;
+INSERT INTO of_casts (a, f, g) VALUES (1.234, 'longer than five', 1.234) RETURNING a, f, g;
+CREATE UNIQUE INDEX ON with_limits (coalesce(price::numeric, price));
+INSERT INTO with_limits VALUES (1.25) ON CONFLICT (coalesce(price::numeric, price)) DO NOTHING;
