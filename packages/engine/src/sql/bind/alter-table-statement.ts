@@ -5,6 +5,7 @@ import type {
   IndexDescriptor,
   TableDescriptor,
 } from "#catalog/descriptor.ts";
+import type { ParsedStatement } from "#sql/parse/parser.ts";
 import type { Expression, TypeRef } from "./expression.ts";
 import type { SequenceRules } from "./sequence-options.ts";
 import type { SkippedObjects } from "./statement.ts";
@@ -21,6 +22,8 @@ export interface AlterTableStatement extends SkippedObjects {
   /** Undefined: IF EXISTS on a table that is not there. */
   readonly table: TableDescriptor | undefined;
   readonly actions: readonly AlterTableAction[];
+  /** To be run next, in the same transaction: what names the sequences that these actions make. */
+  readonly rest?: ParsedStatement | undefined;
   /** Absent: ALTER TABLE. */
   readonly command?: "ALTER INDEX" | "ALTER MATERIALIZED VIEW";
 }

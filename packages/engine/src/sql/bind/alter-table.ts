@@ -4,6 +4,7 @@ import type { ColumnDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import { constraintsOf } from "#catalog/table-constraints.ts";
 import type { AlterTableCmd, AlterTableStmt } from "#sql/parse/ast.ts";
 import type { KeyClause } from "#sql/parse/key-clause.ts";
+import type { ParsedStatement } from "#sql/parse/parser.ts";
 import { refuseItself } from "./composite-type.ts";
 import { bindAlterConstraint, bindValidate } from "./alter-foreign-key.ts";
 import { bindAlterIndex } from "./alter-index.ts";
@@ -15,6 +16,7 @@ import type { Environment } from "./environment.ts";
 import { bindForeignKey, keyedTable } from "./foreign-key.ts";
 import { bindGenerated, type Neighbour } from "./generated-column.ts";
 import { areKeyProperties, keyBuckets, keyProperties } from "./hash-key.ts";
+import { isMissingRelation, LateCommands } from "./late-commands.ts";
 import { findRelation } from "./lookup-relation.ts";
 import { bindRole } from "./role.ts";
 import { bindIdentityChange, isIdentityColumn } from "./identity.ts";
@@ -44,7 +46,7 @@ import { objectKindName, tableActionName } from "./statement-name.ts";
 export function bindAlterTable(
   environment: Environment,
   node: AlterTableStmt,
-  keyClause: KeyClause | undefined,
+  statement: ParsedStatement,
 ): AlterTableStatement | AlterSequenceStatement | AlterViewStatement {
   if (node.relation === undefined) throw notSupported("ALTER TABLE without a name");
   if (isAboutView(environment, node.relation, node.objtype)) {
@@ -84,9 +86,17 @@ export function bindAlterTable(
   }
   const actions: AlterTableAction[] = [];
   let { table } = found;
-  for (const command of commands.toSorted((left, right) => turnOf(left) - turnOf(right))) {
-    const context = { table, names, notices, keyClause, earlier: actions, commands };
-    for (const action of bindCommand(environment, command, context)) {
+  const { keyClause } = statement;
+  const late = new LateCommands(environment, names);
+  const inTurn = commands.toSorted((left, right) => turnOf(left) - turnOf(right));
+  for (const [at, command] of inTurn.entries()) {
+    const context = { table, names, notices, keyClause, earlier: actions, commands, late };
+    const bound = bindUnlessLate(environment, command, context);
+    if (bound === undefined) {
+      late.postpone(inTurn.slice(at));
+      break;
+    }
+    for (const action of bound) {
       if (action.kind === "addColumn")
         refuseItself(environment, table, action.column.type.type.oid);
       if (action.kind === "alterType") refuseItself(environment, table, action.type.type.oid);
@@ -101,7 +111,26 @@ export function bindAlterTable(
       actions.push(action);
     }
   }
-  return { kind: "alterTable", ...found, actions, notices };
+  return { kind: "alterTable", ...found, actions, notices, rest: late.after(statement) };
+}
+
+/** Undefined when the command may name a sequence that an earlier one makes. */
+function bindUnlessLate(
+  environment: Environment,
+  command: AlterTableCmd,
+  context: AlterContext,
+): readonly AlterTableAction[] | undefined {
+  try {
+    return bindCommand(environment, command, context);
+  } catch (error) {
+    if (isMissingRelation(error) && context.earlier.some(makesSequence)) return undefined;
+    throw error;
+  }
+}
+
+function makesSequence(action: AlterTableAction): boolean {
+  if (action.kind === "addColumn") return action.column.numbering !== undefined;
+  return action.kind === "addIdentity";
 }
 
 function constraintNames(table: TableDescriptor): readonly string[] {
@@ -119,6 +148,7 @@ interface AlterContext {
   readonly earlier: readonly AlterTableAction[];
   /** All of the statement. */
   readonly commands: readonly AlterTableCmd[];
+  readonly late: LateCommands;
 }
 
 function findColumn(table: TableDescriptor, name: string): ColumnDescriptor {
@@ -357,6 +387,7 @@ function bindAddColumn(
       position: undefined,
     });
   const [unique] = bound.uniques;
+  const mayNameNewSequence = column.numbering !== undefined || context.earlier.some(makesSequence);
   return [
     {
       kind: "addColumn",
@@ -369,7 +400,9 @@ function bindAddColumn(
               ...key("primary", bound.primaryKey.name),
               hashBuckets: keyBuckets(keyClause, bound.primaryKey.options),
             },
-      checks: bound.checks.map((check) => bindCheck(environment, check, columns, names).check),
+      checks: mayNameNewSequence
+        ? context.late.bindChecks(bound.checks, columns)
+        : bound.checks.map((check) => bindCheck(environment, check, columns, names).check),
       foreignKeys: bound.foreignKeys.map((constraint) => {
         const { id, schemaName: schema } = table;
         const own = keyedTable(table);

@@ -7,7 +7,7 @@ import type { ReferringTable } from "./foreign-key.ts";
 import { bindForeignKey, newKeyedTable } from "./foreign-key.ts";
 import { bindGenerated } from "./generated-column.ts";
 import { isBucketOption, keyBuckets } from "./hash-key.ts";
-import { LateDefaults } from "./late-defaults.ts";
+import { LateCommands } from "./late-commands.ts";
 import { bindLike, copiedIndexes, type CopiedTable } from "./like-clause.ts";
 import { onCommitOf, placeNewTable } from "./new-relation.ts";
 import { requireTablespace } from "./storage-clause.ts";
@@ -22,7 +22,6 @@ import type {
   UniqueOptions,
 } from "./table-elements.ts";
 import {
-  bindCheck,
   bindKey,
   keyColumns,
   takeName,
@@ -58,7 +57,7 @@ export function bindCreateTable(
   if (place.alreadyExists) return { kind: "createTable", ...place, ifNotExists, ...noElements };
   const names: ConstraintNames = { schema: place.schema, table: place.name, taken: new Set() };
   const bound: BoundColumn[] = [];
-  const late = new LateDefaults(environment, names);
+  const late = new LateCommands(environment, names);
   const constraints: Constraint[] = [];
   const copies: CopiedTable[] = [];
   for (const element of node.tableElts ?? []) {
@@ -88,7 +87,7 @@ export function bindCreateTable(
     keyBuckets(statement.keyClause, [...keyOptions, ...(node.options ?? [])]) ??
     copies.find((copied) => copied.hashBuckets !== undefined)?.hashBuckets;
   const copiedChecks = copies.flatMap((copied) => copied.checks);
-  const ownChecks = bindChecks(environment, bound, constraints, names);
+  const ownChecks = bindChecks(bound, constraints, late);
   for (const { name } of copiedChecks) takeName(names, name, true);
   const checks = [...ownChecks, ...copiedChecks];
   const parts = [
@@ -114,11 +113,7 @@ export function bindCreateTable(
     onCommit: onCommitOf(environment, node.relation, node.oncommit),
     isUnlogged: node.relation.relpersistence === "u",
     indexes: copies.flatMap((copied) => copiedIndexes(environment, copied, columns, names)),
-    lateDefaults: late.statement && {
-      source: statement.source,
-      text: statement.text,
-      node: late.statement,
-    },
+    rest: late.after(statement),
   };
 }
 
@@ -284,10 +279,9 @@ function withoutRepeats(requests: readonly KeyRequest[]): readonly KeyRequest[] 
 }
 
 function bindChecks(
-  environment: Environment,
   bound: readonly BoundColumn[],
   constraints: readonly Constraint[],
-  names: ConstraintNames,
+  late: LateCommands,
 ): readonly CheckDefinition[] {
   const columns = bound.map((one) => one.column);
   const nodes = [
@@ -302,5 +296,5 @@ function bindChecks(
       throw new SqlError("duplicate_object", `check constraint "${node.conname}" already exists`);
     }
   }
-  return nodes.map((node) => bindCheck(environment, node, columns, names).check);
+  return late.bindChecks(nodes, columns);
 }

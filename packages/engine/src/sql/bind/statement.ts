@@ -189,8 +189,8 @@ export interface CreateTableStatement {
   readonly foreignKeys: readonly ForeignKeyDefinition[];
   /** Those of LIKE … INCLUDING INDEXES that are no constraints. */
   readonly indexes: readonly NewIndexDefinition[];
-  /** To be run next: it sets the defaults that name the table or its sequences. */
-  readonly lateDefaults?: ParsedStatement | undefined;
+  /** To be run next: it adds the defaults and checks that name the table or its sequences. */
+  readonly rest?: ParsedStatement | undefined;
   readonly onCommit: TableDescriptor["onCommit"];
   readonly isUnlogged?: boolean;
 }

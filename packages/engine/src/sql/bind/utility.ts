@@ -121,7 +121,7 @@ export function bindUtility(environment: Environment, statement: ParsedStatement
     if (node.AlterTableStmt.objtype === "OBJECT_TYPE") {
       return bindAlterComposite(environment, node.AlterTableStmt);
     }
-    return bindAlterTable(environment, node.AlterTableStmt, statement.keyClause);
+    return bindAlterTable(environment, node.AlterTableStmt, statement);
   }
   if ("RenameStmt" in node) {
     const { renameType, relation } = node.RenameStmt;

@@ -174,15 +174,18 @@ export async function runUtility(
       const command = schemaCommand(statement.kind);
       if (command === undefined) throw notSupported(`statement ${statement.kind}`);
       admitSchemaStatement(state, bound);
-      const tag = (await runSchemaStatement(state, statement, invocation)) ?? command;
+      const rest = "rest" in statement ? statement.rest : undefined;
+      // A job would commit the first part by itself.
+      const first = rest === undefined ? invocation : { ...invocation, isAlone: false };
+      const tag = (await runSchemaStatement(state, statement, first)) ?? command;
       for (const message of bound.warnings ?? []) warn(state, sink, "warning", message);
       const runPart = (part: BoundStatement): Promise<string> =>
         runUtility(state, part, { ...invocation, isAlone: false, mayInsertBlind: false });
       if (statement.kind === "createSchema" && statement.elements.length > 0) {
         await createElements(state, statement, runPart);
       }
-      if (statement.kind === "createTable" && statement.lateDefaults !== undefined) {
-        const planned = await planStatement(state, statement.lateDefaults, []);
+      if (rest !== undefined) {
+        const planned = await planStatement(state, rest, []);
         assert(planned.kind === "utility", "ALTER TABLE is no query");
         await runPart(planned.bound);
       }

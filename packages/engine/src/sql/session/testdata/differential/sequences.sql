@@ -270,3 +270,18 @@ INSERT INTO own DEFAULT VALUES RETURNING *;
 DROP TABLE own;
 CREATE TABLE own (id serial, other int DEFAULT nextval('nobodys_seq'));
 SELECT to_regclass('own'), to_regclass('own_id_seq');
+-- Checks and later actions may name a sequence that the same statement makes.
+CREATE TABLE own_checks (a serial, CHECK (a > 0), CHECK (a <= currval('own_checks_a_seq')) NOT VALID, CHECK (a < 100));
+SELECT conname, convalidated, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'own_checks'::regclass ORDER BY 1;
+INSERT INTO own_checks DEFAULT VALUES RETURNING a;
+INSERT INTO own_checks VALUES (2);
+ALTER TABLE own_checks ADD b serial CHECK (b <= currval('own_checks_b_seq')), ADD c int DEFAULT nextval('own_checks_b_seq');
+ALTER TABLE own_checks ADD d int GENERATED ALWAYS AS IDENTITY, ALTER c SET DEFAULT currval('own_checks_d_seq'), ADD UNIQUE (d);
+INSERT INTO own_checks DEFAULT VALUES;
+ALTER TABLE own_checks ADD e int DEFAULT nextval('own_checks_f_seq'), ADD f serial;
+ALTER TABLE own_checks ADD e serial, ADD f int DEFAULT nextval('no_such_sequence');
+ALTER TABLE own_checks ADD e serial, ADD CHECK (e > currval('own_checks_e_seq'));
+SELECT * FROM own_checks ORDER BY a;
+CREATE TABLE no_checks (a serial CHECK (a < currval('no_such_sequence')));
+SELECT to_regclass('no_checks'), to_regclass('own_checks_e_seq');
+DROP TABLE own_checks;
