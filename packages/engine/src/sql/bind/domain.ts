@@ -11,13 +11,12 @@ import { freeName } from "./constraint-name.ts";
 import { bindDomainCheck, bindStoredCheck, domainCheckText } from "./domain-check.ts";
 import { acceptCollation } from "./collation.ts";
 import { nameParts, type Environment } from "./environment.ts";
-import type { TypeRef } from "./expression.ts";
 import { lookupNamedType, refuseTakenType } from "./named-type.ts";
 import { creationSchema } from "./new-relation.ts";
 import type { AlterDomainStatement, CreateDomainStatement } from "./domain-statements.ts";
 import { bindDefault } from "./table-definition.ts";
 import { bindTypeName } from "./type-name.ts";
-import { typeRef } from "./type-ref.ts";
+import { declaredType, typeRef } from "./type-ref.ts";
 import { domainDefault } from "./stored-expression.ts";
 
 /** CREATE DOMAIN … AS type [DEFAULT …] [NOT NULL] [CHECK (…)] …. */
@@ -160,7 +159,11 @@ export function bindAlterDomain(
   const { checks } = domain;
   switch (subtype) {
     case "T": {
-      const type: TypeRef = typeRef(domain.base.oid, domain.base.typmod);
+      const { over, base: below } = domain;
+      const type = declaredType({
+        type: below,
+        ...(over.oid !== below.oid && { domain: over.oid }),
+      });
       const bound = def && bindDefault(environment, { name: domain.name, type }, def);
       return { ...base, change: { defaultSql: bound?.sql ?? withoutDefault(domain) } };
     }

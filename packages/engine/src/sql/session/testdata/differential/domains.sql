@@ -168,3 +168,13 @@ INSERT INTO stacked DEFAULT VALUES RETURNING *;
 ALTER TABLE stacked ADD f dropped_default, ADD g kept_default;
 SELECT * FROM stacked;
 SELECT typname, typdefault, typdefaultbin IS NULL, domain_default FROM pg_type JOIN information_schema.domains ON domain_name = typname AND domain_schema = current_schema AND typnamespace = current_schema::regnamespace WHERE typname IN ('too_early', 'dropped_default', 'kept_default', 'topmost');
+-- SET DEFAULT NULL over a domain is a default, which a dump has to repeat: without it the copy would take the one below.
+CREATE DOMAIN five AS int DEFAULT 5 CHECK (VALUE > 0);
+CREATE DOMAIN over_five AS five;
+ALTER DOMAIN over_five SET DEFAULT NULL;
+SELECT typdefault, pg_get_expr(typdefaultbin, 0) FROM pg_type WHERE oid = 'over_five'::regtype;
+CREATE TABLE of_over_five (a over_five);
+INSERT INTO of_over_five DEFAULT VALUES RETURNING a;
+ALTER DOMAIN over_five SET DEFAULT 3 + 4;
+SELECT typdefault FROM pg_type WHERE oid = 'over_five'::regtype;
+INSERT INTO of_over_five DEFAULT VALUES RETURNING a;
