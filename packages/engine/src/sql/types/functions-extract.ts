@@ -27,6 +27,7 @@ import {
 import type { EvalContext, ScalarFunction } from "./function.ts";
 import { intervalEpochMicros } from "./interval-arithmetic.ts";
 import type { Numeric } from "./numeric.ts";
+import { addNumeric, divideNumeric } from "./numeric-arithmetic.ts";
 import {
   finiteNumeric,
   numericFromInteger,
@@ -109,11 +110,10 @@ function dayField(unit: DateUnit, day: number): Numeric | undefined {
 
 /** Julian days with the time of day as a fraction. */
 function julian(day: number, microOfDay: number): Numeric {
-  if (microOfDay === 0) return whole(day + julianOfEpoch);
-  // The scale of a numeric quotient of microseconds by the length of a day.
-  const value =
-    (BigInt(day + julianOfEpoch) * BigInt(microsPerDay) + BigInt(microOfDay)) * 10n ** 20n;
-  return finiteNumeric((value + BigInt(microsPerDay) / 2n) / BigInt(microsPerDay), 20);
+  return addNumeric(
+    whole(day + julianOfEpoch),
+    divideNumeric(whole(microOfDay), whole(microsPerDay)),
+  );
 }
 
 /** What an infinite value has in a field: infinity where the field grows without end, else null. */

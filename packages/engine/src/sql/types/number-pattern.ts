@@ -143,6 +143,11 @@ export function showNumber(value: Numeric, patternText: string): string {
   const rounded = roundToScale(shifted, pattern.fractionDigits);
   const negative = rounded.kind === "-infinity" || numericSign(rounded) < 0;
   const integerPlaces = pattern.integerDigits + pattern.shift;
+  const word = rounded.kind === "nan" ? "NaN" : "Infinity";
+  if (rounded.kind !== "finite" && word.length <= integerPlaces) {
+    const layout = { integer: word, fraction: "", negative, integerPlaces, pattern };
+    return lay(withoutFraction(tokens), layout);
+  }
   const all = bigintAbs(rounded.coefficient)
     .toString()
     .padStart(pattern.fractionDigits + 1, "0");
@@ -159,6 +164,12 @@ export function showNumber(value: Numeric, patternText: string): string {
   }
   if (integer === "0" && integerPlaces === 0) integer = "";
   return lay(tokens, { integer, fraction, negative, integerPlaces, pattern });
+}
+
+/** A word stands in the places before the point, and the text ends with it. */
+function withoutFraction(tokens: readonly string[]): readonly string[] {
+  const point = tokens.findIndex((token) => token === "." || token === "D");
+  return point === -1 ? tokens : tokens.slice(0, point);
 }
 
 interface Layout {
