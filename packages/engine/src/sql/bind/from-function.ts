@@ -35,7 +35,7 @@ export function bindFromFunction(level: FromLevel, node: RangeFunction): FromIte
     scope: new Scope(level.outer, level.ctes),
     clause: clauses.from,
   };
-  const calls = (node.functions ?? []).flatMap((entry) => {
+  const written = (node.functions ?? []).flatMap((entry) => {
     const items = "List" in entry ? (entry.List.items ?? []) : [entry];
     const [call, ownDefinitions] = items;
     if (call === undefined) return [];
@@ -44,8 +44,11 @@ export function bindFromFunction(level: FromLevel, node: RangeFunction): FromIte
         ? ownDefinitions.List.items
         : node.coldeflist;
     const columns = definedColumns(level.environment, definitions);
-    return splitUnnest(call).map((one) => bindCall(context, one, node.alias?.aliasname, columns));
+    return splitUnnest(call).map((one) => ({ call: one, columns }));
   });
+  // Only a function that stands alone gives its column the name of the relation.
+  const columnName = written.length === 1 ? node.alias?.aliasname : undefined;
+  const calls = written.map(({ call, columns }) => bindCall(context, call, columnName, columns));
   const columns = calls.flatMap((call) => call.columns);
   const withOrdinality = node.ordinality === true;
   if (withOrdinality) {

@@ -13,3 +13,8 @@ SELECT * FROM (VALUES (1), (2)) v (r) LEFT JOIN LATERAL (SELECT * FROM generate_
 SELECT * FROM (VALUES (1), (2)) v (r), LATERAL (SELECT * FROM generate_series(1, v.r) g RIGHT JOIN generate_series(1, v.r) h ON g = h) s ORDER BY 1, 2, 3;
 SELECT * FROM (VALUES (1), (2)) v (r), LATERAL (SELECT * FROM generate_series(1, v.r) g LEFT JOIN LATERAL (SELECT * FROM generate_series(1, g) i) k ON true FULL JOIN generate_series(1, v.r) h ON false) s ORDER BY 1, 2, 3, 4;
 SELECT * FROM (VALUES (1), (2)) v (r), LATERAL (SELECT * FROM generate_series(1, v.r) g LEFT JOIN LATERAL (SELECT * FROM generate_series(1, g) i) k ON true RIGHT JOIN generate_series(1, v.r) h ON g = h) s ORDER BY 1, 2, 3, 4;
+-- The alias names the column of a single function only.
+SELECT to_json(r) FROM ROWS FROM (generate_series(1, 2), unnest('{a}'::text[]), lower('B')) r;
+SELECT to_json(r) FROM unnest('{1}'::int[], '{a}'::text[]) r (id);
+SELECT r FROM unnest('{1}'::int[], '{a}'::text[]) r;
+SELECT to_json(s) FROM (SELECT * FROM ROWS FROM (generate_series(1, 2)) WITH ORDINALITY r) s;
