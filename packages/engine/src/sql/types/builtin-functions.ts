@@ -4,6 +4,7 @@ import { arrayFunctions, arrayOperators } from "./functions-array.ts";
 import { byteFunctions } from "./functions-bytes.ts";
 import { comparisonOperators } from "./functions-comparison.ts";
 import { dateTimeFunctions, dateTimeOperators } from "./functions-datetime.ts";
+import { encodingFunctions } from "./functions-encoding.ts";
 import { enumFunctions } from "./functions-enum.ts";
 import { extractFunctions } from "./functions-extract.ts";
 import { formatFunctions } from "./functions-format.ts";
@@ -48,6 +49,7 @@ const functionLists: readonly (readonly SqlFunction[])[] = [
   textFunctions,
   patternFunctions,
   byteFunctions,
+  encodingFunctions,
   hashFunctions,
   dateTimeFunctions,
   extractFunctions,

@@ -1,12 +1,11 @@
 import { createHash } from "node:crypto";
 import { keyString } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
-import { bytea, int4, int8, name, scalar, text, uuid } from "./define.ts";
+import { bytea, int4, int8, scalar, text, uuid } from "./define.ts";
 import { findPart } from "./find-part.ts";
 import type { ScalarFunction } from "./function.ts";
 import { parseBytea, parseHex } from "./scalar-text.ts";
 import { eachPiece } from "./text-steps.ts";
-import { decodeText } from "./utf8.ts";
 import { uuidOfVersion } from "./uuid-bytes.ts";
 
 /** Byte strings: encodings, hashes, single bits; and uuids. */
@@ -198,21 +197,7 @@ export const byteFunctions: readonly ScalarFunction[] = [
   scalar("btrim", [bytea, bytea], bytea, (bytes, set) => trimBytes(bytes, set, "both")),
   scalar("ltrim", [bytea, bytea], bytea, (bytes, set) => trimBytes(bytes, set, "start")),
   scalar("rtrim", [bytea, bytea], bytea, (bytes, set) => trimBytes(bytes, set, "end")),
-  scalar("convert_to", [text, name], bytea, (value, encoding) => {
-    requireUtf8(encoding);
-    return Buffer.from(value, "utf8");
-  }),
-  scalar("convert_from", [bytea, name], text, (bytes, encoding) => {
-    requireUtf8(encoding);
-    return decodeText(bytes);
-  }),
   scalar("gen_random_uuid", [], uuid, (context) => uuidOfVersion(4, context.randomBytes(16)), {
     volatility: "volatile",
   }),
 ];
-
-function requireUtf8(encoding: string): void {
-  if (!/^utf-?8$/i.test(encoding)) {
-    throw new SqlError("feature_not_supported", `encoding "${encoding}" is not supported`);
-  }
-}
