@@ -227,6 +227,11 @@ export class Environment {
     return whole.has(alias) || [...(selected.get(alias) ?? [])].some(isCall);
   }
 
+  /** The statement has something that releases of earlier cluster versions do not know. The highest need counts. */
+  needVersion(version: number, what: string): void {
+    if (version >= (this.versionNeed?.version ?? 0)) this.versionNeed = { version, what };
+  }
+
   isFunctionName(name: string): boolean {
     return this.catalog.functions.functions(name).length > 0;
   }

@@ -65,7 +65,7 @@ export function resolveCall(environment: Environment, request: CallRequest): Res
     { variadicArray: node.func_variadic === true, position },
   );
   const version = resolved.function.sinceClusterVersion;
-  if (version !== undefined) environment.versionNeed = { version, what: `calls of ${name}` };
+  if (version !== undefined) environment.needVersion(version, `calls of ${name}`);
   if (resolved.function.readsCatalog === true || isOfExtension(resolved.function)) {
     environment.readsNames = true;
   }

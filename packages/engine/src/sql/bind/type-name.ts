@@ -44,7 +44,7 @@ export function bindTypeName(environment: Environment, typeName: TypeName): Type
   }
   if (type.extension !== undefined) environment.readsNames = true;
   if ((findType(type.elementOid) ?? type).kind === "range")
-    environment.versionNeed = { version: 9, what: "range types" };
+    environment.needVersion(9, "range types");
   const modifiers = (typeName.typmods ?? []).map((node) => modifierValue(node, position));
   let typmod = -1;
   try {

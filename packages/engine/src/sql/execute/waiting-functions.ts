@@ -6,7 +6,8 @@ import { versionKey } from "#catalog/record.ts";
 import { CallFailed } from "#runtime/calls.ts";
 import { arrayOf } from "#sql/types/array-text.ts";
 import { oids } from "#sql/types/builtin-types.ts";
-import type { Datum, Row } from "#sql/types/datum.ts";
+import { addToTimestamptz } from "#sql/types/datetime-arithmetic.ts";
+import type { Datum, Interval, Row } from "#sql/types/datum.ts";
 import { advisoryFunctions } from "./advisory/advisory-functions.ts";
 import { blockersOf } from "./lock-view.ts";
 import { sequenceFunctions } from "./sequences/sequence-functions.ts";
@@ -23,17 +24,27 @@ export type WaitingFunction = (args: Row, run: StatementRun) => Datum | Promise<
 /** How often a statement that waits for the end of a session checks whether it still exists. */
 const lookMs = 100;
 
+async function sleep(delayMs: number, { pacer }: StatementRun): Promise<Datum> {
+  await pacer.sleep(delayMs > 0 ? delayMs : 0);
+  return "";
+}
+
 /** Functions that may have to wait for their result, by name. */
 export const waitingFunctions: ReadonlyMap<string, WaitingFunction> = new Map<
   string,
   WaitingFunction
 >([
+  ["pg_sleep", ([seconds], run) => sleep(Number(seconds) * 1_000, run)],
   [
-    "pg_sleep",
-    async ([seconds], run) => {
-      await run.pacer.sleep(Number(seconds) * 1_000);
-      return "";
+    "pg_sleep_for",
+    ([span], run) => {
+      const now = run.context.clockMicros();
+      return sleep(Number(addToTimestamptz(now, span as Interval, run.context) - now) / 1_000, run);
     },
+  ],
+  [
+    "pg_sleep_until",
+    ([end], run) => sleep(Number((end as bigint) - run.context.clockMicros()) / 1_000, run),
   ],
   [
     "pg_blocking_pids",

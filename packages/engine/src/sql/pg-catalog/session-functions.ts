@@ -7,6 +7,7 @@ import {
   float8,
   int4,
   int8,
+  interval,
   name,
   nullableScalar,
   scalar,
@@ -156,6 +157,12 @@ export const sessionFunctions: readonly SqlFunction[] = [
   byExecutor("pg_blocking_pids", [int4], typeOf(oids.int4Array)),
   byExecutor("pg_export_snapshot", [], text),
   byExecutor("pg_sleep", [float8], voidType),
+  ...[
+    byExecutor("pg_sleep_for", [interval], voidType),
+    byExecutor("pg_sleep_until", [timestamptz], voidType),
+    // Health checks ask every server for its lag. No node replays another's log, as no primary does.
+    nullableScalar("pg_last_xact_replay_timestamp", [], timestamptz, () => null, volatile),
+  ].map((fn) => ({ ...fn, sinceClusterVersion: 10 })),
 ];
 
 function currentSetting(setting: string, missingOk: boolean, context: EvalContext): string | null {

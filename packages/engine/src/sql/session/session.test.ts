@@ -212,6 +212,19 @@ test("pg_sleep waits for its time, and can be cancelled", async () => {
   expect((await sleeping).error).toBe(reason);
 });
 
+test.for([
+  ["pg_sleep_for('2 minutes')", 120],
+  ["pg_sleep_for('-1 day')", 0],
+  ["pg_sleep_until(now() + '3 seconds')", 3],
+  ["pg_sleep_until('-infinity')", 0],
+] as const)("%s waits %i seconds", async ([call, seconds]) => {
+  const { session, runtime } = await openWorld();
+  const beforeMs = runtime.clock.nowMs();
+  const { results } = await runtime.clock.run(runText(session, `SELECT ${call}`));
+  expect(results[0]?.rows).toEqual([[""]]);
+  expect((runtime.clock.nowMs() - beforeMs) / 1_000).toBeCloseTo(seconds, 1);
+});
+
 test.each([
   "SELECT count(*) FROM generate_series(1, 100000000)",
   // All of the work is done after the last row has been read. Floats are added up anew for each frame.

@@ -9,6 +9,7 @@ import { enumFunctions } from "./functions-enum.ts";
 import { extractFunctions } from "./functions-extract.ts";
 import { formatFunctions } from "./functions-format.ts";
 import { hashFunctions } from "./functions-hash.ts";
+import { identifierFunctions } from "./functions-identifier.ts";
 import { callableIoFunctions } from "./functions-io.ts";
 import { jsonFunctions, jsonOperators } from "./functions-json.ts";
 import { jsonRecordFunctions } from "./functions-json-record.ts";
@@ -47,6 +48,7 @@ const functionLists: readonly (readonly SqlFunction[])[] = [
   functionsOfOperators(operatorLists.flat()),
   mathFunctions,
   textFunctions,
+  identifierFunctions,
   patternFunctions,
   byteFunctions,
   encodingFunctions,

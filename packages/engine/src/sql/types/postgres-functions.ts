@@ -220,7 +220,8 @@ pg_node_tree_send 198(194) pg_notification_queue_usage 3296() pg_notify 3036(25,
 pg_operator_is_visible 2082(26) pg_opfamily_is_visible 3829(26) pg_options_to_table 2289(1009) pg_partition_ancestors
 3425(2205) pg_postmaster_start_time 2560() pg_relation_filenode 2999(2205) pg_relation_is_publishable 6121(2205)
 pg_relation_is_updatable 3842(2205,16) pg_relation_size 2325(2205) 2332(2205,25) pg_sequence_last_value 4032(2205)
-pg_size_pretty 2288(20) 3166(1700) pg_sleep 2626(701)
+pg_size_pretty 2288(20) 3166(1700) pg_sleep 2626(701) pg_sleep_for 3935(1186) pg_sleep_until 3936(1184)
+parse_ident 1268(25,16) pg_last_xact_replay_timestamp 3830()
 pg_statistics_obj_is_visible 3403(26) pg_table_is_visible 2079(26)
 pg_table_size 2997(2205) pg_tablespace_location 3778(26) pg_tablespace_size 2322(26) pg_terminate_backend 2096(23,20)
 pg_total_relation_size 2286(2205) pg_try_advisory_lock 2882(20) 2888(23,23) pg_try_advisory_lock_shared 2883(20)

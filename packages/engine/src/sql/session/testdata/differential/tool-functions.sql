@@ -43,3 +43,10 @@ SELECT pg_describe_object('pg_class'::regclass, 'parents'::regclass, 2), pg_desc
 SELECT pg_describe_object(tableoid, oid, 0) FROM pg_constraint WHERE conrelid = 'children'::regclass;
 CREATE TEMP TABLE scratch ();
 SELECT relnamespace = pg_my_temp_schema(), pg_is_other_temp_schema(relnamespace) FROM pg_class WHERE oid = 'scratch'::regclass;
+SELECT parse_ident(' Public . "My ""T"".x" '), parse_ident('Élan$1'), parse_ident('a.f(int)', false), parse_ident('a b', strict => false);
+SELECT parse_ident('a.');
+SELECT parse_ident('a.""');
+SELECT parse_ident('"a');
+SELECT parse_ident('1a', false);
+SELECT parse_ident('a()');
+SELECT coalesce(extract(epoch FROM now() - pg_last_xact_replay_timestamp()), 0);
