@@ -1,5 +1,7 @@
-import { notSupported } from "#base/errors.ts";
+import { notSupported, SqlError } from "#base/errors.ts";
 import type { Node } from "#sql/parse/ast.ts";
+import { oids } from "#sql/types/builtin-types.ts";
+import { formatType } from "#sql/types/type.ts";
 import { expandStar } from "./bind-column.ts";
 import { fieldsOf, knownField } from "./record-field.ts";
 import { bindExpression } from "./expression-binding.ts";
@@ -76,6 +78,8 @@ function expandWholeRow(
   arg: Node | undefined,
 ): readonly Target[] | undefined {
   if (arg === undefined) return undefined;
+  const starred = "ColumnRef" in arg ? expandStar(context, arg.ColumnRef) : undefined;
+  if (starred !== undefined) return starred.map((column) => ({ ...column, isJunk: false }));
   const record = bindExpression(context, arg);
   const known = fieldsOf(context.environment, record);
   const isRelation = "ColumnRef" in arg && record.kind !== "column" && record.kind !== "outer";
@@ -87,6 +91,11 @@ function expandWholeRow(
       attributeNumber: 0,
       isJunk: false,
     }));
+  }
+  const { oid } = record.result.type;
+  // Among these is a column that has the name of a relation, and hides it.
+  if (known === undefined && oid !== oids.record) {
+    throw new SqlError("wrong_object_type", `type ${formatType(oid)} is not composite`);
   }
   if (!("ColumnRef" in arg)) return undefined;
   const fields = [...(arg.ColumnRef.fields ?? []), { A_Star: {} }];

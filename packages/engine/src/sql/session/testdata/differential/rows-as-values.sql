@@ -67,3 +67,9 @@ update paired set (a, b) = row(*) where a = 1;
 update paired set (a, b) = v from (values (21, 100)) as v(i, j) where paired.a = v.i;
 insert into paired select v.* from (values (1,2,'z')) v;
 select row(u.*), row(u.*, 1) from paired u order by a, c;
+-- A column hides the relation of its name.
+SELECT (c).* FROM (SELECT 1 AS a, 2 AS b) c, (SELECT 3 AS c) d;
+SELECT (g).* FROM generate_series(1, 2) g;
+SELECT (1 + 1).*;
+SELECT (c).*, (c.*).* FROM (SELECT 1 AS a, 2 AS b) c;
+SELECT (c).* FROM (SELECT 1) d LEFT JOIN (SELECT 1 AS a, 2 AS b) c ON false;
