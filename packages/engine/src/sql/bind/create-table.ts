@@ -80,7 +80,7 @@ export function bindCreateTable(
   const { primaryKey, uniques, keyOptions, keyNames } = bindKeys(
     environment,
     bound,
-    constraints,
+    { constraints, copied: new Set(copies.flatMap(({ keys }) => keys)) },
     names,
   );
   const hashBuckets =
@@ -194,12 +194,17 @@ interface KeyRequest {
   readonly position: number | undefined;
   readonly options?: readonly Node[];
   readonly unique?: UniqueOptions;
+  /** LIKE has brought it. */
+  readonly isCopied?: boolean;
 }
 
 function bindKeys(
   environment: Environment,
   bound: readonly BoundColumn[],
-  constraints: readonly Constraint[],
+  {
+    constraints,
+    copied,
+  }: { readonly constraints: readonly Constraint[]; readonly copied: ReadonlySet<Constraint> },
   names: ConstraintNames,
 ): {
   readonly primaryKey: KeyDefinition | undefined;
@@ -232,6 +237,7 @@ function bindKeys(
           position,
           options: constraint.options ?? [],
           unique: uniqueOptions(constraint),
+          isCopied: copied.has(constraint),
         });
         break;
       case "CONSTR_CHECK":
@@ -265,13 +271,13 @@ function bindKeys(
   };
 }
 
-/** UNIQUE of what is a key already adds no index. It gives that key its name, if that has none. */
+/** UNIQUE of what is a key already adds no index. It gives that key its name, if that has none. Copied keys all stay. */
 function withoutRepeats(requests: readonly KeyRequest[]): readonly KeyRequest[] {
-  const firsts = new Map<string, KeyRequest>();
+  const firsts = new Map<string | KeyRequest, KeyRequest>();
   for (const request of requests) {
     const { included, nullsNotDistinct, deferrable } = request.unique ?? {};
     const parts = [request.columnNames, included, nullsNotDistinct, deferrable?.initiallyDeferred];
-    const identity = JSON.stringify(parts);
+    const identity = request.isCopied === true ? request : JSON.stringify(parts);
     const first = firsts.get(identity) ?? request;
     firsts.set(identity, { ...first, name: first.name ?? request.name });
   }

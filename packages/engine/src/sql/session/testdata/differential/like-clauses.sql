@@ -35,3 +35,8 @@ create table v1 (like seen including all, more int);
 create table v2 (like pg_namespace including all);
 select c.relname, a.attname, a.atttypid::regtype, a.atttypmod, a.attnotnull, pg_get_expr(d.adbin, d.adrelid), col_description(c.oid, attnum) from pg_class c join pg_attribute a on a.attrelid = c.oid left join pg_attrdef d on d.adrelid = c.oid and d.adnum = a.attnum where c.relname ~ '^v.$' and attnum > 0 and relnamespace = current_schema::regnamespace order by 1, attnum;
 insert into v1 (id) values (1) returning *;
+-- Keys that LIKE brings are not merged with each other, nor with those that are written.
+CREATE TABLE keyed_twice (a int PRIMARY KEY);
+ALTER TABLE keyed_twice ADD UNIQUE (a);
+CREATE TABLE keyed_thrice (LIKE keyed_twice INCLUDING ALL, CONSTRAINT once_more UNIQUE (a));
+SELECT conname, contype FROM pg_constraint WHERE conrelid = 'keyed_thrice'::regclass ORDER BY 1;
