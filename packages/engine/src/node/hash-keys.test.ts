@@ -58,6 +58,12 @@ test("phase10_hash_primary_key_create_insert_and_scan", async () => {
   });
 });
 
+test("UNIQUE on the columns of a key USING HASH is an ordered index of its own", async () => {
+  await client.query("CREATE TABLE twice (id bigint, PRIMARY KEY (id) USING HASH, UNIQUE (id))");
+  const names = "SELECT string_agg(indexname, ' ' ORDER BY indexname) FROM pg_indexes";
+  expect(await one(`${names} WHERE tablename = 'twice'`)).toBe("twice_id_key twice_pkey");
+});
+
 test("phase10_hash_primary_key_migration_backfills_online", async () => {
   await client.query("CREATE TABLE moved (id bigint PRIMARY KEY, v text)");
   await client.query("CREATE INDEX moved_v ON moved (v)");

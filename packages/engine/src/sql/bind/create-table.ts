@@ -80,7 +80,11 @@ export function bindCreateTable(
   const { primaryKey, uniques, keyOptions, keyNames } = bindKeys(
     environment,
     bound,
-    { constraints, copied: new Set(copies.flatMap(({ keys }) => keys)) },
+    {
+      constraints,
+      copied: new Set(copies.flatMap(({ keys }) => keys)),
+      isHashed: statement.keyClause?.method === "hash",
+    },
     names,
   );
   const hashBuckets =
@@ -194,8 +198,8 @@ interface KeyRequest {
   readonly position: number | undefined;
   readonly options?: readonly Node[];
   readonly unique?: UniqueOptions;
-  /** LIKE has brought it. */
-  readonly isCopied?: boolean;
+  /** No other key stands in for it: LIKE has brought it, or it is spread over buckets and so has no one order. */
+  readonly isApart?: boolean;
 }
 
 function bindKeys(
@@ -204,7 +208,12 @@ function bindKeys(
   {
     constraints,
     copied,
-  }: { readonly constraints: readonly Constraint[]; readonly copied: ReadonlySet<Constraint> },
+    isHashed,
+  }: {
+    readonly constraints: readonly Constraint[];
+    readonly copied: ReadonlySet<Constraint>;
+    readonly isHashed: boolean;
+  },
   names: ConstraintNames,
 ): {
   readonly primaryKey: KeyDefinition | undefined;
@@ -237,7 +246,7 @@ function bindKeys(
           position,
           options: constraint.options ?? [],
           unique: uniqueOptions(constraint),
-          isCopied: copied.has(constraint),
+          isApart: copied.has(constraint),
         });
         break;
       case "CONSTR_CHECK":
@@ -258,7 +267,7 @@ function bindKeys(
     );
   }
   const keys = withoutRepeats([
-    ...primaries,
+    ...primaries.map((request) => (isHashed ? { ...request, isApart: true } : request)),
     ...requests.filter(({ kind }) => kind === "unique"),
   ]).map((request) => bindKey(environment, { ...request, columns, names }));
   const key = primary === undefined ? undefined : keys[0];
@@ -271,13 +280,13 @@ function bindKeys(
   };
 }
 
-/** UNIQUE of what is a key already adds no index. It gives that key its name, if that has none. Copied keys all stay. */
+/** UNIQUE of what is a key already adds no index. It gives that key its name, if that has none. */
 function withoutRepeats(requests: readonly KeyRequest[]): readonly KeyRequest[] {
   const firsts = new Map<string | KeyRequest, KeyRequest>();
   for (const request of requests) {
     const { included, nullsNotDistinct, deferrable } = request.unique ?? {};
     const parts = [request.columnNames, included, nullsNotDistinct, deferrable?.initiallyDeferred];
-    const identity = request.isCopied === true ? request : JSON.stringify(parts);
+    const identity = request.isApart === true ? request : JSON.stringify(parts);
     const first = firsts.get(identity) ?? request;
     firsts.set(identity, { ...first, name: first.name ?? request.name });
   }
