@@ -141,6 +141,11 @@ export class PeerLink {
       this.#runtime.log.error("a frame is too long to be sent to a peer", fields);
       return;
     }
+    // Raft has gathered a turn's messages in this frame already, and each commit would wait for one more turn.
+    if (channel === "raft") {
+      lane.flush();
+      return;
+    }
     if (this.#isFlushPending) return;
     this.#isFlushPending = true;
     this.#runtime.clock.soon(() => {
