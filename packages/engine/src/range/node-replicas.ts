@@ -211,8 +211,8 @@ export class NodeReplicas {
     this.#host = {
       ...options,
       memory: this.#memory,
-      send: (to, rangeId, message) => {
-        this.#transport.send(to, rangeId, message);
+      send: (to, rangeId, message, mayWait) => {
+        this.#transport.send(to, rangeId, message, mayWait);
       },
       sendSnapshot: (replica, to, message) => {
         this.#sendSnapshot(replica, to, message);

@@ -3,13 +3,23 @@ import { ByteWriter } from "#base/byte-writer.ts";
 import type { NodeId, RangeId } from "#base/ids.ts";
 import type { Message } from "#raft/message.ts";
 import { readMessage, writeMessage } from "#raft/message-codec.ts";
-import type { Network, Runtime } from "#runtime/ports.ts";
+import type { Cancel, Network, Runtime } from "#runtime/ports.ts";
 import type { HlcClock } from "./hlc-clock.ts";
 
 /** A frame that grows beyond this is sent before the turn is over. */
 const frameBytesMax = 512 * 1024;
+/** How long a frame is kept back while all of its messages may wait. */
+const waitMs = 5;
 const formatVersion = 1;
 const clockOffset = 1;
+
+interface OpenFrame {
+  readonly writer: ByteWriter;
+  /** It has a message that must not wait. */
+  isDue: boolean;
+  /** Set while it is kept back. */
+  cancelWait: Cancel | undefined;
+}
 
 export interface RaftTransportOptions {
   readonly runtime: Runtime;
@@ -29,7 +39,7 @@ export class RaftTransport {
   readonly #hlc: HlcClock;
   readonly #network: Network;
   readonly #deliver: RaftTransportOptions["deliver"];
-  readonly #outbox = new Map<NodeId, ByteWriter>();
+  readonly #outbox = new Map<NodeId, OpenFrame>();
 
   constructor(options: RaftTransportOptions) {
     this.#runtime = options.runtime;
@@ -44,28 +54,31 @@ export class RaftTransport {
     });
   }
 
-  /** Sends the message with the next flush. */
-  send(to: NodeId, rangeId: RangeId, message: Message): void {
-    let writer = this.#outbox.get(to);
-    if (writer === undefined) {
-      writer = new ByteWriter(1_024).u8(formatVersion).u32(0).u32(0);
-      this.#outbox.set(to, writer);
+  /** Sends the message with the next flush. One that `mayWait` leaves with the next that may not, or after `waitMs`. */
+  send(to: NodeId, rangeId: RangeId, message: Message, mayWait = false): void {
+    let frame = this.#outbox.get(to);
+    if (frame === undefined) {
+      const writer = new ByteWriter(1_024).u8(formatVersion).u32(0).u32(0);
+      frame = { writer, isDue: false, cancelWait: undefined };
+      this.#outbox.set(to, frame);
     }
-    writer.varint(rangeId);
-    writeMessage(writer, message);
-    if (writer.length > frameBytesMax) {
-      this.#outbox.delete(to);
-      this.#sendFrame(to, writer);
-    }
+    frame.isDue ||= !mayWait;
+    frame.writer.varint(rangeId);
+    writeMessage(frame.writer, message);
+    if (frame.writer.length > frameBytesMax) this.#sendFrame(to, frame);
   }
 
   flush(): void {
-    for (const [to, writer] of this.#outbox) this.#sendFrame(to, writer);
-    this.#outbox.clear();
+    for (const [to, frame] of this.#outbox) {
+      if (frame.isDue) this.#sendFrame(to, frame);
+      else frame.cancelWait ??= this.#runtime.clock.after(waitMs, () => this.#sendFrame(to, frame));
+    }
   }
 
   /** Read the clock last: it must be above everything that was served before the messages were created. */
-  #sendFrame(to: NodeId, writer: ByteWriter): void {
+  #sendFrame(to: NodeId, { writer, cancelWait }: OpenFrame): void {
+    this.#outbox.delete(to);
+    cancelWait?.();
     const clock = new ByteReader(new ByteWriter(8).timestamp(this.#hlc.now()).view());
     writer.setU32(clockOffset, clock.u32()).setU32(clockOffset + 4, clock.u32());
     this.#network.send(to, "raft", writer.pieces());

@@ -25,7 +25,8 @@ export interface ReplicaHost {
     KnobValues,
     "breakersEnabled" | "proposalEntriesMax" | "proposalBytesMax" | "clusterVersion"
   >;
-  send(to: NodeId, rangeId: RangeId, message: Message): void;
+  /** `mayWait`: for a few milliseconds, to share a frame with later messages. */
+  send(to: NodeId, rangeId: RangeId, message: Message, mayWait: boolean): void;
   sendSnapshot(replica: Replica, to: NodeId, message: Message & { kind: "snapshot" }): void;
   /** Calls the replica's `process` before the turn is over. */
   schedule(replica: Replica): void;

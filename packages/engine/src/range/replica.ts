@@ -21,6 +21,7 @@ import { decodeAbsorbed, type Freeze } from "./merge.ts";
 import { OutageGuard } from "./outage-guard.ts";
 import { Proposals } from "./proposals.ts";
 import { placeCommand } from "./propose.ts";
+import { QuickFollower } from "./quick-follower.ts";
 import { encodeRangeDescriptor, type RangeDescriptor } from "./range-descriptor.ts";
 import type { ReplicaBreakerView } from "./replica-breaker.ts";
 import type { ReplicaHost } from "./replica-host.ts";
@@ -72,6 +73,7 @@ export class Replica implements ServedReplica {
   readonly #writes: LogWrites;
   readonly #outages: OutageGuard;
   readonly #members: MemberNodes;
+  readonly #quick = new QuickFollower();
   #state: ReplicaState | undefined;
   #leaderSeen = 0;
   #idleTicks = 0;
@@ -340,6 +342,7 @@ export class Replica implements ServedReplica {
   step(from: NodeId, message: Message): void {
     if (this.#isClosed) return;
     this.#members.learn(message.from, from);
+    this.#quick.observe(message, this.#raft.commitIndex);
     this.#raft.step(message);
     this.#host.schedule(this);
   }
@@ -348,6 +351,7 @@ export class Replica implements ServedReplica {
   tick(): void {
     const raft = this.#raft;
     raft.tick();
+    this.#quick.forget();
     this.#idleTicks = this.proposals.count > 0 ? 0 : this.#idleTicks + 1;
     this.#outages.tick();
     // Also ends waits that began after the last tick.
@@ -508,8 +512,9 @@ export class Replica implements ServedReplica {
   #send(message: Message): void {
     const to = this.#members.find(message.to);
     if (to === undefined) return;
+    const mayWait = this.#quick.mayWait(message, this.#raft.configuration);
     if (message.kind === "snapshot") this.#host.sendSnapshot(this, to, message);
-    else this.#host.send(to, this.rangeId, message);
+    else this.#host.send(to, this.rangeId, message, mayWait);
   }
 
   #followRole(): void {
