@@ -1,9 +1,13 @@
+import { shortText, uint32At } from "./bytes.ts";
 import type { Timestamp } from "./hlc.ts";
 
 /** The bytes are not what their format promises: cut short, too long, or a value out of range. */
 export class MalformedBytes extends Error {
   override readonly name = "MalformedBytes";
 }
+
+/** Eight bytes are put together here. Buffer does that with three operations on BigInts. */
+const wide = new DataView(new ArrayBuffer(8));
 
 /**
  * Reads what a ByteWriter wrote, front to back. Every read past the end throws MalformedBytes, so a
@@ -60,19 +64,19 @@ export class ByteReader {
   }
 
   u32(): number {
-    return this.#buffer.readUInt32BE(this.#take(4));
+    return uint32At(this.#buffer, this.#take(4));
   }
 
   i64(): bigint {
-    return this.#buffer.readBigInt64BE(this.#take(8));
+    return this.#takeWide().getBigInt64(0);
   }
 
   u64(): bigint {
-    return this.#buffer.readBigUInt64BE(this.#take(8));
+    return this.#takeWide().getBigUint64(0);
   }
 
   f64(): number {
-    return this.#buffer.readDoubleBE(this.#take(8));
+    return this.#takeWide().getFloat64(0);
   }
 
   varint(): number {
@@ -97,8 +101,8 @@ export class ByteReader {
 
   timestamp(): Timestamp {
     const at = this.#take(8);
-    const high = this.#buffer.readUInt32BE(at);
-    const low = this.#buffer.readUInt32BE(at + 4);
+    const high = uint32At(this.#buffer, at);
+    const low = uint32At(this.#buffer, at + 4);
     return { wallMs: high * 2 ** 14 + (low >>> 18), logical: low & 0x3ffff };
   }
 
@@ -116,11 +120,19 @@ export class ByteReader {
   string(): string {
     const length = this.varint();
     const at = this.#take(length);
-    return this.#buffer.toString("utf8", at, at + length);
+    const ascii = shortText(this.#buffer, at, length, 0x7f);
+    return ascii ?? this.#buffer.toString("utf8", at, at + length);
   }
 
   skip(length: number): void {
     this.#take(length);
+  }
+
+  #takeWide(): DataView {
+    const at = this.#take(8);
+    wide.setUint32(0, uint32At(this.#buffer, at));
+    wide.setUint32(4, uint32At(this.#buffer, at + 4));
+    return wide;
   }
 
   #take(length: number): number {

@@ -2,6 +2,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ByteReader, MalformedBytes } from "./byte-reader.ts";
 import { ByteWriter } from "./byte-writer.ts";
+import { keyString } from "./bytes.ts";
 import { crc32c } from "./crc32c.ts";
 import { compareTimestamps, logicalMax, wallMsMax } from "./hlc.ts";
 import { joined, pieceBytesMin, piecesLength } from "./pieces.ts";
@@ -151,6 +152,23 @@ test("CRC-32C agrees with the published values and with the bitwise definition",
       expect(crc32c(bytes)).toBe(bitwise(bytes));
       const at = Math.min(cut, bytes.length);
       expect(crc32c(bytes, at, bytes.length, crc32c(bytes, 0, at))).toBe(bitwise(bytes));
+    }),
+  );
+});
+
+test("keys and texts on both sides of the length that is read without Buffer", () => {
+  const bytes = fc.uint8Array({ maxLength: 80, size: "max" });
+  const text = fc.string({
+    unit: fc.constantFrom("a", "b", "c", "\0", "\x7f"),
+    maxLength: 30,
+    size: "max",
+  });
+  fc.assert(
+    fc.property(bytes, text, fc.constantFrom("", "\x80", "é", "€"), (key, ascii, last) => {
+      expect(keyString(key)).toBe(Buffer.from(key).toString("latin1"));
+      expect(keyString(Buffer.from(key))).toBe(keyString(key));
+      const written = new ByteWriter().string(ascii + last).finish();
+      expect(new ByteReader(written).string()).toBe(ascii + last);
     }),
   );
 });

@@ -43,8 +43,29 @@ export function keyAfter(key: Uint8Array): Uint8Array {
   return after;
 }
 
+/** A list of every short length, for `String.fromCharCode`. */
+const charCodes = Array.from({ length: shortBytes + 1 }, (_, length) =>
+  Array.from({ length }, () => 0),
+);
+
+/** The text of a few bytes, made without leaving JavaScript. Undefined if they are more, or one is above `byteMax`. */
+export function shortText(
+  bytes: Uint8Array,
+  start: number,
+  length: number,
+  byteMax: 0x7f | 0xff,
+): string | undefined {
+  const codes = length > shortBytes ? undefined : charCodes[length];
+  if (codes === undefined) return undefined;
+  let bits = 0;
+  for (let at = 0; at < length; at++) bits |= codes[at] = bytes[start + at] ?? 0;
+  return bits > byteMax ? undefined : String.fromCharCode(...codes);
+}
+
 /** The key as a latin1 string, which compares like its bytes: what maps of keys are kept by. */
 export function keyString(key: Uint8Array): string {
+  const short = shortText(key, 0, key.length, 0xff);
+  if (short !== undefined) return short;
   if (Buffer.isBuffer(key)) return key.toString("latin1");
   // V8 keeps the bytes of a short array in its heap, and takes microseconds to move them out when asked for its buffer.
   if (key.length <= 64) return Reflect.apply(String.fromCharCode, undefined, key) as string;
@@ -80,6 +101,14 @@ export function pooledCopy(source: Uint8Array, length: number): Buffer {
   const copy = Buffer.allocUnsafe(length);
   copyStart(source, length, copy, 0);
   return copy;
+}
+
+/** One behind the other, in Node's pool of small buffers. */
+export function pooledConcat(first: Uint8Array, second: Uint8Array): Buffer {
+  const both = Buffer.allocUnsafe(first.length + second.length);
+  copyStart(first, first.length, both, 0);
+  copyStart(second, second.length, both, first.length);
+  return both;
 }
 
 /** Copies the first bytes of the source to a place in the target. */

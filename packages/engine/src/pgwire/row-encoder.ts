@@ -107,11 +107,12 @@ function writeIntegerText(writer: MessageWriter, datum: Datum): void {
   writer.integerValue(datum);
 }
 
-const smallMax = 2n ** 31n;
+const smallMax = 2 ** 31;
 
 function writeBigintText(writer: MessageWriter, datum: Datum): void {
   assert(typeof datum === "bigint", "the value is held as a bigint");
-  if (datum < smallMax && datum > -smallMax) writer.integerValue(Number(datum));
+  const near = Number(datum);
+  if (near < smallMax && near > -smallMax) writer.integerValue(near);
   else writer.textValue(datum.toString());
 }
 

@@ -325,7 +325,7 @@ export class StoreReader {
       if (row === lostRows) this.#integrity.refuse(key);
       if (walk.isInRun && !isNewestTombstone(row)) walk.end(reverse ? keyAfter(key) : key);
       if (overlay.key !== undefined) {
-        const name = key.toString("latin1");
+        const name = keyString(key);
         takeOverlayBefore(name);
         if (collector.isDone) return false;
         if (overlay.key === name) {

@@ -1,6 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { ByteReader } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
+import { pooledConcat } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
 import { bucketBytes, bucketOf, setBucket } from "#base/key-bucket.ts";
 import { KeyReader, KeyWriter } from "#base/key-encoding.ts";
@@ -393,7 +394,7 @@ export class TableCodec {
     const reader = new ByteReader(value);
     const suffix = reader.raw(reader.varint());
     return {
-      key: Buffer.concat([this.primary.prefix, suffix]),
+      key: pooledConcat(this.primary.prefix, suffix),
       value: value.subarray(reader.offset),
     };
   }
@@ -401,7 +402,7 @@ export class TableCodec {
   /** The primary key that a secondary entry's value names. */
   primaryKeyOfEntry({ covers }: IndexCodec, value: Uint8Array): Uint8Array {
     if (covers) return this.coveredRow(value).key;
-    return Buffer.concat([this.primary.prefix, value]);
+    return pooledConcat(this.primary.prefix, value);
   }
 
   storedColumn(columnId: number): StoredColumn {

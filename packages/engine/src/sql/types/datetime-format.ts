@@ -8,6 +8,7 @@ import {
   microsPerSecondBig,
   monthNames,
   splitTimestamp,
+  type CivilDate,
 } from "./calendar.ts";
 import type { DateStyle, IntervalStyle } from "./format-settings.ts";
 import { formatOffset, secondsOfMicros } from "./time-zone.ts";
@@ -103,38 +104,73 @@ export function formatTimestamp(
   return `${dateText(civil.year, civil.month, civil.day, style)} ${formatTimeOfDay(microOfDay)}${zoneText}${era}`;
 }
 
-const safeMicros = 2n ** 52n;
+/** About 142 years to either side of 2000: a double holds these exactly, and their years have four digits. */
+const safeMicros = 2 ** 52;
 
-/**
- * Timestamps in ISO style, for column after column of them: rows often share their day and offset,
- * whose texts are kept from one call to the next.
- */
+const isoPattern = "0000-00-00 00:00:00.000000+00:00:00";
+/** The characters of a timestamp, for each length. They become one flat string: pieces would have to be joined to be sent. */
+const isoCodes = Array.from({ length: isoPattern.length + 1 }, (_, length) =>
+  Array.from({ length }, (_, at) => isoPattern.charCodeAt(at)),
+);
+
+/** Writes two digits. */
+function putPair(codes: number[], at: number, value: number): void {
+  const tens = (value / 10) | 0;
+  codes[at] = 48 + tens;
+  codes[at + 1] = 48 + value - 10 * tens;
+}
+
+/** Timestamps in ISO style, for row after row of them: they often share their day and offset, which are kept for the next call. */
 export function isoTimestampFormatter(zone: TimeZone | undefined): (micros: bigint) => string {
   const style: DateStyle = { format: "ISO", order: "MDY" };
-  let knownDay = NaN;
-  let dayText = "";
-  let knownOffset = 0;
-  let offsetText = zone === undefined ? "" : formatOffset(0);
+  let knownDay = 0;
+  let civil = civilFromDay(knownDay);
+  let offset = 0;
+  let offsetText = zone === undefined ? "" : formatOffset(offset);
   return (micros) => {
-    if (micros >= safeMicros || micros <= -safeMicros) return formatTimestamp(micros, style, zone);
     const utcMicros = Number(micros);
-    let local = utcMicros;
-    if (zone !== undefined) {
-      const offset = zone.offsetAt(Math.floor(utcMicros / 1e6));
-      if (offset !== knownOffset) {
-        knownOffset = offset;
-        offsetText = formatOffset(offset);
-      }
-      local += offset * 1e6;
+    if (Math.abs(utcMicros) >= safeMicros) return formatTimestamp(micros, style, zone);
+    const offsetThen = zone === undefined ? 0 : zone.offsetAt(Math.floor(utcMicros / 1e6));
+    if (offsetThen !== offset) {
+      offset = offsetThen;
+      offsetText = formatOffset(offset);
     }
+    const local = utcMicros + offset * 1e6;
     const day = Math.floor(local / microsPerDay);
     if (day !== knownDay) {
       knownDay = day;
-      const civil = civilFromDay(day);
-      dayText = `${yearText(civil.year)}-${pad2(civil.month)}-${pad2(civil.day)} `;
+      civil = civilFromDay(day);
     }
-    return dayText + formatTimeOfDay(local - day * microsPerDay) + offsetText;
+    const text = isoText(civil, local - day * microsPerDay, offsetText);
+    return text ?? formatTimestamp(micros, style, zone);
   };
+}
+
+/** Undefined if it is longer than the pattern. */
+function isoText(
+  { year, month, day }: CivilDate,
+  microOfDay: number,
+  offsetText: string,
+): string | undefined {
+  const seconds = (microOfDay / 1e6) | 0;
+  let fraction = (microOfDay - seconds * 1e6) | 0;
+  let end = fraction === 0 ? 19 : 26;
+  for (; fraction !== 0 && fraction % 10 === 0; end--) fraction = (fraction / 10) | 0;
+  const codes = isoCodes[end + offsetText.length];
+  if (codes === undefined) return undefined;
+  putPair(codes, 0, (year / 100) | 0);
+  putPair(codes, 2, year % 100);
+  putPair(codes, 5, month);
+  putPair(codes, 8, day);
+  putPair(codes, 11, (seconds / 3_600) | 0);
+  putPair(codes, 14, ((seconds / 60) | 0) % 60);
+  putPair(codes, 17, seconds % 60);
+  if (end > 19) codes[19] = 0x2e;
+  for (let at = end - 1; at > 19; at--, fraction = (fraction / 10) | 0) {
+    codes[at] = 48 + (fraction % 10);
+  }
+  for (let at = 0; at < offsetText.length; at++) codes[end + at] = offsetText.charCodeAt(at);
+  return String.fromCharCode(...codes);
 }
 
 interface IntervalParts {
