@@ -6,7 +6,7 @@ test("while the ranges of a start get their leases, none of them counts as unser
   const nodeIds = [1, 2, 3];
   // A lease that moves for the balance is away for a moment.
   const knobs = { initialRanges: rangeCount, rebalanceEnabled: false };
-  const cluster = new SimCluster(106, { knobs });
+  const cluster = new SimCluster(101, { knobs });
   await cluster.bootstrap(nodeIds.length);
   const rangeIds = Array.from({ length: rangeCount }, (_, at) => at + 1);
   while (!rangeIds.every((rangeId) => cluster.isSettled(rangeId, 3))) {

@@ -214,6 +214,9 @@ export class NodeReplicas {
       send: (to, rangeId, message, mayWait) => {
         this.#transport.send(to, rangeId, message, mayWait);
       },
+      hurry: (to) => {
+        this.#transport.hurry(to);
+      },
       sendSnapshot: (replica, to, message) => {
         this.#sendSnapshot(replica, to, message);
       },

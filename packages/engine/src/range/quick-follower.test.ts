@@ -2,6 +2,7 @@ import { expect, test, vi } from "vitest";
 import { tablePrefix } from "#base/keys.ts";
 import { calmLink } from "#runtime/sim/sim-network.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
+import { waitingEntriesMax } from "./quick-follower.ts";
 
 const rangeId = 1;
 /** What RaftTransport keeps a frame back for. All times here are simulated. */
@@ -21,22 +22,25 @@ async function start() {
   const carry = vi.spyOn(cluster.network, "carry");
   const framesTo = (nodeId: number): number =>
     carry.mock.calls.filter(([, to, channel]) => to === nodeId && channel === "raft").length;
+  const commit = (key: number) => {
+    const transaction = cluster.kv(leader).begin();
+    transaction.put(Buffer.concat([tablePrefix(100), Buffer.of(key)]), Buffer.of(1));
+    return transaction.commit();
+  };
   /** Commits one after the other, and gives the milliseconds of each. */
   const write = async (count: number): Promise<number[]> => {
     carry.mockClear();
     const tookMs: number[] = [];
     while (tookMs.length < count) {
       const startMs = cluster.time.nowMs;
-      const transaction = cluster.kv(leader).begin();
-      transaction.put(Buffer.concat([tablePrefix(100), Buffer.of(1)]), Buffer.of(tookMs.length));
-      await cluster.time.run(transaction.commit());
+      await cluster.time.run(commit(0));
       tookMs.push(cluster.time.nowMs - startMs);
     }
     return tookMs;
   };
   const lastIndexOn = (nodeId: number) =>
     cluster.node(nodeId).running.log.rangeLog(rangeId).lastIndex;
-  return { cluster, leader, near, far, delay, framesTo, write, lastIndexOn };
+  return { cluster, leader, near, far, delay, framesTo, commit, write, lastIndexOn };
 }
 
 test("the follower that commits do not wait for gets its entries in fewer frames, and all of them", async () => {
@@ -65,4 +69,20 @@ test("the followers change places when the other one has become nearer by less t
   await write(100);
   await write(200);
   expect(framesTo(near)).toBeLessThan(framesTo(far) / 2);
+});
+
+/** Both are seen before the wait could be over. */
+test.each(["a burst of writes", "the transfer of the lease"])("%s ends the wait", async (cause) => {
+  const { cluster, leader, far, commit, write, lastIndexOn } = await start();
+  const lag = () => lastIndexOn(leader) - lastIndexOn(far);
+  await write(20);
+  await cluster.time.runFor(2 * waitMs);
+  await write(1);
+  const wanted = lastIndexOn(leader);
+  expect(lag()).toBe(1);
+  if (cause === "a burst of writes") {
+    for (let key = 1; key <= waitingEntriesMax; key++) void commit(key);
+  } else
+    expect(cluster.node(leader).running.stores.replica(rangeId)?.transferLease(far)).toBe(true);
+  expect(await cluster.time.runUntil(() => lastIndexOn(far) >= wanted, waitMs / 2)).toBe(true);
 });

@@ -1,6 +1,9 @@
 import type { Configuration } from "#raft/configuration.ts";
 import { nobody, type Message, type PeerId } from "#raft/message.ts";
 
+/** Fewer entries of a range than this wait at a time, so a follower that keeps up is never far behind. */
+export const waitingEntriesMax = 64;
+
 /**
  * Of three voters, a commit needs the leader and one follower. A round of consensus costs a node much more than an entry in it, so
  * only the follower that commits have been waiting for gets each entry at once. The others get theirs a few rounds at a time.
@@ -11,11 +14,15 @@ import { nobody, type Message, type PeerId } from "#raft/message.ts";
  */
 export class QuickFollower {
   #peer: PeerId = nobody;
+  /** In which it has answered. */
+  #term = 0;
 
   /** Call it before Raft sees the message. */
   observe(message: Message, commitIndex: number): void {
     if (message.kind !== "appendResponse" || message.rejected) return;
-    if (message.index > commitIndex) this.#peer = message.from;
+    if (message.index <= commitIndex) return;
+    this.#peer = message.from;
+    this.#term = message.term;
   }
 
   forget(): void {
@@ -23,8 +30,11 @@ export class QuickFollower {
   }
 
   /** Whether no commit is expected to wait for this message. */
-  mayWait({ kind, to }: Message, { voters, votersOutgoing }: Configuration): boolean {
-    if (kind !== "append" || to === this.#peer) return false;
+  mayWait(message: Message, { voters, votersOutgoing }: Configuration): boolean {
+    if (message.kind !== "append" || message.to === this.#peer) return false;
+    const { term, previousIndex, entries } = message;
+    if (term !== this.#term) return false;
+    if ((previousIndex % waitingEntriesMax) + entries.length >= waitingEntriesMax) return false;
     return voters.length === 3 && votersOutgoing.length === 0 && voters.includes(this.#peer);
   }
 }

@@ -68,6 +68,12 @@ export class RaftTransport {
     if (frame.writer.length > frameBytesMax) this.#sendFrame(to, frame);
   }
 
+  /** What waits for the node leaves with the next flush. */
+  hurry(to: NodeId): void {
+    const frame = this.#outbox.get(to);
+    if (frame !== undefined) frame.isDue = true;
+  }
+
   flush(): void {
     for (const [to, frame] of this.#outbox) {
       if (frame.isDue) this.#sendFrame(to, frame);

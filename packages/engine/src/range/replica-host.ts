@@ -27,6 +27,8 @@ export interface ReplicaHost {
   >;
   /** `mayWait`: for a few milliseconds, to share a frame with later messages. */
   send(to: NodeId, rangeId: RangeId, message: Message, mayWait: boolean): void;
+  /** Ends that wait. */
+  hurry(to: NodeId): void;
   sendSnapshot(replica: Replica, to: NodeId, message: Message & { kind: "snapshot" }): void;
   /** Calls the replica's `process` before the turn is over. */
   schedule(replica: Replica): void;

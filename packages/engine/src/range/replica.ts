@@ -436,6 +436,8 @@ export class Replica implements ServedReplica {
       (replica) => replica.nodeId === to && replica.role === "voter",
     );
     if (target === undefined || !this.#lease.transferTo(target.replicaId)) return false;
+    // Nobody serves the range until the successor has the whole log.
+    this.#host.hurry(to);
     if (this.descriptor !== undefined) {
       this.#host.handOverLocks(this.descriptor.span, to, this.rangeId);
     }

@@ -1,6 +1,7 @@
 import type { KnobValues } from "#base/knobs.ts";
 import type { NodeId, RangeId } from "#base/ids.ts";
 import type { RangeDescriptor, ReplicaDescriptor } from "#range/range-descriptor.ts";
+import { waitingEntriesMax } from "#range/quick-follower.ts";
 import type { Replica } from "#range/replica.ts";
 import type { Counter, Runtime } from "#runtime/ports.ts";
 import type { MoveCause, MovePhase, MoveStatus } from "#cluster/range-operations.ts";
@@ -318,7 +319,7 @@ function presentVoters(descriptor: RangeDescriptor): MoveGoal {
  * The new replica has nearly the whole log, and gets the rest during the change itself. It must also support
  * the leader, because a voter that does not could cost the leader its lease.
  */
-const entriesBehindMax = 64;
+const entriesBehindMax = 64 + waitingEntriesMax;
 
 export function hasCaughtUp({ raft }: Replica, { replicaId }: ReplicaDescriptor): boolean {
   for (const { peer, match, state, isSupporting } of raft.peers()) {

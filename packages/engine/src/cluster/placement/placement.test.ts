@@ -225,6 +225,8 @@ test("a node that stays away clears up what was merged meanwhile", async () => {
   await until(cluster, () => cluster.leaseholder(right) !== undefined);
   const away = cluster.voters(right).find((nodeId) => nodeId !== cluster.leaseholder(right)) ?? 0;
   const asked = away === 1 ? 2 : 1;
+  // A majority has the split. This node is to have it on its disk, too.
+  await cluster.time.runFor(200);
   cluster.crash(away);
   await until(cluster, () => [1, right].every((id) => cluster.isSettled(id, 3)));
   await until(cluster, () => [1, right].every((id) => !cluster.voters(id).includes(away)));
@@ -256,6 +258,9 @@ test("a draining node gives up its leases and gets none until it may", async () 
   expect(await cluster.time.run(nodeOperations.drain(asked))).toMatchObject({ kind: "refused" });
   await cluster.time.run(nodeOperations.undrain(drained));
   expect(await cluster.time.run(nodeOperations.drain(asked))).toMatchObject({ kind: "done" });
+  expect(cluster.leaseholder(1)).not.toBe(asked);
+  // A drain is done when the node has let go. The successor may still need one round for its lease.
+  await cluster.time.runUntil(() => cluster.leaseholder(1) !== undefined, 5);
   expect(cluster.leaseholder(1)).toBe(drained);
 });
 
