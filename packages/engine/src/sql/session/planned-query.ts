@@ -11,7 +11,6 @@ import { refersToItself } from "#sql/execute/foreign-keys/reference.ts";
 import type { Operator } from "#sql/execute/operator.ts";
 import { compilePointStatement } from "#sql/execute/point-program.ts";
 import type { PointProgram } from "#sql/execute/point-program.ts";
-import { manyRowsMin } from "#sql/optimise/read-cost.ts";
 import { RowEstimator } from "#sql/optimise/estimate-rows.ts";
 import { knownValue } from "#sql/optimise/known-values.ts";
 import { optimiseInSteps } from "#sql/optimise/optimise.ts";
@@ -19,8 +18,8 @@ import type { OptimiserContext } from "#sql/optimise/optimise.ts";
 import type { OpenIndex } from "#sql/optimise/open-indexes.ts";
 import { findSwitches } from "#sql/optimise/parameter-switches.ts";
 import { recognisePointStatement } from "#sql/optimise/recognise-point-statement.ts";
-import { readCost } from "#sql/optimise/read-cost.ts";
 import type { PatternTest } from "#sql/optimise/text-prefixes.ts";
+import { guessedScans, isWrongGuess, type GuessedScan } from "#sql/optimise/wrong-guesses.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import { allSteps } from "#sql/types/steps.ts";
@@ -45,7 +44,7 @@ const replannedStepsMax = 2_000;
 
 /** What it takes to plan a query again, once the values are known that its scans had to guess at. */
 interface Guessed {
-  readonly scans: readonly ScanPlan[];
+  readonly scans: readonly GuessedScan[];
   readonly patterns: readonly PatternTest[];
   readonly switches: readonly Expression[];
   readonly indexes: readonly OpenIndex[];
@@ -115,7 +114,7 @@ export class PlannedQuery {
     catalogVersion: number | undefined,
     context: PlanningContext,
   ): Steps<PlannedQuery> {
-    const scans: ScanPlan[] = [];
+    const open: ScanPlan[] = [];
     const patterns: PatternTest[] = [];
     const indexes: OpenIndex[] = [];
     const parameterCount = context.parameters === undefined ? bound.parameterTypeOids.length : 0;
@@ -124,7 +123,7 @@ export class PlannedQuery {
       parameterCount === 0
         ? undefined
         : {
-            onGuess: (scan: ScanPlan) => void scans.push(scan),
+            onGuess: (scan: ScanPlan) => void open.push(scan),
             onOpenPattern: (test: PatternTest) => void patterns.push(test),
             onOpenIndex: hasVariants ? (index: OpenIndex) => void indexes.push(index) : undefined,
           };
@@ -139,6 +138,7 @@ export class PlannedQuery {
     // Variants are planned when a run begins, and cannot wait for statistics then.
     if (switches.length + indexes.length > 0)
       for (const table of bound.tables) statistics.of(table);
+    const scans = guessedScans(open, plan, new RowEstimator(context));
     const hasGuessed = [scans, patterns, switches, indexes].some(({ length }) => length > 0);
     const guessed = hasGuessed ? { bound, query, scans, patterns, switches, indexes } : undefined;
     return new PlannedQuery({ bound, query, plan }, catalogVersion, statistics, guessed);
@@ -155,9 +155,9 @@ export class PlannedQuery {
   }
 
   /**
-   * The plan to run with these parameters. A plan for any values expects its indexes to find few rows. Where these values
-   * find many, planning once more costs little beside reading them, and may save most of that. The same holds where they
-   * make a pattern begin with plain characters; that plan is for these values alone. A variant of the query comes before both.
+   * The plan to run with these parameters. A plan for any values has guessed how many rows its indexes find. Where these values
+   * find many, or so few that a join need not read a large table, planning once more may save most of the reading. The same holds
+   * where they make a pattern begin with plain characters; that plan is for these values alone. A variant of the query comes before both.
    */
   forValues(parameters: Row, scope: { context(): EvalContext }): PlannedQuery {
     if (this.#guessed === undefined) return this;
@@ -170,15 +170,11 @@ export class PlannedQuery {
       return this.#planOf(variant, this.#guessed, scope).forValues(parameters, scope);
     }
     const estimator = new RowEstimator(context);
-    const findsMany = (scan: ScanPlan): boolean => {
-      const read = readCost(scan, estimator);
-      return read?.isKnown === true && read.rows >= manyRowsMin;
-    };
     const narrowing = patterns.filter(({ pattern, prefixOf }) => {
       const value = knownValue(pattern, context);
       return typeof value === "string" && prefixOf(value) !== "";
     });
-    if (narrowing.length === 0 && !scans.some(findsMany)) return this;
+    if (narrowing.length === 0 && !scans.some((scan) => isWrongGuess(scan, estimator))) return this;
     const plan = withConstants(
       query.plan,
       parameters,

@@ -169,6 +169,20 @@ test("the values of parameters, and the constants of texts that share a plan, de
   expect(await run("EXECUTE above (0)")).toBe("3126250");
 });
 
+test("a join with a range of parameters reads the other table whole only where the range is wide", async () => {
+  const { run } = await openNode();
+  await run(`${table}; ${rows(1, 10_000)}; CREATE TABLE events (at int PRIMARY KEY, kind int)`);
+  await run("INSERT INTO events SELECT g, g FROM generate_series(1, 10000) g; ANALYZE");
+  const joined = "SELECT count(*) FROM events JOIN t USING (kind) WHERE";
+  await run(`PREPARE recent AS ${joined} at > $1; PREPARE span AS ${joined} at BETWEEN $1 AND $2`);
+  const calls = ["recent (9990)", "recent (8500)", "span (95, 105)", "span (1, 1500)"];
+  const ways: string[] = [];
+  for (const call of calls) {
+    ways.push(`${await wayOf(run, `EXECUTE ${call}`)} ${await run(`EXECUTE ${call}`)}`);
+  }
+  expect(ways).toEqual(["index 1", "whole 15", "index 1", "whole 15"]);
+});
+
 test("statistics follow their table through changes of the schema, and go with it", async () => {
   const { time, run, stored } = await openNode({ autoAnalyzeEnabled: false });
   await run(`BEGIN; ${table}; ${rows(1, 300)}; ANALYZE t`);
