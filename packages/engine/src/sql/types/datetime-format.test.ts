@@ -11,16 +11,20 @@ const micros = fc
   )
   .map(([value, zeros]) => value - (value % 10n ** zeros));
 
-test.each([undefined, "UTC", "Asia/Kolkata", "America/New_York", "Africa/Monrovia"])(
-  "the formatter for many timestamps writes them like the general one, in zone %s",
-  (name) => {
-    const zone = name === undefined ? undefined : getTimeZone(name);
-    const format = isoTimestampFormatter(zone);
-    fc.assert(
-      fc.property(micros, (value) => {
-        expect(format(value)).toBe(formatTimestamp(value, { format: "ISO", order: "MDY" }, zone));
-      }),
-      { numRuns: 500 },
-    );
-  },
-);
+test.each([
+  undefined,
+  "UTC",
+  "Asia/Kolkata",
+  "America/New_York",
+  "Africa/Monrovia",
+  "XYZ-120:30:15",
+])("the formatter for many timestamps writes them like the general one, in zone %s", (name) => {
+  const zone = name === undefined ? undefined : getTimeZone(name);
+  const format = isoTimestampFormatter(zone);
+  fc.assert(
+    fc.property(micros, (value) => {
+      expect(format(value)).toBe(formatTimestamp(value, { format: "ISO", order: "MDY" }, zone));
+    }),
+    { numRuns: 500 },
+  );
+});
