@@ -237,6 +237,9 @@ export interface ScanOptions extends ReadOptions {
   readonly task?: ((isFar: SpanPart["isFar"]) => Uint8Array | undefined) | undefined;
 }
 
+/** Of a search in an index, which mostly ends with its first chunk. */
+export type ShortScanOptions = Pick<ScanOptions, "rowsMax" | "reverse" | "isUnchecked">;
+
 /** The part of a span that lies in one range, as far as this node knows. */
 export interface SpanPart {
   readonly span: Span;
@@ -303,6 +306,8 @@ export interface KvTransaction {
     options?: ReadOptions,
   ): readonly (Uint8Array | undefined)[] | undefined;
   scan(span: Span, options?: ScanOptions): Promise<ScanChunk>;
+  /** Is to `scan` what getManyNow is to getMany. Its chunk may be without rows although there is a rest. */
+  scanNow(span: Span, options: ShortScanOptions): ScanChunk | undefined;
   /**
    * Announces scans of all these spans. If they are in several ranges, the transaction chooses a snapshot
    * that need not move because of concurrent writes. Once rows have been returned, it could not move any

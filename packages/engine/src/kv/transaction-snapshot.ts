@@ -20,6 +20,7 @@ import type {
   ReadOptions,
   ScanChunk,
   ScanOptions,
+  ShortScanOptions,
   SpanPart,
   QuietSpan,
 } from "./api.ts";
@@ -28,16 +29,10 @@ import { ClosedRanges } from "./closed-ranges.ts";
 import { conflictError } from "./commit-errors.ts";
 import type { CommitBasis, Conflict, TransactionNode } from "./commit-plan.ts";
 import { DistinctKeys } from "./distinct-keys.ts";
+import { getFromRanges } from "./get-from-ranges.ts";
 import { IgnoredTransactions } from "./ignored-transactions.ts";
 import { leaseholderTimes } from "./leaseholder-times.ts";
-import {
-  isEmptySpan,
-  isFarFrom,
-  isMoved,
-  overRanges,
-  partsInOrder,
-  partsOfKeys,
-} from "./over-ranges.ts";
+import { isEmptySpan, isFarFrom, isMoved, partsInOrder } from "./over-ranges.ts";
 import { joinRest, withOwnRest } from "./scan-rest.ts";
 import type { Moved, RangeAnswer, Router } from "./router.ts";
 import type { SearchTime } from "./search-time.ts";
@@ -245,48 +240,24 @@ export class TransactionSnapshot {
     }
   }
 
-  async #getAtSnapshot(
+  #getAtSnapshot(
     keys: readonly Uint8Array[],
     options: ReadOptions | undefined,
   ): Promise<readonly (Uint8Array | undefined)[]> {
-    const values: (Uint8Array | undefined)[] = keys.map(() => undefined);
-    const { signal } = this.#options;
-    const divide = (places: readonly number[]) =>
-      partsOfKeys(this.#router, places, (place) => keyAt(keys, place), signal);
-    const getPart = async (location: RangeLocation, places: readonly number[]) => {
-      for (let done = 0; ;) {
-        const asked = done === 0 ? places : places.slice(done);
-        const wanted = asked.map((place) => keyAt(keys, place));
-        const mayShorten = wanted.length > 1;
-        const answer = await this.#read(
+    return getFromRanges(keys, {
+      router: this.#router,
+      signal: this.#options.signal,
+      hasSnapshot: () => this.#time.timestamp !== undefined,
+      read: (location, wanted) =>
+        this.#read(
           { location, key: firstOf(wanted), options },
-          (snapshot) => ({ kind: "get", keys: wanted, mayShorten, ...snapshot }),
+          (snapshot) => ({ kind: "get", keys: wanted, mayShorten: wanted.length > 1, ...snapshot }),
           (found) => {
             if (found.kind !== "values") return;
             this.#reads.addKeys(wanted.slice(0, found.values.length), options);
           },
-        );
-        if (isMoved(answer)) return answer;
-        if (answer.kind !== "values") throw unexpected(answer);
-        const answered = asked.slice(0, answer.values.length);
-        for (const [at, place] of answered.entries()) values[place] = answer.values[at];
-        done += answer.values.length;
-        if (done >= places.length) return answer;
-      }
-    };
-    let left: readonly number[] = [...keys.keys()];
-    // The first answer brings the snapshot for all others.
-    while (this.#time.timestamp === undefined && left.length > 0) {
-      const [part] = await divide(left);
-      assert(part !== undefined, "keys lie in some range");
-      if (isMoved(await getPart(part.location, part.items))) continue;
-      const done = new Set(part.items);
-      left = left.filter((place) => !done.has(place));
-    }
-    if (left.length > 0) {
-      await overRanges(left, divide, ({ location, items }) => getPart(location, items));
-    }
-    return values;
+        ),
+    });
   }
 
   /**
@@ -326,6 +297,39 @@ export class TransactionSnapshot {
     return { rows: [], rest: undefined };
   }
 
+  /** The first chunk, if the span lies in one range, the transaction has not written there, and this node can read it at once. */
+  scanNow(span: Span, options: ShortScanOptions): ScanChunk | undefined {
+    const location = this.#router.find(span.start);
+    if (location === undefined || this.#moving !== undefined || isEmptySpan(span)) return undefined;
+    if (!containsSpan(location.descriptor.span, span)) return undefined;
+    if (this.#buffer.within(span).length > 0) return undefined;
+    const { rowsMax = 0, reverse = false } = options;
+    const startMs = this.#node.runtime.clock.monotonicMs();
+    const found = this.#answerNow(location, {
+      kind: "scan",
+      span,
+      rowsMax,
+      bytesMax: scanBytesDefault,
+      reverse,
+      extractor: undefined,
+      task: undefined,
+      ...this.#snapshotFor(location),
+    });
+    if (found?.kind !== "rows") return undefined;
+    this.#options.trace?.add("scan", startMs, found.rows.length);
+    this.#adopt(location, found);
+    this.#countChunk(found);
+    const { rows, rest } = withOwnRest(found, span, reverse);
+    this.#reads.addSpan(coveredSpan(span, rest, reverse), options);
+    return { rows, rest: rest && joinRest(span, span, rest, reverse) };
+  }
+
+  #countChunk(chunk: ScanChunk): void {
+    const { scans, clearing, runtime } = this.#node;
+    scans.chunks++;
+    clearing.scanned(rowCountOf(chunk), runtime.clock.monotonicMs());
+  }
+
   /** The first chunk of the span, from the range where it begins, or ends when in reverse. */
   async #scanChunk(span: Span, options: ScanOptions): Promise<ScanChunk> {
     const { reverse = false, rowsMax = 0 } = options;
@@ -351,9 +355,7 @@ export class TransactionSnapshot {
       }),
       (found) => {
         if (found.kind !== "rows") return;
-        const { scans, clearing, runtime } = this.#node;
-        scans.chunks++;
-        clearing.scanned(rowCountOf(found), runtime.clock.monotonicMs());
+        this.#countChunk(found);
         const own = this.#buffer.within(coveredSpan(part, found.rest, reverse));
         chunk = own.length === 0 ? found : overlay(part, found, own, { reverse, rowsMax });
         chunk = withOwnRest(chunk, part, reverse);
@@ -585,12 +587,6 @@ function spansOf(request: GetRequest | ScanRequest): readonly Span[] {
 /** Such a scan is meant for the leaseholder, which has the columns of its rows at hand. */
 function hasTask(request: GetRequest | ScanRequest): boolean {
   return request.kind === "scan" && request.task !== undefined;
-}
-
-function keyAt(keys: readonly Uint8Array[], place: number): Uint8Array {
-  const key = keys[place];
-  assert(key !== undefined, "no key at that place");
-  return key;
 }
 
 function firstOf<Item>(items: readonly Item[]): Item {

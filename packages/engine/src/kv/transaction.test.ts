@@ -74,6 +74,23 @@ describe("a transaction", () => {
       expect((await remote.getMany([key("a")])).map(text)).toEqual(["2"]);
     }, 3));
 
+  test("scans at once where the lease is and it has not written, and relies on what it has found", () =>
+    onCluster(async (kv, cluster) => {
+      await put(kv, { a: "1", b: "1", c: "1" });
+      await cluster.kv(1).begin().get(key("a"));
+      const reader = cluster.kv(1).begin();
+      const namesIn = (within: Span, options = {}) =>
+        reader.scanNow(within, options)?.rows.map((row) => nameOf(row.key));
+      expect(reader.scanNow(span("a", "z"), { rowsMax: 1 })?.rest?.end).toEqual(key("z"));
+      expect(namesIn(span("a", "z"), { rowsMax: 2, reverse: true })).toEqual(["c", "b"]);
+      await put(kv, { d: "1" });
+      expect(namesIn(span("b", "e"))).toEqual(["b", "c"]);
+      reader.put(key("b"), Buffer.from("2"));
+      expect(namesIn(span("a", "z"))).toBeUndefined();
+      expect(kv.begin().scanNow(span("a", "z"), {})).toBeUndefined();
+      await expect(reader.commit()).rejects.toMatchObject(serializationFailure);
+    }, 3));
+
   test("a lost update is refused, and names the key", () =>
     onCluster(async (kv) => {
       await put(kv, { a: "1" });

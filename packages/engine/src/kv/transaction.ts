@@ -21,6 +21,7 @@ import type {
   ReadOptions,
   ScanChunk,
   ScanOptions,
+  ShortScanOptions,
   SpanPart,
   QuietSpan,
   WrittenAhead,
@@ -148,6 +149,11 @@ export class Transaction implements KvTransaction {
   async scan(span: Span, options?: ScanOptions): Promise<ScanChunk> {
     this.#expectOpen();
     return this.#snapshot.scan(span, options);
+  }
+
+  scanNow(span: Span, options: ShortScanOptions): ScanChunk | undefined {
+    this.#expectOpen();
+    return this.#snapshot.scanNow(span, options);
   }
 
   async expectScans(spans: readonly Span[]): Promise<void> {

@@ -150,6 +150,10 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
     return this.#buffer.size > 0 ? undefined : keys.map((key) => this.#read(keyText(key)));
   }
 
+  scanNow(): undefined {
+    return undefined;
+  }
+
   lockNow(): undefined {
     return undefined;
   }

@@ -96,7 +96,8 @@ export class ProjectOperator implements Operator {
           from === batch.length ? 1 : Math.min(this.#rowsMax, batchBytesMax / rowBytes(first));
         const others = batch.slice(from, from + Math.ceil(count) - 1);
         from += others.length;
-        yield [first].concat(await expressions.makeBatch(others, frame));
+        const made = expressions.makeBatch(others, frame);
+        yield [first].concat(made instanceof Promise ? await made : made);
         const pause = frame.run.pacer.pace();
         if (pause !== undefined) await pause;
       }

@@ -1,7 +1,7 @@
 import { andThen, type Eventual } from "#base/and-then.ts";
 import type { Span } from "#base/ids.ts";
 import { prefixSpan } from "#base/keys.ts";
-import type { KeyValue, ReadOptions, ScanChunk } from "#kv/api.ts";
+import type { KeyValue, ReadOptions, ScanChunk, ScanOptions } from "#kv/api.ts";
 import { DistinctKeys } from "#kv/distinct-keys.ts";
 import type { ScanPlan } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
@@ -149,7 +149,8 @@ export class ScanOperator implements Operator {
       }
       return;
     }
-    const range = await this.#ranges.make(frame);
+    const making = this.#ranges.make(frame);
+    const range = making instanceof Promise ? await making : making;
     this.#reads(frame).scans++;
     if (range.kind === "points") {
       const keys = this.#plan.reverse ? [...range.keys].reverse() : range.keys;
@@ -166,7 +167,7 @@ export class ScanOperator implements Operator {
       yield* this.#scanPrefixes(range.prefixes, range.areWholeKeys, frame);
       return;
     }
-    const limit = await this.#rowsWanted(frame);
+    const limit = this.#limitHint && (await rowsWanted(this.#limitHint, frame));
     const { run } = frame;
     if (this.#limitHint === undefined && run.transaction.readTimestamp === undefined) {
       const spans = range.kind === "buckets" ? range.buckets.flat() : range.spans;
@@ -420,17 +421,30 @@ export class ScanOperator implements Operator {
         yield* this.#rowsOfBlocks(columns.runRest(rest, frame), frame);
         return;
       }
-      const chunk: ScanChunk = await frame.run.scan(rest, {
+      const { run } = frame;
+      const options: ScanOptions = {
         isUnchecked: this.#reading.isUnchecked === true,
-        rowsMax: Math.min(rowsMax, frame.run.pacer.readRows),
+        rowsMax: Math.min(rowsMax, run.pacer.readRows),
         reverse: this.#plan.reverse,
         isLong: rest !== span && rowsMax >= batchRowsMax,
-      });
+      };
+      const chunk: ScanChunk =
+        (rest === span ? run.scanNow(span, options) : undefined) ?? (await run.scan(rest, options));
       rest = chunk.rest;
       const skipped = Math.min(skipping.rows, chunk.rows.length);
       skipping.rows -= skipped;
       if (skipped > 0) yield await this.#keep(new Array<Row>(skipped).fill([]), frame);
-      yield* this.#keepEntries(skipped > 0 ? chunk.rows.slice(skipped) : chunk.rows, frame);
+      const entries = skipped > 0 ? chunk.rows.slice(skipped) : chunk.rows;
+      if (entries.length > Math.min(2 * sampleRows, run.pacer.batchRows)) {
+        yield* this.#keepEntries(entries, frame);
+        continue;
+      }
+      // These are one batch, which is not worth a generator.
+      const keeping = this.#kept(entries, frame);
+      const kept = keeping instanceof Promise ? await keeping : keeping;
+      if (kept.length > 0) yield kept;
+      const pause = run.pacer.pace();
+      if (pause !== undefined) await pause;
     }
   }
 
@@ -442,10 +456,10 @@ export class ScanOperator implements Operator {
     let start = 0;
     do {
       const end = start + (maySieve && start === 0 ? sampleRows : pacer.batchRows);
-      const kept =
-        sieve === undefined
-          ? await this.#keep(await this.#rows(entries, start, end, frame), frame)
-          : await this.#sieved(sieve, entries.slice(start, end), frame);
+      const part = start === 0 && end >= entries.length ? entries : entries.slice(start, end);
+      const kept = await (sieve === undefined
+        ? this.#kept(part, frame)
+        : this.#sieved(sieve, part, frame));
       // The rows that pass are decoded twice.
       if (maySieve && start === 0 && 2 * kept.length < sampleRows) sieve = this.#sieve?.();
       if (kept.length > 0) yield kept;
@@ -462,18 +476,19 @@ export class ScanOperator implements Operator {
     return passing.map(({ key, value }) => this.#decoder.decode(key, value));
   }
 
-  /** Rows of a part of the entries that a scan has found. */
-  async #rows(
-    entries: readonly KeyValue[],
-    start: number,
-    end: number,
-    frame: Frame,
-  ): Promise<readonly Row[]> {
-    const part = end >= entries.length && start === 0 ? entries : entries.slice(start, end);
+  /** Like `#keepEntries`, for one batch. */
+  #kept(entries: readonly KeyValue[], frame: Frame): Eventual<Batch> {
     const decoder = this.#entries;
-    if (decoder !== undefined) return part.map(({ key, value }) => decoder.decode(key, value));
-    const primaryKeys = part.map(({ value }) => this.#codec.primaryKeyOfEntry(this.#index, value));
-    return (await this.#fetchPrimary(primaryKeys, frame)).filter(isRow);
+    if (decoder !== undefined) {
+      return this.#keep(
+        entries.map(({ key, value }) => decoder.decode(key, value)),
+        frame,
+      );
+    }
+    const keys = entries.map(({ value }) => this.#codec.primaryKeyOfEntry(this.#index, value));
+    return andThen(this.#fetchPrimary(keys, frame), (rows) =>
+      this.#keep(rows.filter(isRow), frame),
+    );
   }
 
   #reads({ run }: Frame): ReadCount {
@@ -494,12 +509,11 @@ export class ScanOperator implements Operator {
       return kept;
     });
   }
+}
 
-  async #rowsWanted(frame: Frame): Promise<number | undefined> {
-    if (this.#limitHint === undefined) return undefined;
-    const limit = await evaluateOne(this.#limitHint, frame.row, frame);
-    return limit === null ? undefined : Math.max(1, Number(limit));
-  }
+async function rowsWanted(hint: Compiled, frame: Frame): Promise<number | undefined> {
+  const limit = await evaluateOne(hint, frame.row, frame);
+  return limit === null ? undefined : Math.max(1, Number(limit));
 }
 
 function decodeFound(

@@ -1,3 +1,4 @@
+import { andThen, type Eventual } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
 import { compareBytes, equalBytes, prefixEnd } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
@@ -108,7 +109,21 @@ export class RangeMaker {
     return this.#codec.finish(this.#write(this.#codec.start, values));
   }
 
-  async make(frame: Frame): Promise<ScanRange> {
+  make(frame: Frame): Eventual<ScanRange> {
+    const only = this.#alternatives.length === 1 ? this.#alternatives[0] : undefined;
+    if (only === undefined || this.#anyOf !== undefined || this.#readsBuckets || this.isPoints) {
+      return this.#makeAny(frame);
+    }
+    // Most searches have one span, and a join makes one for each row.
+    return andThen(only.make(frame.row, frame), (values) =>
+      andThen(values.includes(null) ? undefined : this.#bounds(frame), (bounds): ScanRange => {
+        const span = bounds && this.#span(this.#codec.prefix, values, bounds);
+        return { kind: "spans", spans: span === undefined ? [] : [span] };
+      }),
+    );
+  }
+
+  async #makeAny(frame: Frame): Promise<ScanRange> {
     const lists = await this.#lists(frame);
     const items = this.#anyOf === undefined ? undefined : await this.#items(frame);
     const areWholeKeys = this.isPoints;
@@ -234,11 +249,13 @@ export class RangeMaker {
   }
 
   /** Order with null is never true, so a null leaves nothing to read: undefined. */
-  async #bounds(frame: Frame): Promise<Bounds | undefined> {
-    const lower = await this.#lower?.values.make(frame.row, frame);
-    if (lower?.includes(null) === true) return undefined;
-    const upper = await this.#upper?.values.make(frame.row, frame);
-    return upper?.includes(null) === true ? undefined : { lower, upper };
+  #bounds(frame: Frame): Eventual<Bounds | undefined> {
+    return andThen(this.#lower?.values.make(frame.row, frame), (lower) => {
+      if (lower?.includes(null) === true) return undefined;
+      return andThen(this.#upper?.values.make(frame.row, frame), (upper) =>
+        upper?.includes(null) === true ? undefined : { lower, upper },
+      );
+    });
   }
 
   /** In key order, each once. */

@@ -13,6 +13,7 @@ import type {
   ReadOptions,
   ScanChunk,
   ScanOptions,
+  ShortScanOptions,
   TableLockStrength,
 } from "#kv/api.ts";
 import type { TableLockMode } from "#sql/bind/statement.ts";
@@ -149,6 +150,9 @@ interface TableLockOptions {
   /** The statement can do with the snapshot that it has, see LockOptions. */
   readonly mayStay?: boolean;
 }
+
+/** More keys gain nothing from a read without a promise, and would be read once more if it fails. */
+const keysNowMax = 64;
 
 /**
  * One execution of one statement: everything that operators and expressions share.
@@ -331,7 +335,10 @@ export class StatementRun {
 
   getMany(keys: readonly Uint8Array[], options?: ReadOptions): Eventual<Values> {
     const only = keys.length === 1 ? keys[0] : undefined;
-    return (only && this.getNow(only, options)) ?? this.#getWaiting(keys, options);
+    if (only !== undefined) return this.getNow(only, options) ?? this.#getWaiting(keys, options);
+    const isShort = this.catalog.isVerified && keys.length <= keysNowMax;
+    const values = isShort ? this.transaction.getManyNow(keys, options) : undefined;
+    return values ?? this.#getWaiting(keys, options);
   }
 
   async #getWaiting(keys: readonly Uint8Array[], options?: ReadOptions): Promise<Values> {
@@ -347,6 +354,16 @@ export class StatementRun {
     const [version, ...values] = await this.transaction.getMany([versionKey, ...keys], options);
     this.catalog.verify(version);
     return values;
+  }
+
+  /** As KvTransaction has it. Promises would cost a search in an index more than its rows do. */
+  scanNow(span: Span, options: ShortScanOptions): ScanChunk | undefined {
+    const { catalog } = this;
+    if (!catalog.isVerified && !catalog.presumes(span.start) && !this.#readVersionNow()) {
+      return undefined;
+    }
+    const chunk = this.transaction.scanNow(span, options);
+    return chunk !== undefined && (catalog.isVerified || catalog.confirm()) ? chunk : undefined;
   }
 
   async scan(span: Span, options: ScanOptions): Promise<ScanChunk> {
@@ -428,12 +445,15 @@ export class StatementRun {
     return this.catalog.isVerified || this.catalog.confirm() ? undefined : this.#readVersion();
   }
 
-  #readVersion(): Promise<void> | undefined {
+  /** False if that needs waiting. */
+  #readVersionNow(): boolean {
     const now = this.transaction.getManyNow([versionKey]);
-    if (now !== undefined) {
-      this.catalog.verify(now[0]);
-      return undefined;
-    }
+    if (now !== undefined) this.catalog.verify(now[0]);
+    return now !== undefined;
+  }
+
+  #readVersion(): Promise<void> | undefined {
+    if (this.#readVersionNow()) return undefined;
     return this.transaction.get(versionKey).then((version) => {
       this.catalog.verify(version);
     });

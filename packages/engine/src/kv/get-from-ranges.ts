@@ -1,0 +1,53 @@
+import { assert, InvariantViolation } from "#base/assert.ts";
+import type { RangeLocation } from "#cluster/range-locations.ts";
+import { isMoved, overRanges, partsOfKeys } from "./over-ranges.ts";
+import type { Moved, RangeAnswer, Router } from "./router.ts";
+
+/** The transaction's side of `getFromRanges`. */
+export interface KeyReader {
+  readonly router: Router;
+  readonly signal: AbortSignal | undefined;
+  hasSnapshot(): boolean;
+  /** One request, which may be answered for the first keys only. */
+  read(location: RangeLocation, keys: readonly Uint8Array[]): Promise<RangeAnswer | Moved>;
+}
+
+/** The values of keys in any ranges, in the order of the keys. Ranges are asked at the same time once there is a snapshot. */
+export async function getFromRanges(
+  keys: readonly Uint8Array[],
+  reader: KeyReader,
+): Promise<readonly (Uint8Array | undefined)[]> {
+  const values: (Uint8Array | undefined)[] = keys.map(() => undefined);
+  const keyAt = (place: number): Uint8Array => {
+    const key = keys[place];
+    assert(key !== undefined, "no key at that place");
+    return key;
+  };
+  const divide = (places: readonly number[]) =>
+    partsOfKeys(reader.router, places, keyAt, reader.signal);
+  const getPart = async (location: RangeLocation, places: readonly number[]) => {
+    for (let done = 0; ;) {
+      const asked = done === 0 ? places : places.slice(done);
+      const answer = await reader.read(location, asked.map(keyAt));
+      if (isMoved(answer)) return answer;
+      if (answer.kind !== "values") throw new InvariantViolation(`a range answered ${answer.kind}`);
+      const answered = asked.slice(0, answer.values.length);
+      for (const [at, place] of answered.entries()) values[place] = answer.values[at];
+      done += answer.values.length;
+      if (done >= places.length) return answer;
+    }
+  };
+  let left: readonly number[] = [...keys.keys()];
+  // The first answer brings the snapshot for all others.
+  while (!reader.hasSnapshot() && left.length > 0) {
+    const [part] = await divide(left);
+    assert(part !== undefined, "keys lie in some range");
+    if (isMoved(await getPart(part.location, part.items))) continue;
+    const done = new Set(part.items);
+    left = left.filter((place) => !done.has(place));
+  }
+  if (left.length > 0) {
+    await overRanges(left, divide, ({ location, items }) => getPart(location, items));
+  }
+  return values;
+}
