@@ -104,6 +104,8 @@ export interface LockOptions {
   readonly onlyExistence?: boolean;
   /** Where the transaction has one snapshot, and its earlier reads keep that from moving: it stays, instead of 40001. */
   readonly mayStay?: boolean;
+  /** The keys do not count as read. */
+  readonly isUnread?: boolean;
 }
 
 export interface TableLockOptions extends Pick<LockOptions, "timeoutMs" | "mayStay"> {

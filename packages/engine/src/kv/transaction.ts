@@ -236,7 +236,7 @@ export class Transaction implements KvTransaction {
             return { values, skipped, isStale: true };
           // Another read has moved the snapshot past this time, so read again.
           if (snapshot.isPast(seen.timestamp)) continue;
-          snapshot.trackKeys(taken);
+          if (options.isUnread !== true) snapshot.trackKeys(taken);
         }
       }
       for (const [at, value] of found.entries()) {
@@ -315,7 +315,9 @@ export class Transaction implements KvTransaction {
     const parts = await partsOfSpans(router, [tableSpan(tableId)], this.#options.signal);
     // Do not use the first key of a range: it may belong to a row that someone has locked.
     const keys = parts.flatMap(({ items }) => items.map(({ start }) => keyAfter(start)));
-    const options = { strength, conflict: "wait", timeoutMs, mayStay } as const;
+    // This one leaves the rows to others. As a read in the table, it would keep the snapshot behind the change that it waited for.
+    const isUnread = strength === "noKeyUpdate";
+    const options = { strength, conflict: "wait", timeoutMs, mayStay, isUnread } as const;
     return !(await this.lock(keys, options)).isStale;
   }
 
