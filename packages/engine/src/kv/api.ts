@@ -106,6 +106,12 @@ export interface LockOptions {
   readonly mayStay?: boolean;
   /** The keys do not count as read. */
   readonly isUnread?: boolean;
+  /**
+   * For one key: its value may come from a commit that is still in its round of consensus, and this transaction then commits only
+   * if that one does. The caller makes nothing of the value but the key's next one, unless it has called `settle`. Whether there
+   * is a value does not depend on that commit.
+   */
+  readonly takesPending?: boolean;
 }
 
 export interface TableLockOptions extends Pick<LockOptions, "timeoutMs" | "mayStay"> {
@@ -368,6 +374,10 @@ export interface KvTransaction {
    * undefined, perhaps with the key locked; use `lock` then.
    */
   lockNow(key: Uint8Array, options: Omit<LockOptions, "timeoutMs">): LockedKeys | undefined;
+  /** Waits for the commits from which locks have taken values, see `takesPending`. 40001 if one of them is lost. */
+  settle(): Promise<void> | undefined;
+  /** Whether some transaction has locked the key, as far as this node knows without asking. */
+  isContended(key: Uint8Array): boolean;
 
   /**
    * Locks one key and reads its newest value, whatever the snapshot, which stays. A first write of the key after this conflicts

@@ -35,6 +35,18 @@ export function conflictError(conflict: {
   );
 }
 
+export function lostDependency(): SqlError {
+  return new SqlError(
+    "serialization_failure",
+    "could not serialize access due to concurrent update",
+    {
+      detail:
+        "A row was changed on top of another transaction's commit, which was under way when the row's range lost its leaseholder.",
+      hint,
+    },
+  );
+}
+
 export function tookTooLong(): SqlError {
   return new SqlError(
     "serialization_failure",

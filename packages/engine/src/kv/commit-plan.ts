@@ -7,6 +7,7 @@ import type { Span } from "#base/ids.ts";
 import type { KnobValues } from "#base/knobs.ts";
 import type { CommitWrite, Expectation, TransactionId } from "#range/range-requests.ts";
 import type { LockStrength } from "#range/lock-owner.ts";
+import type { LockTable } from "#range/lock-table.ts";
 import type { Coordinator } from "#range/transaction-id.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import type { StatementTrace } from "./api.ts";
@@ -29,6 +30,8 @@ export interface TransactionNode {
   readonly clearing: ClearingPace;
   /** What became of transactions, for the replicas on this node. */
   readonly finished: Pick<FinishedTransactions, "finished">;
+  /** The row locks of the ranges that this node serves. */
+  readonly locks: Pick<LockTable, "has">;
   readonly targets: Targets;
   readonly knobs: Pick<
     KnobValues,

@@ -1,6 +1,6 @@
 import { assert } from "#base/assert.ts";
 import { compareBytes, keyAfter } from "#base/bytes.ts";
-import { zeroTimestamp } from "#base/hlc.ts";
+import { isBefore, zeroTimestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { catalogSpan } from "#base/keys.ts";
 import {
@@ -12,6 +12,7 @@ import {
 import { containsKey, containsSpan } from "#range/range-descriptor.ts";
 import { labelOfWriter } from "#range/writer-labels.ts";
 import { commitAcrossRanges } from "./commit-across-ranges.ts";
+import type { CommitDependencies } from "./commit-dependencies.ts";
 import {
   lockBlocked,
   type CommitPlan,
@@ -74,6 +75,38 @@ export async function commitTransaction(
   return (await commitAmongNeighbours(node, current)) ?? commitAcrossRanges(node, current);
 }
 
+/**
+ * Commits a transaction that has built on pending commits. It goes into the log right behind them if it lies in their range.
+ * Every other way waits for their outcome first.
+ */
+export async function commitDependent(
+  node: TransactionNode,
+  plan: CommitPlan,
+  dependencies: CommitDependencies,
+): Promise<CommitResult> {
+  const { guard, writes } = plan;
+  const location = node.router.find(firstWrite(writes).key);
+  if (
+    location !== undefined &&
+    node.router.isHere(location) &&
+    liesWithin(plan, location.descriptor.span)
+  ) {
+    let isOver = false;
+    const result = await commitInOneRange(node, plan, {
+      dependencies: dependencies.commits,
+      // A request that still waits somewhere on this node must not commit beside the next one.
+      mayCommitAt: (timestamp) =>
+        !isOver && (guard === undefined || !isBefore(guard.until, timestamp)),
+    }).finally(() => (isOver = true));
+    if (result.kind === "committed") {
+      node.hlc.forward(result.timestamp);
+      return result;
+    }
+  }
+  await dependencies.settle();
+  return commitTransaction(node, plan);
+}
+
 /** Undefined: it has not taken place in this way, and will not. */
 async function commitAmongNeighbours(
   node: TransactionNode,
@@ -82,7 +115,7 @@ async function commitAmongNeighbours(
   const checks = NeighbourChecks.of(node.router, plan);
   if (checks === undefined) return undefined;
   try {
-    const result = await commitInOneRange(node, checks.ownPlan, checks.holdAt);
+    const result = await commitInOneRange(node, checks.ownPlan, { mayCommitAt: checks.holdAt });
     switch (result.kind) {
       case "committed":
         node.hlc.forward(result.timestamp);
@@ -113,15 +146,18 @@ type OneRangeResult =
   /** Only a commit across ranges can commit below the transaction that was pushed. */
   | { readonly kind: "pushed" };
 
+/** Conditions that only this node can check. */
+type LocalChecks = Pick<CommitRequest, "mayCommitAt" | "dependencies">;
+
 async function commitInOneRange(
   node: TransactionNode,
   plan: CommitPlan,
-  mayCommitAt?: CommitRequest["mayCommitAt"],
+  local?: LocalChecks,
 ): Promise<OneRangeResult> {
   const { router, resolver, hlc } = node;
   const { writes, signal, trace } = plan;
   const first = firstWrite(writes);
-  const request = commitRequest(plan, mayCommitAt);
+  const request = commitRequest(plan, local);
   // Each attempt checks all writes again, which costs a long commit more than any intents that it need not have met.
   let reach = writes.length > longPlanWrites ? writes.length : writesInReach;
   for (let waits = 0; ; waits++) {
@@ -232,10 +268,7 @@ async function findEarlier(node: TransactionNode, plan: CommitPlan): Promise<One
   }
 }
 
-function commitRequest(
-  plan: CommitPlan,
-  mayCommitAt?: CommitRequest["mayCommitAt"],
-): CommitRequest {
+function commitRequest(plan: CommitPlan, local?: LocalChecks): CommitRequest {
   return {
     kind: "commit",
     tag: plan.id.subarray(0, commitTagBytes),
@@ -247,8 +280,9 @@ function commitRequest(
     deadline: plan.startTimestamp,
     isRepeated: false,
     label: plan.label,
-    notAfter: mayCommitAt === undefined ? plan.guard?.until : zeroTimestamp,
-    mayCommitAt,
+    notAfter: local === undefined ? plan.guard?.until : zeroTimestamp,
+    mayCommitAt: local?.mayCommitAt,
+    dependencies: local?.dependencies,
   };
 }
 

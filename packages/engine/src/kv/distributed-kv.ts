@@ -103,6 +103,7 @@ export class DistributedKv implements KvClient {
       scans: this.#scans,
       clearing: stores.clearing,
       finished: stores.finished,
+      locks: stores.locks,
       targets,
       knobs,
       lockWaits,

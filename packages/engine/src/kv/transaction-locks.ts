@@ -39,7 +39,9 @@ export interface LockedPart {
   /** Positions of skipped keys. */
   readonly skipped: ReadonlySet<number>;
   /** Undefined if all of them were skipped. */
-  readonly seen: Pick<LockedResponse, "timestamp" | "isCertain" | "writtenAt"> | undefined;
+  readonly seen:
+    | Pick<LockedResponse, "timestamp" | "isCertain" | "writtenAt" | "pending">
+    | undefined;
 }
 
 /**
@@ -89,7 +91,7 @@ export class TransactionLocks {
   /** Locks the key if this node can do so without waiting. Otherwise returns undefined, and may have locked it. */
   lockNow(
     key: Uint8Array,
-    { strength, conflict }: Pick<LockOptions, "strength" | "conflict">,
+    { strength, conflict, takesPending }: Omit<LockOptions, "timeoutMs">,
   ): { readonly location: RangeLocation; readonly answer: LockedResponse } | undefined {
     const { router, coordinator } = this.#node;
     const location = router.find(key);
@@ -106,6 +108,7 @@ export class TransactionLocks {
       conflict,
       waitMs: 0,
       ended: [],
+      takesPending,
     });
     return answer?.kind === "locked" ? { location, answer } : undefined;
   }
@@ -142,6 +145,7 @@ export class TransactionLocks {
           waitMs: conflict === "wait" ? patience.nextWaitMs() : 0,
           ended,
           mayShorten: wanted.length > 1,
+          takesPending: keys.length === 1 && options.takesPending,
         };
         const answer = await router.execute(first, request, { signal, location, searchTime });
         if (isMoved(answer)) continue;

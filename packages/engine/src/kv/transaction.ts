@@ -1,12 +1,12 @@
 import { assert, unreachable } from "#base/assert.ts";
 import { compareBytes, equalBytes, hex, keyAfter } from "#base/bytes.ts";
 import { isSqlError, SqlError } from "#base/errors.ts";
-import { isBefore, maxTimestamp, type Timestamp } from "#base/hlc.ts";
+import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { tableSpan } from "#base/keys.ts";
-import { containsKey, containsSpan } from "#range/range-descriptor.ts";
-import { EncodedWrites } from "#range/encoded-writes.ts";
-import type { PrewriteWrites, CommitWrite } from "#range/range-requests.ts";
+import type { EncodedWrites } from "#range/encoded-writes.ts";
+import type { PendingCommit } from "#range/pending-commit.ts";
+import type { CommitWrite } from "#range/range-requests.ts";
 import { newTransactionId } from "#range/transaction-id.ts";
 import { WriterLabels } from "#range/writer-labels.ts";
 import type {
@@ -28,15 +28,16 @@ import type {
   TableLockOptions,
 } from "./api.ts";
 import { commitBytesMax, tookTooLong, tooLarge } from "./commit-errors.ts";
-import { commitTransaction } from "./commit.ts";
+import { commitDependent, commitTransaction } from "./commit.ts";
 import { commitWrittenAhead } from "./commit-across-ranges.ts";
+import { CommitDependencies } from "./commit-dependencies.ts";
 import type { CommitBasis, CommitPlan, CommitResult, TransactionNode } from "./commit-plan.ts";
 import { partsOfSpans } from "./over-ranges.ts";
 import { refreshBasis } from "./refresh.ts";
 import { SearchTime } from "./search-time.ts";
 import { TransactionLocks } from "./transaction-locks.ts";
 import { TransactionSnapshot } from "./transaction-snapshot.ts";
-import { WriteAhead } from "./write-ahead.ts";
+import { groupsOf, WriteAhead } from "./write-ahead.ts";
 import { WriteBuffer } from "./write-buffer.ts";
 
 const labelLengthMax = 200;
@@ -56,9 +57,8 @@ export class Transaction implements KvTransaction {
   #idBytes: Uint8Array | undefined;
   #locks: TransactionLocks | undefined;
   #ahead: WriteAhead | undefined;
+  #dependencies: CommitDependencies | undefined;
   readonly #writers = new WriterLabels();
-  /** Where its writes are not checked. */
-  #overruled: Span[] | undefined;
   #newest: { readonly key: Uint8Array; readonly timestamp: Timestamp } | undefined;
   #state: "open" | "committing" | "finished" = "open";
 
@@ -103,7 +103,7 @@ export class Transaction implements KvTransaction {
   get(key: Uint8Array): Promise<Uint8Array | undefined> {
     this.#expectOpen();
     const own = this.#buffer.find(key);
-    if (own !== undefined) return Promise.resolve(own.value);
+    if (own !== undefined) return (this.settle() ?? Promise.resolve()).then(() => own.value);
     const now = this.#snapshot.getNow([key]);
     if (now !== undefined) return Promise.resolve(now[0]);
     return this.#snapshot.get([key]).then(([value]) => value);
@@ -128,6 +128,7 @@ export class Transaction implements KvTransaction {
         places.push(at);
       }
     }
+    if (missing.length < keys.length && !this.#isSettled) await this.settle();
     if (missing.length === 0) return values;
     const found = snapshot.getNow(missing, options) ?? (await snapshot.get(missing, options));
     for (const [at, place] of places.entries()) values[place] = found[at];
@@ -141,13 +142,14 @@ export class Transaction implements KvTransaction {
     this.#expectOpen();
     for (const key of keys) {
       const own = this.#buffer.find(key);
-      if (own !== undefined) return keys.length === 1 ? [own.value] : undefined;
+      if (own !== undefined) return keys.length === 1 && this.#isSettled ? [own.value] : undefined;
     }
     return this.#snapshot.getNow(keys, options);
   }
 
   async scan(span: Span, options?: ScanOptions): Promise<ScanChunk> {
     this.#expectOpen();
+    if (this.#dependencies?.isSettledIn(span) === false) await this.settle();
     return this.#snapshot.scan(span, options);
   }
 
@@ -198,10 +200,7 @@ export class Transaction implements KvTransaction {
 
   overrule(span: Span): void {
     this.#expectOpen();
-    this.#overruled ??= [];
-    // Under READ COMMITTED, each statement of a long transaction says it again.
-    if (this.#overruled.some((one) => containsSpan(one, span))) return;
-    this.#overruled.push(span);
+    this.#buffer.overrule(span);
   }
 
   relyOn(promise: QuietSpan): void {
@@ -212,6 +211,7 @@ export class Transaction implements KvTransaction {
   async lock(keys: readonly Uint8Array[], options: LockOptions): Promise<LockedKeys> {
     this.#expectWritable("lock rows");
     const values = keys.map((key) => this.#buffer.find(key)?.value);
+    if (!this.#isSettled && values.some((value) => value !== undefined)) await this.settle();
     const skipped = new Set<number>();
     const locks = this.#lockTable();
     const snapshot = this.#snapshot;
@@ -224,6 +224,7 @@ export class Transaction implements KvTransaction {
       let found = part.values;
       if (seen !== undefined) {
         const taken = wanted.slice(0, part.values.length).filter((_, at) => !part.skipped.has(at));
+        if (seen.pending !== undefined) this.#dependOn(firstOf(taken), seen.pending);
         const onlyExistence = options.onlyExistence === true;
         if (this.#isolation !== "serializable" || onlyExistence) {
           locks.expect(taken, options.strength, seen.timestamp);
@@ -268,6 +269,8 @@ export class Transaction implements KvTransaction {
 
   lockNow(key: Uint8Array, options: Omit<LockOptions, "timeoutMs">): LockedKeys | undefined {
     this.#expectWritable("lock rows");
+    const own = this.#buffer.find(key);
+    if (own !== undefined && !this.#isSettled) return undefined;
     const locks = this.#lockTable();
     const part = locks.lockNow(key, options);
     if (part === undefined) return undefined;
@@ -281,12 +284,29 @@ export class Transaction implements KvTransaction {
     if (this.#isolation !== "serializable" || onlyExistence) {
       locks.expect(keys, options.strength, answer.timestamp);
     }
-    const own = this.#buffer.find(key);
+    if (answer.pending !== undefined) this.#dependOn(key, answer.pending);
     return {
       values: own === undefined ? answer.values : [own.value],
       skipped: noPlaces,
       isStale: false,
     };
+  }
+
+  #dependOn(key: Uint8Array, commit: PendingCommit): void {
+    this.#dependencies ??= new CommitDependencies(this.#node.router, this.#options);
+    this.#dependencies.add(key, commit);
+  }
+
+  get #isSettled(): boolean {
+    return this.#dependencies?.isSettled !== false;
+  }
+
+  settle(): Promise<void> | undefined {
+    return this.#isSettled ? undefined : this.#dependencies?.settle();
+  }
+
+  isContended(key: Uint8Array): boolean {
+    return this.#node.locks.has(key);
   }
 
   async lockNewest(key: Uint8Array, timeoutMs: number): Promise<NewestValue> {
@@ -437,7 +457,18 @@ export class Transaction implements KvTransaction {
 
   #commit(plan: CommitPlan): Promise<CommitResult> {
     const ahead = this.#ahead;
-    if (ahead === undefined) return commitTransaction(this.#node, plan);
+    if (ahead !== undefined) return this.#commitAhead(plan, ahead);
+    const dependencies = this.#dependencies;
+    return dependencies?.isSettled === false
+      ? commitDependent(this.#node, plan, dependencies)
+      : commitTransaction(this.#node, plan);
+  }
+
+  async #commitAhead(plan: CommitPlan, ahead: WriteAhead): Promise<CommitResult> {
+    await this.settle()?.catch((error: unknown) => {
+      ahead.abandon();
+      throw error;
+    });
     return commitWrittenAhead(this.#node, plan, ahead).finally(() => {
       ahead.finish();
     });
@@ -505,7 +536,7 @@ export class Transaction implements KvTransaction {
 
   #commitPlan(): CommitPlan {
     const { signal, trace, firstAttempt } = this.#options;
-    const writes = overruling(this.#buffer.sorted(), this.#overruled);
+    const writes = this.#buffer.forCommit();
     const firstKey = this.#ahead?.anchor.anchorKey ?? firstOf(writes).key;
     const { readTimestamp, readSpans, expected, guard } = this.#basis(firstKey);
     return {
@@ -556,17 +587,6 @@ export class Transaction implements KvTransaction {
   };
 }
 
-/** The writes as they are sent: inside these spans, nothing that others wrote is too new for them. */
-function overruling(
-  writes: readonly CommitWrite[],
-  spans: readonly Span[] | undefined,
-): readonly CommitWrite[] {
-  if (spans === undefined) return writes;
-  return writes.map((write) =>
-    spans.some((span) => containsKey(span, write.key)) ? { ...write, since: maxTimestamp } : write,
-  );
-}
-
 function keyAt(keys: readonly Uint8Array[], place: number): Uint8Array {
   const key = keys[place];
   assert(key !== undefined, "no key at that place");
@@ -577,10 +597,4 @@ function firstOf<Item>(items: readonly Item[]): Item {
   const [first] = items;
   assert(first !== undefined, "nothing to send");
   return first;
-}
-
-function groupsOf(writes: readonly CommitWrite[]): readonly PrewriteWrites[] {
-  if (writes.length === 0) return [];
-  const arePlain = writes.every(({ value, since }) => value !== undefined && since === undefined);
-  return [arePlain ? EncodedWrites.of(writes) : writes];
 }

@@ -1,7 +1,13 @@
 import { assert } from "#base/assert.ts";
 import { addMs, laterTimestamp, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import { isSqlError } from "#base/errors.ts";
-import type { PrewriteWrites, TransactionId, TransactionMeta } from "#range/range-requests.ts";
+import { EncodedWrites } from "#range/encoded-writes.ts";
+import type {
+  CommitWrite,
+  PrewriteWrites,
+  TransactionId,
+  TransactionMeta,
+} from "#range/range-requests.ts";
 import type { Cancel } from "#runtime/ports.ts";
 import type { StatementTrace } from "./api.ts";
 import type { TransactionNode } from "./commit-plan.ts";
@@ -215,4 +221,11 @@ export class WriteAhead {
       return;
     }
   }
+}
+
+/** Buffered writes, in key order, as `WriteAhead.lay` takes them. */
+export function groupsOf(writes: readonly CommitWrite[]): readonly PrewriteWrites[] {
+  if (writes.length === 0) return [];
+  const arePlain = writes.every(({ value, since }) => value !== undefined && since === undefined);
+  return [arePlain ? EncodedWrites.of(writes) : writes];
 }

@@ -1,7 +1,8 @@
 import { assert } from "#base/assert.ts";
 import { keyString } from "#base/bytes.ts";
-import type { Timestamp } from "#base/hlc.ts";
+import { maxTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
+import { containsKey, containsSpan } from "#range/range-descriptor.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
 import { SortedWrites } from "./sorted-writes.ts";
 
@@ -27,6 +28,8 @@ export class WriteBuffer {
   #recordedBytes = 0;
   /** The savepoint that it had to stop at then. It goes on once that one is released, too. */
   #thinnedFrom = 0;
+  /** Where writes are not checked. */
+  #overruled: Span[] | undefined;
 
   get count(): number {
     return this.#count;
@@ -107,6 +110,24 @@ export class WriteBuffer {
   /** All writes in key order. */
   sorted(): readonly CommitWrite[] {
     return this.#writes?.all() ?? [];
+  }
+
+  /** See KvTransaction.overrule. */
+  overrule(span: Span): void {
+    this.#overruled ??= [];
+    // Under READ COMMITTED, each statement of a long transaction says it again.
+    if (!this.#overruled.some((one) => containsSpan(one, span))) this.#overruled.push(span);
+  }
+
+  /** The writes as they are sent: where they overrule, nothing that others wrote is too new for them. */
+  forCommit(): readonly CommitWrite[] {
+    const spans = this.#overruled;
+    if (spans === undefined) return this.sorted();
+    return this.sorted().map((write) =>
+      spans.some((span) => containsKey(span, write.key))
+        ? { ...write, since: maxTimestamp }
+        : write,
+    );
   }
 
   /** The writes inside the span, in key order. */

@@ -9,7 +9,7 @@ const span = (text: string): Span => ({ start: key(text.slice(0, 1)), end: key(t
 const at = (wallMs: number) => ({ wallMs, logical: 0 });
 
 /** Keys, or spans of the form `a-c`, that are written; then spans that are read. */
-function claim(writes: string, ...reads: string[]): Required<LatchSpans> {
+function claim(writes: string, ...reads: string[]): Required<Omit<LatchSpans, "buildsOn">> {
   const isSpan = writes.includes("-");
   return {
     writeKeys: isSpan ? [] : [...writes].map(key),
@@ -133,7 +133,7 @@ describe("latches", () => {
     fc.assert(
       fc.property(claims, fc.infiniteStream(fc.nat()), (all, picks) => {
         const latches = new Latches();
-        const held: { latch: Latch; spans: Required<LatchSpans> }[] = [];
+        const held: { latch: Latch; spans: Required<Omit<LatchSpans, "buildsOn">> }[] = [];
         for (const [written, reads] of all) {
           const spans = claim(written, ...reads);
           const latch = latches.acquire(spans);
@@ -154,7 +154,10 @@ describe("latches", () => {
   });
 });
 
-function conflicts(a: Required<LatchSpans>, b: Required<LatchSpans>): boolean {
+function conflicts(
+  a: Required<Omit<LatchSpans, "buildsOn">>,
+  b: Required<Omit<LatchSpans, "buildsOn">>,
+): boolean {
   const points = (keys: readonly Uint8Array[]) =>
     keys.map((each) => ({ start: each, end: keyAfter(each) }));
   const meet = (some: readonly Span[], others: readonly Span[]) =>
@@ -165,7 +168,7 @@ function conflicts(a: Required<LatchSpans>, b: Required<LatchSpans>): boolean {
           (one.end === undefined || compareBytes(other.start, one.end) < 0),
       ),
     );
-  const writesOf = (spans: Required<LatchSpans>) => [
+  const writesOf = (spans: Required<Omit<LatchSpans, "buildsOn">>) => [
     ...points(spans.writeKeys),
     ...spans.writeSpans,
   ];

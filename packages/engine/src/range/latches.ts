@@ -2,6 +2,7 @@ import { assert } from "#base/assert.ts";
 import { compareBytes, equalBytes } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
+import type { PendingCommit } from "./pending-commit.ts";
 import { containsKey, spansOverlap } from "./range-descriptor.ts";
 
 const none: readonly never[] = [];
@@ -26,6 +27,8 @@ export interface LatchSpans {
   readonly readSpans?: readonly Span[];
   /** Once the request is evaluated, it blocks all readers of what it writes, whatever their timestamp. */
   readonly stopsReaders?: boolean;
+  /** Whether the request need not wait for an earlier one that is in the log already. */
+  readonly buildsOn?: ((earlier: PendingCommit) => boolean) | undefined;
 }
 
 /**
@@ -37,6 +40,8 @@ export class Latch {
   readonly writeKeys: readonly Uint8Array[];
   readonly writeSpans: readonly Span[];
   readonly stopsReaders: boolean;
+  /** Set once a small commit is proposed. */
+  pending: PendingCommit | undefined;
   #readSpans: readonly Span[];
   #timestamp: Timestamp | undefined;
   /** Latches that wait for this one. Those that wait for its reads only wait until they are released. */
@@ -136,6 +141,7 @@ export class Latch {
  *
  * - Two requests conflict if one writes what the other reads or writes. The later one waits for the earlier,
  *   in the order of arrival. So there are no cycles, and no request starves.
+ * - A commit that has seen what a pending one writes goes on without waiting for it. The log keeps them in order.
  * - Reads take no latch. They wait for latches at or below their timestamp that write what they read.
  * - A request that is never `evaluatedAt` a timestamp changes nothing visible, and blocks no readers.
  */
@@ -151,6 +157,8 @@ export class Latches {
     const latch = new Latch(spans);
     for (const earlier of this.#latches) {
       if (writesMeet(latch, earlier) || readsMeetWrites(latch.readSpans, earlier)) {
+        const { pending } = earlier;
+        if (pending !== undefined && spans.buildsOn?.(pending) === true) continue;
         latch.blockOn(earlier, "writes");
       } else if (readsMeetWrites(earlier.readSpans, latch)) {
         latch.blockOn(earlier, "reads");
@@ -178,6 +186,17 @@ export class Latches {
       for (const key of keys) if (writesKey(latch, key)) return latch;
     }
     return undefined;
+  }
+
+  /** The commit that writes the key last. Undefined unless all writes of it that are under way are pending commits. */
+  findPendingCommit(key: Uint8Array): PendingCommit | undefined {
+    let last: PendingCommit | undefined;
+    for (const latch of this.#latches) {
+      if (latch.timestamp === undefined || !writesKey(latch, key)) continue;
+      if (latch.pending?.isPending !== true) return undefined;
+      last = latch.pending;
+    }
+    return last;
   }
 
   findWriterInSpan(span: Span, timestamp: Timestamp): Latch | undefined {

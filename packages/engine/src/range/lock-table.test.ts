@@ -45,6 +45,26 @@ describe("a lock table", () => {
     }
   });
 
+  test("passes a pending commit's key on only to a next in line that takes pending values", () => {
+    const tag = owner(1).transactionId.subarray(0, 8);
+    const taker = { ...place(2, "k", "noKeyUpdate"), takesPending: true };
+    const other = place(3, "k", "noKeyUpdate");
+    const holderAfter = (queue: readonly LockPlace[], newcomer?: LockPlace) => {
+      const table = new LockTable();
+      for (const name of ["k", "l"]) table.acquire(place(1, name, "noKeyUpdate"), 0);
+      for (const waiter of queue) table.wait(waiter, 0, () => undefined);
+      table.passOn(tag, key("k"), 0, newcomer);
+      expect(processes(table.blockersOf(place(4, "l", "update")))).toEqual([1]);
+      return table.records(() => true).find((each) => each.isGranted && String(each.key) === "k")
+        ?.owner.processId;
+    };
+    expect(holderAfter([taker, other])).toBe(2);
+    expect(holderAfter([other, taker])).toBe(1);
+    expect(holderAfter([other], taker)).toBe(1);
+    expect(holderAfter([])).toBe(1);
+    expect(holderAfter([], taker)).toBeUndefined();
+  });
+
   test("keeps the place of who comes back, and lets nobody past it", () => {
     const table = new LockTable();
     const log: string[] = [];

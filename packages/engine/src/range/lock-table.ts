@@ -1,7 +1,8 @@
 import { assert } from "#base/assert.ts";
-import { compareBytes, keyString } from "#base/bytes.ts";
+import { compareBytes, keyAfter, keyString } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { tableIdOf } from "#base/keys.ts";
+import { findWrite, type KeyWrite } from "#storage/write-batch.ts";
 import { isTableLock } from "./lock-owner.ts";
 import type { LockOwner, LockRecord, LockStrength } from "./lock-owner.ts";
 import { containsKey } from "./range-descriptor.ts";
@@ -16,12 +17,8 @@ export interface LockPlace {
    * Number of savepoints when the transaction asked. Rolling back to an earlier savepoint releases the lock.
    */
   readonly savepoints: number;
-}
-
-export interface KeyToWrite {
-  readonly key: Uint8Array;
-  /** Undefined to remove the key. */
-  readonly value: Uint8Array | undefined;
+  /** As in LockRequest. */
+  readonly takesPending?: boolean | undefined;
 }
 
 interface Holder {
@@ -125,6 +122,11 @@ export class LockTable {
     return this.#tableKeys.size > 0;
   }
 
+  /** Whether the key is held or waited for. */
+  has(key: Uint8Array): boolean {
+    return this.#keys.size > 0 && this.#keys.has(keyString(key));
+  }
+
   /** Takes the lock and returns true if nobody is in the way. Otherwise changes nothing. */
   acquire(place: LockPlace, nowMs: number): boolean {
     const name = keyString(place.key);
@@ -154,9 +156,10 @@ export class LockTable {
       known.go = go;
       return;
     }
-    const { owner, strength, savepoints } = place;
+    const { owner, strength, savepoints, takesPending } = place;
     const { key, queue } = entry;
-    queue.push({ key, owner, strength, savepoints, by, sinceMs: nowMs, go, pauses: 0 });
+    const sinceMs = nowMs;
+    queue.push({ key, owner, strength, savepoints, takesPending, by, sinceMs, go, pauses: 0 });
     if (isTableLock(place.strength)) this.#tableKeys.add(name);
     this.#own(by, name);
   }
@@ -229,12 +232,12 @@ export class LockTable {
    * Those keys of a commit that others have locked, in key order, or the key at which another transaction has
    * locked their table.
    */
-  blockedWrites(transactionId: Uint8Array, writes: readonly KeyToWrite[]): readonly Uint8Array[] {
+  blockedWrites(transactionId: Uint8Array, writes: readonly KeyWrite[]): readonly Uint8Array[] {
     const tableKey = this.tableKey(transactionId, writes);
     if (tableKey !== undefined) return [tableKey];
     const by = tagName(transactionId);
     const blocked: Uint8Array[] = [];
-    const look = (entry: LockedKey | undefined, { key, value }: KeyToWrite): void => {
+    const look = (entry: LockedKey | undefined, { key, value }: KeyWrite): void => {
       if (entry === undefined || blocked.length >= keysNamedMax) return;
       const strength = value === undefined ? "update" : "noKeyUpdate";
       if (isBlocked(entry, by, strength)) blocked.push(key);
@@ -271,6 +274,15 @@ export class LockTable {
       for (const waiter of gone) waiter.go?.("gone");
       this.#letGo(name, entry, nowMs);
     }
+  }
+
+  /**
+   * Releases the key of a transaction whose commit is pending, if the next in line takes pending values. With an empty queue,
+   * the `newcomer` is next.
+   */
+  passOn(tag: Uint8Array, key: Uint8Array, nowMs: number, newcomer?: LockPlace): void {
+    const next = this.#keys.get(keyString(key))?.queue[0] ?? newcomer;
+    if (next?.takesPending === true) this.release(tag, nowMs, { start: key, end: keyAfter(key) });
   }
 
   /** The transactions that have held the first of their keys since this time, or longer. */
@@ -440,19 +452,4 @@ function remove<Item>(items: Item[], isOut: (item: Item) => boolean): readonly I
     else items.splice(at, 1);
   }
   return removed;
-}
-
-function findWrite(writes: readonly KeyToWrite[], key: Uint8Array): KeyToWrite | undefined {
-  let low = 0;
-  let high = writes.length - 1;
-  while (low <= high) {
-    const middle = (low + high) >>> 1;
-    const write = writes[middle];
-    if (write === undefined) return undefined;
-    const order = compareBytes(write.key, key);
-    if (order === 0) return write;
-    if (order < 0) low = middle + 1;
-    else high = middle - 1;
-  }
-  return undefined;
 }

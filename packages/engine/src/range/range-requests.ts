@@ -6,6 +6,7 @@ import { transactionTagBytes, type KeyWrite, type TransactionTag } from "#storag
 import type { LeasePosition } from "./closed-timestamp-frames.ts";
 import type { EncodedWrites } from "./encoded-writes.ts";
 import type { LockOwner, LockStrength } from "./lock-owner.ts";
+import type { PendingCommit } from "./pending-commit.ts";
 import type { RangeDescriptor } from "./range-descriptor.ts";
 
 export { readTransactionMeta, transactionIdBytes, writeTransactionMeta } from "#storage/intent.ts";
@@ -188,6 +189,8 @@ export interface CommitRequest {
    * nodes, so whoever relies on it sets a `notAfter` that has passed.
    */
   readonly mayCommitAt?: ((timestamp: Timestamp) => boolean) | undefined;
+  /** It is `tooLate` unless these precede it. They do not travel either, so this goes with `mayCommitAt`. */
+  readonly dependencies?: readonly PendingCommit[] | undefined;
 }
 
 /**
@@ -357,6 +360,11 @@ export interface LockRequest {
   readonly ended: readonly TransactionId[];
   /** As in GetRequest. All keys are locked; the caller asks again for the values that were left out. */
   readonly mayShorten?: boolean;
+  /**
+   * For one key: the lock and the value may be had from a commit that is still pending, if the key has a value with and without it.
+   * This does not travel to other nodes.
+   */
+  readonly takesPending?: boolean | undefined;
 }
 
 /** How long a request keeps its place in the queue after it was told to ask again. */
@@ -464,6 +472,8 @@ export interface LockedResponse {
    * them.
    */
   readonly skipped: readonly number[];
+  /** The commit whose value this is, if the request `takesPending`. */
+  readonly pending?: PendingCommit | undefined;
 }
 
 /** Another transaction has locked keys of this request. Nothing was written. */

@@ -4,7 +4,7 @@ import type { Span } from "#base/ids.ts";
 import type { Cancellation } from "#runtime/calls.ts";
 import { encodeWriteBatch, type WriteBatch } from "#storage/write-batch.ts";
 import type { CommitRequest, CommitWrite, Expectation, RangeResponse } from "./range-requests.ts";
-import { encodeLargeCommand, encodeWriteCommand, type CommandPlace } from "./command.ts";
+import { encodeLargeCommand, encodeWriteCommand } from "./command.ts";
 import {
   checkCommit,
   checkLargeCommit,
@@ -13,6 +13,7 @@ import {
   type Verdict,
 } from "./evaluate.ts";
 import type { Latch } from "./latches.ts";
+import { PendingCommit, type Proposer } from "./pending-commit.ts";
 import { spanOfKeys, type ServedRange } from "./served-range.ts";
 import type { QuietSpans } from "./quiet-spans.ts";
 import { underLatch } from "./under-latch.ts";
@@ -25,6 +26,7 @@ import { underLatch } from "./under-latch.ts";
  *   in between, the term is compared.
  * - A commit holds its latch from the choice of its timestamp until it is applied. So nobody reads at or
  *   above the timestamp without seeing it.
+ * - Once it is proposed, the rows that it writes may go to their next writers; see PendingCommit.
  */
 export class ServingCommits {
   readonly #range: ServedRange;
@@ -41,6 +43,8 @@ export class ServingCommits {
     // requests find it by that.
     if (!range.node.hlc.receive(request.startTimestamp)) return { kind: "busy", reason: "clock" };
     const { writes, readSpans, expected } = request;
+    // A repeated commit looks for its first attempt, which must be over by then.
+    const mayPass = request.dependencies !== undefined && !request.isRepeated;
     return underLatch(
       range,
       {
@@ -49,6 +53,8 @@ export class ServingCommits {
           // Also check keys that the transaction had locked: a new leaseholder does not know the locks, and
           // others may have written.
           readSpans: expected.length === 0 ? readSpans : withExpected(readSpans, expected),
+          buildsOn:
+            mayPass && !isLargeCommit(request) ? (earlier) => earlier.isSeenBy(request) : undefined,
         },
         refuse: () => refuseWriter(range, request),
         clearance: () => this.#promises.clearance(writes),
@@ -72,8 +78,32 @@ export class ServingCommits {
     if (isLargeCommit(request)) return this.#commitLarge(request, latch);
     const batch = this.#evaluate(request, checkCommit(store, request, range.finished), latch);
     if ("kind" in batch) return batch;
+    return this.#proposeSmall(batch, latch, request.label);
+  }
+
+  #proposeSmall(batch: WriteBatch, latch: Latch, label: string): Promise<RangeResponse> {
+    const range = this.#range;
+    const { locks, replica, node } = range;
     const encoded = encodeWriteBatch(batch);
-    return this.#propose(batch, (place) => encodeWriteCommand(place, encoded), request.label);
+    const countBefore = replica.proposals.count;
+    const proposed = range.propose((place) => encodeWriteCommand(place, encoded), batch);
+    // A command that Raft has refused is no proposal, and later ones would not depend on it.
+    if (replica.proposals.count > countBefore) {
+      latch.pending = new PendingCommit(batch, this.#proposer);
+      if (locks.count > 0) {
+        const nowMs = node.runtime.clock.wallMs();
+        for (const { key } of batch.writes) locks.passOn(batch.tag, key, nowMs);
+      }
+    }
+    return proposed.then((failure) => {
+      latch.pending?.end(failure === undefined ? "applied" : "lost");
+      return failure ?? this.#committed(batch, label);
+    });
+  }
+
+  get #proposer(): Proposer {
+    const { rangeId, raft } = this.#range.replica;
+    return { rangeId, term: raft.term };
   }
 
   /** Others have their turn while it is checked and encoded. */
@@ -87,7 +117,8 @@ export class ServingCommits {
     const encode = await encodeLargeCommand(batch, runtime.clock);
     // The checks are only valid under the lease of that time. Another leaseholder may have written since.
     if (range.replica.raft.term !== term) return range.notLeaseholder();
-    return range.refusal(hlc.now()) ?? this.#propose(batch, encode, request.label);
+    const failure = range.refusal(hlc.now()) ?? (await range.propose(encode, batch));
+    return failure ?? this.#committed(batch, request.label);
   }
 
   /** Gives a commit that was checked its timestamp, or refuses it. */
@@ -112,23 +143,14 @@ export class ServingCommits {
     const { notAfter, mayCommitAt } = request;
     const isInTime =
       mayCommitAt?.(timestamp) ?? (notAfter === undefined || !isBefore(notAfter, timestamp));
-    if (!isInTime) return { kind: "tooLate", timestamp };
+    const isInOrder = request.dependencies?.every((each) => each.precedes(this.#proposer)) ?? true;
+    if (!isInTime || !isInOrder) return { kind: "tooLate", timestamp };
     const blocked = range.blocked(request.tag, request.writes);
     if (blocked !== undefined) return blocked;
     // Readers at or above the timestamp wait for the latch from here on.
     latch.evaluatedAt(timestamp);
     this.#promises.written(request.writes, timestamp);
     return { timestamp, tag: request.tag, writes: request.writes };
-  }
-
-  #propose(
-    batch: WriteBatch,
-    encode: (place: CommandPlace) => Uint8Array,
-    label: string,
-  ): Promise<RangeResponse> {
-    return this.#range
-      .propose(encode, batch)
-      .then((failure) => failure ?? this.#committed(batch, label));
   }
 
   #committed(batch: WriteBatch, label: string): RangeResponse {

@@ -1,6 +1,6 @@
 import type { Eventual } from "#base/and-then.ts";
 import { keyAfter } from "#base/bytes.ts";
-import { isBefore, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
+import { isBefore, laterTimestamp, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { tableIdOf, tableSpan } from "#base/keys.ts";
 import { onAbandoned, type Cancellation } from "#runtime/calls.ts";
@@ -30,6 +30,7 @@ const noPlaces: ReadonlySet<number> = new Set();
  *   transaction's node learns who is in the way. It looks for a deadlock and asks again.
  * - The newest values are read after the lock is taken and after all writes that were under way by then. From
  *   then on, commits of others wait (see ServedRange.blocked).
+ * - A request that `takesPending` waits neither for the lock of a pending commit nor for its write.
  * - If another transaction has locked the table, a row lock first needs a shared lock on the table. The table
  *   may have changed by then, so the snapshot must move up, as if the row had been written at that time.
  */
@@ -41,7 +42,7 @@ export class ServingLocks {
   }
 
   lock(request: LockRequest, signal: Cancellation | undefined): Eventual<RangeResponse> {
-    const { keys, conflict, owner, strength, savepoints, waitMs } = request;
+    const { keys, conflict, owner, strength, savepoints, waitMs, takesPending } = request;
     for (const id of request.ended) this.#range.unlock(id);
     const early = this.#refuse(request);
     if (early !== undefined) return early;
@@ -52,7 +53,7 @@ export class ServingLocks {
     }
     const only = keys.length === 1 ? keys[0] : undefined;
     if (only !== undefined && this.#tableKey(request) === undefined) {
-      const place = { key: only, owner, strength, savepoints };
+      const place = { key: only, owner, strength, savepoints, takesPending };
       if (this.#acquire(place)) return this.#read(request, noPlaces, signal);
       if (waitMs === 0 && conflict !== "skip") return this.#blocked(place);
     }
@@ -63,7 +64,7 @@ export class ServingLocks {
     request: LockRequest,
     signal: Cancellation | undefined,
   ): Promise<RangeResponse> {
-    const { keys, conflict, owner, strength, savepoints } = request;
+    const { keys, conflict, owner, strength, savepoints, takesPending } = request;
     const untilMs = this.#range.node.runtime.clock.monotonicMs() + request.waitMs;
     const tableKey = this.#tableKey(request);
     if (tableKey !== undefined) {
@@ -73,7 +74,7 @@ export class ServingLocks {
     }
     const skipped = new Set<number>();
     for (const [at, key] of keys.entries()) {
-      const place = { key, owner, strength, savepoints };
+      const place = { key, owner, strength, savepoints, takesPending };
       if (conflict === "skip") {
         if (!this.#acquire(place)) skipped.add(at);
         continue;
@@ -122,8 +123,12 @@ export class ServingLocks {
 
   /** Locks of a node that is gone are released. */
   #acquire(place: LockPlace): boolean {
-    const { locks, node } = this.#range;
+    const { locks, latches, node } = this.#range;
     const nowMs = node.runtime.clock.wallMs();
+    if (place.takesPending === true && locks.has(place.key)) {
+      const pending = latches.findPendingCommit(place.key);
+      if (pending !== undefined) locks.passOn(pending.batch.tag, place.key, nowMs, place);
+    }
     for (;;) {
       if (locks.acquire(place, nowMs)) return true;
       const orphans = locks.blockersOf(place).filter((owner) => this.#isOrphaned(owner));
@@ -185,6 +190,8 @@ export class ServingLocks {
         ? range.latches.findWriterOfKeys(keys, now)
         : range.latches.findWriterInSpan(rows, now);
     if (writer !== undefined) {
+      const early = this.#readPending(request, now);
+      if (early !== undefined) return early;
       return writer.released().then((): Eventual<RangeResponse> => {
         if (signal?.aborted === true) return { kind: "busy", reason: "deadline" };
         return this.#refuse(request) ?? this.#read(request, skipped, signal);
@@ -216,6 +223,31 @@ export class ServingLocks {
       isCertain: !range.hasIntents,
       writtenAt,
       skipped: skipped.size === 0 ? [] : [...skipped].filter((at) => at < values.length),
+    };
+  }
+
+  /** Undefined: the request has to wait for the writers of its keys. */
+  #readPending(request: LockRequest, now: Timestamp): RangeResponse | undefined {
+    const range = this.#range;
+    const { store } = range.node;
+    const [key] = request.keys;
+    if (request.takesPending !== true || key === undefined) return undefined;
+    const pending = range.latches.findPendingCommit(key);
+    const value = pending?.valueAt(key);
+    // Whether the row is there comes out at once, as the count of an UPDATE. So that must not depend on what is pending.
+    if (pending === undefined || value === undefined || store.newest(key)?.value === undefined) {
+      return undefined;
+    }
+    if (this.#intentsOn(request, noPlaces) !== undefined) return undefined;
+    range.count("reads");
+    return {
+      kind: "locked",
+      values: [value],
+      timestamp: now,
+      isCertain: !range.hasIntents,
+      writtenAt: laterTimestamp(pending.batch.timestamp, this.#sharedAt(request, now)),
+      skipped: [],
+      pending,
     };
   }
 

@@ -29,6 +29,13 @@ interface Readers {
   readonly blocks: ServingBlocks;
 }
 
+/** The time that the leaseholder has chosen for a read of the present, which then had to wait. */
+interface ChosenTime {
+  readonly timestamp: Timestamp;
+  /** As in GetResponse, when it was chosen. */
+  readonly isCertain: boolean;
+}
+
 /**
  * Reads, and the check that what was read has not changed.
  *
@@ -37,6 +44,7 @@ interface Readers {
  *   the clock's `now`, so above it: what was served stays what was there.
  * - It waits for evaluated writes at or below its timestamp, and answers with the intents that may be
  *   committed there.
+ * - A read of the present keeps its time while it waits. Where commits overlap, a later time would always find another one.
  */
 export class ServingReads {
   readonly #range: ServedRange;
@@ -64,6 +72,7 @@ export class ServingReads {
   read(
     request: GetRequest | ScanRequest,
     signal: Cancellation | undefined,
+    chosen?: ChosenTime,
   ): RangeResponse | Promise<RangeResponse> {
     const range = this.#range;
     const { hlc } = range.node;
@@ -75,7 +84,7 @@ export class ServingReads {
       return { kind: "busy", reason: "clock" };
     }
     const now = hlc.now();
-    const timestamp = request.timestamp ?? now;
+    const timestamp = request.timestamp ?? chosen?.timestamp ?? now;
     const refusal =
       request.timestamp === undefined
         ? range.refusalAtPresent()
@@ -92,10 +101,23 @@ export class ServingReads {
         request.kind === "get"
           ? latches.findWriterOfKeys(request.keys, timestamp)
           : latches.findWriterInSpan(request.span, timestamp);
-      if (writer !== undefined) return this.#readAfter(writer, request, signal);
+      if (writer !== undefined) {
+        return this.#readAfter(writer, request, signal, chosen ?? this.#choose(request, now));
+      }
     }
     range.count("reads");
-    return this.#evaluate(request, timestamp, this.#asLeaseholder);
+    const answer = this.#evaluate(request, timestamp, this.#asLeaseholder);
+    const isRead = answer.kind === "values" || answer.kind === "rows";
+    return isRead && chosen?.isCertain === false ? { ...answer, isCertain: false } : answer;
+  }
+
+  /** Undefined where an intent of an acknowledged commit may become a version above the time during the wait. */
+  #choose(request: GetRequest | ScanRequest, timestamp: Timestamp): ChosenTime | undefined {
+    const { hasIntents, node } = this.#range;
+    if (request.timestamp !== undefined) return undefined;
+    const spans = request.kind === "get" ? spanOfKeys(request.keys) : [request.span];
+    if (hasIntents && spans.some((span) => node.store.mayHaveIntents(span))) return undefined;
+    return { timestamp, isCertain: !hasIntents };
   }
 
   async close(
@@ -278,9 +300,10 @@ export class ServingReads {
     writer: Latch,
     request: GetRequest | ScanRequest,
     signal: Cancellation | undefined,
+    chosen: ChosenTime | undefined,
   ): Promise<RangeResponse> {
     await writer.released();
     if (signal?.aborted === true) return { kind: "busy", reason: "deadline" };
-    return this.read(request, signal);
+    return this.read(request, signal, chosen);
   }
 }

@@ -1,5 +1,6 @@
 import { ByteReader } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
+import { compareBytes } from "#base/bytes.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import { WriteRun } from "./write-run.ts";
 
@@ -27,6 +28,25 @@ export interface WriteBatch {
 /** A batch whose writes are still in the bytes of their log entry. */
 export interface RunBatch extends Omit<WriteBatch, "writes"> {
   readonly writes: WriteRun;
+}
+
+/** The writes are in key order. */
+export function findWrite<Write extends KeyWrite>(
+  writes: readonly Write[],
+  key: Uint8Array,
+): Write | undefined {
+  let low = 0;
+  let high = writes.length - 1;
+  while (low <= high) {
+    const middle = (low + high) >>> 1;
+    const write = writes[middle];
+    if (write === undefined) return undefined;
+    const order = compareBytes(write.key, key);
+    if (order === 0) return write;
+    if (order < 0) low = middle + 1;
+    else high = middle - 1;
+  }
+  return undefined;
 }
 
 const formatVersion = 1;

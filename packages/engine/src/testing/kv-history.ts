@@ -27,6 +27,8 @@ export type ReadRecord = (
 ) & {
   /** The snapshot of the statement that it belongs to; absent: that of the transaction. */
   readonly snapshot?: Timestamp | undefined;
+  /** The value may be of a commit that was still pending, so it counts only if the transaction has committed. */
+  readonly mayBePending?: boolean;
 };
 
 /** A key that the transaction had locked. */

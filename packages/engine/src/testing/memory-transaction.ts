@@ -154,6 +154,15 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
     return undefined;
   }
 
+  /** Commits take effect at once here. */
+  settle(): undefined {
+    return undefined;
+  }
+
+  isContended(): boolean {
+    return false;
+  }
+
   lockNow(): undefined {
     return undefined;
   }

@@ -211,6 +211,9 @@ export class SimWorkload {
         this.#finish(record, transaction, { kind: "notCommitted" });
         return;
       }
+      // A commit without writes checks nothing.
+      if (transaction.writeCount === 0)
+        await this.#wait(node, Promise.resolve(transaction.settle()));
       isCommitting = true;
       const outcome = await this.#wait(node, transaction.commit());
       this.#finish(record, transaction, outcomeOf(outcome));
@@ -305,13 +308,14 @@ export class SimWorkload {
     record: Recorder,
     random: SimRandom,
   ): Promise<void> {
-    const names = [...new Set([this.#pickKey(random), this.#pickKey(random)])];
+    const picked = [...new Set([this.#pickKey(random), this.#pickKey(random)])];
     const strength = random.pick(strengths);
-    const options: LockOptions = {
-      strength,
-      conflict: random.pick(["wait", "wait", "wait", "skip", "fail"] as const),
-      timeoutMs: random.pick([0, 0, 300, 2_000]),
-    };
+    const conflict = random.pick(["wait", "wait", "wait", "skip", "fail"] as const);
+    // As an UPDATE of one row does.
+    const takesPending = strength === "noKeyUpdate" && conflict === "wait";
+    const names = takesPending ? picked.slice(0, 1) : picked;
+    const timeoutMs = random.pick([0, 0, 300, 2_000]);
+    const options: LockOptions = { strength, conflict, timeoutMs, takesPending };
     const keys = names.map(encodeKey);
     for (let runs = 1; ; runs++) {
       const own = record.own();
@@ -328,7 +332,8 @@ export class SimWorkload {
       }
       for (const [at, key] of names.entries()) {
         if (skipped.has(at)) continue;
-        record.reads.push({ kind: "get", key, value: textOf(values[at]), own });
+        const value = textOf(values[at]);
+        record.reads.push({ kind: "get", key, value, own, mayBePending: takesPending });
         record.lock(key, strength, transaction);
       }
       const [first] = names.filter((_, at) => !skipped.has(at));
@@ -455,7 +460,8 @@ export class SimWorkload {
       isOfThePast,
       isolation,
       locked,
-      reads,
+      reads:
+        outcome.kind === "committed" ? reads : reads.filter((read) => read.mayBePending !== true),
       writes,
       inserts,
       outcome,

@@ -1,5 +1,6 @@
 import { andThen, type Eventual } from "#base/and-then.ts";
 import type { DeletePlan, ModifyPlan, QueryPlan, UpdatePlan } from "#sql/bind/query-plan.ts";
+import { callsVolatile, someExpression } from "#sql/bind/expression-walk.ts";
 import { unreachable } from "#base/assert.ts";
 import { generatedFrom } from "#catalog/changed-table.ts";
 import { isReferable, type TableDescriptor } from "#catalog/descriptor.ts";
@@ -8,7 +9,7 @@ import type { PlanCompiler } from "./compile-plan.ts";
 import { InsertOperator } from "./insert-operator.ts";
 import type { Batch, Operator, RowMaker } from "./operator.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
-import { KeyView, TableWriter } from "./table-writer.ts";
+import { indexesToKeep, KeyView, TableWriter } from "./table-writer.ts";
 import type { EncodedRow } from "./table-writer.ts";
 import type { LockRequest, StatementRun } from "./statement-run.ts";
 import type { NamedKey } from "./statement-writes.ts";
@@ -58,7 +59,9 @@ class TargetRows {
     const { table } = plan;
     this.#writer = writer;
     this.#lock = { strength, conflict: "wait", table };
-    const source = compiler.lockingOperator(plan.source, { ...this.#lock, isImplicit: true });
+    const takesPending = plan.kind === "update" && strength !== "update" && showsNothing(plan);
+    const scanLock = { ...this.#lock, isImplicit: true, takesPending };
+    const source = compiler.lockingOperator(plan.source, scanLock);
     this.#source = source.operator;
     this.#isLocked = source.locks;
     this.#mayRepeat = !findsRowsOnce(plan.source);
@@ -198,6 +201,28 @@ function changedColumnIds({ table, assignments }: UpdatePlan): readonly number[]
 function hasKeyAmong(table: TableDescriptor, columnIds: readonly number[]): boolean {
   const unique = [table.primaryIndex, ...table.secondaryIndexes].filter(isReferable);
   return unique.some((index) => index.columnIds.some((id) => columnIds.includes(id)));
+}
+
+/**
+ * Whether all that comes of a row's old values is its new ones, or an error. Nothing is returned, no function has an effect, and no
+ * index, foreign key or job's copy gets them.
+ */
+function showsNothing(plan: UpdatePlan): boolean {
+  const { table, source, returning, assignments, checks } = plan;
+  if (source.kind !== "scan" || returning !== undefined || table.successor !== undefined)
+    return false;
+  const changed = changedColumnIds(plan);
+  const isChanged = (id: number): boolean => changed.includes(id);
+  if (table.foreignKeys?.some(({ columnIds }) => columnIds.some(isChanged)) === true) return false;
+  if (indexesToKeep(table, changed).length > 0) return false;
+  const expressions = [
+    ...assignments.map(({ value }) => value),
+    ...checks.map(({ condition }) => condition),
+  ];
+  return !expressions.some(
+    (expression) =>
+      callsVolatile(expression) || someExpression(expression, ({ kind }) => kind === "subquery"),
+  );
 }
 
 /** A scan finds each row once, whatever is done with it afterwards row by row. */

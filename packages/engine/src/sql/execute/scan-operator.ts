@@ -23,7 +23,7 @@ import { RowSieve } from "./row-sieve.ts";
 import { scanPrefixes } from "./scan-prefixes.ts";
 import { RangeMaker } from "./scan-range.ts";
 import { measureLookup, noteRowsRemoved } from "./measure.ts";
-import type { LockRequest } from "./statement-run.ts";
+import type { LockRequest, StatementRun } from "./statement-run.ts";
 import type { ReadCount } from "./usage/usage.ts";
 
 /** After so many single look-ups, the scan checks whether they are still worthwhile. */
@@ -47,7 +47,7 @@ const lookupKeysMax = 16 * batchRowsMax;
 
 /** For a scan by whole primary key, whose one row is locked by the request that reads it. */
 export interface ScanLock extends LockRequest {
-  /** Only where statements lock what they write. */
+  /** Only where statements lock what they write, or another transaction has locked the row. */
   readonly isImplicit: boolean;
 }
 
@@ -279,7 +279,7 @@ export class ScanOperator implements Operator {
     const { run } = frame;
     const lock = this.#lock;
     const reading =
-      lock !== undefined && (run.locksWrites || !lock.isImplicit)
+      lock !== undefined && (run.locksWrites || !lock.isImplicit || isContended(keys, run))
         ? andThen(run.lock(keys, lock), ({ values }) => values)
         : run.getMany(keys, this.#reading);
     return andThen(reading, (values) => this.#rowsOfKeys(keys, values, frame));
@@ -534,4 +534,9 @@ function isRow<T>(row: T | undefined): row is T {
 function once<Value>(make: () => Value): () => Value {
   let made: { readonly value: Value } | undefined;
   return () => (made ??= { value: make() }).value;
+}
+
+/** A write without a lock would lose against the holder of one, and have to be run again. */
+function isContended(keys: readonly Uint8Array[], { transaction }: StatementRun): boolean {
+  return keys.some((key) => transaction.isContended(key));
 }

@@ -118,7 +118,10 @@ export interface StatementRunOptions {
 }
 
 /** How a statement locks a row. */
-export interface LockRequest extends Pick<LockOptions, "strength" | "conflict" | "onlyExistence"> {
+export interface LockRequest extends Pick<
+  LockOptions,
+  "strength" | "conflict" | "onlyExistence" | "takesPending"
+> {
   /** For the error if the row cannot be locked. */
   readonly table: { readonly name: string };
 }
@@ -390,12 +393,18 @@ export class StatementRun {
 
   async #lockWaiting(
     keys: readonly Uint8Array[],
-    { strength, conflict, table, onlyExistence = false }: LockRequest,
+    { strength, conflict, table, onlyExistence = false, takesPending = false }: LockRequest,
   ): Promise<LockedKeys> {
     const timeoutMs = this.lockTimeoutMs;
     let locked: LockedKeys;
     try {
-      const locking = this.transaction.lock(keys, { strength, conflict, timeoutMs, onlyExistence });
+      const locking = this.transaction.lock(keys, {
+        strength,
+        conflict,
+        timeoutMs,
+        onlyExistence,
+        takesPending,
+      });
       locked = await this.pacer.place.releaseWhile("lock", locking);
     } catch (error) {
       const isRefused = isSqlError(error) && error.condition === "lock_not_available";

@@ -417,7 +417,7 @@ export class TableWriter {
 }
 
 /** The indexes whose entries may change with the columns. Every entry has the primary key in it. */
-function indexesToKeep(
+export function indexesToKeep(
   table: TableDescriptor,
   changedColumnIds: readonly number[] | undefined,
 ): readonly IndexCodec[] {

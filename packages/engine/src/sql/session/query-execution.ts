@@ -76,7 +76,10 @@ export class QueryExecution {
       const finishing = isRunToEnd ? finishWrites(run) : undefined;
       if (finishing !== undefined) await finishing;
     } catch (error) {
-      if (mayComeFromSchema(error)) await this.#verifyCatalog();
+      if (!mayComeFromSchema(error)) throw error;
+      // The error may tell of a row as a pending commit has it, which is not to be seen before that is durable.
+      await run.transaction.settle();
+      await this.#verifyCatalog();
       throw error;
     }
     const verifying = this.#verifyCatalog();
