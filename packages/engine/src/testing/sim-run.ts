@@ -115,12 +115,14 @@ class SimRun {
       },
     });
     const keyCount = random.pick([4, 12, 30]);
+    const locks = options.locks ?? seed % 2 === 1;
     this.#workload = new SimWorkload(this.#cluster, random.fork("workload"), this.#trace, {
       // Many wait for a node that is away; with more of them others go on meanwhile.
       clients: new SimRandom(seed, "clients").pick([5, 5, 20]),
       keys: keyCount,
       pauseMs: random.pick([20, 60, 120]),
-      locks: options.locks ?? seed % 2 === 1,
+      locks,
+      burstShare: locks ? new SimRandom(seed, "bursts").pick([0, 0.3]) : 0,
       aheadShare: new SimRandom(seed, "ahead").pick([0, 0.05, 0.2]),
     });
     const losesFolder = failsDisks && new SimRandom(seed, "lost folder").chance(0.3);

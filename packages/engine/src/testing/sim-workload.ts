@@ -32,6 +32,8 @@ export interface WorkloadOptions {
   readonly locks: boolean;
   /** How many transactions write ahead of their end, as a fraction; those take longer. */
   readonly aheadShare: number;
+  /** How often a client sends several updates of the hottest keys at once, as a fraction. It takes `locks`. */
+  readonly burstShare?: number;
 }
 
 /** A node that took this long over one step, with nothing wrong with it, has hung. */
@@ -142,9 +144,16 @@ export class SimWorkload {
       const { upNodes } = this.#cluster;
       if (upNodes.length === 0) continue;
       const node = random.pick(upNodes);
-      if (random.chance(0.08)) await this.#readThePast(node, random);
+      const { burstShare = 0 } = this.#options;
+      if (burstShare > 0 && random.chance(burstShare)) await this.#runBurst(node, random);
+      else if (random.chance(0.08)) await this.#readThePast(node, random);
       else await this.#runTransaction(node, random);
     }
+  }
+
+  /** Where the node holds the lease, these build on each other's pending commits. */
+  async #runBurst(node: SimNode, random: SimRandom): Promise<void> {
+    await Promise.all(Array.from({ length: 4 }, () => this.#runTransaction(node, random, true)));
   }
 
   /** Any replica may answer; what it says must be what the history says. */
@@ -168,17 +177,21 @@ export class SimWorkload {
     }
   }
 
-  async #runTransaction(node: SimNode, random: SimRandom): Promise<void> {
+  async #runTransaction(node: SimNode, random: SimRandom, isInBurst = false): Promise<void> {
     const record = new Recorder(++this.#lastNumber, node.nodeId, this.#cluster.time.nowMs);
     let transaction: KvTransaction | undefined;
     let isCommitting = false;
     try {
       const { locks, aheadShare } = this.#options;
-      const writesAhead = aheadShare > 0 && random.chance(aheadShare);
+      const writesAhead = !isInBurst && aheadShare > 0 && random.chance(aheadShare);
       if (locks) record.isolation = random.pick(isolations);
       const { isolation, number } = record;
       transaction = node.running.kv.begin({ label: `transaction ${number}`, isolation });
-      for (let steps = 1 + random.integer(4); steps > 0; steps--) {
+      if (isInBurst && !this.#isHurrying) {
+        const options = { strength: "noKeyUpdate", conflict: "wait", timeoutMs: 2_000 } as const;
+        await this.#lockKeys(node, transaction, record, { names: ["k00"], options, random });
+      }
+      for (let steps = isInBurst ? random.integer(2) : 1 + random.integer(4); steps > 0; steps--) {
         if (isolation === "readCommitted" && random.chance(0.7)) {
           record.endStatement(transaction);
           transaction.beginStatement();
@@ -308,14 +321,33 @@ export class SimWorkload {
     record: Recorder,
     random: SimRandom,
   ): Promise<void> {
-    const picked = [...new Set([this.#pickKey(random), this.#pickKey(random)])];
-    const strength = random.pick(strengths);
-    const conflict = random.pick(["wait", "wait", "wait", "skip", "fail"] as const);
+    const names = [...new Set([this.#pickKey(random), this.#pickKey(random)])];
+    const options: LockOptions = {
+      strength: random.pick(strengths),
+      conflict: random.pick(["wait", "wait", "wait", "skip", "fail"] as const),
+      timeoutMs: random.pick([0, 0, 300, 2_000]),
+    };
+    await this.#lockKeys(node, transaction, record, { names, options, random });
+  }
+
+  async #lockKeys(
+    node: SimNode,
+    transaction: KvTransaction,
+    record: Recorder,
+    {
+      names,
+      options: wanted,
+      random,
+    }: {
+      readonly names: readonly KeyName[];
+      readonly options: LockOptions;
+      readonly random: SimRandom;
+    },
+  ): Promise<void> {
+    const { strength, conflict } = wanted;
     // As an UPDATE of one row does.
-    const takesPending = strength === "noKeyUpdate" && conflict === "wait";
-    const names = takesPending ? picked.slice(0, 1) : picked;
-    const timeoutMs = random.pick([0, 0, 300, 2_000]);
-    const options: LockOptions = { strength, conflict, timeoutMs, takesPending };
+    const takesPending = names.length === 1 && strength === "noKeyUpdate" && conflict === "wait";
+    const options = { ...wanted, takesPending };
     const keys = names.map(encodeKey);
     for (let runs = 1; ; runs++) {
       const own = record.own();
