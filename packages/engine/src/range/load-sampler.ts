@@ -10,6 +10,11 @@ const samplesMax = 128;
 const samplesMin = 20;
 /** Each half of a split must get this share of the requests. */
 const shareMin = 0.25;
+/**
+ * A split may cut through so many of the requests at most. A commit across ranges costs as much as ten further reads, and holds its
+ * locks for two rounds of consensus.
+ */
+const cutShareMax = 0.03;
 /** A key with at least this share of the requests is reported as hot. */
 const hotShare = 0.5;
 /** After this time, the rate counts half. */
@@ -20,6 +25,12 @@ export type LoadDivision =
   | { readonly kind: "key"; readonly key: Uint8Array; readonly leftFraction: number }
   | { readonly kind: "hotKey"; readonly key: Uint8Array; readonly fraction: number };
 
+interface Sample {
+  readonly key: Uint8Array;
+  /** Of a commit with several writes: the first and the last. */
+  readonly written: { readonly first: Uint8Array; readonly last: Uint8Array } | undefined;
+}
+
 /**
  * Measures the load of one replica: how many requests, how many bytes, and on which keys. Counting takes a
  * few nanoseconds per request. One in eight requests has one key sampled, in a reservoir (Vitter, "Random
@@ -27,7 +38,7 @@ export type LoadDivision =
  * the last seconds.
  */
 export class LoadSampler {
-  readonly #samples: Uint8Array[] = [];
+  readonly #samples: Sample[] = [];
   /** Requests sampled since the reservoir was first full. */
   #offered = 0;
   #random: number;
@@ -88,11 +99,11 @@ export class LoadSampler {
     this.#bytesPerSecond = 0;
   }
 
-  /** Where to split so that both halves get their share of the load; undefined if no key does that. */
+  /** Where to split so that both halves get their share of the load, and few commits lie in both; undefined if no key does that. */
   divide(): LoadDivision | undefined {
     const count = this.#samples.length;
     if (count < samplesMin) return undefined;
-    const sorted = this.#samples.toSorted(compareBytes);
+    const sorted = this.#samples.map(({ key }) => key).sort(compareBytes);
     let best: { readonly key: Uint8Array; readonly left: number } | undefined;
     let hot: { readonly key: Uint8Array; readonly run: number } | undefined;
     for (let at = 0; at < count;) {
@@ -101,9 +112,9 @@ export class LoadSampler {
       let end = at + 1;
       while (end < count && equalBytes(sorted[end] ?? key, key)) end++;
       if (hot === undefined || end - at > hot.run) hot = { key, run: end - at };
-      if (best === undefined || Math.abs(at * 2 - count) < Math.abs(best.left * 2 - count)) {
-        best = { key, left: at };
-      }
+      const isNearer =
+        best === undefined || Math.abs(at * 2 - count) < Math.abs(best.left * 2 - count);
+      if (isNearer && this.#countCut(key) <= count * cutShareMax) best = { key, left: at };
       at = end;
     }
     if (best !== undefined) {
@@ -116,14 +127,24 @@ export class LoadSampler {
     return { kind: "hotKey", key: hot.key, fraction: hot.run / count };
   }
 
+  /** The commits that a split at this key would make ones across ranges. */
+  #countCut(key: Uint8Array): number {
+    return this.#samples.filter(
+      ({ written }) =>
+        written !== undefined &&
+        compareBytes(written.first, key) < 0 &&
+        compareBytes(key, written.last) <= 0,
+    ).length;
+  }
+
   #look(request: RangeRequest): void {
     const key = this.#keyOf(request);
     if (key === undefined) return;
     this.#offered++;
     const at =
       this.#samples.length < samplesMax ? this.#samples.length : this.#below(this.#offered);
-    // A copy, since the key may be a view into megabytes of a load.
-    if (at < samplesMax) this.#samples[at] = Buffer.from(key);
+    // Copies, since a key may be a view into megabytes of a load.
+    if (at < samplesMax) this.#samples[at] = { key: Buffer.from(key), written: writtenBy(request) };
   }
 
   /** One key of the request. Undefined for requests that are not load of their own, such as clean-up. */
@@ -165,6 +186,13 @@ export class LoadSampler {
     this.#random = x >>> 0;
     return this.#random % bound;
   }
+}
+
+function writtenBy(request: RangeRequest): Sample["written"] {
+  if (request.kind !== "commit") return undefined;
+  const [first, last] = [request.writes[0], request.writes.at(-1)];
+  if (first === undefined || last === undefined || first === last) return undefined;
+  return { first: Buffer.from(first.key), last: Buffer.from(last.key) };
 }
 
 /**
