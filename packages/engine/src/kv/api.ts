@@ -112,6 +112,11 @@ export interface LockOptions {
    * is a value does not depend on that commit.
    */
   readonly takesPending?: boolean;
+  /**
+   * With `skip`: keys that were written after the snapshot are skipped too, as they would have been a moment earlier. Under
+   * `repeatableRead` they are 40001 all the same, as in PostgreSQL.
+   */
+  readonly skipsChanged?: boolean;
 }
 
 export interface TableLockOptions extends Pick<LockOptions, "timeoutMs" | "mayStay"> {
@@ -218,6 +223,8 @@ export interface ReadOptions {
    * whichever these are. The locked ones are checked all the same.
    */
   readonly isUnchecked?: boolean;
+  /** Of keys: nothing rests on this read, not even a move of the snapshot. The caller locks them next, or reads them again. */
+  readonly isTentative?: boolean;
   /**
    * No version above the snapshot is uncertain here: whoever writes these keys also writes one that the transaction has read, and
    * that read would have met it.

@@ -18,6 +18,7 @@ import type { WatchedSpans } from "./watched-spans.ts";
  *   tracked keys            │ yes                             │ if serializable
  *   untracked keys          │ unless `outdatedAt` answers     │ no
  *   reads with isUnchecked  │ yes                             │ no
+ *   reads with isTentative  │ no                              │ no
  *   watched spans           │ unless a promise covers them    │ unless a promise covers them
  *   a snapshot in the past  │ never: the past does not change │ never
  *
@@ -67,6 +68,8 @@ export class TransactionReads {
     for (const key of keys) {
       if (this.#outdated !== undefined) this.#requireCurrent({ start: key, end: keyAfter(key) });
       const isUntracked = untracked !== undefined && containsKey(untracked, key);
+      // The catalog's version may be read along with a row.
+      if (options?.isTentative === true && !isUntracked) continue;
       (isUnchecked || isUntracked ? this.#unchecked : this.#checked).addKey(key);
     }
   }

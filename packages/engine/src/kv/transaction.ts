@@ -1,11 +1,10 @@
 import { assert, unreachable } from "#base/assert.ts";
-import { compareBytes, equalBytes, hex, keyAfter } from "#base/bytes.ts";
+import { equalBytes, hex, keyAfter } from "#base/bytes.ts";
 import { isSqlError, SqlError } from "#base/errors.ts";
-import { isBefore, type Timestamp } from "#base/hlc.ts";
+import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { tableSpan } from "#base/keys.ts";
 import type { EncodedWrites } from "#range/encoded-writes.ts";
-import type { PendingCommit } from "#range/pending-commit.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
 import { newTransactionId } from "#range/transaction-id.ts";
 import { WriterLabels } from "#range/writer-labels.ts";
@@ -32,6 +31,7 @@ import { commitDependent, commitTransaction } from "./commit.ts";
 import { commitWrittenAhead } from "./commit-across-ranges.ts";
 import { CommitDependencies } from "./commit-dependencies.ts";
 import type { CommitBasis, CommitPlan, CommitResult, TransactionNode } from "./commit-plan.ts";
+import { LockingReads } from "./locking-reads.ts";
 import { partsOfSpans } from "./over-ranges.ts";
 import { refreshBasis } from "./refresh.ts";
 import { SearchTime } from "./search-time.ts";
@@ -43,7 +43,6 @@ import { WriteBuffer } from "./write-buffer.ts";
 const labelLengthMax = 200;
 /** Nobody would see the deadlock if the holder of a lock waited for the intents that were written ahead. */
 const aheadWaitMsMax = 5_000;
-const noPlaces: ReadonlySet<number> = new Set();
 
 /** The coordinator of one transaction, at the node where its client is. See KvTransaction. */
 export class Transaction implements KvTransaction {
@@ -57,7 +56,7 @@ export class Transaction implements KvTransaction {
   #idBytes: Uint8Array | undefined;
   #locks: TransactionLocks | undefined;
   #ahead: WriteAhead | undefined;
-  #dependencies: CommitDependencies | undefined;
+  #locking: LockingReads | undefined;
   readonly #writers = new WriterLabels();
   #newest: { readonly key: Uint8Array; readonly timestamp: Timestamp } | undefined;
   #state: "open" | "committing" | "finished" = "open";
@@ -128,7 +127,7 @@ export class Transaction implements KvTransaction {
         places.push(at);
       }
     }
-    if (missing.length < keys.length && !this.#isSettled) await this.settle();
+    if (missing.length < keys.length && this.#unsettled !== undefined) await this.settle();
     if (missing.length === 0) return values;
     const found = snapshot.getNow(missing, options) ?? (await snapshot.get(missing, options));
     for (const [at, place] of places.entries()) values[place] = found[at];
@@ -142,14 +141,15 @@ export class Transaction implements KvTransaction {
     this.#expectOpen();
     for (const key of keys) {
       const own = this.#buffer.find(key);
-      if (own !== undefined) return keys.length === 1 && this.#isSettled ? [own.value] : undefined;
+      if (own !== undefined)
+        return keys.length === 1 && this.#unsettled === undefined ? [own.value] : undefined;
     }
     return this.#snapshot.getNow(keys, options);
   }
 
   async scan(span: Span, options?: ScanOptions): Promise<ScanChunk> {
     this.#expectOpen();
-    if (this.#dependencies?.isSettledIn(span) === false) await this.settle();
+    if (this.#unsettled?.isSettledIn(span) === false) await this.settle();
     return this.#snapshot.scan(span, options);
   }
 
@@ -210,99 +210,25 @@ export class Transaction implements KvTransaction {
 
   async lock(keys: readonly Uint8Array[], options: LockOptions): Promise<LockedKeys> {
     this.#expectWritable("lock rows");
-    const values = keys.map((key) => this.#buffer.find(key)?.value);
-    if (!this.#isSettled && values.some((value) => value !== undefined)) await this.settle();
-    const skipped = new Set<number>();
-    const locks = this.#lockTable();
-    const snapshot = this.#snapshot;
     const startMs = this.#node.runtime.clock.monotonicMs();
-    let left = [...keys.keys()].sort((a, b) => compareBytes(keyAt(keys, a), keyAt(keys, b)));
-    while (left.length > 0) {
-      const wanted = left.map((place) => keyAt(keys, place));
-      const part = await locks.lockSome(wanted, options);
-      const { seen, location } = part;
-      let found = part.values;
-      if (seen !== undefined) {
-        const taken = wanted.slice(0, part.values.length).filter((_, at) => !part.skipped.has(at));
-        if (seen.pending !== undefined) this.#dependOn(firstOf(taken), seen.pending);
-        const onlyExistence = options.onlyExistence === true;
-        if (this.#isolation !== "serializable" || onlyExistence) {
-          locks.expect(taken, options.strength, seen.timestamp);
-        }
-        if (!onlyExistence && this.#mayKeepSnapshot(taken, options, seen.writtenAt)) {
-          const older = (await snapshot.get(taken))[Symbol.iterator]();
-          found = found.map((_, at) => (part.skipped.has(at) ? undefined : older.next().value));
-        } else if (!onlyExistence) {
-          if (!(await snapshot.see(location, seen, options.mayStay)))
-            return { values, skipped, isStale: true };
-          // Another read has moved the snapshot past this time, so read again.
-          if (snapshot.isPast(seen.timestamp)) continue;
-          if (options.isUnread !== true) snapshot.trackKeys(taken);
-        }
-      }
-      for (const [at, value] of found.entries()) {
-        const place = left[at];
-        assert(place !== undefined, "more keys were locked than asked for");
-        if (part.skipped.has(at)) skipped.add(place);
-        else if (this.#buffer.find(keyAt(keys, place)) === undefined) values[place] = value;
-      }
-      left = left.slice(part.values.length);
-    }
-    this.#options.trace?.add("lock wait", startMs, keys.length);
-    return { values, skipped, isStale: false };
-  }
-
-  /**
-   * A `keyShare` lock lets others change the rest of a row, so a statement that is run again could be stale for ever.
-   * Once the lock is older than the snapshot, the version at the snapshot has the key that is kept, and will do.
-   */
-  #mayKeepSnapshot(
-    keys: readonly Uint8Array[],
-    { strength }: LockOptions,
-    writtenAt: Timestamp,
-  ): boolean {
-    const { timestamp } = this.#snapshot;
-    if (this.#isolation !== "readCommitted" || strength !== "keyShare") return false;
-    if (timestamp === undefined || !isBefore(timestamp, writtenAt)) return false;
-    return keys.every((key) => this.#lockTable().isKeptAt(key, timestamp));
+    const locked = await this.#lockingReads().lock(keys, options);
+    if (!locked.isStale) this.#options.trace?.add("lock wait", startMs, keys.length);
+    return locked;
   }
 
   lockNow(key: Uint8Array, options: Omit<LockOptions, "timeoutMs">): LockedKeys | undefined {
     this.#expectWritable("lock rows");
-    const own = this.#buffer.find(key);
-    if (own !== undefined && !this.#isSettled) return undefined;
-    const locks = this.#lockTable();
-    const part = locks.lockNow(key, options);
-    if (part === undefined) return undefined;
-    const { location, answer } = part;
-    const keys = [key];
-    const onlyExistence = options.onlyExistence === true;
-    if (!onlyExistence) {
-      if (!this.#snapshot.seeNow(location, answer)) return undefined;
-      this.#snapshot.trackKeys(keys);
-    }
-    if (this.#isolation !== "serializable" || onlyExistence) {
-      locks.expect(keys, options.strength, answer.timestamp);
-    }
-    if (answer.pending !== undefined) this.#dependOn(key, answer.pending);
-    return {
-      values: own === undefined ? answer.values : [own.value],
-      skipped: noPlaces,
-      isStale: false,
-    };
-  }
-
-  #dependOn(key: Uint8Array, commit: PendingCommit): void {
-    this.#dependencies ??= new CommitDependencies(this.#node.router, this.#options);
-    this.#dependencies.add(key, commit);
-  }
-
-  get #isSettled(): boolean {
-    return this.#dependencies?.isSettled !== false;
+    return this.#lockingReads().lockNow(key, options);
   }
 
   settle(): Promise<void> | undefined {
-    return this.#isSettled ? undefined : this.#dependencies?.settle();
+    return this.#unsettled?.settle();
+  }
+
+  /** Undefined once all commits that it has built on are applied. */
+  get #unsettled(): CommitDependencies | undefined {
+    const dependencies = this.#locking?.dependencies;
+    return dependencies?.isSettled === false ? dependencies : undefined;
   }
 
   isContended(key: Uint8Array): boolean {
@@ -458,10 +384,10 @@ export class Transaction implements KvTransaction {
   #commit(plan: CommitPlan): Promise<CommitResult> {
     const ahead = this.#ahead;
     if (ahead !== undefined) return this.#commitAhead(plan, ahead);
-    const dependencies = this.#dependencies;
-    return dependencies?.isSettled === false
-      ? commitDependent(this.#node, plan, dependencies)
-      : commitTransaction(this.#node, plan);
+    const unsettled = this.#unsettled;
+    return unsettled === undefined
+      ? commitTransaction(this.#node, plan)
+      : commitDependent(this.#node, plan, unsettled);
   }
 
   async #commitAhead(plan: CommitPlan, ahead: WriteAhead): Promise<CommitResult> {
@@ -517,6 +443,16 @@ export class Transaction implements KvTransaction {
     this.#expectWritable("write");
     this.#writers.wrote(key, this.#label);
     this.#buffer.set(key, value, mustBeAbsent, this.#sinceOf(key));
+  }
+
+  #lockingReads(): LockingReads {
+    return (this.#locking ??= new LockingReads({
+      isolation: this.#isolation,
+      locks: this.#lockTable(),
+      snapshot: this.#snapshot,
+      buffer: this.#buffer,
+      dependencies: new CommitDependencies(this.#node.router, this.#options),
+    }));
   }
 
   #lockTable(): TransactionLocks {
@@ -585,12 +521,6 @@ export class Transaction implements KvTransaction {
     const { label = "" } = this.#options;
     return (typeof label === "string" ? label : label()).slice(0, labelLengthMax);
   };
-}
-
-function keyAt(keys: readonly Uint8Array[], place: number): Uint8Array {
-  const key = keys[place];
-  assert(key !== undefined, "no key at that place");
-  return key;
 }
 
 function firstOf<Item>(items: readonly Item[]): Item {

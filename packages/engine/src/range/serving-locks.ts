@@ -185,9 +185,10 @@ export class ServingLocks {
     const { keys } = request;
     const now = hlc.now();
     const rows = this.#rowsOfTable(request);
+    const taken = skipped.size === 0 ? keys : keys.filter((_, at) => !skipped.has(at));
     const writer =
       rows === undefined
-        ? range.latches.findWriterOfKeys(keys, now)
+        ? range.latches.findWriterOfKeys(taken, now)
         : range.latches.findWriterInSpan(rows, now);
     if (writer !== undefined) {
       const early = this.#readPending(request, now);

@@ -11,6 +11,7 @@ import { collectGarbage } from "./garbage.ts";
 import { MemoryStore, MemoryTables } from "./memory-store.ts";
 import type { OrderedRange, TableName } from "./ordered-store.ts";
 import { Store } from "./store.ts";
+import { decodeRunBatch, encodeWriteBatch } from "./write-batch.ts";
 
 const at = (wallMs: number): Timestamp => ({ wallMs, logical: 0 });
 const keyOf = (number: number) => Buffer.from(String(number).padStart(4, "0"));
@@ -46,7 +47,9 @@ async function openWorld(seed: number) {
       value: value === undefined ? undefined : Buffer.from(value),
     }));
     const batch = { timestamp, tag: Buffer.alloc(8), writes };
-    store.apply({ rangeId: 1, appliedIndex: ++index, batch });
+    const run = ++index % 2 === 0 ? decodeRunBatch(encodeWriteBatch(batch), 8) : undefined;
+    const change = run === undefined ? { batch } : { runBatches: [run] };
+    store.apply({ rangeId: 1, appliedIndex: index, ...change });
   };
   return { clock, random, backend, store, write };
 }
@@ -116,7 +119,7 @@ test("the next job of a queue is found at once, however many went through it", a
     return { job: rows[0] && numberOf(rows[0].key), visits: backend.visits };
   };
   expect(next()).toEqual({ job: 5_000, visits: 5_001 });
-  expect(next()).toEqual({ job: 5_000, visits: 2 });
+  expect(next()).toEqual({ job: 5_000, visits: 1 });
   expect(next(true)).toEqual({ job: undefined, visits: 1 });
   for (let job = 5_000; job < 5_100; job++) {
     write(at(job), [job], undefined);
@@ -130,4 +133,34 @@ test("the next job of a queue is found at once, however many went through it", a
   }
   expect(next().visits).toBeLessThan(110);
   expect(next().visits).toBeLessThan(12);
+});
+
+test("jobs that are done and not flushed yet are passed once, and a job that comes in among them is found", async () => {
+  const { clock, backend, store, write } = await openWorld(2);
+  const jobs = Array.from({ length: 1_000 }, (_, number) => number);
+  write(at(1), jobs, "job");
+  await clock.run(store.flush());
+  const next = (readAt: number) => {
+    backend.visits = 0;
+    const span = { start: keyOf(0), end: keyOf(2_000) };
+    const { rows } = store.scan({ span, timestamp: at(readAt), rowsMax: 1 });
+    return { job: rows[0] && numberOf(rows[0].key), visits: backend.visits };
+  };
+  write(at(2), jobs.slice(0, 300), undefined);
+  expect([next(2), next(2)]).toEqual([
+    { job: 300, visits: 301 },
+    { job: 300, visits: 1 },
+  ]);
+  write(at(3), jobs.slice(300, 600), undefined);
+  expect([next(3), next(3)]).toEqual([
+    { job: 600, visits: 301 },
+    { job: 600, visits: 1 },
+  ]);
+  expect([next(2), next(1)]).toEqual([
+    { job: 300, visits: 1 },
+    { job: 0, visits: 1 },
+  ]);
+  write(at(4), [450], "again");
+  // A reader that cannot see the job must not conclude that there is none.
+  expect([next(3).job, next(4).job, next(2).job]).toEqual([600, 450, 300]);
 });

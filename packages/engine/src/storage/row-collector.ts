@@ -52,6 +52,7 @@ export class RowCollector implements Collector {
   readonly #rows: ScanRow[] = [];
   #bytes = 0;
   #keysSeen = 0;
+  #headCount: number | undefined;
   #lastKey: Uint8Array | undefined;
   uncertain: ScanResult["uncertain"];
 
@@ -66,10 +67,16 @@ export class RowCollector implements Collector {
     return this.#lastKey !== undefined || this.uncertain !== undefined;
   }
 
+  /** The deleted keys that it has met before its first row. */
+  get headCount(): number {
+    return this.#headCount ?? this.#keysSeen;
+  }
+
   /** Adds a row that owns its bytes. An absent value is a deleted key. */
   take(key: Uint8Array, value: Uint8Array | undefined): void {
     this.#keysSeen++;
     if (value !== undefined) {
+      this.#headCount ??= this.#keysSeen - 1;
       this.#rows.push({ key, value });
       this.#bytes += key.length + value.length;
     }

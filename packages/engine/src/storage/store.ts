@@ -8,6 +8,7 @@ import { wholeSpan } from "#base/keys.ts";
 import type { Clock, Disk, Runtime } from "#runtime/ports.ts";
 import { BlockScans } from "./block-scan.ts";
 import { Changes } from "./changes.ts";
+import { DeletedHeads } from "./deleted-heads.ts";
 import { DiskReserve } from "./disk-reserve.ts";
 import { FlushedLayers } from "./flushed-layers.ts";
 import { readFlushedTimestamp } from "./flushed-timestamp.ts";
@@ -105,6 +106,7 @@ export class Store {
   readonly #flushed: FlushedLayers;
   readonly #flusher: LayerFlusher;
   readonly #reader: StoreReader;
+  readonly #heads: DeletedHeads;
   /** Scans of whole tables, in columns. */
   readonly blocks: BlockScans;
   readonly integrity: Integrity;
@@ -154,6 +156,7 @@ export class Store {
       layers: () => this.#layers,
       flushed: this.#flushed,
     });
+    this.#heads = new DeletedHeads(this.#reader, this.changes);
     this.runWritesMin = options.runWritesMin ?? runWritesMin;
     this.#intents = new Intents(backend, runtime.clock, {
       bytesMax: options.intentBytesMax ?? 8 * 2 ** 20,
@@ -187,8 +190,14 @@ export class Store {
       this.#setLayers([new OverlayLayer(), ...this.#layers]);
     }
     const layer = this.#activeLayer();
-    if (batch !== undefined) layer.add(rangeId, batch, 0, batch.writes.length);
-    if (runBatches !== undefined) for (const each of runBatches) layer.addRun(rangeId, each);
+    if (batch !== undefined) {
+      layer.add(rangeId, batch, 0, batch.writes.length);
+      this.#heads.written(batch.writes);
+    }
+    for (const each of runBatches ?? none) {
+      layer.addRun(rangeId, each);
+      this.#heads.writtenRun(each.writes);
+    }
     const { runs } = this.#intents;
     if (removedRuns !== undefined) for (const each of removedRuns) runs.remove(each, layer);
     if (intents !== undefined) this.#applyIntents(layer, intents);
@@ -215,6 +224,7 @@ export class Store {
       await this.#runtime.clock.yield();
     }
     this.#advance(rangeId, appliedIndex);
+    this.#heads.clear();
     if (intents !== undefined) this.#applyIntents(layer, intents);
     if (state !== undefined) this.#applyState(layer, rangeId, state);
     layer.setApplied(rangeId, appliedIndex);
@@ -408,7 +418,7 @@ export class Store {
   }
 
   scan(request: ScanRequest): ScanResult {
-    return this.#reader.scan(request);
+    return request.reverse === true ? this.#reader.scan(request) : this.#heads.scan(request);
   }
 
   /** Makes everything applied so far durable. Concurrent calls share one flush. */
@@ -472,6 +482,7 @@ export class Store {
     );
     this.#ranges.set(rangeId, record);
     this.#reader.forget();
+    this.#heads.clear();
     this.#flushed.forget(maxTimestamp);
   }
 
@@ -575,6 +586,7 @@ export class Store {
   }
 }
 
+const none: readonly never[] = [];
 const runWritesMin = 64;
 /** Writes added to a layer in one go. */
 const sliceWrites = 1_000;

@@ -144,10 +144,13 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
     return this.#async(() => keys.map((key) => this.#read(keyText(key), options)));
   }
 
-  getManyNow(keys: readonly Uint8Array[]): readonly (Uint8Array | undefined)[] | undefined {
+  getManyNow(
+    keys: readonly Uint8Array[],
+    options?: ReadOptions,
+  ): readonly (Uint8Array | undefined)[] | undefined {
     assert(!this.#isFinished, "the transaction is finished");
     this.#options.signal?.throwIfAborted();
-    return this.#buffer.size > 0 ? undefined : keys.map((key) => this.#read(keyText(key)));
+    return this.#buffer.size > 0 ? undefined : keys.map((key) => this.#read(keyText(key), options));
   }
 
   scanNow(): undefined {
@@ -385,13 +388,16 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
     return this.#readSequence;
   }
 
-  #read(key: string, { isUnchecked = false }: ReadOptions = {}): Uint8Array | undefined {
+  #read(
+    key: string,
+    { isUnchecked = false, isTentative = false }: ReadOptions = {},
+  ): Uint8Array | undefined {
     const snapshot = this.#snapshot();
     const own = this.#buffer.get(key);
     if (own !== undefined && !own.mustBeAbsent) return own.value;
     if (isUnchecked || this.#isUntracked(key))
       this.#untrackedReads.push({ start: key, end: `${key}\0` });
-    else this.#points.add(key);
+    else if (!isTentative) this.#points.add(key);
     if (own !== undefined) return own.value;
     return visible(this.#kv.versions.get(key), snapshot);
   }

@@ -189,6 +189,13 @@ export function callsVolatile(expression: Expression): boolean {
   );
 }
 
+/** Whether it follows from the row at hand, without any effect or further read. */
+export function isOfRowAlone(expression: Expression): boolean {
+  return (
+    !callsVolatile(expression) && !someExpression(expression, ({ kind }) => kind === "subquery")
+  );
+}
+
 /** A column of the row at hand, wherever it is mentioned. */
 export interface SlotReference {
   readonly slot: number;

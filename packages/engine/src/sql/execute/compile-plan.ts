@@ -7,6 +7,7 @@ import {
   childrenOf,
   someExpression,
   takesLocks,
+  isOfRowAlone,
 } from "#sql/bind/expression-walk.ts";
 import { changesData, inputsOf, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type {
@@ -556,12 +557,12 @@ function scansOf(plan: QueryPlan): readonly ScanPlan[] {
   }
 }
 
-/** A read by the whole primary key and nothing else. */
+/** A read by the whole primary key, with a filter at most that may be evaluated again. */
 function readsOneRow({ table, indexId, constraint, filter }: ScanPlan): boolean {
   const { primaryIndex } = table;
   return (
     indexId === primaryIndex.id &&
-    filter === undefined &&
+    (filter === undefined || isOfRowAlone(filter)) &&
     constraint !== undefined &&
     constraint.points === undefined &&
     constraint.anyOf === undefined &&

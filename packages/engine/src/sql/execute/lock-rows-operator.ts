@@ -8,6 +8,7 @@ import { batchRowsMax, evaluateOne } from "./operator.ts";
 import type { Batch, Compiled, Operator, RowMaker } from "./operator.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { TableCodec } from "./row-codec.ts";
+import type { LockRequest } from "./statement-run.ts";
 
 /** How many rows the LIMIT right above takes, so that no others are locked. */
 export interface WantedRows {
@@ -18,7 +19,7 @@ export interface WantedRows {
 }
 
 interface CompiledLock {
-  readonly lock: RowLock;
+  readonly lock: LockRequest;
   readonly codec: TableCodec;
   readonly key: RowMaker;
 }
@@ -39,7 +40,8 @@ export class LockRowsOperator implements Operator {
     this.#input = input;
     this.#wanted = wanted;
     this.#locks = plan.locks.map((lock) => ({
-      lock,
+      // The rows were read at the snapshot. Another worker of a queue may have finished with one since.
+      lock: { ...lock, skipsChanged: lock.conflict === "skip" && lock.strength !== "keyShare" },
       codec: tableCodec(lock.table),
       key: maker(lock),
     }));

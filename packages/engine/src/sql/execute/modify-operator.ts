@@ -1,6 +1,6 @@
 import { andThen, type Eventual } from "#base/and-then.ts";
 import type { DeletePlan, ModifyPlan, QueryPlan, UpdatePlan } from "#sql/bind/query-plan.ts";
-import { callsVolatile, someExpression } from "#sql/bind/expression-walk.ts";
+import { isOfRowAlone } from "#sql/bind/expression-walk.ts";
 import { unreachable } from "#base/assert.ts";
 import { generatedFrom } from "#catalog/changed-table.ts";
 import { isReferable, type TableDescriptor } from "#catalog/descriptor.ts";
@@ -219,10 +219,7 @@ function showsNothing(plan: UpdatePlan): boolean {
     ...assignments.map(({ value }) => value),
     ...checks.map(({ condition }) => condition),
   ];
-  return !expressions.some(
-    (expression) =>
-      callsVolatile(expression) || someExpression(expression, ({ kind }) => kind === "subquery"),
-  );
+  return expressions.every(isOfRowAlone);
 }
 
 /** A scan finds each row once, whatever is done with it afterwards row by row. */

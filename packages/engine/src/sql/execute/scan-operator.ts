@@ -45,6 +45,8 @@ const gatheredBytesMax = 256 * 1024;
 /** A lookup takes no further outer row once it has so many keys. Each may bring an array of them. */
 const lookupKeysMax = 16 * batchRowsMax;
 
+const tentatively: ReadOptions = { isTentative: true };
+
 /** For a scan by whole primary key, whose one row is locked by the request that reads it. */
 export interface ScanLock extends LockRequest {
   /** Only where statements lock what they write, or another transaction has locked the row. */
@@ -278,11 +280,39 @@ export class ScanOperator implements Operator {
     if (keys.length === 0) return [];
     const { run } = frame;
     const lock = this.#lock;
-    const reading =
-      lock !== undefined && (run.locksWrites || !lock.isImplicit || isContended(keys, run))
-        ? andThen(run.lock(keys, lock), ({ values }) => values)
-        : run.getMany(keys, this.#reading);
+    const locks =
+      lock !== undefined && (run.locksWrites || !lock.isImplicit || isContended(keys, run));
+    if (locks && this.#filter !== undefined)
+      return this.#lockIfKept(keys, lock, this.#filter, frame);
+    const reading = locks
+      ? andThen(run.lock(keys, lock), ({ values }) => values)
+      : run.getMany(keys, this.#reading);
     return andThen(reading, (values) => this.#rowsOfKeys(keys, values, frame));
+  }
+
+  /**
+   * As in PostgreSQL, a row that fails the filter is neither locked nor waited for, and one that passes is looked at again as it is
+   * under the lock. A change in between is no conflict then.
+   */
+  async #lockIfKept(
+    keys: readonly Uint8Array[],
+    lock: ScanLock,
+    filter: Compiled,
+    frame: Frame,
+  ): Promise<FetchedRows> {
+    const { run } = frame;
+    const rowsOf = async (reading: Eventual<readonly (Uint8Array | undefined)[]>) =>
+      this.#rowsOfKeys(keys, await reading, frame);
+    const isKept = async ([row]: FetchedRows) =>
+      row !== undefined && (await evaluateOne(filter, row, frame)) === true;
+    if (!(await isKept(await rowsOf(run.getMany(keys, tentatively))))) {
+      const seen = await rowsOf(run.getMany(keys));
+      if (!(await isKept(seen))) return seen;
+    }
+    const rows = await rowsOf((await run.lock(keys, lock)).values);
+    // That it fails now would tell of a commit that may still be pending.
+    if (lock.takesPending === true && !(await isKept(rows))) await run.transaction.settle();
+    return rows;
   }
 
   #rowsOfKeys(

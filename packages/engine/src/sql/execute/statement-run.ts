@@ -120,7 +120,7 @@ export interface StatementRunOptions {
 /** How a statement locks a row. */
 export interface LockRequest extends Pick<
   LockOptions,
-  "strength" | "conflict" | "onlyExistence" | "takesPending"
+  "strength" | "conflict" | "onlyExistence" | "takesPending" | "skipsChanged"
 > {
   /** For the error if the row cannot be locked. */
   readonly table: { readonly name: string };
@@ -391,20 +391,14 @@ export class StatementRun {
     return this.verifyCatalog(only)?.then(() => locked) ?? locked;
   }
 
-  async #lockWaiting(
-    keys: readonly Uint8Array[],
-    { strength, conflict, table, onlyExistence = false, takesPending = false }: LockRequest,
-  ): Promise<LockedKeys> {
+  async #lockWaiting(keys: readonly Uint8Array[], request: LockRequest): Promise<LockedKeys> {
+    const { strength, conflict, table } = request;
+    const { onlyExistence = false, takesPending = false, skipsChanged = false } = request;
     const timeoutMs = this.lockTimeoutMs;
+    const options = { strength, conflict, timeoutMs, onlyExistence, takesPending, skipsChanged };
     let locked: LockedKeys;
     try {
-      const locking = this.transaction.lock(keys, {
-        strength,
-        conflict,
-        timeoutMs,
-        onlyExistence,
-        takesPending,
-      });
+      const locking = this.transaction.lock(keys, options);
       locked = await this.pacer.place.releaseWhile("lock", locking);
     } catch (error) {
       const isRefused = isSqlError(error) && error.condition === "lock_not_available";

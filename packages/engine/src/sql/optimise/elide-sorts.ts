@@ -32,31 +32,48 @@ export function elideSorts(plan: QueryPlan): QueryPlan {
   return mapInputs(plan, elideSorts);
 }
 
+/** What a LIMIT takes of the rows below it. */
+interface Taken {
+  readonly isLimited: boolean;
+  /** Undefined: all of them, or an unknown number. */
+  readonly count: Expression | undefined;
+  /** SKIP LOCKED lies between, so that it may take more. */
+  readonly mayTakeMore: boolean;
+}
+
 function elideUnderLimit(limit: LimitPlan): QueryPlan {
-  const count = rowsTaken(limit);
-  if (limit.input.kind === "project" && limit.input.input.kind === "sort") {
-    // A projection above the sort gives as many rows as it gets.
-    const { input: sort } = limit.input;
-    const below = sortUnderLimit(sort, limit, count);
-    return { ...limit, input: { ...limit.input, input: below } };
+  const taken = {
+    isLimited: limit.limit !== undefined,
+    count: rowsTaken(limit),
+    mayTakeMore: false,
+  };
+  return { ...limit, input: elideForFirstRows(limit.input, taken) };
+}
+
+function elideForFirstRows(plan: QueryPlan, taken: Taken): QueryPlan {
+  if (plan.kind === "sort") return sortUnderLimit(plan, taken);
+  if (plan.kind === "lockRows") {
+    const mayTakeMore = taken.mayTakeMore || plan.locks.some(({ conflict }) => conflict === "skip");
+    return { ...plan, input: elideForFirstRows(plan.input, { ...taken, mayTakeMore }) };
   }
-  if (limit.input.kind === "sort") {
-    return { ...limit, input: sortUnderLimit(limit.input, limit, count) };
+  // A projection gives as many rows as it gets.
+  if (plan.kind === "project" && (plan.input.kind === "sort" || plan.input.kind === "lockRows")) {
+    return { ...plan, input: elideForFirstRows(plan.input, taken) };
   }
-  const input = elideSorts(limit.input);
-  return { ...limit, input: count === undefined ? input : hintScan(input, count) };
+  const input = elideSorts(plan);
+  return taken.count === undefined ? input : hintScan(input, taken.count);
 }
 
 function sortUnderLimit(
   sort: QueryPlan & { readonly kind: "sort" },
-  limit: LimitPlan,
-  count: Expression | undefined,
+  { isLimited, count, mayTakeMore }: Taken,
 ): QueryPlan {
-  const ordered = provideOrder(sort.input, sort.keys, limit.limit !== undefined);
+  const ordered = provideOrder(sort.input, sort.keys, isLimited);
   if (ordered === undefined) {
     const input = elideSorts(sort.input);
     const stopsEarly = sort.presortedCount !== undefined && count !== undefined;
-    return { ...sort, input: stopsEarly ? hintScan(input, count) : input, limitHint: count };
+    const limitHint = mayTakeMore ? undefined : count;
+    return { ...sort, input: stopsEarly ? hintScan(input, count) : input, limitHint };
   }
   const inner = elideSorts(ordered);
   return count === undefined ? inner : hintScan(inner, count);

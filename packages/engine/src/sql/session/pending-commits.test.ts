@@ -145,6 +145,51 @@ test.each([
   expect(await valueOf()).toBe(500);
 });
 
+test.each(["serializable", "read committed"])(
+  "stock is sold down to none, and no further, without a conflict at the level %s",
+  async (level) => {
+    const { time, clients, first, valueOf } = await open(100, 10);
+    await time.run(first("UPDATE t SET n = 25 WHERE id = 1"));
+    const answers: string[] = [];
+    const work = clients.map(async (client, number) => {
+      await client(`SET default_transaction_isolation = '${level}'`);
+      const sale = "UPDATE t SET n = n - 1 WHERE id = 1 AND n > 0";
+      for (let turn = 0; turn < 4; turn++) {
+        for (const text of number % 2 === 0 ? [sale] : ["BEGIN", sale, "COMMIT"]) {
+          answers.push((await client(text)).trim());
+        }
+      }
+    });
+    await time.run(Promise.all(work));
+    const changes = answers.filter((answer) => answer !== "BEGIN" && answer !== "COMMIT");
+    expect(changes.toSorted()).toEqual([
+      ...Array<string>(15).fill("UPDATE 0"),
+      ...Array<string>(25).fill("UPDATE 1"),
+    ]);
+    expect(await valueOf()).toBe(0);
+  },
+);
+
+test("that a condition fails only by a pending commit is not told before that is durable", async () => {
+  const { time, first, second, send } = await open(101);
+  await time.run(first(`${readCommitted}; UPDATE t SET n = 500 WHERE id = 1`));
+  await time.run(second(readCommitted));
+  let answer: string | undefined;
+  void second(`${increment} AND n < 100`).then((text) => (answer = text));
+  await time.runFor(2);
+  await send(first, "COMMIT");
+  expect(answer).toBeUndefined();
+  await time.runFor(2 * roundMs);
+  expect(answer).toContain("UPDATE 0");
+});
+
+test("a row that fails the condition is not waited for", async () => {
+  const { time, first, second, send } = await open(102);
+  await time.run(first(`${readCommitted}; ${increment}`));
+  await time.run(second(readCommitted));
+  expect((await send(second, `${increment} AND n > 100`)).early).toContain("UPDATE 0");
+});
+
 test("the wait for a commit that gets no majority ends at the statement's timeout", async () => {
   const { cluster, time, first, second, send } = await open(97);
   await time.run(second(`SET statement_timeout = 200; ${readCommitted}`));

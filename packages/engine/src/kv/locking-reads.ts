@@ -1,0 +1,149 @@
+import { assert } from "#base/assert.ts";
+import { compareBytes } from "#base/bytes.ts";
+import { isBefore, type Timestamp } from "#base/hlc.ts";
+import type { Isolation, LockedKeys, LockOptions } from "./api.ts";
+import type { CommitDependencies } from "./commit-dependencies.ts";
+import type { LockedPart, TransactionLocks } from "./transaction-locks.ts";
+import type { TransactionSnapshot } from "./transaction-snapshot.ts";
+import type { WriteBuffer } from "./write-buffer.ts";
+
+export interface LockingReadsParts {
+  readonly isolation: Isolation;
+  readonly locks: TransactionLocks;
+  readonly snapshot: TransactionSnapshot;
+  readonly buffer: WriteBuffer;
+  readonly dependencies: CommitDependencies;
+}
+
+type Values = readonly (Uint8Array | undefined)[];
+
+const noPlaces: ReadonlySet<number> = new Set();
+
+/**
+ * Locks keys for a transaction and reads them. A leaseholder answers with the newest values, so the snapshot must come to show
+ * those, and the transaction's own writes lie over them. See KvTransaction.lock.
+ */
+export class LockingReads {
+  readonly #parts: LockingReadsParts;
+
+  constructor(parts: LockingReadsParts) {
+    this.#parts = parts;
+  }
+
+  get dependencies(): CommitDependencies {
+    return this.#parts.dependencies;
+  }
+
+  async lock(keys: readonly Uint8Array[], options: LockOptions): Promise<LockedKeys> {
+    const { isolation, locks, buffer, dependencies } = this.#parts;
+    const values = keys.map((key) => buffer.find(key)?.value);
+    const hasOwn = values.some((value) => value !== undefined);
+    if (hasOwn && !dependencies.isSettled) await dependencies.settle();
+    const skipsChanged = options.skipsChanged === true && isolation !== "repeatableRead";
+    const skipped = new Set<number>();
+    let left = [...keys.keys()].sort((a, b) => compareBytes(keyAt(keys, a), keyAt(keys, b)));
+    let keysMax = Infinity;
+    while (left.length > 0) {
+      const wanted = left.slice(0, keysMax).map((place) => keyAt(keys, place));
+      const mark = skipsChanged ? locks.savepoint() : undefined;
+      let part = await locks.lockSome(wanted, options);
+      if (mark !== undefined && this.#isAboveSnapshot(part.seen?.writtenAt)) {
+        locks.rollbackTo(mark);
+        // The answer does not say which of several keys has changed.
+        keysMax = 1;
+        if (wanted.length > 1) continue;
+        part = { ...part, skipped: new Set([0]), seen: undefined };
+      }
+      const found = part.seen === undefined ? part.values : await this.#see(wanted, part, options);
+      if (found === "stale") return { values, skipped, isStale: true };
+      if (found === "again") continue;
+      for (const [at, value] of found.entries()) {
+        const place = left[at];
+        assert(place !== undefined, "more keys were locked than asked for");
+        if (part.skipped.has(at)) skipped.add(place);
+        else if (buffer.find(keyAt(keys, place)) === undefined) values[place] = value;
+      }
+      left = left.slice(part.values.length);
+    }
+    return { values, skipped, isStale: false };
+  }
+
+  lockNow(key: Uint8Array, options: Omit<LockOptions, "timeoutMs">): LockedKeys | undefined {
+    const { isolation, locks, snapshot, buffer, dependencies } = this.#parts;
+    const own = buffer.find(key);
+    // A key that is locked here could not be given back if it turns out to have changed.
+    if (options.skipsChanged === true) return undefined;
+    if (own !== undefined && !dependencies.isSettled) return undefined;
+    const part = locks.lockNow(key, options);
+    if (part === undefined) return undefined;
+    const { location, answer } = part;
+    const keys = [key];
+    const onlyExistence = options.onlyExistence === true;
+    if (!onlyExistence) {
+      if (!snapshot.seeNow(location, answer)) return undefined;
+      snapshot.trackKeys(keys);
+    }
+    if (isolation !== "serializable" || onlyExistence) {
+      locks.expect(keys, options.strength, answer.timestamp);
+    }
+    if (answer.pending !== undefined) dependencies.add(key, answer.pending);
+    return {
+      values: own === undefined ? answer.values : [own.value],
+      skipped: noPlaces,
+      isStale: false,
+    };
+  }
+
+  /** The values of a part as the transaction sees them from now on. */
+  async #see(
+    wanted: readonly Uint8Array[],
+    { location, seen, skipped, values }: LockedPart,
+    options: LockOptions,
+  ): Promise<Values | "stale" | "again"> {
+    assert(seen !== undefined, "a part without locks shows nothing");
+    const { isolation, locks, snapshot, dependencies } = this.#parts;
+    const taken = wanted.slice(0, values.length).filter((_, at) => !skipped.has(at));
+    if (seen.pending !== undefined) dependencies.add(keyAt(taken, 0), seen.pending);
+    const onlyExistence = options.onlyExistence === true;
+    if (isolation !== "serializable" || onlyExistence) {
+      locks.expect(taken, options.strength, seen.timestamp);
+    }
+    if (onlyExistence) return values;
+    if (this.#mayKeepSnapshot(taken, options, seen.writtenAt)) {
+      const older = (await snapshot.get(taken))[Symbol.iterator]();
+      return values.map((_, at) => (skipped.has(at) ? undefined : older.next().value));
+    }
+    if (!(await snapshot.see(location, seen, options.mayStay))) return "stale";
+    // Another read has moved the snapshot past this time.
+    if (snapshot.isPast(seen.timestamp)) return "again";
+    if (options.isUnread !== true) snapshot.trackKeys(taken);
+    return values;
+  }
+
+  /**
+   * A `keyShare` lock lets others change the rest of a row, so a statement that is run again could be stale for ever.
+   * Once the lock is older than the snapshot, the version at the snapshot has the key that is kept, and will do.
+   */
+  #mayKeepSnapshot(
+    keys: readonly Uint8Array[],
+    { strength }: LockOptions,
+    writtenAt: Timestamp,
+  ): boolean {
+    const { isolation, locks, snapshot } = this.#parts;
+    const { timestamp } = snapshot;
+    if (isolation !== "readCommitted" || strength !== "keyShare") return false;
+    if (timestamp === undefined || !isBefore(timestamp, writtenAt)) return false;
+    return keys.every((key) => locks.isKeptAt(key, timestamp));
+  }
+
+  #isAboveSnapshot(writtenAt: Timestamp | undefined): boolean {
+    const { timestamp } = this.#parts.snapshot;
+    return timestamp !== undefined && writtenAt !== undefined && isBefore(timestamp, writtenAt);
+  }
+}
+
+function keyAt(keys: readonly Uint8Array[], place: number): Uint8Array {
+  const key = keys[place];
+  assert(key !== undefined, "no key at that place");
+  return key;
+}

@@ -1,0 +1,74 @@
+import { expect, test } from "vitest";
+import { assert } from "#base/assert.ts";
+import { SimCluster } from "#testing/sim-cluster.ts";
+import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
+
+const jobCount = 120;
+
+async function open(seed: number) {
+  const cluster = new SimCluster(seed, { knobs: { rebalanceEnabled: false } });
+  await cluster.bootstrap(3);
+  const servers = await Promise.all([1, 2, 3].map((node) => SqlClient.onNode(cluster, node)));
+  const connect = async (nodeId: number) => {
+    const session = await servers[nodeId - 1]?.connect();
+    assert(session !== undefined, "no such node");
+    return async (text: string) => showResult(await runText(session, text));
+  };
+  const first = await connect(1);
+  await cluster.time.run(
+    first(`CREATE TABLE jobs (id int PRIMARY KEY, state text, runs int, due int);
+      CREATE INDEX ON jobs (due) WHERE state = 'new';
+      INSERT INTO jobs SELECT g, 'new', 0, -g FROM generate_series(1, ${jobCount}) g`),
+  );
+  return { time: cluster.time, connect, first };
+}
+
+const next = (count: number) =>
+  `SELECT id FROM jobs WHERE state = 'new' ORDER BY due LIMIT ${count} FOR UPDATE SKIP LOCKED`;
+
+test.each([
+  ["serializable", 1],
+  ["serializable", 3],
+  ["read committed", 3],
+])(
+  "workers on all nodes do each job once, without an error: %s, %i at a time",
+  async (level, count) => {
+    const { time, connect, first } = await open(110 + count);
+    const take = `UPDATE jobs SET state = 'done', runs = runs + 1 WHERE id = ANY (ARRAY(${next(count)}))`;
+    const work = async (nodeId: number): Promise<void> => {
+      const worker = await connect(nodeId);
+      for (let answer = ""; !answer.includes("UPDATE 0");) {
+        await worker(`BEGIN ISOLATION LEVEL ${level}`);
+        answer = await worker(take);
+        expect(answer + (await worker("COMMIT"))).not.toContain("ERROR");
+      }
+    };
+    await time.run(Promise.all([1, 1, 1, 2, 2, 2, 3, 3].map(work)));
+    expect(await time.run(first("SELECT count(*) FROM jobs WHERE runs = 1"))).toContain(
+      String(jobCount),
+    );
+  },
+);
+
+test.each([
+  ["SERIALIZABLE", String(jobCount - 1)],
+  ["REPEATABLE READ", "40001"],
+])("under %s, a job that has changed since the snapshot gives %s", async (level, answer) => {
+  const { time, connect, first } = await open(120);
+  const other = await connect(2);
+  await time.run(
+    first(`BEGIN ISOLATION LEVEL ${level}; SELECT count(*) FROM pg_class, jobs WHERE id = 0`),
+  );
+  await time.runFor(1_000);
+  await time.run(other(`UPDATE jobs SET runs = 7 WHERE id = ${jobCount}`));
+  expect(await time.run(first(next(1)))).toContain(answer);
+  // Its lock was given back.
+  await time.runFor(100);
+  expect(await time.run(other(next(1)))).toContain(String(jobCount));
+});
+
+test("the next job is found without reading those that wait behind it", async () => {
+  const { time, first } = await open(121);
+  const plan = await time.run(first(`EXPLAIN (ANALYZE, TIMING OFF, COSTS OFF) ${next(1)}`));
+  expect(plan).toMatch(/Index Scan using jobs_due_idx on jobs +\(actual rows=1 /);
+});
