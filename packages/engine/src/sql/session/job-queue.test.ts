@@ -5,7 +5,7 @@ import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
 
 const jobCount = 120;
 
-async function open(seed: number) {
+async function open(seed: number, backlog = jobCount) {
   const cluster = new SimCluster(seed, { knobs: { rebalanceEnabled: false } });
   await cluster.bootstrap(3);
   const servers = await Promise.all([1, 2, 3].map((node) => SqlClient.onNode(cluster, node)));
@@ -18,7 +18,7 @@ async function open(seed: number) {
   await cluster.time.run(
     first(`CREATE TABLE jobs (id int PRIMARY KEY, state text, runs int, due int);
       CREATE INDEX ON jobs (due) WHERE state = 'new';
-      INSERT INTO jobs SELECT g, 'new', 0, -g FROM generate_series(1, ${jobCount}) g`),
+      INSERT INTO jobs SELECT g, 'new', 0, -g FROM generate_series(1, ${backlog}) g`),
   );
   return { time: cluster.time, connect, first };
 }
@@ -27,17 +27,22 @@ const next = (count: number) =>
   `SELECT id FROM jobs WHERE state = 'new' ORDER BY due LIMIT ${count} FOR UPDATE SKIP LOCKED`;
 
 test.each([
-  ["serializable", 1],
-  ["serializable", 3],
-  ["read committed", 3],
+  ["serializable", 1, "one range"],
+  ["serializable", 3, "one range"],
+  ["serializable", 1, "two ranges"],
+  ["read committed", 3, "two ranges"],
 ])(
-  "workers on all nodes do each job once, without an error: %s, %i at a time",
-  async (level, count) => {
-    const { time, connect, first } = await open(110 + count);
+  "workers on all nodes do each job once, without an error: %s, %i at a time, %s",
+  async (level, count, ranges) => {
+    const { time, connect, first } = await open(110 + count, 0);
+    // Between the rows and their index.
+    if (ranges === "two ranges") await time.run(first("ALTER TABLE jobs SPLIT AT VALUES (1000)"));
     const take = `UPDATE jobs SET state = 'done', runs = runs + 1 WHERE id = ANY (ARRAY(${next(count)}))`;
+    let made = 0;
     const work = async (nodeId: number): Promise<void> => {
       const worker = await connect(nodeId);
-      for (let answer = ""; !answer.includes("UPDATE 0");) {
+      for (let answer = ""; made < jobCount || !answer.includes("UPDATE 0");) {
+        if (made < jobCount) await worker(`INSERT INTO jobs VALUES (${++made}, 'new', 0, ${made})`);
         await worker(`BEGIN ISOLATION LEVEL ${level}`);
         answer = await worker(take);
         expect(answer + (await worker("COMMIT"))).not.toContain("ERROR");

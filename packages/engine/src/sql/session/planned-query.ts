@@ -208,6 +208,15 @@ export class PlannedQuery {
     return countOf(this.plan, "modify") === 1 ? this.modify?.table : undefined;
   }
 
+  /** It has SKIP LOCKED somewhere. */
+  get skipsLocked(): boolean {
+    return (
+      countOf(this.plan, "lockRows", ({ locks }) =>
+        locks.some(({ conflict }) => conflict === "skip"),
+      ) > 0
+    );
+  }
+
   /** Its rows may be written ahead. */
   get insertsMany(): boolean {
     return (this.#insertsMany ??=
@@ -271,16 +280,22 @@ function onlyInserts({ plan, modify, lockingPhrase }: PlannedQuery): boolean {
 }
 
 /** Plan nodes of a kind, those in subqueries too. */
-function countOf(plan: QueryPlan, kind: QueryPlan["kind"]): number {
-  let count = plan.kind === kind ? 1 : 0;
+function countOf<Kind extends QueryPlan["kind"]>(
+  plan: QueryPlan,
+  kind: Kind,
+  counts: (node: Extract<QueryPlan, { readonly kind: Kind }>) => boolean = () => true,
+): number {
+  const isOfKind = (node: QueryPlan): node is Extract<QueryPlan, { readonly kind: Kind }> =>
+    node.kind === kind;
+  let count = isOfKind(plan) && counts(plan) ? 1 : 0;
   const countInner = (expression: Expression): boolean => {
-    if (expression.kind === "subquery") count += countOf(expression.plan, kind);
+    if (expression.kind === "subquery") count += countOf(expression.plan, kind, counts);
     return false;
   };
   mapOwnExpressions(plan, (expression) => {
     someExpression(expression, countInner);
     return expression;
   });
-  for (const input of inputsOf(plan)) count += countOf(input, kind);
+  for (const input of inputsOf(plan)) count += countOf(input, kind, counts);
   return count;
 }

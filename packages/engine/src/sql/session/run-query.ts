@@ -103,6 +103,7 @@ export async function startQuery(
   let planned = query.forValues(parameters, state.scope);
   const effects = markEffects(state);
   const notificationMark = state.requireTransaction().notifications?.mark() ?? 0;
+  const isFirst = state.requireTransaction().hasRun !== "queries";
   for (let restarts = 0; ;) {
     const transaction = state.requireTransaction();
     const { catalog } = transaction;
@@ -122,8 +123,11 @@ export async function startQuery(
     } catch (error) {
       await execution.close();
       transaction.notifications?.rollbackTo(notificationMark);
-      const mayRestart = transaction.isReadCommitted && execution.run.bulk?.isStreaming !== true;
+      const isUnseen =
+        transaction.isReadCommitted || (isFirst && takesFirstJob(transaction, planned));
+      const mayRestart = isUnseen && execution.run.bulk?.isStreaming !== true;
       if (mayRestart && isConflict(error) && ++restarts <= restartsMax) {
+        if (!transaction.isReadCommitted) transaction.kv.forgetReads();
         transaction.beginStatement();
         if (transaction.staged !== undefined) await transaction.staged.requireKept();
       } else if (error instanceof StaleCatalog) await catalog.reload();
@@ -146,6 +150,15 @@ export async function startQuery(
     }
     return execution;
   }
+}
+
+/**
+ * Where a queue lies in several ranges, the work of other workers is uncertain to a snapshot, and keeps it from moving. A worker
+ * that has seen nothing yet can take a new one.
+ */
+function takesFirstJob(transaction: SqlTransaction, query: PlannedQuery): boolean {
+  const { isolation, hasWritten, kv } = transaction;
+  return isolation === "serializable" && !hasWritten && !kv.isFinished && query.skipsLocked;
 }
 
 function requireSameTables({ tables }: PlannedQuery, snapshot: CatalogSnapshot): void {
