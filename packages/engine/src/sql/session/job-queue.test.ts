@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { assert } from "#base/assert.ts";
+import { indexSpan } from "#base/keys.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
+import { splitTableId } from "#testing/split-table.ts";
 import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
 
 const jobCount = 120;
@@ -20,7 +22,13 @@ async function open(seed: number, backlog = jobCount) {
       CREATE INDEX ON jobs (due) WHERE state = 'new';
       INSERT INTO jobs SELECT g, 'new', 0, -g FROM generate_series(1, ${backlog}) g`),
   );
-  return { time: cluster.time, connect, first };
+  const splitOffIndex = async (): Promise<void> => {
+    const splitting = cluster
+      .node(1)
+      .running.cluster.splits.splitAt(indexSpan(splitTableId, 2).start);
+    expect((await cluster.time.run(splitting)).kind).toBe("done");
+  };
+  return { time: cluster.time, connect, first, splitOffIndex };
 }
 
 const next = (count: number) =>
@@ -34,9 +42,8 @@ test.each([
 ])(
   "workers on all nodes do each job once, without an error: %s, %i at a time, %s",
   async (level, count, ranges) => {
-    const { time, connect, first } = await open(110 + count, 0);
-    // Between the rows and their index.
-    if (ranges === "two ranges") await time.run(first("ALTER TABLE jobs SPLIT AT VALUES (1000)"));
+    const { time, connect, first, splitOffIndex } = await open(110 + count, 0);
+    if (ranges === "two ranges") await splitOffIndex();
     const take = `UPDATE jobs SET state = 'done', runs = runs + 1 WHERE id = ANY (ARRAY(${next(count)}))`;
     let made = 0;
     const work = async (nodeId: number): Promise<void> => {

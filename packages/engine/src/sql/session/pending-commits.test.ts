@@ -1,7 +1,9 @@
 import { expect, test } from "vitest";
 import { assert } from "#base/assert.ts";
+import { tablePrefix } from "#base/keys.ts";
 import { calmLink } from "#runtime/sim/sim-network.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
+import { splitTableId } from "#testing/split-table.ts";
 import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
 
 type Client = (text: string) => Promise<string>;
@@ -200,14 +202,18 @@ test("the wait for a commit that gets no majority ends at the statement's timeou
 });
 
 test("a block that has built on a commit in one range commits across ranges", async () => {
-  const { time, first, second, send, valueOf } = await open(98);
-  await time.run(first("ALTER TABLE t SPLIT AT VALUES (2)"));
+  const { cluster, time, first, second, send, valueOf } = await open(98);
+  // The table `parent` comes before this key, and `t` behind it.
+  const splitting = cluster.node(1).running.cluster.splits.splitAt(tablePrefix(splitTableId + 1));
+  expect((await time.run(splitting)).kind).toBe("done");
   await time.runFor(2_000);
-  await time.run(second(`${readCommitted}; UPDATE t SET n = 7 WHERE id = 2`));
+  await time.run(second(`${readCommitted}; INSERT INTO parent VALUES (3)`));
   await send(first, increment);
   expect((await send(second, increment)).early).toContain("UPDATE 1");
   expect(await time.run(second("COMMIT"))).toContain("COMMIT");
-  expect(await valueOf("SELECT sum(n) FROM t")).toBe(9);
+  expect(await valueOf("SELECT n * 10 + (SELECT count(*) FROM parent) FROM t WHERE id = 1")).toBe(
+    23,
+  );
 });
 
 test("no update is lost or refused when the lease moves under them", async () => {
