@@ -12,6 +12,7 @@ import { statementContext } from "./statement-context.ts";
 import { evaluateOne } from "./operator.ts";
 import type { Batch, Compiled, Operator, RowMaker, RunSingle } from "./operator.ts";
 import type { PlanCompiler } from "./compile-plan.ts";
+import { showsNothing } from "./row-change.ts";
 import type { StatementRun } from "./statement-run.ts";
 import type { NamedKey } from "./statement-writes.ts";
 import { KeyView, TableWriter } from "./table-writer.ts";
@@ -38,6 +39,8 @@ interface CompiledUpdate {
   readonly slots: readonly number[];
   readonly values: RowMaker;
   readonly where: Compiled | undefined;
+  /** See LockOptions. */
+  readonly takesPending: boolean;
 }
 
 export class InsertOperator implements Operator {
@@ -265,7 +268,11 @@ export class InsertOperator implements Operator {
     const keys = this.#writer.uniqueKeys(encoded);
     // DO NOTHING lets rows be that are there: only keys that are free are locked.
     if (run.locksWrites && onConflict?.action.kind === "nothing") await view.look(keys);
-    const loading = view.load(keys, table);
+    const only = keys.length === 1 && this.runSingle !== undefined ? keys[0] : undefined;
+    const loading =
+      only === undefined || this.#update === undefined
+        ? view.load(keys, table)
+        : view.loadToChange(only, table, this.#update.takesPending);
     if (loading !== undefined) await loading;
     const rows: Row[] = [];
     const changes = run.changesOf(table);
@@ -368,6 +375,8 @@ function compileUpdate(plan: InsertPlan, compiler: PlanCompiler): CompiledUpdate
     ),
     values: compiler.maker(action.assignments.map((assignment) => assignment.value)),
     where: action.where === undefined ? undefined : compiler.expression(action.where),
+    takesPending:
+      action.where === undefined && showsNothing({ ...plan, assignments: action.assignments }),
   };
 }
 

@@ -1,15 +1,13 @@
 import { andThen, type Eventual } from "#base/and-then.ts";
 import type { DeletePlan, ModifyPlan, QueryPlan, UpdatePlan } from "#sql/bind/query-plan.ts";
-import { isOfRowAlone } from "#sql/bind/expression-walk.ts";
 import { unreachable } from "#base/assert.ts";
-import { generatedFrom } from "#catalog/changed-table.ts";
-import { isReferable, type TableDescriptor } from "#catalog/descriptor.ts";
 import type { Frame } from "./frame.ts";
 import type { PlanCompiler } from "./compile-plan.ts";
 import { InsertOperator } from "./insert-operator.ts";
 import type { Batch, Operator, RowMaker } from "./operator.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
-import { indexesToKeep, KeyView, TableWriter } from "./table-writer.ts";
+import { changedColumnIds, hasKeyAmong, showsNothing } from "./row-change.ts";
+import { KeyView, TableWriter } from "./table-writer.ts";
 import type { EncodedRow } from "./table-writer.ts";
 import type { LockRequest, StatementRun } from "./statement-run.ts";
 import type { NamedKey } from "./statement-writes.ts";
@@ -59,7 +57,8 @@ class TargetRows {
     const { table } = plan;
     this.#writer = writer;
     this.#lock = { strength, conflict: "wait", table };
-    const takesPending = plan.kind === "update" && strength !== "update" && showsNothing(plan);
+    const takesPending =
+      plan.kind === "update" && plan.source.kind === "scan" && showsNothing(plan);
     const scanLock = { ...this.#lock, isImplicit: true, takesPending };
     const source = compiler.lockingOperator(plan.source, scanLock);
     this.#source = source.operator;
@@ -187,39 +186,6 @@ class RowUpdate {
     }
     return row;
   }
-}
-
-/** Those that are assigned to, and those that are generated from them. */
-function changedColumnIds({ table, assignments }: UpdatePlan): readonly number[] {
-  return assignments.flatMap(({ columnId }) => [
-    columnId,
-    ...generatedFrom(table, columnId).map(({ id }) => id),
-  ]);
-}
-
-/** As in PostgreSQL, a key here is anything that other rows may refer to: the columns of any unique index. */
-function hasKeyAmong(table: TableDescriptor, columnIds: readonly number[]): boolean {
-  const unique = [table.primaryIndex, ...table.secondaryIndexes].filter(isReferable);
-  return unique.some((index) => index.columnIds.some((id) => columnIds.includes(id)));
-}
-
-/**
- * Whether all that comes of a row's old values is its new ones, or an error. Nothing is returned, no function has an effect, and no
- * index, foreign key or job's copy gets them.
- */
-function showsNothing(plan: UpdatePlan): boolean {
-  const { table, source, returning, assignments, checks } = plan;
-  if (source.kind !== "scan" || returning !== undefined || table.successor !== undefined)
-    return false;
-  const changed = changedColumnIds(plan);
-  const isChanged = (id: number): boolean => changed.includes(id);
-  if (table.foreignKeys?.some(({ columnIds }) => columnIds.some(isChanged)) === true) return false;
-  if (indexesToKeep(table, changed).length > 0) return false;
-  const expressions = [
-    ...assignments.map(({ value }) => value),
-    ...checks.map(({ condition }) => condition),
-  ];
-  return expressions.every(isOfRowAlone);
 }
 
 /** A scan finds each row once, whatever is done with it afterwards row by row. */

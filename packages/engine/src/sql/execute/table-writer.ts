@@ -91,6 +91,16 @@ export class KeyView {
     );
   }
 
+  /** Like `load`, for the only key of a row that is changed if it is there. Where others have locked that, it queues behind them. */
+  loadToChange(key: NamedKey, table: TableDescriptor, takesPending: boolean): Eventual<void> {
+    const run = this.#run;
+    if (!run.locksWrites && !run.transaction.isContended(key.key)) return this.look([key]);
+    const request = { strength: "update", conflict: "wait", table, takesPending } as const;
+    return this.#load([key], (wanted) =>
+      andThen(run.lock(wanted, request), ({ values }) => values),
+    );
+  }
+
   /** Like `load`, for keys whose value is needed only if they exist. */
   look(keys: readonly NamedKey[]): Eventual<void> {
     return this.#load(keys, (wanted) => this.#run.getMany(wanted));

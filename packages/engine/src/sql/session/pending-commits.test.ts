@@ -11,6 +11,7 @@ type Client = (text: string) => Promise<string>;
 /** A round of consensus, over links that take half of it each way. */
 const roundMs = 40;
 const increment = "UPDATE t SET n = n + 1 WHERE id = 1";
+const upsert = "INSERT INTO t VALUES (1, 1) ON CONFLICT (id) DO UPDATE SET n = t.n + excluded.n";
 const readCommitted = "BEGIN ISOLATION LEVEL READ COMMITTED";
 
 /** Node 1 holds the lease, and has the clients. */
@@ -54,6 +55,7 @@ async function open(seed: number, clientCount = 2) {
 
 test.each([
   ["by themselves", [increment]],
+  ["by upserts", [upsert]],
   ["in blocks", [readCommitted, increment, "COMMIT"]],
   ["in serializable blocks", ["BEGIN", increment, "COMMIT"]],
 ])("updates of one row %s share rounds of consensus", async (_, texts) => {
@@ -101,6 +103,8 @@ test.each([
   ["has an effect", "UPDATE t SET n = pg_try_advisory_lock(n)::int WHERE id = 1", "UPDATE 1"],
   ["breaks a check", "UPDATE t SET n = n + 500 WHERE id = 1", "23514"],
   ["divides by zero", "UPDATE t SET n = 1 / (n - 500) WHERE id = 1", "22012"],
+  ["upserts under a condition", `${upsert} WHERE t.n < 400`, "INSERT 0 0"],
+  ["upserts another key", `${upsert}, id = t.n`, "INSERT 0 1"],
   ["only locks", "SELECT n FROM t WHERE id = 1 FOR UPDATE", "500"],
 ])("a statement that %s waits for the commit before it", async (_, text, answer) => {
   const { time, first, second, send } = await open(93);
