@@ -1,7 +1,14 @@
 import { join } from "node:path";
 import { copyMs, fillFacts, newTableName, scansMs, searchMs } from "./bulk-works.ts";
 import { timed } from "./observe.ts";
-import { inSession, runWorkload, seedOrders, seedTpcb, seedVisits } from "./pgbench-workloads.ts";
+import {
+  inSession,
+  runWorkload,
+  seedContended,
+  seedOrders,
+  seedTpcb,
+  seedVisits,
+} from "./pgbench-workloads.ts";
 import { execute, root } from "./process.ts";
 import { relationNames, relationsMs, seedRelations } from "./relation-works.ts";
 import { median } from "./statistics.ts";
@@ -151,6 +158,13 @@ export const works: readonly Work[] = [
     measure: measureBlocks,
   },
   {
+    name: "counter",
+    lines: [{ name: "update of one row by all clients", unit: "tps" }],
+    beside: "sync",
+    prepare: seedContended,
+    measure: load("counter"),
+  },
+  {
     name: "relations",
     lines: relationNames.map((name) => ({ name, unit: "ms" })),
     beside: "single",
@@ -189,6 +203,13 @@ export const works: readonly Work[] = [
     lines: [{ name: "COPY of 2,000,000 rows", unit: "rows/s", figureMin: 200_000 }],
     beside: "sync",
     measure: async (target) => [copiedRows / ((await copyMs(target, copiedRows)) / 1_000)],
+  },
+  {
+    name: "queue",
+    lines: [{ name: "add a job and take one, with SKIP LOCKED", unit: "tps" }],
+    beside: "sync",
+    prepare: seedContended,
+    measure: load("queue"),
   },
   {
     name: "moved",

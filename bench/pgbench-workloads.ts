@@ -73,6 +73,22 @@ export async function seedVisits(target: Target): Promise<void> {
   });
 }
 
+/** A counter, and a queue in which 10,000 jobs wait. */
+export async function seedContended(target: Target): Promise<void> {
+  await inSession(target, async (client) => {
+    for (const text of [
+      "DROP TABLE IF EXISTS counters, jobs",
+      "CREATE TABLE counters (id int PRIMARY KEY, hits bigint)",
+      "INSERT INTO counters VALUES (1, 0)",
+      "CREATE TABLE jobs (id bigserial PRIMARY KEY, payload text)",
+      "INSERT INTO jobs (payload) SELECT 'send a mail' FROM generate_series(1, 10000)",
+      "ANALYZE jobs",
+    ]) {
+      await client.query(text);
+    }
+  });
+}
+
 /** Every transaction adds the same amount in four places. */
 export async function checkTpcb(target: Target): Promise<void> {
   await inSession(target, async (client) => {

@@ -1,0 +1,2 @@
+INSERT INTO jobs (payload) VALUES ('send a mail');
+DELETE FROM jobs WHERE id = (SELECT id FROM jobs ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED) RETURNING payload;
