@@ -12,13 +12,14 @@ import type {
 import { openPatterns } from "./choose-index.ts";
 import { chooseJoin } from "./choose-join.ts";
 import { chooseScan, fullDemand, type Demand } from "./choose-scan.ts";
+import { provideOrder } from "./elide-sorts.ts";
 import { isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { mergeProjects } from "./merge-projects.ts";
 import { isMinOrMax, readEnds } from "./min-max-by-index.ts";
 import { openIndexes, type OpenIndex } from "./open-indexes.ts";
 import { orderJoins } from "./order-joins.ts";
-import { filterInOrder, presort, presortWindow } from "./presort.ts";
+import { filterInOrder, firstScan, presort, presortWindow } from "./presort.ts";
 import { pushFilters } from "./push-filters.ts";
 import { manyRowsMin } from "./read-cost.ts";
 import type { PatternTest } from "./text-prefixes.ts";
@@ -53,6 +54,8 @@ class PathChooser {
   readonly #options: PathOptions;
   /** Inputs of sorts are tried in two ways. Without this, each one that is nested in another would double the work. */
   readonly #chosen = new Map<QueryPlan, { readonly demand: Demand; readonly plan: QueryPlan }>();
+  /** Scans that have their index for the sake of an order. */
+  readonly #settled = new Set<QueryPlan | undefined>();
 
   /** Sides that it may still plan anew inside each other. */
   readonly #replansLeft: number;
@@ -68,7 +71,7 @@ class PathChooser {
       mapInputs(plan, (input) => this.choose(input, { ...demand, ...changed }));
     switch (plan.kind) {
       case "scan":
-        return this.#scan(plan, demand);
+        return this.#settled.has(plan) ? plan : this.#scan(plan, demand);
       case "join":
         return chooseJoin(plan, this.#estimator, demand, {
           choose: (input, of) => this.choose(input, of),
@@ -133,13 +136,16 @@ class PathChooser {
   }
 
   #sort(plan: SortPlan, demand: Demand): QueryPlan {
-    const { share, isWriting } = demand;
+    const { share } = demand;
     const early = share && presort(plan, this.#estimator, (input) => this.choose(input, demand));
     if (early !== undefined) return early;
     const whole = this.choose(plan.input, { ...demand, share: undefined });
-    const mayReadMore = share !== undefined && !isWriting;
-    const ordered = mayReadMore ? filterInOrder(plan, whole, this.#estimator, share()) : undefined;
-    return { ...plan, input: ordered ?? whole };
+    const ordered = share && filterInOrder(plan, whole, this.#estimator, share());
+    if (ordered === undefined) return { ...plan, input: whole };
+    this.#settled.add(firstScan(ordered));
+    const input = this.choose(ordered, demand);
+    // A join may have turned its sides round, and lost the order.
+    return { ...plan, input: provideOrder(input, plan.keys, true) === undefined ? whole : input };
   }
 
   /** How much of their input these read does not depend on the nodes above. */

@@ -7,6 +7,7 @@ import type {
   AggregatePlan,
   DistinctPlan,
   QueryPlan,
+  ScanPlan,
   SortPlan,
   WindowPlan,
 } from "#sql/bind/query-plan.ts";
@@ -46,7 +47,7 @@ export function presort(
 
 /**
  * The sort's input by an index that has its order, although another one answers its conditions; undefined where that may cost
- * much more than `chosen`. The rows that pass may all lie at the far end, and statistics cannot tell.
+ * much more than `chosen`. The rows that pass may all lie at the far end, and statistics cannot tell. Only its first scan has its path yet.
  */
 export function filterInOrder(
   sort: SortPlan,
@@ -54,16 +55,23 @@ export function filterInOrder(
   estimator: RowEstimator,
   share: number,
 ): QueryPlan | undefined {
-  let source = sort.input;
-  while (source.kind === "project" || source.kind === "filter") source = source.input;
-  const ordered = source.kind === "scan" ? provideOrder(sort.input, sort.keys, true) : undefined;
-  const [all, sorting] = [ordered, chosen].map((plan) => plan && costOfScans(plan, estimator));
+  const ordered = firstScan(sort.input) && provideOrder(sort.input, sort.keys, true);
+  const [all, sorting] = [ordered && firstScan(ordered), chosen].map(
+    (plan) => plan && costOfScans(plan, estimator),
+  );
   if (all === undefined || sorting?.isKnown !== true || sorting.rows < manyRowsMin)
     return undefined;
   // Under a limit, a table is read in columns only forwards, and not from its start.
   const allCost = Math.max(all.cost, all.rows);
   const isSafe = allCost <= worstCaseFactorMax * sorting.cost;
   return isSafe && allCost * share * gainFactorMin < sorting.cost ? ordered : undefined;
+}
+
+/** The scan whose order the plan's rows can keep. */
+export function firstScan(plan: QueryPlan): ScanPlan | undefined {
+  if (plan.kind === "project" || plan.kind === "filter") return firstScan(plan.input);
+  if (plan.kind === "join") return firstScan(plan.left);
+  return plan.kind === "scan" ? plan : undefined;
 }
 
 /** The window over an input that need not be read to its end; undefined if no index gives one. */
