@@ -64,4 +64,5 @@ rmSync(`${here}dist`, { recursive: true, force: true });
 await Promise.all([
   build({ ...options, entryPoints: ["src/holo-agent.ts", "src/holoctl.ts"], splitting: true }),
   buildInFunction("holo-fusion"),
+  buildInFunction("holo-thread"),
 ]);

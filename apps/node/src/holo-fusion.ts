@@ -27,6 +27,7 @@ await main({
   arguments: process.argv.slice(2),
   environment: process.env,
   release: ownRelease(),
+  threadProgram: new URL("holo-thread.mjs", import.meta.url),
   writeOut: (text) => process.stdout.write(text),
   writeError: (text) => process.stderr.write(text),
   onSignal(handler) {

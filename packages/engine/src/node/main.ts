@@ -33,6 +33,8 @@ export interface Program {
   readonly environment: Environment;
   /** What it was built from. */
   readonly release?: Release;
+  /** The module that calls `threadMain`. Absent: all work is done on the event loop. */
+  readonly threadProgram?: URL;
   writeOut(text: string): void;
   writeError(text: string): void;
   /** Called for each SIGTERM and SIGINT. */
@@ -86,7 +88,8 @@ export async function main(program: Program): Promise<void> {
 async function run(program: Program, config: NodeConfig): Promise<void> {
   const { values } = config;
   const log = PinoLog.open({ knobs: values, fields: { node: values.nodeId } });
-  const runtime = realRuntime({ log, metrics: new PromMetrics() });
+  const { threadProgram } = program;
+  const runtime = realRuntime({ log, metrics: new PromMetrics(), threadProgram });
   program.onCrash((error) => runtime.fatal("an error nobody caught", error));
   for (const warning of config.warnings) runtime.log.warn("settings", { warning });
 

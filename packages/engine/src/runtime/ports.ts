@@ -4,6 +4,7 @@
  * in the engine touches time, randomness, files or sockets, and lint keeps it so.
  */
 import type { Pieces } from "#base/pieces.ts";
+import type { ThreadJob } from "#base/thread-job.ts";
 
 /** Ends a timer or a subscription. Calling it twice is harmless. */
 export type Cancel = () => void;
@@ -242,6 +243,12 @@ export interface Runtime {
   readonly metrics: Metrics;
   /** The hash of a password. It is slow on purpose, so it is made outside the event loop. */
   readonly bcrypt: (password: string, salt: string, signal: AbortSignal) => Promise<string>;
+  /** Runs a job outside the event loop. Undefined: no thread could, so the caller has to do the work itself. */
+  readonly onThread: <Request, Answer>(
+    job: ThreadJob<Request, Answer>,
+    request: Request,
+    signal: AbortSignal,
+  ) => Promise<Answer | undefined>;
   /**
    * Stops the process because going on could lose or corrupt data (failed sync, broken
    * invariant). In simulation it crashes the simulated node. Does not return.

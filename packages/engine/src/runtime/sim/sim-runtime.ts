@@ -29,6 +29,8 @@ export function simRuntime(seed: number, options: SimRuntimeOptions = {}): SimRu
     log: new SimLog(options.onLog),
     metrics: new SimMetrics(),
     bcrypt: (password, salt) => Promise.resolve(hashSync(password, salt)),
+    // The copies are those that real threads make.
+    onThread: (job, request) => Promise.resolve(structuredClone(job.run(structuredClone(request)))),
     fatal(reason, cause) {
       options.onFatal?.(reason, cause);
       throw new SimulatedCrash(reason, { cause });

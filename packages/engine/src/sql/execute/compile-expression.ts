@@ -12,6 +12,7 @@ import type {
   Subquery,
 } from "#sql/bind/expression.ts";
 import { isRowValue } from "#sql/bind/row-attributes.ts";
+import { callSizesOf } from "#sql/types/call-size.ts";
 import { comparatorFor } from "#sql/types/compare.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { oids } from "#sql/types/builtin-types.ts";
@@ -37,8 +38,8 @@ export interface ExpressionCompiler {
   subquery(expression: Subquery): Evaluator;
   /** Called for every other expression that may suspend its evaluation. */
   noteSuspension(): void;
-  /** Called for a call that can go in steps; says whether it is to. Absent: none is. */
-  takesSteps?(): boolean;
+  /** Called for a call that can go in steps. */
+  noteLongCall?(): void;
   /** Called for a volatile call; says whether the expression may be evaluated again for a row, after a suspension. */
   keepsVolatile?(): boolean;
   /** Parts of large expressions that were compiled beforehand. */
@@ -92,8 +93,10 @@ export function compileExpression(
       const isCounted = isOfAnySize(expression) || expression.args.some(isOfAnySize);
       const args = expression.args.map(compile);
       const { fn } = expression;
-      if (fn.steps !== undefined && compiler.takesSteps?.() === true) {
-        return compileLongCall(fn, fn.steps, args, ticksOfCall(expression));
+      const sizes = isCounted ? callSizesOf(fn) : undefined;
+      if (sizes !== undefined) {
+        compiler.noteLongCall?.();
+        return compileLongCall(fn, sizes, args, ticksOfCall(expression));
       }
       const call = isCounted ? compileCountedCall(expression, args) : compileCall(fn, args);
       return fn.volatility === "volatile" && compiler.keepsVolatile?.() === true

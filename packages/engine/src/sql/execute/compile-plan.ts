@@ -31,7 +31,7 @@ import type { ExpressionCompiler } from "./compile-expression.ts";
 import { compileSubquery } from "./compile-subquery.ts";
 import { ComputedColumns } from "./computed-columns.ts";
 import { mayDouble, withCheckedParts } from "./doubling-values.ts";
-import { forgetting, type Evaluator } from "./frame.ts";
+import { forgetting, withoutSteps, type Evaluator } from "./frame.ts";
 import { HashJoinOperator } from "./hash-join-operator.ts";
 import { LateralJoinOperator, LookupJoinOperator, NestedLoopOperator } from "./join-operator.ts";
 import type { JoinParts } from "./join-operator.ts";
@@ -130,7 +130,6 @@ function compileAhead(part: Expression, compiled: Map<Expression, Evaluator>): v
     compiled,
     subquery,
     noteSuspension: tell,
-    takesSteps: tell,
     keepsVolatile: tell,
   };
   const evaluator = compileExpression(part, compiler);
@@ -151,7 +150,7 @@ class WholeExpression {
   readonly #expression: Expression;
   #isRepeatable: boolean | undefined;
   #maySuspend: boolean | undefined;
-  hasSteps = false;
+  hasLongCalls = false;
 
   constructor(expression: Expression) {
     this.#expression = expression;
@@ -220,7 +219,9 @@ export class PlanCompiler implements ExpressionCompiler {
     const checked = mayDouble(expression) ? withCheckedParts(plain) : plain;
     const suspends = this.#suspensionCount > before;
     const evaluate = suspends && !whole.isRepeatable ? forgetting(checked) : checked;
-    return { evaluate, suspends, hasSteps: whole.hasSteps, rowWork: rowWorkOf(expression) };
+    // Parts that were compiled beforehand have told nobody of their calls.
+    const hasSteps = (whole.hasLongCalls || this.#parts !== undefined) && whole.isRepeatable;
+    return { evaluate, suspends, hasSteps, rowWork: rowWorkOf(expression) };
   };
 
   maker(expressions: readonly Expression[]): RowMaker {
@@ -230,9 +231,9 @@ export class PlanCompiler implements ExpressionCompiler {
   subquery(expression: Subquery): Evaluator {
     const operands = expression.operands.map((operand) => compileExpression(operand, this));
     const whole = this.#whole;
-    // The test is made for many rows in one evaluation of the whole, so none of its calls may go in steps.
+    // The test is made for many rows in one evaluation of the whole, so no result of it may be kept.
     this.#whole = undefined;
-    const compile = (part: Expression): Evaluator => compileExpression(part, this);
+    const compile = (part: Expression): Evaluator => withoutSteps(compileExpression(part, this));
     const test = expression.test && {
       evaluate: compile(expression.test),
       keys: compileSubqueryKeys(expression, compile),
@@ -244,10 +245,8 @@ export class PlanCompiler implements ExpressionCompiler {
     return compileSubquery(expression, operator, operands, test, isRepeatable);
   }
 
-  takesSteps(): boolean {
-    if (this.#whole?.isRepeatable !== true) return false;
-    this.#whole.hasSteps = true;
-    return true;
+  noteLongCall(): void {
+    if (this.#whole !== undefined) this.#whole.hasLongCalls = true;
   }
 
   keepsVolatile(): boolean {

@@ -1,6 +1,7 @@
 import { assert } from "#base/assert.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
+import type { KeptCalls } from "./kept-calls.ts";
 import type { Pacer } from "./pacer.ts";
 import type { NamedRows } from "./with-operators.ts";
 import type { StatementRun } from "./statement-run.ts";
@@ -12,7 +13,7 @@ export type Evaluator = (row: Row, frame: Frame) => Datum;
 /** All that an expression needs unless it has parameters or waits for something. A statement's run is one. */
 export interface Evaluation {
   readonly context: EvalContext;
-  readonly pacer: Pick<Pacer, "count" | "paceAfter">;
+  readonly pacer: Pick<Pacer, "count" | "paceAfter" | "pace" | "send">;
 }
 
 /**
@@ -28,7 +29,9 @@ export class Frame {
   /** The settings that functions go by. */
   readonly context: EvalContext;
   /** Set while an expression is evaluated whose calls may go in steps. */
-  longCalls: LongCalls | undefined;
+  takesSteps = false;
+  /** Of that evaluation, once it has met a long value. */
+  keptCalls: KeptCalls | undefined;
   /** Results of correlated subqueries for the one row that is being evaluated in this frame. */
   #resultsRow: Row | undefined;
   #results: Map<object, Datum> | undefined;
@@ -135,33 +138,65 @@ async function evaluateAfter(
   return evaluate(evaluator, row, frame);
 }
 
-/** The results of the calls that have gone in steps, for one evaluation of an expression: see long-calls.ts. */
-export interface LongCalls {
-  results: Map<object, Datum> | undefined;
-}
-
-/** For an expression that has such calls, and of which nobody can tell how often it is evaluated. */
+/** For an expression with calls that may be long (long-calls.ts), and of which nobody can tell how often it is evaluated. */
 export function evaluateInSteps(
   evaluator: Evaluator,
   row: Row,
   frame: Frame,
 ): Datum | Promise<Datum> {
-  const calls: LongCalls = { results: undefined };
+  frame.takesSteps = true;
   try {
-    return attempt(evaluator, row, frame, calls);
+    const value = evaluator(row, frame);
+    endAttempt(frame);
+    return value;
   } catch (error) {
-    if (!(error instanceof SuspendedSubquery)) throw error;
-    return evaluateAfter(error, attempt.bind(undefined, evaluator, row, frame, calls), row, frame);
+    return attemptAgain(error, endAttempt(frame), evaluator, row, frame);
   }
 }
 
-function attempt(evaluator: Evaluator, row: Row, frame: Frame, calls: LongCalls): Datum {
-  frame.longCalls = calls;
-  try {
-    return evaluator(row, frame);
-  } finally {
-    frame.longCalls = undefined;
-  }
+/** Gives the calls that it has kept. */
+export function endAttempt(frame: Frame): KeptCalls | undefined {
+  const { keptCalls } = frame;
+  frame.takesSteps = false;
+  frame.keptCalls = undefined;
+  return keptCalls;
+}
+
+/** Throws what has ended the attempt before, unless that is a suspension. */
+function attemptAgain(
+  thrown: unknown,
+  kept: KeptCalls | undefined,
+  evaluator: Evaluator,
+  row: Row,
+  frame: Frame,
+): Promise<Datum> {
+  if (!(thrown instanceof SuspendedSubquery)) throw thrown;
+  let keptCalls = kept;
+  const attempt: Evaluator = () => {
+    keptCalls?.beginAttempt();
+    frame.takesSteps = true;
+    frame.keptCalls = keptCalls;
+    try {
+      return evaluator(row, frame);
+    } finally {
+      keptCalls = endAttempt(frame);
+    }
+  };
+  return evaluateAfter(thrown, attempt, row, frame);
+}
+
+/** For a part that is evaluated for many rows in one evaluation of the whole: no result of its calls may be kept. */
+export function withoutSteps(evaluator: Evaluator): Evaluator {
+  return (row, frame) => {
+    if (!frame.takesSteps) return evaluator(row, frame);
+    const keptCalls = endAttempt(frame);
+    try {
+      return evaluator(row, frame);
+    } finally {
+      frame.takesSteps = true;
+      frame.keptCalls = keptCalls;
+    }
+  };
 }
 
 /** Leaves the evaluation of the present row until `settle` has brought the result. */

@@ -238,12 +238,9 @@ export class HashJoinOperator implements Operator {
           if (++pairCount % pairsPerPace === 0) await pacer.pace();
           const joined = needsPair ? joinedRow(leftRow, right.rows[found] ?? []) : leftRow;
           if (condition !== undefined) {
-            const pause = pacer.paceAfter(condition.rowWork);
-            if (pause !== undefined) await pause;
-            const verdict = condition.suspends
-              ? await evaluateOne(condition, joined, frame)
-              : condition.evaluate(joined, frame);
-            if (verdict !== true) continue;
+            const verdict = evaluateOne(condition, joined, frame);
+            if (verdict !== true && !(verdict instanceof Promise && (await verdict) === true))
+              continue;
           }
           hasMatch = true;
           right.isMatched[found] = true;

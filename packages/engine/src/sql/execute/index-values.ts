@@ -56,5 +56,10 @@ export const neverWaits = {
 /** For expressions of indexes and domains whose work their caller counts. */
 export const unpaced: Evaluation = {
   context: indexContext,
-  pacer: { count: () => undefined, paceAfter: () => undefined },
+  pacer: {
+    count: () => undefined,
+    paceAfter: () => undefined,
+    pace: () => undefined,
+    send: () => Promise.resolve(),
+  },
 };

@@ -94,12 +94,9 @@ export class NestedLoopOperator implements Operator {
             const rightRow = inner.rows[at] ?? [];
             const joined = joinedRow(leftRow, rightRow);
             if (condition !== undefined) {
-              const pause = pacer.paceAfter(condition.rowWork);
-              if (pause !== undefined) await pause;
-              const verdict = condition.suspends
-                ? await evaluateOne(condition, joined, frame)
-                : condition.evaluate(joined, frame);
-              if (verdict !== true) continue;
+              const verdict = evaluateOne(condition, joined, frame);
+              if (verdict !== true && !(verdict instanceof Promise && (await verdict) === true))
+                continue;
             }
             hasMatch = true;
             isMatched[at] = 1;

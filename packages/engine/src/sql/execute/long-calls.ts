@@ -1,80 +1,141 @@
-import { Jsonb, type Datum } from "#sql/types/datum.ts";
-import type { ScalarFunction } from "#sql/types/function.ts";
-import { isLarge } from "#sql/types/large-text.ts";
-import type { Steps } from "#sql/types/steps.ts";
-import { longValueMin } from "#sql/types/text-steps.ts";
-import { suspend, type Evaluator, type Frame, type LongCalls } from "./frame.ts";
+import type { Eventual } from "#base/and-then.ts";
+import { rowsOnThread } from "#sql/types/call-job.ts";
+import {
+  callSizesOf,
+  quickSizeMin,
+  evaluateIfQuick,
+  evaluateLong,
+  shareOf,
+  type CallSizes,
+} from "#sql/types/call-size.ts";
+import type { Datum, Row } from "#sql/types/datum.ts";
+import type { ScalarFunction, SetReturningFunction } from "#sql/types/function.ts";
+import { ifQuick } from "#sql/types/patience.ts";
+import { evaluateAll } from "./compile-call.ts";
+import { suspend, type Evaluation, type Evaluator, type Frame } from "./frame.ts";
+import { KeptCalls } from "./kept-calls.ts";
 import { inSteps } from "./pacer.ts";
-import { ticksOf } from "./ticks.ts";
+import { ticksOf, ticksOfSize } from "./ticks.ts";
 
 /*
- * A call on a long value goes in steps if its function has them. It suspends as a subquery does, and its expression is
- * evaluated again when the result is there. Unlike a subquery it costs other rows nothing, because it suspends only under
- * `evaluateInSteps`: whoever calls the evaluator itself gets the result in one go.
+ * A call on long values goes in steps, or to a thread. It suspends as a subquery does, and its expression is evaluated again
+ * when the result is there. Unlike a subquery it costs other rows nothing, because it suspends only under `evaluateInSteps`:
+ * whoever calls the evaluator itself gets the result in one go.
  */
 
-/** To write a document with fewer parts takes some milliseconds. */
-const documentPartsMax = 16_384;
-
-/** `fn` is strict. The call must be made at most once in each evaluation of its expression. */
+/** Like `compileCountedCall`, whose work it does for short values. `ticks` are those of the call itself. */
 export function compileLongCall(
   fn: ScalarFunction,
-  steps: NonNullable<ScalarFunction["steps"]>,
+  sizes: CallSizes,
   args: readonly Evaluator[],
   ticks: number,
 ): Evaluator {
-  const { unary } = fn;
-  const [only] = args;
-  if (unary !== undefined && only !== undefined) {
-    const call: Evaluator = (row, frame) => {
-      const { longCalls, context } = frame;
-      const known = longCalls?.results?.get(call);
-      if (known !== undefined) return known;
-      const value = only(row, frame);
+  const call = new LongCall(fn, sizes, args, ticks);
+  const { strict, unary, binary } = fn;
+  const [first, second] = args;
+  const quickTicksMax = ticksOfSize(sizes.quickMax);
+  if (args.length === 1 && first !== undefined && unary !== undefined && strict) {
+    return (row, frame) => {
+      if (frame.keptCalls !== undefined) return call.evaluateAmong(frame.keptCalls, row, frame);
+      const value = first(row, frame);
       if (value === null) return null;
-      if (longCalls !== undefined && isLong(value)) {
-        return suspendFor(call, steps([value], context), longCalls, frame);
-      }
-      const result = unary(value, context);
-      frame.pacer.count(ticks + ticksOf(value) + ticksOf(result));
+      const argTicks = ticksOf(value);
+      if (argTicks >= quickTicksMax) return call.resultFor([value], frame, 0);
+      const result = unary(value, frame.context);
+      frame.pacer.count(ticks + argTicks + ticksOf(result));
       return result;
     };
-    return call;
   }
-  const call: Evaluator = (row, frame) => {
-    const { longCalls, context } = frame;
-    const known = longCalls?.results?.get(call);
-    if (known !== undefined) return known;
+  if (
+    args.length === 2 &&
+    first !== undefined &&
+    second !== undefined &&
+    binary !== undefined &&
+    strict
+  ) {
+    return (row, frame) => {
+      if (frame.keptCalls !== undefined) return call.evaluateAmong(frame.keptCalls, row, frame);
+      const a = first(row, frame);
+      const b = second(row, frame);
+      if (a === null || b === null) return null;
+      const argTicks = ticksOf(a) + ticksOf(b);
+      if (argTicks >= quickTicksMax) return call.resultFor([a, b], frame, 0);
+      const result = binary(a, b, frame.context);
+      frame.pacer.count(ticks + argTicks + ticksOf(result));
+      return result;
+    };
+  }
+  return (row, frame) => {
+    if (frame.keptCalls !== undefined) return call.evaluateAmong(frame.keptCalls, row, frame);
     const values = new Array<Datum>(args.length);
-    let hasNull = false;
-    let sum = ticks;
-    for (let at = 0; at < args.length; at++) {
-      const value = (args[at] as Evaluator)(row, frame);
-      hasNull ||= value === null;
-      sum += ticksOf(value);
-      values[at] = value;
-    }
-    if (hasNull) return null;
-    if (longCalls !== undefined && isLong(values[0] ?? null)) {
-      return suspendFor(call, steps(values, context), longCalls, frame);
-    }
-    const result = fn.evaluate(values, context);
-    frame.pacer.count(sum + ticksOf(result));
-    return result;
+    for (let at = 0; at < args.length; at++) values[at] = (args[at] as Evaluator)(row, frame);
+    return call.resultFor(values, frame, 0);
   };
-  return call;
 }
 
-function suspendFor(call: object, steps: Steps<Datum>, calls: LongCalls, { run }: Frame): never {
-  return suspend(async () => {
-    // To make the arguments may have taken long already.
-    await run.pacer.pace();
-    const result = await inSteps(steps, run.pacer);
-    (calls.results ??= new Map()).set(call, result);
-  });
+/** The rows of a set-returning function, made on a thread if that takes long. `argTicks` are those of the values. */
+export function rowsOfCall(
+  fn: SetReturningFunction,
+  values: Row,
+  argTicks: number,
+  { context, pacer }: Evaluation,
+): Eventual<Iterable<Row>> {
+  const sizes = argTicks < ticksOfSize(quickSizeMin) ? undefined : callSizesOf(fn);
+  if (sizes === undefined) return fn.rows(values, context);
+  const rows = shareOf(values, sizes) < 1 ? ifQuick(() => fn.rows(values, context)) : undefined;
+  return rows ?? inSteps(rowsOnThread(fn, values, context), pacer);
 }
 
-function isLong(value: Datum): boolean {
-  if (typeof value === "string" || value instanceof Uint8Array) return value.length >= longValueMin;
-  return value instanceof Jsonb && isLarge(value.value, documentPartsMax);
+class LongCall {
+  readonly #fn: ScalarFunction;
+  readonly #sizes: CallSizes;
+  readonly #args: readonly Evaluator[];
+  readonly #ticks: number;
+
+  constructor(fn: ScalarFunction, sizes: CallSizes, args: readonly Evaluator[], ticks: number) {
+    this.#fn = fn;
+    this.#sizes = sizes;
+    this.#args = args;
+    this.#ticks = ticks;
+  }
+
+  /** For an evaluation that has met long values before. */
+  evaluateAmong(kept: KeptCalls, row: Row, frame: Frame): Datum {
+    const known = kept.find(this);
+    if (known !== undefined) return known;
+    const { mark } = kept;
+    return this.resultFor(evaluateAll(this.#args, row, frame), frame, mark);
+  }
+
+  /** `mark` is that of the kept calls before the values were computed. */
+  resultFor(values: Row, frame: Frame, mark: number): Datum {
+    const fn = this.#fn;
+    let argTicks = 0;
+    for (const value of values) {
+      if (value === null && fn.strict) return null;
+      argTicks += ticksOf(value);
+    }
+    const mayBeLong = frame.takesSteps && argTicks >= ticksOfSize(this.#sizes.quickMax);
+    const share = mayBeLong ? shareOf(values, this.#sizes) : 0;
+    const result =
+      share === 0 ? fn.evaluate(values, frame.context) : this.#keep(values, share, frame, mark);
+    frame.pacer.count(this.#ticks + argTicks + ticksOf(result));
+    return result;
+  }
+
+  #keep(values: Row, share: number, frame: Frame, mark: number): Datum {
+    const { context, pacer } = frame;
+    const kept = (frame.keptCalls ??= new KeptCalls());
+    const result = evaluateIfQuick(this.#fn, values, share, context);
+    if (result === undefined) {
+      return suspend(async () => {
+        // To make the arguments may have taken long already.
+        await pacer.pace();
+        kept.keep(this, await inSteps(evaluateLong(this.#fn, values, context), pacer), mark);
+      });
+    }
+    kept.keep(this, result, mark);
+    // Many calls that are not long take as long together.
+    return kept.isFullAfter(share) ? suspend(async () => pacer.pace()) : result;
+  }
 }

@@ -1,8 +1,8 @@
 import type { Eventual } from "#base/and-then.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
-import { eachPaced } from "./each-paced.ts";
 import { evaluate, evaluateInSteps } from "./frame.ts";
 import type { Evaluator, Frame } from "./frame.ts";
+import { rowTicks } from "./ticks.ts";
 
 /** Rows between two operators: never empty, and never changed once handed on. */
 export type Batch = readonly Row[];
@@ -41,7 +41,8 @@ export function evaluateOne(expression: Compiled, row: Row, frame: Frame): Event
   return evaluateNow(expression, row, frame);
 }
 
-function evaluateNow(expression: Compiled, row: Row, frame: Frame): Eventual<Datum> {
+/** The same for a loop that does its own pacing. */
+export function evaluateNow(expression: Compiled, row: Row, frame: Frame): Eventual<Datum> {
   if (expression.hasSteps === true) return evaluateInSteps(expression.evaluate, row, frame);
   return expression.suspends
     ? evaluate(expression.evaluate, row, frame)
@@ -64,25 +65,30 @@ export function filterBatch(
   batch: Batch,
   frame: Frame,
 ): Eventual<readonly Row[]> {
-  if (condition.suspends || condition.hasSteps === true)
-    return filterWaiting(condition, batch, frame);
-  const test = condition.evaluate;
   const kept: Row[] = [];
-  const rest = eachPaced(batch, frame.run.pacer, (row) => {
-    frame.pacer.count(condition.rowWork);
-    if (test(row, frame) === true) kept.push(row);
-  });
-  return rest?.then(() => kept) ?? kept;
+  for (let at = 0; at < batch.length; at++) {
+    const row = batch[at] as Row;
+    frame.pacer.count(rowTicks);
+    const result = evaluateOne(condition, row, frame);
+    if (result === true) kept.push(row);
+    else if (result instanceof Promise)
+      return filterAfter(result, kept, condition, batch.slice(at), frame);
+  }
+  return kept;
 }
 
-async function filterWaiting(
+/** `first` is the result for the first of the rows. */
+async function filterAfter(
+  first: Promise<Datum>,
+  kept: Row[],
   condition: Compiled,
   batch: Batch,
   frame: Frame,
 ): Promise<readonly Row[]> {
-  const kept: Row[] = [];
-  for (const row of batch) {
-    const result = evaluateOne(condition, row, frame);
+  for (let at = 0; at < batch.length; at++) {
+    const row = batch[at] as Row;
+    frame.pacer.count(rowTicks);
+    const result = at === 0 ? first : evaluateOne(condition, row, frame);
     if ((result instanceof Promise ? await result : result) === true) kept.push(row);
   }
   return kept;
@@ -93,6 +99,8 @@ export class RowMaker {
   readonly #expressions: readonly Compiled[];
   readonly #evaluators: readonly Evaluator[];
   readonly suspends: boolean;
+  /** Under `make`, its calls on long values go in steps. */
+  readonly hasSteps: boolean;
   readonly rowWork: number;
 
   constructor(expressions: readonly Compiled[]) {
@@ -100,6 +108,7 @@ export class RowMaker {
     this.#expressions = expressions;
     this.#evaluators = expressions.map((expression) => expression.evaluate);
     this.suspends = expressions.some((expression) => expression.suspends);
+    this.hasSteps = expressions.some((expression) => expression.hasSteps === true);
   }
 
   get width(): number {
@@ -128,7 +137,7 @@ export class RowMaker {
     const expressions = this.#expressions;
     const made = new Array<Datum>(expressions.length);
     if (this.suspends) return this.#makeRest(made, 0, row, frame);
-    const { pacer } = frame.run;
+    const { pacer } = frame;
     for (let at = 0; at < expressions.length; at++) {
       const expression = expressions[at] as Compiled;
       const pause = pacer.paceAfter(expression.rowWork);

@@ -1,5 +1,5 @@
-import type { Clock } from "#runtime/ports.ts";
-import type { Steps } from "#sql/types/steps.ts";
+import type { Clock, Runtime } from "#runtime/ports.ts";
+import type { Errand, Steps } from "#sql/types/steps.ts";
 import { batchRowsMax } from "./operator.ts";
 import { lookTicksMax, lookTicksMin } from "./ticks.ts";
 
@@ -36,6 +36,7 @@ export type AsideReason = "lock" | "client" | "time";
  */
 export class Pacer {
   readonly #clock: Clock;
+  readonly #onThread: Runtime["onThread"];
   readonly #signal: () => AbortSignal;
   /** Registers waits that are not work of this node. */
   readonly place: StatementPlace;
@@ -47,8 +48,9 @@ export class Pacer {
   #ticksLeft = lookTicksMin;
   #firstLookMs: number | undefined;
 
-  constructor(clock: Clock, signal: () => AbortSignal, place: StatementPlace) {
+  constructor({ clock, onThread }: Runtime, signal: () => AbortSignal, place: StatementPlace) {
     this.#clock = clock;
+    this.#onThread = onThread;
     this.#signal = signal;
     this.place = place;
     this.#sliceStartMs = clock.monotonicMs();
@@ -117,6 +119,13 @@ export class Pacer {
     return result;
   }
 
+  /** Has a thread answer it. */
+  async send(errand: Errand): Promise<void> {
+    errand.answer = await this.waitFor((signal) =>
+      this.#onThread(errand.job, errand.request, signal),
+    );
+  }
+
   async #letOthersRun(workedMs: number): Promise<void> {
     const turns = Math.min(turnsMax, Math.floor(workedMs / sliceMs));
     await this.#clock.yield();
@@ -133,12 +142,12 @@ export class Pacer {
 /** Does the work to its end, and lets others have their turn in between. */
 export async function inSteps<Result>(
   steps: Steps<Result>,
-  pacer: Pick<Pacer, "pace">,
+  pacer: Pick<Pacer, "pace" | "send">,
 ): Promise<Result> {
   for (;;) {
     const step = steps.next();
     if (step.done === true) return step.value;
-    const pause = pacer.pace();
+    const pause = step.value === undefined ? pacer.pace() : pacer.send(step.value);
     if (pause !== undefined) await pause;
   }
 }

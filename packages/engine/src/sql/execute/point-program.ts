@@ -1,11 +1,12 @@
 import { KeyWriter } from "#base/key-encoding.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
+import { callsVolatile } from "#sql/bind/expression-walk.ts";
 import type { PointSelect, PointStatement } from "#sql/plan/point-statement.ts";
 import type { Row } from "#sql/types/datum.ts";
 import { longValueMin } from "#sql/types/text-steps.ts";
 import { compileExpression, type ExpressionCompiler } from "./compile-expression.ts";
-import type { Evaluator, Frame } from "./frame.ts";
+import { endAttempt, SuspendedSubquery, type Evaluator, type Frame } from "./frame.ts";
 import { writeKeyColumn } from "./key-datum.ts";
 import type { RowDecoder, TableCodec } from "./row-codec.ts";
 import { tableCodec } from "./row-codec.ts";
@@ -22,21 +23,24 @@ export class PointProgram {
   readonly #filter: Evaluator | undefined;
   readonly #projections: readonly Evaluator[];
   readonly #writer = new KeyWriter();
-  #hasSteps = false;
+  /** It has calls that operators would make in steps, and none that must not be made again there. */
+  readonly #hasSteps: boolean;
 
-  constructor(statement: PointSelect, compiler: Omit<ExpressionCompiler, "takesSteps">) {
-    const takesSteps = (): boolean => {
-      this.#hasSteps = true;
-      return false;
-    };
+  constructor(statement: PointSelect, compiler: Omit<ExpressionCompiler, "noteLongCall">) {
+    let hasLongCalls = false;
+    const noteLongCall = (): void => void (hasLongCalls = true);
     const compile = (expression: Expression): Evaluator =>
-      compileExpression(expression, { ...compiler, takesSteps });
+      compileExpression(expression, { ...compiler, noteLongCall });
     this.table = statement.table;
     this.#codec = tableCodec(statement.table);
     this.#key = statement.key.map(compile);
     this.#decoder = this.#codec.decoder(statement.columnIds);
     this.#filter = statement.filter === undefined ? undefined : compile(statement.filter);
     this.#projections = statement.projections.map(compile);
+    const { key, filter, projections } = statement;
+    this.#hasSteps =
+      hasLongCalls &&
+      ![...key, ...(filter === undefined ? [] : [filter]), ...projections].some(callsVolatile);
   }
 
   /** The row's key; undefined when a null makes sure that there is none. */
@@ -52,13 +56,23 @@ export class PointProgram {
     return this.#codec.primary.finish(writer);
   }
 
-  /** Whether a stored row is better left to operators, which make calls on long values in steps. */
-  isTooLong(value: Uint8Array | undefined): boolean {
-    return this.#hasSteps && value !== undefined && value.length >= longValueMin;
+  /** The result row; undefined when the filter drops it. "long": it is left to operators, which make long calls in steps. */
+  row(key: Uint8Array, value: Uint8Array, frame: Frame): Row | undefined | "long" {
+    if (!this.#hasSteps) return this.#row(key, value, frame);
+    // To decode such a row twice would take longer than the operators do.
+    if (value.length >= longValueMin) return "long";
+    frame.takesSteps = true;
+    try {
+      return this.#row(key, value, frame);
+    } catch (error) {
+      if (error instanceof SuspendedSubquery) return "long";
+      throw error;
+    } finally {
+      endAttempt(frame);
+    }
   }
 
-  /** The result row; undefined when the filter drops it. */
-  row(key: Uint8Array, value: Uint8Array, frame: Frame): Row | undefined {
+  #row(key: Uint8Array, value: Uint8Array, frame: Frame): Row | undefined {
     const stored = this.#decoder.decode(key, value);
     if (this.#filter !== undefined && this.#filter(stored, frame) !== true) return undefined;
     const projections = this.#projections;

@@ -1,4 +1,4 @@
-import { andThen } from "#base/and-then.ts";
+import { andThen, type Eventual } from "#base/and-then.ts";
 import { SqlError } from "#base/errors.ts";
 import { takesLocks } from "#sql/bind/expression-walk.ts";
 import type { SortKey } from "#sql/bind/expression.ts";
@@ -7,6 +7,7 @@ import type { Datum, Row } from "#sql/types/datum.ts";
 import { SqlRecord } from "#sql/types/datum.ts";
 import type { SetReturningFunction } from "#sql/types/function.ts";
 import type { Frame } from "./frame.ts";
+import { rowsOfCall } from "./long-calls.ts";
 import { noteRowsRemoved } from "./measure.ts";
 import { rowBytes } from "./memory-account.ts";
 import { batchesOf, batchRowsMax, evaluateOne, filterBatch } from "./operator.ts";
@@ -111,10 +112,11 @@ export type SetItem =
   | { readonly kind: "set"; readonly fn: SetReturningFunction; readonly args: RowMaker };
 
 /** The rows of a set function for one input row; none on a null argument of a strict one. */
-function setRows(fn: SetReturningFunction, args: Row, frame: Frame): Iterator<Row> {
+function setRows(fn: SetReturningFunction, args: Row, frame: Frame): Eventual<Iterator<Row>> {
   if (fn.strict && args.includes(null)) return [][Symbol.iterator]();
-  frame.pacer.count(args.reduce<number>((sum, value) => sum + ticksOf(value), callTicks));
-  return fn.rows(args, frame.run.context)[Symbol.iterator]();
+  const ticks = args.reduce<number>((sum, value) => sum + ticksOf(value), 0);
+  frame.pacer.count(callTicks + ticks);
+  return andThen(rowsOfCall(fn, args, ticks, frame.run), (rows) => rows[Symbol.iterator]());
 }
 
 /** Set-returning functions in the select list: they run in step, shorter ones end in nulls. */
@@ -136,7 +138,8 @@ export class ProjectSetOperator implements Operator {
         for (const item of this.#items) {
           const isSet = item.kind === "set";
           scalars.push(isSet ? undefined : await evaluateOne(item.expression, row, frame));
-          sets.push(isSet ? setRows(item.fn, await item.args.make(row, frame), frame) : undefined);
+          const set = isSet ? setRows(item.fn, await item.args.make(row, frame), frame) : undefined;
+          sets.push(set instanceof Promise ? await set : set);
         }
         for (;;) {
           let hasRow = false;

@@ -36,6 +36,11 @@ export function ticksOf(value: Datum): number {
   return typeof value === "object" && value !== null ? ticksOfObject(value) : 0;
 }
 
+/** Those of a text of so many characters. */
+export function ticksOfSize(size: number): number {
+  return size >> 2;
+}
+
 function ticksOfObject(value: Datum): number {
   // The most common first. Its digits cannot be counted for less than a sum costs.
   if (value instanceof Numeric) return 1;

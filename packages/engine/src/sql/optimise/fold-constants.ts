@@ -17,6 +17,7 @@ import { SqlArray, SqlRecord } from "#sql/types/datum.ts";
 import type { EvalContext, ScalarFunction } from "#sql/types/function.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { isArrayType } from "#sql/types/type.ts";
+import { ConstantCalls } from "./constant-calls.ts";
 
 /**
  * Computes what does not depend on rows, parameters or settings. A computation that fails is
@@ -38,10 +39,11 @@ export function* foldInSteps(plan: QueryPlan, context: EvalContext): Steps<Query
     const parts = partsOf(expression);
     const known = parts.length === 0 ? undefined : new Map<Expression, Expression>();
     for (const part of parts) {
-      known?.set(part, foldExpression(part, context, known));
+      known?.set(part, yield* foldWithLongCalls(part, context, known));
       yield;
     }
-    const folded = foldExpression(expression, context, known);
+    const isLeaf = expression.kind === "constant" || expression.kind === "column";
+    const folded = isLeaf ? expression : yield* foldWithLongCalls(expression, context, known);
     expressions[at] = folded;
     isChanged ||= folded !== expression;
     if (folded !== expression || at % stepExpressions === stepExpressions - 1) yield;
@@ -50,14 +52,24 @@ export function* foldInSteps(plan: QueryPlan, context: EvalContext): Steps<Query
   return isChanged ? mapPlanExpressions(plan, 0, (same) => expressions[next++] ?? same) : plan;
 }
 
-/** `known`: what parts of it have been folded into. */
+function foldWithLongCalls(
+  expression: Expression,
+  context: EvalContext,
+  known: ReadonlyMap<Expression, Expression> | undefined,
+): Steps<Expression> {
+  const calls = new ConstantCalls(context);
+  return calls.complete(() => foldExpression(expression, context, known, calls));
+}
+
+/** `known`: what parts of it have been folded into. Without `calls`, each call is made in one go. */
 export function foldExpression(
   expression: Expression,
   context: EvalContext,
   known?: ReadonlyMap<Expression, Expression>,
+  calls?: ConstantCalls,
 ): Expression {
   const fold = (child: Expression): Expression =>
-    known?.get(child) ?? foldExpression(child, context, known);
+    known?.get(child) ?? foldExpression(child, context, known, calls);
   if (expression.kind === "constant" || expression.kind === "column") return expression;
   if (expression.kind === "subquery") {
     return mapSubquery(withoutUnusedValues(expression), fold, fold);
@@ -65,10 +77,13 @@ export function foldExpression(
   if (expression.kind === "case" && expression.operand !== undefined) {
     return foldWithOperand(expression, fold(expression.operand), fold);
   }
+  const entered = expression.kind === "call" ? calls?.enter() : undefined;
+  if (typeof entered === "object") return entered;
   const folded = mapChildren(expression, fold);
   switch (folded.kind) {
     case "call":
-      return foldCall(folded, context);
+      if (calls === undefined || entered === undefined) return foldCall(folded, context, undefined);
+      return calls.leave(entered, foldCall(folded, context, calls));
     case "and":
     case "or":
       return foldJunction(folded);
@@ -138,7 +153,11 @@ function constant(expression: Expression, value: Constant["value"]): Constant {
   };
 }
 
-function foldCall(call: Expression & { readonly kind: "call" }, context: EvalContext): Expression {
+function foldCall(
+  call: Expression & { readonly kind: "call" },
+  context: EvalContext,
+  calls: ConstantCalls | undefined,
+): Expression {
   if (call.fn.strict && call.args.some((arg) => arg.kind === "constant" && arg.value === null)) {
     if (call.args.some(fails)) return call;
     return call.fn.volatility === "volatile" ? call : constant(call, null);
@@ -150,7 +169,10 @@ function foldCall(call: Expression & { readonly kind: "call" }, context: EvalCon
     values.push(arg.value);
   }
   try {
-    return constant(call, call.fn.evaluate(values, context));
+    return constant(
+      call,
+      calls === undefined ? call.fn.evaluate(values, context) : calls.resultOf(call.fn, values),
+    );
   } catch (error) {
     if (error instanceof SqlError) return { ...call, failure: error };
     throw error;

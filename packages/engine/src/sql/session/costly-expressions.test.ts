@@ -315,6 +315,20 @@ test.each([
   expect(turns - turnsForShort).toBeGreaterThanOrEqual(10);
 });
 
+test.each([
+  ["a column", "v"],
+  ["constants", "repeat('ab ', 40000)"],
+])("others have turns between the calls of one expression on %s", async (_, value) => {
+  const sum = (name: string) =>
+    `SELECT ${list((at) => `${name}(${value} || ${at})`, "||")} = '' FROM u`;
+  const [, turnsForQuick] = await withTurns(
+    sum("ascii").replaceAll("||ascii", "::text||ascii"),
+    withWords(40_000),
+  );
+  const [, turns] = await withTurns(sum("md5"), withWords(40_000));
+  expect(turns - turnsForQuick).toBeGreaterThanOrEqual(rowCount / 4);
+});
+
 test("a call beside a volatile one is made in one go, so that this is made once", async () => {
   const drawn = (text: string) =>
     withTurns(`SELECT setseed(0); SELECT random() + 0 * length(${text}) FROM u`, long);

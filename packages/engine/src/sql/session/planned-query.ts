@@ -238,7 +238,7 @@ function* counted<Result>(
   for (let stepCount = 0; ; stepCount++) {
     const step = steps.next();
     if (step.done === true) return { result: step.value, stepCount };
-    yield;
+    yield step.value;
   }
 }
 

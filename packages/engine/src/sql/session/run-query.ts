@@ -59,7 +59,7 @@ export function newRun(
     parameters,
     memory: new MemoryAccount(engine.knobs, transaction.memory),
     spill: engine.spill,
-    pacer: options.pacer ?? new Pacer(engine.runtime.clock, () => state.signal, state.slot),
+    pacer: options.pacer ?? new Pacer(engine.runtime, () => state.signal, state.slot),
     writes: new StatementWrites(),
     bulk:
       options.mayWriteAhead === true && engine.knobs.bulkIngestEnabled
@@ -222,6 +222,7 @@ async function runPoint(
   const run = newRun(state, invocation.parameters);
   const frame = new Frame(run, undefined, []);
   let row: Row | undefined;
+  let isFound: boolean | undefined;
   try {
     const key = point.key(frame);
     if (key === undefined) {
@@ -229,11 +230,14 @@ async function runPoint(
     } else {
       const reading = run.get(key);
       const value = reading instanceof Promise ? await reading : reading;
-      if (point.isTooLong(value)) return undefined;
-      run.countPointRead(point.table, value !== undefined);
-      if (value !== undefined) row = point.row(key, value, frame);
+      isFound = value !== undefined;
+      const made = value && point.row(key, value, frame);
+      if (made === "long") return undefined;
+      row = made;
+      run.countPointRead(point.table, isFound);
     }
   } catch (error) {
+    if (isFound !== undefined) run.countPointRead(point.table, isFound);
     if (!mayBeOutdated(error, run)) throw error;
     return undefined;
   }
@@ -265,9 +269,9 @@ export function runPointNow(
     const found = key === undefined ? undefined : run.getNow(key);
     if (key === undefined || found === undefined) return false;
     const value = found[0];
-    if (point.isTooLong(value)) return false;
     isFound = value !== undefined;
     const row = value === undefined ? undefined : point.row(key, value, frame);
+    if (row === "long") return false;
     // pg_notify needs a commit.
     if (state.transaction?.notifications !== undefined) return false;
     if (describes && query.columns !== undefined) sink.columns(query.columns);

@@ -160,7 +160,7 @@ export class SessionState {
 
   /** A pacer for the statement that begins now. */
   newPacer(): Pacer {
-    return new Pacer(this.engine.runtime.clock, () => this.signal, this.slot);
+    return new Pacer(this.engine.runtime, () => this.signal, this.slot);
   }
 
   /** A text or batch is over. A cancel that came too late to end it is not meant for the next one. */

@@ -79,8 +79,10 @@ export interface ScalarFunction extends FunctionSignature {
   /** The same without the array, for functions of exactly one or two arguments. */
   readonly unary: ((argument: Datum, context: EvalContext) => Datum) | undefined;
   readonly binary: ((left: Datum, right: Datum, context: EvalContext) => Datum) | undefined;
-  /** Of a strict function: `evaluate` in steps, for a first argument that is long. */
-  readonly steps?: ((args: readonly Datum[], context: EvalContext) => Steps<Datum>) | undefined;
+  /** Of a strict function: `evaluate` in steps, for long arguments. They end with undefined if these cannot be divided. */
+  readonly steps?:
+    | ((args: readonly Datum[], context: EvalContext) => Steps<Datum | undefined>)
+    | undefined;
   /** It is the cast between its two types, and does nothing else. */
   readonly isPlainCast?: boolean;
   /** For polymorphic functions: the function for one call's types. Resolution has already done it. */

@@ -1,5 +1,6 @@
 import { SqlError } from "#base/errors.ts";
 import { checkArraySize } from "./array-text.ts";
+import { spendPatience } from "./patience.ts";
 import { PatternMemo } from "./pattern-memo.ts";
 import { stepsMax, tooComplex } from "./regex/program.ts";
 import { Regex, type Match } from "./regex/regex.ts";
@@ -97,6 +98,9 @@ export function findMatch(source: string, pattern: string, flags = ""): Match | 
   return regexFor(pattern, flags).finderIn(source)(0);
 }
 
+/** To hand out a match takes as long as so many steps of a search. */
+const matchSteps = 16;
+
 /** All matches from `start` on, flag g or not. */
 export function* eachMatch(
   source: string,
@@ -109,6 +113,7 @@ export function* eachMatch(
   while (at <= source.length) {
     const match = find(at);
     if (match === null) return;
+    spendPatience(matchSteps);
     yield match;
     at = match.index + match[0].length;
     if (match[0] === "") at += (source.codePointAt(at) ?? 0) > 0xffff ? 2 : 1;

@@ -8,6 +8,7 @@ import type { Datum } from "./datum.ts";
 import type { ScalarFunction, SqlFunction } from "./function.ts";
 import { arePolymorphicTypesConsistent, settlePolymorphicTypes } from "./polymorphism.ts";
 import type { FunctionRegistry } from "./registry.ts";
+import { specialise } from "./specialise.ts";
 import { isComposite } from "./user-type.ts";
 import {
   findType,
@@ -283,11 +284,10 @@ function settle(
   }
   const defaulted = open.argTypes.slice(open.argTypes.length - candidate.defaultArgs.length);
   return {
-    function: specialise(
-      open,
-      [...parameterTypes, ...(candidate.defaultArgs.length > 0 ? defaulted : [])],
+    function: specialise(open, {
+      argTypes: [...parameterTypes, ...(candidate.defaultArgs.length > 0 ? defaulted : [])],
       returnType,
-    ),
+    }),
     argTypes,
     returnType,
     defaultArgs: candidate.defaultArgs,
@@ -327,14 +327,6 @@ function spreadLastArray(
       return specialised.evaluate([...args.slice(0, -1), ...items], context);
     },
   };
-}
-
-function specialise(
-  open: SqlFunction,
-  argTypes: readonly number[],
-  returnType: number,
-): SqlFunction {
-  return open.specialise?.({ argTypes, returnType }) ?? open;
 }
 
 /** Picks the best candidate that can take arguments of these types. */

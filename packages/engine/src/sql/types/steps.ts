@@ -1,5 +1,24 @@
+import type { ThreadJob } from "#base/thread-job.ts";
+
 /** Work that takes long, divided so that whoever does it can let others have their turn after each step. */
-export type Steps<Result> = Generator<undefined, Result, undefined>;
+export type Steps<Result> = Generator<Errand | undefined, Result, undefined>;
+
+/** What a step asks to have done on a thread. Whoever cannot wait for that goes on without an answer. */
+export interface Errand<Request = unknown, Answer = unknown> {
+  readonly job: ThreadJob<Request, Answer>;
+  readonly request: Request;
+  answer: Answer | undefined;
+}
+
+/** For work that cannot be divided. Undefined: no thread has done it. */
+export function* onThread<Request, Answer>(
+  job: ThreadJob<Request, Answer>,
+  request: Request,
+): Steps<Answer | undefined> {
+  const errand: Errand<Request, Answer> = { job, request, answer: undefined };
+  yield errand;
+  return errand.answer;
+}
 
 /** Does all of it in one go, for whoever cannot wait. */
 export function allSteps<Result>(steps: Steps<Result>): Result {

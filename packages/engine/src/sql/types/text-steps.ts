@@ -23,7 +23,7 @@ export const betweenWords: Cut = (text, at) => {
   return blank === -1 ? text.length : blank;
 };
 
-/** Places that are tried before the rest is taken as one piece: in `aaaa…`, an `aa` lies across each of them. */
+/** Places that are tried before the text counts as one that cannot be cut: in `aaaa…`, an `aa` lies across each of them. */
 const cutTriesMax = 64;
 
 /** Where no occurrence of the second argument is cut. */
@@ -48,12 +48,11 @@ export function inPieces(
   const steps: ScalarFunction["steps"] = function* (args, context) {
     const [first, ...others] = args;
     const text = String(first);
-    if (others.some((other) => String(other).length > otherLengthMax)) {
-      return fn.evaluate(args, context);
-    }
+    if (others.some((other) => String(other).length > otherLengthMax)) return undefined;
     let whole = "";
     for (let at = 0; at < text.length;) {
       const end = cut(text, at + stepPieceLength, args);
+      if (end - at >= longValueMin) return undefined;
       const piece = String(fn.evaluate([text.slice(at, end), ...others], context));
       if (checksLength) checkTextLength(whole.length + piece.length);
       whole = isReversed ? piece + whole : whole + piece;

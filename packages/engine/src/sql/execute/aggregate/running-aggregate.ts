@@ -58,8 +58,9 @@ export class RunningAggregate {
   add(rows: Batch, groups: readonly number[]): Promise<void> | undefined {
     const { args, filter } = this.#aggregate;
     const states = this.#states;
-    const suspends = args.suspends || filter?.suspends === true;
-    if (states === undefined || this.#distinct !== undefined || suspends) {
+    const mayWait =
+      args.suspends || args.hasSteps || filter?.suspends === true || filter?.hasSteps === true;
+    if (states === undefined || this.#distinct !== undefined || mayWait) {
       return this.#addEntries(rows, groups);
     }
     const frame = this.#frame;
@@ -101,6 +102,7 @@ export class RunningAggregate {
   async #addEntries(rows: Batch, groups: readonly number[]): Promise<void> {
     const { call, args, filter, orderKeys, direct } = this.#aggregate;
     const frame = this.#frame;
+    const states = this.#distinct === undefined ? this.#states : undefined;
     const entries: Row[] = [];
     for (let at = 0; at < rows.length; at++) {
       const group = groups[at] ?? -1;
@@ -108,14 +110,16 @@ export class RunningAggregate {
       if (group < 0) continue;
       const pause = frame.pacer.paceAfter(rowTicks);
       if (pause !== undefined) await pause;
-      if (filter !== undefined && (await evaluateOne(filter, row, frame)) !== true) continue;
-      const values = args.suspends ? await args.make(row, frame) : args.makeSync(row, frame);
+      const passes = filter === undefined || evaluateOne(filter, row, frame);
+      if ((passes instanceof Promise ? await passes : passes) !== true) continue;
+      const making = args.make(row, frame);
+      const values = making instanceof Promise ? await making : making;
       if (call.fn.strict && values.includes(null)) continue;
-      const keys = orderKeys.suspends
-        ? await orderKeys.make(row, frame)
-        : orderKeys.makeSync(row, frame);
+      const ordering = orderKeys.make(row, frame);
+      const keys = ordering instanceof Promise ? await ordering : ordering;
       if (direct !== undefined && call.fn.strict && keys.includes(null)) continue;
-      entries.push(entryOf(values, group, keys));
+      if (states === undefined) entries.push(entryOf(values, group, keys));
+      else this.#accumulate(states, group, values);
     }
     await this.#keep((await this.#distinct?.take(entries)) ?? entries);
   }

@@ -178,6 +178,8 @@ export class AggregateColumn {
     groupOf: Uint32Array,
     frame: Frame,
     from = 0,
+    /** The arguments of the row at `from`, if they had to be waited for. */
+    first?: Row,
   ): Eventual<number> {
     const { call, args, slots } = this.#aggregate;
     const { strict, keepsArguments } = call.fn;
@@ -187,14 +189,21 @@ export class AggregateColumn {
     let bytes = 0;
     for (let at = from; at < count; at++) {
       const place = rows[at] ?? 0;
-      const values: Row = args.makeSync(fillRow(row, slots, block, place), frame);
+      fillRow(row, slots, block, place);
+      const values =
+        (at === from && first) ||
+        (args.hasSteps ? args.make(row, frame) : args.makeSync(row, frame));
+      if (values instanceof Promise) {
+        const rest = this.#addRows.bind(this, block, selection, groupOf, frame, at);
+        return values.then(rest).then(plus(bytes));
+      }
       if (!strict || !values.includes(null)) {
         if (keepsArguments) bytes += rowBytes(values);
         this.states.add(groupOf[place] ?? 0, values, context);
       }
       const pause = pacer.paceAfter(rowTicks);
       if (pause === undefined) continue;
-      const rest = this.#addRows.bind(this, block, selection, groupOf, frame, at + 1);
+      const rest = this.#addRows.bind(this, block, selection, groupOf, frame, at + 1, undefined);
       return pause.then(rest).then(plus(bytes));
     }
     return bytes;

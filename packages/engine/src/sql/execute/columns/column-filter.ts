@@ -3,8 +3,8 @@ import { callsVolatile, childrenOf } from "#sql/bind/expression-walk.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { compareNumeric, Numeric, truncateToScale } from "#sql/types/numeric.ts";
-import type { Evaluator, Frame } from "#sql/execute/frame.ts";
-import type { Compiled } from "#sql/execute/operator.ts";
+import type { Frame } from "#sql/execute/frame.ts";
+import { evaluateNow, type Compiled } from "#sql/execute/operator.ts";
 import { isHeavy, rowWorkOf } from "#sql/execute/row-work.ts";
 import { datumAt, type NumberColumn } from "./column.ts";
 import type { Selection } from "./selection.ts";
@@ -25,9 +25,9 @@ export function compileColumnFilter(
   const filters: ColumnFilter[] = [];
   if (isHeavy({ rowWork: rowWorkOf(condition) })) return undefined;
   for (const part of condition.kind === "and" ? condition.args : [condition]) {
-    const { evaluate, suspends } = compile(part);
-    if (suspends) return undefined;
-    filters.push(comparison(part, compile, evaluate) ?? rowByRow(part, evaluate));
+    const compiled = compile(part);
+    if (compiled.suspends) return undefined;
+    filters.push(comparison(part, compile, compiled) ?? rowByRow(part, compiled));
   }
   const [only] = filters;
   if (filters.length === 1 && only !== undefined) return only;
@@ -69,7 +69,7 @@ export function fillRow(
   return row;
 }
 
-function rowByRow(condition: Expression, evaluate: Evaluator): ColumnFilter {
+function rowByRow(condition: Expression, compiled: Compiled): ColumnFilter {
   const slots = slotsOf(condition);
   const [only] = slots;
   const isOfOneColumn = slots.length === 1 && !callsVolatile(condition);
@@ -82,7 +82,12 @@ function rowByRow(condition: Expression, evaluate: Evaluator): ColumnFilter {
     const texts = column?.kind === "texts" ? column : undefined;
     // The same text has the same answer: 1 for true, 2 for anything else.
     const answers = texts === undefined ? noAnswers : new Uint8Array(texts.texts.length);
-    const filterFrom = (from: number, keptBefore: number): Promise<void> | undefined => {
+    /** `first` is the result for the row at `from`, if that had to be waited for. */
+    const filterFrom = (
+      from: number,
+      keptBefore: number,
+      first?: Datum,
+    ): Promise<void> | undefined => {
       let kept = keptBefore;
       for (let at = from; at < count; at++) {
         const place = rows[at] ?? 0;
@@ -92,11 +97,18 @@ function rowByRow(condition: Expression, evaluate: Evaluator): ColumnFilter {
           if (known === 1) rows[kept++] = place;
           continue;
         }
-        const passes = evaluate(fillRow(row, slots, block, place), frame) === true;
+        const result =
+          at === from && first !== undefined
+            ? first
+            : evaluateNow(compiled, fillRow(row, slots, block, place), frame);
+        if (typeof result === "object" && result instanceof Promise)
+          return result.then(filterFrom.bind(undefined, at, kept));
+        const passes = result === true;
         if (passes) rows[kept++] = place;
         if (texts !== undefined) answers[text] = passes ? 1 : 2;
         const pause = pacer.paceAfter(rowWork);
-        if (pause !== undefined) return pause.then(filterFrom.bind(undefined, at + 1, kept));
+        if (pause !== undefined)
+          return pause.then(filterFrom.bind(undefined, at + 1, kept, undefined));
       }
       selection.count = kept;
       return undefined;
@@ -208,7 +220,7 @@ function isFixed({ kind }: Expression): boolean {
 function comparison(
   condition: Expression,
   compile: (expression: Expression) => Compiled,
-  evaluate: Evaluator,
+  compiled: Compiled,
 ): ColumnFilter | undefined {
   if (condition.kind !== "call" || !isComparedAsNumbers(condition)) return undefined;
   const [left, right] = condition.args;
@@ -221,7 +233,7 @@ function comparison(
   if (test === undefined) return undefined;
   const { slot } = column;
   const limitOf = compile(operand).evaluate;
-  const otherwise = rowByRow(condition, evaluate);
+  const otherwise = rowByRow(condition, compiled);
   return (block, selection, frame) => {
     const limit = limitOf(noRow, frame);
     const stored = block.columns[slot];

@@ -3,7 +3,7 @@ import type { Row } from "#sql/types/datum.ts";
 import { batchRowsMax, type Batch } from "#sql/execute/operator.ts";
 import type { Pacer } from "#sql/execute/pacer.ts";
 import type { SlotOrder } from "#sql/execute/row-order.ts";
-import { readSpilledRow } from "./spilled-datum.ts";
+import { readSpilledRow } from "#sql/types/spilled-datum.ts";
 import type { SpilledRows } from "./spilled-rows.ts";
 
 /** Of the rows of one batch as they are stored, so that a batch of long rows has few. */

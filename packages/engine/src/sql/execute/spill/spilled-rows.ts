@@ -3,7 +3,7 @@ import { ByteWriter } from "#base/byte-writer.ts";
 import { SqlError } from "#base/errors.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { SpillFile } from "./spill-space.ts";
-import { writeSpilledRow } from "./spilled-datum.ts";
+import { writeSpilledRow } from "#sql/types/spilled-datum.ts";
 
 /** Rows are written and read in blocks of about this size, each of one row at least. */
 const blockBytes = 32 * 1024;

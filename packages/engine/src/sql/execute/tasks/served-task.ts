@@ -2,9 +2,8 @@ import { assert } from "#base/assert.ts";
 import type { OpenScanTask, ScanChunk, ScanTask } from "#kv/api.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import type { Row } from "#sql/types/datum.ts";
-import type { FormatSettings } from "#sql/types/format-settings.ts";
-import type { EvalContext } from "#sql/types/function.ts";
 import type { FunctionRegistry } from "#sql/types/registry.ts";
+import { SessionlessContext } from "#sql/types/sessionless-context.ts";
 import { BlockGrouping } from "#sql/execute/columns/block-grouping.ts";
 import { compileColumnAggregate } from "#sql/execute/columns/column-aggregates.ts";
 import { compileColumnFilter, type ColumnFilter } from "#sql/execute/columns/column-filter.ts";
@@ -40,7 +39,7 @@ export function scanTaskOpener(runtime: Runtime, functions: FunctionRegistry): O
   };
   return (bytes, signal) => {
     try {
-      const pacer = new Pacer(runtime.clock, () => signal, besideStatements);
+      const pacer = new Pacer(runtime, () => signal, besideStatements);
       return new ServedTask(decodeTask(bytes), { functions, pacer, giveUp });
     } catch (error) {
       return giveUp(error);
@@ -70,7 +69,7 @@ class ServedTask implements ScanTask {
     const receiver = new ExpressionReceiver(functions, constants);
     this.#options = options;
     this.extractor = new TableColumns(new TableCodec(table), plan.columnIds);
-    this.#frame = new Frame({ context: new TaskContext(format), pacer }, undefined, []);
+    this.#frame = new Frame({ context: new SessionlessContext(format), pacer }, undefined, []);
     const { filter, grouping } = plan;
     this.#filter = filter && compileColumnFilter(receiver.expression(filter), compileScalar);
     assert(filter === undefined || this.#filter !== undefined, "the filter would have to wait");
@@ -119,38 +118,4 @@ class ServedTask implements ScanTask {
     });
     return new BlockGrouping(this.extractor, slots, compiled);
   }
-}
-
-/** A task has the session's formats. A function that asks for more of it ends the task. */
-class TaskContext implements EvalContext {
-  readonly format: FormatSettings;
-  readonly clockMicros = needsSession;
-  readonly random = needsSession;
-  readonly seedRandom = needsSession;
-  readonly randomBytes = needsSession;
-  readonly requireDomain = needsSession;
-
-  constructor(format: FormatSettings) {
-    this.format = format;
-  }
-
-  get catalog(): never {
-    return needsSession();
-  }
-
-  get session(): never {
-    return needsSession();
-  }
-
-  get transactionTimestamp(): never {
-    return needsSession();
-  }
-
-  get statementTimestamp(): never {
-    return needsSession();
-  }
-}
-
-function needsSession(): never {
-  throw new Error("a function needs the statement's session");
 }

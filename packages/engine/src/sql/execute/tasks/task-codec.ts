@@ -4,7 +4,7 @@ import type { TableDescriptor } from "#catalog/descriptor.ts";
 import { decodeRecord, decodeTable, encodeRecord } from "#catalog/record.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { FormatSettings } from "#sql/types/format-settings.ts";
-import { readSpilledRow, writeSpilledRow } from "#sql/execute/spill/spilled-datum.ts";
+import { readSpilledRow, writeSpilledRow } from "#sql/types/spilled-datum.ts";
 import type { SentAggregate, SentExpression } from "./sent-expression.ts";
 
 /** What is done with each row of a table. Slots are places in `columnIds`. */

@@ -5,6 +5,7 @@ import { rowBytes } from "#sql/execute/memory-account.ts";
 import { batchRowsMax, type Batch, type Operator } from "#sql/execute/operator.ts";
 import type { SlotKey, SlotOrder } from "#sql/execute/row-order.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
+import type { Errand } from "#sql/types/steps.ts";
 import { HeldPartition } from "./held-partition.ts";
 import { CallRun, type CompiledWindowCall } from "./window-calls.ts";
 
@@ -42,8 +43,8 @@ export class WindowOperator implements Operator {
     }
     const window = new WindowRun(this.#parts, calls, memory);
     async function* paced(work: Work): AsyncGenerator<Batch> {
-      for (const batch of work) {
-        if (batch !== undefined) yield batch;
+      for (const step of work) {
+        if (step !== undefined && !("job" in step)) yield step;
         const pause = frame.run.pacer.pace();
         if (pause !== undefined) await pause;
       }
@@ -57,8 +58,8 @@ export class WindowOperator implements Operator {
   }
 }
 
-/** Gives finished rows, and undefined where others may have their turn. */
-type Work = Generator<Batch | undefined, void, undefined>;
+/** Gives finished rows, and a step of other work where others may have their turn. */
+type Work = Generator<Batch | Errand | undefined, void, undefined>;
 
 class WindowRun {
   readonly #parts: WindowParts;

@@ -55,7 +55,7 @@ export class BackgroundWork implements StatementPlace {
     this.signal = signal;
     this.label = record.description;
     this.#catalogs = engine.catalogStore.ofDatabase(databaseId);
-    this.pacer = new Pacer(engine.runtime.clock, () => signal, this);
+    this.pacer = new Pacer(engine.runtime, () => signal, this);
     const options = {
       user: record.user,
       database: this.#catalogs.latest.database.name,

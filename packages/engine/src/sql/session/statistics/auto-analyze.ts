@@ -185,7 +185,7 @@ export class AutoAnalyze {
       },
       releaseWhile: (_, wait) => wait,
     };
-    const pacer = new Pacer(clock, () => this.#signal, place);
+    const pacer = new Pacer(runtime, () => this.#signal, place);
     const share = new TransactionMemory(nodeMemory);
     const options = { transaction, pacer, random, memory: new MemoryAccount(knobs, share) };
     const analysis = await analyzeTable(table, {

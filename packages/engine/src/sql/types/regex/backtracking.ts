@@ -29,6 +29,12 @@ export function safeLengthMax(pattern: AST.Pattern): number {
   return Math.floor((waysMax / factor) ** (1 / degree)) - 1;
 }
 
+/** What JavaScript's engine may compare for each character of a text that is not too long for it, beyond `waysMax` in all. */
+export function comparisonsEach(pattern: AST.Pattern): number {
+  const { factor, degree } = either(pattern.alternatives.map(waysOfWhole));
+  return degree === 1 ? factor + characterElements(pattern) : 0;
+}
+
 function characterElements(pattern: AST.Pattern): number {
   let count = 0;
   const note = ({ parent }: AST.Node): void => {

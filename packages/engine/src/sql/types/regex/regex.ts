@@ -1,6 +1,7 @@
 import { RegExpParser, type AST } from "@eslint-community/regexpp";
 import { isSecondHalf } from "#sql/types/characters.ts";
-import { safeLengthMax } from "./backtracking.ts";
+import { spendPatience } from "#sql/types/patience.ts";
+import { comparisonsEach, safeLengthMax } from "./backtracking.ts";
 import { preferenceOf, type Preference } from "./preference.ts";
 import { compileProgram, type Program } from "./program.ts";
 import { Search } from "./search.ts";
@@ -17,6 +18,9 @@ export type MatchFinder = (from: number) => Match | null;
 /** JavaScript's engine may find a longer pattern too large, and says so only when it is run. */
 const nativeSourceMax = 30_000;
 
+/** It makes so many comparisons while a search takes one step. */
+const comparisonsPerStep = 32;
+
 /** Counts make megabytes of a short pattern. So the programs of all patterns are kept together, until they have so many steps. */
 const keptStepsMax = 500_000;
 const kept = { programs: new WeakMap<Regex, Program>(), steps: 0 };
@@ -31,6 +35,8 @@ export class Regex {
   readonly #native: RegExp;
   readonly #tree: AST.Pattern;
   readonly #nativeLengthMax: number;
+  /** The most that it may take for a character, in steps of a search. */
+  readonly #nativeStepsEach: number;
   readonly #preference: Preference;
 
   /** `native` has the flags g and u. */
@@ -40,11 +46,14 @@ export class Regex {
     this.#tree = new RegExpParser().parsePattern(source, 0, source.length, { unicode: true });
     this.#preference = preferenceOf(this.#tree);
     this.#nativeLengthMax = source.length > nativeSourceMax ? -1 : safeLengthMax(this.#tree);
+    this.#nativeStepsEach =
+      this.#nativeLengthMax < 0 ? 0 : comparisonsEach(this.#tree) / comparisonsPerStep;
   }
 
   test(text: string): boolean {
     if (text.length > this.#nativeLengthMax)
       return this.#search(text).find(0, "first") !== undefined;
+    spendPatience(text.length * this.#nativeStepsEach);
     this.#native.lastIndex = 0;
     if (!this.#native.test(text)) return false;
     return !isSecondHalf(text, this.#native.lastIndex) || this.#firstMatch(text, 0) !== null;
@@ -62,6 +71,7 @@ export class Regex {
 
   finderIn(text: string): MatchFinder {
     if (text.length > this.#nativeLengthMax) return this.searcherIn(text, this.#preference);
+    spendPatience(text.length * this.#nativeStepsEach);
     const first: MatchFinder = (from) => this.#firstMatch(text, from);
     if (this.#preference === "first") return first;
     // The longest match and the shortest begin where the first does.

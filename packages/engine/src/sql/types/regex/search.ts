@@ -1,4 +1,5 @@
 // oxlint-disable typescript/no-non-null-assertion -- every index is in bounds, and the loop sees each character of a text
+import { patienceLeft, spendPatience } from "#sql/types/patience.ts";
 import type { Preference } from "./preference.ts";
 import { tooComplex, type Choice, type Program, type Step } from "./program.ts";
 
@@ -48,6 +49,7 @@ export class Search {
     this.#stepsLeft = Math.min(
       stepsMin + (stepsEach + stepsEachElement * program.elementCount) * text.length,
       stepsCeiling + stepsCeilingEach * text.length,
+      patienceLeft(),
     );
   }
 
@@ -120,7 +122,7 @@ export class Search {
           at = place;
         }
       }
-      if (--this.#stepsLeft < 0) throw tooComplex();
+      if (--this.#stepsLeft < 0) giveUp();
       switch (step.kind) {
         case "match":
           return true;
@@ -228,6 +230,12 @@ export class Search {
   #untry(bit: number): void {
     if (this.#tried !== undefined) this.#tried[bit >>> 3]! &= ~(1 << (bit & 7));
   }
+}
+
+/** Under `ifQuick` it is patience that has run out, since that has fewer steps than any search. */
+function giveUp(): never {
+  spendPatience(Infinity);
+  throw tooComplex();
 }
 
 function failsAtOnce(step: Step, code: number | undefined): boolean {

@@ -1,11 +1,11 @@
 import { type ByteReader, MalformedBytes } from "#base/byte-reader.ts";
 import type { ByteWriter } from "#base/byte-writer.ts";
-import { oids } from "#sql/types/builtin-types.ts";
-import { Interval, Jsonb, SqlArray, SqlRange, SqlRecord } from "#sql/types/datum.ts";
-import type { Datum, Row } from "#sql/types/datum.ts";
-import { Numeric } from "#sql/types/numeric.ts";
-import { boundsOf, flagsOf, readRange } from "#sql/types/ranges/range-bytes.ts";
-import { valueCodecFor } from "#sql/types/value-codec.ts";
+import { oids } from "./builtin-types.ts";
+import { Interval, Jsonb, SqlArray, SqlRange, SqlRecord } from "./datum.ts";
+import type { Datum, Row } from "./datum.ts";
+import { Numeric } from "./numeric.ts";
+import { boundsOf, flagsOf, readRange } from "./ranges/range-bytes.ts";
+import { valueCodecFor } from "./value-codec.ts";
 
 /**
  * How rows are written to a spill file: each value by the form that it has in memory, since a query's columns may have

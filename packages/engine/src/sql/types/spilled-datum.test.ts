@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { ByteReader } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
-import { oids } from "#sql/types/builtin-types.ts";
-import { Interval, Jsonb, SqlArray, SqlRecord, timestampInfinity } from "#sql/types/datum.ts";
-import type { Datum } from "#sql/types/datum.ts";
+import { oids } from "./builtin-types.ts";
+import { Interval, Jsonb, SqlArray, SqlRecord, timestampInfinity } from "./datum.ts";
+import type { Datum } from "./datum.ts";
 import { readSpilledRow, writeSpilledRow } from "./spilled-datum.ts";
 
 test("each value comes back as it was, whatever its type", () => {

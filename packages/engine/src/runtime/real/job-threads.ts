@@ -1,0 +1,50 @@
+import { availableParallelism } from "node:os";
+import { parentPort, Worker } from "node:worker_threads";
+import { assert } from "#base/assert.ts";
+import { SqlError } from "#base/errors.ts";
+import type { ThreadJob } from "#base/thread-job.ts";
+import type { Log, Runtime } from "#runtime/ports.ts";
+import { ThreadPool } from "./thread-pool.ts";
+
+/** At least two, so that one job of ten seconds does not keep all others waiting. Each takes some 30 MB besides its values. */
+const threadsMax = Math.max(2, Math.min(4, availableParallelism() - 1));
+const idleMsMax = 10_000;
+/** A little more than the event loop has, so that what nests too deep there does here, too. */
+const stackSizeMb = 1.25;
+
+type JobMessage = readonly [name: string, request: unknown];
+
+/** `program` is a module that calls `serveJobs`. */
+export function jobThreads(program: URL, log: Log): Runtime["onThread"] {
+  const start = () => new Worker(program, { resourceLimits: { stackSizeMb } });
+  const pool = new ThreadPool({ start, threadsMax, idleMsMax });
+  return async <Request, Answer>(
+    { name }: ThreadJob<Request, Answer>,
+    request: Request,
+    signal: AbortSignal,
+  ) => {
+    try {
+      return (await pool.ask([name, request] satisfies JobMessage, signal)) as Answer;
+    } catch (error) {
+      signal.throwIfAborted();
+      // On the event loop, the same job would end the node.
+      if ((error as NodeJS.ErrnoException).code === "ERR_WORKER_OUT_OF_MEMORY") {
+        throw new SqlError("out_of_memory", "out of memory", { cause: error });
+      }
+      log.warn("a thread has failed, so its job holds the event loop", { job: name, error });
+      return undefined;
+    }
+  };
+}
+
+/** The thread's half. */
+export function serveJobs(jobs: readonly ThreadJob<unknown, unknown>[]): void {
+  const port = parentPort;
+  assert(port !== null, "jobs are served by a thread");
+  port.on("message", ([name, request]: JobMessage) => {
+    const job = jobs.find((one) => one.name === name);
+    assert(job !== undefined, "there is no job %", name);
+    const answer = job.run(request);
+    port.postMessage(answer, job.buffersOf?.(answer) ?? []);
+  });
+}

@@ -1,0 +1,145 @@
+import { beforeAll, beforeEach, expect, test } from "vitest";
+import { SqlError } from "#base/errors.ts";
+import type { Runtime } from "#runtime/ports.ts";
+import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import { MemoryKv } from "#testing/memory-kv.ts";
+import { SqlClient, runText } from "#testing/sql-client.ts";
+import type { Session } from "./protocol.ts";
+
+/* Calls on long values go to a thread. A node that has none makes them in one go, and shows what they have to give. */
+
+const simulated = simRuntime(1);
+let jobCount = 0;
+/** Takes the place of the thread. */
+let whileBusy: (() => void) | undefined;
+let session: Session;
+let threadless: Session;
+
+const onThread: Runtime["onThread"] = (job, request, signal) => {
+  jobCount++;
+  if (whileBusy === undefined) return simulated.onThread(job, request, signal);
+  return new Promise((_resolve, reject) => {
+    signal.addEventListener("abort", () => reject(signal.reason as Error));
+    whileBusy?.();
+  });
+};
+
+async function open(runtime: Runtime): Promise<Session> {
+  const opened = await (await SqlClient.open(new MemoryKv(), runtime)).connect();
+  const { error } = await runText(
+    opened,
+    `CREATE TABLE t (id int PRIMARY KEY, k int, v text);
+    INSERT INTO t VALUES (1, 1, 'ab '), (2, 1, 'a''b'), (3, 1, NULL), (4, 1, 'ä😀 ');
+    CREATE TYPE mood AS ENUM ('sad', 'glad');
+    CREATE EXTENSION citext`,
+  );
+  expect(error).toBeUndefined();
+  return opened;
+}
+
+beforeAll(async () => {
+  session = await open({ ...simulated, onThread });
+  threadless = await open({ ...simRuntime(1), onThread: () => Promise.resolve(undefined) });
+});
+
+beforeEach(() => {
+  jobCount = 0;
+  whileBusy = undefined;
+});
+
+async function outcomeOf(text: string, of = session): Promise<unknown> {
+  await runText(of, "BEGIN");
+  const { error, results } = await runText(of, text);
+  await runText(of, "ROLLBACK");
+  return error === undefined ? results.at(-1)?.rows : `${error.code} ${error.message}`;
+}
+
+const long = (value = "v"): string => `repeat(${value}, 90000)`;
+/** True for the rows 1 and 4. */
+const holds = (value = "v"): string => `length(quote_literal(${long(value)})) = 270002`;
+
+test.each([
+  ["a select list", `SELECT ${holds()} FROM t`],
+  ["a read by primary key", `SELECT ${holds()} FROM t WHERE id = 1`],
+  ["constants", `SELECT ${holds("'ab '")}, ${holds("'abcd'")}`],
+  [
+    "constants under a CASE",
+    `SELECT CASE 2 WHEN 1 THEN ${holds("'ab '")} ELSE ${holds("'abcd'")} END`,
+  ],
+  ["a filter of an index scan", `SELECT id FROM t WHERE id > 0 AND ${holds()}`],
+  ["a filter of a whole table", `SELECT id FROM t WHERE k = 1 AND ${holds()}`],
+  ["an aggregate over columns", `SELECT count(${holds()}), bool_and(${holds()}) FROM t`],
+  ["FILTER", `SELECT sum(id) FILTER (WHERE ${holds()}) FROM t WHERE id > 0`],
+  ["an ordered aggregate", `SELECT array_agg(id ORDER BY ${holds()}, id) FROM t`],
+  [
+    "a hash join",
+    `SELECT a.id, b.id FROM t a JOIN t b ON a.id = b.id AND ${holds("least(a.v, b.v)")}`,
+  ],
+  [
+    "a nested loop",
+    `SELECT a.id, b.id FROM t a JOIN t b ON a.id > b.id + 1 AND ${holds("least(a.v, b.v)")}`,
+  ],
+  ["beside a subquery", `SELECT ${holds()} AND (SELECT t.id) > 1 AND ${holds("lower(v)")} FROM t`],
+  ["CHECK", `CREATE TABLE u (v text CHECK (${holds()})); INSERT INTO u VALUES ('ab ') RETURNING v`],
+  ["FROM", `SELECT count(*), max(w) FROM t, string_to_table(${long()}, repeat(v, 40)) w`],
+])("a long call goes to a thread, and a cancel ends it: %s", async (_, text) => {
+  whileBusy = () => session.cancel(new SqlError("query_canceled", "canceled"));
+  expect(await outcomeOf(text)).toBe("57014 canceled");
+  whileBusy = undefined;
+  const outcome = await outcomeOf(text);
+  expect(outcome).toBeInstanceOf(Array);
+  expect(outcome).toEqual(await outcomeOf(text, threadless));
+});
+
+const document = `('[' || repeat('{"a":1.50,"b":null},', 6000) || id || ']')`;
+
+test.each([
+  `repeat(v, 700000) ILIKE '%B A%'`,
+  `md5(string_to_array(${long()}, ' ')::text)`,
+  `md5(like_escape(convert_to(${long()}, 'UTF8'), '#'))`,
+  `md5(replace(repeat('a', 300000 + id), 'aa', v))`,
+  `md5(translate(${long()}::citext, 'A', 'x'))`,
+  `md5(to_json(${long()})::text)`,
+  `md5(jsonb_strip_nulls(${document}::jsonb)::text)`,
+  `md5(array_to_string(array_fill(date '2020-01-02' + id, '{70000}'), ','))`,
+  `md5(('{' || repeat('1.0,', 70000) || id || '}')::numeric[]::text)`,
+  // The catalog is not there, so the thread gives this one back.
+  `md5(array_to_string(array_fill('glad'::mood, ARRAY[70000 + id]), ','))`,
+  `${long()}::int`,
+  `repeat(v, 700000) ~ '('`,
+  // These texts are not long, but their patterns take many steps.
+  String.raw`repeat(v, 500) ~ '(\w+) .*\1c'`,
+  `regexp_count(repeat(v, 20000), '.')`,
+  `regexp_split_to_table(repeat(v, 40000), ' ')`,
+])("a thread gives the same result or error: %s", async (value) => {
+  const text = `SET LOCAL DateStyle = German; SELECT ${value} FROM t WHERE id < 2`;
+  expect(await outcomeOf(text)).toEqual(await outcomeOf(text, threadless));
+  expect(jobCount).toBeGreaterThan(0);
+});
+
+test("each call is made once, however often its expression is begun anew", async () => {
+  const nested = (value: string) => `length(quote_ident(quote_literal(${long(value)}) || 'x'))`;
+  const sum = (value: string) => `SELECT ${nested(value)} + ${nested(`${value} || 'y'`)}`;
+  expect(await outcomeOf(`${sum("v")} FROM t WHERE id < 2`)).toEqual([["630010"]]);
+  expect(await outcomeOf(sum("'ab '"))).toEqual([["630010"]]);
+  expect(jobCount).toBe(8);
+});
+
+test("a constant that fails on a thread matters only where it is needed", async () => {
+  const text = (condition: string) =>
+    `SELECT CASE WHEN ${condition} THEN ${long("'ab '")}::text::int ELSE 7 END`;
+  expect(await outcomeOf(text("false"))).toEqual([["7"]]);
+  expect(await outcomeOf(text("true"))).toMatch(/^22P02/);
+});
+
+test("the test of ANY has a result of its own for each row", async () => {
+  const text = `SELECT repeat(v, 1000) ~ ANY (SELECT unnest('{x,y,b}'::text[])) AND v ~ 'a' FROM t WHERE id < 2`;
+  expect(await outcomeOf(text)).toEqual([["t"]]);
+});
+
+test("calls that are quick stay on the event loop", async () => {
+  await outcomeOf(
+    `SELECT quote_literal(v), ${long()} ~ 'b a', ${long()} LIKE '%c%', length(repeat(v, 1000000)) FROM t`,
+  );
+  expect(jobCount).toBe(0);
+});

@@ -1,0 +1,123 @@
+import { isSqlError, SqlError, type SqlCondition, type SqlErrorFields } from "#base/errors.ts";
+import type { ThreadJob } from "#base/thread-job.ts";
+import { pack, rowsOfRuns, runOf, unpack, type Parcel } from "./datum-parcel.ts";
+import type { Datum, Row } from "./datum.ts";
+import type { FormatSettings } from "./format-settings.ts";
+import { addressOf, functionAt, type FunctionAddress } from "./function-address.ts";
+import type { EvalContext, ScalarFunction, SetReturningFunction } from "./function.ts";
+import { SessionlessContext } from "./sessionless-context.ts";
+import { allSteps, onThread, stepLength, type Steps } from "./steps.ts";
+
+/* A call of a function on another thread. Where that cannot be done, the caller makes the call itself. */
+
+interface CallRequest {
+  readonly address: FunctionAddress;
+  readonly args: readonly Parcel[];
+  readonly format: FormatSettings;
+}
+
+type CallResult =
+  | { readonly kind: "value"; readonly value: Parcel }
+  | { readonly kind: "rows"; readonly runs: readonly Uint8Array[] };
+
+type CallAnswer =
+  | CallResult
+  | {
+      readonly kind: "failed";
+      readonly condition: SqlCondition;
+      readonly message: string;
+      readonly fields: SqlErrorFields;
+    }
+  /** The call has met a limit of JavaScript. */
+  | { readonly kind: "tooLarge"; readonly message: string }
+  | { readonly kind: "declined" };
+
+const declined: CallAnswer = { kind: "declined" };
+
+export const callJob: ThreadJob<CallRequest, CallAnswer> = {
+  name: "call",
+  run({ address, args, format }) {
+    const context = new SessionlessContext(format);
+    try {
+      const values = args.map((parcel) => allSteps(unpack(parcel)));
+      const answer = answerTo(address, values, context);
+      return context.wasAsked ? declined : answer;
+    } catch {
+      // What is no error of the statement shows when the caller makes the call.
+      return declined;
+    }
+  },
+  buffersOf(answer) {
+    const parcel = answer.kind === "value" ? answer.value : answer;
+    return "runs" in parcel ? parcel.runs.map(({ buffer }) => buffer as ArrayBuffer) : [];
+  },
+};
+
+function answerTo(address: FunctionAddress, args: Row, context: EvalContext): CallAnswer {
+  const fn = functionAt(address);
+  const runs: Uint8Array[] = [];
+  let rows: Row[] = [];
+  let value: Datum;
+  try {
+    if (fn?.kind === "set") {
+      for (const row of fn.rows(args, context)) {
+        if (rows.push(row) < stepLength) continue;
+        runs.push(runOf(rows));
+        rows = [];
+      }
+      return { kind: "rows", runs: [...runs, runOf(rows)] };
+    }
+    if (fn?.kind !== "scalar") return declined;
+    value = fn.evaluate(args, context);
+  } catch (error) {
+    // The statement may not ask for the row that fails.
+    if (runs.length + rows.length > 0) return declined;
+    if (error instanceof RangeError) return { kind: "tooLarge", message: error.message };
+    if (!isSqlError(error)) throw error;
+    const { condition, message, fields } = error;
+    return { kind: "failed", condition, message, fields: { ...fields, cause: undefined } };
+  }
+  return { kind: "value", value: allSteps(pack(value)) };
+}
+
+function* resultOnThread(
+  fn: ScalarFunction | SetReturningFunction,
+  values: Row,
+  { format }: EvalContext,
+): Steps<CallResult | undefined> {
+  const address = addressOf(fn);
+  if (address === undefined) return undefined;
+  const args: Parcel[] = [];
+  for (const value of values) args.push(yield* pack(value));
+  const answer = yield* onThread(callJob, { address, args, format });
+  if (answer?.kind === "failed")
+    throw new SqlError(answer.condition, answer.message, answer.fields);
+  if (answer?.kind === "tooLarge") throw new RangeError(answer.message);
+  return answer?.kind === "declined" ? undefined : answer;
+}
+
+/** The same as `fn.evaluate`. */
+export function* evaluateOnThread(
+  fn: ScalarFunction,
+  args: Row,
+  context: EvalContext,
+): Steps<Datum> {
+  const result = yield* resultOnThread(fn, args, context);
+  try {
+    if (result?.kind === "value") return yield* unpack(result.value);
+  } catch (error) {
+    // A function can make a document that nests deeper than a text may.
+    if (!isSqlError(error)) throw error;
+  }
+  return fn.evaluate(args, context);
+}
+
+/** The same as `fn.rows`. */
+export function* rowsOnThread(
+  fn: SetReturningFunction,
+  args: Row,
+  context: EvalContext,
+): Steps<Iterable<Row>> {
+  const result = yield* resultOnThread(fn, args, context);
+  return result?.kind === "rows" ? rowsOfRuns(result.runs) : fn.rows(args, context);
+}

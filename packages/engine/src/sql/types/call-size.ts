@@ -1,0 +1,109 @@
+import { oids } from "./builtin-types.ts";
+import { evaluateOnThread } from "./call-job.ts";
+import { Jsonb, SqlArray, type Datum, type Row } from "./datum.ts";
+import type { EvalContext, ScalarFunction, SetReturningFunction } from "./function.ts";
+import { isLarge } from "./large-text.ts";
+import { ifQuick } from "./patience.ts";
+import type { Steps } from "./steps.ts";
+import { longValueMin } from "./text-steps.ts";
+import { findType } from "./type.ts";
+
+/* Which calls take too long for the event loop, and how they are made instead. */
+
+/** The sizes of a function's arguments together, in characters or bytes. */
+export interface CallSizes {
+  /** A call on less is quick, whatever the values are. */
+  readonly quickMax: number;
+  /** A call on so much is not tried in one go. In between, it is tried with patience. */
+  readonly longMin: number;
+  /** Arrays and documents count, too. Most functions take less time for one than it takes to pack it. */
+  readonly countsParts: boolean;
+}
+
+const names = (list: string): ReadonlySet<string> => new Set(list.split(/\s+/));
+
+/** These take no longer than the copy for a thread would. */
+const copying =
+  names(`= <> < <= > >= || ^@ length char_length character_length octet_length bit_length left right substr
+  starts_with concat concat_ws repeat lpad rpad ascii get_byte get_bit set_byte set_bit pg_typeof pg_column_size num_nulls
+  num_nonnulls jsonb_build_object jsonb_build_array`);
+
+/** These take up to some 10 ns for a character, and others ten times as long. */
+const searching =
+  names(`~~ !~~ ~~* !~~* like notlike strpos position split_part btrim ltrim rtrim overlay encode digest hmac
+  convert_to convert_from`);
+
+const matching = /^(!?~\*?|regexp_\w+|substring)$/;
+
+/** These do more for each item of an array, or each part of a document, than it takes to pack it. */
+const writingParts =
+  names(`array_to_string array_to_json to_json to_jsonb jsonb_pretty jsonb_strip_nulls hstore_to_json
+  hstore_to_json_loose hstore_to_jsonb_loose`);
+
+/** No function has a lower `quickMax`. */
+export const quickSizeMin = 1_024;
+
+const ordinary: CallSizes = { quickMax: 16_384, longMin: longValueMin, countsParts: false };
+const ofSearch: CallSizes = { ...ordinary, longMin: 8 * longValueMin };
+const ofMatch: CallSizes = { ...ofSearch, quickMax: quickSizeMin };
+/** Only a walk through a document tells its size, so none passes for quick. */
+const ofParts: CallSizes = { ...ordinary, quickMax: quickSizeMin, countsParts: true };
+
+/** Undefined: its calls are always made in one go. */
+export function callSizesOf(fn: ScalarFunction | SetReturningFunction): CallSizes | undefined {
+  const { name, argTypes } = fn;
+  if (copying.has(name) || fn.volatility === "volatile" || fn.readsCatalog === true)
+    return undefined;
+  if (hasParts(argTypes[0] ?? 0)) {
+    return writingParts.has(name) || (fn.kind === "scalar" && fn.isPlainCast === true)
+      ? ofParts
+      : undefined;
+  }
+  if (!argTypes.some((oid) => oid !== oids.numeric && (findType(oid)?.length ?? 0) < 0)) {
+    return undefined;
+  }
+  if (searching.has(name)) return ofSearch;
+  if (!matching.test(name)) return ordinary;
+  // The others of these names take a part by its place, or turn bits over.
+  return argTypes.length > 1 && argTypes[1] !== oids.int4 ? ofMatch : undefined;
+}
+
+const typesWithParts = names("anyarray anycompatiblearray jsonb hstore");
+
+function hasParts(typeOid: number): boolean {
+  const type = findType(typeOid);
+  return type !== undefined && (type.category === "A" || typesWithParts.has(type.name));
+}
+
+/** To write a document with fewer parts takes some milliseconds. */
+const documentPartsMax = 16_384;
+/** An item of an array counts as so many characters. */
+const itemSize = 4;
+
+/** How much of the time that one go may take a call is expected to need. From 1 on, it is long. */
+export function shareOf(args: Row, { longMin, countsParts }: CallSizes): number {
+  let size = 0;
+  for (const value of args) {
+    if (typeof value === "string" || value instanceof Uint8Array) size += value.length;
+    else if (!countsParts) continue;
+    else if (value instanceof SqlArray) size += itemSize * value.items.length;
+    else if (value instanceof Jsonb && isLarge(value.value, documentPartsMax)) return 1;
+  }
+  return size / longMin;
+}
+
+/** The result of a call that has this share, or undefined if it is long. */
+export function evaluateIfQuick(
+  fn: ScalarFunction,
+  args: Row,
+  share: number,
+  context: EvalContext,
+): Datum | undefined {
+  return share < 1 ? ifQuick(() => fn.evaluate(args, context)) : undefined;
+}
+
+/** A long call: in the function's own steps if it has some for these values, otherwise on a thread. */
+export function* evaluateLong(fn: ScalarFunction, args: Row, context: EvalContext): Steps<Datum> {
+  const result = fn.steps === undefined ? undefined : yield* fn.steps(args, context);
+  return result === undefined ? yield* evaluateOnThread(fn, args, context) : result;
+}

@@ -1,0 +1,69 @@
+import { ByteReader } from "#base/byte-reader.ts";
+import { ByteWriter } from "#base/byte-writer.ts";
+import { Jsonb, SqlArray, type Datum, type Row } from "./datum.ts";
+import { parseJsonInSteps } from "./json-text.ts";
+import { largeTextSteps } from "./large-text.ts";
+import { readSpilledRow, writeSpilledRow } from "./spilled-datum.ts";
+import { stepLength, type Steps } from "./steps.ts";
+
+/** A value as plain data, for another thread. One of many parts is packed and unpacked in steps. */
+export type Parcel =
+  | { readonly kind: "plain"; readonly value: Exclude<Datum, object> | Uint8Array }
+  | { readonly kind: "document"; readonly text: string }
+  | ({ readonly kind: "array"; readonly runs: readonly Uint8Array[] } & ArrayShape)
+  | { readonly kind: "other"; readonly run: Uint8Array };
+
+interface ArrayShape extends Pick<SqlArray, "elementTypeOid" | "dimensions"> {
+  readonly length: number;
+}
+
+const runItems = 4 * stepLength;
+
+export function* pack(datum: Datum): Steps<Parcel> {
+  if (datum === null || typeof datum !== "object") return { kind: "plain", value: datum };
+  // All of the buffer that it is a view of would go along.
+  if (datum instanceof Uint8Array) {
+    const isWhole = datum.byteLength === datum.buffer.byteLength;
+    return { kind: "plain", value: isWhole ? datum : new Uint8Array(datum) };
+  }
+  if (datum instanceof SqlArray) {
+    const { elementTypeOid, dimensions, items } = datum;
+    const runs: Uint8Array[] = [];
+    for (let at = 0; at < items.length; at += runItems) {
+      runs.push(runOf([items.slice(at, at + runItems)]));
+      yield;
+    }
+    return { kind: "array", elementTypeOid, dimensions, length: items.length, runs };
+  }
+  const text = datum instanceof Jsonb ? largeTextSteps(datum, String) : undefined;
+  if (text !== undefined) return { kind: "document", text: yield* text };
+  return { kind: "other", run: runOf([[datum]]) };
+}
+
+export function* unpack(parcel: Parcel): Steps<Datum> {
+  if (parcel.kind === "plain") return parcel.value;
+  if (parcel.kind === "document") return new Jsonb(yield* parseJsonInSteps(parcel.text));
+  if (parcel.kind === "other") return readSpilledRow(new ByteReader(parcel.run))[0] ?? null;
+  // An array that grows is copied as a whole, again and again.
+  const items = new Array<Datum>(parcel.length);
+  let at = 0;
+  for (const run of rowsOfRuns(parcel.runs)) {
+    for (const item of run) items[at++] = item;
+    yield;
+  }
+  return new SqlArray(parcel.elementTypeOid, items, parcel.dimensions);
+}
+
+/** Rows in a buffer of their own. */
+export function runOf(rows: readonly Row[]): Uint8Array {
+  const writer = new ByteWriter();
+  for (const row of rows) writeSpilledRow(writer, row);
+  return new Uint8Array(writer.finish());
+}
+
+/** Each is read when it is asked for. */
+export function* rowsOfRuns(runs: readonly Uint8Array[]): Generator<Row> {
+  for (const run of runs) {
+    for (const reader = new ByteReader(run); reader.remaining > 0;) yield readSpilledRow(reader);
+  }
+}
