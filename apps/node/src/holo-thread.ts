@@ -1,3 +1,3 @@
 import { threadMain } from "@holo-fusion/engine/node/thread-main";
 
-threadMain();
+await threadMain();

@@ -200,6 +200,18 @@ export function isSqlError(error: unknown): error is SqlError {
   return error instanceof SqlError;
 }
 
+/** An error as plain data, for another thread. It has lost its cause. */
+export type PlainError = Pick<SqlError, "condition" | "message" | "fields">;
+
+export function plainError({ condition, message, fields }: SqlError): PlainError {
+  const { cause: _, ...plain } = fields;
+  return { condition, message, fields: plain };
+}
+
+export function errorOf({ condition, message, fields }: PlainError): SqlError {
+  return new SqlError(condition, message, fields);
+}
+
 /** For a statement or feature of PostgreSQL that HoloFusion does not have. */
 export function notSupported(feature: string, fields: SqlErrorFields = {}): SqlError {
   return new SqlError("feature_not_supported", `${feature} is not supported`, fields);

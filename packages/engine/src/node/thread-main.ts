@@ -1,7 +1,10 @@
 import { serveJobs } from "#runtime/real/job-threads.ts";
+import { grammarJob } from "#sql/parse/grammar-job.ts";
+import { loadGrammar } from "#sql/parse/grammar.ts";
 import { callJob } from "#sql/types/call-job.ts";
 
 /** Runs one of a node's threads, until the node ends it. */
-export function threadMain(): void {
-  serveJobs([callJob]);
+export async function threadMain(): Promise<void> {
+  await loadGrammar();
+  serveJobs([callJob, grammarJob]);
 }

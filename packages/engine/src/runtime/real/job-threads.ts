@@ -9,8 +9,8 @@ import { ThreadPool } from "./thread-pool.ts";
 /** At least two, so that one job of ten seconds does not keep all others waiting. Each takes some 30 MB besides its values. */
 const threadsMax = Math.max(2, Math.min(4, availableParallelism() - 1));
 const idleMsMax = 10_000;
-/** A little more than the event loop has, so that what nests too deep there does here, too. */
-const stackSizeMb = 1.25;
+/** Twice what the event loop has: whatever fits there fits here, however it has been compiled. */
+const stackSizeMb = 2;
 
 type JobMessage = readonly [name: string, request: unknown];
 

@@ -109,13 +109,14 @@ export function parseTree(text: string): GrammarResult {
 
 /** The same in two steps: what the parser writes down of a tree takes about as long to read. */
 export function* treeSteps(text: string): Steps<GrammarResult> {
-  const answer = ask(text);
+  const answer = treeJson(text);
   if ("error" in answer) return answer;
   yield;
   return { tree: JSON.parse(answer.json) as ParseResult };
 }
 
-function ask(text: string): GrammarAnswer {
+/** The tree as the parser writes it down. */
+export function treeJson(text: string): GrammarAnswer {
   return grammar.use((instance) =>
     withText(instance, text, (pointer): GrammarAnswer => {
       const result = instance._wasm_parse_query_raw(pointer);
@@ -136,12 +137,18 @@ function ask(text: string): GrammarAnswer {
 
 /** The tokens of a text; undefined when it cannot be scanned. */
 export function scanTokens(text: string): ScanResult["tokens"] | undefined {
+  const json = tokensJson(text);
+  return json === undefined ? undefined : (JSON.parse(json) as ScanResult).tokens;
+}
+
+/** The same as the scanner writes them down. */
+export function tokensJson(text: string): string | undefined {
   return grammar.use((instance) =>
     withText(instance, text, (pointer) => {
       const result = instance._wasm_scan(pointer);
       const json = instance.UTF8ToString(result);
       instance._wasm_free_string(result);
-      return json.startsWith("{") ? (JSON.parse(json) as ScanResult).tokens : undefined;
+      return json.startsWith("{") ? json : undefined;
     }),
   );
 }

@@ -89,7 +89,7 @@ function requireLength(text: string, { statementLengthMax }: ParseLimits): void 
 function* parseSource(original: SourceText): Steps<readonly ParsedStatement[]> {
   const { text } = original;
   if (text === "") return [];
-  const tokens = tokensBeyondGrammar(text);
+  const tokens = yield* tokensBeyondGrammar(text);
   const ours = tokens && cutOwnStatements(text, tokens, original);
   const withoutOurs = ours?.text ?? text;
   const keys = tokens && cutKeyClauses(withoutOurs, tokens, original);
@@ -168,8 +168,9 @@ function* parseText(text: string, source: SourceText): Steps<ParseResult> {
   if (error === undefined) return tree;
   const { message, position } = error;
   if (message.startsWith("memory exhausted")) throw tooDeep();
-  const atError =
-    position === undefined ? "" : [...text].slice(position - 1, position + 1).join("");
+  // To count the characters of a long text takes long, and only this error depends on them.
+  const isEscape = position !== undefined && message === "invalid Unicode escape";
+  const atError = isEscape ? [...text].slice(position - 1, position + 1).join("") : "";
   throw new SqlError(grammarCondition(message, atError), message, {
     hint: grammarHint(message, atError),
     position: position === undefined ? undefined : source.positionOfParser(position),

@@ -2,6 +2,7 @@ import fc from "fast-check";
 import { loadModule, scanSync } from "libpg-query";
 import { beforeAll, expect, test } from "vitest";
 import { loadParser } from "./parser.ts";
+import { allSteps } from "#sql/types/steps.ts";
 import { tokensBeyondGrammar } from "./tokens.ts";
 
 // The oracle is an instance of its own, which may take longer to load than ours.
@@ -14,7 +15,7 @@ test.each([
   "SELECT /* split at /* show range */ of system time */ 1",
   "SELECT 'never closed, split at",
 ])("words of ours in data wake no scanner: %s", (text) => {
-  expect(tokensBeyondGrammar(text)).toBeUndefined();
+  expect(allSteps(tokensBeyondGrammar(text))).toBeUndefined();
 });
 
 test.each([
@@ -22,7 +23,7 @@ test.each([
   "SELECT a$b FROM t AS OF  SYSTEM\tTIME '-1s'",
   "/* show /* ranges */ */ ALTER TABLE t split AT VALUES ($1)",
 ])("words of ours are seen: %s", (text) => {
-  expect(tokensBeyondGrammar(text)).toBeDefined();
+  expect(allSteps(tokensBeyondGrammar(text))).toBeDefined();
 });
 
 const pieces = [
@@ -51,7 +52,7 @@ test("agrees with PostgreSQL's scanner on what is data", () => {
       const expected = holdsWordsOutsideOfData(text);
       if (expected === undefined) return;
       seen++;
-      expect(tokensBeyondGrammar(text) !== undefined).toBe(expected);
+      expect(allSteps(tokensBeyondGrammar(text)) !== undefined).toBe(expected);
     }),
     { numRuns: 3_000 },
   );

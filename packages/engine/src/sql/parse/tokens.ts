@@ -1,4 +1,5 @@
-import { scanTokens } from "./grammar.ts";
+import type { Steps } from "#sql/types/steps.ts";
+import { tokensOfAnyText } from "./grammar-job.ts";
 import { literalEndAround } from "./literals.ts";
 
 /** A token of PostgreSQL's grammar; its place in bytes of the text. */
@@ -18,10 +19,10 @@ const ourWords =
  * out. Undefined for all others, which is told cheaply: every new text passes here, and the scanner
  * takes seconds per megabyte, so that words of ours in the data of a bulk load must not wake it.
  */
-export function tokensBeyondGrammar(text: string): readonly Token[] | undefined {
+export function* tokensBeyondGrammar(text: string): Steps<readonly Token[] | undefined> {
   if (!holdsOurWords(text)) return undefined;
   // What cannot be scanned cannot be parsed either, and the parser says why.
-  return scanTokens(text)?.filter(
+  return (yield* tokensOfAnyText(text))?.filter(
     ({ tokenName }) => tokenName !== "SQL_COMMENT" && tokenName !== "C_COMMENT",
   );
 }

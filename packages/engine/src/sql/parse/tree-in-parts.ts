@@ -1,5 +1,6 @@
 import type { Node, ParseResult, SelectStmt } from "libpg-query";
 import type { Steps } from "#sql/types/steps.ts";
+import { treeOfAnyText } from "./grammar-job.ts";
 import { parseTree, treeSteps, type GrammarResult } from "./grammar.ts";
 import { findStretches, type Link, type Stretch } from "./chain-stretches.ts";
 
@@ -51,7 +52,7 @@ export function* treeInParts(text: string, lengthMin = stretchLengthMin): Steps<
     readonly restEnd: number;
     readonly characters: number;
   }[] = [];
-  let [copied, bytes, characters] = [0, 0, 0];
+  let [copied, bytes, characters, takenLength] = [0, 0, 0, 0];
   for (const stretch of yield* findStretches(text, lengthMin)) {
     const between = text.slice(copied, stretch.start);
     const own = text.slice(stretch.start, stretch.end);
@@ -64,6 +65,7 @@ export function* treeInParts(text: string, lengthMin = stretchLengthMin): Steps<
     if (nodes === undefined) continue;
     const ownBytes = Buffer.byteLength(own);
     rest.push(between, forms[link].standIn.padEnd(ownBytes));
+    takenLength += own.length;
     termsByPlace.set(startByte + 1, { link, nodes });
     [copied, bytes] = [stretch.end, startByte + ownBytes];
     characters += characterCount(between) + ownBytes;
@@ -73,11 +75,14 @@ export function* treeInParts(text: string, lengthMin = stretchLengthMin): Steps<
       characters: ownBytes - characterCount(own),
     });
   }
-  if (termsByPlace.size === 0) return yield* treeSteps(text);
-  const result = yield* treeSteps([...rest, text.slice(copied)].join(""));
+  if (termsByPlace.size === 0) return yield* treeOfAnyText(text);
+  const result = yield* treeOfAnyText(
+    [...rest, text.slice(copied)].join(""),
+    text.length - takenLength,
+  );
   if (result.error === undefined) {
     yield;
-    return (yield* graft(result.tree, termsByPlace)) ? result : yield* treeSteps(text);
+    return (yield* graft(result.tree, termsByPlace)) ? result : yield* treeOfAnyText(text);
   }
   const { message, position } = result.error;
   if (position === undefined) return result;
@@ -85,7 +90,7 @@ export function* treeInParts(text: string, lengthMin = stretchLengthMin): Steps<
   const isInStandIn = surpluses.some(
     ({ restStart, restEnd }) => position > restStart && position <= restEnd + 1,
   );
-  if (isInStandIn || message.includes('"$1"')) return yield* treeSteps(text);
+  if (isInStandIn || message.includes('"$1"')) return yield* treeOfAnyText(text);
   const before = surpluses.filter(({ restEnd }) => restEnd < position);
   const surplus = before.reduce((sum, each) => sum + each.characters, 0);
   return { error: { message, position: position - surplus } };

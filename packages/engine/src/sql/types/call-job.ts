@@ -1,4 +1,4 @@
-import { isSqlError, SqlError, type SqlCondition, type SqlErrorFields } from "#base/errors.ts";
+import { errorOf, isSqlError, plainError, type PlainError } from "#base/errors.ts";
 import type { ThreadJob } from "#base/thread-job.ts";
 import { pack, rowsOfRuns, runOf, unpack, type Parcel } from "./datum-parcel.ts";
 import type { Datum, Row } from "./datum.ts";
@@ -22,12 +22,7 @@ type CallResult =
 
 type CallAnswer =
   | CallResult
-  | {
-      readonly kind: "failed";
-      readonly condition: SqlCondition;
-      readonly message: string;
-      readonly fields: SqlErrorFields;
-    }
+  | { readonly kind: "failed"; readonly error: PlainError }
   /** The call has met a limit of JavaScript. */
   | { readonly kind: "tooLarge"; readonly message: string }
   | { readonly kind: "declined" };
@@ -74,8 +69,7 @@ function answerTo(address: FunctionAddress, args: Row, context: EvalContext): Ca
     if (runs.length + rows.length > 0) return declined;
     if (error instanceof RangeError) return { kind: "tooLarge", message: error.message };
     if (!isSqlError(error)) throw error;
-    const { condition, message, fields } = error;
-    return { kind: "failed", condition, message, fields: { ...fields, cause: undefined } };
+    return { kind: "failed", error: plainError(error) };
   }
   return { kind: "value", value: allSteps(pack(value)) };
 }
@@ -90,8 +84,7 @@ function* resultOnThread(
   const args: Parcel[] = [];
   for (const value of values) args.push(yield* pack(value));
   const answer = yield* onThread(callJob, { address, args, format });
-  if (answer?.kind === "failed")
-    throw new SqlError(answer.condition, answer.message, answer.fields);
+  if (answer?.kind === "failed") throw errorOf(answer.error);
   if (answer?.kind === "tooLarge") throw new RangeError(answer.message);
   return answer?.kind === "declined" ? undefined : answer;
 }
