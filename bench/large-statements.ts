@@ -36,6 +36,9 @@ function largeJson(bytes: number): string {
 /** Takes some milliseconds for each row of `points`. */
 const costly = (value: string): string => `md5(repeat(${value}, 100000))`;
 
+/** Some 15 MB for the first row of `points`. */
+const longBody = "repeat(body || ' ', 2200000)";
+
 /** Statements in a transaction that is rolled back. */
 function undone(name: string, make: () => string): LargeStatement {
   return text(name, () => `BEGIN; ${make()}; ROLLBACK`);
@@ -171,6 +174,27 @@ export const largeStatements: readonly LargeStatement[] = [
       "SELECT md5(initcap(translate(repeat(body || ' ', 2200000), 'o', 'a'))) FROM points WHERE id < 1",
   ),
   text(
+    "on a thread: a pattern in a text of 15 MB",
+    () => `SELECT count(*) FROM points WHERE id < 1 AND ${longBody} ~ '(o|y)+ x'`,
+  ),
+  text(
+    "on a thread: the same on constants",
+    () => "SELECT length(regexp_replace(repeat('body 0 ', 2200000), '[od]', 'x', 'g'))",
+  ),
+  text(
+    "on a thread: string_to_array of 15 MB",
+    () => `SELECT max(cardinality(string_to_array(${longBody}, ' '))) FROM points WHERE id < 1`,
+  ),
+  text(
+    "on a thread: a call with 20,000 arguments",
+    () => `SELECT coalesce(${list(20_000, (at) => `id + ${at}`)}) FROM points WHERE id < 1`,
+  ),
+  text("1,024 tables behind nested views", () => "SELECT count(*) FROM doubled_10"),
+  text(
+    "EXPLAIN of 10,000 comparisons",
+    () => `EXPLAIN SELECT count(*) FROM points WHERE ${list(10_000, (at) => `id = ${at}`, " OR ")}`,
+  ),
+  text(
     "3,000 subqueries",
     () => `SELECT ARRAY[${list(3_000, (at) => `(SELECT body FROM points WHERE id = ${at})`)}]`,
   ),
@@ -187,6 +211,8 @@ CREATE TABLE filled (id int, body text, at timestamptz);
 CREATE TABLE documents (id int, body jsonb);
 CREATE TABLE points (id int PRIMARY KEY, body text NOT NULL);
 INSERT INTO points SELECT g, 'body ' || g FROM generate_series(0, 999) g;
+CREATE VIEW doubled_0 AS SELECT id, body FROM filled;
+${list(10, (at) => `CREATE VIEW doubled_${at + 1} AS TABLE doubled_${at} UNION ALL SELECT id + 1, body FROM doubled_${at};`, "\n")}
 `;
 
 export const tidyUp = "TRUNCATE filled, documents";

@@ -1,7 +1,7 @@
 import { isSqlError, SqlError } from "#base/errors.ts";
 import { findKnob } from "#base/find-knob.ts";
-import type { Node } from "#sql/parse/ast.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
+import type { Node } from "#sql/parse/ast.ts";
 import { isLongText, type ParsedStatement } from "#sql/parse/parser.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { allSteps, type Steps } from "#sql/types/steps.ts";
@@ -48,20 +48,22 @@ export function bindStatement(
 /** Nodes of expressions that are bound in one go: a few milliseconds. */
 const nodesAtOnce = 2_048;
 
-/** The same; long lists of values and the expressions and subqueries of long queries are bound in steps, all else in the last one. */
+/** The same; long lists of values, the expressions and subqueries of long queries and the views of short ones are bound in steps, all else in the last one. */
 export function* bindInSteps(
   statement: ParsedStatement,
   catalog: BindCatalog,
   parameterTypeOids: readonly number[],
 ): Steps<BoundStatement> {
-  const isLong = isLongText(statement.text) && isQueryNode(statement.node);
+  const isLong = isLongText(statement.text);
+  // Kept expressions would hide some mentions of views from an attempt, and change the numbers of the others.
+  const atOnce = isLong ? { nodes: nodesAtOnce } : { viewNodes: nodesAtOnce };
   const environment = new Environment({
     catalog,
     source: statement.source,
     parameterTypeOids,
     binders,
     statement: statement.node,
-    longWork: new LongWork({ nodes: isLong ? nodesAtOnce : undefined }),
+    longWork: new LongWork(holdsQuery(statement.node) ? atOnce : {}),
   });
   try {
     return yield* environment.longWork.complete(() => bindWith(environment, statement));
@@ -70,8 +72,19 @@ export function* bindInSteps(
   }
 }
 
+/** It is a query, or has one that is bound once and for nothing else than to be planned. */
+function holdsQuery(node: Node): boolean {
+  let query: Node | undefined = node;
+  if ("ExplainStmt" in node) ({ query } = node.ExplainStmt);
+  else if ("DeclareCursorStmt" in node) ({ query } = node.DeclareCursorStmt);
+  else if ("CopyStmt" in node) ({ query } = node.CopyStmt);
+  return query !== undefined && isQueryNode(query);
+}
+
 function bindWith(environment: Environment, statement: ParsedStatement): BoundStatement {
   environment.expansion.restart();
+  // Views have no parameters, so this attempt decides all their types again, and goes the way of the last one.
+  if (environment.longWork.views !== undefined) environment.parameters.restart();
   const bound = bindNode(environment, statement);
   if (readsRows(bound)) requirePopulated(environment.tables);
   const columns = rowShape(bound);

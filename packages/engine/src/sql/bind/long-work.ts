@@ -1,5 +1,6 @@
 import type { Steps } from "#sql/types/steps.ts";
 import { KeptExpressions } from "./kept-expressions.ts";
+import { KeptViews } from "./views/kept-views.ts";
 
 /** Steps that a statement may take before others have their turn: some milliseconds. */
 const stepsAtOnce = 4;
@@ -22,6 +23,8 @@ class UnfinishedWork {
 export class LongWork {
   /** Undefined: the statement has few. */
   readonly expressions: KeptExpressions | undefined;
+  /** Undefined: they are bound in one go. */
+  readonly views: KeptViews | undefined;
   readonly #results = new Map<string, { readonly result: unknown }>();
   readonly #stepsAtOnce: number;
   #stepsLeft: number;
@@ -29,11 +32,18 @@ export class LongWork {
   constructor({
     steps = stepsAtOnce,
     nodes,
-  }: { readonly steps?: number; readonly nodes?: number | undefined } = {}) {
+    viewNodes,
+  }: {
+    readonly steps?: number;
+    readonly nodes?: number | undefined;
+    readonly viewNodes?: number | undefined;
+  } = {}) {
     this.#stepsAtOnce = steps;
     this.#stepsLeft = steps;
     this.expressions =
       nodes === undefined ? undefined : new KeptExpressions(nodes, () => endAttempt(oneStep()));
+    this.views =
+      viewNodes === undefined ? undefined : new KeptViews(viewNodes, () => endAttempt(oneStep()));
   }
 
   /** The result of the steps; `name` tells them from all others of the statement. */
@@ -56,6 +66,7 @@ export class LongWork {
     for (;;) {
       try {
         this.expressions?.beginAttempt();
+        this.views?.beginAttempt();
         if (rest === undefined) return work();
         yield* rest;
         rest = undefined;

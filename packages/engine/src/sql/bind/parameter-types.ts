@@ -5,16 +5,26 @@ import { formatType } from "#sql/types/type.ts";
 /** A client may number parameters this far, as in PostgreSQL. */
 const parameterIndexMax = 65_535;
 
+const orUnknown = (oid: number): number => (oid === 0 ? oids.unknown : oid);
+
 /**
  * Types of $1, $2 …: given by the client, or decided by the first place that needs one.
  */
 export class ParameterTypes {
-  readonly #oids: number[];
+  readonly #given: readonly number[];
+  #oids: number[];
   /** The first mention of each parameter that stayed without a type, by the parameter's number. */
   readonly #open = new Map<number, number | undefined>();
 
   constructor(given: readonly number[]) {
-    this.#oids = given.map((oid) => (oid === 0 ? oids.unknown : oid));
+    this.#given = given;
+    this.#oids = given.map(orUnknown);
+  }
+
+  /** Forgets what has been decided. */
+  restart(): void {
+    this.#oids = this.#given.map(orUnknown);
+    this.#open.clear();
   }
 
   /** The type so far; unknown until decided. Mentions count even when nothing decides. */

@@ -16,8 +16,9 @@ import { callSizesOf } from "#sql/types/call-size.ts";
 import { comparatorFor } from "#sql/types/compare.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { oids } from "#sql/types/builtin-types.ts";
-import { SqlArray, SqlRecord } from "#sql/types/datum.ts";
+import { SqlRecord } from "#sql/types/datum.ts";
 import { completeRecord } from "#sql/types/record-fields.ts";
+import { compileArrayComparison, compileLongArrayComparison } from "./compile-array-comparison.ts";
 import { compileArrayConstructor, compileSubscript } from "./compile-array.ts";
 import {
   binaryOperator,
@@ -135,7 +136,7 @@ export function compileExpression(
     case "arrayComparison":
       return (
         compileArraySet(expression, compiler, compile) ??
-        compileArrayComparison(expression, compile)
+        compileOverArray(expression, compiler, compile)
       );
     case "array":
       return compileArrayConstructor(expression, expression.items.map(compile));
@@ -355,29 +356,22 @@ function compileInList(expression: InList, compile: (part: Expression) => Evalua
   };
 }
 
-function compileArrayComparison(
+function compileOverArray(
   expression: ArrayComparison,
+  compiler: ExpressionCompiler,
   compile: (part: Expression) => Evaluator,
 ): Evaluator {
-  const left = comparing(compile)(expression.left);
-  const array = counted(compile(expression.array), callTicks);
-  const operator = binaryOperator(expression.operator);
-  const { strict } = expression.operator;
-  const decisive = expression.quantifier === "any";
-  return (row, frame) => {
-    const value = left(row, frame);
-    const items = array(row, frame);
-    if (items === null) return null;
-    assert(items instanceof SqlArray, "ANY and ALL take an array");
-    let result: Datum = !decisive;
-    for (const item of items.items) {
-      const outcome =
-        strict && (value === null || item === null) ? null : operator(value, item, frame.context);
-      if (outcome === decisive) return decisive;
-      if (outcome === null) result = null;
-    }
-    return result;
-  };
+  const { operator, left, array } = expression;
+  const sizes = callSizesOf(operator);
+  if (sizes === undefined) {
+    return compileArrayComparison(
+      expression,
+      comparing(compile)(left),
+      counted(compile(array), callTicks),
+    );
+  }
+  compiler.noteLongCall?.();
+  return compileLongArrayComparison(expression, sizes, [compile(left), compile(array)]);
 }
 
 /** Equality looks at all fields; order at the first that differ, and null there makes it unknown. */

@@ -3,16 +3,21 @@ import { generationOf } from "#sql/bind/generated-column.ts";
 import { indexContext } from "#sql/bind/index-binding.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { compileExpression } from "./compile-expression.ts";
-import { Frame, type Evaluator } from "./frame.ts";
+import { evaluateInSteps, Frame, type Evaluator } from "./frame.ts";
 import { neverWaits } from "./index-values.ts";
 import type { StatementRun } from "./statement-run.ts";
+
+interface GeneratedColumn {
+  readonly slot: number;
+  readonly value: Evaluator;
+}
 
 /**
  * Computes the generated columns of a row from the others. As in an index, a value follows from the row alone, never from
  * the session or the time.
  */
 export class GeneratedColumns {
-  readonly #columns: readonly { readonly slot: number; readonly value: Evaluator }[];
+  readonly #columns: readonly GeneratedColumn[];
 
   private constructor(table: TableDescriptor) {
     const expressions = generationOf(table);
@@ -33,5 +38,27 @@ export class GeneratedColumns {
   fill(row: Datum[], run: StatementRun): void {
     const frame = new Frame(run, undefined, [], indexContext);
     for (const { slot, value } of this.#columns) row[slot] = value(row, frame);
+  }
+
+  /** The same with long calls in steps. Undefined: there were none, and the row is filled. */
+  fillInSteps(row: Datum[], run: StatementRun, from = 0): Promise<void> | undefined {
+    const frame = new Frame(run, undefined, [], indexContext);
+    for (let at = from; at < this.#columns.length; at++) {
+      const { slot, value } = this.#columns[at] as GeneratedColumn;
+      const made = evaluateInSteps(value, row, frame);
+      if (made instanceof Promise) return this.#fillAfter(made, at, row, run);
+      row[slot] = made;
+    }
+    return undefined;
+  }
+
+  async #fillAfter(
+    value: Promise<Datum>,
+    at: number,
+    row: Datum[],
+    run: StatementRun,
+  ): Promise<void> {
+    row[(this.#columns[at] as GeneratedColumn).slot] = await value;
+    return this.fillInSteps(row, run, at + 1);
   }
 }

@@ -4,7 +4,7 @@ import type { Frame } from "./frame.ts";
 import { JoinOutput, type JoinParts } from "./join-operator.ts";
 import { KeptBytes } from "./kept-bytes.ts";
 import { rowBytes } from "./memory-account.ts";
-import { evaluateOne, joinedRow } from "./operator.ts";
+import { evaluateNow, joinedRow } from "./operator.ts";
 import type { Batch, Operator, RowMaker } from "./operator.ts";
 import { slotOrder } from "./row-order.ts";
 import { RowSorter } from "./row-sorter.ts";
@@ -238,8 +238,16 @@ export class HashJoinOperator implements Operator {
           if (++pairCount % pairsPerPace === 0) await pacer.pace();
           const joined = needsPair ? joinedRow(leftRow, right.rows[found] ?? []) : leftRow;
           if (condition !== undefined) {
-            const verdict = evaluateOne(condition, joined, frame);
-            if (verdict !== true && !(verdict instanceof Promise && (await verdict) === true))
+            const pause = pacer.paceAfter(condition.rowWork);
+            if (pause !== undefined) await pause;
+            const verdict =
+              condition.suspends || condition.hasSteps === true
+                ? evaluateNow(condition, joined, frame)
+                : condition.evaluate(joined, frame);
+            if (
+              verdict === false ||
+              (verdict instanceof Promise ? await verdict : verdict) !== true
+            )
               continue;
           }
           hasMatch = true;

@@ -153,7 +153,8 @@ export class InsertOperator implements Operator {
     for (const source of batch) {
       const row = this.#newRow(source, frame);
       const made = row instanceof Promise ? await row : row;
-      writer.complete(made, run);
+      const completing = writer.complete(made, run);
+      if (completing !== undefined) await completing;
       const checking = writer.check(made, frame);
       if (checking !== undefined) await checking;
       const streaming = bulk.stream(made, changes);
@@ -181,7 +182,8 @@ export class InsertOperator implements Operator {
     for (const source of batch) {
       const row = this.#newRow(source, frame);
       const made = row instanceof Promise ? await row : row;
-      this.#writer.complete(made, frame.run);
+      const completing = this.#writer.complete(made, frame.run);
+      if (completing !== undefined) await completing;
       const checking = this.#writer.check(made, frame, !this.#checksViewsLast);
       if (checking !== undefined) await checking;
       const encoding = this.#writer.encode(made, frame.run);
@@ -333,7 +335,8 @@ export class InsertOperator implements Operator {
       const slot = update.slots[at];
       if (slot !== undefined) row[slot] = values[at] ?? null;
     }
-    this.#writer.complete(row, run, existing);
+    const completing = this.#writer.complete(row, run, existing);
+    if (completing !== undefined) await completing;
     await this.#writer.check(row, frame);
     const before = await this.#writer.encodeKeys(existing, run);
     const after = await this.#writer.encode(row, run);

@@ -2,7 +2,7 @@ import type { JoinPlan } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { Frame } from "./frame.ts";
 import { rowBytes } from "./memory-account.ts";
-import { batchRowsMax, collectRows, evaluateOne, joinedRow } from "./operator.ts";
+import { batchRowsMax, collectRows, evaluateNow, evaluateOne, joinedRow } from "./operator.ts";
 import type { Batch, Compiled, Operator } from "./operator.ts";
 import type { RowMaker } from "./operator.ts";
 import type { ScanOperator } from "./scan-operator.ts";
@@ -94,8 +94,16 @@ export class NestedLoopOperator implements Operator {
             const rightRow = inner.rows[at] ?? [];
             const joined = joinedRow(leftRow, rightRow);
             if (condition !== undefined) {
-              const verdict = evaluateOne(condition, joined, frame);
-              if (verdict !== true && !(verdict instanceof Promise && (await verdict) === true))
+              const pause = pacer.paceAfter(condition.rowWork);
+              if (pause !== undefined) await pause;
+              const verdict =
+                condition.suspends || condition.hasSteps === true
+                  ? evaluateNow(condition, joined, frame)
+                  : condition.evaluate(joined, frame);
+              if (
+                verdict === false ||
+                (verdict instanceof Promise ? await verdict : verdict) !== true
+              )
                 continue;
             }
             hasMatch = true;

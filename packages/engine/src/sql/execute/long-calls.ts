@@ -34,11 +34,11 @@ export function compileLongCall(
   const { strict, unary, binary } = fn;
   const [first, second] = args;
   const quickTicksMax = ticksOfSize(sizes.quickMax);
-  if (args.length === 1 && first !== undefined && unary !== undefined && strict) {
+  if (args.length === 1 && first !== undefined && unary !== undefined) {
     return (row, frame) => {
       if (frame.keptCalls !== undefined) return call.evaluateAmong(frame.keptCalls, row, frame);
       const value = first(row, frame);
-      if (value === null) return null;
+      if (strict && value === null) return null;
       const argTicks = ticksOf(value);
       if (argTicks >= quickTicksMax) return call.resultFor([value], frame, 0);
       const result = unary(value, frame.context);
@@ -46,18 +46,12 @@ export function compileLongCall(
       return result;
     };
   }
-  if (
-    args.length === 2 &&
-    first !== undefined &&
-    second !== undefined &&
-    binary !== undefined &&
-    strict
-  ) {
+  if (args.length === 2 && first !== undefined && second !== undefined && binary !== undefined) {
     return (row, frame) => {
       if (frame.keptCalls !== undefined) return call.evaluateAmong(frame.keptCalls, row, frame);
       const a = first(row, frame);
       const b = second(row, frame);
-      if (a === null || b === null) return null;
+      if (strict && (a === null || b === null)) return null;
       const argTicks = ticksOf(a) + ticksOf(b);
       if (argTicks >= quickTicksMax) return call.resultFor([a, b], frame, 0);
       const result = binary(a, b, frame.context);
@@ -85,6 +79,9 @@ export function rowsOfCall(
   const rows = shareOf(values, sizes) < 1 ? ifQuick(() => fn.rows(values, context)) : undefined;
   return rows ?? inSteps(rowsOnThread(fn, values, context), pacer);
 }
+
+/** To begin keeping results would add a tenth to a call with less. */
+const keptShareMin = 1 / 128;
 
 class LongCall {
   readonly #fn: ScalarFunction;
@@ -125,8 +122,10 @@ class LongCall {
 
   #keep(values: Row, share: number, frame: Frame, mark: number): Datum {
     const { context, pacer } = frame;
-    const kept = (frame.keptCalls ??= new KeptCalls());
     const result = evaluateIfQuick(this.#fn, values, share, context);
+    if (result !== undefined && share < keptShareMin && frame.keptCalls === undefined)
+      return result;
+    const kept = (frame.keptCalls ??= new KeptCalls());
     if (result === undefined) {
       return suspend(async () => {
         // To make the arguments may have taken long already.

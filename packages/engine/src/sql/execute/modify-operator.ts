@@ -150,7 +150,8 @@ class RowUpdate {
     for (const { target, source, encoded } of found) {
       const making = this.#values.make(source, frame);
       const row = this.#newRow(target, making instanceof Promise ? await making : making);
-      this.#writer.complete(row, run, target);
+      const completing = this.#writer.complete(row, run, target);
+      if (completing !== undefined) await completing;
       const checking = this.#writer.check(row, frame);
       if (checking !== undefined) await checking;
       const encoding = this.#writer.encode(row, run);

@@ -132,6 +132,14 @@ export class RowMaker {
     return hasNull;
   }
 
+  /** As `make`, for a loop that does its own pacing. It does not suspend for subqueries. */
+  makeNow(row: Row, frame: Frame): Eventual<Datum[]> {
+    if (!this.hasSteps) return this.makeSync(row, frame);
+    if (this.#evaluators.length > 1) return this.make(row, frame);
+    const value = evaluateInSteps(this.#evaluators[0] as Evaluator, row, frame);
+    return value instanceof Promise ? value.then(rowOf) : [value];
+  }
+
   /** As with `evaluateOne`, others may get their turn before each value. */
   make(row: Row, frame: Frame): Eventual<Datum[]> {
     const expressions = this.#expressions;
@@ -204,6 +212,8 @@ export class RowMaker {
     return made;
   }
 }
+
+const rowOf = (value: Datum): Datum[] => [value];
 
 async function put(value: Promise<Datum>, row: Datum[], slot: number): Promise<void> {
   row[slot] = await value;

@@ -164,8 +164,15 @@ export class TableWriter {
    * Gives the generated columns of a new or changed row their values, and refuses values that their domains do not have.
    * `before`: the row that is changed, whose values were checked already. Comes before `check`.
    */
-  complete(row: Datum[], run: StatementRun, before?: Row): void {
-    this.#generated?.fill(row, run);
+  complete(row: Datum[], run: StatementRun, before?: Row): Promise<void> | undefined {
+    const filling = this.#generated?.fillInSteps(row, run);
+    if (filling !== undefined)
+      return filling.then(this.#requireDomains.bind(this, row, run, before));
+    this.#requireDomains(row, run, before);
+    return undefined;
+  }
+
+  #requireDomains(row: Row, run: StatementRun, before: Row | undefined): void {
     for (const { slot, domain } of this.#domains) {
       const value = row[slot] ?? null;
       if (before === undefined || before[slot] !== value) requireDomain(domain, value, run);
@@ -212,7 +219,7 @@ export class TableWriter {
 
   /**
    * Returns a promise only for a row with long values or terms, or when it is the turn of others. Every row that is written
-   * passes here, so this also makes up for the work of generated columns, domains and indexes, which cannot wait.
+   * passes here, so this also makes up for the work of generated columns, domains and indexes, which do not pause for it.
    */
   encode(row: Row, run: StatementRun): EncodedRow | Promise<EncodedRow> {
     const pause = run.pacer.paceAfter(rowTicks);

@@ -4,7 +4,7 @@ import {
   callSizesOf,
   evaluateIfQuick,
   evaluateLong,
-  quickSizeMin,
+  isShort,
   shareOf,
 } from "#sql/types/call-size.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
@@ -33,6 +33,7 @@ interface FoldedCall {
  */
 export class ConstantCalls {
   readonly #context: EvalContext;
+  readonly #onLongCall: (() => void) | undefined;
   /** In order. A call replaces those in its arguments, so that nested calls do not hold a long value each. */
   readonly #folded: FoldedCall[] = [];
   /** Of the call at which the last attempt has ended. */
@@ -43,8 +44,9 @@ export class ConstantCalls {
   /** Of one go, by the calls that this attempt has made. */
   #share = 0;
 
-  constructor(context: EvalContext) {
+  constructor(context: EvalContext, onLongCall?: () => void) {
     this.#context = context;
+    this.#onLongCall = onLongCall;
   }
 
   /** Folds as often as it takes. */
@@ -58,6 +60,7 @@ export class ConstantCalls {
         if (!(thrown instanceof Interruption)) throw thrown;
         ({ call } = thrown);
       }
+      this.#onLongCall?.();
       yield;
       try {
         if (call !== undefined) this.#outcome = yield* call;
@@ -98,11 +101,6 @@ export class ConstantCalls {
     const result = evaluateIfQuick(fn, args, share, context);
     return result === undefined ? interrupt(evaluateLong(fn, args, context)) : result;
   }
-}
-
-function isShort(value: Datum): boolean {
-  if (typeof value === "string") return value.length < quickSizeMin;
-  return typeof value !== "object" || value === null;
 }
 
 function interrupt(call?: Steps<Datum>): never {

@@ -31,34 +31,36 @@ export function foldConstants(plan: QueryPlan, context: EvalContext): QueryPlan 
 const stepExpressions = 64;
 
 /** The same; a step ends with each part of a large expression, and each expression in which something was computed: that may have taken any time. */
-export function* foldInSteps(plan: QueryPlan, context: EvalContext): Steps<QueryPlan> {
+export function* foldInSteps(
+  plan: QueryPlan,
+  context: EvalContext,
+  onLongCall?: () => void,
+): Steps<QueryPlan> {
   const expressions: Expression[] = [];
   mapPlanExpressions(plan, 0, (expression) => (expressions.push(expression), expression));
+  const foldWithLongCalls = (
+    expression: Expression,
+    known: ReadonlyMap<Expression, Expression> | undefined,
+  ): Steps<Expression> => {
+    const calls = new ConstantCalls(context, onLongCall);
+    return calls.complete(() => foldExpression(expression, context, known, calls));
+  };
   let isChanged = false;
   for (const [at, expression] of expressions.entries()) {
     const parts = partsOf(expression);
     const known = parts.length === 0 ? undefined : new Map<Expression, Expression>();
     for (const part of parts) {
-      known?.set(part, yield* foldWithLongCalls(part, context, known));
+      known?.set(part, yield* foldWithLongCalls(part, known));
       yield;
     }
     const isLeaf = expression.kind === "constant" || expression.kind === "column";
-    const folded = isLeaf ? expression : yield* foldWithLongCalls(expression, context, known);
+    const folded = isLeaf ? expression : yield* foldWithLongCalls(expression, known);
     expressions[at] = folded;
     isChanged ||= folded !== expression;
     if (folded !== expression || at % stepExpressions === stepExpressions - 1) yield;
   }
   let next = 0;
   return isChanged ? mapPlanExpressions(plan, 0, (same) => expressions[next++] ?? same) : plan;
-}
-
-function foldWithLongCalls(
-  expression: Expression,
-  context: EvalContext,
-  known: ReadonlyMap<Expression, Expression> | undefined,
-): Steps<Expression> {
-  const calls = new ConstantCalls(context);
-  return calls.complete(() => foldExpression(expression, context, known, calls));
 }
 
 /** `known`: what parts of it have been folded into. Without `calls`, each call is made in one go. */

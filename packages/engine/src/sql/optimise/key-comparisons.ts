@@ -175,6 +175,7 @@ function alternatives(condition: Or, parts: KeyParts): KeyComparison | undefined
     if (columnId !== undefined && one.columnId !== columnId) return undefined;
     ({ columnId } = one);
     for (const value of one.values) values.push(value);
+    if (values.length > arrayKeysMax) return undefined;
   }
   if (columnId === undefined) return undefined;
   return values.length <= pointsMax

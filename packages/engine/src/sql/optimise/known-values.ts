@@ -1,5 +1,6 @@
 import { isSqlError } from "#base/errors.ts";
 import type { Call, Expression } from "#sql/bind/expression.ts";
+import { callSizesOf, evaluateIfQuick, isShort, shareOf } from "#sql/types/call-size.ts";
 import { SqlArray, type Datum, type Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 
@@ -32,7 +33,12 @@ export function knownValue(
   if (expression.syntax === "relabel") return args[0];
   if (expression.fn.strict && args.includes(null)) return null;
   try {
-    return expression.fn.evaluate(args, run.evalContext);
+    const { fn } = expression;
+    const sizes = args.every(isShort) ? undefined : callSizesOf(fn);
+    // No estimate is worth a long call.
+    return sizes === undefined
+      ? fn.evaluate(args, run.evalContext)
+      : evaluateIfQuick(fn, args, shareOf(args, sizes), run.evalContext);
   } catch (error) {
     // Whether it fails is for the run to say.
     if (isSqlError(error)) return undefined;

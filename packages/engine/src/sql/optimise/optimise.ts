@@ -1,7 +1,6 @@
 import type { Subquery } from "#sql/bind/expression.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import type { EvalContext } from "#sql/types/function.ts";
-import { allSteps } from "#sql/types/steps.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { choosePaths, type PathOptions } from "./choose-paths.ts";
 import { driveSemiJoins } from "./drive-semi-joins.ts";
@@ -32,17 +31,14 @@ export interface OptimiserContext extends EstimatorContext {
   readonly evalContext: EvalContext;
   /** Told of what depends on the values of parameters. */
   readonly listeners?: Omit<PathOptions, "wantsOneRow"> | undefined;
+  /** Told before a call on constants is made that takes too long for one step. */
+  readonly onLongCall?: (() => void) | undefined;
 }
 
-/** Rewrites a bound plan into one that gives the same rows sooner. The plan itself is not changed. */
-export function optimise(plan: QueryPlan, context: OptimiserContext): QueryPlan {
-  return allSteps(optimiseInSteps(plan, context));
-}
-
-/** The same; a step is one pass over one query level. */
+/** Rewrites a bound plan into one that gives the same rows sooner. The plan itself is not changed. A step is one pass over one query level. */
 export function* optimiseInSteps(plan: QueryPlan, context: OptimiserContext): Steps<QueryPlan> {
   const estimator = new RowEstimator(context);
-  const folded = yield* foldInSteps(plan, context.evalContext);
+  const folded = yield* foldInSteps(plan, context.evalContext, context.onLongCall);
   yield;
   return yield* optimiseLevel(inlineCtes(folded), estimator, new Map(), context);
 }

@@ -81,6 +81,18 @@ test.each([
   ],
   ["beside a subquery", `SELECT ${holds()} AND (SELECT t.id) > 1 AND ${holds("lower(v)")} FROM t`],
   ["CHECK", `CREATE TABLE u (v text CHECK (${holds()})); INSERT INTO u VALUES ('ab ') RETURNING v`],
+  [
+    "a generated column",
+    `CREATE TABLE u (v text, g bool GENERATED ALWAYS AS (${holds()}) STORED, h text GENERATED ALWAYS AS (v || 'x') STORED);
+      INSERT INTO u VALUES ('ab '); UPDATE u SET v = 'a' RETURNING *`,
+  ],
+  [
+    "ANY of an array",
+    `SELECT repeat(v, 700000) LIKE ANY ('{%c,NULL,ab%}'), repeat(v, 700000) ~ ALL ('{^a,^.b}') FROM t WHERE id < 3`,
+  ],
+  ["EXPLAIN", `EXPLAIN SELECT id FROM t WHERE ${holds("'abcd'")}`],
+  ["DECLARE", `DECLARE c CURSOR FOR SELECT ${holds("'ab '")}; FETCH c`],
+  ["CREATE TABLE AS", `CREATE TABLE u AS SELECT ${holds("'ab '")} AS b; TABLE u`],
   ["FROM", `SELECT count(*), max(w) FROM t, string_to_table(${long()}, repeat(v, 40)) w`],
 ])("a long call goes to a thread, and a cancel ends it: %s", async (_, text) => {
   whileBusy = () => session.cancel(new SqlError("query_canceled", "canceled"));
@@ -130,6 +142,26 @@ test("a constant that fails on a thread matters only where it is needed", async 
     `SELECT CASE WHEN ${condition} THEN ${long("'ab '")}::text::int ELSE 7 END`;
   expect(await outcomeOf(text("false"))).toEqual([["7"]]);
   expect(await outcomeOf(text("true"))).toMatch(/^22P02/);
+});
+
+test("ANY of an array has its nulls where a long value takes it in steps", async () => {
+  const tests = [
+    "LIKE ANY ('{%c,NULL}')",
+    "LIKE ANY ('{NULL,ab%}')",
+    "LIKE ALL ('{ab%,NULL}')",
+    "LIKE ALL ('{}')",
+    "LIKE ANY (NULL)",
+  ];
+  const text = `SELECT ${tests.map((one) => `repeat(v, 700000) ${one}`).join()} FROM t WHERE id < 2`;
+  expect(await outcomeOf(text)).toEqual([[null, "t", null, "t", null]]);
+});
+
+test("texts of one shape get no shared plan that would make their long calls in one go", async () => {
+  for (let id = 1; id <= 4; id++) {
+    jobCount = 0;
+    await runText(session, `SELECT ${holds("'ab '")} FROM t WHERE id = ${id}`);
+    expect(jobCount).toBeGreaterThan(0);
+  }
 });
 
 test("the test of ANY has a result of its own for each row", async () => {

@@ -1,4 +1,4 @@
-import { isSqlError } from "#base/errors.ts";
+import { isSqlError, SqlError } from "#base/errors.ts";
 import { indexesOf, type TableDescriptor } from "#catalog/descriptor.ts";
 import { bindStatement } from "#sql/bind/bind-statement.ts";
 import { inputsOf } from "#sql/bind/plan-walk.ts";
@@ -31,6 +31,10 @@ export function makeSharedPlan(
   const planning = {
     statistics: new PlanStatistics(state.engine.statistics, undefined),
     evalContext,
+    // This is done in one go. Such a statement gains nothing by a plan that it need not parse for.
+    onLongCall(): never {
+      throw new SqlError("program_limit_exceeded", "the constants take too long for a shared plan");
+    },
   };
   const { version } = catalog.snapshot;
   try {

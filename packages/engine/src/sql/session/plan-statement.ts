@@ -5,7 +5,6 @@ import type { BoundStatement } from "#sql/bind/statement.ts";
 import { inSteps } from "#sql/execute/pacer.ts";
 import { isLongText } from "#sql/parse/parser.ts";
 import type { ParsedStatement } from "#sql/parse/parser.ts";
-import { allSteps } from "#sql/types/steps.ts";
 import { requireClusterVersion } from "./cluster-version-need.ts";
 import { PlannedQuery } from "./planned-query.ts";
 import type { SessionState } from "./session-state.ts";
@@ -126,9 +125,12 @@ async function bindAndPlan(
   const { clock } = state.engine.runtime;
   const bindCatalog = state.scope.bindCatalog();
   const bindMs = clock.monotonicMs();
-  const pacer = isLongText(parsed.text) ? state.newPacer() : undefined;
+  let pacer = isLongText(parsed.text) ? state.newPacer() : undefined;
   const steps = bindInSteps(parsed, bindCatalog, parameterTypeOids);
-  const bound = pacer === undefined ? allSteps(steps) : await inSteps(steps, pacer);
+  // A short text that takes more than one step has views with much behind them.
+  const first = pacer === undefined ? steps.next() : undefined;
+  const bound =
+    first?.done === true ? first.value : await inSteps(steps, (pacer ??= state.newPacer()));
   state.trace.add("bind", bindMs);
   const need = bound.versionNeed;
   if (need !== undefined) requireClusterVersion(state.engine.knobs, need.version, need.what);
@@ -140,7 +142,7 @@ async function bindAndPlan(
   const query = await withStatistics(state, (statistics) => {
     const context = { statistics, evalContext: bindCatalog.evalContext };
     const planning = PlannedQuery.inSteps(bound, statement, version, context);
-    // A short text, too, may have costly constants, or views with much behind them.
+    // A short text, too, may have costly constants.
     return inSteps(planning, pacer ?? state.newPacer());
   });
   if (pacer !== undefined) await inSteps(query.compileAhead(), pacer);

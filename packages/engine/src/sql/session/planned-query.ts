@@ -127,11 +127,14 @@ export class PlannedQuery {
             onOpenPattern: (test: PatternTest) => void patterns.push(test),
             onOpenIndex: hasVariants ? (index: OpenIndex) => void indexes.push(index) : undefined,
           };
+    let hasLongCall = false;
+    const onLongCall = context.onLongCall ?? ((): void => void (hasLongCall = true));
     const { result: plan, stepCount } = yield* counted(
-      optimiseInSteps(query.plan, { ...context, listeners }),
+      optimiseInSteps(query.plan, { ...context, listeners, onLongCall }),
     );
     const { statistics } = context;
-    if (listeners === undefined || stepCount > replannedStepsMax) {
+    // To plan again when a run begins is done in one go.
+    if (listeners === undefined || stepCount > replannedStepsMax || hasLongCall) {
       return new PlannedQuery({ bound, query, plan }, catalogVersion, statistics, undefined);
     }
     const switches = hasVariants ? findSwitches(query.plan) : [];
@@ -142,11 +145,6 @@ export class PlannedQuery {
     const hasGuessed = [scans, patterns, switches, indexes].some(({ length }) => length > 0);
     const guessed = hasGuessed ? { bound, query, scans, patterns, switches, indexes } : undefined;
     return new PlannedQuery({ bound, query, plan }, catalogVersion, statistics, guessed);
-  }
-
-  /** Of a query that stands inside another statement. */
-  static of(bound: BoundStatement, query: QueryStatement, context: PlanningContext): PlannedQuery {
-    return allSteps(PlannedQuery.inSteps(bound, query, undefined, context));
   }
 
   /** False once the statistics that it was made by have been replaced. It still gives the right rows. */

@@ -21,7 +21,7 @@ import { copyHeader, copyLine } from "./copy-writer.ts";
 import type { Invocation } from "./invocation.ts";
 import { LineNumbers } from "./line-numbers.ts";
 import { settleCursors } from "./open-cursors.ts";
-import { PlannedQuery } from "./planned-query.ts";
+import { planInnerQuery } from "./plan-inner-query.ts";
 import type { ResultSink } from "./protocol.ts";
 import { newRun, readOnlyError, startQuery } from "./run-query.ts";
 import type { SessionState } from "./session-state.ts";
@@ -174,10 +174,7 @@ export async function runCopyTo(
   const { sink } = invocation;
   const { columns } = query.plan;
   const planned = await withStatistics(state, (statistics) =>
-    PlannedQuery.of({ ...bound, statement: query, columns }, query, {
-      statistics,
-      evalContext: state.scope.context(),
-    }),
+    planInnerQuery(state, { ...bound, columns }, query, statistics),
   );
   const execution = await startQuery(state, planned, invocation.parameters, undefined);
   try {

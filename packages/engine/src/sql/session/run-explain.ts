@@ -1,13 +1,14 @@
 import type { BoundStatement, ExplainStatement } from "#sql/bind/statement.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
+import { inSteps } from "#sql/execute/pacer.ts";
 import type { NodeMeasure } from "#sql/execute/statement-run.ts";
 import { RowEstimator } from "#sql/optimise/estimate-rows.ts";
-import { optimise } from "#sql/optimise/optimise.ts";
+import { optimiseInSteps } from "#sql/optimise/optimise.ts";
 import { explain } from "#sql/plan/explain.ts";
 import type { ExplainRun } from "#sql/plan/explain.ts";
 import { sendRows } from "./invocation.ts";
 import type { Invocation } from "./invocation.ts";
-import { PlannedQuery } from "./planned-query.ts";
+import { planInnerQuery } from "./plan-inner-query.ts";
 import type { QueryExecution } from "./query-execution.ts";
 import { startQuery } from "./run-query.ts";
 import { admitSchemaStatement, runSchemaStatement } from "./run-schema-statement.ts";
@@ -25,18 +26,14 @@ export async function runExplain(
   const { clock } = state.engine.runtime;
   const { query, options } = statement;
   const startMs = clock.monotonicMs();
-  const { plan, planned, estimate } = await withStatistics(state, (statistics) => {
+  const { plan, planned, estimate } = await withStatistics(state, async (statistics) => {
     const { parameters } = invocation;
-    const forAnyValues = { statistics, evalContext: state.scope.context() };
-    const context = { ...forAnyValues, parameters };
-    const made =
-      query.kind === "query"
-        ? PlannedQuery.of({ ...bound, statement: query }, query, forAnyValues).forValues(
-            parameters,
-            state.scope,
-          )
-        : undefined;
-    const optimised = made?.plan ?? optimise(query.plan, context);
+    const context = { statistics, evalContext: state.scope.context(), parameters };
+    const forAnyValues =
+      query.kind === "query" ? await planInnerQuery(state, bound, query, statistics) : undefined;
+    const made = forAnyValues?.forValues(parameters, state.scope);
+    const optimised =
+      made?.plan ?? (await inSteps(optimiseInSteps(query.plan, context), state.newPacer()));
     const estimator = new RowEstimator(context);
     const rowsOf = (node: QueryPlan): number => estimator.rows(node);
     // The estimates that are shown need the statistics of tables that the optimiser has had no question about.

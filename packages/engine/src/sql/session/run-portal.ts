@@ -8,7 +8,8 @@ import type { Row } from "#sql/types/datum.ts";
 import { autocommit } from "./autocommit.ts";
 import type { Invocation } from "./invocation.ts";
 import { complete, sendWarnings } from "./notices.ts";
-import { PlannedQuery } from "./planned-query.ts";
+import { planInnerQuery } from "./plan-inner-query.ts";
+import type { PlannedQuery } from "./planned-query.ts";
 import { Portal } from "./portal.ts";
 import type { PreparedStatement } from "./prepared-statement.ts";
 import { queryOf } from "./prepare.ts";
@@ -44,10 +45,7 @@ export async function runDeclare(
     throw new SqlError("duplicate_cursor", `cursor "${statement.name}" already exists`);
   }
   const planned = await withStatistics(state, (statistics) =>
-    PlannedQuery.of({ ...bound, statement: query, columns: query.plan.columns }, query, {
-      statistics,
-      evalContext: state.scope.context(),
-    }),
+    planInnerQuery(state, { ...bound, columns: query.plan.columns }, query, statistics),
   );
   const prepared: PreparedStatement = {
     name: statement.name,

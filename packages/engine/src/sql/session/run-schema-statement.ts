@@ -23,7 +23,8 @@ import { alterDomain, createDomain } from "#sql/execute/user-types/change-domain
 import { alterType, createType } from "#sql/execute/user-types/change-types.ts";
 import { refreshView } from "#sql/execute/views/refresh-view.ts";
 import { alterView, createView } from "#sql/execute/views/change-views.ts";
-import { optimise } from "#sql/optimise/optimise.ts";
+import { inSteps } from "#sql/execute/pacer.ts";
+import { optimiseInSteps } from "#sql/optimise/optimise.ts";
 import type { NodeMeasure, StatementRun } from "#sql/execute/statement-run.ts";
 import { requireChecked } from "./deferred-checks.ts";
 import type { SessionKnobs } from "./engine.ts";
@@ -244,7 +245,9 @@ function stageOf(state: SessionState): Stage | undefined {
 
 function optimised(state: SessionState, plan: QueryPlan): Promise<QueryPlan> {
   const { evalContext } = state.scope.bindCatalog();
-  return withStatistics(state, (statistics) => optimise(plan, { statistics, evalContext }));
+  return withStatistics(state, (statistics) =>
+    inSteps(optimiseInSteps(plan, { statistics, evalContext }), state.newPacer()),
+  );
 }
 
 /** Releases of before only know keys that ascend; until they are gone, the declared order is only shown, and the method forgotten. */

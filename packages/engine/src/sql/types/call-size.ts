@@ -55,17 +55,18 @@ export function callSizesOf(fn: ScalarFunction | SetReturningFunction): CallSize
   if (copying.has(name) || fn.volatility === "volatile" || fn.readsCatalog === true)
     return undefined;
   if (hasParts(argTypes[0] ?? 0)) {
-    return writingParts.has(name) || (fn.kind === "scalar" && fn.isPlainCast === true)
-      ? ofParts
-      : undefined;
+    const isCast = fn.kind === "scalar" && fn.isPlainCast === true && mayBeLong(fn.returnType);
+    return isCast || writingParts.has(name) ? ofParts : undefined;
   }
-  if (!argTypes.some((oid) => oid !== oids.numeric && (findType(oid)?.length ?? 0) < 0)) {
-    return undefined;
-  }
+  if (!argTypes.some(mayBeLong)) return undefined;
   if (searching.has(name)) return ofSearch;
   if (!matching.test(name)) return ordinary;
   // The others of these names take a part by its place, or turn bits over.
   return argTypes.length > 1 && argTypes[1] !== oids.int4 ? ofMatch : undefined;
+}
+
+function mayBeLong(typeOid: number): boolean {
+  return typeOid !== oids.numeric && (findType(typeOid)?.length ?? 0) < 0;
 }
 
 const typesWithParts = names("anyarray anycompatiblearray jsonb hstore");
@@ -73,6 +74,12 @@ const typesWithParts = names("anyarray anycompatiblearray jsonb hstore");
 function hasParts(typeOid: number): boolean {
   const type = findType(typeOid);
   return type !== undefined && (type.category === "A" || typesWithParts.has(type.name));
+}
+
+/** No call on such values alone is long, which spares asking for its sizes. */
+export function isShort(value: Datum): boolean {
+  if (typeof value === "string") return value.length < quickSizeMin;
+  return typeof value !== "object" || value === null;
 }
 
 /** To write a document with fewer parts takes some milliseconds. */

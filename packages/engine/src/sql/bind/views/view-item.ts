@@ -11,6 +11,7 @@ import { lockingWithin } from "#sql/bind/locking.ts";
 import type { LockingClause } from "#sql/bind/locking.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import { typeRef } from "#sql/bind/type-ref.ts";
+import type { BoundView } from "./kept-views.ts";
 import type { QueryNotes } from "./query-notes.ts";
 import { StoredNames } from "./stored-names.ts";
 
@@ -80,17 +81,27 @@ export function bindStoredQuery(
     notes,
   }: { readonly locking?: readonly LockingClause[]; readonly notes?: QueryNotes } = {},
 ): QueryPlan {
-  const { statement, select } = parsedQuery(query);
-  const inner = environment.forView(ownerId, {
-    source: statement.source,
-    statement: statement.node,
-    storedNames: new StoredNames(query, statement.node),
-    notes,
-  });
-  const plan = inner.bindQuery(select, { parent: undefined, locking });
-  if (inner.readsNames) environment.readsNames = true;
-  if (inner.readsLabels) environment.readsLabels = true;
-  return plan;
+  const { expansion, longWork } = environment;
+  // Notes are taken while a query is bound, and would be taken twice.
+  const views = notes === undefined ? longWork.views : undefined;
+  const entered = views?.enter(expansion);
+  let bound: BoundView;
+  if (entered !== undefined && "plan" in entered) bound = entered;
+  else {
+    const { statement, select } = parsedQuery(query);
+    const inner = environment.forView(ownerId, {
+      source: statement.source,
+      statement: statement.node,
+      storedNames: new StoredNames(query, statement.node),
+      notes,
+    });
+    const plan = inner.bindQuery(select, { parent: undefined, locking });
+    bound = { plan, readsNames: inner.readsNames, readsLabels: inner.readsLabels };
+    if (entered !== undefined) views?.leave(entered, bound, expansion);
+  }
+  if (bound.readsNames) environment.readsNames = true;
+  if (bound.readsLabels) environment.readsLabels = true;
+  return bound.plan;
 }
 
 /** OR REPLACE can make a view that reads itself. */

@@ -190,9 +190,7 @@ export class AggregateColumn {
     for (let at = from; at < count; at++) {
       const place = rows[at] ?? 0;
       fillRow(row, slots, block, place);
-      const values =
-        (at === from && first) ||
-        (args.hasSteps ? args.make(row, frame) : args.makeSync(row, frame));
+      const values = (at === from && first) || args.makeNow(row, frame);
       if (values instanceof Promise) {
         const rest = this.#addRows.bind(this, block, selection, groupOf, frame, at);
         return values.then(rest).then(plus(bytes));

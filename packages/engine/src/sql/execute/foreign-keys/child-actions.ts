@@ -57,7 +57,8 @@ export async function updateReferring(
       action === "cascade"
         ? followParent(row, reference, event, run)
         : await clearKey(row, reference, event, given, frame);
-    writer.complete(after, run, row);
+    const completing = writer.complete(after, run, row);
+    if (completing !== undefined) await completing;
     await writer.check(after, frame);
     changed.push({
       before: await writer.encodeKeys(row, run),
