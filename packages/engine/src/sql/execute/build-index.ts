@@ -5,6 +5,7 @@ import { indexSpan } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
 import { readsColumn, type IndexDescriptor, type TableDescriptor } from "#catalog/descriptor.ts";
 import type { KvTransaction } from "#kv/api.ts";
+import { isLongText } from "#sql/types/call-size.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { keyText } from "./constraint-errors.ts";
 import { placeOfDeferrable } from "./index-place.ts";
@@ -79,9 +80,16 @@ export class IndexFiller {
     return { rows, rest };
   }
 
-  /** Returns a promise only for a row with many terms. */
+  /** Returns a promise only for a row with many terms or a long text. */
   #add({ key, value }: StoredRow, entries: SortedEntries): Promise<void> | undefined {
-    const values = this.#valuesOf(this.#decoder.decode(key, value));
+    const row = this.#decoder.decode(key, value);
+    const { computed } = this.#indexCodec;
+    if (computed === undefined || !row.some(isLongText)) return this.#addRow(row, key, entries);
+    return computed.prepare(row, this.#run).then(this.#addRow.bind(this, row, key, entries));
+  }
+
+  #addRow(row: Datum[], key: Uint8Array, entries: SortedEntries): Promise<void> | undefined {
+    const values = this.#valuesOf(row);
     if (values === undefined) return undefined;
     const codec = this.#indexCodec;
     if (codec.terms !== undefined) return this.#addTerms(values, key, entries);

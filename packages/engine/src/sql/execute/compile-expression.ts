@@ -31,7 +31,7 @@ import {
 import { compileArraySet, compileInSet } from "./compile-membership.ts";
 import type { Evaluator, Frame } from "./frame.ts";
 import { waitingFunctions } from "./waiting-functions.ts";
-import { compileLongCall } from "./long-calls.ts";
+import { compileDomain, compileLongCall, onceForAttempts } from "./long-calls.ts";
 import { callTicks, isOfAnySize, ticksOfCall } from "./ticks.ts";
 
 /** What compiling an expression needs of the rest of the executor. */
@@ -84,6 +84,7 @@ export function compileExpression(
       if (expression.syntax === "relabel" && only !== undefined) return compile(only);
       const { domain } = expression.result;
       if (expression.syntax === "domain" && only !== undefined && domain !== undefined) {
+        if (isOfAnySize(only)) compiler.noteLongCall?.();
         return compileDomain(counted(compile(only), callTicks), domain);
       }
       const waiting = waitingFunctions.get(expression.fn.name);
@@ -100,9 +101,8 @@ export function compileExpression(
         return compileLongCall(fn, sizes, args, ticksOfCall(expression));
       }
       const call = isCounted ? compileCountedCall(expression, args) : compileCall(fn, args);
-      return fn.volatility === "volatile" && compiler.keepsVolatile?.() === true
-        ? onceForRow(call)
-        : call;
+      if (fn.volatility !== "volatile") return call;
+      return compiler.keepsVolatile?.() === true ? onceForRow(call) : onceForAttempts(call);
     }
     case "and":
       return compileAnd(expression.args.map(compile));
@@ -196,14 +196,6 @@ function compileOuter(depth: number, slot: number): Evaluator {
     for (let level = 1; level < depth && at !== undefined; level++) at = at.outer;
     assert(at !== undefined, "no query % levels out", depth);
     return at.row[slot] ?? null;
-  };
-}
-
-function compileDomain(argument: Evaluator, domain: number): Evaluator {
-  return (row, frame) => {
-    const value = argument(row, frame);
-    frame.context.requireDomain?.(domain, value);
-    return value;
   };
 }
 

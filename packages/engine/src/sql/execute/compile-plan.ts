@@ -220,7 +220,7 @@ export class PlanCompiler implements ExpressionCompiler {
     const suspends = this.#suspensionCount > before;
     const evaluate = suspends && !whole.isRepeatable ? forgetting(checked) : checked;
     // Parts that were compiled beforehand have told nobody of their calls.
-    const hasSteps = (whole.hasLongCalls || (this.compiled?.size ?? 0) > 0) && whole.isRepeatable;
+    const hasSteps = whole.hasLongCalls || (this.compiled?.size ?? 0) > 0;
     return { evaluate, suspends, hasSteps, rowWork: rowWorkOf(expression) };
   };
 

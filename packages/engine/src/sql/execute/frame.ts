@@ -1,7 +1,7 @@
 import { assert } from "#base/assert.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
-import type { KeptCalls } from "./kept-calls.ts";
+import type { Draw, KeptCalls } from "./kept-calls.ts";
 import type { Pacer } from "./pacer.ts";
 import type { NamedRows } from "./with-operators.ts";
 import type { StatementRun } from "./statement-run.ts";
@@ -32,6 +32,8 @@ export class Frame {
   takesSteps = false;
   /** Of that evaluation, once it has met a long value. */
   keptCalls: KeptCalls | undefined;
+  /** The volatile calls of its present attempt. */
+  draws: Draw | undefined;
   /** Results of correlated subqueries for the one row that is being evaluated in this frame. */
   #resultsRow: Row | undefined;
   #results: Map<object, Datum> | undefined;
@@ -138,7 +140,7 @@ async function evaluateAfter(
   return evaluate(evaluator, row, frame);
 }
 
-/** For an expression with calls that may be long (long-calls.ts), and of which nobody can tell how often it is evaluated. */
+/** For an expression with calls that may be long (long-calls.ts). */
 export function evaluateInSteps(
   evaluator: Evaluator,
   row: Row,
@@ -159,6 +161,8 @@ export function endAttempt(frame: Frame): KeptCalls | undefined {
   const { keptCalls } = frame;
   frame.takesSteps = false;
   frame.keptCalls = undefined;
+  keptCalls?.keepDraws(frame.draws);
+  frame.draws = undefined;
   return keptCalls;
 }
 

@@ -1,7 +1,9 @@
 import { keyString } from "#base/bytes.ts";
+import { isLongText } from "#sql/types/call-size.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import type { Evaluation } from "./frame.ts";
+import type { IndexValues } from "./index-values.ts";
 import type { IndexCodec, StoredEntry, TableCodec } from "./row-codec.ts";
 import type { NamedKey } from "./statement-writes.ts";
 
@@ -27,17 +29,28 @@ export class IndexEntries {
   /** Indexes that have one entry for a row, or none. */
   readonly plain: readonly IndexCodec[];
   readonly #gin: readonly IndexCodec[];
+  readonly #computed: readonly IndexValues[];
   readonly #codec: TableCodec;
 
   constructor(codec: TableCodec, indexes = codec.secondary) {
     this.plain = indexes.filter(({ terms }) => terms === undefined);
     this.#gin = indexes.filter(({ terms }) => terms !== undefined);
+    this.#computed = indexes.flatMap(({ computed }) => computed ?? []);
     this.#codec = codec;
   }
 
   /** Whether there are GIN indexes, so that `termsOf` has something to do. */
   get hasTerms(): boolean {
     return this.#gin.length > 0;
+  }
+
+  /** Call it before `of` and `termsOf`: see `IndexValues.prepare`. Undefined: there is nothing to wait for. */
+  prepare(row: Row, run: Evaluation): Promise<void> | undefined {
+    return this.#computed.length > 0 && row.some(isLongText) ? this.#prepare(row, run) : undefined;
+  }
+
+  async #prepare(row: Row, run: Evaluation): Promise<void> {
+    for (const values of this.#computed) await values.prepare(row, run);
   }
 
   /** Those in `plain`, in its order. Partial indexes may have none. */

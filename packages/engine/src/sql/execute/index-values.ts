@@ -1,9 +1,10 @@
+import { SqlError } from "#base/errors.ts";
 import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import { isComputed } from "#sql/bind/bound-indexes.ts";
 import { expressionsOf, indexContext } from "#sql/bind/index-binding.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { compileExpression } from "./compile-expression.ts";
-import { Frame } from "./frame.ts";
+import { evaluateInSteps, Frame } from "./frame.ts";
 import type { Evaluation, Evaluator } from "./frame.ts";
 
 const noRow: Row = [];
@@ -18,6 +19,8 @@ const noRow: Row = [];
 export class IndexValues {
   readonly #expressions: readonly Evaluator[];
   readonly #predicate: Evaluator | undefined;
+  /** What `of` is to give or to throw. Undefined until a row has had a long text. */
+  #prepared: WeakMap<Row, Row | SqlError | null> | undefined;
 
   constructor(table: TableDescriptor, index: IndexDescriptor) {
     const { expressions, predicate } = expressionsOf(table, index);
@@ -30,11 +33,37 @@ export class IndexValues {
    * is computed only for rows that the index has: for others it may fail.
    */
   of(row: Row, run: Evaluation): Row | undefined {
+    const prepared = this.#prepared?.get(row);
+    if (prepared instanceof SqlError) throw prepared;
+    if (prepared !== undefined) return prepared ?? undefined;
     const frame = new Frame(run, undefined, noRow, indexContext);
     if (this.#predicate !== undefined && this.#predicate(row, frame) !== true) return undefined;
     if (this.#expressions.length === 0) return row;
     const values: Datum[] = [...row];
     for (const expression of this.#expressions) values.push(expression(row, frame));
+    return values;
+  }
+
+  /** For a row with a long text, which is not changed afterwards: does the work of `of` beforehand, with long calls in steps. */
+  async prepare(row: Row, run: Evaluation): Promise<void> {
+    const prepared = (this.#prepared ??= new WeakMap());
+    try {
+      prepared.set(row, await this.#inSteps(row, new Frame(run, undefined, noRow, indexContext)));
+    } catch (error) {
+      if (!(error instanceof SqlError)) throw error;
+      // This throws if the statement has been ended, which is no failure of the row.
+      await run.pacer.pace();
+      prepared.set(row, error);
+    }
+  }
+
+  async #inSteps(row: Row, frame: Frame): Promise<Row | null> {
+    const predicate = this.#predicate;
+    if (predicate !== undefined && (await evaluateInSteps(predicate, row, frame)) !== true)
+      return null;
+    const values: Datum[] = [...row];
+    for (const expression of this.#expressions)
+      values.push(await evaluateInSteps(expression, row, frame));
     return values;
   }
 }

@@ -1,5 +1,12 @@
 import type { Datum } from "#sql/types/datum.ts";
 
+/** What a volatile call has given, as a list from the last to the first. Most attempts end well, and nobody reads it. */
+export interface Draw {
+  readonly call: object;
+  readonly result: Datum;
+  readonly before: Draw | undefined;
+}
+
 /**
  * The results of calls on long values, from one attempt at evaluating an expression for a row to the next: see long-calls.ts.
  * A result replaces those that went into its arguments, so that nested calls do not hold a long value each.
@@ -30,6 +37,12 @@ export class KeptCalls {
     while (this.#used.length > mark) this.#results.delete(this.#used.pop() as object);
     this.#results.set(call, result);
     this.#used.push(call);
+  }
+
+  /** A volatile call is not made again by later attempts. */
+  keepDraws(last: Draw | undefined): void {
+    for (let draw = last; draw !== undefined; draw = draw.before)
+      this.#results.set(draw.call, draw.result);
   }
 
   /** Counts a call's share of one go, and says whether the attempt has had all of it. */

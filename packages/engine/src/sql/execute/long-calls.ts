@@ -2,6 +2,7 @@ import type { Eventual } from "#base/and-then.ts";
 import { rowsOnThread } from "#sql/types/call-job.ts";
 import {
   callSizesOf,
+  isLongText,
   quickSizeMin,
   evaluateIfQuick,
   evaluateLong,
@@ -15,6 +16,7 @@ import { evaluateAll } from "./compile-call.ts";
 import { suspend, type Evaluation, type Evaluator, type Frame } from "./frame.ts";
 import { KeptCalls } from "./kept-calls.ts";
 import { inSteps } from "./pacer.ts";
+import { StatementContext } from "./statement-context.ts";
 import { ticksOf, ticksOfSize } from "./ticks.ts";
 
 /*
@@ -65,6 +67,39 @@ export function compileLongCall(
     for (let at = 0; at < args.length; at++) values[at] = (args[at] as Evaluator)(row, frame);
     return call.resultFor(values, frame, 0);
   };
+}
+
+/** For a volatile call, which must be made once however often a long call beside it has the expression evaluated. */
+export function onceForAttempts(call: Evaluator): Evaluator {
+  return (row, frame) => {
+    if (!frame.takesSteps) return call(row, frame);
+    const known = frame.keptCalls?.find(call);
+    if (known !== undefined) return known;
+    const result = call(row, frame);
+    frame.draws = { call, result, before: frame.draws };
+    return result;
+  };
+}
+
+/** A cast to a domain, whose conditions may make long calls. */
+export function compileDomain(argument: Evaluator, domain: number): Evaluator {
+  const cast: Evaluator = (row, frame) => {
+    const { context, keptCalls } = frame;
+    const known = keptCalls?.find(cast);
+    if (known !== undefined) return known;
+    const mark = keptCalls?.mark ?? 0;
+    const value = argument(row, frame);
+    if (frame.takesSteps && isLongText(value) && context instanceof StatementContext) {
+      const kept = (frame.keptCalls ??= new KeptCalls());
+      return suspend(async () => {
+        await context.requireDomainInSteps(domain, value, frame.pacer);
+        kept.keep(cast, value, mark);
+      });
+    }
+    context.requireDomain?.(domain, value);
+    return value;
+  };
+  return cast;
 }
 
 /** The rows of a set-returning function, made on a thread if that takes long. `argTicks` are those of the values. */

@@ -23,12 +23,13 @@ export class PointProgram {
   readonly #filter: Evaluator | undefined;
   readonly #projections: readonly Evaluator[];
   readonly #writer = new KeyWriter();
-  /** It has calls that operators would make in steps, and none that must not be made again there. */
-  readonly #hasSteps: boolean;
+  /** It has calls that operators would make in steps. */
+  #hasLongCalls = false;
+  /** Nobody could tell that the operators make its calls again. */
+  readonly #isRepeatable: boolean;
 
   constructor(statement: PointSelect, compiler: Omit<ExpressionCompiler, "noteLongCall">) {
-    let hasLongCalls = false;
-    const noteLongCall = (): void => void (hasLongCalls = true);
+    const noteLongCall = (): void => void (this.#hasLongCalls = true);
     const compile = (expression: Expression): Evaluator =>
       compileExpression(expression, { ...compiler, noteLongCall });
     this.table = statement.table;
@@ -38,8 +39,8 @@ export class PointProgram {
     this.#filter = statement.filter === undefined ? undefined : compile(statement.filter);
     this.#projections = statement.projections.map(compile);
     const { key, filter, projections } = statement;
-    this.#hasSteps =
-      hasLongCalls &&
+    this.#isRepeatable =
+      this.#hasLongCalls &&
       ![...key, ...(filter === undefined ? [] : [filter]), ...projections].some(callsVolatile);
   }
 
@@ -58,10 +59,10 @@ export class PointProgram {
 
   /** The result row; undefined when the filter drops it. "long": it is left to operators, which make long calls in steps. */
   row(key: Uint8Array, value: Uint8Array, frame: Frame): Row | undefined | "long" {
-    if (!this.#hasSteps) return this.#row(key, value, frame);
+    if (!this.#hasLongCalls) return this.#row(key, value, frame);
     // To decode such a row twice would take longer than the operators do.
     if (value.length >= longValueMin) return "long";
-    frame.takesSteps = true;
+    frame.takesSteps = this.#isRepeatable;
     try {
       return this.#row(key, value, frame);
     } catch (error) {

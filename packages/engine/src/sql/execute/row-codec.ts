@@ -74,7 +74,7 @@ export class IndexCodec {
   /** Of a GIN index, whose keys are made by this instead. */
   readonly terms: TermEntries | undefined;
   /** Undefined: the index has all rows, and its keys are made of columns. */
-  readonly #values: IndexValues | undefined;
+  readonly computed: IndexValues | undefined;
 
   constructor(table: TableDescriptor, index: IndexDescriptor) {
     this.index = index;
@@ -82,7 +82,7 @@ export class IndexCodec {
     this.buckets = index.hashBuckets ?? 0;
     this.start =
       this.buckets === 0 ? this.prefix : Buffer.concat([this.prefix, new Uint8Array(bucketBytes)]);
-    this.#values = indexValues(table, index);
+    this.computed = indexValues(table, index);
     this.covers = index.includedColumnIds !== undefined;
     const datumOf = (typeOid: number, at: number): KeyDatum => {
       const order = index.storesOrder === true ? index.columnOrders?.[at] : undefined;
@@ -156,7 +156,7 @@ export class IndexCodec {
 
   /** The row with all that the keys are made of; undefined: the index has no entry for it. */
   valuesOf(row: Row, run: Evaluation): Row | undefined {
-    return this.#values === undefined ? row : this.#values.of(row, run);
+    return this.computed === undefined ? row : this.computed.of(row, run);
   }
 
   /** Null in any column: such entries of a unique index never collide. */

@@ -5,6 +5,7 @@ import type { Datum } from "#sql/types/datum.ts";
 import type { CatalogLookup, FormatSettings } from "#sql/types/format-settings.ts";
 import type { EvalContext, SessionFacts } from "#sql/types/function.ts";
 import type { StatisticsView } from "./analyze/statistics-view.ts";
+import type { Evaluation } from "./frame.ts";
 import type { LockView } from "./lock-view.ts";
 import type { RangeSizes } from "./relation-size.ts";
 import type { SessionView } from "./session-view.ts";
@@ -109,6 +110,12 @@ export interface StatementContextOptions {
   readonly warn: (message: string) => void;
   /** As `InputContext` has it, under a context. */
   readonly requireDomain: (domainOid: number, datum: Datum, context: StatementContext) => void;
+  /** The same for a long text. */
+  readonly requireDomainInSteps: (domainOid: number, text: string, run: DomainRun) => Promise<void>;
+}
+
+export interface DomainRun extends Evaluation {
+  readonly context: StatementContext;
 }
 
 /** Time and randomness, read again at each use. */
@@ -135,6 +142,7 @@ export class StatementContext implements EvalContext {
   readonly warn: (message: string) => void;
   readonly #world: World;
   readonly #requireDomain: StatementContextOptions["requireDomain"];
+  readonly #requireDomainInSteps: StatementContextOptions["requireDomainInSteps"];
 
   constructor(options: StatementContextOptions) {
     this.format = options.format;
@@ -151,10 +159,15 @@ export class StatementContext implements EvalContext {
     this.warn = options.warn;
     this.#world = options.world;
     this.#requireDomain = options.requireDomain;
+    this.#requireDomainInSteps = options.requireDomainInSteps;
   }
 
   requireDomain(domainOid: number, datum: Datum): void {
     this.#requireDomain(domainOid, datum, this);
+  }
+
+  requireDomainInSteps(domainOid: number, text: string, pacer: Evaluation["pacer"]): Promise<void> {
+    return this.#requireDomainInSteps(domainOid, text, { context: this, pacer });
   }
 
   clockMicros(): bigint {

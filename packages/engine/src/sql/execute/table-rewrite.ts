@@ -2,6 +2,7 @@ import { SqlError } from "#base/errors.ts";
 import { indexesOf } from "#catalog/descriptor.ts";
 import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { Row } from "#sql/types/datum.ts";
+import { isLongText } from "#sql/types/call-size.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { termsPerStep } from "./index-entries.ts";
 import { rowBytes } from "./memory-account.ts";
@@ -176,11 +177,19 @@ function putEntries(
   stored: { readonly key: Uint8Array; readonly row: Row },
   indexCodecs: readonly IndexCodec[],
   place: Place,
+  /** The first of the indexes has its values for the row. */
+  isPrepared = false,
 ): Promise<void> | undefined {
   const { table, entries, run } = place;
   const { key, row } = stored;
   const codec = tableCodec(table);
   for (const [at, indexCodec] of indexCodecs.entries()) {
+    const { computed } = indexCodec;
+    if (computed !== undefined && !(isPrepared && at === 0) && row.some(isLongText)) {
+      return computed
+        .prepare(row, run)
+        .then(putEntries.bind(undefined, stored, indexCodecs.slice(at), place, true));
+    }
     const values = indexCodec.valuesOf(row, run);
     if (values === undefined) continue;
     const add = (entry: StoredEntry): void => entries.add(indexCodec, entry, row);

@@ -4,6 +4,7 @@ import { readsColumn } from "#catalog/descriptor.ts";
 import type { ColumnDescriptor, IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { TableCheck } from "#sql/bind/query-plan.ts";
 import type { Expression } from "#sql/bind/expression.ts";
+import { isLongText } from "#sql/types/call-size.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import {
@@ -21,7 +22,7 @@ import { inSteps } from "./pacer.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { IndexCodec, StoredRow, TableCodec } from "./row-codec.ts";
 import type { StatementRun } from "./statement-run.ts";
-import { requireDomain } from "./user-types/domain-rules.ts";
+import { requireDomain, requireDomainInSteps } from "./user-types/domain-rules.ts";
 import type { NamedKey } from "./statement-writes.ts";
 import { changedCopies, changedKeys, TableCopies } from "./rewrite/table-copies.ts";
 import type { EncodedCopy } from "./rewrite/table-copies.ts";
@@ -166,17 +167,27 @@ export class TableWriter {
    */
   complete(row: Datum[], run: StatementRun, before?: Row): Promise<void> | undefined {
     const filling = this.#generated?.fillInSteps(row, run);
-    if (filling !== undefined)
-      return filling.then(this.#requireDomains.bind(this, row, run, before));
-    this.#requireDomains(row, run, before);
-    return undefined;
+    if (filling === undefined) return this.#requireDomains(row, run, before, 0);
+    return filling.then(this.#requireDomains.bind(this, row, run, before, 0));
   }
 
-  #requireDomains(row: Row, run: StatementRun, before: Row | undefined): void {
-    for (const { slot, domain } of this.#domains) {
+  #requireDomains(
+    row: Row,
+    run: StatementRun,
+    before: Row | undefined,
+    from: number,
+  ): Promise<void> | undefined {
+    for (let at = from; at < this.#domains.length; at++) {
+      const { slot = 0, domain = 0 } = this.#domains[at] ?? {};
       const value = row[slot] ?? null;
-      if (before === undefined || before[slot] !== value) requireDomain(domain, value, run);
+      if (before !== undefined && before[slot] === value) continue;
+      if (isLongText(value)) {
+        const rest = this.#requireDomains.bind(this, row, run, before, at + 1);
+        return requireDomainInSteps(run.catalog.snapshot, domain, value, run).then(rest);
+      }
+      requireDomain(domain, value, run);
     }
+    return undefined;
   }
 
   /** 23502, 23514, 44000. A check passes when it is true or null; that of a view, when it is true. Fills carriers, too. */
@@ -241,6 +252,16 @@ export class TableWriter {
   }
 
   #encode(row: Row, run: StatementRun, value: Uint8Array): EncodedRow | Promise<EncodedRow> {
+    const preparing = this.#indexes.prepare(row, run);
+    if (preparing === undefined) return this.#encodePrepared(row, run, value);
+    return preparing.then(this.#encodePrepared.bind(this, row, run, value));
+  }
+
+  #encodePrepared(
+    row: Row,
+    run: StatementRun,
+    value: Uint8Array,
+  ): EncodedRow | Promise<EncodedRow> {
     const key = this.codec.primaryKey(row);
     const own = this.#indexes.of(row, key, run);
     const copy =

@@ -63,6 +63,13 @@ export function* foldInSteps(
   return isChanged ? mapPlanExpressions(plan, 0, (same) => expressions[next++] ?? same) : plan;
 }
 
+/** For whoever cannot wait. Undefined: the expression has a long call. */
+export function foldIfQuick(expression: Expression, context: EvalContext): Expression | undefined {
+  const calls = new ConstantCalls(context);
+  const step = calls.complete(() => foldExpression(expression, context, undefined, calls)).next();
+  return step.done === true ? step.value : undefined;
+}
+
 /** `known`: what parts of it have been folded into. Without `calls`, each call is made in one go. */
 export function foldExpression(
   expression: Expression,

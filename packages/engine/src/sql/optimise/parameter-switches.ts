@@ -12,9 +12,10 @@ import { mapInputs, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan, SortPlan } from "#sql/bind/query-plan.ts";
 import { typeRef } from "#sql/bind/type-ref.ts";
 import { oids } from "#sql/types/builtin-types.ts";
+import { isShort } from "#sql/types/call-size.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
-import { foldExpression } from "./fold-constants.ts";
+import { foldExpression, foldIfQuick } from "./fold-constants.ts";
 import { mapSubqueryPlans } from "./map-subquery-plans.ts";
 
 /** Whether a switch is true; null counts as false, as it does where switches stand. Undefined: only the run can tell. */
@@ -31,8 +32,9 @@ export function findSwitches(plan: QueryPlan): readonly Expression[] {
 }
 
 export function settingOf(test: Expression, parameters: Row, context: EvalContext): Setting {
-  const folded = foldExpression(withParameterValues(test, parameters), context);
-  return folded.kind === "constant" ? folded.value === true : undefined;
+  const fold = parameters.every(isShort) ? foldExpression : foldIfQuick;
+  const folded = fold(withParameterValues(test, parameters), context);
+  return folded?.kind === "constant" ? folded.value === true : undefined;
 }
 
 /** The parameters stay where they do not switch. */

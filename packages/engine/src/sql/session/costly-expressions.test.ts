@@ -329,7 +329,7 @@ test.each([
   expect(turns - turnsForQuick).toBeGreaterThanOrEqual(rowCount / 4);
 });
 
-test("a call beside a volatile one is made in one go, so that this is made once", async () => {
+test("a volatile call beside a long one is made once", async () => {
   const drawn = (text: string) =>
     withTurns(`SELECT setseed(0); SELECT random() + 0 * length(${text}) FROM u`, long);
   expect((await drawn("upper(v)"))[0]).toBe((await drawn("v"))[0]);

@@ -58,6 +58,9 @@ const long = (value = "v"): string => `repeat(${value}, 90000)`;
 /** True for the rows 1 and 4. */
 const holds = (value = "v"): string => `length(quote_literal(${long(value)})) = 270002`;
 
+const withLongText = (before: string): string =>
+  `CREATE TABLE u (id int PRIMARY KEY, v text); ${before}; INSERT INTO u SELECT id, ${long()} FROM t WHERE id < 3`;
+
 test.each([
   ["a select list", `SELECT ${holds()} FROM t`],
   ["a read by primary key", `SELECT ${holds()} FROM t WHERE id = 1`],
@@ -89,6 +92,18 @@ test.each([
   [
     "ANY of an array",
     `SELECT repeat(v, 700000) LIKE ANY ('{%c,NULL,ab%}'), repeat(v, 700000) ~ ALL ('{^a,^.b}') FROM t WHERE id < 3`,
+  ],
+  [
+    "beside volatile calls",
+    `SELECT setseed(0); SELECT random() || ' ' || (${holds()}) || random() || (${holds("v || left(random()::text, 1)")}), random() FROM t`,
+  ],
+  [
+    "a domain",
+    `CREATE DOMAIN d AS text CHECK (length(quote_literal(VALUE)) = 270002); SELECT length(${long()}::d) FROM t WHERE id < 2`,
+  ],
+  [
+    "CREATE INDEX",
+    `${withLongText("")}; CREATE INDEX ON u ((length(quote_literal(v)))); SELECT id FROM u WHERE length(quote_literal(v)) = 270002`,
   ],
   ["EXPLAIN", `EXPLAIN SELECT id FROM t WHERE ${holds("'abcd'")}`],
   ["DECLARE", `DECLARE c CURSOR FOR SELECT ${holds("'ab '")}; FETCH c`],
@@ -142,6 +157,35 @@ test("a constant that fails on a thread matters only where it is needed", async 
     `SELECT CASE WHEN ${condition} THEN ${long("'ab '")}::text::int ELSE 7 END`;
   expect(await outcomeOf(text("false"))).toEqual([["7"]]);
   expect(await outcomeOf(text("true"))).toMatch(/^22P02/);
+});
+
+test("the entries of a row with a long text come and go with it", async () => {
+  const index = "CREATE UNIQUE INDEX ON u ((length(quote_literal(v)))) WHERE quote_ident(v) > ''";
+  const again = `INSERT INTO u VALUES (5, ${long("'xyz'")}) RETURNING id`;
+  expect(await outcomeOf(`${withLongText(index)}; ${again}`)).toMatch(/^23505/);
+  expect(await outcomeOf(`${withLongText(index)}; DELETE FROM u WHERE id = 1; ${again}`)).toEqual([
+    ["5"],
+  ]);
+  expect(await outcomeOf(withLongText("CREATE INDEX ON u ((v::int))"))).toMatch(/^22P02/);
+  expect(jobCount).toBeGreaterThanOrEqual(15);
+});
+
+test("a long text that a column's domain does not have is refused", async () => {
+  const table = `CREATE DOMAIN d AS text CHECK (length(quote_literal(VALUE)) = 270002); CREATE TABLE u (v d)`;
+  const insert = (id: number) =>
+    `${table}; INSERT INTO u SELECT ${long()} FROM t WHERE id = ${id} RETURNING 1`;
+  expect(await outcomeOf(insert(1))).toEqual([["1"]]);
+  expect(await outcomeOf(insert(2))).toBe(
+    '23514 value for domain d violates check constraint "d_check"',
+  );
+  expect(jobCount).toBeGreaterThanOrEqual(2);
+});
+
+test("a long call on a parameter is left to the run, though it would choose a plan", async () => {
+  const prepare =
+    "PREPARE p (text) AS SELECT id FROM t WHERE length(quote_literal($1)) = 270002 OR id = 1";
+  expect(await outcomeOf(`${prepare}; EXECUTE p (${long("'ab '")})`)).toHaveLength(4);
+  expect(jobCount).toBeGreaterThan(0);
 });
 
 test("ANY of an array has its nulls where a long value takes it in steps", async () => {

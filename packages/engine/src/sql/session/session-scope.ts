@@ -2,9 +2,9 @@ import type { CatalogSource } from "#catalog/catalog-source.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { BindCatalog } from "#sql/bind/bind-catalog.ts";
 import { functionsUnder } from "#sql/bind/extension.ts";
-import { StatementContext } from "#sql/execute/statement-context.ts";
+import { StatementContext, type DomainRun } from "#sql/execute/statement-context.ts";
 import type { PreparedView, SettingsView } from "#sql/execute/statement-context.ts";
-import { requireDomainOf } from "#sql/execute/user-types/domain-rules.ts";
+import { requireDomainInSteps, requireDomainOf } from "#sql/execute/user-types/domain-rules.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { CatalogLookup, InputContext } from "#sql/types/format-settings.ts";
 import type { SessionFacts } from "#sql/types/function.ts";
@@ -81,6 +81,7 @@ export class SessionScope {
       world: this.#world,
       warn: this.#warn,
       requireDomain,
+      requireDomainInSteps: requireOfLongText,
     });
   }
 
@@ -156,6 +157,10 @@ export class SessionScope {
     }
     return this.#facts.facts;
   }
+}
+
+function requireOfLongText(domainOid: number, text: string, run: DomainRun): Promise<void> {
+  return requireDomainInSteps(run.context.snapshot, domainOid, text, run);
 }
 
 function requireDomain(domainOid: number, datum: Datum, context: StatementContext): void {

@@ -4,7 +4,7 @@ import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { DomainCheck, DomainDescriptor } from "#catalog/user-type.ts";
 import { bindStoredCheck, hasRows } from "#sql/bind/domain-check.ts";
 import { compileExpression } from "#sql/execute/compile-expression.ts";
-import { Frame, type Evaluator } from "#sql/execute/frame.ts";
+import { evaluateInSteps, Frame, type Evaluation, type Evaluator } from "#sql/execute/frame.ts";
 import { neverWaits, unpaced } from "#sql/execute/index-values.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { SqlArray, type Datum } from "#sql/types/datum.ts";
@@ -71,6 +71,25 @@ export function requireDomainOf(
   for (const value of values) requireValue(snapshot, domain, domains, value, context);
 }
 
+/** The same for a long text, with the long calls of the conditions in steps. */
+export async function requireDomainInSteps(
+  snapshot: CatalogSnapshot,
+  domainOid: number,
+  text: string,
+  run: Evaluation,
+): Promise<void> {
+  const domain = snapshot.findTypeById(userTypeOf(domainOid)?.id ?? 0);
+  assert(domain?.kind === "domain", "there is no domain %", domainOid);
+  const frame = new Frame(run, undefined, []);
+  for (const one of domainsBelow(snapshot, domain)) {
+    for (const check of one.checks) {
+      const { name, condition } = compileDomainCheck(one, check, snapshot);
+      if ((await evaluateInSteps(condition, [text], frame)) === false)
+        throw violation(domain, name, run.context);
+    }
+  }
+}
+
 function requireValue(
   snapshot: CatalogSnapshot,
   domain: DomainDescriptor,
@@ -78,25 +97,34 @@ function requireValue(
   value: Datum,
   context: EvalContext,
 ): void {
-  const { schemaName: schema, name: dataType, id } = domain;
-  const shown = (): string => context.catalog.typeName(userTypeOid("domain", id)) ?? dataType;
   if (value === null && domains.some(({ notNull }) => notNull)) {
-    throw new SqlError("not_null_violation", `domain ${shown()} does not allow null values`, {
-      schema,
-      dataType,
-    });
+    throw new SqlError(
+      "not_null_violation",
+      `domain ${shown(domain, context)} does not allow null values`,
+      {
+        schema: domain.schemaName,
+        dataType: domain.name,
+      },
+    );
   }
   // Conditions are also looked at before a statement runs, when its literals are read. So callers count their work.
   const frame = new Frame(unpaced, undefined, [], context);
   for (const one of domains) {
     for (const check of one.checks) {
       const { name, condition } = compileDomainCheck(one, check, snapshot);
-      if (condition([value], frame) !== false) continue;
-      throw new SqlError(
-        "check_violation",
-        `value for domain ${shown()} violates check constraint "${name}"`,
-        { schema, dataType, constraint: name },
-      );
+      if (condition([value], frame) === false) throw violation(domain, name, context);
     }
   }
+}
+
+function violation(domain: DomainDescriptor, constraint: string, context: EvalContext): SqlError {
+  return new SqlError(
+    "check_violation",
+    `value for domain ${shown(domain, context)} violates check constraint "${constraint}"`,
+    { schema: domain.schemaName, dataType: domain.name, constraint },
+  );
+}
+
+function shown({ id, name }: DomainDescriptor, context: EvalContext): string {
+  return context.catalog.typeName(userTypeOid("domain", id)) ?? name;
 }
