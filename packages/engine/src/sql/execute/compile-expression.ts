@@ -12,11 +12,13 @@ import type {
   Subquery,
 } from "#sql/bind/expression.ts";
 import { isRowValue } from "#sql/bind/row-attributes.ts";
+import { callSizesOf } from "#sql/types/call-size.ts";
 import { comparatorFor } from "#sql/types/compare.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { oids } from "#sql/types/builtin-types.ts";
-import { SqlArray, SqlRecord } from "#sql/types/datum.ts";
+import { SqlRecord } from "#sql/types/datum.ts";
 import { completeRecord } from "#sql/types/record-fields.ts";
+import { compileArrayComparison, compileLongArrayComparison } from "./compile-array-comparison.ts";
 import { compileArrayConstructor, compileSubscript } from "./compile-array.ts";
 import {
   binaryOperator,
@@ -29,7 +31,7 @@ import {
 import { compileArraySet, compileInSet } from "./compile-membership.ts";
 import type { Evaluator, Frame } from "./frame.ts";
 import { waitingFunctions } from "./waiting-functions.ts";
-import { compileLongCall } from "./long-calls.ts";
+import { compileDomain, compileLongCall, onceForAttempts } from "./long-calls.ts";
 import { callTicks, isOfAnySize, ticksOfCall } from "./ticks.ts";
 
 /** What compiling an expression needs of the rest of the executor. */
@@ -37,8 +39,8 @@ export interface ExpressionCompiler {
   subquery(expression: Subquery): Evaluator;
   /** Called for every other expression that may suspend its evaluation. */
   noteSuspension(): void;
-  /** Called for a call that can go in steps; says whether it is to. Absent: none is. */
-  takesSteps?(): boolean;
+  /** Called for a call that can go in steps. */
+  noteLongCall?(): void;
   /** Called for a volatile call; says whether the expression may be evaluated again for a row, after a suspension. */
   keepsVolatile?(): boolean;
   /** Parts of large expressions that were compiled beforehand. */
@@ -82,6 +84,7 @@ export function compileExpression(
       if (expression.syntax === "relabel" && only !== undefined) return compile(only);
       const { domain } = expression.result;
       if (expression.syntax === "domain" && only !== undefined && domain !== undefined) {
+        if (isOfAnySize(only)) compiler.noteLongCall?.();
         return compileDomain(counted(compile(only), callTicks), domain);
       }
       const waiting = waitingFunctions.get(expression.fn.name);
@@ -92,13 +95,14 @@ export function compileExpression(
       const isCounted = isOfAnySize(expression) || expression.args.some(isOfAnySize);
       const args = expression.args.map(compile);
       const { fn } = expression;
-      if (fn.steps !== undefined && compiler.takesSteps?.() === true) {
-        return compileLongCall(fn, fn.steps, args, ticksOfCall(expression));
+      const sizes = isCounted ? callSizesOf(fn) : undefined;
+      if (sizes !== undefined) {
+        compiler.noteLongCall?.();
+        return compileLongCall(fn, sizes, args, ticksOfCall(expression));
       }
       const call = isCounted ? compileCountedCall(expression, args) : compileCall(fn, args);
-      return fn.volatility === "volatile" && compiler.keepsVolatile?.() === true
-        ? onceForRow(call)
-        : call;
+      if (fn.volatility !== "volatile") return call;
+      return compiler.keepsVolatile?.() === true ? onceForRow(call) : onceForAttempts(call);
     }
     case "and":
       return compileAnd(expression.args.map(compile));
@@ -132,7 +136,7 @@ export function compileExpression(
     case "arrayComparison":
       return (
         compileArraySet(expression, compiler, compile) ??
-        compileArrayComparison(expression, compile)
+        compileOverArray(expression, compiler, compile)
       );
     case "array":
       return compileArrayConstructor(expression, expression.items.map(compile));
@@ -192,14 +196,6 @@ function compileOuter(depth: number, slot: number): Evaluator {
     for (let level = 1; level < depth && at !== undefined; level++) at = at.outer;
     assert(at !== undefined, "no query % levels out", depth);
     return at.row[slot] ?? null;
-  };
-}
-
-function compileDomain(argument: Evaluator, domain: number): Evaluator {
-  return (row, frame) => {
-    const value = argument(row, frame);
-    frame.context.requireDomain?.(domain, value);
-    return value;
   };
 }
 
@@ -352,29 +348,22 @@ function compileInList(expression: InList, compile: (part: Expression) => Evalua
   };
 }
 
-function compileArrayComparison(
+function compileOverArray(
   expression: ArrayComparison,
+  compiler: ExpressionCompiler,
   compile: (part: Expression) => Evaluator,
 ): Evaluator {
-  const left = comparing(compile)(expression.left);
-  const array = counted(compile(expression.array), callTicks);
-  const operator = binaryOperator(expression.operator);
-  const { strict } = expression.operator;
-  const decisive = expression.quantifier === "any";
-  return (row, frame) => {
-    const value = left(row, frame);
-    const items = array(row, frame);
-    if (items === null) return null;
-    assert(items instanceof SqlArray, "ANY and ALL take an array");
-    let result: Datum = !decisive;
-    for (const item of items.items) {
-      const outcome =
-        strict && (value === null || item === null) ? null : operator(value, item, frame.context);
-      if (outcome === decisive) return decisive;
-      if (outcome === null) result = null;
-    }
-    return result;
-  };
+  const { operator, left, array } = expression;
+  const sizes = callSizesOf(operator);
+  if (sizes === undefined) {
+    return compileArrayComparison(
+      expression,
+      comparing(compile)(left),
+      counted(compile(array), callTicks),
+    );
+  }
+  compiler.noteLongCall?.();
+  return compileLongArrayComparison(expression, sizes, [compile(left), compile(array)]);
 }
 
 /** Equality looks at all fields; order at the first that differ, and null there makes it unknown. */

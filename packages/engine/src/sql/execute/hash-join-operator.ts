@@ -4,7 +4,7 @@ import type { Frame } from "./frame.ts";
 import { JoinOutput, type JoinParts } from "./join-operator.ts";
 import { KeptBytes } from "./kept-bytes.ts";
 import { rowBytes } from "./memory-account.ts";
-import { evaluateOne, joinedRow } from "./operator.ts";
+import { evaluateNow, joinedRow } from "./operator.ts";
 import type { Batch, Operator, RowMaker } from "./operator.ts";
 import { slotOrder } from "./row-order.ts";
 import { RowSorter } from "./row-sorter.ts";
@@ -240,10 +240,15 @@ export class HashJoinOperator implements Operator {
           if (condition !== undefined) {
             const pause = pacer.paceAfter(condition.rowWork);
             if (pause !== undefined) await pause;
-            const verdict = condition.suspends
-              ? await evaluateOne(condition, joined, frame)
-              : condition.evaluate(joined, frame);
-            if (verdict !== true) continue;
+            const verdict =
+              condition.suspends || condition.hasSteps === true
+                ? evaluateNow(condition, joined, frame)
+                : condition.evaluate(joined, frame);
+            if (
+              verdict === false ||
+              (verdict instanceof Promise ? await verdict : verdict) !== true
+            )
+              continue;
           }
           hasMatch = true;
           right.isMatched[found] = true;

@@ -1,0 +1,221 @@
+import { beforeAll, beforeEach, expect, test } from "vitest";
+import { SqlError } from "#base/errors.ts";
+import type { Runtime } from "#runtime/ports.ts";
+import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import { MemoryKv } from "#testing/memory-kv.ts";
+import { SqlClient, runText } from "#testing/sql-client.ts";
+import type { Session } from "./protocol.ts";
+
+/* Calls on long values go to a thread. A node that has none makes them in one go, and shows what they have to give. */
+
+const simulated = simRuntime(1);
+let jobCount = 0;
+/** Takes the place of the thread. */
+let whileBusy: (() => void) | undefined;
+let session: Session;
+let threadless: Session;
+
+const onThread: Runtime["onThread"] = (job, request, signal) => {
+  jobCount++;
+  if (whileBusy === undefined) return simulated.onThread(job, request, signal);
+  return new Promise((_resolve, reject) => {
+    signal.addEventListener("abort", () => reject(signal.reason as Error));
+    whileBusy?.();
+  });
+};
+
+async function open(runtime: Runtime): Promise<Session> {
+  const opened = await (await SqlClient.open(new MemoryKv(), runtime)).connect();
+  const { error } = await runText(
+    opened,
+    `CREATE TABLE t (id int PRIMARY KEY, k int, v text);
+    INSERT INTO t VALUES (1, 1, 'ab '), (2, 1, 'a''b'), (3, 1, NULL), (4, 1, 'ä😀 ');
+    CREATE TYPE mood AS ENUM ('sad', 'glad');
+    CREATE EXTENSION citext`,
+  );
+  expect(error).toBeUndefined();
+  return opened;
+}
+
+beforeAll(async () => {
+  session = await open({ ...simulated, onThread });
+  threadless = await open({ ...simRuntime(1), onThread: () => Promise.resolve(undefined) });
+});
+
+beforeEach(() => {
+  jobCount = 0;
+  whileBusy = undefined;
+});
+
+async function outcomeOf(text: string, of = session): Promise<unknown> {
+  await runText(of, "BEGIN");
+  const { error, results } = await runText(of, text);
+  await runText(of, "ROLLBACK");
+  return error === undefined ? results.at(-1)?.rows : `${error.code} ${error.message}`;
+}
+
+const long = (value = "v"): string => `repeat(${value}, 90000)`;
+/** True for the rows 1 and 4. */
+const holds = (value = "v"): string => `length(quote_literal(${long(value)})) = 270002`;
+
+const withLongText = (before: string): string =>
+  `CREATE TABLE u (id int PRIMARY KEY, v text); ${before}; INSERT INTO u SELECT id, ${long()} FROM t WHERE id < 3`;
+
+test.each([
+  ["a select list", `SELECT ${holds()} FROM t`],
+  ["a read by primary key", `SELECT ${holds()} FROM t WHERE id = 1`],
+  ["constants", `SELECT ${holds("'ab '")}, ${holds("'abcd'")}`],
+  [
+    "constants under a CASE",
+    `SELECT CASE 2 WHEN 1 THEN ${holds("'ab '")} ELSE ${holds("'abcd'")} END`,
+  ],
+  ["a filter of an index scan", `SELECT id FROM t WHERE id > 0 AND ${holds()}`],
+  ["a filter of a whole table", `SELECT id FROM t WHERE k = 1 AND ${holds()}`],
+  ["an aggregate over columns", `SELECT count(${holds()}), bool_and(${holds()}) FROM t`],
+  ["FILTER", `SELECT sum(id) FILTER (WHERE ${holds()}) FROM t WHERE id > 0`],
+  ["an ordered aggregate", `SELECT array_agg(id ORDER BY ${holds()}, id) FROM t`],
+  [
+    "a hash join",
+    `SELECT a.id, b.id FROM t a JOIN t b ON a.id = b.id AND ${holds("least(a.v, b.v)")}`,
+  ],
+  [
+    "a nested loop",
+    `SELECT a.id, b.id FROM t a JOIN t b ON a.id > b.id + 1 AND ${holds("least(a.v, b.v)")}`,
+  ],
+  ["beside a subquery", `SELECT ${holds()} AND (SELECT t.id) > 1 AND ${holds("lower(v)")} FROM t`],
+  ["CHECK", `CREATE TABLE u (v text CHECK (${holds()})); INSERT INTO u VALUES ('ab ') RETURNING v`],
+  [
+    "a generated column",
+    `CREATE TABLE u (v text, g bool GENERATED ALWAYS AS (${holds()}) STORED, h text GENERATED ALWAYS AS (v || 'x') STORED);
+      INSERT INTO u VALUES ('ab '); UPDATE u SET v = 'a' RETURNING *`,
+  ],
+  [
+    "ANY of an array",
+    `SELECT repeat(v, 700000) LIKE ANY ('{%c,NULL,ab%}'), repeat(v, 700000) ~ ALL ('{^a,^.b}') FROM t WHERE id < 3`,
+  ],
+  [
+    "beside volatile calls",
+    `SELECT setseed(0); SELECT random() || ' ' || (${holds()}) || random() || (${holds("v || left(random()::text, 1)")}), random() FROM t`,
+  ],
+  [
+    "a domain",
+    `CREATE DOMAIN d AS text CHECK (length(quote_literal(VALUE)) = 270002); SELECT length(${long()}::d) FROM t WHERE id < 2`,
+  ],
+  [
+    "CREATE INDEX",
+    `${withLongText("")}; CREATE INDEX ON u ((length(quote_literal(v)))); SELECT id FROM u WHERE length(quote_literal(v)) = 270002`,
+  ],
+  ["EXPLAIN", `EXPLAIN SELECT id FROM t WHERE ${holds("'abcd'")}`],
+  ["DECLARE", `DECLARE c CURSOR FOR SELECT ${holds("'ab '")}; FETCH c`],
+  ["CREATE TABLE AS", `CREATE TABLE u AS SELECT ${holds("'ab '")} AS b; TABLE u`],
+  ["FROM", `SELECT count(*), max(w) FROM t, string_to_table(${long()}, repeat(v, 40)) w`],
+])("a long call goes to a thread, and a cancel ends it: %s", async (_, text) => {
+  whileBusy = () => session.cancel(new SqlError("query_canceled", "canceled"));
+  expect(await outcomeOf(text)).toBe("57014 canceled");
+  whileBusy = undefined;
+  const outcome = await outcomeOf(text);
+  expect(outcome).toBeInstanceOf(Array);
+  expect(outcome).toEqual(await outcomeOf(text, threadless));
+});
+
+const document = `('[' || repeat('{"a":1.50,"b":null},', 6000) || id || ']')`;
+
+test.each([
+  `repeat(v, 700000) ILIKE '%B A%'`,
+  `md5(string_to_array(${long()}, ' ')::text)`,
+  `md5(like_escape(convert_to(${long()}, 'UTF8'), '#'))`,
+  `md5(replace(repeat('a', 300000 + id), 'aa', v))`,
+  `md5(translate(${long()}::citext, 'A', 'x'))`,
+  `md5(to_json(${long()})::text)`,
+  `md5(jsonb_strip_nulls(${document}::jsonb)::text)`,
+  `md5(array_to_string(array_fill(date '2020-01-02' + id, '{70000}'), ','))`,
+  `md5(('{' || repeat('1.0,', 70000) || id || '}')::numeric[]::text)`,
+  // The catalog is not there, so the thread gives this one back.
+  `md5(array_to_string(array_fill('glad'::mood, ARRAY[70000 + id]), ','))`,
+  `${long()}::int`,
+  `repeat(v, 700000) ~ '('`,
+  // These texts are not long, but their patterns take many steps.
+  String.raw`repeat(v, 500) ~ '(\w+) .*\1c'`,
+  `regexp_count(repeat(v, 20000), '.')`,
+  `regexp_split_to_table(repeat(v, 40000), ' ')`,
+])("a thread gives the same result or error: %s", async (value) => {
+  const text = `SET LOCAL DateStyle = German; SELECT ${value} FROM t WHERE id < 2`;
+  expect(await outcomeOf(text)).toEqual(await outcomeOf(text, threadless));
+  expect(jobCount).toBeGreaterThan(0);
+});
+
+test("each call is made once, however often its expression is begun anew", async () => {
+  const nested = (value: string) => `length(quote_ident(quote_literal(${long(value)}) || 'x'))`;
+  const sum = (value: string) => `SELECT ${nested(value)} + ${nested(`${value} || 'y'`)}`;
+  expect(await outcomeOf(`${sum("v")} FROM t WHERE id < 2`)).toEqual([["630010"]]);
+  expect(await outcomeOf(sum("'ab '"))).toEqual([["630010"]]);
+  expect(jobCount).toBe(8);
+});
+
+test("a constant that fails on a thread matters only where it is needed", async () => {
+  const text = (condition: string) =>
+    `SELECT CASE WHEN ${condition} THEN ${long("'ab '")}::text::int ELSE 7 END`;
+  expect(await outcomeOf(text("false"))).toEqual([["7"]]);
+  expect(await outcomeOf(text("true"))).toMatch(/^22P02/);
+});
+
+test("the entries of a row with a long text come and go with it", async () => {
+  const index = "CREATE UNIQUE INDEX ON u ((length(quote_literal(v)))) WHERE quote_ident(v) > ''";
+  const again = `INSERT INTO u VALUES (5, ${long("'xyz'")}) RETURNING id`;
+  expect(await outcomeOf(`${withLongText(index)}; ${again}`)).toMatch(/^23505/);
+  expect(await outcomeOf(`${withLongText(index)}; DELETE FROM u WHERE id = 1; ${again}`)).toEqual([
+    ["5"],
+  ]);
+  expect(await outcomeOf(withLongText("CREATE INDEX ON u ((v::int))"))).toMatch(/^22P02/);
+  expect(jobCount).toBeGreaterThanOrEqual(15);
+});
+
+test("a long text that a column's domain does not have is refused", async () => {
+  const table = `CREATE DOMAIN d AS text CHECK (length(quote_literal(VALUE)) = 270002); CREATE TABLE u (v d)`;
+  const insert = (id: number) =>
+    `${table}; INSERT INTO u SELECT ${long()} FROM t WHERE id = ${id} RETURNING 1`;
+  expect(await outcomeOf(insert(1))).toEqual([["1"]]);
+  expect(await outcomeOf(insert(2))).toBe(
+    '23514 value for domain d violates check constraint "d_check"',
+  );
+  expect(jobCount).toBeGreaterThanOrEqual(2);
+});
+
+test("a long call on a parameter is left to the run, though it would choose a plan", async () => {
+  const prepare =
+    "PREPARE p (text) AS SELECT id FROM t WHERE length(quote_literal($1)) = 270002 OR id = 1";
+  expect(await outcomeOf(`${prepare}; EXECUTE p (${long("'ab '")})`)).toHaveLength(4);
+  expect(jobCount).toBeGreaterThan(0);
+});
+
+test("ANY of an array has its nulls where a long value takes it in steps", async () => {
+  const tests = [
+    "LIKE ANY ('{%c,NULL}')",
+    "LIKE ANY ('{NULL,ab%}')",
+    "LIKE ALL ('{ab%,NULL}')",
+    "LIKE ALL ('{}')",
+    "LIKE ANY (NULL)",
+  ];
+  const text = `SELECT ${tests.map((one) => `repeat(v, 700000) ${one}`).join()} FROM t WHERE id < 2`;
+  expect(await outcomeOf(text)).toEqual([[null, "t", null, "t", null]]);
+});
+
+test("texts of one shape get no shared plan that would make their long calls in one go", async () => {
+  for (let id = 1; id <= 4; id++) {
+    jobCount = 0;
+    await runText(session, `SELECT ${holds("'ab '")} FROM t WHERE id = ${id}`);
+    expect(jobCount).toBeGreaterThan(0);
+  }
+});
+
+test("the test of ANY has a result of its own for each row", async () => {
+  const text = `SELECT repeat(v, 1000) ~ ANY (SELECT unnest('{x,y,b}'::text[])) AND v ~ 'a' FROM t WHERE id < 2`;
+  expect(await outcomeOf(text)).toEqual([["t"]]);
+});
+
+test("calls that are quick stay on the event loop", async () => {
+  await outcomeOf(
+    `SELECT quote_literal(v), ${long()} ~ 'b a', ${long()} LIKE '%c%', length(repeat(v, 1000000)) FROM t`,
+  );
+  expect(jobCount).toBe(0);
+});
