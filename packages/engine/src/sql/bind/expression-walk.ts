@@ -473,3 +473,8 @@ function sameRow(left: Row, right: Row): boolean {
     left.length === right.length && left.every((datum, at) => sameDatum(datum, right[at] ?? null))
   );
 }
+
+/** A volatile expression is the same as no other, but it is itself. */
+export function sameOrSelf(target: Expression, expression: Expression): boolean {
+  return target === expression || sameExpression(target, expression);
+}

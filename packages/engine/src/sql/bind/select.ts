@@ -5,9 +5,10 @@ import { bindCondition } from "./expression-binding.ts";
 import { resolveUnknown } from "./coerce.ts";
 import { convertColumns } from "./coerce-columns.ts";
 import { deparse } from "./deparse.ts";
+import { distinctOnBelowSets, distinctOnPlan, unrollsLast } from "./distinct-on.ts";
 import type { QueryLevel } from "./environment.ts";
 import type { Expression, SortKey } from "./expression.ts";
-import { sameExpression } from "./expression-walk.ts";
+import { sameExpression, sameOrSelf } from "./expression-walk.ts";
 import { bindFrom } from "./from.ts";
 import { bindGroupBy } from "./group-by.ts";
 import { limited } from "./limit.ts";
@@ -112,6 +113,9 @@ export function bindSelect(
     if (having !== undefined) plan = filtered(plan, rewrite(having));
   }
   ({ plan, rewrite } = windowStage(scope, plan, rewrite));
+  const isDistinctEarly =
+    setsPlaced.size === 0 && on.length > 0 && unrollsLast(scope, on, orderBy, rewrite);
+  if (isDistinctEarly) plan = distinctOnBelowSets(plan, on, orderBy, rewrite);
   ({ plan, rewrite } = setStage(scope, plan, rewrite, setsPlaced));
 
   const computed = targets.map((target) =>
@@ -124,7 +128,8 @@ export function bindSelect(
     columns: computed.map(targetColumn),
   };
   if (on.length > 0) {
-    plan = distinctOnPlan(plan, targets, on, orderBy);
+    const place = (expression: Expression): Expression => targetSlot(targets, expression);
+    if (!isDistinctEarly) plan = distinctOnPlan(plan, on, orderBy, place);
   } else {
     if (isDistinct) plan = { kind: "distinct", input: plan, on: undefined, columns: plan.columns };
     plan = sorted(plan, overTargets(targets, orderBy));
@@ -198,10 +203,6 @@ function addKeyTarget(targets: Target[], expression: Expression): void {
   targets.push({ name, expression, tableId: 0, attributeNumber: 0, isJunk: true });
 }
 
-function sameOrSelf(target: Expression, expression: Expression): boolean {
-  return target === expression || sameExpression(target, expression);
-}
-
 function withoutJunk(plan: QueryPlan, targets: readonly Target[]): QueryPlan {
   if (!targets.some((target) => target.isJunk)) return plan;
   const kept = plan.columns
@@ -244,45 +245,4 @@ function bindDistinctOn(context: BindContext, item: Node, targets: Target[]): Ex
     addTarget(context, item, targets);
   checkComparable(expression);
   return resolveUnknown(context.environment, expression);
-}
-
-/** Sorted by the ON expressions first, so that equal ones come together; the first of each stays. */
-function distinctOnPlan(
-  input: QueryPlan,
-  targets: readonly Target[],
-  on: readonly Expression[],
-  orderBy: readonly SortKey[],
-): QueryPlan {
-  const isOn = (key: SortKey): boolean => on.some((one) => sameOrSelf(one, key.expression));
-  const leading = orderBy.slice(0, on.length);
-  const misplaced =
-    orderBy.length > 0 &&
-    (leading.some((key, index) => !isOn(key) && index < on.length) ||
-      orderBy.slice(leading.length).some(isOn));
-  const outOfOrder = leading.find((key) => !isOn(key));
-  if (misplaced) {
-    throw new SqlError(
-      "invalid_column_reference",
-      "SELECT DISTINCT ON expressions must match initial ORDER BY expressions",
-      {
-        position: (
-          on.find((one) => !leading.some((key) => sameOrSelf(one, key.expression))) ??
-          outOfOrder?.expression
-        )?.position,
-      },
-    );
-  }
-  const missing = on.filter((one) => !orderBy.some((key) => sameOrSelf(key.expression, one)));
-  const keys: readonly SortKey[] = [
-    ...orderBy.slice(0, on.length - missing.length),
-    ...missing.map((expression) => ({ expression, descending: false, nullsFirst: false })),
-    ...orderBy.slice(on.length - missing.length),
-  ];
-  const plan = sorted(input, overTargets(targets, keys));
-  return {
-    kind: "distinct",
-    input: plan,
-    on: on.map((expression) => targetSlot(targets, expression)),
-    columns: plan.columns,
-  };
 }
