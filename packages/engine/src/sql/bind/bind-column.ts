@@ -211,7 +211,7 @@ function findRelation(
   return found;
 }
 
-/** A scope's column, as seen from the `context` that lies `depth` levels further in. */
+/** A column that the query mentions, and that a view therefore depends on. */
 function columnFromScope(
   context: BindContext,
   scope: Scope,
@@ -219,8 +219,19 @@ function columnFromScope(
   column: ScopeColumn,
   position: number | undefined,
 ): Expression {
-  markReferences(context, scope, depth);
   context.environment.notes?.use(column);
+  return seenFrom(context, scope, depth, column, position);
+}
+
+/** A scope's column, as seen from the `context` that lies `depth` levels further in. */
+function seenFrom(
+  context: BindContext,
+  scope: Scope,
+  depth: number,
+  column: ScopeColumn,
+  position: number | undefined,
+): Expression {
+  markReferences(context, scope, depth);
   const lifted = liftExpression(column.expression, depth);
   return { ...lifted, position };
 }
@@ -247,7 +258,9 @@ function wholeRow(
   const all = relation.columns.filter((column) => column.attributeNumber !== 0);
   const isWhole = attributes?.length === all.length;
   const shown = isWhole ? all : relation.columns.filter((column) => !column.hidden);
-  const fields = shown.map((column) => columnFromScope(context, scope, depth, column, position));
+  // Such a row follows its relation, so a view that reads it needs none of the columns.
+  const read = isWhole ? seenFrom : columnFromScope;
+  const fields = shown.map((column) => read(context, scope, depth, column, position));
   // A function that gives one unnamed column is that column, not a row of it.
   const [only] = fields;
   if (fields.length === 1 && only !== undefined && relation.isScalarFunction === true) return only;
@@ -271,10 +284,10 @@ function wherePresent(
 ): Expression {
   const mark = relation.isPadded === true ? relation.presence : undefined;
   if (mark === undefined) return value;
-  return valueWherePresent(value, columnFromScope(context, scope, depth, mark, value.position));
+  return valueWherePresent(value, seenFrom(context, scope, depth, mark, value.position));
 }
 
-/** `(t).a` where t is a relation in FROM. Undefined when the name is something else. */
+/** `(t).a` or `(t.*).a` where t is a relation in FROM. Undefined when the name is something else. */
 export function findWholeRowColumn(
   context: BindContext,
   node: ColumnRef,
@@ -282,15 +295,17 @@ export function findWholeRowColumn(
 ): Expression | undefined {
   const parts = nameParts(node.fields);
   const [alias] = parts;
-  if (parts.length !== 1 || alias === undefined) return undefined;
+  const hasStar = parts.length === 2 && "A_Star" in (node.fields?.[1] ?? {});
+  if ((parts.length !== 1 && !hasStar) || alias === undefined) return undefined;
   const position = context.environment.position(node.location);
   let depth = 0;
   for (let scope: Scope | undefined = context.scope; scope !== undefined; scope = scope.parent) {
-    if (findColumn(scope.columns, alias, position) !== undefined) return undefined;
+    if (!hasStar && findColumn(scope.columns, alias, position) !== undefined) return undefined;
     const relation = findRelation(scope, alias, undefined, position);
     if (relation !== undefined) {
       const column = findColumn(relation.columns, field, position);
       if (column !== undefined) return columnFromScope(context, scope, depth, column, position);
+      if (hasStar) return undefined;
       const fields = [...(node.fields ?? []), { String: { sval: field } }];
       const name = { schema: undefined, relation: alias, column: field };
       return bindCallOnRow(context, { ...node, fields }, name);

@@ -150,7 +150,7 @@ export function bindDefinition(
   const query = [written(false), written(true)].find(
     (one) => problemWith(environment, one, columns) === undefined,
   );
-  if (query !== undefined) return { columns, query };
+  if (query !== undefined) return { columns, query: withUsesOfText(environment, query) };
   const detail = problemWith(environment, written(false), columns);
   throw notSupported("this query in a view", { detail });
 }
@@ -199,6 +199,17 @@ function relationsOf(notes: QueryNotes): readonly RelationUse[] {
     });
   }
   return [...uses.values()];
+}
+
+/** The text may spell out a whole row, as in a cast, and then needs columns that the query did not mention. */
+function withUsesOfText(environment: Environment, query: StoredQuery): StoredQuery {
+  const notes = new QueryNotes();
+  bindStoredQuery(environment, 0, query, { notes });
+  const reads = query.reads.map((use) => {
+    const all = new Set([...use.columnIds, ...(notes.uses.get(use.relationId) ?? [])]);
+    return { ...use, columnIds: [...all].sort((a, b) => a - b) };
+  });
+  return { ...query, reads };
 }
 
 /** The text must say what the query said; better to refuse it now than to fail at each use. */
