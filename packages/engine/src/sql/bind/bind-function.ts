@@ -1,6 +1,6 @@
 import { SqlError } from "#base/errors.ts";
 import type { FuncCall, GroupingFunc } from "#sql/parse/ast.ts";
-import { sizeOfComputed } from "#sql/types/functions-type.ts";
+import { sizeOfComputed, typeOfLiteral } from "#sql/types/functions-type.ts";
 import type { ScalarFunction, SetReturningFunction, SqlFunction } from "#sql/types/function.ts";
 import type { ResolvedCall } from "#sql/types/resolve.ts";
 import { oids } from "#sql/types/builtin-types.ts";
@@ -71,7 +71,7 @@ export function bindBoundCall(
     case "scalar":
       refuseAggregateSyntax(node, name, position);
       return scalarCall(context.environment, {
-        fn: name === "pg_column_size" ? sizeOf(first, resolved.function) : resolved.function,
+        fn: forArgument(resolved.function, first),
         resolved,
         args,
         position,
@@ -105,6 +105,13 @@ export function bindBoundCall(
 
 function isRow({ result: { type } }: Expression): boolean {
   return type.oid === oids.record || isComposite(type.oid);
+}
+
+/** Two functions tell more of their argument than its type as they get it, which is text for a bare literal. */
+function forArgument(fn: ScalarFunction, first: Expression | undefined): ScalarFunction {
+  if (fn.name === "pg_column_size") return sizeOf(first, fn);
+  const isLiteral = first?.kind === "constant" && first.result.type.oid === oids.unknown;
+  return fn.name === "pg_typeof" && isLiteral ? typeOfLiteral : fn;
 }
 
 /** A row has short texts in fewer bytes than an expression gives them. */

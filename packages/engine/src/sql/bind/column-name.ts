@@ -1,9 +1,35 @@
 import type { Node } from "#sql/parse/ast.ts";
 import { nameParts } from "./environment.ts";
+import type { Expression } from "./expression.ts";
+import { someExpression } from "./expression-walk.ts";
 
-/** What PostgreSQL calls an output column that has no alias (FigureColname). */
-export function outputName(node: Node): string {
-  return nameOf(node)?.name ?? "?column?";
+/** What PostgreSQL calls an output column that has no alias (FigureColname). Only `bound` knows what a `*` in it stands for. */
+export function outputName(node: Node, bound?: Expression): string {
+  const found = nameOf(node);
+  return (found === ofStar ? lastSubqueryName(bound) : found?.name) ?? unnamed;
+}
+
+const unnamed = "?column?";
+
+/** Stands for the name of the only column of `(SELECT * …)`. */
+const ofStar = strong("*");
+
+/** Of several subqueries, as in CASE, the last one gives the name. */
+function lastSubqueryName(bound: Expression | undefined): string | undefined {
+  let name: string | undefined;
+  if (bound === undefined) return name;
+  someExpression(bound, (one) => {
+    if (one.kind === "subquery" && one.mode === "scalar") name = one.plan.columns[0]?.name;
+    return false;
+  });
+  return name;
+}
+
+function isStar(node: Node | undefined): boolean {
+  if (node === undefined) return false;
+  const steps = "ColumnRef" in node ? node.ColumnRef.fields : undefined;
+  const last = ("A_Indirection" in node ? node.A_Indirection.indirection : steps)?.at(-1);
+  return last !== undefined && "A_Star" in last;
 }
 
 /** `weak` names give way: to a better one further in, as CASE to its ELSE. */
@@ -74,7 +100,10 @@ function subqueryName(node: Extract<Node, { SubLink: unknown }>): FoundName | un
         return leftmost.valuesLists === undefined ? undefined : strong("column1");
       }
       if (target.ResTarget.name !== undefined) return strong(target.ResTarget.name);
-      return nameOf(target.ResTarget.val);
+      if (isStar(target.ResTarget.val)) return ofStar;
+      // The subquery's column has its name by now, and no cast around it gives another.
+      const inner = nameOf(target.ResTarget.val);
+      return inner === ofStar ? inner : strong(inner?.name ?? unnamed);
     }
     default:
       return undefined;

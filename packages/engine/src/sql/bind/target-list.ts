@@ -51,7 +51,7 @@ export function bindTargetList(
     const origin = isUnlimited ? undefined : originOf(expression, row);
     return [
       {
-        name: name ?? outputName(val),
+        name: name ?? outputName(val, bound),
         written: val,
         expression,
         isUnlimited,

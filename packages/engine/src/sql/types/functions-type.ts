@@ -1,5 +1,5 @@
 import { oids } from "./builtin-types.ts";
-import { int4, typeOf, variadicAny } from "./define.ts";
+import { int4, nullableScalar, typeOf, variadicAny } from "./define.ts";
 import type { ScalarFunction } from "./function.ts";
 import { computedSize, storedSize } from "./stored-size.ts";
 import { findType } from "./type.ts";
@@ -17,6 +17,14 @@ function columnSize(sizeOf: typeof storedSize): ScalarFunction {
 
 /** `pg_column_size` of an expression that is no column. */
 export const sizeOfComputed = columnSize(computedSize);
+
+/** `pg_typeof` of a literal that nothing has given a type. */
+export const typeOfLiteral = nullableScalar(
+  "pg_typeof",
+  [typeOf(oids.any)],
+  typeOf(oids.regtype),
+  () => oids.unknown,
+);
 
 /** Functions about types rather than values. */
 export const typeFunctions: readonly ScalarFunction[] = [
