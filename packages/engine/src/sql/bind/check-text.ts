@@ -1,8 +1,9 @@
-import type { CheckDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
+import type { CheckDescriptor, ColumnDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { BindCatalog } from "./bind-catalog.ts";
 import { clauses } from "./bind-context.ts";
 import { deparse, prettyStyle } from "./deparse.ts";
-import { bindCondition } from "./expression-binding.ts";
+import { bindCondition, bindExpression } from "./expression-binding.ts";
+import { Scope } from "./scope.ts";
 import { parseStored, tableScope } from "./stored-expression.ts";
 import { withoutText } from "./without-text.ts";
 
@@ -18,4 +19,17 @@ export function prettyCheckText(
     bindCondition({ environment, scope, clause: clauses.check }, node, "CHECK"),
     prettyStyle,
   );
+}
+
+/** The same for the default of a column. `isCast`: its value has yet to be given the column's type. */
+export function prettyDefault(
+  catalog: BindCatalog,
+  { type, domain }: ColumnDescriptor,
+  defaultSql: string,
+): { readonly text: string; readonly isCast: boolean } {
+  const { environment, node } = parseStored(withoutText(catalog), defaultSql);
+  const scope = new Scope(undefined, undefined);
+  const bound = bindExpression({ environment, scope, clause: clauses.columnDefault }, node);
+  const isCast = bound.result.type.oid !== type.oid || type.typmod !== -1 || domain !== undefined;
+  return { text: deparse(bound, prettyStyle), isCast };
 }

@@ -79,7 +79,7 @@ export function deparse(expression: Expression, style: DeparseStyle = nameStyle)
         return `${bareConstant(written, result.type.oid)}::${formatUnambiguousType(result.type.oid, result.typmod)}`;
       }
       if (isUntyped !== true) return deparseConstant(value, result, style);
-      return typeof value === "string" ? quoteLiteral(value) : "NULL::unknown";
+      return typeof value === "string" ? plainLiteral(value) : "NULL::unknown";
     }
     case "parameter":
       return `$${expression.index}`;
@@ -387,12 +387,12 @@ function deparseConstant(value: Datum, type: TypeRef, style: DeparseStyle): stri
   const typeName = formatUnambiguousType(oid, oid === oids.interval ? -1 : type.typmod);
   if (value === null) return oid === oids.unknown ? "NULL" : `NULL::${typeName}`;
   if (typeof value === "boolean" && oid === oids.bool) return value ? "true" : "false";
-  if (oid === oids.unknown) return quoteLiteral(String(value));
+  if (oid === oids.unknown) return plainLiteral(String(value));
   const text = formatText(oid, value, literalContext);
   const isInteger = oid === oids.int4 || (style.bareIntegers && type.type.category === "N");
   if (isInteger && /^\d+$/.test(text)) return text;
   if (oid === oids.numeric && /^\d*\.\d+$/.test(text) && type.typmod === -1) return text;
-  return `${quoteLiteral(text)}::${typeName}`;
+  return `${plainLiteral(text)}::${typeName}`;
 }
 
 /** Nobody reads a plan's name for more than so many nodes, and writing it would take longer than binding them. */
@@ -410,14 +410,12 @@ export function deparseAggregate(
   name: string,
   call: AggregateCall,
   style: DeparseStyle = storedStyle,
+  sortKeys = (keys: readonly SortKey[]) => keys.map((key) => deparseSortKey(key, style)).join(", "),
 ): string {
   const isOrderedSet = call.fn.orderedSet !== undefined;
   const written = isOrderedSet ? call.args.slice(0, -call.orderBy.length) : call.args;
   const args = written.map((arg) => deparse(arg, style)).join(", ");
-  const orderBy =
-    call.orderBy.length === 0
-      ? ""
-      : ` ORDER BY ${call.orderBy.map((key) => deparseSortKey(key, style)).join(", ")}`;
+  const orderBy = call.orderBy.length === 0 ? "" : ` ORDER BY ${sortKeys(call.orderBy)}`;
   const filter = call.filter === undefined ? "" : ` FILTER (WHERE ${deparse(call.filter, style)})`;
   if (isOrderedSet) return `${name}(${args}) WITHIN GROUP (${orderBy.trimStart()})${filter}`;
   const inner = call.args.length === 0 ? "*" : `${call.distinct ? "DISTINCT " : ""}${args}`;
@@ -432,6 +430,6 @@ export function deparseSortKey(key: SortKey, style: DeparseStyle): string {
 }
 
 /** A backslash stands for itself: standard_conforming_strings is always on. */
-export function quoteLiteral(text: string): string {
+function plainLiteral(text: string): string {
   return `'${text.replaceAll("'", "''")}'`;
 }

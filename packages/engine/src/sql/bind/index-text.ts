@@ -68,5 +68,6 @@ export function indexPredicateText(
 /** CREATE INDEX takes calls as they are, and all else in parentheses. */
 function looksLikeCall(expression: Expression): boolean {
   if (expression.kind === "coalesce" || expression.kind === "minMax") return true;
+  if (expression.kind === "case") return expression.isNullIf === true;
   return expression.kind === "call" && expression.syntax === "function";
 }

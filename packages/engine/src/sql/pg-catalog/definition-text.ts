@@ -9,7 +9,7 @@ import type {
 import { isPrimaryKey, isUniqueIndex } from "#catalog/descriptor.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import { constraintsOf, type Constraint } from "#catalog/table-constraints.ts";
-import { prettyCheckText } from "#sql/bind/check-text.ts";
+import { prettyCheckText, prettyDefault } from "#sql/bind/check-text.ts";
 import { prettyGeneration } from "#sql/bind/generated-column.ts";
 import {
   indexExpressionsText,
@@ -146,8 +146,23 @@ export function prettyExpression(sql: string, tableId: number, context: EvalCont
   const check = table.checks.find(({ conditionSql }) => conditionSql === sql);
   if (check !== undefined)
     return prettyCheckText(bindCatalogOf(statementContext(context)), table, check);
+  const defaulted = table.columns.find(({ defaultSql }) => defaultSql === sql);
+  if (defaulted !== undefined && hasGrouping(sql)) {
+    const { text, isCast } = prettyDefault(
+      bindCatalogOf(statementContext(context)),
+      defaulted,
+      sql,
+    );
+    // PostgreSQL hides the cast, but not the parentheses that an operator needs under it.
+    return isCast && withoutOuterParentheses(sql) !== sql ? `(${text})` : text;
+  }
   const column = table.columns.find(({ generated }) => generated?.sql === sql);
   return (column && prettyGeneration(table, column)) ?? sql;
+}
+
+/** Whether a parenthesis may be other than that of a call. Most defaults have none, and need no binding. */
+function hasGrouping(sql: string): boolean {
+  return /(?<!\w)\(/.test(sql);
 }
 
 const matchWords = { simple: "", full: " MATCH FULL" } as const;

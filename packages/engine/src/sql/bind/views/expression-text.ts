@@ -137,7 +137,7 @@ export class ExpressionText {
     switch (pending.kind) {
       case "aggregate": {
         const name = functionReference(pending.call.fn);
-        return deparseAggregate(name, pending.call, this.#style);
+        return deparseAggregate(name, pending.call, this.#style, (keys) => this.keys(keys));
       }
       case "grouping":
         return `GROUPING(${pending.args.map((arg) => this.show(arg)).join(", ")})`;
