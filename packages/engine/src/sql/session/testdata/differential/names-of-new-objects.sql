@@ -32,8 +32,9 @@ create schema authorization current_user;
 select count(*) from pg_namespace where nspname = current_user;
 declare unfilled_rows cursor for select * from unfilled;
 rollback;
--- A key that is said twice is one, with the first name that it was given.
-CREATE TABLE twice_a (id int UNIQUE, b int UNIQUE, PRIMARY KEY (id), CONSTRAINT named UNIQUE (b), UNIQUE (b, id));
-CREATE TABLE twice_b (id int PRIMARY KEY CONSTRAINT lent UNIQUE, b int UNIQUE UNIQUE UNIQUE DEFERRABLE);
-CREATE TABLE twice_c (id int PRIMARY KEY DEFERRABLE UNIQUE DEFERRABLE UNIQUE);
+-- A key that is said twice is one, with the first name that it was given. A key USING HASH is another, and UNLOGGED
+-- keeps these tables out of that layout.
+CREATE UNLOGGED TABLE twice_a (id int UNIQUE, b int UNIQUE, PRIMARY KEY (id), CONSTRAINT named UNIQUE (b), UNIQUE (b, id));
+CREATE UNLOGGED TABLE twice_b (id int PRIMARY KEY CONSTRAINT lent UNIQUE, b int UNIQUE UNIQUE UNIQUE DEFERRABLE);
+CREATE UNLOGGED TABLE twice_c (id int PRIMARY KEY DEFERRABLE UNIQUE DEFERRABLE UNIQUE);
 SELECT conname, contype, condeferrable FROM pg_constraint WHERE conrelid IN ('twice_a'::regclass, 'twice_b'::regclass, 'twice_c'::regclass);
