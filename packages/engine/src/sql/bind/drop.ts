@@ -1,4 +1,4 @@
-import { SqlError, notSupported } from "#base/errors.ts";
+import { SqlError } from "#base/errors.ts";
 import { virtualSchemas } from "#catalog/builtin-objects.ts";
 import type { Relation } from "#catalog/relations.ts";
 import type { DropStmt, Node, RangeVar } from "#sql/parse/ast.ts";
@@ -7,6 +7,7 @@ import type { Environment } from "./environment.ts";
 import { bindDropExtension } from "./extension.ts";
 import { findRelation } from "./lookup-relation.ts";
 import { bindDropType } from "./drop-type.ts";
+import { bindDropAbsent } from "./drop-absent.ts";
 import type {
   DropAbsentStatement,
   DropExtensionStatement,
@@ -17,7 +18,6 @@ import type {
   DropTypeStatement,
 } from "./statement.ts";
 import type { DropViewStatement } from "./views/view-statement.ts";
-import { objectKindName } from "./statement-name.ts";
 
 type DropStatement =
   | DropSequenceStatement
@@ -54,9 +54,8 @@ export function bindDrop(environment: Environment, node: DropStmt): DropStatemen
       return bindDropExtension(environment, node);
     default: {
       const absent = absentRelations[node.removeType ?? ""];
-      if (absent !== undefined) return bindDropAbsent(environment, node, absent);
-      const word = objectKindName(node.removeType);
-      throw notSupported(`DROP ${word}`);
+      if (absent !== undefined) return bindDropAbsentRelation(environment, node, absent);
+      return bindDropAbsent(environment, node);
     }
   }
 }
@@ -88,10 +87,11 @@ function missing(environment: Environment, word: string, name: RangeVar, node: D
     if (node.missing_ok === true) return `schema "${schemaname}" does not exist, skipping`;
     throw new SqlError("invalid_schema_name", `schema "${schemaname}" does not exist`);
   }
-  if (node.missing_ok === true) return `${word} "${relname}" does not exist, skipping`;
+  const shown = word === "type" && schemaname !== undefined ? `${schemaname}.${relname}` : relname;
+  if (node.missing_ok === true) return `${word} "${shown}" does not exist, skipping`;
   throw new SqlError(
     ["index", "type", "foreign table"].includes(word) ? "undefined_object" : "undefined_table",
-    `${word} "${relname}" does not exist`,
+    `${word} "${shown}" does not exist`,
   );
 }
 
@@ -199,7 +199,7 @@ function bindDropSequence(environment: Environment, node: DropStmt): DropSequenc
 }
 
 /** DROP of what is never there: the same complaints and notices as where it might have been. */
-function bindDropAbsent(
+function bindDropAbsentRelation(
   environment: Environment,
   node: DropStmt,
   word: string,

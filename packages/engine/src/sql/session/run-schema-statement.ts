@@ -52,7 +52,11 @@ export function admitSchemaStatement(
   { statement, tables }: BoundStatement,
 ): void {
   const { catalog, isolation, isReadOnly } = state.requireTransaction();
-  if (isReadOnly) throw readOnlyError(schemaCommand(statement.kind) ?? "");
+  if (isReadOnly) {
+    throw readOnlyError(
+      "command" in statement ? statement.command : (schemaCommand(statement.kind) ?? ""),
+    );
+  }
   if (holdsRows(statement) || (fillsTable(statement) && isolation === "serializable")) {
     for (const table of tables) catalog.watch(table);
   }
