@@ -172,15 +172,23 @@ export function addFloats(sum: number, value: number): number {
   return next;
 }
 
+/** The same for a sum of type real, which is rounded after each row as PostgreSQL's is. */
+export function addReals(sum: number, value: number): number {
+  return toFloat4(sum + value);
+}
+
 /** In the order of the rows, on which the last digits of a sum depend. */
-function newFloatSum(finish: (sum: number, count: number) => number): () => Accumulator {
+function newFloatSum(
+  finish: (sum: number, count: number) => number,
+  add = addFloats,
+): () => Accumulator {
   return () => {
     let sum = 0;
     let count = 0;
     return accumulator<[ArgType<number>]>(
       (value) => {
         if (value === null) return;
-        sum = addFloats(sum, value);
+        sum = add(sum, value);
         count++;
       },
       () => (count === 0 ? null : finish(sum, count)),
@@ -217,7 +225,7 @@ const sums: readonly AggregateFunction[] = [
     "sum",
     [float4],
     float4,
-    newFloatSum((sum) => toFloat4(sum)),
+    newFloatSum((sum) => sum, addReals),
   ),
   aggregate(
     "sum",

@@ -3,8 +3,8 @@ import { oids } from "#sql/types/builtin-types.ts";
 import { comparatorFor, type Comparator } from "#sql/types/compare.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { Accumulator, AggregateFunction, EvalContext } from "#sql/types/function.ts";
-import { addFloats, average } from "#sql/types/functions-aggregate.ts";
-import { checkInt8, toFloat4 } from "#sql/types/number-conversion.ts";
+import { addFloats, addReals, average } from "#sql/types/functions-aggregate.ts";
+import { checkInt8 } from "#sql/types/number-conversion.ts";
 import { numericFromBigint, type Numeric } from "#sql/types/numeric.ts";
 import { inSteps } from "#sql/execute/pacer.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
@@ -65,7 +65,7 @@ export function newGroupStates({ fn, result }: Pick<AggregateCall, "fn" | "resul
   if (argOid === oids.numeric) return new DecimalSums(isSum ? (sum) => sum : average);
   if (argOid !== oids.float4 && argOid !== oids.float8) return new Accumulators(fn);
   if (!isSum) return new FloatSums((sum, count) => sum / count);
-  return new FloatSums((sum) => (argOid === oids.float4 ? toFloat4(sum) : sum));
+  return new FloatSums((sum) => sum, argOid === oids.float4);
 }
 
 export function resultOf(accumulator: Accumulator, run: StatementRun): Datum | Promise<Datum> {
@@ -200,9 +200,11 @@ class FloatSums implements GroupStates {
   readonly #finish: (sum: number, count: number) => number;
   readonly #counts: number[] = [];
   readonly #sums: number[] = [];
+  readonly #isReal: boolean;
 
-  constructor(finish: (sum: number, count: number) => number) {
+  constructor(finish: (sum: number, count: number) => number, isReal = false) {
     this.#finish = finish;
+    this.#isReal = isReal;
   }
 
   addGroup(): void {
@@ -216,7 +218,8 @@ class FloatSums implements GroupStates {
 
   #addNumber(group: number, value: number): void {
     this.#counts[group] = (this.#counts[group] ?? 0) + 1;
-    this.#sums[group] = addFloats(this.#sums[group] ?? 0, value);
+    const sum = this.#sums[group] ?? 0;
+    this.#sums[group] = this.#isReal ? addReals(sum, value) : addFloats(sum, value);
   }
 
   addNumbers({ rows, count, groupOf, values }: NumberRows): void {
