@@ -5,6 +5,7 @@ import type { InputContext } from "#sql/types/format-settings.ts";
 import { allSteps } from "#sql/types/steps.ts";
 import type { BindCatalog } from "./bind-catalog.ts";
 import type { CteFrame } from "./cte-frame.ts";
+import type { CursorQuery } from "./cursor-keys.ts";
 import { Expansion, nodesOfQuery } from "./expansion.ts";
 import type { KeptExpressions } from "./kept-expressions.ts";
 import type { LockingClause } from "./locking.ts";
@@ -85,6 +86,7 @@ export class Environment {
   readsLabels = false;
   /** The first row lock that was asked for, as `FOR UPDATE`. */
   lockingPhrase: string | undefined;
+  cursorQuery: CursorQuery | undefined;
   /** Set while the query of a view is bound to be written down. */
   readonly notes: QueryNotes | undefined;
   /** Set while the query of a view is bound from its stored text. */

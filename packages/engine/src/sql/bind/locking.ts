@@ -1,6 +1,7 @@
 import { SqlError } from "#base/errors.ts";
 import type { LockingClause as LockingNode, Node, SelectStmt } from "#sql/parse/ast.ts";
 import type { Environment } from "./environment.ts";
+import { keyOf } from "./cursor-keys.ts";
 import type { RowLock } from "./query-plan.ts";
 import type { ScopeRelation } from "./scope.ts";
 import type { BindContext } from "./bind-context.ts";
@@ -139,10 +140,8 @@ export function bindLocking(
   });
 }
 
-function rowLock(
-  { table, columns }: ScopeRelation,
-  clauses: readonly LockingClause[],
-): readonly RowLock[] {
+function rowLock(relation: ScopeRelation, clauses: readonly LockingClause[]): readonly RowLock[] {
+  const { table } = relation;
   if (table === undefined) return [];
   if (table.materialized !== undefined) {
     throw new SqlError(
@@ -150,10 +149,7 @@ function rowLock(
       `cannot lock rows in materialized view "${table.name}"`,
     );
   }
-  const key = table.primaryIndex.columnIds.flatMap((id) => {
-    const column = columns[table.columns.findIndex((one) => one.id === id)];
-    return column === undefined ? [] : [column.expression];
-  });
+  const key = keyOf(relation, table);
   const strongest = <Item>(order: readonly Item[], items: readonly Item[], least: Item): Item =>
     order.findLast((item) => items.includes(item)) ?? least;
   return [

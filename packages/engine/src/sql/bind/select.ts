@@ -4,6 +4,7 @@ import { AggregateStage } from "./aggregate-stage.ts";
 import { bindCondition } from "./expression-binding.ts";
 import { resolveUnknown } from "./coerce.ts";
 import { convertColumns } from "./coerce-columns.ts";
+import { addCursorKeys } from "./cursor-keys.ts";
 import { deparse } from "./deparse.ts";
 import { distinctOnBelowSets, distinctOnPlan, unrollsLast } from "./distinct-on.ts";
 import type { QueryLevel } from "./environment.ts";
@@ -91,6 +92,8 @@ export function bindSelect(
   });
   const locks = bindLocking(context(clauses.select), select, locking);
   for (const { key } of locks) for (const column of key) addKeyTarget(targets, column);
+  const { cursorQuery } = environment;
+  if (cursorQuery?.select === select) addCursorKeys(cursorQuery, scope, locks, targets);
 
   plan = filtered(plan, where);
   let rewrite = (expression: Expression): Expression => expression;

@@ -82,7 +82,6 @@ const tableActions: Readonly<Record<string, string>> = {
 
 /** Expressions, and items of FROM. */
 const constructs: Readonly<Record<string, string>> = {
-  CurrentOfExpr: "WHERE CURRENT OF",
   GroupingFunc: "GROUPING",
   JsonArrayAgg: "JSON_ARRAYAGG",
   JsonArrayConstructor: "JSON_ARRAY",

@@ -15,6 +15,7 @@ import type { Node } from "#sql/parse/ast.ts";
 import type { JobStatement } from "#sql/parse/job-statement.ts";
 import type { KnobStatement } from "#sql/parse/knob-statement.ts";
 import type { ParsedStatement } from "#sql/parse/parser.ts";
+import type { CursorKey } from "./cursor-keys.ts";
 import type { Expression } from "./expression.ts";
 import type { CopyFormat } from "./copy-format.ts";
 import type { AlterTableStatement } from "./alter-table-statement.ts";
@@ -483,6 +484,8 @@ export interface DeclareCursorStatement {
   readonly kind: "declareCursor";
   readonly name: string;
   readonly query: QueryStatement;
+  /** The last columns of the query, which the client does not get. */
+  readonly keys: readonly CursorKey[];
   readonly withHold: boolean;
   readonly isBinary: boolean;
   /** Whether it can go back: always, never, or as long as not too many rows have passed. */

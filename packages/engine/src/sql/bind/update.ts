@@ -1,6 +1,7 @@
 import { notSupported } from "#base/errors.ts";
 import type { Node, RangeVar, UpdateStmt } from "#sql/parse/ast.ts";
 import { bindAssignments } from "./assignment.ts";
+import { bindCurrentOf } from "./current-of.ts";
 import { bindCondition } from "./expression-binding.ts";
 import type { Environment, QueryRequest } from "./environment.ts";
 import { bindFromItem } from "./from.ts";
@@ -81,6 +82,8 @@ export function bindTargetRows(
   const condition =
     where === undefined
       ? undefined
-      : bindCondition({ environment, scope, clause: clauses.where }, where, "WHERE");
+      : "CurrentOfExpr" in where
+        ? bindCurrentOf(environment, where.CurrentOfExpr, request.target, scope.relations[0])
+        : bindCondition({ environment, scope, clause: clauses.where }, where, "WHERE");
   return { plan: filtered(item.plan, condition), scope };
 }

@@ -14,6 +14,8 @@ import { bindComment } from "./comment.ts";
 import { bindTypeOwner, bindTypeRename, bindTypeSchema } from "./alter-type.ts";
 import { bindCopy } from "./copy.ts";
 import { bindCreateIndex } from "./create-index.ts";
+import { bindCluster } from "./cluster.ts";
+import { bindDeclare, bindFetch } from "./cursor.ts";
 import { bindVacuum } from "./vacuum.ts";
 import { bindReindex } from "./reindex.ts";
 import { bindRenameSchema, refuseReservedName } from "./rename-schema.ts";
@@ -44,7 +46,6 @@ import { nameParts } from "./environment.ts";
 import type { Environment } from "./environment.ts";
 import { bindCreateExtension, bindExtensionSchema, bindExtensionUpdate } from "./extension.ts";
 import { lookupTable, withoutPosition } from "./lookup-relation.ts";
-import type { QueryPlan } from "./query-plan.ts";
 import { bindQueryStatement, isQueryNode } from "./query-statement.ts";
 import { bindRename, bindSetSchema } from "./rename-relation.ts";
 import { bindRole } from "./role.ts";
@@ -55,7 +56,6 @@ import type {
   ExplainExecuteStatement,
   ExplainOptions,
   ExplainStatement,
-  FetchStatement,
   IdleStatement,
   Statement,
 } from "./statement.ts";
@@ -214,21 +214,9 @@ export function bindUtility(environment: Environment, statement: ParsedStatement
       );
     return bindVacuum(environment, node.VacuumStmt, has);
   }
+  if ("ClusterStmt" in node) return bindCluster(environment, node.ClusterStmt);
   if ("ReindexStmt" in node) return bindReindex(environment, node.ReindexStmt);
-  if ("DeclareCursorStmt" in node) {
-    const { portalname = "", query, options = 0 } = node.DeclareCursorStmt;
-    if (query === undefined) throw notSupported("DECLARE without a query");
-    const bound = bindQueryStatement(environment, query);
-    const mayGoBack = (options & cursorBits.noScroll) === 0 && canGoBack(bound.plan);
-    return {
-      kind: "declareCursor",
-      name: portalname,
-      query: bound,
-      isBinary: (options & cursorBits.binary) !== 0,
-      withHold: (options & cursorBits.hold) !== 0,
-      goesBack: (options & cursorBits.scroll) !== 0 ? "always" : mayGoBack ? "shortly" : "never",
-    };
-  }
+  if ("DeclareCursorStmt" in node) return bindDeclare(environment, node.DeclareCursorStmt);
   if ("FetchStmt" in node) return bindFetch(node);
   if ("CopyStmt" in node) return bindCopy(environment, node.CopyStmt);
   if ("ClosePortalStmt" in node) {
@@ -257,29 +245,6 @@ function bindOwner(environment: Environment, node: AlterOwnerStmt): IdleStatemen
   }
   bindRole(environment, newowner);
   return { kind: "idle", command: "ALTER SCHEMA", outsideBlocks: "nothing" };
-}
-
-/** Bits of DeclareCursorStmt.options. */
-const cursorBits = { binary: 0x1, scroll: 0x2, noScroll: 0x4, hold: 0x20 } as const;
-
-const fetchDirections = {
-  FETCH_FORWARD: "forward",
-  FETCH_BACKWARD: "backward",
-  FETCH_ABSOLUTE: "absolute",
-  FETCH_RELATIVE: "relative",
-} as const;
-
-function bindFetch(node: Extract<Node, { FetchStmt: unknown }>): FetchStatement {
-  const { direction = "FETCH_FORWARD", howMany, portalname = "", ismove } = node.FetchStmt;
-  // FETCH ALL comes as the largest integer there is; as JSON it may be rounded.
-  const count = Number(howMany ?? 0);
-  return {
-    kind: "fetch",
-    name: portalname,
-    direction: fetchDirections[direction],
-    count: count >= 2_147_483_647 ? Infinity : count,
-    isMove: ismove === true,
-  };
 }
 
 /** AS OF SYSTEM TIME as a mode of the transaction that the statement begins or sets. */
@@ -415,28 +380,6 @@ function optionText(element: DefElem): string {
 
 function isType(word: string | undefined): boolean {
   return word === "OBJECT_TYPE" || word === "OBJECT_DOMAIN";
-}
-
-/** Whether PostgreSQL can run the plan backwards. A cursor that does not say SCROLL can go back if so. */
-function canGoBack(plan: QueryPlan): boolean {
-  switch (plan.kind) {
-    case "scan":
-    case "virtualScan":
-    case "values":
-    case "longValues":
-    case "functionScan":
-    case "cteScan":
-    case "sort":
-      return true;
-    case "filter":
-    case "project":
-    case "limit":
-      return canGoBack(plan.input);
-    case "with":
-      return canGoBack(plan.body);
-    default:
-      return false;
-  }
 }
 
 function bindExecute({ name = "", params = [] }: ExecuteStmt): ExecuteStatement {

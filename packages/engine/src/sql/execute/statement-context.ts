@@ -3,7 +3,7 @@ import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { CatalogLookup, FormatSettings } from "#sql/types/format-settings.ts";
-import type { EvalContext, SessionFacts } from "#sql/types/function.ts";
+import type { EvalContext, KeyedTable, SessionFacts } from "#sql/types/function.ts";
 import type { StatisticsView } from "./analyze/statistics-view.ts";
 import type { Evaluation } from "./frame.ts";
 import type { LockView } from "./lock-view.ts";
@@ -80,6 +80,8 @@ export interface CursorRow {
 export interface PreparedView {
   cursors(): Iterable<CursorRow>;
   statements(): Iterable<PreparedRow>;
+  /** As `EvalContext` has it. */
+  readonly cursorKey: (cursor: string, table: KeyedTable) => readonly Datum[];
 }
 
 /** What a session sends and hears, as pg_notify and its like need it. */
@@ -168,6 +170,10 @@ export class StatementContext implements EvalContext {
 
   requireDomainInSteps(domainOid: number, text: string, pacer: Evaluation["pacer"]): Promise<void> {
     return this.#requireDomainInSteps(domainOid, text, { context: this, pacer });
+  }
+
+  get cursorKey(): PreparedView["cursorKey"] {
+    return this.prepared.cursorKey;
   }
 
   clockMicros(): bigint {

@@ -1,4 +1,5 @@
 import type { OutputColumn } from "#sql/bind/query-plan.ts";
+import type { CursorKey } from "#sql/bind/cursor-keys.ts";
 import type { FetchStatement } from "#sql/bind/statement.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { PreparedStatement } from "./prepared-statement.ts";
@@ -27,6 +28,9 @@ export class Portal {
   scrolled: ScrolledRows | undefined;
   /** Of a cursor that may become one. */
   passed: PassedRows | undefined;
+  /** What the rows of a cursor have behind its columns. */
+  keys: readonly CursorKey[] = [];
+  #lastRow: Row | undefined;
   /** Of a cursor that has only gone forward: how many rows have passed, and whether their end has. */
   #position = 0;
   #isAtEnd = false;
@@ -56,6 +60,16 @@ export class Portal {
     return direction === "backward" || count < 0;
   }
 
+  /** With its keys; undefined before the first row and behind the last. */
+  get currentRow(): Row | undefined {
+    if (this.scrolled !== undefined) return this.scrolled.currentRow;
+    return this.#isOnRow ? this.#lastRow : undefined;
+  }
+
+  #shown(row: Row): Row {
+    return this.keys.length === 0 ? row : row.slice(0, this.columns?.length);
+  }
+
   get #isOnRow(): boolean {
     return this.#position > 0 && !this.#isAtEnd;
   }
@@ -68,7 +82,7 @@ export class Portal {
     const { scrolled } = this;
     if (scrolled !== undefined) {
       const rows = scrolled.fetch(statement);
-      for (const row of rows) if (!sink.row(row)) await sink.drained();
+      for (const row of rows) if (!sink.row(this.#shown(row))) await sink.drained();
       return rows.length;
     }
     const { direction, count } = statement;
@@ -89,9 +103,10 @@ export class Portal {
       row: (row) => {
         count++;
         passed?.add(row);
-        return sink.row(row);
+        this.#lastRow = row;
+        return sink.row(this.#shown(row));
       },
-      prepareRow: (row) => sink.prepareRow(row),
+      prepareRow: (row) => sink.prepareRow(this.#shown(row)),
       drained: () => sink.drained(),
     });
     this.#position += count;

@@ -6,6 +6,7 @@ import type {
 } from "#sql/bind/statement.ts";
 import type { Row } from "#sql/types/datum.ts";
 import { autocommit } from "./autocommit.ts";
+import { unknownCursor } from "./current-row.ts";
 import type { Invocation } from "./invocation.ts";
 import { complete, sendWarnings } from "./notices.ts";
 import { planInnerQuery } from "./plan-inner-query.ts";
@@ -47,12 +48,13 @@ export async function runDeclare(
   const planned = await withStatistics(state, (statistics) =>
     planInnerQuery(state, { ...bound, columns: query.plan.columns }, query, statistics),
   );
+  const columns = planned.columns?.slice(0, statement.keys[0]?.slots[0]);
   const prepared: PreparedStatement = {
     name: statement.name,
     parsed: undefined,
     text: state.statementText,
     parameterTypeOids: bound.parameterTypeOids,
-    columns: planned.columns,
+    columns,
     planned,
     searchPath: state.settings.searchPathText,
     kind: "query",
@@ -65,8 +67,9 @@ export async function runDeclare(
     prepared,
     parameters,
     state.statementTimestamp,
-    planned.columns,
+    columns,
   );
+  portal.keys = statement.keys;
   portal.isHoldable = withHold;
   portal.isBinary = statement.isBinary;
   // The cursor sees what was there when it was declared, so it starts now.
@@ -138,10 +141,6 @@ export async function runFetch(
   if (!isMove && invocation.describes) sink.columns(portal.columns ?? [], portal.isBinary);
   const count = await portal.fetch(statement, isMove ? new SilentSink() : sink);
   return `${isMove ? "MOVE" : "FETCH"} ${count}`;
-}
-
-export function unknownCursor(name: string): SqlError {
-  return new SqlError("invalid_cursor_name", `cursor "${name}" does not exist`);
 }
 
 /** Execute of a cursor that DECLARE has made. */

@@ -28,7 +28,8 @@ import { planStatement } from "./plan-statement.ts";
 import type { PreparedStatement } from "./prepared-statement.ts";
 import { currentQuery, prepareStatement, queryOf } from "./prepare.ts";
 import { runLockTable } from "./run-lock-table.ts";
-import { runDeclare, runFetch, unknownCursor } from "./run-portal.ts";
+import { unknownCursor } from "./current-row.ts";
+import { runDeclare, runFetch } from "./run-portal.ts";
 import { newRun, runQuery } from "./run-query.ts";
 import { runConfigureZone, runShowRanges, runShowZone, runSplitAt } from "./run-range-statement.ts";
 import { runControlJob, runShowJobs } from "./run-job-statement.ts";
@@ -102,6 +103,7 @@ export async function runUtility(
         const error = new SqlError("successful_completion", statement.notice);
         notify(state, sink, { severity: "NOTICE", error });
       }
+      for (const message of bound.warnings ?? []) warn(state, sink, "warning", message);
       return statement.command;
     case "listen":
     case "unlisten":

@@ -44,6 +44,10 @@ export class ScrolledRows {
     this.#at = at;
   }
 
+  get currentRow(): Row | undefined {
+    return this.#rows[this.#at - 1];
+  }
+
   fetch({ direction, count }: Pick<FetchStatement, "direction" | "count">): readonly Row[] {
     const end = this.#rows.length + 1;
     switch (direction) {

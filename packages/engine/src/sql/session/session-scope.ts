@@ -11,6 +11,7 @@ import type { SessionFacts } from "#sql/types/function.ts";
 import { CatalogNames } from "./catalog-names.ts";
 import { setSetting, showSetting } from "./run-setting-statement.ts";
 import { SeededRandom } from "./seeded-random.ts";
+import { currentKey } from "./current-row.ts";
 import type { SessionState } from "./session-state.ts";
 import type { SettingsMark } from "./settings.ts";
 
@@ -120,6 +121,7 @@ export class SessionScope {
   readonly #preparedView: PreparedView = {
     cursors: () => [...this.#state.portals.values(), ...this.#state.heldCursors.portals()],
     statements: () => this.#state.prepared.values(),
+    cursorKey: (cursor, table) => currentKey(this.#state, cursor, table),
   };
 
   readonly #transactionNumber = (): bigint => this.#state.requireTransaction().number;

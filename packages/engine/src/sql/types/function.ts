@@ -2,6 +2,13 @@ import type { Datum, Row } from "./datum.ts";
 import type { InputContext } from "./format-settings.ts";
 import type { Steps } from "./steps.ts";
 
+/** A table under one of the primary keys that it has had. */
+export interface KeyedTable {
+  readonly id: number;
+  readonly name: string;
+  readonly indexId: number;
+}
+
 /**
  * What an expression may see of the world while it runs. One per statement; everything in it
  * holds still for the statement except `clockMicros`, `random` and `randomBytes`.
@@ -23,6 +30,8 @@ export interface EvalContext extends InputContext {
     show(name: string): string | undefined;
     set(name: string, value: string, isLocal: boolean): void;
   };
+  /** The key of the table's row on which a cursor of the session stands. Absent where there is no session. */
+  readonly cursorKey?: (cursor: string, table: KeyedTable) => readonly Datum[];
 }
 
 export interface SessionFacts {
