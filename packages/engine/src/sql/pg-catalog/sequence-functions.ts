@@ -1,7 +1,18 @@
 import { SqlError } from "#base/errors.ts";
 import type { SequenceDescriptor } from "#catalog/sequence.ts";
 import { statementContext } from "#sql/execute/statement-context.ts";
-import { bool, int8, regclass, scalar, text } from "#sql/types/define.ts";
+import { oids } from "#sql/types/builtin-types.ts";
+import type { Row } from "#sql/types/datum.ts";
+import {
+  bool,
+  int8,
+  oid,
+  record,
+  regclass,
+  scalar,
+  setReturning,
+  text,
+} from "#sql/types/define.ts";
 import type { EvalContext, SqlFunction } from "#sql/types/function.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
 import { splitName } from "./split-name.ts";
@@ -15,7 +26,31 @@ export const sequenceFunctions: readonly SqlFunction[] = [
   byExecutor("setval", [regclass, int8, bool], int8),
   byExecutor("pg_sequence_last_value", [regclass], int8),
   scalar("pg_get_serial_sequence", [text, text], text, serialSequence, { volatility: "stable" }),
+  {
+    ...setReturning("pg_sequence_parameters", [oid], record, sequenceParameters, {
+      volatility: "stable",
+      columns: [
+        { name: "start_value", typeOid: oids.int8 },
+        { name: "minimum_value", typeOid: oids.int8 },
+        { name: "maximum_value", typeOid: oids.int8 },
+        { name: "increment", typeOid: oids.int8 },
+        { name: "cycle_option", typeOid: oids.bool },
+        { name: "cache_size", typeOid: oids.int8 },
+        { name: "data_type", typeOid: oids.oid },
+      ],
+    }),
+    sinceClusterVersion: 10,
+  },
 ];
+
+function sequenceParameters(id: number, context: EvalContext): readonly Row[] {
+  const relation = statementContext(context).snapshot.findRelationById(id);
+  if (relation?.kind !== "sequence") {
+    throw new SqlError("wrong_object_type", `relation with OID ${id} is not a sequence`);
+  }
+  const { start, min, max, increment, cycle, cache, typeOid } = relation.sequence;
+  return [[...[start, min, max, increment].map(BigInt), cycle, BigInt(cache), typeOid]];
+}
 
 /** The sequence that goes with a column: its table as in a statement, its own name as it is stored. */
 function serialSequence(

@@ -162,6 +162,8 @@ export const sessionFunctions: readonly SqlFunction[] = [
     byExecutor("pg_sleep_until", [timestamptz], voidType),
     // Health checks ask every server for its lag. No node replays another's log, as no primary does.
     nullableScalar("pg_last_xact_replay_timestamp", [], timestamptz, () => null, volatile),
+    nullableScalar("pg_last_wal_receive_lsn", [], typeOf(oids.pgLsn), () => null, volatile),
+    nullableScalar("pg_last_wal_replay_lsn", [], typeOf(oids.pgLsn), () => null, volatile),
   ].map((fn) => ({ ...fn, sinceClusterVersion: 10 })),
 ];
 

@@ -333,6 +333,8 @@ range_after 3864(3831,3831) range_before 3863(3831,3831) range_contained_by 3861
 3857(3831,3831) range_overleft 3865(3831,3831) range_overright 3866(3831,3831) range_union 3867(3831,3831) tsrange
 3933(1114,1114) tsrange 3934(1114,1114,25) tstzrange 3937(1184,1184) tstzrange 3938(1184,1184,25) upper 3849(3831)
 upper_inc 3852(3831) upper_inf 3854(3831)
+pg_last_wal_receive_lsn 3820() pg_last_wal_replay_lsn 3821() pg_sequence_parameters 3078(26) pg_wal_lsn_diff
+3165(3220,3220)
 `;
 
 /** The entries of a list in which every word that begins with a digit belongs to the last word that does not. */

@@ -9,8 +9,9 @@ export const sequenceFunctions: readonly (readonly [string, WaitingFunction])[] 
   [
     "nextval",
     ([oid], run) => {
-      requireWritable(run, "nextval");
-      return run.sequences.next(sequenceOf(Number(oid), run), run);
+      const sequence = sequenceOf(Number(oid), run);
+      requireWritable(run, sequence, "nextval");
+      return run.sequences.next(sequence, run);
     },
   ],
   ["currval", ([oid], run) => run.sequences.current(sequenceOf(Number(oid), run))],
@@ -22,8 +23,8 @@ export const sequenceFunctions: readonly (readonly [string, WaitingFunction])[] 
   [
     "setval",
     async ([oid, value, isCalled = true], run) => {
-      requireWritable(run, "setval");
       const sequence = sequenceOf(Number(oid), run);
+      requireWritable(run, sequence, "setval");
       await run.sequences.set(sequence, BigInt(String(value)), isCalled === true, run);
       return BigInt(String(value));
     },
@@ -46,8 +47,14 @@ function sequenceOf(oid: number, { catalog }: StatementRun): SequenceDescriptor 
   throw new SqlError("wrong_object_type", `"${namesOf(relation).name}" is not a sequence`);
 }
 
-function requireWritable({ isReadOnly }: StatementRun, name: string): void {
-  if (!isReadOnly) return;
+/** A read-only transaction may write temporary tables, and so number their rows. */
+function requireWritable(
+  run: StatementRun,
+  { schemaName }: SequenceDescriptor,
+  name: string,
+): void {
+  if (!run.isReadOnly || run.catalog.snapshot.findSchema(schemaName)?.temporaryOn !== undefined)
+    return;
   throw new SqlError(
     "read_only_sql_transaction",
     `cannot execute ${name}() in a read-only transaction`,

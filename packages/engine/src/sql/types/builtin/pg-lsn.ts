@@ -53,6 +53,10 @@ function subtract(from: bigint, bytes: Numeric): bigint {
   return advance(from, negateNumeric(bytes));
 }
 
+function bytesBetween(later: bigint, earlier: bigint): Numeric {
+  return finiteNumeric(later - earlier, 0);
+}
+
 export const pgLsn = defineType<bigint>({
   oid: oids.pgLsn,
   arrayOid: oids.pgLsnarray,
@@ -73,6 +77,9 @@ export const pgLsn = defineType<bigint>({
     scalar("+", [lsn, numeric], lsn, add),
     scalar("+", [numeric, lsn], lsn, (bytes, from) => add(from, bytes)),
     scalar("-", [lsn, numeric], lsn, subtract),
-    scalar("-", [lsn, lsn], numeric, (left, right) => finiteNumeric(left - right, 0)),
+    scalar("-", [lsn, lsn], numeric, bytesBetween),
+  ],
+  functions: [
+    { ...scalar("pg_wal_lsn_diff", [lsn, lsn], numeric, bytesBetween), sinceClusterVersion: 10 },
   ],
 });

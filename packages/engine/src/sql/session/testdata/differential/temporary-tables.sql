@@ -120,3 +120,13 @@ SELECT 1 UNION SELECT 2 INTO TEMP not_first;
 CREATE VIEW with_into AS SELECT 1 INTO TEMP in_view UNION SELECT 2;
 COPY (SELECT 1 INTO TEMP in_copy UNION SELECT 2) TO STDOUT;
 EXPLAIN ANALYZE SELECT 1 AS n INTO TEMP explained UNION SELECT 2; SELECT n FROM explained;
+
+-- A read-only transaction numbers the rows of a temporary table, and no others.
+CREATE TEMP TABLE numbered_notes (id serial);
+CREATE SEQUENCE lasting_numbers;
+BEGIN READ ONLY;
+INSERT INTO numbered_notes DEFAULT VALUES RETURNING id;
+SELECT setval('numbered_notes_id_seq', 7), nextval('numbered_notes_id_seq');
+SELECT nextval('lasting_numbers');
+ROLLBACK;
+SELECT nextval('numbered_notes_id_seq');

@@ -50,3 +50,10 @@ SELECT parse_ident('"a');
 SELECT parse_ident('1a', false);
 SELECT parse_ident('a()');
 SELECT coalesce(extract(epoch FROM now() - pg_last_xact_replay_timestamp()), 0);
+
+-- Checks of a replica's lag are sent to every server.
+SELECT CASE WHEN NOT pg_is_in_recovery() OR pg_last_wal_receive_lsn() = pg_last_wal_replay_lsn() THEN 0 ELSE 1 END;
+SELECT pg_wal_lsn_diff(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()), pg_wal_lsn_diff('0/1', '1/10');
+CREATE SEQUENCE described AS smallint START 3 INCREMENT 2 CYCLE CACHE 4;
+SELECT * FROM pg_sequence_parameters('described'::regclass);
+SELECT (pg_sequence_parameters('described'::regclass)).increment;
