@@ -53,9 +53,9 @@ export function admitSchemaStatement(
 ): void {
   const { catalog, isolation, isReadOnly } = state.requireTransaction();
   if (isReadOnly) {
-    throw readOnlyError(
-      "command" in statement ? statement.command : (schemaCommand(statement.kind) ?? ""),
-    );
+    const command =
+      statement.kind === "dropAbsent" ? statement.command : schemaCommand(statement.kind);
+    throw readOnlyError(command ?? "");
   }
   if (holdsRows(statement) || (fillsTable(statement) && isolation === "serializable")) {
     for (const table of tables) catalog.watch(table);
