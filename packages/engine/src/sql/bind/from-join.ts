@@ -98,7 +98,7 @@ export function bindJoin(level: FromLevel, node: JoinExpr): FromItem {
   const [only] = conditions;
   const condition: Expression | undefined =
     conditions.length > 1 ? { kind: "and", args: conditions, result: boolType } : only;
-  const isMerged = (column: ScopeColumn): boolean => names.includes(column.name);
+  const isMerged = (column: ScopeColumn): boolean => !column.hidden && names.includes(column.name);
   const item: FromItem = {
     plan: joinPlan(type, left, right, condition, isLateral),
     relations: scope.relations,
@@ -239,6 +239,8 @@ function aliased({ notes }: Environment, item: FromItem, node: JoinExpr): FromIt
     if (column.hidden) return column;
     const name = aliases[index++] ?? column.name;
     if (table === undefined) return { ...column, name };
+    // The stored text names the columns by their places, so none of them may go.
+    if (aliases.length > 0) notes?.use(column);
     return { ...column, name, expression: { ...column.expression, mention: { table, name } } };
   });
   if (aliases.length > index) {

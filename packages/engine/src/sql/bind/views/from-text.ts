@@ -17,14 +17,27 @@ const joinWords: Readonly<Record<string, string>> = {
   JOIN_FULL: "FULL JOIN",
 };
 
-/** Columns that are newer than the query must not take a name from those that it knows. */
-function columnNames({ columns }: ScopeRelation): readonly string[] {
+/** Columns that are newer than the query must not take a name from those that it knows, nor one that it has in USING. */
+function columnNames({ columns }: ScopeRelation, merged: readonly string[]): readonly string[] {
   const shown = ({ expression, name }: ScopeColumn): string =>
     expression.mention?.name ?? (expression.kind === "column" ? expression.name : name);
-  const known = new RelationNames(undefined, columns.filter(({ hidden }) => !hidden).map(shown));
+  const known = new RelationNames(undefined, [
+    ...merged,
+    ...columns.filter(({ hidden }) => !hidden).map(shown),
+  ]);
   return columns
     .filter(({ hidden, attributeNumber }) => !hidden || attributeNumber > 0)
     .map((column) => (column.hidden ? known.give("", shown(column)) : shown(column)));
+}
+
+/** Whether the query's names for the columns of a join would mean others, or none, now that its tables have changed. */
+function hasOtherNames(join: ScopeRelation | undefined): boolean {
+  const columns = join?.columns ?? [];
+  const known = new Set(columns.filter(({ hidden }) => !hidden).map(({ name }) => name));
+  return columns.some(({ name, hidden, attributeNumber, expression }) => {
+    if (expression.kind !== "column") return false;
+    return hidden ? attributeNumber > 0 && known.has(expression.name) : expression.name !== name;
+  });
 }
 
 /** The items of one FROM clause as text. */
@@ -95,12 +108,17 @@ export class FromText {
       id === undefined
         ? quoteIdentifier(plan.kind === "cteScan" ? plan.name : own)
         : this.#query.options.relationName(id);
-    const isRenamed = relation?.columns.some(
-      ({ hidden, expression }, at) =>
-        !hidden && expression.kind === "column" && expression.name !== plan.columns[at]?.name,
+    const isRenamed = relation?.columns.some(({ name, hidden, attributeNumber, expression }, at) =>
+      hidden
+        ? attributeNumber > 0 && this.#mergedNames.includes(name)
+        : expression.kind === "column" && expression.name !== plan.columns[at]?.name,
     );
     const isPlain = alias === undefined && isRenamed !== true && this.#nameOf(relation) === own;
     return isPlain ? name : name + this.#aliasText(node, isRenamed === true);
+  }
+
+  get #mergedNames(): readonly string[] {
+    return [...this.#query.notes.joins.values()].flatMap(({ names = [] }) => names);
   }
 
   #nameOf(relation: ScopeRelation | undefined): string {
@@ -111,7 +129,9 @@ export class FromText {
   #aliasText(node: Node, showsColumns: boolean): string {
     const relation = this.#relationOf(node);
     if (relation === undefined) return "";
-    const columns = showsColumns ? columnNames(relation).map((name) => quoteIdentifier(name)) : [];
+    const columns = showsColumns
+      ? columnNames(relation, this.#mergedNames).map((name) => quoteIdentifier(name))
+      : [];
     const name = ` ${quoteIdentifier(this.#nameOf(relation))}`;
     return showsColumns ? `${name}(${columns.join(", ")})` : name;
   }
@@ -155,9 +175,9 @@ export class FromText {
     const isInner = isPretty && "JoinExpr" in rarg && rarg.JoinExpr.alias === undefined;
     const text = `${this.item(larg)}${lineAt(this.#place.indent)}     ${word} ${isInner ? `(${right})` : right}${condition}${shared}`;
     const enclosed = isPretty && alias === undefined ? text : `(${text})`;
-    return alias === undefined
-      ? enclosed
-      : enclosed + this.#aliasText(node, (alias.colnames ?? []).length > 0);
+    if (alias === undefined) return enclosed;
+    const showsColumns = (alias.colnames ?? []).length > 0 || hasOtherNames(this.#relationOf(node));
+    return enclosed + this.#aliasText(node, showsColumns);
   }
 
   #condition(

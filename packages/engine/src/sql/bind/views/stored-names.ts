@@ -30,12 +30,17 @@ export class StoredNames {
   ): ReadonlyMap<number, StoredColumnName> | undefined {
     const use = this.#uses.get(relationId);
     if (use === undefined) return undefined;
+    // A column that has since got a name which USING goes by would be taken for the one that had it.
+    const keepsAll = use.columns.some(({ id, name }) => {
+      const current = currentNames.get(id) ?? name;
+      return current !== name && this.#mergedNames.has(current);
+    });
     return new Map(
       use.columns.map(({ id, name }, at) => {
         const alias = aliases[at];
         const current = currentNames.get(id) ?? name;
         // USING needs the name that both sides had.
-        const shown = alias ?? (this.#mergedNames.has(name) ? name : current);
+        const shown = alias ?? (keepsAll || this.#mergedNames.has(name) ? name : current);
         return [id, { name: alias ?? name, shown }];
       }),
     );
