@@ -21,8 +21,6 @@ export function bindRenameSchema(
   if (virtualSchemas.some((one) => one.name === from)) {
     throw notSupported("renaming a system schema");
   }
-  // Stored expressions say in which schema the functions of an extension are.
-  if ((schema.extensions ?? []).length > 0) throw notSupported("renaming a schema with extensions");
   return { kind: "renameSchema", schema, name };
 }
 

@@ -32,6 +32,13 @@ alter table indexed_rows set schema moved_to;
 create extension citext;
 alter extension citext set schema moved_to;
 select n.nspname from pg_extension e join pg_namespace n on n.oid = extnamespace where extname = 'citext';
+-- It goes along when its schema gets another name.
+create table moved_to.mails (address moved_to.citext check (address operator(moved_to.~) '@X'));
+alter schema moved_to rename to moved_again;
+insert into moved_again.mails values ('a@x') returning address operator(moved_again.=) 'A@X';
+select pg_get_constraintdef(oid) from pg_constraint where conrelid = 'moved_again.mails'::regclass;
+alter schema moved_again rename to moved_to;
+drop table moved_to.mails;
 drop extension citext;
 select relname, nspname from pg_class c join pg_namespace n on n.oid = relnamespace where nspname = 'moved_to' order by 1;
 alter index moved_to.it_b2 attach partition moved_to.it_e;
