@@ -329,10 +329,33 @@ America/Kentucky/Louisville America/Nuuk Asia/Ho_Chi_Minh Asia/Kathmandu Asia/Ko
 Europe/Kyiv Pacific/Chuuk Pacific/Kanton Pacific/Pohnpei Etc/GMT Etc/UTC GMT UTC
 `;
 
-/** The zones that can be set, without most of the other spellings that are understood as well. */
+/** Other names that the time zone database has for its zones. Applications look up what their users have chosen. */
+const zoneLinks = `
+Africa/Timbuktu America/Argentina/ComodRivadavia America/Atka America/Ensenada America/Fort_Wayne America/Knox_IN
+America/Montreal America/Nipigon America/Pangnirtung America/Porto_Acre America/Rainy_River America/Rosario
+America/Santa_Isabel America/Shiprock America/Thunder_Bay America/Virgin America/Yellowknife Antarctica/South_Pole
+Asia/Ashkhabad Asia/Choibalsan Asia/Chongqing Asia/Chungking Asia/Dacca Asia/Harbin Asia/Istanbul Asia/Kashgar
+Asia/Macao Asia/Tel_Aviv Asia/Thimbu Asia/Ujung_Pandang Asia/Ulan_Bator Atlantic/Jan_Mayen Australia/ACT
+Australia/Canberra Australia/Currie Australia/LHI Australia/NSW Australia/North Australia/Queensland Australia/South
+Australia/Tasmania Australia/Victoria Australia/West Australia/Yancowinna Brazil/Acre Brazil/DeNoronha Brazil/East
+Brazil/West CET CST6CDT Canada/Atlantic Canada/Central Canada/Eastern Canada/Mountain Canada/Newfoundland
+Canada/Pacific Canada/Saskatchewan Canada/Yukon Chile/Continental Chile/EasterIsland Cuba EET EST EST5EDT Egypt Eire
+Etc/GMT+0 Etc/GMT-0 Etc/GMT0 Etc/Greenwich Etc/UCT Etc/Universal Etc/Zulu Europe/Belfast Europe/Nicosia
+Europe/Tiraspol Europe/Uzhgorod Europe/Zaporozhye GB GB-Eire GMT+0 GMT-0 GMT0 Greenwich HST Hongkong Iceland Iran
+Israel Jamaica Japan Kwajalein Libya MET MST MST7MDT Mexico/BajaNorte Mexico/BajaSur Mexico/General NZ NZ-CHAT Navajo
+PRC PST8PDT Pacific/Johnston Pacific/Samoa Pacific/Yap Poland Portugal ROC ROK Singapore Turkey UCT US/Alaska
+US/Aleutian US/Arizona US/Central US/East-Indiana US/Eastern US/Hawaii US/Indiana-Starke US/Michigan US/Mountain
+US/Pacific US/Samoa Universal W-SU WET Zulu
+`;
+
+/** The zones that can be set. */
 export function timeZoneNames(): readonly string[] {
   const offsets = (sign: string, length: number): string[] =>
     Array.from({ length }, (_, at) => `Etc/GMT${sign}${at + 1}`);
-  const others = [...unlistedZones.trim().split(/\s+/), ...offsets("+", 12), ...offsets("-", 14)];
+  const others = [
+    ...(unlistedZones + zoneLinks).trim().split(/\s+/),
+    ...offsets("+", 12),
+    ...offsets("-", 14),
+  ];
   return [...new Set([...Intl.supportedValuesOf("timeZone"), ...others])];
 }

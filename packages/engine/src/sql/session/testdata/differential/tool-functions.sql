@@ -57,3 +57,6 @@ SELECT pg_wal_lsn_diff(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()), pg_
 CREATE SEQUENCE described AS smallint START 3 INCREMENT 2 CYCLE CACHE 4;
 SELECT * FROM pg_sequence_parameters('described'::regclass);
 SELECT (pg_sequence_parameters('described'::regclass)).increment;
+
+-- Applications ask whether the time zone of a user is known.
+SELECT name, utc_offset, is_dst FROM pg_timezone_names WHERE name IN ('US/Hawaii', 'Japan', 'Etc/Zulu', 'EST', 'Asia/Istanbul') ORDER BY 1;
