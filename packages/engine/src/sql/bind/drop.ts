@@ -2,6 +2,7 @@ import { SqlError } from "#base/errors.ts";
 import { virtualSchemas } from "#catalog/builtin-objects.ts";
 import type { Relation } from "#catalog/relations.ts";
 import type { DropStmt, Node, RangeVar } from "#sql/parse/ast.ts";
+import { quoteIdentifier } from "#sql/types/object-names.ts";
 import { nameParts } from "./environment.ts";
 import type { Environment } from "./environment.ts";
 import { bindDropExtension } from "./extension.ts";
@@ -227,10 +228,11 @@ function bindDropIndex(environment: Environment, node: DropStmt): DropIndexState
     }
     const { table, index } = relation;
     if (index.isConstraint) {
+      const constraint = `constraint ${index.name} on table ${quoteIdentifier(table.name)}`;
       throw new SqlError(
         "dependent_objects_still_exist",
-        `cannot drop index ${index.name} because constraint ${index.name} on table ${table.name} requires it`,
-        { hint: `You can drop constraint ${index.name} on table ${table.name} instead.` },
+        `cannot drop index ${quoteIdentifier(index.name)} because ${constraint} requires it`,
+        { hint: `You can drop ${constraint} instead.` },
       );
     }
     return [{ table, index }];

@@ -15,6 +15,7 @@ import { nameParts } from "./environment.ts";
 import type { Environment } from "./environment.ts";
 import type { TypeRef } from "./expression.ts";
 import { findUserType } from "./find-type.ts";
+import { informationSchemaDomain } from "./information-schema-domains.ts";
 import { requireSchema } from "./named-type.ts";
 import { typeRef } from "./type-ref.ts";
 
@@ -27,6 +28,12 @@ export function bindTypeName(environment: Environment, typeName: TypeName): Type
   if (typeName.pct_type === true) throw notSupported("%TYPE", { position });
   if (typeName.setof === true) {
     throw new SqlError("datatype_mismatch", `type ${name} cannot be a set`, { position });
+  }
+  const base = informationSchemaDomain(schema, name);
+  if (base !== undefined) {
+    return typeName.arrayBounds === undefined
+      ? base
+      : typeRef(arrayTypeOf(base.type.oid), base.typmod);
   }
   const domain = findDomain(environment, parts);
   if (domain !== undefined) return domainRef(environment, domain, typeName, position);

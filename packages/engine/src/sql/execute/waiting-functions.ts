@@ -16,7 +16,7 @@ import { hashPassword } from "./password-hash.ts";
 import { databaseBytes, relationBytes } from "./relation-size.ts";
 import { statementContext } from "./statement-context.ts";
 import type { StatementRun } from "./statement-run.ts";
-import { usageFunctions } from "./usage/usage-functions.ts";
+import { rowCountFunctions, usageFunctions } from "./usage/usage-functions.ts";
 
 /** None of the arguments is null. It may have its result at once. */
 export type WaitingFunction = (args: Row, run: StatementRun) => Datum | Promise<Datum>;
@@ -73,6 +73,7 @@ export const waitingFunctions: ReadonlyMap<string, WaitingFunction> = new Map<
   ...sequenceFunctions,
   ...advisoryFunctions,
   ...usageFunctions,
+  ...rowCountFunctions,
 ]);
 
 /** For SET TRANSACTION SNAPSHOT, which reads at the same time: parallel pg_dump has one such transaction a table. */

@@ -156,7 +156,8 @@ export function domainRelationRows(
       }
     },
     *column_domain_usage({ snapshot, tables }) {
-      for (const table of tables) {
+      const plain = tables.filter(({ materialized }) => materialized === undefined);
+      for (const table of [...plain, ...snapshot.views]) {
         for (const column of table.columns) {
           const domain = domainOf(snapshot, column.domain);
           if (domain === undefined) continue;

@@ -1,5 +1,5 @@
 import { statementContext } from "#sql/execute/statement-context.ts";
-import { usageFunctions } from "#sql/execute/usage/usage-functions.ts";
+import { rowCountFunctions, usageFunctions } from "#sql/execute/usage/usage-functions.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { SqlArray, type SqlRecord } from "#sql/types/datum.ts";
 import {
@@ -15,7 +15,7 @@ import {
   type ArgType,
 } from "#sql/types/define.ts";
 import { extensions } from "#sql/types/extensions.ts";
-import type { SqlFunction } from "#sql/types/function.ts";
+import type { EvalContext, SqlFunction } from "#sql/types/function.ts";
 import { formatType } from "#sql/types/type.ts";
 import { byExecutor } from "#sql/types/waiting-function.ts";
 import { extensionVersions } from "./extension-rows.ts";
@@ -54,6 +54,11 @@ function trueTypeFunction(
   );
 }
 
+function intervalType(type: number, typmod: number, context: EvalContext): string | null {
+  const fields = typeFacts(statementContext(context).snapshot, type, typmod)["interval_type"];
+  return typeof fields === "string" ? fields : null;
+}
+
 /** What database browsers and monitoring call beside the catalogs. */
 export const toolFunctions: readonly SqlFunction[] = [
   // Tools that look for rows which are no older than their last look find all of them, and so miss no change.
@@ -63,6 +68,10 @@ export const toolFunctions: readonly SqlFunction[] = [
   // Each statement reads the counts anew.
   scalar("pg_stat_clear_snapshot", [], voidType, () => "", { volatility: "volatile" }),
   ...usageFunctions.map(([name]) => byExecutor(name, [oid], int8)),
+  ...[
+    ...rowCountFunctions.map(([name]) => byExecutor(name, [oid], int8)),
+    scalar("_pg_interval_type", [oid, int4], text, intervalType, stable),
+  ].map((fn) => ({ ...fn, sinceClusterVersion: 10 })),
   scalar(
     "pg_describe_object",
     [oid, oid, int4],

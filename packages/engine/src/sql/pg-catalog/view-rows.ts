@@ -8,6 +8,7 @@ import { bindCatalogOf } from "#sql/execute/bind-catalog-of.ts";
 import { queryOf, queryOwners, type QueryOwner } from "#sql/execute/views/query-owners.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { catalogOids, defaultOid, firstRuleOid } from "./catalog-oids.ts";
+import { ruleAction } from "./rule-action.ts";
 import { viewDefinition } from "./view-definition.ts";
 import { arrayValue } from "./virtual-relation.ts";
 import type { NamedRow, RelationRows, RowSource } from "./virtual-relation.ts";
@@ -104,7 +105,7 @@ export function* viewDependRows({ snapshot, context }: RowSource): Generator<Nam
   }
 }
 
-function* rewriteRows({ snapshot }: RowSource): Generator<NamedRow> {
+async function rewriteRows({ snapshot, context, run }: RowSource): Promise<Iterable<NamedRow>> {
   const rule = (viewId: number, action: string): NamedRow => ({
     oid: firstRuleOid + viewId,
     rulename: "_RETURN",
@@ -115,9 +116,15 @@ function* rewriteRows({ snapshot }: RowSource): Generator<NamedRow> {
     ev_qual: "<>",
     ev_action: action,
   });
-  for (const owner of queryOwners(snapshot)) yield rule(owner.view.id, queryOf(owner).sql);
+  const rows: NamedRow[] = [];
+  for (const owner of queryOwners(snapshot)) {
+    rows.push(rule(owner.view.id, ruleAction(queryOf(owner), context)));
+    const pause = run.pacer.pace();
+    if (pause !== undefined) await pause;
+  }
   // The catalog's views have no query, but pgAdmin finds a view by its rule.
-  for (const { id, isView } of snapshot.virtualTables.all) if (isView) yield rule(id, "<>");
+  for (const { id, isView } of snapshot.virtualTables.all) if (isView) rows.push(rule(id, "<>"));
+  return rows;
 }
 
 function* viewViewRows({ context, snapshot }: RowSource): Generator<NamedRow> {

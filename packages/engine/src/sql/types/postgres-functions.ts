@@ -335,6 +335,7 @@ range_after 3864(3831,3831) range_before 3863(3831,3831) range_contained_by 3861
 upper_inc 3852(3831) upper_inf 3854(3831)
 pg_last_wal_receive_lsn 3820() pg_last_wal_replay_lsn 3821() pg_sequence_parameters 3078(26) pg_wal_lsn_diff
 3165(3220,3220)
+_pg_interval_type 13219(26,23) pg_stat_get_dead_tuples 2879(26) pg_stat_get_live_tuples 2878(26)
 `;
 
 /** The entries of a list in which every word that begins with a digit belongs to the last word that does not. */

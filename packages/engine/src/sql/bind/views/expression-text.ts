@@ -1,5 +1,6 @@
 import { notSupported } from "#base/errors.ts";
 import type { SubLink } from "#sql/parse/ast.ts";
+import { oids } from "#sql/types/builtin-types.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
 import { formatType } from "#sql/types/type.ts";
 import {
@@ -97,6 +98,10 @@ export class ExpressionText {
     if (this.#query.options.isPretty) return true;
     if (expression.kind !== "call") return false;
     const [first] = expression.args;
+    // A function takes the padding off a char(n); other casts from and to texts are none.
+    if (expression.syntax === "cast" && first?.result.type.oid === oids.bpchar) {
+      return expression.result.type.category === "S";
+    }
     const isText = expression.result.type.category === "S" || first?.result.type.category === "S";
     return expression.syntax === "function" || (expression.syntax === "cast" && !isText);
   }

@@ -1,3 +1,5 @@
+import { isOfRows } from "#catalog/statistics.ts";
+import { statementContext } from "#sql/execute/statement-context.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { ReadCount, TableUsage } from "./usage.ts";
@@ -29,3 +31,19 @@ export const usageFunctions = Object.entries(counts).map(
   ([name, count]) =>
     [name, ([oid]: Row, run: StatementRun) => countOf(count, Number(oid), run)] as const,
 );
+
+/** As `n_live_tup`: the rows at the last analysis, and null before the first. */
+async function liveRows([oid]: Row, run: StatementRun): Promise<bigint | null> {
+  const { snapshot } = run.catalog;
+  const table = snapshot.findTableById(Number(oid));
+  if (table === undefined) return 0n;
+  const { statistics } = statementContext(run.context).server;
+  const summary = (await statistics.summaries(run.transaction, snapshot.version)).get(table.id);
+  return summary !== undefined && isOfRows(summary, table) ? BigInt(summary.rowCount) : null;
+}
+
+/** Nothing counts dead rows. */
+export const rowCountFunctions = [
+  ["pg_stat_get_live_tuples", liveRows],
+  ["pg_stat_get_dead_tuples", () => Promise.resolve(null)],
+] as const;

@@ -84,7 +84,10 @@ export const regnamespace = objectType({
     if (namespace !== undefined) return namespace;
     throw new SqlError("invalid_schema_name", `schema "${name}" does not exist`);
   },
-  nameOf: (oid, catalog) => catalog.namespaceName(oid),
+  nameOf: (oid, catalog) => {
+    const name = catalog.namespaceName(oid);
+    return name === undefined ? undefined : quoteIdentifier(name);
+  },
 });
 
 export const regrole = objectType({
