@@ -24,12 +24,12 @@ export function prettyCheckText(
 /** The same for the default of a column. `isCast`: its value has yet to be given the column's type. */
 export function prettyDefault(
   catalog: BindCatalog,
-  { type, domain }: ColumnDescriptor,
+  { type }: ColumnDescriptor,
   defaultSql: string,
 ): { readonly text: string; readonly isCast: boolean } {
   const { environment, node } = parseStored(withoutText(catalog), defaultSql);
   const scope = new Scope(undefined, undefined);
   const bound = bindExpression({ environment, scope, clause: clauses.columnDefault }, node);
-  const isCast = bound.result.type.oid !== type.oid || type.typmod !== -1 || domain !== undefined;
+  const isCast = bound.result.type.oid !== type.oid || type.typmod !== -1;
   return { text: deparse(bound, prettyStyle), isCast };
 }

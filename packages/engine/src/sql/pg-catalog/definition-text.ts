@@ -154,7 +154,9 @@ export function prettyExpression(sql: string, tableId: number, context: EvalCont
       sql,
     );
     // PostgreSQL hides the cast, but not the parentheses that an operator needs under it.
-    return isCast && withoutOuterParentheses(sql) !== sql ? `(${text})` : text;
+    const hasLostThem =
+      withoutOuterParentheses(sql) !== sql && withoutOuterParentheses(text) === text;
+    return isCast && hasLostThem ? `(${text})` : text;
   }
   const column = table.columns.find(({ generated }) => generated?.sql === sql);
   return (column && prettyGeneration(table, column)) ?? sql;
