@@ -76,8 +76,14 @@ export class NodeService implements NodeOperations {
       return Promise.resolve(new ByteWriter().varint(held).varint(movable).finish());
     });
     calls.handle(methods.leads, (_from, payload) => {
-      const replica = options.stores.replica(new ByteReader(payload).varint());
-      return Promise.resolve(new ByteWriter().boolean(replica?.isLeaseholder === true).finish());
+      const reader = new ByteReader(payload);
+      const { isLeaseholder, descriptor } = options.stores.replica(reader.varint()) ?? {};
+      // Earlier releases do not name the leaving node, and pass over it when they are asked.
+      const leaving = reader.isAtEnd ? 0 : reader.varint();
+      const isWithout = descriptor !== undefined && replicaOn(descriptor, leaving) === undefined;
+      return Promise.resolve(
+        new ByteWriter().boolean(isLeaseholder === true && isWithout).finish(),
+      );
     });
     calls.handle(methods.leaving, (_from, payload) =>
       Promise.resolve(encodeReport(this.#reportOn(new ByteReader(payload).varint()))),
@@ -138,7 +144,7 @@ export class NodeService implements NodeOperations {
     let replicaCount = covered.size;
     for (const { rangeId, replicas } of await this.#rangeRecords()) {
       if (covered.has(rangeId) || !replicas.some((replica) => replica.nodeId === nodeId)) continue;
-      if (!(await this.#isUnled(rangeId))) continue;
+      if (await this.#isLedWithout(rangeId, nodeId)) continue;
       replicaCount++;
       const reason = "no leaseholder answers for it";
       stuck.push({ rangeId, cause: "decommissioning", reason, sinceMs: 0 });
@@ -317,10 +323,13 @@ export class NodeService implements NodeOperations {
     return records.map(({ value }) => decodeRangeDescriptor(value));
   }
 
-  /** A record may be behind its range: the range may have moved on, or have a new leaseholder. */
-  async #isUnled(rangeId: RangeId): Promise<boolean> {
+  /**
+   * A record may be behind its range, which has moved on. That the range has a leaseholder does not tell so: it may have had none
+   * when the reports were made.
+   */
+  async #isLedWithout(rangeId: RangeId, leaving: NodeId): Promise<boolean> {
     const { calls, members, nodeId } = this.#options;
-    const request = new ByteWriter().varint(rangeId).finish();
+    const request = new ByteWriter().varint(rangeId).varint(leaving).finish();
     const answers = await Promise.all(
       [nodeId, ...members.peers].map((peer) =>
         calls
@@ -329,7 +338,7 @@ export class NodeService implements NodeOperations {
           .catch(() => false),
       ),
     );
-    return !answers.includes(true);
+    return answers.includes(true);
   }
 
   /** The first node of those that are live goes through what is left to be done. */
