@@ -1,10 +1,11 @@
 import { assert } from "#base/assert.ts";
-import { compareBytes, keyAfter, keyString } from "#base/bytes.ts";
+import { compareBytes, keyString } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { tableIdOf } from "#base/keys.ts";
 import { findWrite, type KeyWrite } from "#storage/write-batch.ts";
 import { isTableLock } from "./lock-owner.ts";
 import type { LockOwner, LockRecord, LockStrength } from "./lock-owner.ts";
+import { OwnedKeys } from "./owned-keys.ts";
 import { containsKey } from "./range-descriptor.ts";
 import { tagName } from "./transaction-id.ts";
 
@@ -102,8 +103,8 @@ const keysNamedMax = 64;
 export class LockTable {
   /** By the key's bytes as a latin1 string. */
   readonly #keys = new Map<string, LockedKey>();
-  /** For each transaction, the names of the keys that it holds or waits for. */
-  readonly #owned = new Map<string, Set<string>>();
+  /** By the name of their transaction. None is empty. */
+  readonly #owned = new Map<string, OwnedKeys>();
   /** Names of keys with a table lock, or with transactions that waited for one. */
   readonly #tableKeys = new Set<string>();
   readonly #keysMax: number;
@@ -161,7 +162,7 @@ export class LockTable {
     const sinceMs = nowMs;
     queue.push({ key, owner, strength, savepoints, takesPending, by, sinceMs, go, pauses: 0 });
     if (isTableLock(place.strength)) this.#tableKeys.add(name);
-    this.#own(by, name);
+    this.#own(by, name, savepoints);
   }
 
   /**
@@ -254,25 +255,18 @@ export class LockTable {
   }
 
   /**
-   * Releases what a finished transaction holds or waits for. `within` limits this to a span, `savepoints` to
+   * Releases what a finished transaction holds or waits for. `within` limits this to a span, or else `savepoints` to
    * locks taken after so many savepoints. Accepts the transaction's id or its tag.
    */
   release(transactionId: Uint8Array, nowMs: number, within?: Span, savepoints = 0): void {
+    assert(within === undefined || savepoints === 0, "a rollback concerns all ranges");
     if (this.#owned.size === 0) return;
     const by = tagName(transactionId);
-    for (const name of [...(this.#owned.get(by) ?? [])]) {
+    for (const name of this.#owned.get(by)?.takeSince(savepoints) ?? []) {
       const entry = this.#keys.get(name);
       if (entry === undefined || (within !== undefined && !containsKey(within, entry.key)))
         continue;
-      const isGivenUp = (each: { readonly savepoints: number }) => each.savepoints >= savepoints;
-      remove(entry.holders, (each) => {
-        if (each.by === by) remove(each.grants, isGivenUp);
-        return each.grants.length === 0;
-      });
-      const gone = remove(entry.queue, (each) => each.by === by && isGivenUp(each));
-      if (!isOwned(entry, by)) this.#disown(by, name);
-      for (const waiter of gone) waiter.go?.("gone");
-      this.#letGo(name, entry, nowMs);
+      this.#giveUp(name, entry, { by, savepoints }, nowMs);
     }
   }
 
@@ -281,14 +275,17 @@ export class LockTable {
    * the `newcomer` is next.
    */
   passOn(tag: Uint8Array, key: Uint8Array, nowMs: number, newcomer?: LockPlace): void {
-    const next = this.#keys.get(keyString(key))?.queue[0] ?? newcomer;
-    if (next?.takesPending === true) this.release(tag, nowMs, { start: key, end: keyAfter(key) });
+    const name = keyString(key);
+    const entry = this.#keys.get(name);
+    if (entry === undefined || (entry.queue[0] ?? newcomer)?.takesPending !== true) return;
+    this.#giveUp(name, entry, { by: tagName(tag), savepoints: 0 }, nowMs);
   }
 
   /** The transactions that have held the first of their keys since this time, or longer. */
   holdersSince(sinceMs: number): readonly LockOwner[] {
     const owners: LockOwner[] = [];
-    for (const [by, [name = ""]] of this.#owned) {
+    for (const [by, { names }] of this.#owned) {
+      const [name = ""] = names;
       const holder = this.#keys.get(name)?.holders.find((each) => each.by === by);
       if (holder !== undefined && holder.sinceMs <= sinceMs) owners.push(holder.owner);
     }
@@ -343,6 +340,24 @@ export class LockTable {
       );
   }
 
+  /** The grants and places that a transaction has got at one key after so many savepoints. */
+  #giveUp(
+    name: string,
+    entry: LockedKey,
+    { by, savepoints }: Pick<Waiter, "by" | "savepoints">,
+    nowMs: number,
+  ): void {
+    const isGivenUp = (each: { readonly savepoints: number }) => each.savepoints >= savepoints;
+    remove(entry.holders, (each) => {
+      if (each.by === by) remove(each.grants, isGivenUp);
+      return each.grants.length === 0;
+    });
+    const gone = remove(entry.queue, (each) => each.by === by && isGivenUp(each));
+    if (!isOwned(entry, by)) this.#disown(by, name);
+    for (const waiter of gone) waiter.go?.("gone");
+    this.#letGo(name, entry, nowMs);
+  }
+
   #leave(name: string, waiter: Waiter, nowMs: number): void {
     const entry = this.#keys.get(name);
     if (entry === undefined || remove(entry.queue, (each) => each === waiter).length === 0) return;
@@ -358,10 +373,11 @@ export class LockTable {
     const held = entry.holders.find((holder) => holder.by === by);
     if (held === undefined) {
       entry.holders.push({ owner, by, grants: [{ strength, savepoints }], sinceMs: nowMs });
-      this.#own(by, name);
+      this.#own(by, name, savepoints);
     } else if (strengths.indexOf(strengthOf(held)) < strengths.indexOf(strength)) {
       remove(held.grants, (weaker) => weaker.savepoints >= savepoints);
       held.grants.push({ strength, savepoints });
+      this.#own(by, name, savepoints);
     }
   }
 
@@ -381,14 +397,14 @@ export class LockTable {
     this.#tableKeys.delete(name);
   }
 
-  #own(by: string, name: string): void {
-    const names = this.#owned.get(by);
-    if (names === undefined) this.#owned.set(by, new Set([name]));
-    else names.add(name);
+  #own(by: string, name: string, savepoints: number): void {
+    let owned = this.#owned.get(by);
+    if (owned === undefined) this.#owned.set(by, (owned = new OwnedKeys()));
+    owned.add(name, savepoints);
   }
 
   #disown(by: string, name: string): void {
-    const names = this.#owned.get(by);
+    const names = this.#owned.get(by)?.names;
     names?.delete(name);
     if (names?.size === 0) this.#owned.delete(by);
   }

@@ -1,0 +1,37 @@
+/** A key that was locked, or waited for, after so many savepoints. */
+interface LateKey {
+  readonly name: string;
+  readonly savepoints: number;
+  /** The most savepoints of this one and all before it. Requests may come out of their order. */
+  readonly savepointsMax: number;
+}
+
+/**
+ * The names of the keys that one transaction holds or waits for. An import may roll back to a savepoint for each of its rows, so
+ * what came after one is found without a look at the rest.
+ */
+export class OwnedKeys {
+  /** In the order in which they came. */
+  readonly names = new Set<string>();
+  /** A key is in it for each of its grants and places after the first savepoint, and may stay when those are gone. */
+  readonly #late: LateKey[] = [];
+
+  add(name: string, savepoints: number): void {
+    this.names.add(name);
+    if (savepoints === 0) return;
+    const savepointsMax = Math.max(savepoints, this.#late.at(-1)?.savepointsMax ?? 0);
+    this.#late.push({ name, savepoints, savepointsMax });
+  }
+
+  /** The keys that may have something to give up after so many savepoints. The caller gives that up. */
+  takeSince(savepoints: number): readonly string[] {
+    if (savepoints === 0) return [...this.names];
+    const from = this.#late.findLastIndex(({ savepointsMax }) => savepointsMax < savepoints) + 1;
+    const taken = new Set<string>();
+    for (const key of this.#late.splice(from)) {
+      if (key.savepoints >= savepoints) taken.add(key.name);
+      else if (this.names.has(key.name)) this.add(key.name, key.savepoints);
+    }
+    return [...taken];
+  }
+}
