@@ -29,6 +29,13 @@ function start(
 const key = Buffer.from("p");
 const split: Action = { kind: "split", rangeId: 2, key, indexKey: undefined };
 
+test("nothing is said of a drain from records that may be old, while a split can still be planned", async () => {
+  const { runner, world } = start();
+  world.operations.nodes.readRecords = () => Promise.reject(new Error("cut off"));
+  await expect(runner.plan({ kind: "undrain", nodeId: 1 })).rejects.toThrow("cut off");
+  expect((await runner.plan(split)).refusal).toBeUndefined();
+});
+
 test("planning changes nothing and gives the same digest each time", async () => {
   const { runner, world, runtime } = start();
   const first = await runner.plan(split);

@@ -39,6 +39,12 @@ export interface ActionRunnerOptions {
   readonly observe: () => Promise<ClusterSnapshot>;
 }
 
+const aboutMembers: ReadonlySet<Action["kind"]> = new Set([
+  "drain",
+  "undrain",
+  "decommission",
+  "recommission",
+]);
 /** A range that has just been split, or whose leaseholder has just died, has a lease again by then. */
 const settleMs = 3_000;
 const settlePauseMs = 50;
@@ -146,6 +152,8 @@ export class ActionRunner {
   async #prepare(
     action: Action,
   ): Promise<{ readonly planning: Planning; readonly prepared: Prepared }> {
+    // From old records, an undrain would be refused with "nothing to do" while the node stays drained.
+    if (aboutMembers.has(action.kind)) await this.#options.operations.nodes.readRecords();
     const { planning, found } = await this.#settle(async (seen) => {
       const prepared = await prepare(action, seen);
       return { drafts: [prepared.draft], found: prepared };

@@ -51,7 +51,7 @@ export class Members {
   #system: SystemRecords | undefined;
   #refreshing: Promise<void> | undefined;
   #isAsking = false;
-  #isRead = false;
+  #readCount = 0;
   #peersWritten = "";
 
   constructor(options: MembersOptions) {
@@ -70,7 +70,7 @@ export class Members {
 
   /** False until the records have been read once. Until then the state of this node itself is unknown. */
   get isRead(): boolean {
-    return this.#isRead;
+    return this.#readCount > 0;
   }
 
   find(nodeId: NodeId): NodeRecord | undefined {
@@ -165,6 +165,14 @@ export class Members {
     return this.#refreshing;
   }
 
+  /** Like `refresh`, by a read that begins after this call. False if that has failed. */
+  async readAnew(): Promise<boolean> {
+    await this.#refreshing;
+    const before = this.#readCount;
+    await this.refresh();
+    return this.#readCount > before;
+  }
+
   get #others(): readonly PeerAddress[] {
     const { nodeId: self } = this.#options.self;
     return this.all
@@ -215,7 +223,7 @@ export class Members {
       this.#sorted = undefined;
       this.learnAddress(record.nodeId, record.addresses.grpc);
     }
-    this.#isRead = true;
+    this.#readCount++;
     await this.savePeers(this.#others);
     if (hasChanged) for (const handler of this.#handlers) handler();
   }

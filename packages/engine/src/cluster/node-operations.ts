@@ -15,6 +15,11 @@ export interface DecommissionCheck {
 /** Operators' commands about whole nodes. Any node accepts them. */
 export interface NodeOperations {
   /**
+   * Reads anew which nodes are drained or leaving, as a plan about one of them needs it. Rejects if that takes too long: a node
+   * that is cut off knows only how things were.
+   */
+  readRecords(): Promise<void>;
+  /**
    * The node hands its leases over, gets no new replicas and leases, and says that it is draining, so
    * that clients are sent elsewhere. Lasts over restarts, until `undrain`. Done when it holds no lease
    * that another node could hold.

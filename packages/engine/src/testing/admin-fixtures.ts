@@ -161,6 +161,7 @@ export function adminOperations(
         ...changes.replicas,
       },
       nodes: {
+        readRecords: () => Promise.resolve(),
         drain: (nodeId) => note({ leasesLeft: 0 }, "drain", nodeId),
         undrain: (nodeId) => note(undefined, "undrain", nodeId),
         decommissionCheck: (nodeId) =>

@@ -103,6 +103,17 @@ export class NodeService implements NodeOperations {
     this.#stop();
   }
 
+  async readRecords(): Promise<void> {
+    const { members, runtime } = this.#options;
+    const isRead = await new Promise<boolean>((resolve) => {
+      const cancel = runtime.clock.after(callTimeoutMs, () => resolve(false));
+      void members.readAnew().then(resolve).finally(cancel);
+    });
+    if (!isRead) {
+      throw new Error("this node cannot read at present which nodes are drained; ask another one");
+    }
+  }
+
   async drain(nodeId: NodeId): Promise<OperationOutcome<{ readonly leasesLeft: number }>> {
     const refusal = this.#whyNotNode(nodeId) ?? this.#whyNobodyElse(nodeId);
     if (refusal !== undefined) return refusal;

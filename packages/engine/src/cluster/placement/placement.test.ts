@@ -264,6 +264,22 @@ test("a draining node gives up its leases and gets none until it may", async () 
   expect(cluster.leaseholder(1)).toBe(drained);
 });
 
+test("a node that has missed a drain says that it cannot tell, until it has read of it", async () => {
+  const cluster = await clusterOf(3);
+  const holder = cluster.leaseholder(1) ?? 0;
+  const [cutOff = 0, drained = 0] = [1, 2, 3].filter((nodeId) => nodeId !== holder);
+  cluster.network.partition([[cutOff], [holder, drained]]);
+  await cluster.time.run(operations(cluster, holder).nodeOperations.drain(drained));
+  const { nodeOperations, view } = operations(cluster, cutOff);
+  await expect(cluster.time.run(nodeOperations.readRecords())).rejects.toThrow("ask another one");
+  cluster.network.heal();
+  await cluster.time.runFor(1_000);
+  await cluster.time.run(nodeOperations.readRecords());
+  expect(view.nodes().find(({ record }) => record.nodeId === drained)?.record.isDraining).toBe(
+    true,
+  );
+});
+
 test("draining nodes serve a range while the only one left cannot", async () => {
   const cluster = await clusterOf(3);
   const holder = cluster.leaseholder(1) ?? 0;
