@@ -141,6 +141,7 @@ function operationsOf({ shards, controls, sessions, ...world }: FakeWorld): Oper
       placementHistory: () => Promise.resolve([]),
     },
     nodes: {
+      readRecords: () => Promise.resolve(),
       drain(nodeId) {
         world.setDraining(nodeId, true);
         for (const shard of shards.shards) {

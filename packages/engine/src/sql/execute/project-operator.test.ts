@@ -15,7 +15,7 @@ function inputOf(rows: readonly Row[]): Operator {
 async function batchLengths(operator: Operator): Promise<readonly number[]> {
   const pacer = { pace: () => undefined, paceAfter: () => undefined };
   const lengths: number[] = [];
-  for await (const batch of operator.run({ run: { pacer } } as unknown as Frame))
+  for await (const batch of operator.run({ pacer, run: { pacer } } as unknown as Frame))
     lengths.push(batch.length);
   return lengths;
 }
