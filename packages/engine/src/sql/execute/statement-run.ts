@@ -396,6 +396,10 @@ export class StatementRun {
     const { onlyExistence = false, takesPending = false, skipsChanged = false } = request;
     const timeoutMs = this.lockTimeoutMs;
     const options = { strength, conflict, timeoutMs, onlyExistence, takesPending, skipsChanged };
+    const [first] = keys;
+    // An outdated plan may name the place from which a job has moved the row. Whoever holds that lock is not in the way.
+    if (first !== undefined && this.transaction.isContended(first) && !this.catalog.presumes(first))
+      await this.verifyCatalog();
     let locked: LockedKeys;
     try {
       const locking = this.transaction.lock(keys, options);
@@ -410,7 +414,7 @@ export class StatementRun {
       );
     }
     if (locked.isStale) throw new StaleRows();
-    await this.verifyCatalog(keys[0]);
+    await this.verifyCatalog(first);
     return locked;
   }
 
