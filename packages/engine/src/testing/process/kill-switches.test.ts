@@ -1,5 +1,5 @@
 import type pg from "pg";
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
 import { parsePrometheus } from "#testing/prometheus-text.ts";
 import { RealCluster, sleep } from "./real-cluster.ts";
 
@@ -35,6 +35,7 @@ class Load {
   done = 0;
   #isOver = false;
   readonly #clients: Promise<void>[];
+  readonly #underWay = new Set<Promise<unknown>>();
 
   constructor(nodes: readonly number[], text: (client: number) => string) {
     this.#clients = nodes.map((node, client) => this.#run(node, text(client)));
@@ -43,15 +44,27 @@ class Load {
   async #run(node: number, text: string): Promise<void> {
     const client = await cluster.connect(node);
     while (!this.#isOver) {
+      const statement = client.query(text);
+      this.#underWay.add(statement);
       try {
-        await client.query(text);
+        await statement;
         this.done++;
-        await sleep(2);
       } catch (error) {
-        this.errors.push(String((error as pg.DatabaseError).code));
+        const { code } = error as pg.DatabaseError;
+        this.errors.push(code ?? String(error));
+        // A broken connection refuses at once and for ever, so to go on would starve the event loop.
+        if (code === undefined) break;
+      } finally {
+        this.#underWay.delete(statement);
       }
+      await sleep(2);
     }
     await client.end();
+  }
+
+  /** Waits for the statements that are under way. Those may go on as they began, whatever has been switched since. */
+  async outlast(): Promise<void> {
+    await Promise.allSettled(this.#underWay);
   }
 
   async doneMore(count: number): Promise<void> {
@@ -72,8 +85,11 @@ beforeEach(() => {
 });
 
 afterEach(async () => {
-  await load.doneMore(20);
-  await load.stop();
+  try {
+    await load.doneMore(20);
+  } finally {
+    await load.stop();
+  }
   expect(load.errors).toEqual([]);
 });
 
@@ -159,11 +175,13 @@ test("phase10_retry_governance_enabled", async () => {
   await operator.query("SET CLUSTER SETTING dml_retry_max_attempts = 1000");
   const repeated = () => metric("retries", "serialization_failure");
   const contenders = new Load([gateway, gateway, gateway], () => addTo(0));
+  onTestFinished(() => contenders.stop());
   const before = await repeated();
   await expect.poll(repeated, { timeout: 5_000 }).toBeGreaterThan(before + 5);
   expect(contenders.errors).toEqual([]);
 
   await turn("phase10_retry_governance_enabled", "off");
+  await contenders.outlast();
   const atRest = await repeated();
   const told = contenders.errors.length;
   await expect.poll(() => contenders.errors.length, { timeout: 5_000 }).toBeGreaterThan(told + 5);
@@ -172,6 +190,7 @@ test("phase10_retry_governance_enabled", async () => {
   expect(await metric("retries_refused", "disabled")).toBeGreaterThan(5);
 
   await turn("phase10_retry_governance_enabled", "on");
+  await contenders.outlast();
   const toldInAll = contenders.errors.length;
   await expect.poll(repeated, { timeout: 5_000 }).toBeGreaterThan(atRest + 5);
   await contenders.stop();
