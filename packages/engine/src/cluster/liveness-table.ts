@@ -317,7 +317,7 @@ export class LivenessTable implements StoreLiveness {
     };
   }
 
-  /** Called when the state of a peer's life, or the health it reports, changed. */
+  /** Called when the state of a peer's life, the health it reports, or the epoch of its support changed. */
   onChange(handler: () => void): Cancel {
     this.#changeHandlers.add(handler);
     return () => {
@@ -454,6 +454,7 @@ export class LivenessTable implements StoreLiveness {
     const known = peer.received;
     if (known === undefined || frame.epoch > known.epoch) {
       peer.received = { epoch: frame.epoch, until: frame.until };
+      this.#announce();
     } else if (frame.epoch === known.epoch && isBefore(known.until, frame.until)) {
       peer.received = { epoch: known.epoch, until: frame.until };
     }

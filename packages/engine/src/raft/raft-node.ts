@@ -23,6 +23,7 @@ import {
   type SnapshotMetadata,
 } from "./message.ts";
 import type { RaftOptions } from "./options.ts";
+import type { Progress } from "./progress.ts";
 import type {
   DropReason,
   PeerStatus,
@@ -275,7 +276,10 @@ export class RaftNode {
     if (!isIdle) return false;
     const others = [...state.progress.values()].filter((progress) => progress.peer !== state.self);
     const awake = others.filter((progress) => isLive(progress.peer));
-    if (awake.some((progress) => progress.match !== log.lastIndex)) return false;
+    // A member that has yet to promise its store's support could never become a voter or the leader.
+    const isSettled = ({ peer, match, supportEpoch }: Progress) =>
+      match === log.lastIndex && supportEpoch >= (state.support?.receivedFrom(peer) ?? 0);
+    if (!awake.every(isSettled)) return false;
     for (const progress of awake) sendHeartbeat(state, progress, true);
     state.isQuiescent = true;
     return true;

@@ -37,6 +37,6 @@ export interface StoreLiveness {
   fateOf(coordinator: Coordinator): CoordinatorFate;
   /** Called when this store no longer supports the peer's store. */
   onSupportWithdrawn(handler: (node: NodeId) => void): Cancel;
-  /** Called when a peer appeared, went silent or changed its health. */
+  /** Called when a peer appeared, went silent, changed its health or began a new stretch of support. */
   onChange(handler: () => void): Cancel;
 }
