@@ -4,6 +4,8 @@ import type { CommitWrite } from "#range/range-requests.ts";
 
 /** A write in the middle of a page moves half of them. */
 const pageWritesMax = 256;
+/** A statement writes to its table's indexes in turn, and to each mostly behind its last key. So many places are remembered. */
+const placesMax = 4;
 
 /**
  * Writes in key order, one for each key. A commit needs that order, and to keep it costs less than to hash the keys first and
@@ -13,6 +15,8 @@ const pageWritesMax = 256;
  */
 export class SortedWrites {
   readonly #pages: CommitWrite[][] = [];
+  /** Pages at whose ends further writes are expected. They are only guesses. */
+  #places: number[] | undefined;
 
   find(key: Uint8Array): CommitWrite | undefined {
     const page = this.#pages[this.#pageOf(key)];
@@ -23,7 +27,7 @@ export class SortedWrites {
   /** Returns the write that it replaces. */
   set(write: CommitWrite): CommitWrite | undefined {
     const { key } = write;
-    const pageAt = this.#pageOf(key);
+    const pageAt = this.#placeOf(key) ?? this.#pageOf(key);
     const page = this.#pages[pageAt];
     if (page === undefined) {
       this.#pages.push([write]);
@@ -37,9 +41,7 @@ export class SortedWrites {
     }
     if (there === undefined) page.push(write);
     else page.splice(at, 0, write);
-    if (page.length > pageWritesMax) {
-      this.#pages.splice(pageAt + 1, 0, page.splice(pageWritesMax / 2));
-    }
+    if (page.length > pageWritesMax) this.#split(page, pageAt, at);
     return undefined;
   }
 
@@ -76,6 +78,34 @@ export class SortedWrites {
       if (endAt < page.length) break;
     }
     return writes;
+  }
+
+  /**
+   * Halves a full page. What follows a write in the upper half gets a page of its own, so that ascending keys go on at the end
+   * of one. There they need no search and move nothing.
+   */
+  #split(page: CommitWrite[], pageAt: number, writtenAt: number): void {
+    const half = pageWritesMax / 2;
+    const isInUpper = writtenAt >= half;
+    const behind = isInUpper ? page.splice(writtenAt + 1) : [];
+    const parts = behind.length === 0 ? [page.splice(half)] : [page.splice(half), behind];
+    this.#pages.splice(pageAt + 1, 0, ...parts);
+    const others = (this.#places ?? []).filter((place) => place !== pageAt);
+    const places = others.map((place) => (place > pageAt ? place + parts.length : place));
+    if (isInUpper) places.unshift(pageAt + 1);
+    this.#places = places.slice(0, placesMax);
+  }
+
+  /** A remembered page at whose end the key belongs. */
+  #placeOf(key: Uint8Array): number | undefined {
+    if (this.#places === undefined) return undefined;
+    for (const pageAt of this.#places) {
+      const last = this.#pages[pageAt]?.at(-1);
+      if (last === undefined || compareBytes(last.key, key) >= 0) continue;
+      const next = this.#pages[pageAt + 1]?.[0];
+      if (next === undefined || compareBytes(key, next.key) < 0) return pageAt;
+    }
+    return undefined;
   }
 
   /** The last page that begins at or below the key; else the first. */
