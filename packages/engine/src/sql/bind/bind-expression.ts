@@ -41,7 +41,7 @@ import {
   unknownType,
   withModifierOf,
 } from "./type-ref.ts";
-import { fieldsOf, knownField } from "./record-field.ts";
+import { fieldsOf, selectedField } from "./record-field.ts";
 import { startOf } from "./start-of.ts";
 import { requireSubscripts } from "./subscript-count.ts";
 import { constructName } from "./statement-name.ts";
@@ -271,9 +271,7 @@ function subscript(
   }
   if (fields !== undefined && first !== undefined && "String" in first) {
     const { sval: name = "" } = first.String;
-    // The row of a relation in FROM has the names from when the view was made.
-    if (container.kind !== "row") context.environment.notes?.fields.push({ typeOid: oid, name });
-    return subscript(context, knownField(container, fields, name), rest);
+    return subscript(context, selectedField(context.environment, container, fields, name), rest);
   }
   const fieldAt = indirection.findIndex((step) => "String" in step);
   const isElement = fieldAt > 0 && isArrayType(oid);

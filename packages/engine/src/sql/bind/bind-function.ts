@@ -25,7 +25,8 @@ import type { BindContext } from "./bind-context.ts";
 import { namesOfArguments } from "./named-arguments.ts";
 import { withColumnsOfRow } from "./record-columns.ts";
 import { findUserType } from "./find-type.ts";
-import { asField, ifCallable } from "./functional-notation.ts";
+import { asField, ifCallable, type FieldCall } from "./functional-notation.ts";
+import { fieldsOf, selectedField } from "./record-field.ts";
 import { attributesOf } from "./row-attributes.ts";
 import { bindTypeName } from "./type-name.ts";
 import { int4Type, recordRef, typeRef } from "./type-ref.ts";
@@ -49,7 +50,14 @@ export function bindFunctionCall(context: BindContext, node: FuncCall): Expressi
   const { snapshot } = context.environment.catalog;
   const fields = attributesOf(snapshot, row.result.type.oid) ?? row.result.type.fields;
   if (fields?.some((one) => one.name === field.name) !== true) return call();
-  return ifCallable(call) ?? bindExpression(context, field.node);
+  return ifCallable(call) ?? fieldOfArgument(context, row, field);
+}
+
+function fieldOfArgument(context: BindContext, row: Expression, field: FieldCall): Expression {
+  // A relation has the name as a column. Anything else is bound once: a second set-returning call would run, too.
+  if (field.isOfName) return bindExpression(context, field.node);
+  const { environment } = context;
+  return selectedField(environment, row, fieldsOf(environment, row) ?? [], field.name);
 }
 
 /** The same when the arguments are bound already. */

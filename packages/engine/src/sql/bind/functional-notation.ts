@@ -26,15 +26,25 @@ function isMissingFunction(error: unknown): boolean {
   );
 }
 
-/** `f(t)` as `(t).f`. Undefined when the call has more than one plain argument. */
-export function asField(
-  node: FuncCall,
-): { readonly name: string; readonly node: Node } | undefined {
+/** `f(t)` as `(t).f`. */
+export interface FieldCall {
+  readonly name: string;
+  readonly node: Node;
+  /** `t` is the name of a relation or a column. */
+  readonly isOfName: boolean;
+}
+
+/** Undefined when the call has more than one plain argument. */
+export function asField(node: FuncCall): FieldCall | undefined {
   const { funcname: indirection = [], args: [arg, second] = [] } = node;
   const [name, more] = indirection;
   if (name === undefined || !("String" in name) || more !== undefined) return undefined;
   if (arg === undefined || "NamedArgExpr" in arg || second !== undefined) return undefined;
   const clauses = [node.agg_order, node.agg_filter, node.agg_distinct, node.func_variadic];
   if (clauses.some(Boolean)) return undefined;
-  return { name: name.String.sval ?? "", node: { A_Indirection: { arg, indirection } } };
+  return {
+    name: name.String.sval ?? "",
+    node: { A_Indirection: { arg, indirection } },
+    isOfName: "ColumnRef" in arg,
+  };
 }

@@ -20,6 +20,18 @@ export function fieldsOf(
   return attributes;
 }
 
+/** The same as `knownField` where the statement names the field, which a view then depends on. */
+export function selectedField(
+  { notes }: Environment,
+  record: Expression,
+  fields: readonly RecordField[],
+  name: string,
+): Expression {
+  // The row of a relation in FROM has the names from when the view was made.
+  if (record.kind !== "row") notes?.fields.push({ typeOid: record.result.type.oid, name });
+  return knownField(record, fields, name);
+}
+
 /** (record).name, where the fields of the record are known. */
 export function knownField(
   record: Expression,

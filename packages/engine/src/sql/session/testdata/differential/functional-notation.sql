@@ -24,3 +24,10 @@ SELECT t.max FROM t;
 SELECT (b).nothing FROM t;
 SELECT nothing(t) FROM t;
 SELECT 1 FROM counted c WHERE c.json_agg IS NULL;
+-- The argument is computed once.
+CREATE SEQUENCE drawn;
+SELECT key(json_each(json_build_object(nextval('drawn'), 1)));
+SELECT currval('drawn');
+CREATE TYPE pair AS (low int, high int);
+CREATE VIEW fields AS SELECT f1(ROW(renamed, b)), high(ROW(1, renamed)::pair), key(json_each('{"k": 1}')) FROM t;
+SELECT * FROM fields;
