@@ -5,7 +5,7 @@ import { bool, scalar, text, textArray } from "./define.ts";
 import type { ScalarFunction } from "./function.ts";
 
 const part =
-  /[ \t\n\r\f]*(?:"([^"]*(?:""[^"]*)*)"|([A-Za-z_\x80-\uffff][\w$\x80-\uffff]*))[ \t\n\r\f]*/y;
+  /[ \t\n\r\f]*(?:"([^"]*(?:""[^"]*)*)"(?!")|([A-Za-z_\x80-\uffff][\w$\x80-\uffff]*))[ \t\n\r\f]*/y;
 
 /** The names between the dots, folded unless they are quoted. Unless `isStrict`, anything may follow the last one. */
 function identifiersOf(source: string, isStrict: boolean): readonly string[] {

@@ -47,6 +47,7 @@ SELECT parse_ident(' Public . "My ""T"".x" '), parse_ident('Élan$1'), parse_ide
 SELECT parse_ident('a.');
 SELECT parse_ident('a.""');
 SELECT parse_ident('"a');
+SELECT parse_ident('"a""', false);
 SELECT parse_ident('1a', false);
 SELECT parse_ident('a()');
 SELECT coalesce(extract(epoch FROM now() - pg_last_xact_replay_timestamp()), 0);
