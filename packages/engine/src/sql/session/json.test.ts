@@ -56,3 +56,12 @@ test("arguments are given by name, and defaults stand in for others", async () =
     "function make_interval(integer, years => integer) does not exist",
   );
 });
+
+test("the rows of a document are made as they are asked for", async () => {
+  const run = await open();
+  const rows = `json_to_recordset(('[' || repeat('{"a": 1},', 5000) || '{"a": "x"}]')::json) AS x(a int)`;
+  expect(await run(`SELECT a FROM ${rows} LIMIT 1`)).toEqual([["1"]]);
+  expect(await run(`SELECT sum(a) FROM ${rows}`)).toBe(
+    'invalid input syntax for type integer: "x"',
+  );
+});

@@ -43,13 +43,13 @@ function recordFunctions<T extends Datum>(form: JsonForm<T>): readonly SetReturn
       ? columns.map((_, index) => base[index] ?? null)
       : populateRow(form, document, columns, base, context),
   ];
-  const manyRows =
-    (name: string): Rows<T> =>
-    (document, base, columns, context) => {
-      if (document === null) return [];
-      return itemsOf(form, document, name).map((item) =>
-        populateRow(form, item, columns, base, context),
-      );
+  // Each row is made when it is asked for: three characters of a document may become a thousand columns.
+  const manyRows = (name: string): Rows<T> =>
+    function* (document, base, columns, context) {
+      if (document === null) return;
+      for (const item of itemsOf(form, document, name)) {
+        yield populateRow(form, item, columns, base, context);
+      }
     };
   const populateSet = `${prefix}_populate_recordset`;
   const toSet = `${prefix}_to_recordset`;
