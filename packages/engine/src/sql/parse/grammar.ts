@@ -148,9 +148,16 @@ export function tokensJson(text: string): string | undefined {
       const result = instance._wasm_scan(pointer);
       const json = instance.UTF8ToString(result);
       instance._wasm_free_string(result);
-      return json.startsWith("{") ? json : undefined;
+      return json.startsWith("{") ? json.replaceAll(controlCharacter, jsonEscape) : undefined;
     }),
   );
+}
+
+/** The scanner leaves most of them in the text of a token as they are, which is not JSON. */
+const controlCharacter = /[^ -\uffff]/g;
+
+function jsonEscape(character: string): string {
+  return JSON.stringify(character).slice(1, -1);
 }
 
 /** After an exception the text is not freed: the instance goes as a whole. */

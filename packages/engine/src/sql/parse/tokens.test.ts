@@ -74,3 +74,10 @@ function holdsWordsOutsideOfData(text: string): boolean | undefined {
   const words = [...text.matchAll(/split at|show ranges/gi)];
   return words.some(({ index }) => data.every(({ start, end }) => index < start || index >= end));
 }
+
+test("a token may have control characters in it", () => {
+  const codes = Array.from({ length: 31 }, (_, at) => at + 1);
+  const literal = `'${String.fromCharCode(...codes)}\\😀'`;
+  const tokens = allSteps(tokensBeyondGrammar(`SELECT ${literal} FROM t AS OF SYSTEM TIME '-1s'`));
+  expect(tokens?.[1]?.text).toBe(literal);
+});
