@@ -43,6 +43,8 @@ export interface ExpressionCompiler {
   noteLongCall?(): void;
   /** Called for a volatile call; says whether the expression may be evaluated again for a row, after a suspension. */
   keepsVolatile?(): boolean;
+  /** Whether the expression may change a setting, after which a stable call in it would give something else. */
+  changesSettings?(): boolean;
   /** Parts of large expressions that were compiled beforehand. */
   readonly compiled?: ReadonlyMap<Expression, Evaluator> | undefined;
 }
@@ -96,12 +98,13 @@ export function compileExpression(
       const args = expression.args.map(compile);
       const { fn } = expression;
       const sizes = isCounted ? callSizesOf(fn) : undefined;
+      let call: Evaluator;
       if (sizes !== undefined) {
         compiler.noteLongCall?.();
-        return compileLongCall(fn, sizes, args, ticksOfCall(expression));
-      }
-      const call = isCounted ? compileCountedCall(expression, args) : compileCall(fn, args);
-      if (fn.volatility !== "volatile") return call;
+        call = compileLongCall(fn, sizes, args, ticksOfCall(expression));
+      } else call = isCounted ? compileCountedCall(expression, args) : compileCall(fn, args);
+      const isUnsettled = fn.volatility === "stable" && compiler.changesSettings?.() === true;
+      if (fn.volatility !== "volatile" && !isUnsettled) return call;
       return compiler.keepsVolatile?.() === true ? onceForRow(call) : onceForAttempts(call);
     }
     case "and":

@@ -151,6 +151,7 @@ class WholeExpression {
   readonly #expression: Expression;
   #isRepeatable: boolean | undefined;
   #maySuspend: boolean | undefined;
+  #changesSettings: boolean | undefined;
   hasLongCalls = false;
 
   constructor(expression: Expression) {
@@ -160,6 +161,13 @@ class WholeExpression {
   /** Nobody could tell that it is evaluated once more. */
   get isRepeatable(): boolean {
     return (this.#isRepeatable ??= !callsVolatile(this.#expression));
+  }
+
+  get changesSettings(): boolean {
+    return (this.#changesSettings ??= someExpression(
+      this.#expression,
+      (one) => one.kind === "call" && one.fn.name === "set_config",
+    ));
   }
 
   get maySuspend(): boolean {
@@ -252,6 +260,10 @@ export class PlanCompiler implements ExpressionCompiler {
 
   keepsVolatile(): boolean {
     return this.#whole?.maySuspend === true;
+  }
+
+  changesSettings(): boolean {
+    return this.#whole?.changesSettings === true;
   }
 
   noteSuspension(): void {
