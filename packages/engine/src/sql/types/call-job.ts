@@ -1,7 +1,7 @@
-import { errorOf, isSqlError, plainError, type PlainError } from "#base/errors.ts";
+import { errorOf, isSqlError, plainError, SqlError, type PlainError } from "#base/errors.ts";
 import type { ThreadJob } from "#base/thread-job.ts";
 import { pack, rowsOfRuns, runOf, unpack, type Parcel } from "./datum-parcel.ts";
-import type { Datum, Row } from "./datum.ts";
+import { SqlArray, type Datum, type Row } from "./datum.ts";
 import type { FormatSettings } from "./format-settings.ts";
 import { addressOf, functionAt, type FunctionAddress } from "./function-address.ts";
 import type { EvalContext, ScalarFunction, SetReturningFunction } from "./function.ts";
@@ -48,6 +48,26 @@ export const callJob: ThreadJob<CallRequest, CallAnswer> = {
   },
 };
 
+/**
+ * The texts of an answer together, which is PostgreSQL's limit for one value. Parts of a text take no memory until they are
+ * packed, and a pattern with many groups gives the same part many times. No limit of the thread's heap counts packed bytes.
+ */
+const answerLengthMax = 2 ** 30;
+
+function lengthOf(value: Datum): number {
+  if (typeof value === "string" || value instanceof Uint8Array) return value.length;
+  return value instanceof SqlArray ? lengthOfAll(value.items) : 0;
+}
+
+function lengthOfAll(values: Row): number {
+  return values.reduce<number>((sum, value) => sum + lengthOf(value), 0);
+}
+
+function tooLong(name: string): CallAnswer {
+  const message = `result of ${name} exceeds the maximum allowed size (${answerLengthMax} bytes)`;
+  return { kind: "failed", error: plainError(new SqlError("program_limit_exceeded", message)) };
+}
+
 function answerTo(address: FunctionAddress, args: Row, context: EvalContext): CallAnswer {
   const fn = functionAt(address);
   const runs: Uint8Array[] = [];
@@ -55,7 +75,9 @@ function answerTo(address: FunctionAddress, args: Row, context: EvalContext): Ca
   let value: Datum;
   try {
     if (fn?.kind === "set") {
+      let length = 0;
       for (const row of fn.rows(args, context)) {
+        if ((length += lengthOfAll(row)) > answerLengthMax) return tooLong(fn.name);
         if (rows.push(row) < stepLength) continue;
         runs.push(runOf(rows));
         rows = [];
@@ -64,6 +86,7 @@ function answerTo(address: FunctionAddress, args: Row, context: EvalContext): Ca
     }
     if (fn?.kind !== "scalar") return declined;
     value = fn.evaluate(args, context);
+    if (lengthOf(value) > answerLengthMax) return tooLong(fn.name);
   } catch (error) {
     // The statement may not ask for the row that fails.
     if (runs.length + rows.length > 0) return declined;
