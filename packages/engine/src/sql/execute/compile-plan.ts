@@ -232,18 +232,17 @@ export class PlanCompiler implements ExpressionCompiler {
   subquery(expression: Subquery): Evaluator {
     const operands = expression.operands.map((operand) => compileExpression(operand, this));
     const whole = this.#whole;
-    // The test is made for many rows in one evaluation of the whole, so no result of it may be kept.
+    // Keys are made for many rows in one evaluation of the whole, so no result of their calls may be kept.
     this.#whole = undefined;
-    const compile = (part: Expression): Evaluator => withoutSteps(compileExpression(part, this));
+    const compileKey = (part: Expression): Evaluator => withoutSteps(compileExpression(part, this));
     const test = expression.test && {
-      evaluate: compile(expression.test),
-      keys: compileSubqueryKeys(expression, compile),
+      condition: this.expression(expression.test),
+      keys: compileSubqueryKeys(expression, compileKey),
     };
     this.#whole = whole;
     const operator = this.#part(expression.plan);
     this.#suspensionCount++;
-    const isRepeatable = (): boolean => whole?.isRepeatable === true;
-    return compileSubquery(expression, operator, operands, test, isRepeatable);
+    return compileSubquery(expression, operator, operands, test);
   }
 
   noteLongCall(): void {

@@ -1,18 +1,17 @@
+import type { Eventual } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
 import type { Subquery } from "#sql/bind/expression.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { SqlRecord } from "#sql/types/datum.ts";
-import { allSteps, type Steps } from "#sql/types/steps.ts";
 import { arrayOf, stackArrays } from "./compile-array.ts";
 import { evaluateAll } from "./compile-call.ts";
 import { eachPaced } from "./each-paced.ts";
 import { Frame, suspend } from "./frame.ts";
 import type { Evaluator } from "./frame.ts";
 import { rowBytes } from "./memory-account.ts";
-import { collectRows, joinedRow } from "./operator.ts";
-import type { Operator } from "./operator.ts";
-import { inSteps } from "./pacer.ts";
+import { collectRows, evaluateOne, joinedRow } from "./operator.ts";
+import type { Compiled, Operator } from "./operator.ts";
 import { RowTable } from "./row-table.ts";
 import type { SubqueryKeys } from "./subquery-keys.ts";
 import { SubqueryResult } from "./subquery-results.ts";
@@ -20,25 +19,24 @@ import { rowTicks } from "./ticks.ts";
 
 /** Of ANY and ALL, over the operands followed by a row of the subquery. */
 export interface CompiledTest {
-  readonly evaluate: Evaluator;
+  readonly condition: Compiled;
   readonly keys: SubqueryKeys | undefined;
 }
 
 /**
  * A query inside an expression. The evaluator answers from the results that are there and
  * suspends when they are not: correlated results belong to one row of one frame, uncorrelated
- * ones to the statement. `isRepeatable`: whether nobody could tell that the whole expression is evaluated once more.
+ * ones to the statement.
  */
 export function compileSubquery(
   expression: Subquery,
   operator: Operator,
   operands: readonly Evaluator[],
   test: CompiledTest | undefined,
-  isRepeatable: () => boolean,
 ): Evaluator {
   if (expression.mode === "any" || expression.mode === "all") {
     assert(test !== undefined, "ANY and ALL have a test");
-    return compileQuantified(expression, operator, operands, test, isRepeatable);
+    return compileQuantified(expression, operator, operands, test);
   }
   const reduce = (rowFrame: Frame, row: Row): Promise<Datum> =>
     singleResult(expression, operator, new Frame(rowFrame.run, rowFrame, row));
@@ -121,8 +119,7 @@ function compileQuantified(
   expression: Subquery,
   operator: Operator,
   operands: readonly Evaluator[],
-  { evaluate: test, keys }: CompiledTest,
-  isRepeatable: () => boolean,
+  { condition, keys }: CompiledTest,
 ): Evaluator {
   const decisive = expression.mode === "any";
 
@@ -135,20 +132,47 @@ function compileQuantified(
     return table.find(key, keys.key.hashOf(key)) >= 0 || rowsWithNulls;
   };
 
-  /** A step ends when it is the turn of others. */
-  function* testSteps(values: Row, rows: readonly Row[], frame: Frame): Steps<Datum> {
-    const { pacer } = frame.run;
+  // Under keys, the rows that are tested have a null on one side, so none gives true.
+  const decides = (outcome: Datum): boolean =>
+    outcome === decisive || (outcome === null && keys !== undefined);
+
+  /** Returns a promise only after a long call, or when it is the turn of others. */
+  const testRows = (values: Row, rows: readonly Row[], around: Frame): Eventual<Datum> => {
+    // The calls that the expression around it has kept are not those of the test.
+    const frame = new Frame(around.run, around.outer, around.row, around.context);
     let result: Datum = !decisive;
-    for (const candidate of rows) {
-      const outcome = test([...values, ...candidate], frame);
-      if (outcome === decisive) return decisive;
-      // Under keys, the rows that get here have a null on one side, so none gives true.
-      if (outcome === null && keys !== undefined) return null;
+    for (let at = 0; at < rows.length; at++) {
+      const outcome = testRow(values, rows[at] as Row, frame);
+      if (outcome instanceof Promise)
+        return testRest(outcome, result, values, rows.slice(at), frame);
+      if (decides(outcome)) return outcome;
       if (outcome === null) result = null;
-      if (pacer.isDueAfter(rowTicks)) yield;
     }
     return result;
-  }
+  };
+
+  const testRow = (values: Row, row: Row, frame: Frame): Eventual<Datum> => {
+    frame.pacer.count(rowTicks);
+    return evaluateOne(condition, joinedRow(values, row), frame);
+  };
+
+  /** `first` is the outcome for the first of the rows, and `before` the result of those before it. */
+  const testRest = async (
+    first: Promise<Datum>,
+    before: Datum,
+    values: Row,
+    rows: readonly Row[],
+    frame: Frame,
+  ): Promise<Datum> => {
+    let result = before;
+    for (let at = 0; at < rows.length; at++) {
+      const testing = at === 0 ? first : testRow(values, rows[at] as Row, frame);
+      const outcome = testing instanceof Promise ? await testing : testing;
+      if (decides(outcome)) return outcome;
+      if (outcome === null) result = null;
+    }
+    return result;
+  };
 
   const load = async (frame: Frame): Promise<QuantifiedRows> => {
     const { rows, bytes } = await collectRows(operator, frame, rowBytes);
@@ -171,7 +195,7 @@ function compileQuantified(
       const values = evaluateAll(operands, row, frame);
       return suspend(async () => {
         const held = await load(new Frame(frame.run, frame, row));
-        const result = await inSteps(testSteps(values, held.rows, frame), frame.run.pacer);
+        const result = await testRows(values, held.rows, frame);
         frame.run.memory.shrink(held.bytes);
         frame.keepSubqueryResult(expression, row, result);
       });
@@ -192,14 +216,8 @@ function compileQuantified(
     const found = lookUp(values, held, frame);
     if (typeof found === "boolean") return found;
     if (found.length === 0) return !decisive;
-    const steps = testSteps(values, found, frame);
-    const step = steps.next();
-    if (step.done === true) return step.value;
-    // When it is the turn of others is a matter of chance, and must not show in any result.
-    if (!isRepeatable()) return allSteps(steps);
-    return suspend(async () => {
-      await frame.run.pacer.pace();
-      frame.keepSubqueryResult(held, row, await inSteps(steps, frame.run.pacer));
-    });
+    const result = testRows(values, found, frame);
+    if (!(result instanceof Promise)) return result;
+    return suspend(async () => frame.keepSubqueryResult(held, row, await result));
   };
 }

@@ -92,11 +92,6 @@ export class Pacer {
     return (this.#ticksLeft -= ticks) <= 0 && this.#look() ? this.pace() : undefined;
   }
 
-  /** Counts work, and says whether to call `pace` now. */
-  isDueAfter(ticks: number): boolean {
-    return (this.#ticksLeft -= ticks) <= 0 && this.#look();
-  }
-
   #look(): boolean {
     const nowMs = this.#clock.monotonicMs();
     if (this.#firstLookMs === undefined) this.#firstLookMs = nowMs;

@@ -149,6 +149,7 @@ const places: readonly (readonly [string, string] | readonly [string, string, st
   ["correlated subqueries", "SELECT (SELECT md5(t.v)) FROM t"],
   ["the rows of IN", "SELECT 'x' IN (SELECT md5(v) FROM t)"],
   ["the test of ANY", "SELECT 'x' ~ ANY (SELECT v FROM t)"],
+  ["the test of ANY beside a volatile call", "SELECT random()::text ~ ANY (SELECT v FROM t)"],
   ["the test of a correlated ANY", "SELECT v ~ ANY (SELECT v FROM t WHERE k = one.k) FROM one"],
   [
     "subqueries of one expression",

@@ -94,6 +94,18 @@ test.each([
     `SELECT repeat(v, 700000) LIKE ANY ('{%c,NULL,ab%}'), repeat(v, 700000) ~ ALL ('{^a,^.b}') FROM t WHERE id < 3`,
   ],
   [
+    "the test of ANY",
+    `SELECT repeat(v, 700000) LIKE ANY (VALUES ('%c'), (NULL), ('ab%')) FROM t WHERE id < 3`,
+  ],
+  [
+    "the test of a correlated ALL",
+    `SELECT repeat(v, 700000) ~ ALL (SELECT '^' || v FROM t b WHERE b.id <= a.id) FROM t a WHERE id < 3`,
+  ],
+  [
+    "the test of ANY beside volatile calls",
+    `SELECT setseed(0); SELECT random() || ' ' || (repeat(v, 700000) ~ ANY (VALUES ('c'), ('b'))) || random() FROM t WHERE id < 3`,
+  ],
+  [
     "beside volatile calls",
     `SELECT setseed(0); SELECT random() || ' ' || (${holds()}) || random() || (${holds("v || left(random()::text, 1)")}), random() FROM t`,
   ],
@@ -211,6 +223,20 @@ test("texts of one shape get no shared plan that would make their long calls in 
 test("the test of ANY has a result of its own for each row", async () => {
   const text = `SELECT repeat(v, 1000) ~ ANY (SELECT unnest('{x,y,b}'::text[])) AND v ~ 'a' FROM t WHERE id < 2`;
   expect(await outcomeOf(text)).toEqual([["t"]]);
+});
+
+test("ANY and ALL of a subquery have their nulls where the test is long", async () => {
+  const tests = [
+    "ANY (VALUES (NULL), ('%c'))",
+    "ANY (VALUES ('%c'), (NULL), ('ab%'))",
+    "ANY (VALUES ('%c'), ('%d'))",
+    "ALL (VALUES ('ab%'), (NULL))",
+    "ALL (VALUES ('ab%'), ('%c'))",
+    "ALL (VALUES ('ab%'), ('a%'))",
+  ];
+  const text = `SELECT ${tests.map((one) => `repeat(v, 700000) LIKE ${one}`).join()} FROM t WHERE id < 2`;
+  expect(await outcomeOf(text)).toEqual([[null, "t", "f", null, "f", "t"]]);
+  expect(jobCount).toBe(10);
 });
 
 test("calls that are quick stay on the event loop", async () => {
