@@ -344,7 +344,7 @@ async function addColumn(
       async (row) => {
         // Each row is new to the expression, which may have to wait for its value.
         const added = await evaluateOne(value, [], frame);
-        if (domain !== undefined) requireDomain(domain, added, run);
+        if (domain !== undefined) await requireDomain(domain, added, run);
         return isHidden ? [...row.slice(0, -1), added, ...row.slice(-1)] : [...row, added];
       },
       options,
@@ -352,7 +352,8 @@ async function addColumn(
     if (column.notNull) await requireNoNulls(table, lastVisible(table), run);
   } else {
     const missing: Datum = value === undefined ? null : await evaluateOne(value, [], frame);
-    if (domain !== undefined && (await hasRows(before, run))) requireDomain(domain, missing, run);
+    if (domain !== undefined && (await hasRows(before, run)))
+      await requireDomain(domain, missing, run);
     if (missing === null && column.notNull && (await hasRows(before, run))) {
       throw containsNulls(before, column.name);
     }

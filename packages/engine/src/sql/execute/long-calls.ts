@@ -2,7 +2,6 @@ import type { Eventual } from "#base/and-then.ts";
 import { rowsOnThread } from "#sql/types/call-job.ts";
 import {
   callSizesOf,
-  isLongText,
   quickSizeMin,
   evaluateIfQuick,
   evaluateLong,
@@ -12,11 +11,12 @@ import {
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { ScalarFunction, SetReturningFunction } from "#sql/types/function.ts";
 import { ifQuick } from "#sql/types/patience.ts";
+import type { Steps } from "#sql/types/steps.ts";
 import { evaluateAll } from "./compile-call.ts";
-import { suspend, type Evaluation, type Evaluator, type Frame } from "./frame.ts";
+import { endAttempt, SuspendedSubquery } from "./frame.ts";
+import type { Evaluation, Evaluator, Frame } from "./frame.ts";
 import { KeptCalls } from "./kept-calls.ts";
 import { inSteps } from "./pacer.ts";
-import { StatementContext } from "./statement-context.ts";
 import { ticksOf, ticksOfSize } from "./ticks.ts";
 
 /*
@@ -24,6 +24,55 @@ import { ticksOf, ticksOfSize } from "./ticks.ts";
  * when the result is there. Unlike a subquery it costs other rows nothing, because it suspends only under `evaluateInSteps`:
  * whoever calls the evaluator itself gets the result in one go.
  */
+
+/** Nothing of its work is begun until somebody settles it or takes its steps. */
+class SuspendedCall extends SuspendedSubquery {
+  readonly steps: Steps<void>;
+
+  constructor(steps: Steps<void>, { pacer }: Frame) {
+    super(() => inSteps(steps, pacer));
+    this.steps = steps;
+  }
+}
+
+function suspendFor(steps: Steps<void>, frame: Frame): never {
+  // Not an Error: nothing went wrong.
+  // oxlint-disable-next-line typescript/only-throw-error
+  throw new SuspendedCall(steps, frame);
+}
+
+/** As `evaluateInSteps`, as a part of other steps. Only for an expression that waits for nothing but its long calls. */
+export function* evaluationSteps(evaluator: Evaluator, row: Row, frame: Frame): Steps<Datum> {
+  let kept: KeptCalls | undefined;
+  for (;;) {
+    let rest: Steps<void>;
+    kept?.beginAttempt();
+    frame.takesSteps = true;
+    frame.keptCalls = kept;
+    try {
+      return evaluator(row, frame);
+    } catch (thrown) {
+      if (!(thrown instanceof SuspendedCall)) throw thrown;
+      rest = thrown.steps;
+    } finally {
+      kept = endAttempt(frame);
+    }
+    yield* rest;
+  }
+}
+
+/** The value of such an expression, or undefined if it comes to a long call. */
+export function valueIfQuick(evaluator: Evaluator, row: Row, frame: Frame): Datum | undefined {
+  frame.takesSteps = true;
+  try {
+    return evaluator(row, frame);
+  } catch (thrown) {
+    if (thrown instanceof SuspendedCall) return undefined;
+    throw thrown;
+  } finally {
+    endAttempt(frame);
+  }
+}
 
 /** Like `compileCountedCall`, whose work it does for short values. `ticks` are those of the call itself. */
 export function compileLongCall(
@@ -89,17 +138,29 @@ export function compileDomain(argument: Evaluator, domain: number): Evaluator {
     if (known !== undefined) return known;
     const mark = keptCalls?.mark ?? 0;
     const value = argument(row, frame);
-    if (frame.takesSteps && isLongText(value) && context instanceof StatementContext) {
-      const kept = (frame.keptCalls ??= new KeptCalls());
-      return suspend(async () => {
-        await context.requireDomainInSteps(domain, value, frame.pacer);
-        kept.keep(cast, value, mark);
-      });
+    if (!frame.takesSteps || context.domainSteps === undefined) {
+      context.requireDomain?.(domain, value);
+      return value;
     }
-    context.requireDomain?.(domain, value);
-    return value;
+    const steps = context.domainSteps(domain, value);
+    if (steps === undefined) return value;
+    const kept = (frame.keptCalls ??= new KeptCalls());
+    return suspendFor(
+      keeping(steps, () => kept.keep(cast, value, mark)),
+      frame,
+    );
   };
   return cast;
+}
+
+function* keeping<Result>(steps: Steps<Result>, keep: (result: Result) => void): Steps<void> {
+  // To make the arguments may have taken long already.
+  yield;
+  keep(yield* steps);
+}
+
+function* turnOfOthers(): Steps<void> {
+  yield;
 }
 
 /** The rows of a set-returning function, made on a thread if that takes long. `argTicks` are those of the values. */
@@ -156,20 +217,20 @@ class LongCall {
   }
 
   #keep(values: Row, share: number, frame: Frame, mark: number): Datum {
-    const { context, pacer } = frame;
+    const { context } = frame;
     const result = evaluateIfQuick(this.#fn, values, share, context);
     if (result !== undefined && share < keptShareMin && frame.keptCalls === undefined)
       return result;
     const kept = (frame.keptCalls ??= new KeptCalls());
     if (result === undefined) {
-      return suspend(async () => {
-        // To make the arguments may have taken long already.
-        await pacer.pace();
-        kept.keep(this, await inSteps(evaluateLong(this.#fn, values, context), pacer), mark);
-      });
+      const steps = evaluateLong(this.#fn, values, context);
+      return suspendFor(
+        keeping(steps, (made) => kept.keep(this, made, mark)),
+        frame,
+      );
     }
     kept.keep(this, result, mark);
     // Many calls that are not long take as long together.
-    return kept.isFullAfter(share) ? suspend(async () => pacer.pace()) : result;
+    return kept.isFullAfter(share) ? suspendFor(turnOfOthers(), frame) : result;
   }
 }

@@ -4,8 +4,8 @@ import type { Runtime } from "#runtime/ports.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { CatalogLookup, FormatSettings } from "#sql/types/format-settings.ts";
 import type { EvalContext, KeyedTable, SessionFacts } from "#sql/types/function.ts";
+import type { Steps } from "#sql/types/steps.ts";
 import type { StatisticsView } from "./analyze/statistics-view.ts";
-import type { Evaluation } from "./frame.ts";
 import type { LockView } from "./lock-view.ts";
 import type { RangeSizes } from "./relation-size.ts";
 import type { SessionView } from "./session-view.ts";
@@ -112,12 +112,11 @@ export interface StatementContextOptions {
   readonly warn: (message: string) => void;
   /** As `InputContext` has it, under a context. */
   readonly requireDomain: (domainOid: number, datum: Datum, context: StatementContext) => void;
-  /** The same for a long text. */
-  readonly requireDomainInSteps: (domainOid: number, text: string, run: DomainRun) => Promise<void>;
-}
-
-export interface DomainRun extends Evaluation {
-  readonly context: StatementContext;
+  readonly domainSteps: (
+    domainOid: number,
+    datum: Datum,
+    context: StatementContext,
+  ) => Steps<void> | undefined;
 }
 
 /** Time and randomness, read again at each use. */
@@ -144,7 +143,7 @@ export class StatementContext implements EvalContext {
   readonly warn: (message: string) => void;
   readonly #world: World;
   readonly #requireDomain: StatementContextOptions["requireDomain"];
-  readonly #requireDomainInSteps: StatementContextOptions["requireDomainInSteps"];
+  readonly #domainSteps: StatementContextOptions["domainSteps"];
 
   constructor(options: StatementContextOptions) {
     this.format = options.format;
@@ -161,15 +160,15 @@ export class StatementContext implements EvalContext {
     this.warn = options.warn;
     this.#world = options.world;
     this.#requireDomain = options.requireDomain;
-    this.#requireDomainInSteps = options.requireDomainInSteps;
+    this.#domainSteps = options.domainSteps;
   }
 
   requireDomain(domainOid: number, datum: Datum): void {
     this.#requireDomain(domainOid, datum, this);
   }
 
-  requireDomainInSteps(domainOid: number, text: string, pacer: Evaluation["pacer"]): Promise<void> {
-    return this.#requireDomainInSteps(domainOid, text, { context: this, pacer });
+  domainSteps(domainOid: number, datum: Datum): Steps<void> | undefined {
+    return this.#domainSteps(domainOid, datum, this);
   }
 
   get cursorKey(): PreparedView["cursorKey"] {

@@ -4,7 +4,6 @@ import { readsColumn } from "#catalog/descriptor.ts";
 import type { ColumnDescriptor, IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { TableCheck } from "#sql/bind/query-plan.ts";
 import type { Expression } from "#sql/bind/expression.ts";
-import { isLongText } from "#sql/types/call-size.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import {
@@ -22,7 +21,7 @@ import { inSteps } from "./pacer.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { IndexCodec, StoredRow, TableCodec } from "./row-codec.ts";
 import type { StatementRun } from "./statement-run.ts";
-import { requireDomain, requireDomainInSteps } from "./user-types/domain-rules.ts";
+import { requireDomain } from "./user-types/domain-rules.ts";
 import type { NamedKey } from "./statement-writes.ts";
 import { changedCopies, changedKeys, TableCopies } from "./rewrite/table-copies.ts";
 import type { EncodedCopy } from "./rewrite/table-copies.ts";
@@ -191,11 +190,9 @@ export class TableWriter {
       const { slot = 0, domain = 0 } = this.#domains[at] ?? {};
       const value = row[slot] ?? null;
       if (before !== undefined && before[slot] === value) continue;
-      if (isLongText(value)) {
-        const rest = this.#requireDomains.bind(this, row, run, before, at + 1);
-        return requireDomainInSteps(run.catalog.snapshot, domain, value, run).then(rest);
-      }
-      requireDomain(domain, value, run);
+      const checking = requireDomain(domain, value, run);
+      if (checking !== undefined)
+        return checking.then(this.#requireDomains.bind(this, row, run, before, at + 1));
     }
     return undefined;
   }

@@ -172,6 +172,10 @@ const places: readonly (readonly [string, string] | readonly [string, string, st
   ["CHECK", fill, empty("CHECK (md5(v) <> '')")],
   ["domains of columns", fill, "CREATE TABLE u (id int, v checked)"],
   ["casts to domains", "SELECT count(v::checked) FROM t"],
+  [
+    "the elements of an array of a domain",
+    "SELECT cardinality(array_agg(rpad(v, 20000))::checked[]) FROM t",
+  ],
   ["entries of new rows", fill, `${empty("")}; CREATE INDEX ON u (md5(v))`],
   ["partial indexes", fill, `${empty("")}; CREATE INDEX ON u (id) WHERE md5(v) = ''`],
   ["entries of changed rows", "UPDATE u SET id = -id", indexed],

@@ -2,12 +2,13 @@ import type { CatalogSource } from "#catalog/catalog-source.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { BindCatalog } from "#sql/bind/bind-catalog.ts";
 import { functionsUnder } from "#sql/bind/extension.ts";
-import { StatementContext, type DomainRun } from "#sql/execute/statement-context.ts";
+import { StatementContext } from "#sql/execute/statement-context.ts";
 import type { PreparedView, SettingsView } from "#sql/execute/statement-context.ts";
-import { requireDomainInSteps, requireDomainOf } from "#sql/execute/user-types/domain-rules.ts";
+import { domainStepsOf, requireDomainOf } from "#sql/execute/user-types/domain-rules.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { CatalogLookup, InputContext } from "#sql/types/format-settings.ts";
 import type { SessionFacts } from "#sql/types/function.ts";
+import type { Steps } from "#sql/types/steps.ts";
 import { CatalogNames } from "./catalog-names.ts";
 import { setSetting, showSetting } from "./run-setting-statement.ts";
 import { SeededRandom } from "./seeded-random.ts";
@@ -82,7 +83,7 @@ export class SessionScope {
       world: this.#world,
       warn: this.#warn,
       requireDomain,
-      requireDomainInSteps: requireOfLongText,
+      domainSteps,
     });
   }
 
@@ -161,8 +162,12 @@ export class SessionScope {
   }
 }
 
-function requireOfLongText(domainOid: number, text: string, run: DomainRun): Promise<void> {
-  return requireDomainInSteps(run.context.snapshot, domainOid, text, run);
+function domainSteps(
+  domainOid: number,
+  datum: Datum,
+  context: StatementContext,
+): Steps<void> | undefined {
+  return domainStepsOf(context.snapshot, domainOid, datum, context);
 }
 
 function requireDomain(domainOid: number, datum: Datum, context: StatementContext): void {
@@ -186,5 +191,6 @@ function liveInputContext(state: SessionState, scope: SessionScope): InputContex
     requireDomain(domainOid, datum) {
       scope.context().requireDomain(domainOid, datum);
     },
+    domainSteps: (domainOid, datum) => scope.context().domainSteps(domainOid, datum),
   };
 }

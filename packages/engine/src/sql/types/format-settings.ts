@@ -1,5 +1,6 @@
 import type { Datum } from "./datum.ts";
 import type { NamedFunction } from "./io-functions.ts";
+import type { Steps } from "./steps.ts";
 
 /** The session settings that input and output of values depend on. */
 export interface FormatSettings {
@@ -79,6 +80,8 @@ export interface InputContext {
    * looked at before, as those of stored expressions have.
    */
   requireDomain?(domainOid: number, datum: Datum): void;
+  /** Does the same and gives undefined if that is quick; otherwise it gives the steps that do it. */
+  domainSteps?(domainOid: number, datum: Datum): Steps<void> | undefined;
 }
 
 /** For places that have no catalog, such as tests and background readers. */

@@ -301,7 +301,7 @@ class Changes {
     }
     const frame = new Frame(run, undefined, []);
     const value = defaultValue ? await evaluateOne(compileScalar(defaultValue), [], frame) : null;
-    if (type.domain !== undefined) requireDomain(type.domain, value, run);
+    if (type.domain !== undefined) await requireDomain(type.domain, value, run);
     if (value === null && column.notNull) throw containsNulls(table, column.name);
     if (value !== null) this.#filledIds.push(id);
     return this.#set(withColumn(table, column, encodeMissing(type.type.oid, value)));

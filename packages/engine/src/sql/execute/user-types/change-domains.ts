@@ -5,15 +5,15 @@ import type { ColumnDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { DomainDescriptor } from "#catalog/user-type.ts";
 import type { AlterDomainStatement, CreateDomainStatement } from "#sql/bind/domain-statements.ts";
-import { Frame } from "#sql/execute/frame.ts";
+import { Frame, type Evaluator } from "#sql/execute/frame.ts";
+import { evaluateOne } from "#sql/execute/operator.ts";
 import type { SchemaChangeOptions } from "#sql/execute/schema-change.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { tableRows } from "#sql/execute/table-rows.ts";
-import type { Datum } from "#sql/types/datum.ts";
+import { rowTicks } from "#sql/execute/ticks.ts";
 import { userTypeOf } from "#sql/types/user-type.ts";
 import { columnsHolding } from "./composite-values.ts";
 import { compileDomainCheck } from "./domain-rules.ts";
-import { eachPaced } from "#sql/execute/each-paced.ts";
 
 export async function createDomain(
   { domain }: CreateDomainStatement,
@@ -84,7 +84,13 @@ async function requireOfRows(
   rule: NonNullable<AlterDomainStatement["validates"]>,
   run: StatementRun,
 ): Promise<void> {
-  const breaks = breakerOf(domain, rule, run);
+  const test = {
+    evaluate: conditionOf(domain, rule, run),
+    suspends: false,
+    hasSteps: true,
+    rowWork: 1,
+  };
+  const frame = new Frame(run, undefined, []);
   const [condition, problem] =
     rule === "notNull"
       ? (["not_null_violation", "contains null values"] as const)
@@ -100,15 +106,17 @@ async function requireOfRows(
   for (const { table, column } of users) {
     const slot = table.columns.indexOf(column);
     for await (const rows of tableRows(table, run)) {
-      await eachPaced(rows, run.pacer, ({ row }) => {
-        if (!breaks(row[slot] ?? null)) return;
+      for (const { row } of rows) {
+        run.pacer.count(rowTicks);
+        const holds = evaluateOne(test, [row[slot] ?? null], frame);
+        if ((holds instanceof Promise ? await holds : holds) !== false) continue;
         const { schemaName: schema, name } = table;
         throw new SqlError(condition, `column "${column.name}" of table "${name}" ${problem}`, {
           schema,
           table: name,
           column: column.name,
         });
-      });
+      }
     }
   }
 }
@@ -129,15 +137,14 @@ function rowsWith(
   return owners.flatMap(({ id }) => columnsHolding(snapshot, id));
 }
 
-function breakerOf(
+/** Over a row that has the value alone. */
+function conditionOf(
   domain: DomainDescriptor,
   rule: NonNullable<AlterDomainStatement["validates"]>,
   run: StatementRun,
-): (value: Datum) => boolean {
-  if (rule === "notNull") return (value) => value === null;
+): Evaluator {
+  if (rule === "notNull") return ([value = null]) => value !== null;
   const check = domain.checks.find(({ name }) => name === rule.check);
   assert(check !== undefined, `domain ${domain.name} has no check ${rule.check}`);
-  const { condition } = compileDomainCheck(domain, check, run.catalog.snapshot);
-  const frame = new Frame(run, undefined, []);
-  return (value) => condition([value], frame) === false;
+  return compileDomainCheck(domain, check, run.catalog.snapshot).condition;
 }
