@@ -1,4 +1,4 @@
-import type { Steps } from "#sql/types/steps.ts";
+import type { Errand, Steps } from "#sql/types/steps.ts";
 import { KeptExpressions } from "./kept-expressions.ts";
 import { KeptViews } from "./views/kept-views.ts";
 
@@ -53,9 +53,11 @@ export class LongWork {
     const steps = start();
     for (; this.#stepsLeft > 0; this.#stepsLeft--) {
       const step = this.#next(steps);
-      if (step.done !== true) continue;
-      this.#results.set(name, { result: step.value });
-      return step.value;
+      if (step.done === true) {
+        this.#results.set(name, { result: step.value });
+        return step.value;
+      }
+      if (step.value !== undefined) return endAttempt(this.#finish(name, steps, step.value));
     }
     return endAttempt(this.#finish(name, steps));
   }
@@ -79,9 +81,11 @@ export class LongWork {
     }
   }
 
-  *#finish(name: string, steps: Steps<unknown>): Steps<void> {
+  /** `errand`: what the last of its steps has asked for. */
+  *#finish(name: string, steps: Steps<unknown>, errand?: Errand): Steps<void> {
+    if (errand !== undefined) yield errand;
     let step = this.#next(steps);
-    for (; step.done !== true; step = this.#next(steps)) yield;
+    for (; step.done !== true; step = this.#next(steps)) yield step.value;
     this.#results.set(name, { result: step.value });
   }
 

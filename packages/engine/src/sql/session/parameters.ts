@@ -4,6 +4,7 @@ import { parseBinary } from "#sql/types/binary-format.ts";
 import type { ClientEncoding } from "#sql/types/client-encoding.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
+import { withDomainsInSteps } from "#sql/types/domain-parts.ts";
 import { longInputMin, parseTextInSteps } from "#sql/types/long-input.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { parseText } from "#sql/types/text-format.ts";
@@ -84,8 +85,13 @@ function* readParametersInSteps(
     if (at % stepValues === stepValues - 1) yield;
     const bytes = request.parameters[at] ?? null;
     if (bytes === null) values.push(null);
-    else if (request.parameterFormats[at] === 1) values.push(readBinary(typeOid, bytes, context));
-    else {
+    else if (request.parameterFormats[at] === 1) {
+      values.push(
+        bytes.length < longInputMin
+          ? readBinary(typeOid, bytes, context)
+          : yield* readLongBinary(typeOid, bytes, context),
+      );
+    } else {
       const text = textOf(bytes, context);
       values.push(
         text.length < longInputMin
@@ -95,6 +101,14 @@ function* readParametersInSteps(
     }
   }
   return values;
+}
+
+function readLongBinary(
+  typeOid: number,
+  bytes: Uint8Array,
+  context: ParameterContext,
+): Steps<Datum> {
+  return withDomainsInSteps(() => readBinary(typeOid, bytes, context), context.inputContext);
 }
 
 function readBinary(typeOid: number, bytes: Uint8Array, context: ParameterContext): Datum {

@@ -2,6 +2,7 @@ import { errorOf, isSqlError, plainError, type PlainError } from "#base/errors.t
 import type { ThreadJob } from "#base/thread-job.ts";
 import { pack, rowsOfRuns, runOf, unpack, type Parcel } from "./datum-parcel.ts";
 import type { Datum, Row } from "./datum.ts";
+import { withDomainsInSteps } from "./domain-parts.ts";
 import type { FormatSettings } from "./format-settings.ts";
 import { addressOf, functionAt, type FunctionAddress } from "./function-address.ts";
 import type { EvalContext, ScalarFunction, SetReturningFunction } from "./function.ts";
@@ -102,7 +103,7 @@ export function* evaluateOnThread(
     // A function can make a document that nests deeper than a text may.
     if (!isSqlError(error)) throw error;
   }
-  return fn.evaluate(args, context);
+  return yield* withDomainsInSteps(() => fn.evaluate(args, context), context);
 }
 
 /** The same as `fn.rows`. */
@@ -112,5 +113,6 @@ export function* rowsOnThread(
   context: EvalContext,
 ): Steps<Iterable<Row>> {
   const result = yield* resultOnThread(fn, args, context);
-  return result?.kind === "rows" ? rowsOfRuns(result.runs) : fn.rows(args, context);
+  if (result?.kind === "rows") return rowsOfRuns(result.runs);
+  return yield* withDomainsInSteps(() => fn.rows(args, context), context);
 }

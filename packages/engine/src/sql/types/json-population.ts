@@ -1,6 +1,7 @@
 import { SqlError } from "#base/errors.ts";
 import { oids } from "./builtin-types.ts";
 import { Jsonb, SqlArray, SqlRecord, type Datum } from "./datum.ts";
+import { requireDomainOfPart } from "./domain-parts.ts";
 import type { InputContext } from "./format-settings.ts";
 import type { ResultColumn } from "./function.ts";
 import type { JsonForm } from "./json-form.ts";
@@ -37,7 +38,7 @@ export function populateRow<T extends Datum>(
       member === undefined
         ? null
         : readValue(form, member, { typeOid, typmod, key: name, before, context });
-    if (domain !== undefined) context.requireDomain?.(domain, value);
+    if (domain !== undefined) requireDomainOfPart(domain, value, context);
     return value;
   });
 }

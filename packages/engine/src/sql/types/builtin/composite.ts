@@ -2,6 +2,7 @@ import { SqlError, notSupported } from "#base/errors.ts";
 import type { BinaryReader } from "#sql/types/binary-reader.ts";
 import { SqlRecord } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
+import { requireDomainOfPart } from "#sql/types/domain-parts.ts";
 import type { Attribute, InputContext } from "#sql/types/format-settings.ts";
 import { splitRecordText } from "#sql/types/record-text.ts";
 import { defineType } from "#sql/types/sql-type.ts";
@@ -74,7 +75,7 @@ function fitted(
 ): Datum {
   const fit = typmod < 0 || datum === null ? undefined : type.modifier?.fit(typmod, false);
   const value = fit === undefined || datum === null ? datum : fit(datum);
-  if (domain !== undefined) context.requireDomain?.(domain, value);
+  if (domain !== undefined) requireDomainOfPart(domain, value, context);
   return value;
 }
 
