@@ -398,10 +398,9 @@ async function addGenerated(
   if (copied !== undefined) return copied;
   const slot = changed.columns.findIndex(({ id }) => id === lastVisible(changed).id);
   const generated = GeneratedColumns.of(changed);
-  const fill = (row: Row): Row => {
+  const fill = (row: Row): Row | Promise<Row> => {
     const filled = row.toSpliced(slot, 0, null);
-    generated?.fill(filled, run);
-    return filled;
+    return generated?.fillInSteps(filled, run)?.then(() => filled) ?? filled;
   };
   const table = await rewriteTable(before, changed, fill, options);
   if (lastVisible(table).notNull) await requireNoNulls(table, lastVisible(table), run);

@@ -2,9 +2,11 @@ import type { TableDescriptor } from "#catalog/descriptor.ts";
 import { generationOf } from "#sql/bind/generated-column.ts";
 import { indexContext } from "#sql/bind/index-binding.ts";
 import type { Datum } from "#sql/types/datum.ts";
+import type { Steps } from "#sql/types/steps.ts";
 import { compileExpression } from "./compile-expression.ts";
 import { evaluateInSteps, Frame, type Evaluator } from "./frame.ts";
 import { neverWaits } from "./index-values.ts";
+import { evaluationSteps } from "./long-calls.ts";
 import type { StatementRun } from "./statement-run.ts";
 
 interface GeneratedColumn {
@@ -35,12 +37,14 @@ export class GeneratedColumns {
     return hasSome ? new GeneratedColumns(table) : undefined;
   }
 
-  fill(row: Datum[], run: StatementRun): void {
+  /** As a part of other steps. */
+  *fillSteps(row: Datum[], run: StatementRun): Steps<void> {
     const frame = new Frame(run, undefined, [], indexContext);
-    for (const { slot, value } of this.#columns) row[slot] = value(row, frame);
+    for (const { slot, value } of this.#columns)
+      row[slot] = yield* evaluationSteps(value, row, frame);
   }
 
-  /** The same with long calls in steps. Undefined: there were none, and the row is filled. */
+  /** Undefined: there were no long calls, and the row is filled. */
   fillInSteps(row: Datum[], run: StatementRun, from = 0): Promise<void> | undefined {
     const frame = new Frame(run, undefined, [], indexContext);
     for (let at = from; at < this.#columns.length; at++) {

@@ -4,6 +4,7 @@ import type { Row } from "#sql/types/datum.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import type { Evaluation } from "./frame.ts";
 import type { IndexValues } from "./index-values.ts";
+import { inSteps } from "./pacer.ts";
 import type { IndexCodec, StoredEntry, TableCodec } from "./row-codec.ts";
 import type { NamedKey } from "./statement-writes.ts";
 
@@ -46,11 +47,17 @@ export class IndexEntries {
 
   /** Call it before `of` and `termsOf`: see `IndexValues.prepare`. Undefined: there is nothing to wait for. */
   prepare(row: Row, run: Evaluation): Promise<void> | undefined {
+    const steps = this.prepareSteps(row, run);
+    return steps && inSteps(steps, run.pacer);
+  }
+
+  /** The same as a part of other steps. */
+  prepareSteps(row: Row, run: Evaluation): Steps<void> | undefined {
     return this.#computed.length > 0 && row.some(isLongText) ? this.#prepare(row, run) : undefined;
   }
 
-  async #prepare(row: Row, run: Evaluation): Promise<void> {
-    for (const values of this.#computed) await values.prepare(row, run);
+  *#prepare(row: Row, run: Evaluation): Steps<void> {
+    for (const values of this.#computed) yield* values.prepareSteps(row, run);
   }
 
   /** Those in `plain`, in its order. Partial indexes may have none. */

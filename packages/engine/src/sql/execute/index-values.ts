@@ -3,9 +3,12 @@ import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import { isComputed } from "#sql/bind/bound-indexes.ts";
 import { expressionsOf, indexContext } from "#sql/bind/index-binding.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
+import type { Steps } from "#sql/types/steps.ts";
 import { compileExpression } from "./compile-expression.ts";
-import { evaluateInSteps, Frame } from "./frame.ts";
+import { Frame } from "./frame.ts";
 import type { Evaluation, Evaluator } from "./frame.ts";
+import { evaluationSteps } from "./long-calls.ts";
+import { inSteps } from "./pacer.ts";
 
 const noRow: Row = [];
 
@@ -45,25 +48,28 @@ export class IndexValues {
   }
 
   /** For a row with a long text, which is not changed afterwards: does the work of `of` beforehand, with long calls in steps. */
-  async prepare(row: Row, run: Evaluation): Promise<void> {
+  prepare(row: Row, run: Evaluation): Promise<void> {
+    return inSteps(this.prepareSteps(row, run), run.pacer);
+  }
+
+  /** The same as a part of other steps. */
+  *prepareSteps(row: Row, run: Evaluation): Steps<void> {
     const prepared = (this.#prepared ??= new WeakMap());
     try {
-      prepared.set(row, await this.#inSteps(row, new Frame(run, undefined, noRow, indexContext)));
+      prepared.set(row, yield* this.#steps(row, new Frame(run, undefined, noRow, indexContext)));
     } catch (error) {
       if (!(error instanceof SqlError)) throw error;
-      // This throws if the statement has been ended, which is no failure of the row.
-      await run.pacer.pace();
       prepared.set(row, error);
     }
   }
 
-  async #inSteps(row: Row, frame: Frame): Promise<Row | null> {
+  *#steps(row: Row, frame: Frame): Steps<Row | null> {
     const predicate = this.#predicate;
-    if (predicate !== undefined && (await evaluateInSteps(predicate, row, frame)) !== true)
+    if (predicate !== undefined && (yield* evaluationSteps(predicate, row, frame)) !== true)
       return null;
     const values: Datum[] = [...row];
     for (const expression of this.#expressions)
-      values.push(await evaluateInSteps(expression, row, frame));
+      values.push(yield* evaluationSteps(expression, row, frame));
     return values;
   }
 }

@@ -1,3 +1,4 @@
+import type { Eventual } from "#base/and-then.ts";
 import type { Clock, Runtime } from "#runtime/ports.ts";
 import type { Errand, Steps } from "#sql/types/steps.ts";
 import { batchRowsMax } from "./operator.ts";
@@ -145,4 +146,18 @@ export async function inSteps<Result>(
     const pause = step.value === undefined ? pacer.pace() : pacer.send(step.value);
     if (pause !== undefined) await pause;
   }
+}
+
+/** The same for work that mostly has a single step, and then needs no promise. */
+export function inStepsIfLong<Result>(
+  steps: Steps<Result>,
+  pacer: Pick<Pacer, "pace" | "send">,
+): Eventual<Result> {
+  const step = steps.next();
+  return step.done === true ? step.value : inSteps(continued(step.value, steps), pacer);
+}
+
+function* continued<Result>(first: Errand | undefined, rest: Steps<Result>): Steps<Result> {
+  yield first;
+  return yield* rest;
 }

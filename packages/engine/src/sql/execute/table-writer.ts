@@ -270,18 +270,27 @@ export class TableWriter {
     value: Uint8Array,
   ): EncodedRow | Promise<EncodedRow> {
     const key = this.codec.primaryKey(row);
-    const own = this.#indexes.of(row, key, run);
-    const copy =
-      value === noValue ? this.#copies?.encodeStored(row, run) : this.#copies?.encodeNew(row, run);
     const encoded = {
       row,
       primary: { key, name: keyString(key), value },
-      entries: copy === undefined ? own : [...own, ...copy.entries],
-      copies: copy?.entries ?? noEntries,
+      entries: this.#indexes.of(row, key, run),
+      copies: noEntries,
       terms: noEntries,
     };
-    // Copies have terms only if their rows do.
-    return this.#indexes.hasTerms ? this.#withTerms(encoded, copy, run) : encoded;
+    if (this.#copies !== undefined) return this.#withCopy(encoded, this.#copies, run);
+    return this.#indexes.hasTerms ? this.#withTerms(encoded, undefined, run) : encoded;
+  }
+
+  #withCopy(own: EncodedRow, copies: TableCopies, run: StatementRun): Eventual<EncodedRow> {
+    const { row, primary } = own;
+    const encoding =
+      primary.value === noValue ? copies.encodeStored(row, run) : copies.encodeNew(row, run);
+    return andThen<EncodedCopy | undefined, EncodedRow>(encoding, (copy) => {
+      const { entries = noEntries } = copy ?? {};
+      const encoded = { ...own, entries: [...own.entries, ...entries], copies: entries };
+      // Copies have terms only if their rows do.
+      return this.#indexes.hasTerms ? this.#withTerms(encoded, copy, run) : encoded;
+    });
   }
 
   async #withTerms(

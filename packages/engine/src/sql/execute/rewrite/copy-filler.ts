@@ -134,10 +134,12 @@ export class CopyFiller {
     const tested = copies.needPreparation
       ? await copies.test(row, this.#run, compileScalar)
       : undefined;
-    const copy = copies.copyOf(row, this.#run);
+    const copying = copies.copyOf(row, this.#run);
+    const copy = copying instanceof Promise ? await copying : copying;
     const broken = tested ?? copies.brokenRule(copy);
     if (broken !== undefined) throw this.#violation(broken);
-    const encoded = this.#copies.encode(copy, this.#run);
+    const encoding = copies.encode(copy, this.#run);
+    const encoded = encoding instanceof Promise ? await encoding : encoding;
     const entries = [...encoded.entries];
     const made = {
       copy,
@@ -176,7 +178,8 @@ export class CopyFiller {
     };
     for await (const rows of this.#stored(transaction, this.table.primaryIndex.id)) {
       for (const { key, value } of rows) {
-        const copy = this.#copies.encodeStored(this.#decoder.decode(key, value), this.#run);
+        const encoding = this.#copies.encodeStored(this.#decoder.decode(key, value), this.#run);
+        const copy = encoding instanceof Promise ? await encoding : encoding;
         if (copy === undefined) continue;
         copy.entries.forEach(count);
         if (this.#copies.hasTerms) await inSteps(copy.terms(count), this.#run.pacer);

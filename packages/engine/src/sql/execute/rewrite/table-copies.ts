@@ -1,3 +1,4 @@
+import type { Eventual } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
 import { equalBytes, keyString } from "#base/bytes.ts";
 import { isSqlError, type SqlError } from "#base/errors.ts";
@@ -12,6 +13,8 @@ import {
 } from "#catalog/successor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
+import type { EvalContext } from "#sql/types/function.ts";
+import { allSteps, type Steps } from "#sql/types/steps.ts";
 import { compileExpression } from "#sql/execute/compile-expression.ts";
 import {
   checkViolation,
@@ -22,7 +25,9 @@ import { Frame, type Evaluator } from "#sql/execute/frame.ts";
 import { GeneratedColumns } from "#sql/execute/generated-columns.ts";
 import { IndexEntries, type IndexEntry, type TermSteps } from "#sql/execute/index-entries.ts";
 import { neverWaits } from "#sql/execute/index-values.ts";
+import { evaluationSteps } from "#sql/execute/long-calls.ts";
 import { evaluateOne, type Compiled } from "#sql/execute/operator.ts";
+import { inStepsIfLong } from "#sql/execute/pacer.ts";
 import {
   missingDatum,
   tableCodec,
@@ -74,6 +79,8 @@ export class TableCopies {
   readonly #defaulted: readonly Placed[];
   /** The defaults that the copy of a row gets. */
   readonly #defaults = new WeakMap<Row, readonly Datum[]>();
+  /** Copies that have taken long, for the message of a duplicate key, which cannot wait. */
+  readonly #longCopies = new WeakMap<Row, Row>();
   /** Of the present table. */
   readonly #carriers: readonly Placed[];
   readonly #notNull: readonly Placed[];
@@ -153,7 +160,7 @@ export class TableCopies {
       for (const [at, { slot }] of empty.entries()) row[slot] = values[at] ?? null;
     }
     const broken = await this.test(row, run, compile);
-    if (broken !== undefined) throw this.#violation(broken, this.copyOf(row, run), run);
+    if (broken !== undefined) throw this.#violation(broken, await this.copyOf(row, run), run);
   }
 
   /**
@@ -169,7 +176,7 @@ export class TableCopies {
     const missing = this.#defaulted.find(({ column }, at) => column.notNull && values[at] === null);
     if (missing !== undefined) return { kind: "notNull", column: missing.column };
     if (this.#checkNames.length === 0 && this.successor.typeIds === undefined) return undefined;
-    const copy = this.copyOf(row, run, { heedsDomains: true });
+    const copy = await this.copyOf(row, run, { heedsDomains: true });
     const broken = this.brokenRule(copy);
     if (broken !== undefined) return broken;
     for (const { name, condition } of checks) {
@@ -181,20 +188,29 @@ export class TableCopies {
   }
 
   /** Throws what converting the row's values does. The rules of domains may depend on the time, so old rows are not held to them. */
-  copyOf(row: Row, run: StatementRun, { heedsDomains } = unheeding): Row {
-    const own = conversionContext(this.successor, run.context, () => this.originOf(row));
-    const requireDomain = (domain: number, datum: Datum) =>
-      run.context.requireDomain?.(domain, datum);
-    const frame = new Frame(run, undefined, [], heedsDomains ? { ...own, requireDomain } : own);
-    const copy: Datum[] = (this.#sources ??= this.#sourcesFor(run)).map((source) =>
-      typeof source === "number" ? (row[source] ?? null) : source(row, frame),
-    );
+  copyOf(row: Row, run: StatementRun, options = unheeding): Eventual<Row> {
+    return inStepsIfLong(this.#copySteps(row, run, options), run.pacer);
+  }
+
+  *#copySteps(row: Row, run: StatementRun, { heedsDomains } = unheeding): Steps<Row> {
+    const { context } = run;
+    const own = conversionContext(this.successor, context, () => this.originOf(row));
+    const frame = new Frame(run, undefined, [], heedsDomains ? withDomains(own, context) : own);
+    const sources = (this.#sources ??= this.#sourcesFor(run));
+    const copy = new Array<Datum>(sources.length);
+    for (let slot = 0; slot < sources.length; slot++) {
+      const source = sources[slot] as number | Evaluator;
+      copy[slot] =
+        typeof source === "number"
+          ? (row[source] ?? null)
+          : yield* evaluationSteps(source, row, frame);
+    }
     const defaults = this.#defaults.get(row) ?? [];
     for (const [at, { slot }] of this.#defaulted.entries()) copy[slot] = defaults[at] ?? null;
-    this.#generated?.fill(copy, run);
+    if (this.#generated !== undefined) yield* this.#generated.fillSteps(copy, run);
     if (!heedsDomains) return copy;
     for (const { slot, column } of this.#domains)
-      requireDomain(column.domain ?? 0, copy[slot] ?? null);
+      yield* context.domainSteps?.(column.domain ?? 0, copy[slot] ?? null) ?? [];
     return copy;
   }
 
@@ -225,11 +241,16 @@ export class TableCopies {
   }
 
   /** Only entries of new keys are unique: the others are kept apart by their rows. */
-  encode(
-    copy: Row,
-    run: StatementRun,
-    value = this.#areStored ? this.codec.value(copy) : noValue,
-  ): EncodedCopy {
+  encode(copy: Row, run: StatementRun): Eventual<EncodedCopy> {
+    return inStepsIfLong(this.#encodeSteps(copy, run, this.#areStored), run.pacer);
+  }
+
+  *#encodeSteps(copy: Row, run: StatementRun, withValue: boolean): Steps<EncodedCopy> {
+    const valueSteps = withValue ? this.codec.valueSteps(copy) : undefined;
+    let value: Uint8Array = noValue;
+    if (withValue) value = valueSteps === undefined ? this.codec.value(copy) : yield* valueSteps;
+    const preparing = this.#indexes.prepareSteps(copy, run);
+    if (preparing !== undefined) yield* preparing;
     const { primary } = this.codec;
     const key = this.codec.primaryKey(copy);
     const isNew = ({ index }: IndexCodec): boolean => isNewKey(this.successor, index);
@@ -247,18 +268,35 @@ export class TableCopies {
   }
 
   /** For a row that is to be written. Its copy has to be possible, and to satisfy the constraints. */
-  encodeNew(row: Row, run: StatementRun): EncodedCopy {
-    const copy = this.copyOf(row, run);
+  encodeNew(row: Row, run: StatementRun): Eventual<EncodedCopy> {
+    const encoding = inStepsIfLong(this.#newSteps(row, run), run.pacer);
+    return encoding instanceof Promise ? this.#keepLong(row, encoding) : encoding;
+  }
+
+  *#newSteps(row: Row, run: StatementRun): Steps<EncodedCopy> {
+    const copy = yield* this.#copySteps(row, run);
     const broken = this.brokenRule(copy);
     if (broken !== undefined) throw this.#violation(broken, copy, run);
-    return this.encode(copy, run);
+    return yield* this.#encodeSteps(copy, run, this.#areStored);
+  }
+
+  async #keepLong(row: Row, encoding: Promise<EncodedCopy>): Promise<EncodedCopy> {
+    const encoded = await encoding;
+    this.#longCopies.set(row, encoded.copy);
+    return encoded;
   }
 
   /** For a row that is there. Undefined: there cannot be a copy of it. The copy's value is left out. */
-  encodeStored(row: Row, run: StatementRun): EncodedCopy | undefined {
+  encodeStored(row: Row, run: StatementRun): Eventual<EncodedCopy | undefined> {
+    return inStepsIfLong(this.#storedSteps(row, run), run.pacer);
+  }
+
+  /** A cancel is thrown by whoever takes the steps, and so is never taken for a row without a copy. */
+  *#storedSteps(row: Row, run: StatementRun): Steps<EncodedCopy | undefined> {
     try {
-      const copy = this.copyOf(row, run);
-      return this.brokenRule(copy) === undefined ? this.encode(copy, run, noValue) : undefined;
+      const copy = yield* this.#copySteps(row, run);
+      if (this.brokenRule(copy) !== undefined) return undefined;
+      return yield* this.#encodeSteps(copy, run, false);
     } catch (error) {
       if (isSqlError(error)) return undefined;
       throw error;
@@ -267,7 +305,8 @@ export class TableCopies {
 
   /** 23505 for a new key that another row has. */
   keyViolation({ codec }: Pick<IndexEntry, "codec">, row: Row, run: StatementRun): SqlError {
-    return uniqueViolation(this.codec.table, codec.index, this.copyOf(row, run), run);
+    const copy = this.#longCopies.get(row) ?? allSteps(this.#copySteps(row, run));
+    return uniqueViolation(this.codec.table, codec.index, copy, run);
   }
 
   #violation(broken: BrokenRule, copy: Row, run: StatementRun): SqlError {
@@ -276,6 +315,15 @@ export class TableCopies {
       ? notNullViolation(table, broken.column, copy, run.context)
       : checkViolation(table, broken.name, copy, run.context);
   }
+}
+
+/** The context of a conversion, with the rules of domains as the statement has them. */
+function withDomains(own: EvalContext, statement: EvalContext): EvalContext {
+  return {
+    ...own,
+    requireDomain: (domain, datum) => statement.requireDomain?.(domain, datum),
+    domainSteps: (domain, datum) => statement.domainSteps?.(domain, datum),
+  };
 }
 
 type Compile = (expression: Expression) => Compiled;

@@ -1,0 +1,94 @@
+import { expect, onTestFinished, test, vi } from "vitest";
+import { CopyFiller } from "#sql/execute/rewrite/copy-filler.ts";
+import type { ScalarFunction } from "#sql/types/function.ts";
+import { textFunctions } from "#sql/types/functions-text.ts";
+import { SessionlessContext } from "#sql/types/sessionless-context.ts";
+import { openSplitTable } from "#testing/split-table.ts";
+
+/** 270,002 for a text of three characters. */
+const length = (value: string): string => `length(quote_literal(repeat(${value}, 90000)))`;
+
+/** Begins a change as a job and holds it before its first row. `calls` counts those of quote_literal, by where they are made. */
+async function heldIn(change: string, before = "SELECT") {
+  const { time, run, connect, checkIndexes } = await openSplitTable({
+    seed: 1,
+    statements: [
+      "CREATE TABLE t (id int PRIMARY KEY, x text)",
+      "INSERT INTO t SELECT g, CASE g WHEN 1 THEN 'abc' WHEN 2 THEN 'abcd' END FROM generate_series(1, 20) g",
+      before,
+    ],
+    knobs: { schemaChangeJobRows: 10 },
+  });
+  const fn = textFunctions.find(({ name }) => name === "quote_literal") as ScalarFunction;
+  const { evaluate } = { ...fn };
+  const calls = { onLoop: 0, onThread: 0 };
+  const spy = vi.spyOn(fn, "evaluate").mockImplementation((args, context) => {
+    calls[context instanceof SessionlessContext ? "onThread" : "onLoop"]++;
+    return evaluate(args, context);
+  });
+  let release = (): void => undefined;
+  const held = new Promise<void>((resolve) => (release = resolve));
+  const fill = vi.spyOn(CopyFiller.prototype, "fill");
+  fill.mockImplementation(async function (this: CopyFiller, ...args) {
+    await held;
+    return this.fill(...args);
+  });
+  onTestFinished(() => void vi.restoreAllMocks());
+  const answered = (await connect(2))(`ALTER TABLE t ${change}`);
+  expect(await time.runUntil(() => fill.mock.calls.length > 0, 10_000)).toBe(true);
+  const finish = async (): Promise<void> => {
+    fill.mockRestore();
+    release();
+    expect(await time.run(answered)).toBe("ALTER TABLE");
+    expect(calls.onThread).toBeGreaterThan(0);
+    expect(calls.onLoop).toBe(0);
+    spy.mockRestore();
+    await checkIndexes();
+  };
+  return { run, finish };
+}
+
+test.each([
+  { what: "a conversion", change: `ALTER x TYPE int USING ${length("x")}`, shown: "x" },
+  {
+    what: "a generated column",
+    change: `ADD g int GENERATED ALWAYS AS (${length("x")}) STORED`,
+    shown: "g",
+  },
+  {
+    what: "a domain",
+    before: `CREATE DOMAIN d AS text CHECK (${length("VALUE")} > 0)`,
+    change: "ALTER x TYPE d",
+    shown: length("x"),
+  },
+  {
+    what: "an index of the copies",
+    before: "CREATE INDEX ON t ((length(quote_literal(x)))) WHERE length(x) > 9",
+    change: "ALTER x TYPE text USING repeat(x, 90000)",
+    shown: "length(x) + 2",
+  },
+])(
+  "a job and the writers beside it make long calls on a thread: $what",
+  async ({ before, change, shown }) => {
+    const { run, finish } = await heldIn(change, before);
+    expect(await run("INSERT INTO t VALUES (0, 'abcde'), (-1, 'abc')")).toBe("INSERT 0 2");
+    expect(await run("UPDATE t SET x = 'abcdef' WHERE id = 0")).toBe("UPDATE 1");
+    expect(await run("DELETE FROM t WHERE id = -1")).toBe("DELETE 1");
+    await finish();
+    expect(await run(`SELECT ${shown} FROM t WHERE id < 3 ORDER BY id`)).toContain(
+      "\n540002\n270002\n360002\nSELECT 3",
+    );
+  },
+);
+
+test("a writer is told of a long conversion that fails, or that gives a key twice", async () => {
+  const { run, finish } = await heldIn(
+    `ALTER x TYPE int USING 900000 / (${length("x")} - 450002)`,
+    "ALTER TABLE t ADD UNIQUE (x)",
+  );
+  expect(await run("INSERT INTO t VALUES (0, 'abcde')")).toContain("ERROR: 22012");
+  expect(await run("INSERT INTO t VALUES (0, 'abcdef'), (-1, 'uvwxyz')")).toMatch(
+    /ERROR: 23505 .*Key \(x\)=\(10\)/s,
+  );
+  await finish();
+});
