@@ -2,8 +2,9 @@ import { beforeAll, beforeEach, expect, test } from "vitest";
 import { SqlError } from "#base/errors.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import { callJob } from "#sql/types/call-job.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
-import { SqlClient, runText } from "#testing/sql-client.ts";
+import { CollectingSink, SqlClient, runText } from "#testing/sql-client.ts";
 import type { Session } from "./protocol.ts";
 
 /* Calls on long values go to a thread. A node that has none makes them in one go, and shows what they have to give. */
@@ -16,6 +17,8 @@ let session: Session;
 let threadless: Session;
 
 const onThread: Runtime["onThread"] = (job, request, signal) => {
+  // A long text is parsed on a thread, too.
+  if (job !== callJob) return simulated.onThread(job, request, signal);
   jobCount++;
   if (whileBusy === undefined) return simulated.onThread(job, request, signal);
   return new Promise((_resolve, reject) => {
@@ -31,6 +34,8 @@ async function open(runtime: Runtime): Promise<Session> {
     `CREATE TABLE t (id int PRIMARY KEY, k int, v text);
     INSERT INTO t VALUES (1, 1, 'ab '), (2, 1, 'a''b'), (3, 1, NULL), (4, 1, 'ä😀 ');
     CREATE TYPE mood AS ENUM ('sad', 'glad');
+    CREATE DOMAIN quoted AS text CHECK (length(quote_literal(VALUE)) = 270002);
+    CREATE TYPE pair AS (v quoted, n int);
     CREATE EXTENSION citext`,
   );
   expect(error).toBeUndefined();
@@ -47,11 +52,24 @@ beforeEach(() => {
   whileBusy = undefined;
 });
 
-async function outcomeOf(text: string, of = session): Promise<unknown> {
+/** A value of the domain `quoted`, and a text as long that is none. */
+const [kept, refused] = ["ab ".repeat(90_000), "a'b".repeat(90_000)];
+
+/** `copied` is what a COPY reads. */
+async function outcomeOf(text: string, of = session, copied = ""): Promise<unknown> {
   await runText(of, "BEGIN");
-  const { error, results } = await runText(of, text);
-  await runText(of, "ROLLBACK");
-  return error === undefined ? results.at(-1)?.rows : `${error.code} ${error.message}`;
+  const sink = new CollectingSink(of);
+  sink.copyInput = [Buffer.from(copied)];
+  try {
+    await of.simpleQuery(text, sink);
+    return sink.results.at(-1)?.rows;
+  } catch (error) {
+    if (!(error instanceof SqlError)) throw error;
+    const line = error.fields.where?.match(/line \d+/) ?? [];
+    return [error.code, error.message, ...line].join(" ");
+  } finally {
+    await runText(of, "ROLLBACK");
+  }
 }
 
 const long = (value = "v"): string => `repeat(${value}, 90000)`;
@@ -114,6 +132,40 @@ test.each([
     `CREATE DOMAIN d AS text CHECK (length(quote_literal(VALUE)) = 270002); SELECT length(${long()}::d) FROM t WHERE id < 2`,
   ],
   [
+    "a domain in an array",
+    `SELECT cardinality(ARRAY[NULL, ${long()}]::quoted[]) FROM t WHERE id < 2`,
+  ],
+  [
+    "a column with arrays of a domain",
+    `CREATE TABLE u (a quoted[]); INSERT INTO u VALUES ('{"${kept}"}') RETURNING cardinality(a)`,
+  ],
+  [
+    "a domain over arrays",
+    `CREATE DOMAIN d AS text[] CHECK (length(quote_literal(VALUE[1])) > 0); SELECT cardinality(ARRAY[${long()}]::d) FROM t WHERE id < 2`,
+  ],
+  [
+    "a domain whose condition makes a long value",
+    `CREATE DOMAIN d AS text CHECK (${holds("VALUE")}); CREATE TABLE u (v d); INSERT INTO u VALUES ('ab ') RETURNING v`,
+  ],
+  ["a domain in ROW", `SELECT (ROW(${long()}, id)::pair).n FROM t WHERE id < 2`],
+  ["a domain in the literal of a row", `SELECT ('("${kept}",7)'::pair).n`],
+  [
+    "a domain in the literal of an inserted row",
+    `CREATE TABLE u (p pair); INSERT INTO u VALUES ('("${kept}",7)'), ('(,8)') RETURNING (p).n`,
+  ],
+  [
+    "ALTER DOMAIN",
+    `CREATE DOMAIN d AS text; ${withLongText("ALTER TABLE u ALTER v TYPE d")}; ALTER DOMAIN d ADD CHECK (quote_literal(VALUE) > ''); SELECT 1`,
+  ],
+  [
+    "the domain of a new column",
+    `${withLongText("")}; ALTER TABLE u ADD w quoted DEFAULT ${long("'ab '")}; SELECT length(w) FROM u`,
+  ],
+  [
+    "a new generated column",
+    `${withLongText("")}; ALTER TABLE u ADD g int GENERATED ALWAYS AS (length(quote_literal(v))) STORED; SELECT g FROM u`,
+  ],
+  [
     "CREATE INDEX",
     `${withLongText("")}; CREATE INDEX ON u ((length(quote_literal(v)))); SELECT id FROM u WHERE length(quote_literal(v)) = 270002`,
   ],
@@ -128,6 +180,59 @@ test.each([
   const outcome = await outcomeOf(text);
   expect(outcome).toBeInstanceOf(Array);
   expect(outcome).toEqual(await outcomeOf(text, threadless));
+});
+
+test.each([
+  [
+    "WHERE",
+    "CREATE TABLE u (v text); COPY u FROM STDIN WHERE length(quote_literal(v)) = 270002; SELECT left(v, 2) FROM u",
+    `${refused}\n${kept}\nx\n`,
+    [["ab"]],
+  ],
+  [
+    "a WHERE that fails",
+    "CREATE TABLE u (v text); COPY u FROM STDIN WHERE 1 / (length(quote_literal(v)) - 270002) = 0",
+    `${refused}\n${kept}\n`,
+    "22012 division by zero line 2",
+  ],
+  [
+    "a domain in a row",
+    "CREATE TABLE u (p pair); COPY u FROM STDIN",
+    `("${kept}",1)\n("${refused}",2)\n`,
+    '23514 value for domain quoted violates check constraint "quoted_check" line 2',
+  ],
+])("a long call of COPY goes to a thread, and a cancel ends it: %s", async (_, text, data, end) => {
+  expect(await outcomeOf(text, session, data)).toEqual(end);
+  whileBusy = () => session.cancel(new SqlError("query_canceled", "canceled"));
+  expect(await outcomeOf(text, session, data)).toMatch(/^57014 canceled/);
+});
+
+test.each([
+  ["a cast", (field: string) => `('("' || ${field} || '",1)')::pair`],
+  ["an array of rows", (field: string) => `('{"(' || ${field} || ',1)"}')::pair[]`],
+  ["JSON", (field: string) => `json_populate_record(NULL::pair, json_build_object('v', ${field}))`],
+])("the domains in a row that is read on the event loop get a thread: %s", async (_, read) => {
+  const text = (id: number) => `SELECT num_nulls(${read(long())}) FROM t WHERE id = ${id}`;
+  const jobsFor = async (statement: string, outcome: unknown): Promise<number> => {
+    jobCount = 0;
+    expect(await outcomeOf(statement)).toEqual(outcome);
+    return jobCount;
+  };
+  const unchecked = `ALTER DOMAIN quoted DROP CONSTRAINT quoted_check; ${text(1)}`;
+  expect(await jobsFor(text(1), [["0"]])).toBe((await jobsFor(unchecked, [["0"]])) + 1);
+  expect(await outcomeOf(text(2))).toMatch(/^23514/);
+});
+
+test("a long field that its domain refuses is reported before a later one that cannot be read", async () => {
+  const text = (field: string) => `SELECT $$("${field}",x)$$::pair`;
+  expect(await outcomeOf(text(refused))).toMatch(/^23514/);
+  expect(await outcomeOf(text(kept))).toMatch(/^22P02/);
+});
+
+test("each element of an array has the results of its own calls", async () => {
+  const text = `SELECT cardinality(array_agg(${long()} ORDER BY id)::quoted[]) FROM t WHERE id < 3`;
+  expect(await outcomeOf(text)).toMatch(/^23514/);
+  expect(jobCount).toBe(2);
 });
 
 const document = `('[' || repeat('{"a":1.50,"b":null},', 6000) || id || ']')`;

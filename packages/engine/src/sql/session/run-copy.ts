@@ -1,18 +1,21 @@
+import type { Eventual } from "#base/and-then.ts";
 import { isSqlError } from "#base/errors.ts";
 import type { CopyFormat } from "#sql/bind/copy-format.ts";
 import type { OutputColumn } from "#sql/bind/query-plan.ts";
 import type { CopyFromStatement, CopyToStatement, BoundStatement } from "#sql/bind/statement.ts";
-import { compileExpression } from "#sql/execute/compile-expression.ts";
-import { compileCopyInto } from "#sql/execute/compile-plan.ts";
+import { compileCopyInto, compileScalar } from "#sql/execute/compile-plan.ts";
 import { finishWrites } from "#sql/execute/foreign-keys/enforce.ts";
 import { refersToItself } from "#sql/execute/foreign-keys/reference.ts";
 import { Frame } from "#sql/execute/frame.ts";
-import { neverWaits } from "#sql/execute/index-values.ts";
-import type { Batch, Operator } from "#sql/execute/operator.ts";
+import { evaluateNow, type Batch, type Compiled, type Operator } from "#sql/execute/operator.ts";
+import { inStepsIfLong } from "#sql/execute/pacer.ts";
 import type { RowSource } from "#sql/execute/statement-run.ts";
 import { clientEncoding } from "#sql/types/client-encoding.ts";
-import type { Row } from "#sql/types/datum.ts";
+import type { Datum, Row } from "#sql/types/datum.ts";
+import { withDomainsInSteps } from "#sql/types/domain-parts.ts";
 import { textFormatter } from "#sql/types/text-format.ts";
+import { itemTypeOf } from "#sql/types/type.ts";
+import { isComposite } from "#sql/types/user-type.ts";
 import { BinaryCopyInput, binaryCopyEnd, binaryCopyHeader, binaryCopyRow } from "./copy-binary.ts";
 import { placeCopyError } from "./copy-error.ts";
 import { TextCopyInput, type CopyInput } from "./copy-input.ts";
@@ -81,8 +84,9 @@ class ClientRows implements Operator, RowSource {
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
     const { run } = frame;
-    const { columns, format } = this.#statement;
-    const isWanted = this.#filter(frame);
+    const { columns, format, condition } = this.#statement;
+    const filter = condition && compileScalar(condition);
+    const hasFields = columns.some(({ type }) => isComposite(itemTypeOf(type.oid) ?? type.oid));
     const { inputContext, settings, signal } = this.#state;
     const isBinary = format.kind === "binary";
     const encoding = format.encoding ?? settings.value("client_encoding");
@@ -104,9 +108,13 @@ class ClientRows implements Operator, RowSource {
         const turn = run.pacer.paceAfter(rowTicks);
         if (turn !== undefined) await turn;
         try {
-          const step = rows.next();
+          const reading = hasFields ? this.#nextWithFields(rows, input, frame) : rows.next();
+          const step = reading instanceof Promise ? await reading : reading;
           if (step.done === true) break;
-          if (!isWanted(step.value, input)) continue;
+          if (filter !== undefined) {
+            const isWanted = this.#test(filter, step.value, input, frame);
+            if ((isWanted instanceof Promise ? await isWanted : isWanted) !== true) continue;
+          }
           batch.push(step.value);
           this.#numbers.add(input.lineNumber);
           if (input.line !== undefined) this.#lines.push(input.line);
@@ -136,18 +144,32 @@ class ClientRows implements Operator, RowSource {
     if (failure !== undefined) throw failure;
   }
 
-  /** Whether the condition of WHERE is true for a row that has just been read. */
-  #filter(frame: Frame): (row: Row, input: CopyInput) => boolean {
-    const { condition, plan } = this.#statement;
-    if (condition === undefined) return () => true;
-    const evaluate = compileExpression(condition, neverWaits);
-    return (row, { lineNumber, line }) => {
-      try {
-        return evaluate(row, frame) === true;
-      } catch (error) {
-        throw placeCopyError(error, plan.table.name, lineNumber, line);
-      }
-    };
+  /** For rows with composite values, whose fields may have domains. */
+  #nextWithFields(
+    rows: Iterator<Row>,
+    input: CopyInput,
+    { pacer }: Frame,
+  ): Eventual<IteratorResult<Row>> {
+    const steps = withDomainsInSteps(() => rows.next(), this.#state.inputContext);
+    return this.#inLine(inStepsIfLong(steps, pacer), input);
+  }
+
+  /** The condition of WHERE, for a row that has just been read. */
+  #test(filter: Compiled, row: Row, input: CopyInput, frame: Frame): Eventual<Datum> {
+    try {
+      return this.#inLine(evaluateNow(filter, row, frame), input);
+    } catch (error) {
+      return this.#failInLine(input, error);
+    }
+  }
+
+  /** If the work has to be waited for, its failure names the present line. */
+  #inLine<Result>(work: Eventual<Result>, input: CopyInput): Eventual<Result> {
+    return work instanceof Promise ? work.catch(this.#failInLine.bind(this, input)) : work;
+  }
+
+  #failInLine({ lineNumber, line }: CopyInput, error: unknown): never {
+    throw placeCopyError(error, this.#statement.plan.table.name, lineNumber, line);
   }
 
   /** These rows are in; what goes wrong with one of them later has only the number of its line. */
