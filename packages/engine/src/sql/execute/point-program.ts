@@ -8,6 +8,7 @@ import { longValueMin } from "#sql/types/text-steps.ts";
 import { compileExpression, type ExpressionCompiler } from "./compile-expression.ts";
 import { endAttempt, SuspendedSubquery, type Evaluator, type Frame } from "./frame.ts";
 import { writeKeyColumn } from "./key-datum.ts";
+import { valueIfQuick } from "./long-calls.ts";
 import type { RowDecoder, TableCodec } from "./row-codec.ts";
 import { tableCodec } from "./row-codec.ts";
 
@@ -23,33 +24,42 @@ export class PointProgram {
   readonly #filter: Evaluator | undefined;
   readonly #projections: readonly Evaluator[];
   readonly #writer = new KeyWriter();
-  /** It has calls that operators would make in steps. */
-  #hasLongCalls = false;
-  /** Nobody could tell that the operators make its calls again. */
-  readonly #isRepeatable: boolean;
+  /** Its key has calls that operators would make in steps. */
+  readonly #hasLongKey: boolean;
+  /** So has its filter or its select list. */
+  readonly #hasLongCalls: boolean;
+  /** Operators begin anew after a long call, so no volatile call may have been made before one. */
+  readonly mayBeLeft: boolean;
 
   constructor(statement: PointSelect, compiler: Omit<ExpressionCompiler, "noteLongCall">) {
-    const noteLongCall = (): void => void (this.#hasLongCalls = true);
-    const compile = (expression: Expression): Evaluator =>
-      compileExpression(expression, { ...compiler, noteLongCall });
+    const expressions: Expression[] = [];
+    let upToLongCall = 0;
+    const noteLongCall = (): void => void (upToLongCall = expressions.length);
+    const compile = (expression: Expression): Evaluator => {
+      expressions.push(expression);
+      return compileExpression(expression, { ...compiler, noteLongCall });
+    };
     this.table = statement.table;
     this.#codec = tableCodec(statement.table);
     this.#key = statement.key.map(compile);
+    this.#hasLongKey = upToLongCall > 0;
     this.#decoder = this.#codec.decoder(statement.columnIds);
     this.#filter = statement.filter === undefined ? undefined : compile(statement.filter);
     this.#projections = statement.projections.map(compile);
-    const { key, filter, projections } = statement;
-    this.#isRepeatable =
-      this.#hasLongCalls &&
-      ![...key, ...(filter === undefined ? [] : [filter]), ...projections].some(callsVolatile);
+    this.#hasLongCalls = upToLongCall > this.#key.length;
+    this.mayBeLeft = !expressions.slice(0, upToLongCall).some(callsVolatile);
   }
 
-  /** The row's key; undefined when a null makes sure that there is none. */
-  key(frame: Frame): Uint8Array | undefined {
+  /** The row's key; undefined when a null makes sure that there is none. "long": as with `row`. */
+  key(frame: Frame): Uint8Array | undefined | "long" {
     const writer = this.#writer.reset(this.#codec.primary.start);
     const { columns } = this.#codec.primary;
     for (let at = 0; at < this.#key.length; at++) {
-      const value = this.#key[at]?.(frame.row, frame) ?? null;
+      const part = this.#key[at] as Evaluator;
+      const value = this.#hasLongKey
+        ? valueIfQuick(part, frame.row, frame)
+        : part(frame.row, frame);
+      if (value === undefined) return "long";
       const column = columns[at];
       if (value === null || column === undefined) return undefined;
       writeKeyColumn(writer, column.codec, value);
@@ -62,7 +72,7 @@ export class PointProgram {
     if (!this.#hasLongCalls) return this.#row(key, value, frame);
     // To decode such a row twice would take longer than the operators do.
     if (value.length >= longValueMin) return "long";
-    frame.takesSteps = this.#isRepeatable;
+    frame.takesSteps = true;
     try {
       return this.#row(key, value, frame);
     } catch (error) {
@@ -85,7 +95,7 @@ export class PointProgram {
   }
 }
 
-/** Undefined when the statement is no plain read or has subqueries in it, which need to wait. */
+/** Undefined when the statement is no plain read or may need to wait: for a subquery, or for a long call after a volatile one. */
 export function compilePointStatement(statement: PointStatement): PointProgram | undefined {
   if (statement.kind !== "pointSelect") return undefined;
   let suspends = false;
@@ -98,5 +108,5 @@ export function compilePointStatement(statement: PointStatement): PointProgram |
       suspends = true;
     },
   });
-  return suspends ? undefined : program;
+  return suspends || !program.mayBeLeft ? undefined : program;
 }

@@ -218,7 +218,8 @@ export class ScanOperator implements Operator {
     }
   }
 
-  #single(key: Uint8Array | undefined, frame: Frame): Eventual<readonly Row[]> {
+  #single(key: Eventual<Uint8Array | undefined>, frame: Frame): Eventual<readonly Row[]> {
+    if (key instanceof Promise) return key.then((made) => this.#single(made, frame));
     this.#reads(frame).scans++;
     if (key === undefined) return [];
     return andThen(this.#fetch([key], frame), ([row]) =>

@@ -96,12 +96,13 @@ export class RangeMaker {
     );
   }
 
-  /** Where there is one key that needs no waiting, what makes it. That gives none if one of its values is null. */
-  get singleKey(): ((frame: Frame) => Uint8Array | undefined) | undefined {
+  /** Where there is one key that needs no subquery, what makes it. That gives none if one of its values is null. */
+  get singleKey(): ((frame: Frame) => Eventual<Uint8Array | undefined>) | undefined {
     const [only] = this.#alternatives;
     const isSingle = this.isPoints && this.#alternatives.length === 1 && this.#anyOf === undefined;
     if (!isSingle || only === undefined || only.suspends) return undefined;
-    return (frame) => this.#keyOf(only.makeSync(frame.row, frame));
+    const keyOf = (values: readonly Datum[]) => this.#keyOf(values);
+    return (frame) => andThen(only.makeNow(frame.row, frame), keyOf);
   }
 
   #keyOf(values: readonly Datum[]): Uint8Array | undefined {

@@ -82,6 +82,14 @@ const withLongText = (before: string): string =>
 test.each([
   ["a select list", `SELECT ${holds()} FROM t`],
   ["a read by primary key", `SELECT ${holds()} FROM t WHERE id = 1`],
+  [
+    "a read by primary key with volatile calls",
+    `SELECT setseed(0); SELECT random(), ${holds()}, random() FROM t WHERE id = 1`,
+  ],
+  [
+    "a read by primary key that ends with a volatile call",
+    `SELECT setseed(0); SELECT ${holds()}, random() FROM t WHERE id = 1`,
+  ],
   ["constants", `SELECT ${holds("'ab '")}, ${holds("'abcd'")}`],
   [
     "constants under a CASE",
@@ -303,6 +311,22 @@ test("a long call on a parameter is left to the run, though it would choose a pl
     "PREPARE p (text) AS SELECT id FROM t WHERE length(quote_literal($1)) = 270002 OR id = 1";
   expect(await outcomeOf(`${prepare}; EXECUTE p (${long("'ab '")})`)).toHaveLength(4);
   expect(jobCount).toBeGreaterThan(0);
+});
+
+test.each(["SELECT k FROM t WHERE id = $", "UPDATE t SET k = 1 WHERE id = $ RETURNING k"])(
+  "a long call that gives the primary key goes to a thread: %s",
+  async (text) => {
+    const statement = text.replace("$", () => "length(quote_literal($1)) - 270001");
+    const prepare = `DEALLOCATE ALL; PREPARE p (text) AS ${statement}`;
+    expect(await outcomeOf(`${prepare}; EXECUTE p ('${kept}')`)).toEqual([["1"]]);
+    expect(jobCount).toBe(1);
+  },
+);
+
+test("a volatile call before a long one is made once in a read by primary key", async () => {
+  const text = (value: string) =>
+    `SELECT setseed(0); SELECT random(), length(quote_literal(${value})) > 0 FROM t WHERE id = 1`;
+  expect(await outcomeOf(text(long()))).toEqual(await outcomeOf(text("v")));
 });
 
 test("ANY of an array has its nulls where a long value takes it in steps", async () => {

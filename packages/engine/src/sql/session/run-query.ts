@@ -238,6 +238,7 @@ async function runPoint(
   let isFound: boolean | undefined;
   try {
     const key = point.key(frame);
+    if (key === "long") return undefined;
     if (key === undefined) {
       await run.verifyCatalog(tablePrefix(point.table.id));
     } else {
@@ -279,8 +280,9 @@ export function runPointNow(
     run = newRun(state, parameters);
     const frame = new Frame(run, undefined, []);
     const key = point.key(frame);
-    const found = key === undefined ? undefined : run.getNow(key);
-    if (key === undefined || found === undefined) return false;
+    if (key === undefined || key === "long") return false;
+    const found = run.getNow(key);
+    if (found === undefined) return false;
     const value = found[0];
     isFound = value !== undefined;
     const row = value === undefined ? undefined : point.row(key, value, frame);
