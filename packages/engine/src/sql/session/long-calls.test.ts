@@ -1,4 +1,4 @@
-import { beforeAll, beforeEach, expect, test } from "vitest";
+import { beforeAll, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { SqlError } from "#base/errors.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
@@ -36,7 +36,7 @@ async function open(runtime: Runtime): Promise<Session> {
     CREATE TYPE mood AS ENUM ('sad', 'glad');
     CREATE DOMAIN quoted AS text CHECK (length(quote_literal(VALUE)) = 270002);
     CREATE TYPE pair AS (v quoted, n int);
-    CREATE EXTENSION citext`,
+    CREATE EXTENSION citext; CREATE EXTENSION pg_trgm`,
   );
   expect(error).toBeUndefined();
   return opened;
@@ -267,6 +267,22 @@ test.each([
   const text = `SET LOCAL DateStyle = German; SELECT ${value} FROM t WHERE id < 2`;
   expect(await outcomeOf(text)).toEqual(await outcomeOf(text, threadless));
   expect(jobCount).toBeGreaterThan(0);
+});
+
+test.each([
+  ["%", "similarity_threshold"],
+  ["%>", "word_similarity_threshold"],
+])("%s has the session's %s on a thread", async (operator, setting) => {
+  const answers = vi.spyOn(callJob, "run");
+  onTestFinished(() => answers.mockRestore());
+  const text = (threshold: number) =>
+    `SET LOCAL pg_trgm.${setting} = ${threshold}; SELECT repeat(v, 20000) ${operator} 'abc' FROM t WHERE id < 2`;
+  expect(await outcomeOf(text(0.1))).toEqual([["t"]]);
+  expect(await outcomeOf(text(0.9))).toEqual([["f"]]);
+  expect(answers.mock.results).toMatchObject([
+    { value: { kind: "value" } },
+    { value: { kind: "value" } },
+  ]);
 });
 
 test("each call is made once, however often its expression is begun anew", async () => {

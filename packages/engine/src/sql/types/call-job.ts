@@ -6,7 +6,7 @@ import { withDomainsInSteps } from "./domain-parts.ts";
 import type { FormatSettings } from "./format-settings.ts";
 import { addressOf, functionAt, type FunctionAddress } from "./function-address.ts";
 import type { EvalContext, ScalarFunction, SetReturningFunction } from "./function.ts";
-import { SessionlessContext } from "./sessionless-context.ts";
+import { SessionlessContext, type ShownSettings } from "./sessionless-context.ts";
 import { allSteps, onThread, stepLength, type Steps } from "./steps.ts";
 
 /* A call of a function on another thread. Where that cannot be done, the caller makes the call itself. */
@@ -15,6 +15,7 @@ interface CallRequest {
   readonly address: FunctionAddress;
   readonly args: readonly Parcel[];
   readonly format: FormatSettings;
+  readonly shown: ShownSettings | undefined;
 }
 
 type CallResult =
@@ -32,8 +33,8 @@ const declined: CallAnswer = { kind: "declined" };
 
 export const callJob: ThreadJob<CallRequest, CallAnswer> = {
   name: "call",
-  run({ address, args, format }) {
-    const context = new SessionlessContext(format);
+  run({ address, args, format, shown }) {
+    const context = new SessionlessContext(format, shown);
     try {
       const values = args.map((parcel) => allSteps(unpack(parcel)));
       const answer = answerTo(address, values, context);
@@ -78,13 +79,15 @@ function answerTo(address: FunctionAddress, args: Row, context: EvalContext): Ca
 function* resultOnThread(
   fn: ScalarFunction | SetReturningFunction,
   values: Row,
-  { format }: EvalContext,
+  { format, settings }: EvalContext,
 ): Steps<CallResult | undefined> {
   const address = addressOf(fn);
   if (address === undefined) return undefined;
   const args: Parcel[] = [];
   for (const value of values) args.push(yield* pack(value));
-  const answer = yield* onThread(callJob, { address, args, format });
+  const shown =
+    fn.settingNames && new Map(fn.settingNames.map((name) => [name, settings?.show(name)]));
+  const answer = yield* onThread(callJob, { address, args, format, shown });
   if (answer?.kind === "failed") throw errorOf(answer.error);
   if (answer?.kind === "tooLarge") throw new RangeError(answer.message);
   return answer?.kind === "declined" ? undefined : answer;

@@ -3,7 +3,7 @@ import { oids } from "./builtin-types.ts";
 import { bool, float4, scalar, text, textArray } from "./define.ts";
 import type { Extension } from "./extensions.ts";
 import type { EvalContext } from "./function.ts";
-import { similarity, trigramsOf, wordSimilarity } from "./trigrams.ts";
+import { similarity, spendPatienceOn, trigramsOf, wordSimilarity } from "./trigrams.ts";
 
 /** The settings from which on texts count as similar, with their defaults. */
 export const thresholds = {
@@ -22,7 +22,9 @@ export function thresholdOf(name: ThresholdName, context: EvalContext | undefine
 function rememberingLast(): typeof trigramsOf {
   let last = { value: "", trigrams: trigramsOf("") };
   return (value) => {
-    if (value !== last.value) last = { value, trigrams: trigramsOf(value) };
+    // Whether a call goes to a thread must not depend on the call before it.
+    if (value === last.value) spendPatienceOn(value);
+    else last = { value, trigrams: trigramsOf(value) };
     return last.trigrams;
   };
 }
@@ -44,7 +46,10 @@ const stable = { volatility: "stable" } as const;
 function test(measure: Measure, threshold: ThresholdName) {
   const isSimilar = (left: string, right: string, context: EvalContext): boolean =>
     measure(left, right) >= thresholdOf(threshold, context);
-  return (name: string) => scalar(name, [text, text], bool, isSimilar, stable);
+  return (name: string) => ({
+    ...scalar(name, [text, text], bool, isSimilar, stable),
+    settingNames: [threshold],
+  });
 }
 
 function distance(measure: Measure) {

@@ -68,6 +68,8 @@ interface FunctionSignature {
   readonly returnType: number;
   /** Its answer depends on which schemas and tables there are. */
   readonly readsCatalog?: boolean;
+  /** The names of the session's settings that it reads. They go along when it is called on a thread. */
+  readonly settingNames?: readonly string[];
   /** Statements may call it from this version of the cluster on. Absent: from the first. */
   readonly sinceClusterVersion?: number;
 }

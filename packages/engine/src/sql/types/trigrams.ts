@@ -1,5 +1,6 @@
 // oxlint-disable typescript/no-non-null-assertion -- every index is in bounds, and these loops see each character of a text
 import { SqlError } from "#base/errors.ts";
+import { spendPatience } from "./patience.ts";
 
 /*
  * A word is a run of letters and digits. It is made small and gets two blanks before it and one behind; any three neighbouring
@@ -12,6 +13,11 @@ const wordCharacter = /[\p{Alphabetic}\p{Nd}]/u;
 /** A call on so many characters takes up to a fifth of a second. */
 const comparedLengthMax = 250_000;
 const stepsMax = 5_000_000;
+
+/** To find the trigram of a character takes as long as up to 16 steps of a search. */
+export function spendPatienceOn(text: string): void {
+  spendPatience(16 * text.length);
+}
 
 /** Character by character, so that a part of a text stays a part of it: Σ is σ at a word's end too, and İ is one letter. */
 function folded(text: string): string {
@@ -96,7 +102,10 @@ export class TrigramCursor {
 }
 
 function comparedCursor(text: string): TrigramCursor {
-  if (text.length <= comparedLengthMax) return new TrigramCursor(text);
+  if (text.length <= comparedLengthMax) {
+    spendPatienceOn(text);
+    return new TrigramCursor(text);
+  }
   throw new SqlError("program_limit_exceeded", "text is too long to be compared by its trigrams", {
     detail: `It may have ${comparedLengthMax} characters.`,
   });
