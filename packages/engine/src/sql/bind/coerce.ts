@@ -230,6 +230,7 @@ function applyModifier(
     volatility: "immutable",
     evaluate: (args) => convert(args[0] ?? null),
     unary: convert,
+    fitsItems: isArrayType(oid) ? { typmod: target.typmod, isExplicit } : undefined,
     binary: undefined,
     specialise: undefined,
   };

@@ -255,6 +255,8 @@ test.each([
   `md5(jsonb_strip_nulls(${document}::jsonb)::text)`,
   `md5(array_to_string(array_fill(date '2020-01-02' + id, '{70000}'), ','))`,
   `md5(('{' || repeat('1.0,', 70000) || id || '}')::numeric[]::text)`,
+  `(array_fill(id / 3.0, '{70000}')::numeric(9, 2)[])[70000]`,
+  `(array_fill(v::varchar, '{70000}')::varchar(1)[])[70000]`,
   // The catalog is not there, so the thread gives this one back.
   `md5(array_to_string(array_fill('glad'::mood, ARRAY[70000 + id]), ','))`,
   `${long()}::int`,
@@ -283,6 +285,12 @@ test.each([
     { value: { kind: "value" } },
     { value: { kind: "value" } },
   ]);
+});
+
+test("the items of a long array are not cut on a thread unless the cast says so", async () => {
+  const text = `CREATE TABLE u (a varchar(1)[]); INSERT INTO u SELECT array_fill(v::varchar, '{70000}') FROM t WHERE id < 2`;
+  expect(await outcomeOf(text)).toBe("22001 value too long for type character varying(1)");
+  expect(jobCount).toBe(1);
 });
 
 test("each call is made once, however often its expression is begun anew", async () => {

@@ -55,6 +55,7 @@ export function callSizesOf(fn: ScalarFunction | SetReturningFunction): CallSize
   if (copying.has(name) || fn.volatility === "volatile" || fn.readsCatalog === true)
     return undefined;
   if (hasParts(argTypes[0] ?? 0)) {
+    if (fn.kind === "scalar" && fn.fitsItems !== undefined) return ofParts;
     const isCast = fn.kind === "scalar" && fn.isPlainCast === true && mayBeLong(fn.returnType);
     return isCast || writingParts.has(name) ? ofParts : undefined;
   }

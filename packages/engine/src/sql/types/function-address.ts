@@ -7,6 +7,12 @@ import { originOf } from "./specialise.ts";
 /** How another thread of the same release finds a function. */
 export type FunctionAddress =
   | { readonly kind: "cast"; readonly sourceOid: number; readonly targetOid: number }
+  | {
+      readonly kind: "fit";
+      readonly oid: number;
+      readonly typmod: number;
+      readonly isExplicit: boolean;
+    }
   | { readonly kind: "named"; readonly signature: string; readonly call: CallTypes | undefined };
 
 let bySignature: ReadonlyMap<string, SqlFunction> | undefined;
@@ -33,6 +39,8 @@ export function addressOf(fn: SqlFunction): FunctionAddress | undefined {
   if (fn.kind === "scalar" && fn.isPlainCast === true) {
     return { kind: "cast", sourceOid: fn.argTypes[0] ?? 0, targetOid: fn.returnType };
   }
+  if (fn.kind === "scalar" && fn.fitsItems !== undefined)
+    return { kind: "fit", oid: fn.returnType, ...fn.fitsItems };
   const { open = fn, call } = originOf(fn) ?? {};
   const signature = signatureOf(open);
   return named(signature) === open ? { kind: "named", signature, call } : undefined;
@@ -41,6 +49,10 @@ export function addressOf(fn: SqlFunction): FunctionAddress | undefined {
 export function functionAt(address: FunctionAddress): SqlFunction | undefined {
   if (address.kind === "cast") {
     const cast = bindCast(address.sourceOid, { oid: address.targetOid, typmod: -1 }, "explicit");
+    return cast === "same" ? undefined : cast;
+  }
+  if (address.kind === "fit") {
+    const cast = bindCast(address.oid, address, address.isExplicit ? "explicit" : "assignment");
     return cast === "same" ? undefined : cast;
   }
   const open = named(address.signature);

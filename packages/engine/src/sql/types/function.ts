@@ -96,6 +96,8 @@ export interface ScalarFunction extends FunctionSignature {
     | undefined;
   /** It is the cast between its two types, and does nothing else. */
   readonly isPlainCast?: boolean;
+  /** It fits each item of an array to this modifier, and does nothing else. */
+  readonly fitsItems?: { readonly typmod: number; readonly isExplicit: boolean } | undefined;
   /** For polymorphic functions: the function for one call's types. Resolution has already done it. */
   readonly specialise: ((call: CallTypes) => ScalarFunction) | undefined;
 }
