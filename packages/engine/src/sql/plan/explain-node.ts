@@ -4,6 +4,7 @@ import type { IndexDescriptor } from "#catalog/descriptor.ts";
 import { deparse, deparseAggregate, deparseSortKey } from "#sql/bind/deparse.ts";
 import type { DeparseStyle } from "#sql/bind/deparse.ts";
 import type { Expression, Subquery } from "#sql/bind/expression.ts";
+import { partsOf } from "#sql/bind/expression-parts.ts";
 import { sameExpression, someExpression } from "#sql/bind/expression-walk.ts";
 import { indexOperandText } from "#sql/bind/index-text.ts";
 import { inputsOf, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
@@ -11,6 +12,7 @@ import type { JoinPlan, QueryPlan, ScanPlan, TermSearch } from "#sql/bind/query-
 import type { ExplainOptions } from "#sql/bind/statement.ts";
 import { windowOrder } from "#sql/bind/window-reach.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
+import type { Steps } from "#sql/types/steps.ts";
 
 /**
  * One line of EXPLAIN with what hangs below it. Projections and filters are shown at the node
@@ -41,19 +43,45 @@ export interface ExplainChild {
   readonly node: ExplainNode;
 }
 
-export function describePlan(plan: QueryPlan, options: ExplainOptions): ExplainNode {
-  return new PlanDescriber(options, countRelations(plan) > 1).node(plan);
+export function* describePlan(plan: QueryPlan, options: ExplainOptions): Steps<ExplainNode> {
+  const describer = new PlanDescriber(options, countRelations(plan) > 1);
+  yield* describer.writeParts(plan);
+  return describer.node(plan);
 }
 
 class PlanDescriber {
   readonly #options: ExplainOptions;
   /** With one relation in the whole plan its columns need no qualifier. */
   readonly #hasSeveralRelations: boolean;
+  /** The texts of the parts of large expressions. */
+  readonly #written = new Map<Expression, string>();
   #subplanCount = 0;
 
   constructor(options: ExplainOptions, hasSeveralRelations: boolean) {
     this.#options = options;
     this.#hasSeveralRelations = hasSeveralRelations;
+  }
+
+  /** Does most of the work of `node` beforehand for large expressions, one part in each step. */
+  *writeParts(plan: QueryPlan): Steps<void> {
+    const ahead = [plan];
+    const noteSubquery = (one: Expression): boolean => {
+      if (one.kind === "subquery") ahead.push(one.plan);
+      return false;
+    };
+    for (let next = ahead.pop(); next !== undefined; next = ahead.pop()) {
+      const expressions: Expression[] = [];
+      mapOwnExpressions(next, (expression) => (expressions.push(expression), expression));
+      for (const input of inputsOf(next)) ahead.push(input);
+      for (const expression of expressions) {
+        someExpression(expression, noteSubquery);
+        yield;
+        for (const part of partsOf(expression)) {
+          this.#written.set(part, this.#show(part));
+          yield;
+        }
+      }
+    }
   }
 
   node(plan: QueryPlan): ExplainNode {
@@ -465,6 +493,7 @@ class PlanDescriber {
         ? column.name
         : `${quoteIdentifier(column.table)}.${quoteIdentifier(column.name)}`,
     bareIntegers: true,
+    replace: (expression) => this.#written.get(expression),
     subquery: (subquery) =>
       subquery.mode === "exists"
         ? "EXISTS(SubPlan)"

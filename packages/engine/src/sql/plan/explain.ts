@@ -1,6 +1,7 @@
 import type { ExplainOptions } from "#sql/bind/statement.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
+import type { Steps } from "#sql/types/steps.ts";
 import { nameTypesInSql } from "#sql/types/type-names.ts";
 import { explainDocument } from "./explain-document.ts";
 import { documentFormats } from "./explain-formats.ts";
@@ -45,14 +46,16 @@ export type RowEstimate = (plan: QueryPlan) => number;
  * The rows of EXPLAIN: one per line in the text format, one with the whole document in the others.
  * `figures.run` is present for ANALYZE. The context has the names of types that users have made.
  */
-export function explain(
+export function* explain(
   plan: QueryPlan,
   options: ExplainOptions,
   figures: { readonly run: ExplainRun | undefined; readonly estimate: RowEstimate },
   context?: InputContext,
-): readonly string[] {
-  const described = describePlan(plan, options);
+): Steps<readonly string[]> {
+  const described = yield* describePlan(plan, options);
+  yield;
   const root = context === undefined ? described : withTypeNames(described, context);
+  yield;
   return options.format === "text"
     ? explainText(root, options, figures)
     : [documentFormats[options.format](explainDocument(root, options, figures))];

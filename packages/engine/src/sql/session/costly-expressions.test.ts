@@ -334,6 +334,18 @@ test.each([
   expect(turns - turnsForQuick).toBeGreaterThanOrEqual(rowCount / 4);
 });
 
+test("EXPLAIN writes a large expression in steps, as it writes each of its parts", async () => {
+  const terms = Array.from({ length: 1_200 }, (_, at) => `(k < ${at})`).join(" OR ");
+  const query = `SELECT 1 FROM t WHERE ${terms}`;
+  const [, planningTurns] = await withTurns(query, "DELETE FROM t");
+  const [, turns] = await withTurns(`EXPLAIN ${query}`, "");
+  expect(turns - planningTurns).toBeGreaterThanOrEqual(1_000);
+  expect(await run(`EXPLAIN (COSTS OFF) ${query}`)).toEqual([
+    ["Seq Scan on t"],
+    [`  Filter: (${terms})`],
+  ]);
+});
+
 test("a volatile call beside a long one is made once", async () => {
   const drawn = (text: string) =>
     withTurns(`SELECT setseed(0); SELECT random() + 0 * length(${text}) FROM u`, long);

@@ -57,7 +57,8 @@ export async function runExplain(
       }
     });
   }
-  const lines = explain(plan, options, { run, estimate }, state.inputContext);
+  const writing = explain(plan, options, { run, estimate }, state.inputContext);
+  const lines = await inSteps(writing, state.newPacer());
   await sendRows(
     invocation,
     bound.columns ?? textColumns(["QUERY PLAN"]),
