@@ -1,3 +1,4 @@
+import { andThen, type Eventual } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
 import { equalBytes } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
@@ -15,7 +16,6 @@ import type { SortedEntries } from "./spill/sorted-entries.ts";
 import type { StatementRun } from "./statement-run.ts";
 import { termsPerStep } from "./index-entries.ts";
 import { rowTicks } from "./ticks.ts";
-import { eachPaced } from "./each-paced.ts";
 
 /** Rows that are read in one go. */
 const batchRows = 500;
@@ -111,6 +111,13 @@ export class IndexFiller {
     return this.#indexCodec.valuesOf(row, this.#run);
   }
 
+  /** Returns a promise only for a row with a long text. */
+  #valuesInSteps(row: Datum[]): Eventual<Row | undefined> {
+    const { computed } = this.#indexCodec;
+    if (computed === undefined || !row.some(isLongText)) return this.#valuesOf(row);
+    return computed.prepare(row, this.#run).then(() => this.#valuesOf(row));
+  }
+
   /**
    * Writes the present entry of a row whose entry was found to be another row's. Throws 23505 if both rows have that key;
    * otherwise one of them has changed meanwhile.
@@ -120,7 +127,7 @@ export class IndexFiller {
     const stored = await transaction.get(key);
     if (stored === undefined) return;
     const row = this.#codec.rowDecoder.decode(key, stored);
-    const values = this.#valuesOf(row);
+    const values = await this.#valuesInSteps(row);
     if (values === undefined) return;
     const entry = this.#codec.indexEntry(this.#indexCodec, values, key);
     const there = await transaction.get(entry.key);
@@ -140,7 +147,7 @@ export class IndexFiller {
     const { table, index } = this;
     const { rowDecoder } = this.#codec;
     const needsEntry = ({ key, value }: StoredRow) =>
-      this.#valuesOf(rowDecoder.decode(key, value)) !== undefined;
+      andThen(this.#valuesInSteps(rowDecoder.decode(key, value)), (values) => values !== undefined);
     const wanted = await this.#count(
       transaction,
       indexSpan(table.id, table.primaryIndex.id),
@@ -185,15 +192,17 @@ export class IndexFiller {
   async #count(
     transaction: KvTransaction,
     span: Span,
-    counts: (row: StoredRow) => boolean,
+    counts: (row: StoredRow) => Eventual<boolean>,
   ): Promise<number> {
     let count = 0;
-    const add = (row: StoredRow): void => {
-      if (counts(row)) count++;
-    };
     for (let rest: Span | undefined = span; rest !== undefined;) {
       const chunk = await transaction.scan(rest, { rowsMax: batchRows });
-      await eachPaced(chunk.rows, this.#run.pacer, add);
+      for (const row of chunk.rows) {
+        const isCounted = counts(row);
+        if (isCounted instanceof Promise ? await isCounted : isCounted) count++;
+        const turn = this.#run.pacer.paceAfter(rowTicks);
+        if (turn !== undefined) await turn;
+      }
       ({ rest } = chunk);
       const pause = this.#run.pacer.pace();
       if (pause !== undefined) await pause;

@@ -8,9 +8,8 @@ import { openSplitTable } from "#testing/split-table.ts";
 /** 270,002 for a text of three characters. */
 const length = (value: string): string => `length(quote_literal(repeat(${value}, 90000)))`;
 
-/** Begins a change as a job and holds it before its first row. `calls` counts those of quote_literal, by where they are made. */
-async function heldIn(change: string, before = "SELECT") {
-  const { time, run, connect, checkIndexes } = await openSplitTable({
+function open(before: string) {
+  return openSplitTable({
     seed: 1,
     statements: [
       "CREATE TABLE t (id int PRIMARY KEY, x text)",
@@ -19,13 +18,28 @@ async function heldIn(change: string, before = "SELECT") {
     ],
     knobs: { schemaChangeJobRows: 10 },
   });
+}
+
+/** Watches quote_literal until the result is called, which expects that threads have made all of its calls. */
+function watchCalls(): () => void {
   const fn = textFunctions.find(({ name }) => name === "quote_literal") as ScalarFunction;
   const { evaluate } = { ...fn };
-  const calls = { onLoop: 0, onThread: 0 };
+  const places = new Set<string>();
   const spy = vi.spyOn(fn, "evaluate").mockImplementation((args, context) => {
-    calls[context instanceof SessionlessContext ? "onThread" : "onLoop"]++;
+    places.add(context instanceof SessionlessContext ? "thread" : "event loop");
     return evaluate(args, context);
   });
+  onTestFinished(() => void vi.restoreAllMocks());
+  return () => {
+    spy.mockRestore();
+    expect([...places]).toEqual(["thread"]);
+  };
+}
+
+/** Begins a change as a job and holds it before its first row. */
+async function heldIn(change: string, before = "SELECT") {
+  const { time, run, connect, checkIndexes } = await open(before);
+  const expectThreads = watchCalls();
   let release = (): void => undefined;
   const held = new Promise<void>((resolve) => (release = resolve));
   const fill = vi.spyOn(CopyFiller.prototype, "fill");
@@ -33,16 +47,13 @@ async function heldIn(change: string, before = "SELECT") {
     await held;
     return this.fill(...args);
   });
-  onTestFinished(() => void vi.restoreAllMocks());
   const answered = (await connect(2))(`ALTER TABLE t ${change}`);
   expect(await time.runUntil(() => fill.mock.calls.length > 0, 10_000)).toBe(true);
   const finish = async (): Promise<void> => {
     fill.mockRestore();
     release();
     expect(await time.run(answered)).toBe("ALTER TABLE");
-    expect(calls.onThread).toBeGreaterThan(0);
-    expect(calls.onLoop).toBe(0);
-    spy.mockRestore();
+    expectThreads();
     await checkIndexes();
   };
   return { run, finish };
@@ -91,4 +102,14 @@ test("a writer is told of a long conversion that fails, or that gives a key twic
     /ERROR: 23505 .*Key \(x\)=\(10\)/s,
   );
   await finish();
+});
+
+test("the job of a unique partial index counts its rows with long calls on a thread", async () => {
+  const { run, checkIndexes } = await open("UPDATE t SET x = repeat(x, 90000)");
+  const expectThreads = watchCalls();
+  const index = "ON t (id) WHERE x IS NOT NULL AND length(quote_literal(x)) > 300000";
+  expect(await run(`CREATE UNIQUE INDEX ${index}`)).toBe("CREATE INDEX");
+  expectThreads();
+  expect(await run("SHOW JOBS")).toContain("succeeded");
+  await checkIndexes();
 });
