@@ -2,6 +2,7 @@ import { SqlError } from "#base/errors.ts";
 import type { Node } from "#sql/parse/ast.ts";
 import type { ListItem, LongList } from "#sql/parse/long-list.ts";
 import { oids } from "#sql/types/builtin-types.ts";
+import { callSizesOf, evaluateIfQuick, isShort, shareOf } from "#sql/types/call-size.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import type { Environment } from "./environment.ts";
@@ -29,7 +30,7 @@ export function plainDatum(item: ListItem, { type, typmod }: TypeRef): Datum | u
   return isText ? item : undefined;
 }
 
-/** The value of an expression that only converts a constant. What fails is left to fail when it is run. */
+/** The value of an expression that only converts a constant. What fails, or takes long, is left to the run. */
 export function computedValue(expression: Expression, context: EvalContext): Datum | undefined {
   if (expression.kind === "constant") return expression.value;
   if (expression.kind !== "call" || expression.fn.volatility !== "immutable") return undefined;
@@ -41,7 +42,11 @@ export function computedValue(expression: Expression, context: EvalContext): Dat
     values.push(value);
   }
   try {
-    return expression.fn.evaluate(values, context);
+    const { fn } = expression;
+    const sizes = values.every(isShort) ? undefined : callSizesOf(fn);
+    return sizes === undefined
+      ? fn.evaluate(values, context)
+      : evaluateIfQuick(fn, values, shareOf(values, sizes), context);
   } catch (error) {
     if (error instanceof SqlError) return undefined;
     throw error;

@@ -95,6 +95,14 @@ test.each([
     "constants under a CASE",
     `SELECT CASE 2 WHEN 1 THEN ${holds("'ab '")} ELSE ${holds("'abcd'")} END`,
   ],
+  [
+    "constants of a long VALUES",
+    `CREATE TABLE u (n int); INSERT INTO u VALUES ${"(1000000), ".repeat(1_000)}(length(quote_literal(${long("'ab '")}))); SELECT min(n) FROM u`,
+  ],
+  [
+    "constants of a long IN",
+    `SELECT id + 270001 IN (${"1000000, ".repeat(1_000)}length(quote_literal(${long("'ab '")}))) FROM t`,
+  ],
   ["a filter of an index scan", `SELECT id FROM t WHERE id > 0 AND ${holds()}`],
   ["a filter of a whole table", `SELECT id FROM t WHERE k = 1 AND ${holds()}`],
   ["an aggregate over columns", `SELECT count(${holds()}), bool_and(${holds()}) FROM t`],
@@ -230,6 +238,28 @@ test.each([
   expect(await jobsFor(text(1), [["0"]])).toBe((await jobsFor(unchecked, [["0"]])) + 1);
   expect(await outcomeOf(text(2))).toMatch(/^23514/);
 });
+
+test.each([0, 1] as const)(
+  "the domains in a parameter's row get a thread: format %i",
+  async (format) => {
+    const { results } = await runText(session, "SELECT 'quoted'::regtype::oid");
+    const int = (value: number) => Buffer.from(Int32Array.of(value).buffer).swap32();
+    const oid = Number(results[0]?.rows[0]?.[0]);
+    const bind = async (field: string): Promise<void> => {
+      const binary = [int(2), int(oid), int(field.length), Buffer.from(field), int(23), int(-1)];
+      const parameters = [format === 0 ? Buffer.from(`("${field}",)`) : Buffer.concat(binary)];
+      await session.parse("", "SELECT $1::pair", []);
+      try {
+        await session.bind({ portal: "", statement: "", parameterFormats: [format], parameters });
+      } finally {
+        await session.sync();
+      }
+    };
+    await bind(kept);
+    expect(jobCount).toBe(1);
+    await expect(bind(refused)).rejects.toThrow("quoted_check");
+  },
+);
 
 test("a long field that its domain refuses is reported before a later one that cannot be read", async () => {
   const text = (field: string) => `SELECT $$("${field}",x)$$::pair`;
