@@ -1,3 +1,4 @@
+import type { Eventual } from "#base/and-then.ts";
 import type { Clock, Runtime } from "#runtime/ports.ts";
 import type { Errand, Steps } from "#sql/types/steps.ts";
 import { batchRowsMax } from "./operator.ts";
@@ -92,11 +93,6 @@ export class Pacer {
     return (this.#ticksLeft -= ticks) <= 0 && this.#look() ? this.pace() : undefined;
   }
 
-  /** Counts work, and says whether to call `pace` now. */
-  isDueAfter(ticks: number): boolean {
-    return (this.#ticksLeft -= ticks) <= 0 && this.#look();
-  }
-
   #look(): boolean {
     const nowMs = this.#clock.monotonicMs();
     if (this.#firstLookMs === undefined) this.#firstLookMs = nowMs;
@@ -150,4 +146,18 @@ export async function inSteps<Result>(
     const pause = step.value === undefined ? pacer.pace() : pacer.send(step.value);
     if (pause !== undefined) await pause;
   }
+}
+
+/** The same for work that mostly has a single step, and then needs no promise. */
+export function inStepsIfLong<Result>(
+  steps: Steps<Result>,
+  pacer: Pick<Pacer, "pace" | "send">,
+): Eventual<Result> {
+  const step = steps.next();
+  return step.done === true ? step.value : inSteps(continued(step.value, steps), pacer);
+}
+
+function* continued<Result>(first: Errand | undefined, rest: Steps<Result>): Steps<Result> {
+  yield first;
+  return yield* rest;
 }

@@ -4,7 +4,6 @@ import { readsColumn } from "#catalog/descriptor.ts";
 import type { ColumnDescriptor, IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { TableCheck } from "#sql/bind/query-plan.ts";
 import type { Expression } from "#sql/bind/expression.ts";
-import { isLongText } from "#sql/types/call-size.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import {
@@ -22,7 +21,7 @@ import { inSteps } from "./pacer.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { IndexCodec, StoredRow, TableCodec } from "./row-codec.ts";
 import type { StatementRun } from "./statement-run.ts";
-import { requireDomain, requireDomainInSteps } from "./user-types/domain-rules.ts";
+import { requireDomain } from "./user-types/domain-rules.ts";
 import type { NamedKey } from "./statement-writes.ts";
 import { changedCopies, changedKeys, TableCopies } from "./rewrite/table-copies.ts";
 import type { EncodedCopy } from "./rewrite/table-copies.ts";
@@ -191,11 +190,9 @@ export class TableWriter {
       const { slot = 0, domain = 0 } = this.#domains[at] ?? {};
       const value = row[slot] ?? null;
       if (before !== undefined && before[slot] === value) continue;
-      if (isLongText(value)) {
-        const rest = this.#requireDomains.bind(this, row, run, before, at + 1);
-        return requireDomainInSteps(run.catalog.snapshot, domain, value, run).then(rest);
-      }
-      requireDomain(domain, value, run);
+      const checking = requireDomain(domain, value, run);
+      if (checking !== undefined)
+        return checking.then(this.#requireDomains.bind(this, row, run, before, at + 1));
     }
     return undefined;
   }
@@ -273,18 +270,27 @@ export class TableWriter {
     value: Uint8Array,
   ): EncodedRow | Promise<EncodedRow> {
     const key = this.codec.primaryKey(row);
-    const own = this.#indexes.of(row, key, run);
-    const copy =
-      value === noValue ? this.#copies?.encodeStored(row, run) : this.#copies?.encodeNew(row, run);
     const encoded = {
       row,
       primary: { key, name: keyString(key), value },
-      entries: copy === undefined ? own : [...own, ...copy.entries],
-      copies: copy?.entries ?? noEntries,
+      entries: this.#indexes.of(row, key, run),
+      copies: noEntries,
       terms: noEntries,
     };
-    // Copies have terms only if their rows do.
-    return this.#indexes.hasTerms ? this.#withTerms(encoded, copy, run) : encoded;
+    if (this.#copies !== undefined) return this.#withCopy(encoded, this.#copies, run);
+    return this.#indexes.hasTerms ? this.#withTerms(encoded, undefined, run) : encoded;
+  }
+
+  #withCopy(own: EncodedRow, copies: TableCopies, run: StatementRun): Eventual<EncodedRow> {
+    const { row, primary } = own;
+    const encoding =
+      primary.value === noValue ? copies.encodeStored(row, run) : copies.encodeNew(row, run);
+    return andThen<EncodedCopy | undefined, EncodedRow>(encoding, (copy) => {
+      const { entries = noEntries } = copy ?? {};
+      const encoded = { ...own, entries: [...own.entries, ...entries], copies: entries };
+      // Copies have terms only if their rows do.
+      return this.#indexes.hasTerms ? this.#withTerms(encoded, copy, run) : encoded;
+    });
   }
 
   async #withTerms(

@@ -149,6 +149,7 @@ const places: readonly (readonly [string, string] | readonly [string, string, st
   ["correlated subqueries", "SELECT (SELECT md5(t.v)) FROM t"],
   ["the rows of IN", "SELECT 'x' IN (SELECT md5(v) FROM t)"],
   ["the test of ANY", "SELECT 'x' ~ ANY (SELECT v FROM t)"],
+  ["the test of ANY beside a volatile call", "SELECT random()::text ~ ANY (SELECT v FROM t)"],
   ["the test of a correlated ANY", "SELECT v ~ ANY (SELECT v FROM t WHERE k = one.k) FROM one"],
   [
     "subqueries of one expression",
@@ -171,6 +172,10 @@ const places: readonly (readonly [string, string] | readonly [string, string, st
   ["CHECK", fill, empty("CHECK (md5(v) <> '')")],
   ["domains of columns", fill, "CREATE TABLE u (id int, v checked)"],
   ["casts to domains", "SELECT count(v::checked) FROM t"],
+  [
+    "the elements of an array of a domain",
+    "SELECT cardinality(array_agg(rpad(v, 20000))::checked[]) FROM t",
+  ],
   ["entries of new rows", fill, `${empty("")}; CREATE INDEX ON u (md5(v))`],
   ["partial indexes", fill, `${empty("")}; CREATE INDEX ON u (id) WHERE md5(v) = ''`],
   ["entries of changed rows", "UPDATE u SET id = -id", indexed],
@@ -327,6 +332,18 @@ test.each([
   );
   const [, turns] = await withTurns(sum("md5"), withWords(40_000));
   expect(turns - turnsForQuick).toBeGreaterThanOrEqual(rowCount / 4);
+});
+
+test("EXPLAIN writes a large expression in steps, as it writes each of its parts", async () => {
+  const terms = Array.from({ length: 1_200 }, (_, at) => `(k < ${at})`).join(" OR ");
+  const query = `SELECT 1 FROM t WHERE ${terms}`;
+  const [, planningTurns] = await withTurns(query, "DELETE FROM t");
+  const [, turns] = await withTurns(`EXPLAIN ${query}`, "");
+  expect(turns - planningTurns).toBeGreaterThanOrEqual(1_000);
+  expect(await run(`EXPLAIN (COSTS OFF) ${query}`)).toEqual([
+    ["Seq Scan on t"],
+    [`  Filter: (${terms})`],
+  ]);
 });
 
 test("a volatile call beside a long one is made once", async () => {

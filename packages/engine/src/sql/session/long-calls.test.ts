@@ -1,9 +1,10 @@
-import { beforeAll, beforeEach, expect, test } from "vitest";
+import { beforeAll, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { SqlError } from "#base/errors.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import { callJob } from "#sql/types/call-job.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
-import { SqlClient, runText } from "#testing/sql-client.ts";
+import { CollectingSink, SqlClient, runText } from "#testing/sql-client.ts";
 import type { Session } from "./protocol.ts";
 
 /* Calls on long values go to a thread. A node that has none makes them in one go, and shows what they have to give. */
@@ -16,6 +17,8 @@ let session: Session;
 let threadless: Session;
 
 const onThread: Runtime["onThread"] = (job, request, signal) => {
+  // A long text is parsed on a thread, too.
+  if (job !== callJob) return simulated.onThread(job, request, signal);
   jobCount++;
   if (whileBusy === undefined) return simulated.onThread(job, request, signal);
   return new Promise((_resolve, reject) => {
@@ -31,7 +34,9 @@ async function open(runtime: Runtime): Promise<Session> {
     `CREATE TABLE t (id int PRIMARY KEY, k int, v text);
     INSERT INTO t VALUES (1, 1, 'ab '), (2, 1, 'a''b'), (3, 1, NULL), (4, 1, 'ä😀 ');
     CREATE TYPE mood AS ENUM ('sad', 'glad');
-    CREATE EXTENSION citext`,
+    CREATE DOMAIN quoted AS text CHECK (length(quote_literal(VALUE)) = 270002);
+    CREATE TYPE pair AS (v quoted, n int);
+    CREATE EXTENSION citext; CREATE EXTENSION pg_trgm`,
   );
   expect(error).toBeUndefined();
   return opened;
@@ -47,11 +52,24 @@ beforeEach(() => {
   whileBusy = undefined;
 });
 
-async function outcomeOf(text: string, of = session): Promise<unknown> {
+/** A value of the domain `quoted`, and a text as long that is none. */
+const [kept, refused] = ["ab ".repeat(90_000), "a'b".repeat(90_000)];
+
+/** `copied` is what a COPY reads. */
+async function outcomeOf(text: string, of = session, copied = ""): Promise<unknown> {
   await runText(of, "BEGIN");
-  const { error, results } = await runText(of, text);
-  await runText(of, "ROLLBACK");
-  return error === undefined ? results.at(-1)?.rows : `${error.code} ${error.message}`;
+  const sink = new CollectingSink(of);
+  sink.copyInput = [Buffer.from(copied)];
+  try {
+    await of.simpleQuery(text, sink);
+    return sink.results.at(-1)?.rows;
+  } catch (error) {
+    if (!(error instanceof SqlError)) throw error;
+    const line = error.fields.where?.match(/line \d+/) ?? [];
+    return [error.code, error.message, ...line].join(" ");
+  } finally {
+    await runText(of, "ROLLBACK");
+  }
 }
 
 const long = (value = "v"): string => `repeat(${value}, 90000)`;
@@ -64,10 +82,26 @@ const withLongText = (before: string): string =>
 test.each([
   ["a select list", `SELECT ${holds()} FROM t`],
   ["a read by primary key", `SELECT ${holds()} FROM t WHERE id = 1`],
+  [
+    "a read by primary key with volatile calls",
+    `SELECT setseed(0); SELECT random(), ${holds()}, random() FROM t WHERE id = 1`,
+  ],
+  [
+    "a read by primary key that ends with a volatile call",
+    `SELECT setseed(0); SELECT ${holds()}, random() FROM t WHERE id = 1`,
+  ],
   ["constants", `SELECT ${holds("'ab '")}, ${holds("'abcd'")}`],
   [
     "constants under a CASE",
     `SELECT CASE 2 WHEN 1 THEN ${holds("'ab '")} ELSE ${holds("'abcd'")} END`,
+  ],
+  [
+    "constants of a long VALUES",
+    `CREATE TABLE u (n int); INSERT INTO u VALUES ${"(1000000), ".repeat(1_000)}(length(quote_literal(${long("'ab '")}))); SELECT min(n) FROM u`,
+  ],
+  [
+    "constants of a long IN",
+    `SELECT id + 270001 IN (${"1000000, ".repeat(1_000)}length(quote_literal(${long("'ab '")}))) FROM t`,
   ],
   ["a filter of an index scan", `SELECT id FROM t WHERE id > 0 AND ${holds()}`],
   ["a filter of a whole table", `SELECT id FROM t WHERE k = 1 AND ${holds()}`],
@@ -94,12 +128,58 @@ test.each([
     `SELECT repeat(v, 700000) LIKE ANY ('{%c,NULL,ab%}'), repeat(v, 700000) ~ ALL ('{^a,^.b}') FROM t WHERE id < 3`,
   ],
   [
+    "the test of ANY",
+    `SELECT repeat(v, 700000) LIKE ANY (VALUES ('%c'), (NULL), ('ab%')) FROM t WHERE id < 3`,
+  ],
+  [
+    "the test of a correlated ALL",
+    `SELECT repeat(v, 700000) ~ ALL (SELECT '^' || v FROM t b WHERE b.id <= a.id) FROM t a WHERE id < 3`,
+  ],
+  [
+    "the test of ANY beside volatile calls",
+    `SELECT setseed(0); SELECT random() || ' ' || (repeat(v, 700000) ~ ANY (VALUES ('c'), ('b'))) || random() FROM t WHERE id < 3`,
+  ],
+  [
     "beside volatile calls",
     `SELECT setseed(0); SELECT random() || ' ' || (${holds()}) || random() || (${holds("v || left(random()::text, 1)")}), random() FROM t`,
   ],
   [
     "a domain",
     `CREATE DOMAIN d AS text CHECK (length(quote_literal(VALUE)) = 270002); SELECT length(${long()}::d) FROM t WHERE id < 2`,
+  ],
+  [
+    "a domain in an array",
+    `SELECT cardinality(ARRAY[NULL, ${long()}]::quoted[]) FROM t WHERE id < 2`,
+  ],
+  [
+    "a column with arrays of a domain",
+    `CREATE TABLE u (a quoted[]); INSERT INTO u VALUES ('{"${kept}"}') RETURNING cardinality(a)`,
+  ],
+  [
+    "a domain over arrays",
+    `CREATE DOMAIN d AS text[] CHECK (length(quote_literal(VALUE[1])) > 0); SELECT cardinality(ARRAY[${long()}]::d) FROM t WHERE id < 2`,
+  ],
+  [
+    "a domain whose condition makes a long value",
+    `CREATE DOMAIN d AS text CHECK (${holds("VALUE")}); CREATE TABLE u (v d); INSERT INTO u VALUES ('ab ') RETURNING v`,
+  ],
+  ["a domain in ROW", `SELECT (ROW(${long()}, id)::pair).n FROM t WHERE id < 2`],
+  ["a domain in the literal of a row", `SELECT ('("${kept}",7)'::pair).n`],
+  [
+    "a domain in the literal of an inserted row",
+    `CREATE TABLE u (p pair); INSERT INTO u VALUES ('("${kept}",7)'), ('(,8)') RETURNING (p).n`,
+  ],
+  [
+    "ALTER DOMAIN",
+    `CREATE DOMAIN d AS text; ${withLongText("ALTER TABLE u ALTER v TYPE d")}; ALTER DOMAIN d ADD CHECK (quote_literal(VALUE) > ''); SELECT 1`,
+  ],
+  [
+    "the domain of a new column",
+    `${withLongText("")}; ALTER TABLE u ADD w quoted DEFAULT ${long("'ab '")}; SELECT length(w) FROM u`,
+  ],
+  [
+    "a new generated column",
+    `${withLongText("")}; ALTER TABLE u ADD g int GENERATED ALWAYS AS (length(quote_literal(v))) STORED; SELECT g FROM u`,
   ],
   [
     "CREATE INDEX",
@@ -118,6 +198,81 @@ test.each([
   expect(outcome).toEqual(await outcomeOf(text, threadless));
 });
 
+test.each([
+  [
+    "WHERE",
+    "CREATE TABLE u (v text); COPY u FROM STDIN WHERE length(quote_literal(v)) = 270002; SELECT left(v, 2) FROM u",
+    `${refused}\n${kept}\nx\n`,
+    [["ab"]],
+  ],
+  [
+    "a WHERE that fails",
+    "CREATE TABLE u (v text); COPY u FROM STDIN WHERE 1 / (length(quote_literal(v)) - 270002) = 0",
+    `${refused}\n${kept}\n`,
+    "22012 division by zero line 2",
+  ],
+  [
+    "a domain in a row",
+    "CREATE TABLE u (p pair); COPY u FROM STDIN",
+    `("${kept}",1)\n("${refused}",2)\n`,
+    '23514 value for domain quoted violates check constraint "quoted_check" line 2',
+  ],
+])("a long call of COPY goes to a thread, and a cancel ends it: %s", async (_, text, data, end) => {
+  expect(await outcomeOf(text, session, data)).toEqual(end);
+  whileBusy = () => session.cancel(new SqlError("query_canceled", "canceled"));
+  expect(await outcomeOf(text, session, data)).toMatch(/^57014 canceled/);
+});
+
+test.each([
+  ["a cast", (field: string) => `('("' || ${field} || '",1)')::pair`],
+  ["an array of rows", (field: string) => `('{"(' || ${field} || ',1)"}')::pair[]`],
+  ["JSON", (field: string) => `json_populate_record(NULL::pair, json_build_object('v', ${field}))`],
+])("the domains in a row that is read on the event loop get a thread: %s", async (_, read) => {
+  const text = (id: number) => `SELECT num_nulls(${read(long())}) FROM t WHERE id = ${id}`;
+  const jobsFor = async (statement: string, outcome: unknown): Promise<number> => {
+    jobCount = 0;
+    expect(await outcomeOf(statement)).toEqual(outcome);
+    return jobCount;
+  };
+  const unchecked = `ALTER DOMAIN quoted DROP CONSTRAINT quoted_check; ${text(1)}`;
+  expect(await jobsFor(text(1), [["0"]])).toBe((await jobsFor(unchecked, [["0"]])) + 1);
+  expect(await outcomeOf(text(2))).toMatch(/^23514/);
+});
+
+test.each([0, 1] as const)(
+  "the domains in a parameter's row get a thread: format %i",
+  async (format) => {
+    const { results } = await runText(session, "SELECT 'quoted'::regtype::oid");
+    const int = (value: number) => Buffer.from(Int32Array.of(value).buffer).swap32();
+    const oid = Number(results[0]?.rows[0]?.[0]);
+    const bind = async (field: string): Promise<void> => {
+      const binary = [int(2), int(oid), int(field.length), Buffer.from(field), int(23), int(-1)];
+      const parameters = [format === 0 ? Buffer.from(`("${field}",)`) : Buffer.concat(binary)];
+      await session.parse("", "SELECT $1::pair", []);
+      try {
+        await session.bind({ portal: "", statement: "", parameterFormats: [format], parameters });
+      } finally {
+        await session.sync();
+      }
+    };
+    await bind(kept);
+    expect(jobCount).toBe(1);
+    await expect(bind(refused)).rejects.toThrow("quoted_check");
+  },
+);
+
+test("a long field that its domain refuses is reported before a later one that cannot be read", async () => {
+  const text = (field: string) => `SELECT $$("${field}",x)$$::pair`;
+  expect(await outcomeOf(text(refused))).toMatch(/^23514/);
+  expect(await outcomeOf(text(kept))).toMatch(/^22P02/);
+});
+
+test("each element of an array has the results of its own calls", async () => {
+  const text = `SELECT cardinality(array_agg(${long()} ORDER BY id)::quoted[]) FROM t WHERE id < 3`;
+  expect(await outcomeOf(text)).toMatch(/^23514/);
+  expect(jobCount).toBe(2);
+});
+
 const document = `('[' || repeat('{"a":1.50,"b":null},', 6000) || id || ']')`;
 
 test.each([
@@ -130,6 +285,8 @@ test.each([
   `md5(jsonb_strip_nulls(${document}::jsonb)::text)`,
   `md5(array_to_string(array_fill(date '2020-01-02' + id, '{70000}'), ','))`,
   `md5(('{' || repeat('1.0,', 70000) || id || '}')::numeric[]::text)`,
+  `(array_fill(id / 3.0, '{70000}')::numeric(9, 2)[])[70000]`,
+  `(array_fill(v::varchar, '{70000}')::varchar(1)[])[70000]`,
   // The catalog is not there, so the thread gives this one back.
   `md5(array_to_string(array_fill('glad'::mood, ARRAY[70000 + id]), ','))`,
   `${long()}::int`,
@@ -142,6 +299,28 @@ test.each([
   const text = `SET LOCAL DateStyle = German; SELECT ${value} FROM t WHERE id < 2`;
   expect(await outcomeOf(text)).toEqual(await outcomeOf(text, threadless));
   expect(jobCount).toBeGreaterThan(0);
+});
+
+test.each([
+  ["%", "similarity_threshold"],
+  ["%>", "word_similarity_threshold"],
+])("%s has the session's %s on a thread", async (operator, setting) => {
+  const answers = vi.spyOn(callJob, "run");
+  onTestFinished(() => answers.mockRestore());
+  const text = (threshold: number) =>
+    `SET LOCAL pg_trgm.${setting} = ${threshold}; SELECT repeat(v, 20000) ${operator} 'abc' FROM t WHERE id < 2`;
+  expect(await outcomeOf(text(0.1))).toEqual([["t"]]);
+  expect(await outcomeOf(text(0.9))).toEqual([["f"]]);
+  expect(answers.mock.results).toMatchObject([
+    { value: { kind: "value" } },
+    { value: { kind: "value" } },
+  ]);
+});
+
+test("the items of a long array are not cut on a thread unless the cast says so", async () => {
+  const text = `CREATE TABLE u (a varchar(1)[]); INSERT INTO u SELECT array_fill(v::varchar, '{70000}') FROM t WHERE id < 2`;
+  expect(await outcomeOf(text)).toBe("22001 value too long for type character varying(1)");
+  expect(jobCount).toBe(1);
 });
 
 test("each call is made once, however often its expression is begun anew", async () => {
@@ -188,6 +367,22 @@ test("a long call on a parameter is left to the run, though it would choose a pl
   expect(jobCount).toBeGreaterThan(0);
 });
 
+test.each(["SELECT k FROM t WHERE id = $", "UPDATE t SET k = 1 WHERE id = $ RETURNING k"])(
+  "a long call that gives the primary key goes to a thread: %s",
+  async (text) => {
+    const statement = text.replace("$", () => "length(quote_literal($1)) - 270001");
+    const prepare = `DEALLOCATE ALL; PREPARE p (text) AS ${statement}`;
+    expect(await outcomeOf(`${prepare}; EXECUTE p ('${kept}')`)).toEqual([["1"]]);
+    expect(jobCount).toBe(1);
+  },
+);
+
+test("a volatile call before a long one is made once in a read by primary key", async () => {
+  const text = (value: string) =>
+    `SELECT setseed(0); SELECT random(), length(quote_literal(${value})) > 0 FROM t WHERE id = 1`;
+  expect(await outcomeOf(text(long()))).toEqual(await outcomeOf(text("v")));
+});
+
 test("ANY of an array has its nulls where a long value takes it in steps", async () => {
   const tests = [
     "LIKE ANY ('{%c,NULL}')",
@@ -211,6 +406,20 @@ test("texts of one shape get no shared plan that would make their long calls in 
 test("the test of ANY has a result of its own for each row", async () => {
   const text = `SELECT repeat(v, 1000) ~ ANY (SELECT unnest('{x,y,b}'::text[])) AND v ~ 'a' FROM t WHERE id < 2`;
   expect(await outcomeOf(text)).toEqual([["t"]]);
+});
+
+test("ANY and ALL of a subquery have their nulls where the test is long", async () => {
+  const tests = [
+    "ANY (VALUES (NULL), ('%c'))",
+    "ANY (VALUES ('%c'), (NULL), ('ab%'))",
+    "ANY (VALUES ('%c'), ('%d'))",
+    "ALL (VALUES ('ab%'), (NULL))",
+    "ALL (VALUES ('ab%'), ('%c'))",
+    "ALL (VALUES ('ab%'), ('a%'))",
+  ];
+  const text = `SELECT ${tests.map((one) => `repeat(v, 700000) LIKE ${one}`).join()} FROM t WHERE id < 2`;
+  expect(await outcomeOf(text)).toEqual([[null, "t", "f", null, "f", "t"]]);
+  expect(jobCount).toBe(10);
 });
 
 test("calls that are quick stay on the event loop", async () => {

@@ -68,6 +68,8 @@ interface FunctionSignature {
   readonly returnType: number;
   /** Its answer depends on which schemas and tables there are. */
   readonly readsCatalog?: boolean;
+  /** The names of the session's settings that it reads. They go along when it is called on a thread. */
+  readonly settingNames?: readonly string[];
   /** Statements may call it from this version of the cluster on. Absent: from the first. */
   readonly sinceClusterVersion?: number;
 }
@@ -94,6 +96,8 @@ export interface ScalarFunction extends FunctionSignature {
     | undefined;
   /** It is the cast between its two types, and does nothing else. */
   readonly isPlainCast?: boolean;
+  /** It fits each item of an array to this modifier, and does nothing else. */
+  readonly fitsItems?: { readonly typmod: number; readonly isExplicit: boolean } | undefined;
   /** For polymorphic functions: the function for one call's types. Resolution has already done it. */
   readonly specialise: ((call: CallTypes) => ScalarFunction) | undefined;
 }
