@@ -17,8 +17,8 @@ const electionsMax = 24;
 /** An election that takes longer is no longer counted: the other members may be away. */
 const electionMsMax = 1_500;
 /**
- * Members that did not serve a range last wait this long for the one that did, if it is alive. With more
- * ranges they wait longer, because its turn comes later. It may be waiting for them too, if it had not
+ * Members that did not serve a range last wait this long for the one that did, which may be starting too. If it is alive,
+ * they wait longer with more ranges, because its turn comes later. It may be waiting for them as well, if it had not
  * applied the last lease.
  */
 const othersMsMin = 1_000;
@@ -35,7 +35,7 @@ const hopelessMs = 5_000;
  * Elects leaders for the ranges of a restarted node, some at a time. Until its turn a replica sleeps and is
  * not ticked, so a start takes no longer with many ranges.
  *
- * - A message from another member or a client's request wakes a replica at once.
+ * - A message from another member or a client's request wakes a replica before its turn.
  * - The replica that served a range last campaigns first, so leases stay where they were and candidates do
  *   not compete.
  * - Nobody campaigns while stores may not vote yet. After a restart of all nodes this lasts for seconds, and
@@ -57,12 +57,11 @@ export class StartElections {
   }
 
   start(replicas: Iterable<Replica>): void {
-    const { clock, nodeId } = this.#options;
+    const { clock } = this.#options;
     const others: Replica[] = [];
     for (const replica of replicas) {
-      const { lastLeaseholder } = replica;
       this.#unserved.add(replica);
-      if (lastLeaseholder === nodeId || lastLeaseholder === 0) this.#asleep.add(replica);
+      if (this.#isOurs(replica)) this.#asleep.add(replica);
       else others.push(replica);
     }
     for (const replica of others) this.#asleep.add(replica);
@@ -111,13 +110,23 @@ export class StartElections {
 
   /** Wakes the replica because of a request. */
   wake(replica: Replica): void {
+    const elapsedMs = this.#options.clock.monotonicMs() - this.#startedAtMs;
+    // Every node asks for the system's range as it starts.
+    if (this.#isOurs(replica) || elapsedMs >= othersMsMin) this.#campaign(replica);
+  }
+
+  #isOurs({ lastLeaseholder }: Replica): boolean {
+    return lastLeaseholder === this.#options.nodeId || lastLeaseholder === 0;
+  }
+
+  #campaign(replica: Replica): void {
     if (!this.#asleep.delete(replica) || replica.isClosed || replica.leaderNode !== 0) return;
     this.#underWay.set(replica, this.#options.clock.monotonicMs());
     this.#options.campaign(replica);
   }
 
   #pulse(): void {
-    const { clock, nodeId, liveness } = this.#options;
+    const { clock, liveness } = this.#options;
     const nowMs = clock.monotonicMs();
     for (const [replica, sinceMs] of this.#underWay) {
       if (nowMs - sinceMs >= electionMsMax) this.#underWay.delete(replica);
@@ -127,11 +136,10 @@ export class StartElections {
     if (elapsedMs < hopelessMs && !liveness.mayVote()) return;
     for (const replica of this.#asleep) {
       if (this.#underWay.size >= electionsMax) return;
-      const { lastLeaseholder } = replica;
-      const isOurs = lastLeaseholder === nodeId || lastLeaseholder === 0;
-      if (!isOurs && elapsedMs < this.#othersMs && liveness.isLive(lastLeaseholder)) continue;
+      const othersMs = liveness.isLive(replica.lastLeaseholder) ? this.#othersMs : othersMsMin;
+      if (!this.#isOurs(replica) && elapsedMs < othersMs) continue;
       if (elapsedMs < hopelessMs && !this.#canWin(replica)) continue;
-      this.wake(replica);
+      this.#campaign(replica);
     }
     if (this.#asleep.size + this.#unserved.size === 0) this.#stop();
   }
