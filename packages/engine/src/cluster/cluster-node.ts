@@ -27,6 +27,7 @@ import { MetaPublisher } from "./meta-publisher.ts";
 import { Members, type PeerAddress } from "./members.ts";
 import type { NodeAddresses } from "./node-record.ts";
 import { LocalClusterView } from "./local-cluster-view.ts";
+import { PlannedStop } from "./planned-stop.ts";
 import { ProtectedTimestamps } from "./protected-timestamps.ts";
 import { RangeDirectory } from "./range-directory.ts";
 import { NodeService } from "./placement/node-service.ts";
@@ -99,6 +100,7 @@ export class ClusterNode implements JoinServer {
   readonly nodeOperations: NodeOperations;
   readonly splits: Splits;
   readonly merges: Merges;
+  readonly plannedStop: PlannedStop;
   readonly #leaseholders: LeaseholderCalls;
   readonly #splitQueue: SplitQueue;
   readonly #mergeQueue: MergeQueue;
@@ -133,6 +135,11 @@ export class ClusterNode implements JoinServer {
       },
     });
     this.#entrance = new Entrance(options);
+    this.plannedStop = new PlannedStop({
+      stores,
+      calls,
+      livePeers: () => this.#members.peers.filter((peer) => liveness.isLive(peer)),
+    });
     this.#joinService = new JoinService({
       ...options,
       members: this.#members,

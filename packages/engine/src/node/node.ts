@@ -213,7 +213,7 @@ async function open(context: StartContext, signal: AbortSignal): Promise<Node> {
       runtime.log.info("node stops", { clients: pg.connectionCount });
       await Promise.all([
         pg.close(values.shutdownGraceMs),
-        stores.transferLeases(leaseTransferTimeoutMs).catch((error: unknown) => {
+        cluster.plannedStop.leaveLeases(leaseTransferTimeoutMs).catch((error: unknown) => {
           runtime.log.warn("leases could not be handed over", { error });
         }),
       ]);

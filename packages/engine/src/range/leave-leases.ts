@@ -1,14 +1,14 @@
 import type { NodeId } from "#base/ids.ts";
 import type { Clock } from "#runtime/ports.ts";
 import type { Replica } from "./replica.ts";
-import type { StoreLiveness } from "./store-liveness.ts";
 
 const lookMs = 20;
 
 export interface LeavingNode {
   readonly nodeId: NodeId;
   readonly clock: Pick<Clock, "monotonicMs" | "sleep">;
-  readonly liveness: Pick<StoreLiveness, "isLive">;
+  /** Whether another node is there, and will be. */
+  readonly stays: (node: NodeId) => boolean;
 }
 
 /** Before a stop: hands the leases of these replicas to other nodes, as far as possible within the time. */
@@ -35,14 +35,14 @@ export async function leaveLeases(
 
 /** Spreads the leases over several nodes. Returns false if no other node can take this one, now or soon. */
 function handOver(
-  { nodeId, liveness }: LeavingNode,
+  { nodeId, stays }: LeavingNode,
   replica: Replica,
   handed: Map<NodeId, number>,
 ): boolean {
   const candidates = (replica.descriptor?.replicas ?? [])
     .filter((peer) => peer.nodeId !== nodeId && peer.role === "voter")
     .map((peer) => peer.nodeId)
-    .filter((node) => liveness.isLive(node))
+    .filter(stays)
     .sort((a, b) => (handed.get(a) ?? 0) - (handed.get(b) ?? 0));
   const to = candidates.find((node) => replica.transferLease(node));
   if (to !== undefined) handed.set(to, (handed.get(to) ?? 0) + 1);

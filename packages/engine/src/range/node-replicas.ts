@@ -436,10 +436,11 @@ export class NodeReplicas {
     };
   }
 
-  /** Before a stop: hands leases to other replicas, as far as possible within the time. */
-  transferLeases(timeoutMs: number): Promise<void> {
+  /** Before a stop: hands leases to other replicas, but none on the nodes `except`, as far as possible within the time. */
+  transferLeases(timeoutMs: number, except?: ReadonlySet<NodeId>): Promise<void> {
     const { nodeId, liveness, runtime } = this.#options;
-    return leaveLeases({ nodeId, liveness, clock: runtime.clock }, this.replicas, timeoutMs);
+    const stays = (node: NodeId) => liveness.isLive(node) && except?.has(node) !== true;
+    return leaveLeases({ nodeId, stays, clock: runtime.clock }, this.replicas, timeoutMs);
   }
 
   async close(): Promise<void> {

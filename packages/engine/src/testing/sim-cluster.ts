@@ -278,7 +278,7 @@ export class SimCluster {
   async shutDown(nodeId: NodeId): Promise<void> {
     const node = this.node(nodeId);
     const { stores, cluster, kv, liveness, calls, hlc, log, store } = node.running;
-    await stores.transferLeases(2_000);
+    await cluster.plannedStop.leaveLeases(2_000);
     kv.close();
     await cluster.close();
     await stores.close();

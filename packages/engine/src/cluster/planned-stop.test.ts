@@ -1,0 +1,45 @@
+import { expect, test } from "vitest";
+import { SimCluster } from "#testing/sim-cluster.ts";
+
+async function started(): Promise<SimCluster> {
+  const cluster = new SimCluster(7, { knobs: { rebalanceEnabled: false } });
+  await cluster.bootstrap(3);
+  await cluster.time.runFor(1_000);
+  expect(cluster.leaseholder(1)).toBe(1);
+  return cluster;
+}
+
+test("a cluster that is stopped at once starts with its lease where it was", async () => {
+  const cluster = await started();
+  const nodeIds = [1, 2, 3];
+  // The others take longer to stop, as with clients whose statements are to finish.
+  const stops = nodeIds.map((id) =>
+    cluster.node(id).running.cluster.plannedStop.leaveLeases(2_000),
+  );
+  await cluster.time.run(Promise.all(stops));
+  await cluster.time.run(Promise.all(nodeIds.map((nodeId) => cluster.shutDown(nodeId))));
+  await cluster.time.run(Promise.all(nodeIds.map((nodeId) => cluster.startUp(nodeId))));
+  await cluster.time.runUntil(() => cluster.leaseholder(1) !== undefined, 30_000);
+  expect(cluster.leaseholder(1)).toBe(1);
+});
+
+test.each([
+  [2, 3],
+  [3, 2],
+])("while node %i is stopping, the lease goes to node %i", async (stopping, staying) => {
+  const cluster = await started();
+  await cluster.time.run(cluster.node(stopping).running.cluster.plannedStop.leaveLeases(2_000));
+  await cluster.stop(1);
+  await cluster.time.runFor(100);
+  expect(cluster.leaseholder(1)).toBe(staying);
+});
+
+test("peers that do not answer the question get the lease", async () => {
+  const cluster = await started();
+  for (const nodeId of [2, 3]) {
+    cluster.node(nodeId).running.calls.handle("node.isStopping", () => new Promise(() => {}));
+  }
+  await cluster.stop(1);
+  await cluster.time.runFor(100);
+  expect([2, 3]).toContain(cluster.leaseholder(1));
+});
