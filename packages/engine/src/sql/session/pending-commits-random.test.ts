@@ -70,7 +70,7 @@ class Appenders {
       if (error !== undefined) {
         expect(["40001", "40003", "40P01", "57P03"], error.message).toContain(error.code);
         if (error.code === "40003") change.outcome = "unknown";
-        if (error.detail === lostDependency().detail) this.lostCount++;
+        if (error.fields.detail === lostDependency().fields.detail) this.lostCount++;
         await runText(session, "ROLLBACK");
         return;
       }
