@@ -147,6 +147,6 @@ async function runOnce(seed: number): Promise<number> {
 test("nothing of a lost commit stays in a row, or is shown to anybody", async () => {
   const firstSeed = Number(process.env["HOLO_TEST_SEED"] ?? 1);
   let lostCount = 0;
-  for (let at = 0; at < sampledCount(6); at++) lostCount += await runOnce(firstSeed + at);
+  for (let at = 0; at < sampledCount(12); at++) lostCount += await runOnce(firstSeed + at);
   expect(lostCount).toBeGreaterThan(0);
 });
