@@ -138,7 +138,8 @@ export class ClusterNode implements JoinServer {
     this.plannedStop = new PlannedStop({
       stores,
       calls,
-      livePeers: () => this.#members.peers.filter((peer) => liveness.isLive(peer)),
+      liveness,
+      peers: () => this.#members.peers,
     });
     this.#joinService = new JoinService({
       ...options,

@@ -37,7 +37,7 @@ test.each([
 test("peers that do not answer the question get the lease", async () => {
   const cluster = await started();
   for (const nodeId of [2, 3]) {
-    cluster.node(nodeId).running.calls.handle("node.isStopping", () => new Promise(() => {}));
+    cluster.node(nodeId).running.calls.handle("node.takesLeases", () => new Promise(() => {}));
   }
   await cluster.stop(1);
   await cluster.time.runFor(100);

@@ -303,21 +303,24 @@ describe("a simulated cluster", () => {
     expect(cluster.time.nowMs - stoppedAtMs).toBeLessThan(500);
   });
 
-  test("hands its leases to who can take them, while another node has just come back", async () => {
-    const cluster = new SimCluster(16);
-    await cluster.bootstrap(3);
-    const leaseholder = cluster.leaseholder(1) ?? 0;
-    const [restarted = 0, other = 0] = [1, 2, 3].filter((node) => node !== leaseholder);
-    await cluster.stop(restarted);
-    await cluster.start(restarted);
-    const { liveness } = cluster.node(leaseholder).running;
-    expect(await cluster.time.runUntil(() => liveness.isLive(restarted), 2_000)).toBe(true);
-    expect(cluster.node(restarted).running.liveness.mayVote()).toBe(false);
-    const startedAtMs = cluster.time.nowMs;
-    await cluster.stop(leaseholder);
-    await cluster.time.run(write(cluster, other, "a", "1"));
-    expect(cluster.time.nowMs - startedAtMs).toBeLessThan(500);
-  });
+  test.each([13, 14, 15, 16])(
+    "hands its leases to who can take them, while another node has just come back (seed %i)",
+    async (seed) => {
+      const cluster = new SimCluster(seed);
+      await cluster.bootstrap(3);
+      const leaseholder = cluster.leaseholder(1) ?? 0;
+      const [restarted = 0, other = 0] = [1, 2, 3].filter((node) => node !== leaseholder);
+      await cluster.stop(restarted);
+      await cluster.start(restarted);
+      const { liveness } = cluster.node(leaseholder).running;
+      expect(await cluster.time.runUntil(() => liveness.isLive(restarted), 2_000)).toBe(true);
+      expect(cluster.node(restarted).running.liveness.mayVote()).toBe(false);
+      const startedAtMs = cluster.time.nowMs;
+      await cluster.stop(leaseholder);
+      await cluster.time.run(write(cluster, other, "a", "1"));
+      expect(cluster.time.nowMs - startedAtMs).toBeLessThan(500);
+    },
+  );
 
   /** The change may bring in voters that have just restarted, and then nobody can be elected for seconds. */
   test("hands no lease over while the members of the range change", async () => {
