@@ -33,6 +33,8 @@ const endMsMax = 120_000;
 const levels = ["read committed", "read committed", "repeatable read", "serializable"];
 /** Conflicts, broken constraints, and a table that a job is changing. */
 const expectedCodes = new Set(["40001", "40P01", "23503", "23505", "23514", "55006"]);
+/** The 42704 of an index job whose column or table another session has dropped. */
+const droppedMeanwhile = "the index was dropped while it was built";
 
 export interface MigrationResult {
   /** The first thing that was wrong. */
@@ -64,6 +66,8 @@ class MigrationRun {
   readonly #deleted = new Set<number>();
   #problem: string | undefined;
   #nextId = 100;
+  /** Of the migrations that drop a column or a table, how many have begun and ended. */
+  readonly #drops = { begun: 0, ended: 0 };
   #isOver = false;
 
   constructor(seed: number) {
@@ -136,12 +140,16 @@ class MigrationRun {
     const note = (what: string) =>
       this.#history.push(`${Math.round(this.#cluster.time.nowMs)} ${name} ${what}`);
     note(`> ${text}`);
+    const dropsBefore = this.#drops.ended;
     const result = await this.#random.pick([runText, runDescribedText])(session, text);
     note(`< ${showResult(result).replaceAll("\n", " ")}`);
     const { error, results } = result;
     if (error === undefined) return results.at(-1)?.rows ?? [];
     this.#count(error.code);
-    if (!expectedCodes.has(error.code)) this.#report(`${text}: ${error.code} ${error.message}`);
+    const isExpected =
+      expectedCodes.has(error.code) ||
+      (error.message === droppedMeanwhile && this.#drops.begun > dropsBefore);
+    if (!isExpected) this.#report(`${text}: ${error.code} ${error.message}`);
     return undefined;
   }
 
@@ -179,13 +187,11 @@ class MigrationRun {
     await this.#pause(600);
     const { steps, needsBlock, violations, undo } = migration(this.#random, `m${this.#nextId++}`);
     const isBlock = needsBlock ?? this.#random.chance(0.4);
-    for (const text of isBlock ? ["BEGIN", ...steps, "COMMIT"] : steps) {
-      if ((await this.#send(client, text)) === undefined) {
-        await this.#send(client, "ROLLBACK");
-        return;
-      }
-      await this.#pause(50);
-    }
+    const dropCount = Number(steps.some((text) => /\bDROP\b/.test(text)));
+    this.#drops.begun += dropCount;
+    const isDone = await this.#sendAll(client, isBlock ? ["BEGIN", ...steps, "COMMIT"] : steps);
+    this.#drops.ended += dropCount;
+    if (!isDone) return;
     this.#count("migrations");
     // Writers from before it end in this time, and a later migration might hide what they have done.
     for (let round = 0; round < 3; round++) {
@@ -193,6 +199,18 @@ class MigrationRun {
       if (violations !== undefined) await this.#expectNone(client, violations);
     }
     if (undo !== undefined) await this.#send(client, undo);
+  }
+
+  /** False: one has failed, and its block is rolled back. */
+  async #sendAll(client: Client, texts: readonly string[]): Promise<boolean> {
+    for (const text of texts) {
+      if ((await this.#send(client, text)) === undefined) {
+        await this.#send(client, "ROLLBACK");
+        return false;
+      }
+      await this.#pause(50);
+    }
+    return true;
   }
 
   async #watch(client: Client): Promise<void> {
