@@ -186,7 +186,8 @@ export class RaftNode {
   reportSnapshot(peer: PeerId, outcome: "finished" | "failed"): void {
     const progress = this.#state.progress.get(peer);
     if (progress?.state !== "snapshot") return;
-    if (outcome === "failed") progress.pendingSnapshot = 0;
+    // The follower is asked again from the start of the log. A split may have given it that much meanwhile.
+    if (outcome === "failed") progress.pendingSnapshot = this.#state.log.firstIndex - 1;
     progress.becomeProbe();
     // The follower's own answer, or its answer to a heartbeat, says when to continue.
     progress.isProbeOut = true;
