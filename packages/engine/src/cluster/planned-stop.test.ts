@@ -1,4 +1,5 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { CallFailed } from "#runtime/calls.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 
 async function started(): Promise<SimCluster> {
@@ -12,7 +13,7 @@ async function started(): Promise<SimCluster> {
 test("a cluster that is stopped at once starts with its lease where it was", async () => {
   const cluster = await started();
   const nodeIds = [1, 2, 3];
-  // The others take longer to stop, as with clients whose statements are to finish.
+  // All have begun to stop before the first one closes, as when clients' statements are to finish.
   const stops = nodeIds.map((id) =>
     cluster.node(id).running.cluster.plannedStop.leaveLeases(2_000),
   );
@@ -42,4 +43,18 @@ test("peers that do not answer the question get the lease", async () => {
   await cluster.stop(1);
   await cluster.time.runFor(100);
   expect([2, 3]).toContain(cluster.leaseholder(1));
+});
+
+test.each([2, 3])("node %i of an earlier release is preferred to a silent one", async (earlier) => {
+  const cluster = await started();
+  const { calls } = cluster.node(1).running;
+  const call = calls.call.bind(calls);
+  vi.spyOn(calls, "call").mockImplementation((to, method, ...rest) => {
+    if (method !== "node.takesLeases") return call(to, method, ...rest);
+    const reason = to === earlier ? "unknownMethod" : "timeout";
+    return Promise.reject(new CallFailed({ to, method }, "notExecuted", reason));
+  });
+  await cluster.stop(1);
+  await cluster.time.runFor(100);
+  expect(cluster.leaseholder(1)).toBe(earlier);
 });
