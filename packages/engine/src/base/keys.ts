@@ -55,6 +55,9 @@ export function isSystemKey(key: Uint8Array): boolean {
 /** The record with the next unused range id. */
 export const rangeIdKey: Uint8Array = Uint8Array.of(systemByte, rangeIdByte);
 
+/** The rows and index entries of all tables. */
+export const tablesSpan: Span = { start: Uint8Array.of(tableByte), end: undefined };
+
 /** Everything: the span of range 1 before any split. */
 export const wholeSpan: Span = { start: keyMin, end: undefined };
 

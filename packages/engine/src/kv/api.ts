@@ -3,6 +3,7 @@ import type { Span } from "#base/ids.ts";
 import type { EncodedWrites } from "#range/encoded-writes.ts";
 import type { LockStrength } from "#range/lock-owner.ts";
 import type { RowBlock, RowExtractor, TaskOutcome } from "#range/range-requests.ts";
+import type { SpillSpace } from "#runtime/spill-space.ts";
 
 export { rowCountOf } from "#range/range-requests.ts";
 export type { EncodedWrites } from "#range/encoded-writes.ts";
@@ -117,6 +118,11 @@ export interface LockOptions {
    * `repeatableRead` they are 40001 all the same, as in PostgreSQL.
    */
   readonly skipsChanged?: boolean;
+  /**
+   * The keys are waited for and read, and then released again, for a transaction with too many locks. If another one changes them
+   * before this one commits, that is 40001.
+   */
+  readonly isPassing?: boolean;
 }
 
 export interface TableLockOptions extends Pick<LockOptions, "timeoutMs" | "mayStay"> {
@@ -159,6 +165,8 @@ export type TransactionStage = "read" | "scan" | "lock wait" | "commit";
 export interface BeginOptions {
   /** Trace of the session that the transaction belongs to. */
   readonly trace?: StatementTrace;
+  /** Where writes wait that are too many for memory; see `KvTransaction.makeRoom`. */
+  readonly spill?: SpillSpace | undefined;
   /** Absent: serializable. */
   readonly isolation?: Isolation;
   /** The session on this node, shown with its locks; absent if there is none. */
@@ -301,10 +309,12 @@ export interface KvTransaction {
   /** Undefined until the first read. */
   readonly readTimestamp: Timestamp | undefined;
   readonly isFinished: boolean;
-  /** Keys written so far. */
+  /** Keys written so far. A very large transaction may count one several times. */
   readonly writeCount: number;
-  /** Bytes of keys and values written so far. */
+  /** Bytes of the keys and values that wait in memory. */
   readonly writeBytes: number;
+  /** About how many keys it has locked. */
+  readonly lockCount: number;
 
   get(key: Uint8Array): Promise<Uint8Array | undefined>;
   /** Values in the order of the keys. One request per range. */
@@ -344,6 +354,14 @@ export interface KvTransaction {
    * neither.
    */
   ownWrite(key: Uint8Array): boolean | undefined;
+
+  /**
+   * Moves its writes to a temporary file if they take more memory than this; undefined if there is nothing to do. Nothing may be
+   * written meanwhile. It reads them and rolls them back as before. 53100 or 53400 once it has files and there is no room for more.
+   */
+  makeRoom(memoryBytesMax: number): Promise<unknown> | undefined;
+  /** Undefined if it may keep nothing in files. */
+  openSpool(): WriteSpool | undefined;
 
   /**
    * Makes the commit fail with 40001 if anything in the span has changed since the snapshot. For data that
@@ -450,6 +468,18 @@ export interface KvTransaction {
   /** Resolves when the writes are durable on a quorum and visible. */
   commit(): Promise<CommitOutcome>;
   rollback(): void;
+}
+
+/** Takes the writes of a large statement, which its transaction is not to see before the statement ends. It ends with the transaction. */
+export interface WriteSpool extends Pick<KvTransaction, "put" | "remove" | "insert"> {
+  /** The last write of the key. */
+  find(key: Uint8Array): { readonly value: Uint8Array | undefined } | undefined;
+  /** Moves all that it has in memory to a file. False: there is no room, and they stay. Errors as for `makeRoom`. */
+  spill(): Promise<boolean>;
+  /** Makes them the transaction's latest writes. */
+  publish(): void;
+  /** Drops them, unless they are published. */
+  discard(): void;
 }
 
 export type WrittenAhead =

@@ -36,6 +36,7 @@ export interface TransactionNode {
   readonly knobs: Pick<
     KnobValues,
     | "writePipelineDepth"
+    | "bulkIngestEnabled"
     | "bulkBatchEntriesMax"
     | "bulkBatchBytesMax"
     | "bulkPipelineDepth"

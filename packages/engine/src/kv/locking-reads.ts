@@ -3,15 +3,15 @@ import { compareBytes } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Isolation, LockedKeys, LockOptions } from "./api.ts";
 import type { CommitDependencies } from "./commit-dependencies.ts";
+import type { WriteStack } from "./spill/write-stack.ts";
 import type { LockedPart, TransactionLocks } from "./transaction-locks.ts";
 import type { TransactionSnapshot } from "./transaction-snapshot.ts";
-import type { WriteBuffer } from "./write-buffer.ts";
 
 export interface LockingReadsParts {
   readonly isolation: Isolation;
   readonly locks: TransactionLocks;
   readonly snapshot: TransactionSnapshot;
-  readonly buffer: WriteBuffer;
+  readonly buffer: WriteStack;
   readonly dependencies: CommitDependencies;
 }
 
@@ -34,7 +34,22 @@ export class LockingReads {
     return this.#parts.dependencies;
   }
 
-  async lock(keys: readonly Uint8Array[], options: LockOptions): Promise<LockedKeys> {
+  lock(keys: readonly Uint8Array[], options: LockOptions): Promise<LockedKeys> {
+    return options.isPassing === true
+      ? this.#lockInPassing(keys, options)
+      : this.#lock(keys, options);
+  }
+
+  async #lockInPassing(keys: readonly Uint8Array[], options: LockOptions): Promise<LockedKeys> {
+    const { locks } = this.#parts;
+    const mark = locks.savepoint();
+    const locked = await this.#lock(keys, { ...options, takesPending: false });
+    // Otherwise the next attempt of the statement might find them changed again.
+    if (!locked.isStale) locks.rollbackTo(mark);
+    return locked;
+  }
+
+  async #lock(keys: readonly Uint8Array[], options: LockOptions): Promise<LockedKeys> {
     const { isolation, locks, buffer, dependencies } = this.#parts;
     const values = keys.map((key) => buffer.find(key)?.value);
     const hasOwn = values.some((value) => value !== undefined);
@@ -71,8 +86,8 @@ export class LockingReads {
   lockNow(key: Uint8Array, options: Omit<LockOptions, "timeoutMs">): LockedKeys | undefined {
     const { isolation, locks, snapshot, buffer, dependencies } = this.#parts;
     const own = buffer.find(key);
-    // A key that is locked here could not be given back if it turns out to have changed.
-    if (options.skipsChanged === true) return undefined;
+    // A key that is locked here could not be given back.
+    if (options.skipsChanged === true || options.isPassing === true) return undefined;
     if (own !== undefined && !dependencies.isSettled) return undefined;
     const part = locks.lockNow(key, options);
     if (part === undefined) return undefined;
@@ -85,7 +100,7 @@ export class LockingReads {
     }
     if (isolation !== "serializable" || onlyExistence) {
       locks.expect(keys, options.strength, answer.timestamp);
-    }
+    } else locks.countUnexpected(1);
     if (answer.pending !== undefined) dependencies.add(key, answer.pending);
     return {
       values: own === undefined ? answer.values : [own.value],
@@ -107,7 +122,7 @@ export class LockingReads {
     const onlyExistence = options.onlyExistence === true;
     if (isolation !== "serializable" || onlyExistence) {
       locks.expect(taken, options.strength, seen.timestamp);
-    }
+    } else if (options.isPassing !== true) locks.countUnexpected(taken.length);
     if (onlyExistence) return values;
     if (this.#mayKeepSnapshot(taken, options, seen.writtenAt)) {
       const older = (await snapshot.get(taken))[Symbol.iterator]();

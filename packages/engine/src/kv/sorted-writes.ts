@@ -66,6 +66,23 @@ export class SortedWrites {
     return this.#from(pageAt, lowerBound(this.#pages[pageAt] ?? [], start), end);
   }
 
+  hasWithin({ start, end }: Span): boolean {
+    const pageAt = this.#pageOf(start);
+    const page = this.#pages[pageAt] ?? [];
+    const first = page[lowerBound(page, start)] ?? this.#pages[pageAt + 1]?.[0];
+    return first !== undefined && (end === undefined || compareBytes(first.key, end) < 0);
+  }
+
+  /** See WriteLayer. */
+  *pages({ start, end }: Span, reverse: boolean): Generator<readonly CommitWrite[], void> {
+    const first = this.#pageOf(start);
+    const last = end === undefined ? this.#pages.length - 1 : this.#pageOf(end);
+    for (let done = 0; done <= last - first; done++) {
+      const page = this.#pages[reverse ? last - done : first + done];
+      if (page !== undefined) yield page;
+    }
+  }
+
   #from(firstPageAt: number, firstAt: number, end: Uint8Array | undefined): CommitWrite[] {
     const writes: CommitWrite[] = [];
     for (let pageAt = firstPageAt; pageAt < this.#pages.length; pageAt++) {

@@ -68,6 +68,8 @@ export class TransactionLocks {
     readonly name: string;
     readonly savepoints: number;
   }[] = [];
+  /** Keys that were locked and are in neither of the maps, as often as they were. */
+  #unexpectedCount = 0;
   #savepoints = 0;
   /** Number of savepoints when a lock was last requested; -1 for never. */
   #savepointsAsked = -1;
@@ -86,6 +88,11 @@ export class TransactionLocks {
     this.#searchTime = searchTime;
     this.#options = options;
     node.lockWaits.add(this.#transaction);
+  }
+
+  /** About how many keys it holds. */
+  get count(): number {
+    return this.#expected.length + this.#unexpectedCount;
   }
 
   /** Locks the key if this node can do so without waiting. Otherwise returns undefined, and may have locked it. */
@@ -177,6 +184,19 @@ export class TransactionLocks {
       held.set(name, { span: { start: key, end: keyAfter(key) }, since });
       this.#expected.push({ held, name, savepoints: this.#savepoints });
     }
+  }
+
+  /** So many keys were locked that the commit checks among the reads. */
+  countUnexpected(count: number): void {
+    this.#unexpectedCount += count;
+  }
+
+  /** The commit has sent a write of the key, which is checked by itself. */
+  forgetExpected(key: Uint8Array): void {
+    if (this.#unchanged.size + this.#kept.size === 0) return;
+    const name = keyString(key);
+    this.#unchanged.delete(name);
+    this.#kept.delete(name);
   }
 
   /** A mark for rollbackTo. Always above 0, which stands for the beginning. */

@@ -14,7 +14,7 @@ import {
 } from "#range/range-requests.ts";
 import type { HlcClock } from "#range/hlc-clock.ts";
 import { clip, containsKey, containsSpan } from "#range/range-descriptor.ts";
-import { coveredSpan, overlay } from "#range/row-overlay.ts";
+import { coveredSpan } from "#range/row-overlay.ts";
 import type {
   BeginOptions,
   ReadOptions,
@@ -33,13 +33,14 @@ import { getFromRanges } from "./get-from-ranges.ts";
 import { IgnoredTransactions } from "./ignored-transactions.ts";
 import { leaseholderTimes } from "./leaseholder-times.ts";
 import { isEmptySpan, isFarFrom, isMoved, partsInOrder } from "./over-ranges.ts";
+import { withOwnWrites } from "./own-writes.ts";
 import { joinRest, withOwnRest } from "./scan-rest.ts";
 import type { Moved, RangeAnswer, Router } from "./router.ts";
 import type { SearchTime } from "./search-time.ts";
 import { SnapshotTime } from "./snapshot-time.ts";
+import type { WriteStack } from "./spill/write-stack.ts";
 import { TransactionReads } from "./transaction-reads.ts";
 import { WatchedSpans } from "./watched-spans.ts";
-import type { WriteBuffer } from "./write-buffer.ts";
 
 const scanBytesDefault = 256 * 1024;
 /** A read that meets one uncertain value after another gives up in the end. */
@@ -69,7 +70,7 @@ export class TransactionSnapshot {
   readonly #router: Router;
   readonly #options: BeginOptions;
   readonly #searchTime: SearchTime;
-  readonly #buffer: WriteBuffer;
+  readonly #buffer: WriteStack;
   readonly #ownIntents: () => TransactionId | undefined;
   readonly #label: () => string;
   readonly #time: SnapshotTime;
@@ -90,7 +91,7 @@ export class TransactionSnapshot {
       label,
     }: {
       readonly searchTime: SearchTime;
-      readonly buffer: WriteBuffer;
+      readonly buffer: WriteStack;
       readonly startTimestamp: Timestamp;
       /** The transaction's id once it has written ahead. */
       readonly ownIntents: () => TransactionId | undefined;
@@ -302,7 +303,7 @@ export class TransactionSnapshot {
     const location = this.#router.find(span.start);
     if (location === undefined || this.#moving !== undefined || isEmptySpan(span)) return undefined;
     if (!containsSpan(location.descriptor.span, span)) return undefined;
-    if (this.#buffer.within(span).length > 0) return undefined;
+    if (this.#buffer.hasWithin(span)) return undefined;
     const { rowsMax = 0, reverse = false } = options;
     const startMs = this.#node.runtime.clock.monotonicMs();
     const found = this.#answerNow(location, {
@@ -337,7 +338,7 @@ export class TransactionSnapshot {
     const part = clip(span, location.descriptor.span);
     let chunk: ScanChunk = { rows: [], rest: part };
     // Columns and tasks show nothing of what the transaction itself has written.
-    const isUnwritten = this.#buffer.within(part).length === 0;
+    const isUnwritten = !this.#buffer.hasWithin(part);
     const extractor = isUnwritten ? options.extractor : undefined;
     const task = isUnwritten ? this.#taskFor(location, options) : undefined;
     if (options.isLong === true && task === undefined) await this.#close(location);
@@ -356,8 +357,7 @@ export class TransactionSnapshot {
       (found) => {
         if (found.kind !== "rows") return;
         this.#countChunk(found);
-        const own = this.#buffer.within(coveredSpan(part, found.rest, reverse));
-        chunk = own.length === 0 ? found : overlay(part, found, own, { reverse, rowsMax });
+        chunk = withOwnWrites(found, part, this.#buffer, { reverse, rowsMax });
         chunk = withOwnRest(chunk, part, reverse);
         this.#reads.addSpan(coveredSpan(part, chunk.rest, reverse), options);
       },

@@ -8,6 +8,7 @@ import type { EncodedWrites } from "#range/encoded-writes.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
 import { newTransactionId } from "#range/transaction-id.ts";
 import { WriterLabels } from "#range/writer-labels.ts";
+import type { SpillSpace } from "#runtime/spill-space.ts";
 import type {
   BeginOptions,
   CommitOutcome,
@@ -23,6 +24,7 @@ import type {
   ShortScanOptions,
   SpanPart,
   QuietSpan,
+  WriteSpool,
   WrittenAhead,
   TableLockOptions,
 } from "./api.ts";
@@ -35,10 +37,12 @@ import { LockingReads } from "./locking-reads.ts";
 import { partsOfSpans } from "./over-ranges.ts";
 import { refreshBasis } from "./refresh.ts";
 import { SearchTime } from "./search-time.ts";
+import { commitStreamed } from "./spill/streamed-commit.ts";
+import { Spool } from "./spill/spool.ts";
+import { WriteStack } from "./spill/write-stack.ts";
 import { TransactionLocks } from "./transaction-locks.ts";
 import { TransactionSnapshot } from "./transaction-snapshot.ts";
 import { groupsOf, WriteAhead } from "./write-ahead.ts";
-import { WriteBuffer } from "./write-buffer.ts";
 
 const labelLengthMax = 200;
 /** Nobody would see the deadlock if the holder of a lock waited for the intents that were written ahead. */
@@ -51,12 +55,13 @@ export class Transaction implements KvTransaction {
   readonly #node: TransactionNode;
   readonly #options: BeginOptions;
   readonly #searchTime = new SearchTime();
-  readonly #buffer = new WriteBuffer();
+  readonly #buffer = new WriteStack();
   readonly #snapshot: TransactionSnapshot;
   #idBytes: Uint8Array | undefined;
   #locks: TransactionLocks | undefined;
   #ahead: WriteAhead | undefined;
   #locking: LockingReads | undefined;
+  #spools: WriteSpool[] | undefined;
   readonly #writers = new WriterLabels();
   #newest: { readonly key: Uint8Array; readonly timestamp: Timestamp } | undefined;
   #state: "open" | "committing" | "finished" = "open";
@@ -97,6 +102,10 @@ export class Transaction implements KvTransaction {
 
   get writeBytes(): number {
     return this.#buffer.bytes;
+  }
+
+  get lockCount(): number {
+    return this.#locks?.count ?? 0;
   }
 
   get(key: Uint8Array): Promise<Uint8Array | undefined> {
@@ -184,6 +193,26 @@ export class Transaction implements KvTransaction {
   ownWrite(key: Uint8Array): boolean | undefined {
     const own = this.#buffer.find(key);
     return own === undefined ? undefined : own.value !== undefined;
+  }
+
+  makeRoom(memoryBytesMax: number): Promise<unknown> | undefined {
+    const space = this.#buffer.needsRoom(memoryBytesMax) ? this.#spillSpace : undefined;
+    return space && this.#buffer.spill(space, this.#options.signal);
+  }
+
+  openSpool(): WriteSpool | undefined {
+    const space = this.#spillSpace;
+    if (space === undefined) return undefined;
+    const spool = new Spool(this.#buffer, space, this.#options, (key) => this.#beforeWrite(key));
+    (this.#spools ??= []).push(spool);
+    return spool;
+  }
+
+  /** Writes in files are committed as a bulk insert is, so its switch counts for them, too. */
+  get #spillSpace(): SpillSpace | undefined {
+    const { spill } = this.#options;
+    const mayStream = this.#node.knobs.bulkIngestEnabled && this.#ahead === undefined;
+    return mayStream && spill?.isOpen === true ? spill : undefined;
   }
 
   watch(span: Span): void {
@@ -304,7 +333,7 @@ export class Transaction implements KvTransaction {
   }
 
   releaseAfter(savepoint: KvSavepoint | undefined): void {
-    this.#buffer.releaseAfter(savepoint?.writes ?? 0);
+    this.#buffer.releaseAfter(savepoint?.writes);
   }
 
   async writeAhead(what: Span | readonly EncodedWrites[]): Promise<WrittenAhead> {
@@ -355,16 +384,12 @@ export class Transaction implements KvTransaction {
     const startMs = this.#node.runtime.clock.monotonicMs();
     let written: readonly CommitWrite[] = [];
     try {
-      if (this.#buffer.bytes > commitBytesMax) {
-        this.#node.tooLarge();
-        this.#ahead?.abandon();
-        throw tooLarge(this.#buffer.bytes);
-      }
-      const plan = this.#commitPlan();
-      const result = await this.#commit(plan);
+      const isLarge = this.#buffer.hasLayers || this.#buffer.bytes > commitBytesMax;
+      const plan = isLarge ? undefined : this.#wholePlan();
+      const result = await (plan === undefined ? this.#commitLarge() : this.#commit(plan));
       switch (result.kind) {
         case "committed":
-          written = plan.writes;
+          written = plan?.writes ?? [];
           return result;
         case "keyExists":
           return result;
@@ -388,6 +413,34 @@ export class Transaction implements KvTransaction {
     return unsettled === undefined
       ? commitTransaction(this.#node, plan)
       : commitDependent(this.#node, plan, unsettled);
+  }
+
+  async #commitLarge(): Promise<CommitResult> {
+    const writes = this.#buffer;
+    if (this.#ahead !== undefined || !(writes.hasLayers || this.#node.knobs.bulkIngestEnabled)) {
+      this.#node.tooLarge();
+      this.#ahead?.abandon();
+      throw tooLarge(writes.bytes);
+    }
+    await this.settle();
+    const { signal, trace, firstAttempt } = this.#options;
+    const readTimestamp = this.#checkedSince;
+    return commitStreamed(this.#node, {
+      id: this.#idAsBytes,
+      firstTimestamp: (firstAttempt ?? this).startTimestamp,
+      label: this.#writers.text(this.#label()),
+      signal,
+      trace,
+      writes,
+      readTimestamp,
+      sent: (sent) => {
+        for (const { key, since = readTimestamp } of sent) {
+          if (since !== undefined) this.#locks?.forgetExpected(key);
+        }
+      },
+      plan: (last, firstKey) => this.#commitPlan(last, () => this.#basis(firstKey, () => false)),
+      lock: (keys, strength) => this.#lockAll(keys, strength),
+    });
   }
 
   async #commitAhead(plan: CommitPlan, ahead: WriteAhead): Promise<CommitResult> {
@@ -414,7 +467,8 @@ export class Transaction implements KvTransaction {
   /** `written` has the committed writes. */
   #finish(written: readonly CommitWrite[] = []): void {
     this.#state = "finished";
-    this.#buffer.clear();
+    this.#buffer.close();
+    for (const spool of this.#spools ?? []) spool.discard();
     this.#locks?.release(written);
   }
 
@@ -440,9 +494,14 @@ export class Transaction implements KvTransaction {
   }
 
   #write(key: Uint8Array, value: Uint8Array | undefined, mustBeAbsent: boolean): void {
+    this.#buffer.set(key, value, mustBeAbsent, this.#beforeWrite(key));
+  }
+
+  /** Returns the write's `since`. */
+  #beforeWrite(key: Uint8Array): Timestamp | undefined {
     this.#expectWritable("write");
     this.#writers.wrote(key, this.#label);
-    this.#buffer.set(key, value, mustBeAbsent, this.#sinceOf(key));
+    return this.#sinceOf(key);
   }
 
   #lockingReads(): LockingReads {
@@ -470,11 +529,15 @@ export class Transaction implements KvTransaction {
     return this.#locks;
   }
 
-  #commitPlan(): CommitPlan {
-    const { signal, trace, firstAttempt } = this.#options;
-    const writes = this.#buffer.forCommit();
+  #wholePlan(): CommitPlan {
+    const writes = this.#buffer.forCommit(this.#buffer.sorted());
     const firstKey = this.#ahead?.anchor.anchorKey ?? firstOf(writes).key;
-    const { readTimestamp, readSpans, expected, guard } = this.#basis(firstKey);
+    return this.#commitPlan(writes, () => this.#basis(firstKey));
+  }
+
+  #commitPlan(writes: readonly CommitWrite[], basis: () => CommitBasis): CommitPlan {
+    const { signal, trace, firstAttempt } = this.#options;
+    const { readTimestamp, readSpans, expected, guard } = basis();
     return {
       id: this.#idAsBytes,
       startTimestamp: this.#node.hlc.now(),
@@ -485,36 +548,49 @@ export class Transaction implements KvTransaction {
       guard,
       renewBasis: async () => {
         await this.#snapshot.renewPromise();
-        return this.#basis(firstKey);
+        return basis();
       },
       writes,
       label: this.#writers.text(this.#label()),
       signal,
       trace,
-      lock: async (keys, strength) => {
-        const locks = this.#lockTable();
-        const options = { strength, conflict: "wait", timeoutMs: 0 } as const;
-        for (let left = keys; left.length > 0;) {
-          left = left.slice((await locks.lockSome(left, options)).values.length);
-        }
-      },
+      lock: (keys, strength) => this.#lockAll(keys, strength),
     };
   }
 
-  #basis(firstWritten: Uint8Array): CommitBasis {
+  async #lockAll(keys: readonly Uint8Array[], strength: LockOptions["strength"]): Promise<void> {
+    const options = { strength, conflict: "wait", timeoutMs: 0 } as const;
+    for (let left = keys; left.length > 0;) {
+      left = left.slice((await this.#lockTable().lockSome(left, options)).values.length);
+    }
+  }
+
+  /** From when on written keys must be unchanged, unless their writes say so themselves. */
+  get #checkedSince(): Timestamp | undefined {
+    return this.#isolation === "readCommitted" ? undefined : this.#snapshot.timestamp;
+  }
+
+  /** Locked keys are checked, because locks may have been lost; but not those that are checked as writes. */
+  #basis(
+    firstWritten: Uint8Array,
+    isChecked = (key: Uint8Array) => this.#isChecked(key),
+  ): CommitBasis {
     const reads =
       this.#isolation === "serializable" ? this.#snapshot.readsToCheck(firstWritten) : undefined;
     const { expected, guard } = reads ?? this.#snapshot.watchedToCheck(firstWritten);
     const readSpans = reads?.readSpans ?? [];
-    const readTimestamp =
-      this.#isolation === "readCommitted" ? undefined : this.#snapshot.timestamp;
-    // Check locked keys, because locks may have been lost. Written keys are checked anyway.
-    const isChecked = (key: Uint8Array) => {
-      const own = this.#buffer.find(key);
-      return own !== undefined && (own.since ?? readTimestamp) !== undefined;
-    };
     const locked = this.#locks?.expectations(isChecked) ?? [];
-    return { readTimestamp, readSpans, expected: [...expected, ...locked], guard };
+    return {
+      readTimestamp: this.#checkedSince,
+      readSpans,
+      expected: [...expected, ...locked],
+      guard,
+    };
+  }
+
+  #isChecked(key: Uint8Array): boolean {
+    const own = this.#buffer.find(key);
+    return own !== undefined && (own.since ?? this.#checkedSince) !== undefined;
   }
 
   readonly #label = (): string => {

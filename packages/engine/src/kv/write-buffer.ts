@@ -1,10 +1,10 @@
 import { assert } from "#base/assert.ts";
 import { keyString } from "#base/bytes.ts";
-import { maxTimestamp, type Timestamp } from "#base/hlc.ts";
+import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
-import { containsKey, containsSpan } from "#range/range-descriptor.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
 import { SortedWrites } from "./sorted-writes.ts";
+import type { WriteLayer, WritePage } from "./spill/write-layer.ts";
 
 interface Undo {
   readonly key: Uint8Array;
@@ -13,10 +13,10 @@ interface Undo {
 }
 
 /**
- * The writes of a transaction before its commit: the last one for each key. After the first savepoint, changes are
+ * Writes of a transaction that wait in memory: the last one for each key. After the first savepoint, changes are
  * recorded so that they can be undone.
  */
-export class WriteBuffer {
+export class WriteBuffer implements WriteLayer {
   /** Most transactions only read, and get none. */
   #writes: SortedWrites | undefined;
   #count = 0;
@@ -28,8 +28,6 @@ export class WriteBuffer {
   #recordedBytes = 0;
   /** The savepoint that it had to stop at then. It goes on once that one is released, too. */
   #thinnedFrom = 0;
-  /** Where writes are not checked. */
-  #overruled: Span[] | undefined;
 
   get count(): number {
     return this.#count;
@@ -83,8 +81,15 @@ export class WriteBuffer {
     }
   }
 
-  /** Nobody returns to a later savepoint than this one, so each key needs only its first record behind it. */
-  releaseAfter(savepoint: number): void {
+  /** Nobody returns to a later savepoint than this one, so each key needs only its first record behind it. Undefined: to none. */
+  releaseAfter(savepoint: number | undefined): void {
+    if (savepoint === undefined) {
+      this.#undo = undefined;
+      this.#passing = undefined;
+      this.#recordedBytes = 0;
+      this.#thinnedFrom = 0;
+      return;
+    }
     const undo = this.#undo;
     // It takes as long as there are keys, and so waits until there is as much to gain.
     const isDue = this.#recordedBytes > this.#bytes || savepoint < this.#thinnedFrom;
@@ -112,22 +117,12 @@ export class WriteBuffer {
     return this.#writes?.all() ?? [];
   }
 
-  /** See KvTransaction.overrule. */
-  overrule(span: Span): void {
-    this.#overruled ??= [];
-    // Under READ COMMITTED, each statement of a long transaction says it again.
-    if (!this.#overruled.some((one) => containsSpan(one, span))) this.#overruled.push(span);
+  hasWithin(span: Span): boolean {
+    return this.#writes?.hasWithin(span) === true;
   }
 
-  /** The writes as they are sent: where they overrule, nothing that others wrote is too new for them. */
-  forCommit(): readonly CommitWrite[] {
-    const spans = this.#overruled;
-    if (spans === undefined) return this.sorted();
-    return this.sorted().map((write) =>
-      spans.some((span) => containsKey(span, write.key))
-        ? { ...write, since: maxTimestamp }
-        : write,
-    );
+  pages(span: Span, reverse: boolean): Iterator<WritePage, void> {
+    return this.#writes?.pages(span, reverse) ?? [].values();
   }
 
   /** The writes inside the span, in key order. */
@@ -143,8 +138,7 @@ export class WriteBuffer {
     const taken = this.within(span);
     if (taken.length === this.#count) this.clear();
     else for (const { key } of taken) this.#replace(key, undefined);
-    this.#undo = undefined;
-    this.#passing = undefined;
+    this.releaseAfter(undefined);
     return taken;
   }
 

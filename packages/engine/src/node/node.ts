@@ -11,7 +11,7 @@ import type { HealthState as ReportedHealth, NodeReport } from "#cluster/node-fi
 import type { NodeAddresses } from "#cluster/node-record.ts";
 import { ClusterLocks } from "#kv/cluster-locks.ts";
 import type { PgServer } from "#pgwire/server.ts";
-import { SpillSpace } from "#sql/execute/spill/spill-space.ts";
+import { SpillSpace } from "#runtime/spill-space.ts";
 import { createSessionFactory } from "#sql/session/session-factory.ts";
 import type { NodeConfig } from "./config.ts";
 import { enterCluster } from "./enter-cluster.ts";

@@ -42,6 +42,8 @@ export interface Random {
 /** A file opened for positioned reads and writes. */
 export interface DiskFile {
   read(offset: number, length: number): Promise<Uint8Array>;
+  /** Holds the event loop until the bytes are there. For small reads of what the system has cached. */
+  readNow(offset: number, length: number): Uint8Array;
   /** Gathers the parts into one write at offset. A crash may leave any prefix of it. */
   write(offset: number, parts: readonly Uint8Array[]): Promise<void>;
   /** Like `write`, and durable when resolved: one trip to the disk instead of two. Fails as `sync` does. */

@@ -133,6 +133,18 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
     return this.#writeBytes;
   }
 
+  /** Locks take no memory worth counting here. */
+  readonly lockCount = 0;
+
+  /** All writes stay in memory. */
+  makeRoom(): undefined {
+    return undefined;
+  }
+
+  openSpool(): undefined {
+    return undefined;
+  }
+
   get(key: Uint8Array): Promise<Uint8Array | undefined> {
     return this.#async(() => this.#read(keyText(key)));
   }

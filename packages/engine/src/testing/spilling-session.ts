@@ -5,7 +5,7 @@ import { onTestFinished } from "vitest";
 import { defaultKnobValues, type KnobValues } from "#base/knobs.ts";
 import { FileDisk } from "#runtime/real/file-disk.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
-import { SpillSpace } from "#sql/execute/spill/spill-space.ts";
+import { SpillSpace } from "#runtime/spill-space.ts";
 import { MemoryKv } from "./memory-kv.ts";
 import { SqlClient } from "./sql-client.ts";
 import type { Session } from "#sql/session/protocol.ts";

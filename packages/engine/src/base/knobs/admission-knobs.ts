@@ -83,4 +83,13 @@ export const admissionKnobs = {
     isLive: true,
     help: "Rows that one transaction block may write, COPY aside; more gets 54000.",
   }),
+  rowLocksMax: integerKnob({
+    variable: "HOLO_FUSION_DML_MAX_ROW_LOCKS",
+    default: 300_000,
+    minimum: 1,
+    maximum: 1_000_000,
+    unit: "rows",
+    isLive: true,
+    help: "Locks that a transaction keeps for the rows and keys that it writes; beyond them, a large statement locks its table.",
+  }),
 } as const;

@@ -147,6 +147,19 @@ class OpenFile implements DiskFile {
     return got === length ? bytes : bytes.subarray(0, got);
   }
 
+  readNow(offset: number, length: number): Uint8Array {
+    const bytes = Buffer.allocUnsafeSlow(length);
+    let got = 0;
+    try {
+      for (let more = -1; got < length && more !== 0; got += more) {
+        more = fs.readSync(this.#descriptor, bytes, got, length - got, offset + got);
+      }
+    } catch (error) {
+      throw diskError("read", this.#path, error);
+    }
+    return got === length ? bytes : bytes.subarray(0, got);
+  }
+
   write(offset: number, parts: readonly Uint8Array[]): Promise<void> {
     return this.#write("write", this.#descriptor, offset, parts);
   }

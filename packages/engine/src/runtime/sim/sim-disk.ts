@@ -415,6 +415,10 @@ class SimDiskFile implements DiskFile {
 
   async read(offset: number, length: number): Promise<Uint8Array> {
     await this.#disk.wait(0, this.#isAlive);
+    return this.readNow(offset, length);
+  }
+
+  readNow(offset: number, length: number): Uint8Array {
     return this.#inode.content.slice(offset, Math.min(offset + length, this.#inode.length));
   }
 

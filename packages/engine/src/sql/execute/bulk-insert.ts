@@ -10,13 +10,7 @@ import type { TableChanges } from "./foreign-keys/key-changes.ts";
 import { HeldEntries, type HeldPart } from "./held-entries.ts";
 import type { IngestJob } from "./ingest-jobs.ts";
 import type { StatementRun } from "./statement-run.ts";
-import {
-  storedBytes,
-  storedCount,
-  writeOverheadBytes,
-  type StoredKeys,
-  type TableWriter,
-} from "./table-writer.ts";
+import { storedBytes, type StoredKeys, type TableWriter } from "./table-writer.ts";
 import { rowTicks } from "./ticks.ts";
 
 /** Chunks that wait for their ranges while the next one is made up. */
@@ -190,7 +184,7 @@ export class BulkInsert {
     this.#keptBytes = 0;
     run.writes.clear();
     for (const row of kept) {
-      run.memory.shrink(storedCount(row) * writeOverheadBytes);
+      run.memory.grow(storedBytes(row));
       stream.chunk.add(row);
       const pause = this.hasFullChunk ? this.#send(stream) : run.pacer.paceAfter(rowTicks);
       if (pause !== undefined) await pause;

@@ -10,7 +10,7 @@ import { slotOrder } from "./row-order.ts";
 import { RowSorter } from "./row-sorter.ts";
 import { RowTable, type RowKey } from "./row-table.ts";
 import { Partitions, type KeyedBatch, type Partition } from "./spill/partitions.ts";
-import type { SpillSpace } from "./spill/spill-space.ts";
+import type { SpillSpace } from "#runtime/spill-space.ts";
 
 export interface HashKeys {
   readonly left: RowMaker;

@@ -10,7 +10,7 @@ import { fillWritesOf } from "#kv/fill-builder.ts";
 import { EntrySorter } from "./entry-sorter.ts";
 import { inSteps } from "./pacer.ts";
 import type { IndexCodec, StoredEntry, StoredRow } from "./row-codec.ts";
-import type { SpillFile } from "./spill/spill-space.ts";
+import type { SpillFile } from "#runtime/spill-space.ts";
 import { blocksOf, mergeEntries, spillEntries, type EntryBlocks } from "./spill/spilled-entries.ts";
 import type { StatementRun } from "./statement-run.ts";
 import type { NumberedRow, TableWriter } from "./table-writer.ts";

@@ -35,6 +35,9 @@ interface RowPlace {
 /** Of rows that are encoded before others get their turn. */
 const longBatchBytes = 256 * 1024;
 
+/** A plain insert locks the keys of no more rows. Locks would take most of a load's time and memory. */
+const lockedRowsMax = 10_000;
+
 interface CompiledUpdate {
   readonly slots: readonly number[];
   readonly values: RowMaker;
@@ -93,9 +96,7 @@ export class InsertOperator implements Operator {
     const isBlind = this.#isBlind(run);
     const finding = run.verifyCatalog(this.#prefix)?.then(() => source(frame)) ?? source(frame);
     const place = { number: 0, isStored: false };
-    const inserting = andThen(finding, (rows) =>
-      this.#insert(rows, isBlind, new Set(), frame, place),
-    );
+    const inserting = andThen(finding, (rows) => this.#insert(rows, isBlind, frame, place));
     return andThen(inserting, (rows) => {
       run.countAffected(this.#plan, rows.length);
       return this.#returning?.makeBatch(rows, frame) ?? [];
@@ -114,12 +115,11 @@ export class InsertOperator implements Operator {
     const { run } = frame;
     await run.verifyCatalog(this.#prefix);
     const isBlind = this.#isBlind(run);
-    const changed = new Set<string>();
     const { bulk } = run;
     const place: RowPlace = { number: 0, isStored: false };
     for await (const found of this.#source.run(frame)) {
       for (let from = 0; from < found.length;) {
-        const sending = bulk?.makeRoom(run, this.#writer);
+        const sending = bulk === undefined ? run.makeRoom() : bulk.makeRoom(run, this.#writer);
         if (sending !== undefined) await sending;
         const rowsMax = Math.min(run.pacer.batchRows, bulk?.room ?? Infinity);
         const isWhole = from === 0 && found.length <= rowsMax;
@@ -130,7 +130,7 @@ export class InsertOperator implements Operator {
           run.countAffected(this.#plan, count);
         } else {
           const before = place.number;
-          const inserting = this.#insert(batch, isBlind, changed, frame, place);
+          const inserting = this.#insert(batch, isBlind, frame, place);
           const rows = await explained(inserting, run, place);
           from += batch.length;
           place.number = before + batch.length;
@@ -174,7 +174,6 @@ export class InsertOperator implements Operator {
   async #insert(
     batch: Batch,
     isBlind: boolean,
-    changed: Set<string>,
     frame: Frame,
     place: RowPlace,
   ): Promise<readonly Row[]> {
@@ -212,7 +211,7 @@ export class InsertOperator implements Operator {
     }
     const rows = isBlind
       ? encoded.map((one) => this.#returned(one.row, 0))
-      : await this.#insertChecked(encoded, changed, frame, place);
+      : await this.#insertChecked(encoded, frame, place);
     frame.run.bulk?.added(encoded);
     return rows;
   }
@@ -259,7 +258,6 @@ export class InsertOperator implements Operator {
 
   async #insertChecked(
     encoded: readonly EncodedRow[],
-    changed: Set<string>,
     frame: Frame,
     place: RowPlace,
   ): Promise<readonly Row[]> {
@@ -268,13 +266,7 @@ export class InsertOperator implements Operator {
     const { table } = this.#plan;
     const view = new KeyView(run);
     const keys = this.#writer.uniqueKeys(encoded);
-    // DO NOTHING lets rows be that are there: only keys that are free are locked.
-    if (run.locksWrites && onConflict?.action.kind === "nothing") await view.look(keys);
-    const only = keys.length === 1 && this.runSingle !== undefined ? keys[0] : undefined;
-    const loading =
-      only === undefined || this.#update === undefined
-        ? view.load(keys, table)
-        : view.loadToChange(only, table, this.#update.takesPending);
+    const loading = this.#load(keys, view, run, place);
     if (loading !== undefined) await loading;
     const rows: Row[] = [];
     const changes = run.changesOf(table);
@@ -289,7 +281,6 @@ export class InsertOperator implements Operator {
         if (writing !== undefined) await writing;
         changes?.inserted(proposed);
         place.number++;
-        changed.add(proposed.primary.name);
         rows.push(this.#returned(proposed.row, 0));
         continue;
       }
@@ -299,16 +290,35 @@ export class InsertOperator implements Operator {
           ? proposed.primary.key
           : this.#writer.codec.primaryKeyOfEntry(conflict.entry.codec, conflict.value);
       const named: NamedKey = { key: primaryKey, name: keyString(primaryKey) };
-      if (changed.has(named.name) || run.writes.hasChanged(named)) throw secondChange();
+      if (run.writes.has(named)) throw secondChange();
       const updated = await this.#updateExisting(named, proposed, view, frame);
       // A row that WHERE has left as it is may be proposed again.
       if (updated === undefined) continue;
-      changed.add(updated.primary.name);
       rows.push(
         this.#returned(updated.row, this.#plan.returnsXmax === true ? transactionId(frame) : 0),
       );
     }
     return rows;
+  }
+
+  /** Reads the keys of proposed rows. Their locks make a second insert of one wait, and get 23505 instead of 40001. */
+  #load(
+    keys: readonly NamedKey[],
+    view: KeyView,
+    run: StatementRun,
+    place: RowPlace,
+  ): Eventual<void> {
+    const { table, onConflict } = this.#plan;
+    const only = keys.length === 1 && this.runSingle !== undefined ? keys[0] : undefined;
+    if (this.#update !== undefined) {
+      if (only === undefined) return view.load(keys, table);
+      return view.loadToChange(only, table, this.#update.takesPending);
+    }
+    const isLoad = onConflict === undefined && place.number >= lockedRowsMax;
+    if (isLoad || run.hasManyLocks) return view.look(keys);
+    if (!run.locksWrites || onConflict === undefined) return view.load(keys, table);
+    // DO NOTHING lets rows be that are there: only keys that are free are locked.
+    return andThen(view.look(keys), () => view.load(keys, table));
   }
 
   /** What RETURNING sees. */
@@ -328,7 +338,7 @@ export class InsertOperator implements Operator {
     assert(update !== undefined, "DO NOTHING updates nothing");
     const loading = view.load([primaryKey], this.#plan.table);
     if (loading !== undefined) await loading;
-    const value = view.find(primaryKey.name);
+    const value = view.find(primaryKey);
     assert(value !== undefined, "a unique entry names a row that is there");
     const existing = this.#writer.decode({ key: primaryKey.key, value });
     const pair = [...existing, ...proposed.row];
@@ -393,12 +403,12 @@ function findConflict(
   const isArbiter = (indexId: number): boolean =>
     onConflict.indexIds.length === 0 || onConflict.indexIds.includes(indexId);
   if (isArbiter(primaryIndexId)) {
-    const value = view.find(proposed.primary.name);
+    const value = view.find(proposed.primary);
     if (value !== undefined) return { entry: undefined, value };
   }
   for (const entry of proposed.entries) {
     if (!entry.isUnique || !isArbiter(entry.codec.index.id)) continue;
-    const value = view.find(entry.name);
+    const value = view.find(entry);
     if (value !== undefined) return { entry, value };
   }
   return undefined;

@@ -1,5 +1,5 @@
 import type { MemoryAccount } from "./memory-account.ts";
-import type { SpillSpace } from "./spill/spill-space.ts";
+import type { SpillSpace } from "#runtime/spill-space.ts";
 
 /** To ask how full the process is takes longer than to keep a row, so it is asked once for so many bytes. */
 const askedEveryBytes = 8 * 1024;

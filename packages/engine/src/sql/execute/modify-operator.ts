@@ -56,7 +56,7 @@ class TargetRows {
   ) {
     const { table } = plan;
     this.#writer = writer;
-    this.#lock = { strength, conflict: "wait", table };
+    this.#lock = { strength, conflict: "wait", table, isImplicit: true };
     const takesPending =
       plan.kind === "update" && plan.source.kind === "scan" && showsNothing(plan);
     const scanLock = { ...this.#lock, isImplicit: true, takesPending };
@@ -79,15 +79,18 @@ class TargetRows {
 
   async *#run(frame: Frame, change: Change): AsyncGenerator<Batch> {
     const { run } = frame;
-    const seen = this.#mayRepeat ? new Set<string>() : undefined;
     for await (const batch of this.#source.run(frame)) {
+      const spilling = run.makeRoom();
+      if (spilling !== undefined) await spilling;
+      const seen = this.#mayRepeat ? new Set<string>() : undefined;
       const found: Found[] = [];
       for (const source of batch) {
         const finding = this.#found(source, run);
         const one = finding instanceof Promise ? await finding : finding;
         // A row that a join finds twice is changed once: by the first match.
-        if (seen?.has(one.encoded.primary.name) === true) continue;
-        seen?.add(one.encoded.primary.name);
+        const { primary } = one.encoded;
+        if (seen !== undefined && (seen.has(primary.name) || run.writes.has(primary))) continue;
+        seen?.add(primary.name);
         found.push(one);
       }
       const returned = await change(await this.#locked(found, run), frame);

@@ -1,6 +1,8 @@
 import { SqlError } from "#base/errors.ts";
 import type { KnobValues } from "#base/knobs.ts";
 
+type RowKnobs = Pick<KnobValues, "scanRowsMax" | "transactionRowsMax" | "rowLocksMax">;
+
 /** What a transaction block has changed so far. */
 export interface StagedRows {
   stagedRows: number;
@@ -8,13 +10,17 @@ export interface StagedRows {
 
 /** Stops statements and transactions that change more rows than anyone intended. There is one per node. */
 export class RowLimits {
-  readonly #knobs: Pick<KnobValues, "scanRowsMax" | "transactionRowsMax">;
+  readonly #knobs: RowKnobs;
   /** Refusals so far. */
   scanRefusals = 0;
   stageRefusals = 0;
 
-  constructor(knobs: Pick<KnobValues, "scanRowsMax" | "transactionRowsMax">) {
+  constructor(knobs: RowKnobs) {
     this.#knobs = knobs;
+  }
+
+  get rowLocksMax(): number {
+    return this.#knobs.rowLocksMax;
   }
 
   /** The rows that one UPDATE or DELETE has found so far. 54000 beyond the limit. */

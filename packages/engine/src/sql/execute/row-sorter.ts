@@ -7,7 +7,7 @@ import { batchesOf, type Batch } from "./operator.ts";
 import { inSteps } from "./pacer.ts";
 import type { SlotOrder } from "./row-order.ts";
 import { mergeRuns } from "./spill/merge-runs.ts";
-import type { SpillFile, SpillSpace } from "./spill/spill-space.ts";
+import type { SpillFile, SpillSpace } from "#runtime/spill-space.ts";
 import { SpilledRows } from "./spill/spilled-rows.ts";
 import type { StatementRun } from "./statement-run.ts";
 

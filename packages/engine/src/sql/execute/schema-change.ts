@@ -25,7 +25,7 @@ import { newTable, oidsNeeded, truncated, withPlainIndex } from "./table-descrip
 import type { OidSource, TableDefinition } from "./table-descriptors.ts";
 import { fillFromQuery, fillLastIndex } from "./table-rewrite.ts";
 import { hasRows } from "./table-rows.ts";
-import { storedBytes, TableWriter, writeOverheadBytes } from "./table-writer.ts";
+import { TableWriter } from "./table-writer.ts";
 
 /** What a schema change may do, and whom it tells of what it left out. */
 export interface SchemaChangeOptions {
@@ -145,7 +145,6 @@ export async function createTableAs(
   const keep = (row: Row) =>
     andThen(writer.encode(row, run), (encoded) => {
       run.writes.put(encoded.primary, encoded.primary.value);
-      run.memory.grow(storedBytes(encoded) + writeOverheadBytes);
       bulk?.added([encoded]);
     });
   for await (const found of batches) {

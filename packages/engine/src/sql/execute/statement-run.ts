@@ -37,7 +37,7 @@ import type { RowLimits, StagedRows } from "./row-limits.ts";
 import type { SessionSequences } from "./sequences/session-sequences.ts";
 import type { SeenSessions } from "./session-view.ts";
 import type { KeptResults } from "./subquery-results.ts";
-import type { SpillSpace } from "./spill/spill-space.ts";
+import type { SpillSpace } from "#runtime/spill-space.ts";
 import type { StatementWrites } from "./statement-writes.ts";
 import type { Usage } from "./usage/usage.ts";
 import type { SeenUsage } from "./usage/usage-view.ts";
@@ -122,8 +122,9 @@ export interface LockRequest extends Pick<
   LockOptions,
   "strength" | "conflict" | "onlyExistence" | "takesPending" | "skipsChanged"
 > {
-  /** For the error if the row cannot be locked. */
-  readonly table: { readonly name: string };
+  readonly table: TableDescriptor;
+  /** The keys are locked only because the statement writes them. */
+  readonly isImplicit?: boolean;
 }
 
 /**
@@ -153,6 +154,9 @@ interface TableLockOptions {
   /** The statement can do with the snapshot that it has, see LockOptions. */
   readonly mayStay?: boolean;
 }
+
+/** A statement that can keep no more locks of rows locks their table after so many. */
+const passedKeysMax = 1_000;
 
 /** More keys gain nothing from a read without a promise, and would be read once more if it fails. */
 const keysNowMax = 64;
@@ -200,6 +204,8 @@ export class StatementRun {
   /** As in the options. */
   readonly lockTimeoutMs: number;
   #keyChanges: KeyChanges | undefined;
+  /** By table, how many keys were locked in passing. */
+  #passedKeys: Map<number, number> | undefined;
   #subqueryResults: KeptResults | undefined;
   #affected: Map<ModifyPlan, number> | undefined;
   #locks: Promise<ClusterLocks> | undefined;
@@ -250,6 +256,22 @@ export class StatementRun {
     return this.#keyChanges.of(
       this.checksForeignKeys ? references : { ...references, incoming: [], outgoing: [] },
     );
+  }
+
+  /** Call it between batches of rows that are written. Returns undefined if there is no need to wait. */
+  makeRoom(): Promise<void> | undefined {
+    return this.writes.makeRoom(this.transaction, this.pacer);
+  }
+
+  /** The statement is over. */
+  close(): void {
+    this.writes.close();
+    this.memory.close();
+  }
+
+  /** The transaction keeps no further locks for what it writes. Each takes memory here and at its leaseholder. */
+  get hasManyLocks(): boolean {
+    return this.transaction.lockCount >= this.rowLimits.rowLocksMax;
   }
 
   /** See SubqueryResult. */
@@ -385,17 +407,41 @@ export class StatementRun {
    * StaleRows when the statement is to be run again.
    */
   lock(keys: readonly Uint8Array[], request: LockRequest): Eventual<LockedKeys> {
+    if (request.isImplicit === true && this.hasManyLocks) return this.#lockInPassing(keys, request);
     const only = keys.length === 1 ? keys[0] : undefined;
     const locked = only && this.transaction.lockNow(only, request);
     if (locked === undefined) return this.#lockWaiting(keys, request);
     return this.verifyCatalog(only)?.then(() => locked) ?? locked;
   }
 
-  async #lockWaiting(keys: readonly Uint8Array[], request: LockRequest): Promise<LockedKeys> {
+  /** Many rows without locks would hardly stay as they are until the commit, so their table is locked instead. */
+  async #lockInPassing(keys: readonly Uint8Array[], request: LockRequest): Promise<LockedKeys> {
+    const { table } = request;
+    const before = (this.#passedKeys ??= new Map<number, number>()).get(table.id) ?? 0;
+    this.#passedKeys.set(table.id, before + keys.length);
+    if (before < passedKeysMax && before + keys.length >= passedKeysMax) {
+      await this.lockTable(table, { mayStay: true });
+    }
+    return this.#lockWaiting(keys, request, true);
+  }
+
+  async #lockWaiting(
+    keys: readonly Uint8Array[],
+    request: LockRequest,
+    isPassing = false,
+  ): Promise<LockedKeys> {
     const { strength, conflict, table } = request;
     const { onlyExistence = false, takesPending = false, skipsChanged = false } = request;
     const timeoutMs = this.lockTimeoutMs;
-    const options = { strength, conflict, timeoutMs, onlyExistence, takesPending, skipsChanged };
+    const options = {
+      strength,
+      conflict,
+      timeoutMs,
+      onlyExistence,
+      takesPending,
+      skipsChanged,
+      isPassing,
+    };
     const [first] = keys;
     // An outdated plan may name the place from which a job has moved the row. Whoever holds that lock is not in the way.
     if (first !== undefined && this.transaction.isContended(first) && !this.catalog.presumes(first))

@@ -1,5 +1,18 @@
-import type { KvTransaction } from "#kv/api.ts";
+import type { KvTransaction, WriteSpool } from "#kv/api.ts";
+import type { MemoryAccount } from "./memory-account.ts";
 import type { Pacer } from "./pacer.ts";
+
+/**
+ * Memory of a pending write in addition to its bytes: two buffers, its name, and its entries here and in the
+ * transaction.
+ */
+export const writeOverheadBytes = 600;
+
+/**
+ * Of a statement's memory, how much its writes take before they go to the disk. Those that stay in memory have a cheaper commit.
+ * Once that is out of reach, small pieces cost the least collection of garbage.
+ */
+export const writesShare = { first: 1 / 4, later: 1 / 16 } as const;
 
 /** A key together with its name (`keyString`), which is made once per row. */
 export interface NamedKey {
@@ -14,23 +27,39 @@ interface PendingWrite extends NamedKey {
   isBlind: boolean;
 }
 
+type Writable = Pick<KvTransaction, "put" | "remove" | "insert">;
+
 /**
  * The writes of a statement so far. The transaction gets them when the statement ends. So the statement's own
  * scans keep reading the earlier state, and no row is updated twice because it moved ahead of the scan.
- * Uniqueness is checked against both.
+ * Uniqueness is checked against both. Those for which the statement has no memory wait in a spool of the transaction.
  */
 export class StatementWrites {
   /** A WITH query changes data, so two parts of the statement may meet at one key. */
   hasSeveralWriters = false;
+  readonly #memory: MemoryAccount;
   /** Of several writes of a key, the last counts. */
   #writes: PendingWrite[] = [];
   /** The last write of each key. It is made for the first question: most UPDATEs and DELETEs have none. */
   #byName: Map<string, PendingWrite> | undefined;
+  /** What they count for in the statement's memory. */
+  #bytes = 0;
+  /** Writes from before those above. */
+  #spool: WriteSpool | undefined;
+  #maySpill = true;
+
+  constructor(memory: MemoryAccount) {
+    this.#memory = memory;
+  }
 
   /** The pending value; undefined when removed; null when the statement has not touched the key. */
-  find(name: string): Uint8Array | undefined | null {
-    const write = this.#lastOf(name);
+  find({ key, name }: NamedKey): Uint8Array | undefined | null {
+    const write = this.#lastOf(name) ?? this.#spool?.find(key);
     return write === undefined ? null : write.value;
+  }
+
+  has(key: NamedKey): boolean {
+    return this.find(key) !== null;
   }
 
   /**
@@ -38,7 +67,7 @@ export class StatementWrites {
    * one: a second would take the index entries of the row's earlier state for the present ones.
    */
   hasChanged(row: NamedKey): boolean {
-    return this.hasSeveralWriters && this.#lastOf(row.name) !== undefined;
+    return this.hasSeveralWriters && this.has(row);
   }
 
   put(key: NamedKey, value: Uint8Array): void {
@@ -47,9 +76,9 @@ export class StatementWrites {
 
   /** A key that must not exist; false when this statement has written it already. */
   insertBlind(key: NamedKey, value: Uint8Array): boolean {
-    const pending = this.#lastOf(key.name);
-    if (pending?.value !== undefined) return false;
-    this.#write(key, value, pending === undefined);
+    const pending = this.find(key);
+    if (pending !== null && pending !== undefined) return false;
+    this.#write(key, value, pending === null);
     return true;
   }
 
@@ -57,36 +86,52 @@ export class StatementWrites {
     this.#write(key, undefined, false);
   }
 
-  /** Forgets everything: it reaches the ranges in another way. */
+  /** Call it between batches of rows. Returns undefined while the writes may stay in memory. */
+  makeRoom(transaction: KvTransaction, pacer: Pacer): Promise<void> | undefined {
+    const memory = this.#memory;
+    const share = this.#spool === undefined ? writesShare.first : writesShare.later;
+    const isDue = this.#bytes >= memory.bytesMax * share || memory.shouldSpill(this.#bytes);
+    const spool = isDue && this.#maySpill ? (this.#spool ??= transaction.openSpool()) : undefined;
+    return spool && this.#spill(spool, pacer);
+  }
+
+  async #spill(spool: WriteSpool, pacer: Pacer): Promise<void> {
+    await handOverMany(this.#writes, spool, pacer);
+    const bytes = this.#forget();
+    this.#maySpill = await spool.spill();
+    // Where there was no room, they go on counting.
+    if (this.#maySpill) this.#memory.shrink(bytes);
+  }
+
+  /** Forgets those in memory: they reach the ranges in another way. */
   clear(): void {
+    this.#memory.shrink(this.#forget());
+  }
+
+  /** Returns what they count for. */
+  #forget(): number {
+    const bytes = this.#bytes;
     this.#writes = [];
     this.#byName = undefined;
+    this.#bytes = 0;
+    return bytes;
   }
 
-  /** Hands everything over, in the order of writing. */
+  /** The statement is over. What it has not handed over is dropped. */
+  close(): void {
+    this.#spool?.discard();
+  }
+
+  /** Hands everything over, in the order of writing. They go on counting in the statement's memory. */
   flush(transaction: KvTransaction, pacer: Pacer): Promise<void> | undefined {
     const writes = this.#writes;
+    this.#spool?.publish();
+    this.#spool = undefined;
     if (writes.length === 0) return undefined;
-    if (writes.length > pacer.batchRows) return this.#flushMany(writes, transaction, pacer);
+    this.#forget();
+    if (writes.length > pacer.batchRows) return handOverMany(writes, transaction, pacer);
     for (const write of writes) handOver(write, transaction);
-    this.clear();
     return undefined;
-  }
-
-  async #flushMany(
-    writes: readonly PendingWrite[],
-    transaction: KvTransaction,
-    pacer: Pacer,
-  ): Promise<void> {
-    let left = pacer.batchRows;
-    for (const write of writes) {
-      handOver(write, transaction);
-      if (--left > 0) continue;
-      left = pacer.batchRows;
-      const pause = pacer.pace();
-      if (pause !== undefined) await pause;
-    }
-    this.clear();
   }
 
   #lastOf(name: string): PendingWrite | undefined {
@@ -98,6 +143,9 @@ export class StatementWrites {
   }
 
   #write({ key, name }: NamedKey, value: Uint8Array | undefined, isBlind: boolean): void {
+    const bytes = key.length + (value?.length ?? 0) + writeOverheadBytes;
+    this.#bytes += bytes;
+    this.#memory.grow(bytes);
     const last = this.#byName?.get(name);
     if (last !== undefined) {
       last.value = value;
@@ -110,8 +158,23 @@ export class StatementWrites {
   }
 }
 
-function handOver({ key, value, isBlind }: PendingWrite, transaction: KvTransaction): void {
-  if (value === undefined) transaction.remove(key);
-  else if (isBlind) transaction.insert(key, value);
-  else transaction.put(key, value);
+async function handOverMany(
+  writes: readonly PendingWrite[],
+  target: Writable,
+  pacer: Pacer,
+): Promise<void> {
+  let left = pacer.batchRows;
+  for (const write of writes) {
+    handOver(write, target);
+    if (--left > 0) continue;
+    left = pacer.batchRows;
+    const pause = pacer.pace();
+    if (pause !== undefined) await pause;
+  }
+}
+
+function handOver({ key, value, isBlind }: PendingWrite, target: Writable): void {
+  if (value === undefined) target.remove(key);
+  else if (isBlind) target.insert(key, value);
+  else target.put(key, value);
 }

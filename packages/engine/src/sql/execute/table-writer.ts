@@ -22,16 +22,10 @@ import { tableCodec } from "./row-codec.ts";
 import type { IndexCodec, StoredRow, TableCodec } from "./row-codec.ts";
 import type { StatementRun } from "./statement-run.ts";
 import { requireDomain } from "./user-types/domain-rules.ts";
-import type { NamedKey } from "./statement-writes.ts";
+import { writeOverheadBytes, type NamedKey } from "./statement-writes.ts";
 import { changedCopies, changedKeys, TableCopies } from "./rewrite/table-copies.ts";
 import type { EncodedCopy } from "./rewrite/table-copies.ts";
 import { rowTicks } from "./ticks.ts";
-
-/**
- * Memory of a pending write in addition to its bytes: two buffers, its name, and its entries here and in the
- * transaction.
- */
-export const writeOverheadBytes = 600;
 
 /** A table row on its way in: its keys, and which of them must not exist yet. */
 export interface EncodedRow {
@@ -62,11 +56,6 @@ export function storedBytes({ primary, entries, terms }: StoredKeys): number {
   return bytes;
 }
 
-/** Keys that a row is stored under. */
-export function storedCount({ entries, terms }: StoredKeys): number {
-  return 1 + entries.length + terms.length;
-}
-
 /** Values of keys as the statement sees them: its own writes over what was read. */
 export class KeyView {
   readonly #run: StatementRun;
@@ -85,7 +74,7 @@ export class KeyView {
     if (!run.locksWrites) return this.look(keys);
     return this.#load(keys, (wanted) =>
       andThen(
-        run.lock(wanted, { strength: "update", conflict: "wait", table }),
+        run.lock(wanted, { strength: "update", conflict: "wait", table, isImplicit: true }),
         ({ values }) => values,
       ),
     );
@@ -95,7 +84,13 @@ export class KeyView {
   loadToChange(key: NamedKey, table: TableDescriptor, takesPending: boolean): Eventual<void> {
     const run = this.#run;
     if (!run.locksWrites && !run.transaction.isContended(key.key)) return this.look([key]);
-    const request = { strength: "update", conflict: "wait", table, takesPending } as const;
+    const request = {
+      strength: "update",
+      conflict: "wait",
+      table,
+      takesPending,
+      isImplicit: true,
+    } as const;
     return this.#load([key], (wanted) =>
       andThen(run.lock(wanted, request), ({ values }) => values),
     );
@@ -111,7 +106,7 @@ export class KeyView {
     read: (keys: readonly Uint8Array[]) => Eventual<readonly (Uint8Array | undefined)[]>,
   ): Eventual<void> {
     const wanted = keys.filter(
-      ({ name }) => this.#read?.has(name) !== true && this.#run.writes.find(name) === null,
+      (key) => this.#read?.has(key.name) !== true && !this.#run.writes.has(key),
     );
     if (wanted.length === 0) return undefined;
     return andThen(read(wanted.map(({ key }) => key)), (values) => {
@@ -123,9 +118,9 @@ export class KeyView {
   }
 
   /** A key that was loaded, or written by the statement. */
-  find(name: string): Uint8Array | undefined {
-    const pending = this.#run.writes.find(name);
-    return pending === null ? this.#read?.get(name) : pending;
+  find(key: NamedKey): Uint8Array | undefined {
+    const pending = this.#run.writes.find(key);
+    return pending === null ? this.#read?.get(key.name) : pending;
   }
 }
 
@@ -328,10 +323,9 @@ export class TableWriter {
    * returns a promise only where terms are still to be written.
    */
   insert(encoded: EncodedRow, view: KeyView, run: StatementRun): Promise<void> | undefined {
-    if (view.find(encoded.primary.name) !== undefined)
-      throw this.#violation(encoded, undefined, run);
+    if (view.find(encoded.primary) !== undefined) throw this.#violation(encoded, undefined, run);
     for (const entry of encoded.entries) {
-      if (entry.isUnique && view.find(entry.name) !== undefined) {
+      if (entry.isUnique && view.find(entry) !== undefined) {
         throw this.#violation(encoded, entry, run);
       }
     }
@@ -346,15 +340,11 @@ export class TableWriter {
     const { primary } = encoded;
     if (!run.writes.insertBlind(primary, primary.value))
       throw this.#violation(encoded, undefined, run);
-    run.memory.grow(primary.key.length + primary.value.length + writeOverheadBytes);
     run.usage.table(this.table.id).inserted++;
     for (const entry of encoded.entries) {
       if (!entry.isUnique) put(run, entry);
-      else {
-        if (!run.writes.insertBlind(entry, entry.value)) {
-          throw this.#violation(encoded, entry, run);
-        }
-        run.memory.grow(entry.key.length + entry.value.length + writeOverheadBytes);
+      else if (!run.writes.insertBlind(entry, entry.value)) {
+        throw this.#violation(encoded, entry, run);
       }
     }
     return this.#changeTerms(noEntries, encoded.terms, run);
@@ -383,7 +373,7 @@ export class TableWriter {
   ): Promise<void> | undefined {
     const keepsKey = sameKey(before.primary, after.primary);
     if (!keepsKey) {
-      if (view.find(after.primary.name) !== undefined) throw this.#violation(after, undefined, run);
+      if (view.find(after.primary) !== undefined) throw this.#violation(after, undefined, run);
       run.writes.remove(before.primary);
     }
     put(run, after.primary);
@@ -395,7 +385,7 @@ export class TableWriter {
       const keepsValue = !codec.covers || (keepsEntry && equalBytes(old.value, entry.value));
       if (keepsEntry && keepsKey && keepsValue) continue;
       if (!keepsEntry) {
-        if (entry?.isUnique === true && view.find(entry.name) !== undefined) {
+        if (entry?.isUnique === true && view.find(entry) !== undefined) {
           throw this.#violation(after, entry, run);
         }
         if (old !== undefined) run.writes.remove(old);
@@ -412,7 +402,7 @@ export class TableWriter {
     const isOwn = (name: string): boolean => before.copies.some((entry) => entry.name === name);
     for (const entry of removed) run.writes.remove(entry);
     for (const entry of written) {
-      if (entry.isUnique && !isOwn(entry.name) && view.find(entry.name) !== undefined) {
+      if (entry.isUnique && !isOwn(entry.name) && view.find(entry) !== undefined) {
         throw this.#violation(after, entry, run);
       }
       put(run, entry);
@@ -422,7 +412,6 @@ export class TableWriter {
   remove(encoded: EncodedRow, run: StatementRun): Promise<void> | undefined {
     run.writes.remove(encoded.primary);
     for (const entry of encoded.entries) run.writes.remove(entry);
-    run.memory.grow(encoded.primary.key.length + writeOverheadBytes);
     run.usage.table(this.table.id).deleted++;
     return this.#changeTerms(encoded.terms, noEntries, run);
   }
@@ -501,7 +490,6 @@ function* termChanges(
   for (const entry of old.values()) {
     if (count++ % termsPerStep === 0) yield;
     run.writes.remove(entry);
-    run.memory.grow(entry.key.length + writeOverheadBytes);
   }
 }
 
@@ -510,7 +498,6 @@ const noValue = new Uint8Array(0);
 
 function put(run: StatementRun, stored: StoredRow & NamedKey): void {
   run.writes.put(stored, stored.value);
-  run.memory.grow(stored.key.length + stored.value.length + writeOverheadBytes);
 }
 
 function sameKey(one: NamedKey, other: NamedKey): boolean {

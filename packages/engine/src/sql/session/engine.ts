@@ -12,7 +12,7 @@ import type { NodeMemory } from "#sql/execute/memory-account.ts";
 import type { RowIds } from "#sql/execute/row-ids.ts";
 import type { RowLimits } from "#sql/execute/row-limits.ts";
 import type { SequenceBlocks } from "#sql/execute/sequences/sequence-blocks.ts";
-import type { SpillSpace } from "#sql/execute/spill/spill-space.ts";
+import type { SpillSpace } from "#runtime/spill-space.ts";
 import type { ServerFacts } from "#sql/execute/statement-context.ts";
 import type { VirtualRows } from "#sql/execute/statement-run.ts";
 import type { Usage } from "#sql/execute/usage/usage.ts";
@@ -44,6 +44,7 @@ export type SessionKnobs = Pick<
   | "logMinDurationStatementMs"
   | "logStatementText"
   | "transactionRowsMax"
+  | "rowLocksMax"
   | "schemaChangesEnabled"
   | "hashKeysEnabled"
   | "hashKeyChangesEnabled"

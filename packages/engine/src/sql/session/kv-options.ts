@@ -2,6 +2,7 @@ import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { schemaRecordsSpan } from "#catalog/record.ts";
 import type { AttemptStart, BeginOptions, Isolation, StatementTrace } from "#kv/api.ts";
+import type { SpillSpace } from "#runtime/spill-space.ts";
 import { describeKey } from "#sql/execute/key-description.ts";
 import type { SqlTransaction, TransactionOptions } from "./sql-transaction.ts";
 
@@ -35,6 +36,10 @@ export class KvOptions implements BeginOptions {
 
   get signal(): AbortSignal {
     return this.#options.signal();
+  }
+
+  get spill(): SpillSpace | undefined {
+    return this.#options.spill;
   }
 
   outdatedAt(timestamp: Timestamp): Promise<readonly Span[] | undefined> {

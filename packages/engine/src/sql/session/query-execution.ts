@@ -177,7 +177,7 @@ export class QueryExecution {
     const batches = this.#isExhausted ? undefined : this.#batches;
     this.#isExhausted = true;
     if (batches !== undefined || this.#kept !== undefined) return this.#closeEarly(batches);
-    this.run.memory.close();
+    this.run.close();
     return undefined;
   }
 
@@ -185,7 +185,7 @@ export class QueryExecution {
     try {
       await batches?.return?.();
     } finally {
-      this.run.memory.close();
+      this.run.close();
       if (this.#kept !== undefined) await this.#kept.close();
     }
   }

@@ -23,7 +23,7 @@ import { CopyParts } from "./copy-parts.ts";
 import { copyHeader, copyLine } from "./copy-writer.ts";
 import type { Invocation } from "./invocation.ts";
 import { LineNumbers } from "./line-numbers.ts";
-import { settleCursors } from "./open-cursors.ts";
+import { prepareToWrite } from "./prepare-to-write.ts";
 import { planInnerQuery } from "./plan-inner-query.ts";
 import type { ResultSink } from "./protocol.ts";
 import { newRun, readOnlyError, startQuery } from "./run-query.ts";
@@ -32,8 +32,8 @@ import { withStatistics } from "./statistics/with-statistics.ts";
 import { rowTicks } from "#sql/execute/ticks.ts";
 
 /**
- * COPY … FROM STDIN: this one statement inserts all rows or none. Large loads are intended, so only their
- * size in bytes is limited.
+ * COPY … FROM STDIN: this one statement inserts all rows or none. Large loads are intended, so its rows do not
+ * count towards the limit of a block.
  */
 export async function runCopyFrom(
   state: SessionState,
@@ -43,7 +43,7 @@ export async function runCopyFrom(
   const transaction = state.requireTransaction();
   if (transaction.isReadOnly) throw readOnlyError("COPY FROM");
   const { plan } = statement;
-  await settleCursors(state, [plan.table]);
+  await prepareToWrite(state, [plan.table]);
   const rows = new ClientRows(state, statement, invocation.sink);
   const run = newRun(state, [], {
     isBulk: true,
@@ -57,7 +57,7 @@ export async function runCopyFrom(
     }
     await finishWrites(run);
   } finally {
-    run.memory.close();
+    run.close();
   }
   transaction.catalog.watch(plan.table);
   return `COPY ${run.affectedBy(plan)}`;

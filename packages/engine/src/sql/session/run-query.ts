@@ -15,8 +15,8 @@ import type { Row } from "#sql/types/datum.ts";
 import type { Invocation } from "./invocation.ts";
 import { markEffects, rewindEffects } from "./lasting-effects.ts";
 import { complete, sendWarnings } from "./notices.ts";
-import { settleCursors } from "./open-cursors.ts";
 import type { PlannedQuery } from "./planned-query.ts";
+import { prepareToWrite } from "./prepare-to-write.ts";
 import { mayComeFromSchema, QueryExecution } from "./query-execution.ts";
 import type { SessionState } from "./session-state.ts";
 import type { SqlTransaction } from "./sql-transaction.ts";
@@ -52,15 +52,16 @@ export function newRun(
   if (transaction.isInBlock || options.isBulk === true) {
     transaction.catalog.watchesFences = engine.knobs.clusterVersion >= 10;
   }
+  const memory = new MemoryAccount(engine.knobs, transaction.memory);
   return new StatementRun({
     transaction: transaction.kv,
     catalog: transaction.catalog,
     context: state.scope.context(),
     parameters,
-    memory: new MemoryAccount(engine.knobs, transaction.memory),
+    memory,
     spill: engine.spill,
     pacer: options.pacer ?? new Pacer(engine.runtime, () => state.signal, state.slot),
-    writes: new StatementWrites(),
+    writes: new StatementWrites(memory),
     bulk:
       options.mayWriteAhead === true && engine.knobs.bulkIngestEnabled
         ? newBulkInsert(state)
@@ -110,8 +111,8 @@ export async function startQuery(
     const plannedWith = catalog.snapshot;
     if (transaction.protection !== undefined) await transaction.protection;
     requireWritable(transaction, planned);
-    const settling = planned.isReadOnly ? undefined : settleCursors(state, planned.tables);
-    if (settling !== undefined) await settling;
+    const preparing = planned.isReadOnly ? undefined : prepareToWrite(state, planned.tables);
+    if (preparing !== undefined) await preparing;
     const execution = new QueryExecution(planned, newRun(state, parameters, options));
     const startMs = engine.runtime.clock.monotonicMs();
     try {

@@ -92,7 +92,7 @@ export async function runSchemaStatement(
   try {
     return await change(state, statement, run, { sink, isAlone });
   } finally {
-    run.memory.close();
+    run.close();
   }
 }
 

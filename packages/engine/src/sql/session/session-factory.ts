@@ -24,7 +24,7 @@ import type { LockView } from "#sql/execute/lock-view.ts";
 import { RowLimits } from "#sql/execute/row-limits.ts";
 import { SequenceBlocks } from "#sql/execute/sequences/sequence-blocks.ts";
 import type { SessionView } from "#sql/execute/session-view.ts";
-import type { SpillSpace } from "#sql/execute/spill/spill-space.ts";
+import type { SpillSpace } from "#runtime/spill-space.ts";
 import { scanTaskOpener } from "#sql/execute/tasks/served-task.ts";
 import { Usage } from "#sql/execute/usage/usage.ts";
 import { postgresEpochMicros } from "#sql/execute/statement-context.ts";

@@ -328,6 +328,7 @@ export class SessionState {
       protection: asOf === undefined ? undefined : this.#protect(asOf),
       kv: this.engine.kv,
       memory: this.engine.memory,
+      spill: this.engine.spill,
       catalogStore: this.#catalog,
       signal: () => this.signal,
       processId: this.options.processId,

@@ -11,6 +11,7 @@ import type {
   KvTransaction,
   StatementTrace,
 } from "#kv/api.ts";
+import type { SpillSpace } from "#runtime/spill-space.ts";
 import type { IsolationLevel } from "#sql/bind/session-statements.ts";
 import { DeferredKeys, type DeferredMark } from "#sql/execute/foreign-keys/deferred-keys.ts";
 import { TransactionMemory, type NodeMemory } from "#sql/execute/memory-account.ts";
@@ -39,6 +40,7 @@ export interface Savepoint {
 export interface TransactionOptions {
   readonly kv: KvClient;
   readonly memory: NodeMemory;
+  readonly spill: SpillSpace | undefined;
   readonly catalogStore: CatalogSource;
   /** Another one after a rollback to a savepoint. */
   readonly signal: () => AbortSignal;

@@ -132,5 +132,5 @@ async function lockRows(
 ): Promise<void> {
   if (!run.locksWrites || rows.length === 0) return;
   const keys = rows.map(({ primary }) => primary.key);
-  await run.lock(keys, { strength, conflict: "wait", table });
+  await run.lock(keys, { strength, conflict: "wait", table, isImplicit: true });
 }

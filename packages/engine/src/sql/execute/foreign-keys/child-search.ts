@@ -60,6 +60,40 @@ export async function findReferring(
   return found;
 }
 
+/** Of these names of the parent's keys, those that some row of the child refers to. It reads all rows, and relies on none. */
+export async function findStillReferred(
+  run: StatementRun,
+  reference: Reference,
+  names: ReadonlySet<string>,
+): Promise<ReadonlySet<string>> {
+  const { child } = reference;
+  const { rowDecoder } = tableCodec(child);
+  const referred = new Set<string>();
+  for (
+    let left: Span | undefined = indexSpan(child.id, child.primaryIndex.id);
+    left !== undefined;
+  ) {
+    const chunk = await run.scan(left, { rowsMax: run.pacer.batchRows, isUnchecked: true });
+    for (const { key, value } of chunk.rows) {
+      const name = parentNameOf(rowDecoder.decode(key, value), reference, run);
+      if (name !== undefined && names.has(name)) referred.add(name);
+    }
+    left = chunk.rest;
+    await run.pacer.pace();
+  }
+  return referred;
+}
+
+/** Undefined: the row refers to nothing that a parent could have. */
+function parentNameOf(
+  row: readonly Datum[],
+  reference: Reference,
+  { context }: StatementRun,
+): string | undefined {
+  const values = reference.childSlots.map((slot) => row[slot] ?? null);
+  return values.includes(null) ? undefined : reference.parentKey(values, context)?.name;
+}
+
 interface Search {
   readonly run: StatementRun;
   readonly reference: Reference;
@@ -76,9 +110,7 @@ async function searchPlace(
   for (let left: Span | undefined = span; left !== undefined;) {
     const chunk = await run.scan(left, { rowsMax });
     for (const row of await readRows(run, reference, chunk.rows)) {
-      const values = reference.childSlots.map((slot) => row[slot] ?? null);
-      if (values.includes(null)) continue;
-      const named = byKey.get(reference.parentKey(values, run.context)?.name ?? "");
+      const named = byKey.get(parentNameOf(row, reference, run) ?? "");
       if (named === undefined || (event !== undefined && event !== named)) continue;
       run.memory.grow(rowBytes(row));
       found.push({ row, event: named });

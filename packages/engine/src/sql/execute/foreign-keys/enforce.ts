@@ -7,7 +7,7 @@ import type {
 import { tableCodec } from "#sql/execute/row-codec.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { deleteReferring, updateReferring } from "./child-actions.ts";
-import { findReferring } from "./child-search.ts";
+import { findReferring, findStillReferred } from "./child-search.ts";
 import { requireDistinct } from "./distinct-keys.ts";
 import type {
   ChildEvent,
@@ -251,10 +251,14 @@ async function findOrphan(
 ): Promise<ChildEvent | undefined> {
   const keys = events.flatMap(({ parentKey }) => parentKey ?? []);
   const missing = await findMissing(run, reference, keys);
+  let referred: ReadonlySet<string> | undefined;
   for (const event of events) {
     const { parentKey } = event;
     if (parentKey !== undefined && !missing.has(parentKey.name)) continue;
     if (await hasRowsLeft(run, event)) return event;
+    if (parentKey === undefined || !event.hasOtherRows) continue;
+    referred ??= await findStillReferred(run, reference, missing);
+    if (referred.has(parentKey.name)) return event;
   }
   return undefined;
 }

@@ -17,6 +17,8 @@ export interface ChildEvent {
   readonly isMixed: boolean;
   /** Primary keys of those rows, which may be gone, or changed, by the time of the check. */
   readonly rowKeys: Uint8Array[];
+  /** There are more of them than `rowKeys` has. */
+  hasOtherRows: boolean;
 }
 
 /** The parent no longer has these values, unless another row has them now. */
@@ -43,6 +45,8 @@ export type KeyEvent = ReferenceEvent | UniqueEvent;
 
 /** Memory of an event besides its key. */
 const eventBytes = 400;
+/** Keys of further rows that are noted for events that have one. A load has millions. */
+const moreRowKeysMax = 100_000;
 
 /**
  * What a statement has done to rows that foreign keys speak of, in the order in which PostgreSQL's triggers would look at
@@ -52,6 +56,7 @@ export class KeyChanges {
   readonly #context: EvalContext;
   readonly #memory: MemoryAccount;
   #events: KeyEvent[] = [];
+  #moreRowKeys = 0;
   readonly #byParentKey = new Map<Reference, Map<string, ChildEvent>>();
 
   constructor(context: EvalContext, memory: MemoryAccount) {
@@ -89,7 +94,8 @@ export class KeyChanges {
     }
     const event = parentKey === undefined ? undefined : byName.get(name);
     if (event !== undefined) {
-      if (!isSent) event.rowKeys.push(row.primary.key);
+      if (!isSent && this.#moreRowKeys++ < moreRowKeysMax) event.rowKeys.push(row.primary.key);
+      else event.hasOtherRows = true;
       return;
     }
     this.#memory.grow(eventBytes + name.length * 2);
@@ -100,6 +106,7 @@ export class KeyChanges {
       parentKey,
       isMixed,
       rowKeys: [row.primary.key],
+      hasOtherRows: false,
     };
     if (parentKey !== undefined) byName.set(name, added);
     this.#events.push(added);

@@ -1,5 +1,6 @@
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { NamedKey } from "#sql/execute/statement-writes.ts";
+import { rowTicks } from "#sql/execute/ticks.ts";
 import type { KeyEvent } from "./key-changes.ts";
 import type { Reference } from "./reference.ts";
 
@@ -20,8 +21,8 @@ export function keepParentsNow(run: StatementRun, events: readonly KeyEvent[]): 
   for (const event of events) {
     if (event.kind !== "child" || event.parentKey === undefined) return false;
     if (run.deferredKeys.isDeferred(event)) return false;
-    const { key, name } = event.parentKey;
-    if (writes.find(name) !== null || transaction.ownWrite(key) !== undefined) return false;
+    const { parentKey } = event;
+    if (writes.has(parentKey) || transaction.ownWrite(parentKey.key) !== undefined) return false;
   }
   for (const event of events) {
     if (event.kind !== "child" || event.parentKey === undefined) return false;
@@ -45,12 +46,16 @@ export async function findMissing(
 ): Promise<ReadonlySet<string>> {
   const missing = new Set<string>();
   const { transaction } = run;
-  const wanted = keys.filter(({ key, name }) => {
-    const isWritten = transaction.ownWrite(key);
-    if (isWritten === false) missing.add(name);
-    return isWritten === undefined;
-  });
-  const mayLock = run.locksWrites || wanted.length <= keysMax;
+  const wanted: NamedKey[] = [];
+  for (const key of keys) {
+    const isWritten = transaction.ownWrite(key.key);
+    if (isWritten === undefined) wanted.push(key);
+    else if (!isWritten) missing.add(key.name);
+    // The transaction's writes may be on disk.
+    const pause = run.pacer.paceAfter(rowTicks);
+    if (pause !== undefined) await pause;
+  }
+  const mayLock = (run.locksWrites || wanted.length <= keysMax) && !run.hasManyLocks;
   const locks = mayLock && run.bulk?.isStreaming !== true;
   const request = { strength: "keyShare", onlyExistence: true, table: parent } as const;
   const bytesOf = (some: readonly NamedKey[]) => some.map(({ key }) => key);

@@ -1,7 +1,7 @@
 import type { Batch } from "#sql/execute/operator.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { Row } from "#sql/types/datum.ts";
-import type { SpillFile } from "./spill-space.ts";
+import type { SpillFile } from "#runtime/spill-space.ts";
 import { readSpilledRow } from "#sql/types/spilled-datum.ts";
 import { SpilledRows } from "./spilled-rows.ts";
 

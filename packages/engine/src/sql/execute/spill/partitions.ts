@@ -1,7 +1,7 @@
 import type { Row } from "#sql/types/datum.ts";
 import { batchRowsMax, type Batch } from "#sql/execute/operator.ts";
 import { mix } from "#sql/execute/row-table.ts";
-import type { SpillFile, SpillSpace } from "./spill-space.ts";
+import type { SpillFile, SpillSpace } from "#runtime/spill-space.ts";
 import { readSpilledRow } from "#sql/types/spilled-datum.ts";
 import { SpilledRows } from "./spilled-rows.ts";
 

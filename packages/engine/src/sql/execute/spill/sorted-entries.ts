@@ -5,7 +5,7 @@ import { EntrySorter, fetchLength } from "#sql/execute/entry-sorter.ts";
 import { inSteps } from "#sql/execute/pacer.ts";
 import type { StoredEntry, WrittenEntry } from "#sql/execute/row-codec.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
-import type { SpillFile } from "./spill-space.ts";
+import type { SpillFile } from "#runtime/spill-space.ts";
 import { blocksOf, mergeEntries, spillEntries, type EntryBlocks } from "./spilled-entries.ts";
 
 /** So many times the memory may be moved to the disk. That bounds what a job has to do again after a crash. */

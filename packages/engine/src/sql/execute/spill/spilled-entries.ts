@@ -4,7 +4,7 @@ import { compareBytes } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
 import type { Pacer } from "#sql/execute/pacer.ts";
 import type { StoredEntry } from "#sql/execute/row-codec.ts";
-import type { SpillFile } from "./spill-space.ts";
+import type { SpillFile } from "#runtime/spill-space.ts";
 
 /** A merge has one block of each run in memory, and sorts them in one go. */
 const blockBytes = 64 * 1024;

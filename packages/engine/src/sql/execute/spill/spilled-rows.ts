@@ -2,7 +2,7 @@ import { ByteReader } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
 import { SqlError } from "#base/errors.ts";
 import type { Row } from "#sql/types/datum.ts";
-import type { SpillFile } from "./spill-space.ts";
+import type { SpillFile } from "#runtime/spill-space.ts";
 import { writeSpilledRow } from "#sql/types/spilled-datum.ts";
 
 /** Rows are written and read in blocks of about this size, each of one row at least. */

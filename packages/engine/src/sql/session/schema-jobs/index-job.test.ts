@@ -5,7 +5,7 @@ import { JobRun } from "#jobs/job-run.ts";
 import { SimDisk } from "#runtime/sim/sim-disk.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { IndexFiller } from "#sql/execute/build-index.ts";
-import { SpillSpace } from "#sql/execute/spill/spill-space.ts";
+import { SpillSpace } from "#runtime/spill-space.ts";
 import { createSessionFactory } from "#sql/session/session-factory.ts";
 import { writeBesideJobs } from "#testing/beside-jobs.ts";
 import { openSplitTable, splitTableId } from "#testing/split-table.ts";

@@ -1,6 +1,7 @@
+import { assert } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
 import type { KnobValues } from "#base/knobs.ts";
-import type { Disk, DiskFile } from "#runtime/ports.ts";
+import type { Disk, DiskFile } from "./ports.ts";
 
 /** Below the data folder. Only the node's own user may read it, as all of that folder. */
 const folder = "temporary";
@@ -16,8 +17,8 @@ interface SpillSpaceOptions {
 }
 
 /**
- * Where the statements of a node keep rows for which they have no memory: one file for each operator, gone with it. What
- * a killed node has left is removed at the next start.
+ * Where the statements of a node keep rows for which they have no memory, and its transactions their writes. A file goes with its
+ * operator or transaction. What a killed node has left is removed at the next start.
  */
 export class SpillSpace {
   readonly #options: SpillSpaceOptions;
@@ -66,13 +67,13 @@ export class SpillSpace {
         "temporary files exceed the limit of the node",
         {
           detail: `All statements of this node together may keep ${knobs.spillBytesMax} bytes in temporary files.`,
-          hint: "Read fewer rows at a time, or raise HOLO_FUSION_SPILL_BYTES_MAX.",
+          hint: "Read or write fewer rows at a time, or raise HOLO_FUSION_SPILL_BYTES_MAX.",
         },
       );
     }
     if (freeBytes() - bytes < knobs.diskReserveBytes * reservesLeft) {
       throw new SqlError("disk_full", "no room on the disk for temporary files", {
-        hint: "Read fewer rows at a time, or make room on the disk of this node.",
+        hint: "Read or write fewer rows at a time, or make room on the disk of this node.",
       });
     }
     this.#bytes += bytes;
@@ -108,6 +109,12 @@ export class SpillFile {
 
   read(offset: number, length: number): Promise<Uint8Array> {
     return this.#file.read(offset, length);
+  }
+
+  readNow(offset: number, length: number): Uint8Array {
+    // Its descriptor may be another file's by now.
+    assert(!this.#isClosed, "a temporary file is read after its removal");
+    return this.#file.readNow(offset, length);
   }
 
   /** Removes the file. */

@@ -1,0 +1,37 @@
+import { keyAfter } from "#base/bytes.ts";
+import type { Span } from "#base/ids.ts";
+import { containsKey } from "#range/range-descriptor.ts";
+import { coveredSpan, overlay } from "#range/row-overlay.ts";
+import type { ScanChunk } from "./api.ts";
+import type { WriteStack } from "./spill/write-stack.ts";
+
+/** A chunk has room for so many writes and bytes besides what the range has answered with. */
+const extraWrites = 1_024;
+const extraBytes = 256 * 1024;
+
+/**
+ * What a range has found in a part of a span, with the transaction's own writes laid over it. Where these are many more than the
+ * rows, the chunk ends early.
+ */
+export function withOwnWrites(
+  found: ScanChunk,
+  part: Span,
+  writes: WriteStack,
+  options: { readonly reverse: boolean; readonly rowsMax: number },
+): ScanChunk {
+  const { reverse } = options;
+  const covered = coveredSpan(part, found.rest, reverse);
+  if (!writes.hasWithin(covered)) return found;
+  let bytes = 0;
+  for (const { key, value } of found.rows) bytes += key.length + value.length;
+  const walk = writes.walk(covered, reverse);
+  const own = walk.some(found.rows.length + extraWrites, 2 * bytes + extraBytes);
+  const last = walk.isDone ? undefined : own.at(-1);
+  if (reverse) own.reverse();
+  if (last === undefined) return overlay(part, found, own, options);
+  const rest = reverse
+    ? { start: part.start, end: last.key }
+    : { start: keyAfter(last.key), end: part.end };
+  const rows = found.rows.filter(({ key }) => !containsKey(rest, key));
+  return overlay(part, { rows, rest }, own, options);
+}

@@ -1,0 +1,145 @@
+import { compareTimestamps, maxTimestamp, type Timestamp } from "#base/hlc.ts";
+import type { Span } from "#base/ids.ts";
+import { keyMin, tablesSpan } from "#base/keys.ts";
+import { commitWrittenAhead } from "#kv/commit-across-ranges.ts";
+import { commitBytesMax, tooLarge } from "#kv/commit-errors.ts";
+import type { CommitPlan, CommitResult, TransactionNode } from "#kv/commit-plan.ts";
+import { commitTransaction } from "#kv/commit.ts";
+import type { Laid } from "#kv/intent-writer.ts";
+import { refreshBasis } from "#kv/refresh.ts";
+import { WriteAhead, type WriteAheadOptions } from "#kv/write-ahead.ts";
+import { EncodedWrites } from "#range/encoded-writes.ts";
+import type { LockStrength } from "#range/lock-owner.ts";
+import type { CommitWrite } from "#range/range-requests.ts";
+import { withNewAttempt } from "#range/transaction-id.ts";
+import type { WriteStack } from "./write-stack.ts";
+
+/** A chunk is put together in one go. */
+const chunkWritesMax = 4_096;
+const chunksUnderWayMax = 4;
+
+const systemSpan: Span = { start: keyMin, end: tablesSpan.start };
+
+/** What a streamed commit needs of its transaction. */
+export interface StreamedTransaction extends WriteAheadOptions, Pick<CommitPlan, "lock"> {
+  readonly writes: WriteStack;
+  /** As in CommitPlan. */
+  readonly readTimestamp: Timestamp | undefined;
+  /** These writes check for themselves that their keys are unchanged. */
+  readonly sent: (writes: readonly CommitWrite[]) => void;
+  /** The plan for these last writes, once all others are sent. */
+  readonly plan: (writes: readonly CommitWrite[], firstKey: Uint8Array) => CommitPlan;
+}
+
+/**
+ * Commits a transaction whose writes are too many to be in memory at a time. They go to their ranges in key order, as those of
+ * a bulk insert do, and readers ignore them meanwhile.
+ *
+ * - The catalog's keys go last. Every statement of the cluster would meet an intent there.
+ * - Where others hold a lock for long, it removes its intents, waits for the lock, and begins again. So nobody waits for
+ *   its intents while it waits.
+ */
+export async function commitStreamed(
+  node: TransactionNode,
+  transaction: StreamedTransaction,
+): Promise<CommitResult> {
+  const { writes, signal, label } = transaction;
+  const last = systemWrites(node, writes);
+  transaction.sent(last);
+  const firstKey = (writes.walk(tablesSpan).next() ?? last[0])?.key ?? keyMin;
+  if (!writes.hasWithin(tablesSpan)) {
+    return commitTransaction(node, transaction.plan(last, firstKey));
+  }
+  for (let { id } = transaction; ; id = withNewAttempt(id)) {
+    const ahead = new WriteAhead(node, { ...transaction, id });
+    const laid = await layAll(node, transaction, ahead).catch((error: unknown) => {
+      ahead.abandon();
+      throw error;
+    });
+    if (laid.kind === "laid") {
+      const plan = { ...transaction.plan(last, firstKey), id };
+      return commitWrittenAhead(node, plan, ahead).finally(() => ahead.finish());
+    }
+    ahead.abandon();
+    switch (laid.kind) {
+      case "blocked":
+        await transaction.lock(laid.keys, strengthFor(laid.keys, writes));
+        break;
+      case "keyExists": {
+        // Report the existing key only if the snapshot is still valid.
+        const options = { to: node.hlc.now(), holds: undefined, own: id, label, signal };
+        return (await refreshBasis(node, transaction.plan(last, firstKey), options)) ?? laid;
+      }
+      case "stopped":
+        return { kind: "expired" };
+      default:
+        return laid;
+    }
+  }
+}
+
+function systemWrites(node: TransactionNode, stack: WriteStack): readonly CommitWrite[] {
+  const walk = stack.walk(systemSpan);
+  const writes = walk.some(Infinity, commitBytesMax);
+  if (walk.isDone) return stack.forCommit(writes);
+  node.tooLarge();
+  throw tooLarge(commitBytesMax + 1);
+}
+
+/** Resolves when nothing is under way any more. */
+async function layAll(
+  { runtime, knobs }: TransactionNode,
+  { writes, sent, readTimestamp, signal }: StreamedTransaction,
+  ahead: WriteAhead,
+): Promise<Laid> {
+  const underWay: Promise<Outcome>[] = [];
+  const outcomes: Outcome[] = [];
+  const countMax = Math.min(chunkWritesMax, knobs.bulkBatchEntriesMax);
+  for (const walk = writes.walk(tablesSpan); !walk.isDone && outcomes.every(isLaid);) {
+    signal?.throwIfAborted();
+    const chunk = writes.forCommit(walk.some(countMax, knobs.bulkBatchBytesMax));
+    sent(chunk);
+    underWay.push(layChunk(ahead, chunk, readTimestamp).catch((error: unknown) => ({ error })));
+    const oldest = underWay.length < chunksUnderWayMax ? undefined : underWay.shift();
+    if (oldest !== undefined) outcomes[0] = await oldest;
+    await runtime.clock.yield();
+  }
+  outcomes.push(...(await Promise.all(underWay)));
+  // A chunk that is refused stops the others, and they may be quicker to say so.
+  const refusals = outcomes.filter((outcome) => !isLaid(outcome));
+  const outcome =
+    refusals.find((each) => "error" in each || each.kind !== "stopped") ?? refusals[0];
+  if (outcome !== undefined && "error" in outcome) throw outcome.error;
+  return outcome ?? { kind: "laid", timestamp: ahead.latest };
+}
+
+type Outcome = Laid | { readonly error: unknown };
+
+function isLaid(outcome: Outcome): boolean {
+  return "kind" in outcome && outcome.kind === "laid";
+}
+
+/** Values with one time to check go as bytes, which a range takes as they are where it has no keys yet. */
+function layChunk(
+  ahead: WriteAhead,
+  chunk: readonly CommitWrite[],
+  readTimestamp: Timestamp | undefined,
+): Promise<Laid> {
+  const since = chunk[0]?.since;
+  const isPlain =
+    !isSame(since, maxTimestamp) &&
+    chunk.every((write) => write.value !== undefined && isSame(write.since, since));
+  if (!isPlain) return ahead.lay([chunk], readTimestamp);
+  return ahead.lay([EncodedWrites.of(chunk)], since ?? readTimestamp);
+}
+
+function isSame(one: Timestamp | undefined, other: Timestamp | undefined): boolean {
+  return one === other || (!!one && !!other && compareTimestamps(one, other) === 0);
+}
+
+/** As `lockBlocked` chooses it. */
+function strengthFor(keys: readonly Uint8Array[], stack: WriteStack): LockStrength {
+  const writes = keys.flatMap((key) => stack.find(key) ?? []);
+  if (writes.length === 0) return "keyShare";
+  return writes.some(({ value }) => value === undefined) ? "update" : "noKeyUpdate";
+}
