@@ -352,11 +352,21 @@ describe("a transaction", () => {
     });
   });
 
-  test("is refused when it writes too much, in one range or over several", () =>
+  test("may write more than one request carries, unless bulk inserts are switched off", () =>
     onCluster(async (kv, cluster) => {
       const value = Buffer.alloc(8 * 1024 * 1024);
-      const transaction = kv.begin();
-      for (const name of "abcdefg") transaction.put(key(name), value);
+      const [large, transaction] = [kv.begin(), kv.begin()];
+      for (const name of "abcdefg")
+        for (const each of [large, transaction]) each.put(key(name), value);
+      expect(await large.commit()).toMatchObject({ kind: "committed" });
+      expect((await kv.begin().get(key("g")))?.length).toBe(value.length);
+      const change = { nodeId: undefined, ttlMs: undefined, guard: undefined };
+      await cluster
+        .node(1)
+        .running.cluster.knobs.change(
+          { ...change, name: "phase10_bulk_ingest_enabled", value: "false" },
+          { actor: "test", reason: "" },
+        );
       await expect(transaction.commit()).rejects.toMatchObject({
         condition: "program_limit_exceeded",
         fields: { detail: "It writes 57 MiB; at most 48 MiB can be committed at once." },

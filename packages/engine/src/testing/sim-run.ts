@@ -123,6 +123,7 @@ class SimRun {
       pauseMs: random.pick([20, 60, 120]),
       locks,
       burstShare: locks ? new SimRandom(seed, "bursts").pick([0, 0.3]) : 0,
+      spillShare: new SimRandom(seed, "spill").pick([0, 0, 0.2]),
       aheadShare: new SimRandom(seed, "ahead").pick([0, 0.05, 0.2]),
     });
     const losesFolder = failsDisks && new SimRandom(seed, "lost folder").chance(0.3);

@@ -19,6 +19,7 @@ import type {
   Value,
 } from "./kv-history.ts";
 import type { SimCluster, SimNode } from "./sim-cluster.ts";
+import { openSimSpill, type SimSpill } from "./sim-spill.ts";
 import { decodeKey, encodeKey, workloadTable } from "./sim-store-history.ts";
 import type { SimTrace } from "./sim-trace.ts";
 import { rowsOf, wholeRows } from "./text-extractor.ts";
@@ -34,6 +35,8 @@ export interface WorkloadOptions {
   readonly aheadShare: number;
   /** How often a client sends several updates of the hottest keys at once, as a fraction. It takes `locks`. */
   readonly burstShare?: number;
+  /** How many transactions move their writes to files, and so commit as very large ones do, as a fraction. */
+  readonly spillShare?: number;
 }
 
 /** A node that took this long over one step, with nothing wrong with it, has hung. */
@@ -67,6 +70,7 @@ export class SimWorkload {
   readonly #trace: SimTrace;
   readonly #options: WorkloadOptions;
   readonly #waiting = new Map<number, Set<(error: Error) => void>>();
+  #spill: Promise<SimSpill> | undefined;
   #lastNumber = 0;
   #isStopping = false;
   #isHurrying = false;
@@ -182,11 +186,15 @@ export class SimWorkload {
     let transaction: KvTransaction | undefined;
     let isCommitting = false;
     try {
-      const { locks, aheadShare } = this.#options;
+      const { locks, aheadShare, spillShare = 0 } = this.#options;
       const writesAhead = !isInBurst && aheadShare > 0 && random.chance(aheadShare);
       if (locks) record.isolation = random.pick(isolations);
       const { isolation, number } = record;
-      transaction = node.running.kv.begin({ label: `transaction ${number}`, isolation });
+      const { kv } = node.running;
+      const spills = !writesAhead && spillShare > 0 && random.chance(spillShare);
+      const files = spills ? (this.#spill ??= openSimSpill(this.#cluster.time)) : undefined;
+      const spill = files && (await this.#wait(node, files)).space;
+      transaction = kv.begin({ label: `transaction ${number}`, isolation, spill });
       if (isInBurst && !this.#isHurrying) {
         const options = { strength: "noKeyUpdate", conflict: "wait", timeoutMs: 2_000 } as const;
         await this.#lockKeys(node, transaction, record, { names: ["k00"], options, random });
@@ -210,6 +218,8 @@ export class SimWorkload {
         }
         if (mayLock && random.chance(0.4)) await this.#lock(node, transaction, record, random);
         else await this.#step(node, transaction, record, random);
+        const spilling = this.#isHurrying ? undefined : transaction.makeRoom(1);
+        if (spilling !== undefined) await this.#wait(node, spilling);
         if (!writesAhead || this.#isHurrying || !random.chance(0.6)) continue;
         const key = await this.#writeAhead(node, transaction, record, random);
         if (key === undefined) continue;

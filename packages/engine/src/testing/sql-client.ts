@@ -4,6 +4,7 @@ import { processIdsPerNode } from "#base/ids.ts";
 import { defaultKnobValues, type KnobValues } from "#base/knobs.ts";
 import { hasLeft } from "#cluster/cluster-view.ts";
 import type { Runtime } from "#runtime/ports.ts";
+import type { SpillSpace } from "#runtime/spill-space.ts";
 import type { OutputColumn } from "#sql/bind/query-plan.ts";
 import { noLockView } from "#sql/execute/lock-view.ts";
 import type { LockView } from "#sql/execute/lock-view.ts";
@@ -144,7 +145,7 @@ export class SqlClient {
     nodeId = 1,
     knobs: Partial<KnobValues> = {},
     locks: LockView = kv instanceof MemoryKv ? kv.locks.view : noLockView,
-    peers?: SessionPeers,
+    parts: { readonly peers?: SessionPeers; readonly spill?: SpillSpace } = {},
   ): Promise<SqlClient> {
     const options = {
       kv,
@@ -153,7 +154,7 @@ export class SqlClient {
       version: "0.1.0",
       knobs: { ...defaultKnobValues(), ...knobs },
       locks,
-      ...(peers === undefined ? {} : { peers }),
+      ...parts,
     };
     return new SqlClient(await createSessionFactory(options), nodeId * processIdsPerNode);
   }
@@ -163,13 +164,16 @@ export class SqlClient {
     cluster: SimCluster,
     nodeId: number,
     knobs: Partial<KnobValues> = {},
+    spill?: SpillSpace,
   ): Promise<SqlClient> {
     const { kv, runtime, locks, calls } = cluster.node(nodeId).running;
-    const client = await SqlClient.open(kv, runtime, nodeId, knobs, locks, {
+    const peers: SessionPeers = {
       calls,
       nodes: () => cluster.nodes.keys(),
       hasLeft: (node) => hasLeft(cluster.node(nodeId).running.cluster.view, node),
-    });
+    };
+    const parts = spill === undefined ? { peers } : { peers, spill };
+    const client = await SqlClient.open(kv, runtime, nodeId, knobs, locks, parts);
     client.#time = cluster.time;
     return client;
   }

@@ -98,8 +98,8 @@ export class BulkInsert {
     }
     const isBusy = this.#options.isBusy();
     const rowsMax = keptChunks * this.#options.knobs.bulkChunkRowsMax;
-    if (this.#stream === undefined && !this.#isHeavy && this.#kept.length < rowsMax)
-      return undefined;
+    const mayKeep = !this.#isHeavy && this.#kept.length < rowsMax && !run.writes.isFull;
+    if (this.#stream === undefined && mayKeep) return undefined;
     this.#givesWay = isBusy;
     return this.#stream === undefined ? this.#beginStream(run, writer) : this.#send(this.#stream);
   }

@@ -86,12 +86,17 @@ export class StatementWrites {
     this.#write(key, undefined, false);
   }
 
-  /** Call it between batches of rows. Returns undefined while the writes may stay in memory. */
-  makeRoom(transaction: KvTransaction, pacer: Pacer): Promise<void> | undefined {
+  /** Those in memory have taken their share of it. */
+  get isFull(): boolean {
     const memory = this.#memory;
     const share = this.#spool === undefined ? writesShare.first : writesShare.later;
-    const isDue = this.#bytes >= memory.bytesMax * share || memory.shouldSpill(this.#bytes);
-    const spool = isDue && this.#maySpill ? (this.#spool ??= transaction.openSpool()) : undefined;
+    return this.#bytes >= memory.bytesMax * share || memory.shouldSpill(this.#bytes);
+  }
+
+  /** Call it between batches of rows. Returns undefined while the writes may stay in memory. */
+  makeRoom(transaction: KvTransaction, pacer: Pacer): Promise<void> | undefined {
+    if (!this.#maySpill || !this.isFull) return undefined;
+    const spool = (this.#spool ??= transaction.openSpool());
     return spool && this.#spill(spool, pacer);
   }
 

@@ -1,0 +1,267 @@
+import { describe, expect, test, vi } from "vitest";
+import { SqlError } from "#base/errors.ts";
+import { catalogSpan, tablePrefix, tablesSpan } from "#base/keys.ts";
+import type { KnobValues } from "#base/knobs.ts";
+import { SimRandom } from "#runtime/sim/sim-random.ts";
+import { SimCluster } from "#testing/sim-cluster.ts";
+import { openSimSpill } from "#testing/sim-spill.ts";
+import { CollectingSink, runText, showResult, SqlClient } from "#testing/sql-client.ts";
+import type { Session } from "./protocol.ts";
+
+/** A statement's writes go to the disk from about 1,500 on. */
+const littleMemory: Partial<KnobValues> = { queryMemoryBytesMax: 4 * 2 ** 20 };
+
+/** Three nodes, of which the second has the clients. Tables lie apart from the catalog. */
+async function open(seed: number, knobs: Partial<KnobValues> = {}, nodes = 3) {
+  const cluster = new SimCluster(seed);
+  await cluster.bootstrap(nodes);
+  const { time } = cluster;
+  await time.run(cluster.node(1).running.cluster.splits.splitAt(tablePrefix(16_384)));
+  const files = await time.run(openSimSpill(time));
+  const nodeId = Math.min(2, nodes);
+  const client = await SqlClient.onNode(
+    cluster,
+    nodeId,
+    { ...littleMemory, ...knobs },
+    files.space,
+  );
+  const session = await client.connect();
+  const other = await (await SqlClient.onNode(cluster, 1)).connect();
+  const send = async (text: string, on = session) => showResult(await runText(on, text));
+  const query = (text: string, on = session) => time.run(send(text, on));
+  const { store } = cluster.node(1).running;
+  /** No intent and no file is left. */
+  const isClean = () =>
+    time.runUntil(() => store.intentCount === 0 && files.space.bytes === 0, 120_000);
+  const untilLaying = () => time.runUntil(() => store.intentCount > 100, 10_000);
+  return { cluster, time, files, store, session, other, send, query, isClean, untilLaying };
+}
+
+async function copy(session: Session, target: string, lines: readonly string[]): Promise<string> {
+  const sink = new CollectingSink(session);
+  sink.copyInput = [Buffer.from(lines.join("\n"))];
+  try {
+    await session.simpleQuery(`COPY ${target} FROM STDIN`, sink);
+    return sink.results.map(({ tag }) => tag).join();
+  } catch (error) {
+    if (!(error instanceof SqlError)) throw error;
+    return `${error.code} ${error.fields.detail} ${error.fields.where}`;
+  }
+}
+
+const schema = `
+  CREATE TABLE t (id int PRIMARY KEY, u int UNIQUE, v int CHECK (v < 1000000));
+  CREATE INDEX ON t (v);
+  CREATE TABLE child (id int PRIMARY KEY, parent int REFERENCES t ON DELETE CASCADE);
+  CREATE INDEX ON child (parent)`;
+const fill = (rows: number) =>
+  `INSERT INTO t SELECT g, g * 7919 % 100003, g % 50 FROM generate_series(1, ${rows}) g`;
+const sums = "SELECT count(*), sum(id), sum(u), sum(v) FROM t";
+
+function randomStatement(random: SimRandom): string {
+  const from = random.integer(2_000);
+  const to = from + random.pick([5, 2_500, 2_500]);
+  const series = `generate_series(${from}, ${to}) g`;
+  const within = `id BETWEEN ${from} AND ${to}`;
+  return random.pick([
+    `INSERT INTO t SELECT g, g * 7919 % 100003, g % 50 FROM ${series} ON CONFLICT DO NOTHING`,
+    `INSERT INTO t SELECT g, NULL, 1 FROM ${series} ON CONFLICT (id) DO UPDATE SET v = t.v + 1`,
+    `INSERT INTO t SELECT g % 2400, NULL, 1 FROM ${series} ON CONFLICT (id) DO UPDATE SET v = 2`,
+    `INSERT INTO t SELECT id + 10000 * ${1 + random.integer(3)}, NULL, v FROM t WHERE ${within}`,
+    `INSERT INTO t SELECT g + 50000, g % 2400 + 200000, 0 FROM ${series}`,
+    `UPDATE t SET v = v + 1 WHERE ${within}`,
+    `UPDATE t SET v = v + (id = ${to - 3})::int * 1000000 WHERE ${within}`,
+    `UPDATE t SET u = -u WHERE ${within}`,
+    `UPDATE t SET v = v + 7 WHERE v BETWEEN 10 AND 40`,
+    `UPDATE t SET v = v + 1 FROM generate_series(1, 2), ${series} WHERE id = g`,
+    `DELETE FROM t WHERE ${within} AND id % 3 = ${from % 3}`,
+    `WITH gone AS (DELETE FROM t WHERE ${within} RETURNING *) INSERT INTO t SELECT id, u, v + 1 FROM gone`,
+    `INSERT INTO child SELECT id, id FROM t WHERE ${within} ON CONFLICT DO NOTHING`,
+    `INSERT INTO child SELECT g + 100000, g FROM ${series}`,
+  ]);
+}
+
+const reads = [
+  sums,
+  "SELECT count(*), sum(id) FROM t WHERE v BETWEEN 5 AND 30",
+  "SELECT count(*), sum(u) FROM t WHERE u < 20000",
+  "SELECT string_agg(id::text, ',') FROM (SELECT id FROM t ORDER BY id DESC LIMIT 1500) s",
+  "SELECT count(*), sum(parent) FROM child WHERE parent > 0",
+].join("; ");
+
+test.each([
+  ["serializable", {}],
+  ["repeatable read", { rowLocksMax: 500 }],
+  ["read committed", { rowLocksMax: 500 }],
+])("writes on disk give what writes in memory give: %s", async (level, knobs) => {
+  const { query, files, isClean } = await open(level.length, knobs, 1);
+  const twin = await (await SqlClient.inMemory()).connect();
+  const random = new SimRandom(level.length);
+  const both = async (text: string): Promise<string> => {
+    const answer = await query(text);
+    expect(answer, text).toBe(showResult(await runText(twin, text)));
+    return answer;
+  };
+  await both(`${schema}; ${fill(3_000)}`);
+  const created = vi.spyOn(files.space, "createFile");
+  for (let round = 0; round < 3; round++) {
+    await both(randomStatement(random));
+    await both(`BEGIN ISOLATION LEVEL ${level}; SAVEPOINT s`);
+    for (let step = 0; step < 5; step++) {
+      const answer = await both(randomStatement(random));
+      if (answer.startsWith("ERROR") || random.chance(0.15)) await both("ROLLBACK TO s");
+      else if (random.chance(0.7))
+        await both(random.pick(["SAVEPOINT s", "RELEASE s; SAVEPOINT s"]));
+      if (random.chance(0.4)) await both(reads);
+    }
+    await both(random.chance(0.8) ? "COMMIT" : "ROLLBACK");
+    await both(reads);
+  }
+  expect(created.mock.calls.length).toBeGreaterThan(5);
+  expect(await isClean()).toBe(true);
+});
+
+describe("a transaction whose writes are on disk", () => {
+  test("loads a table as pgbench and pg_restore do, and tells a duplicate by its line", async () => {
+    const { query, time, session, files, store, isClean, send } = await open(1);
+    const lines = Array.from({ length: 13_000 }, (_, at) => `${at}\t${at % 9}`);
+    await query("CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t VALUES (-1, 0)");
+    await query("BEGIN; TRUNCATE t; SAVEPOINT s");
+    expect(await time.run(copy(session, "t", [...lines, "17\t0"]))).toBe(
+      "23505 Key (id)=(17) already exists. COPY t, line 13001",
+    );
+    await query("ROLLBACK TO s");
+    await time.runFor(100);
+    expect(files.space.bytes).toBe(0);
+    expect(await time.run(copy(session, "t", lines))).toBe("COPY 13000");
+    expect(files.space.bytes).toBeGreaterThan(100_000);
+    expect(await query("CREATE INDEX ON t (v); SELECT count(*) FROM t WHERE v = 3")).toContain(
+      "1445",
+    );
+    const committing = send("COMMIT");
+    await time.runUntil(() => store.intentsIn(catalogSpan, 1).length > 0, 10_000);
+    expect(store.intentsIn(tablesSpan, 20_000).length, "before the catalog").toBe(13_000);
+    expect(await time.run(committing)).toBe("COMMIT");
+    expect(await query("SELECT count(*), min(id) FROM t WHERE v >= 0")).toContain("13000 | 0");
+    expect(await isClean()).toBe(true);
+  });
+
+  test("shows nothing and keeps no reader waiting before its commit, and all at once after it", async () => {
+    const { query, send, time, other, untilLaying } = await open(2);
+    await query(`${schema}; ${fill(6_000)}`);
+    const before = await query(sums);
+    await query("BEGIN; UPDATE t SET v = v + 1; DELETE FROM t WHERE id % 2 = 0");
+    const after = await query(sums);
+    expect(await query(sums, other)).toBe(before);
+    const committing = send("COMMIT");
+    expect(await untilLaying()).toBe(true);
+    expect([before, after]).toContain(await query(sums, other));
+    expect(await time.run(committing)).toBe("COMMIT");
+    expect(await query(sums, other)).toBe(after);
+  });
+
+  test.each(["its node dies", "it is cancelled"])(
+    "leaves nothing if %s in its commit",
+    async (fate) => {
+      const { cluster, query, send, time, session, other, store, isClean, untilLaying } =
+        await open(3);
+      await query(`${schema}; ${fill(12_000)}`);
+      expect(await isClean()).toBe(true);
+      const before = await query(sums);
+      await query("BEGIN; UPDATE t SET v = v + 1");
+      const committing = send("COMMIT");
+      expect(await untilLaying()).toBe(true);
+      if (fate === "its node dies") cluster.crash(2);
+      else {
+        session.cancel(new SqlError("query_canceled", "canceling statement due to user request"));
+        expect(await time.run(committing)).toContain("57014");
+        expect(await isClean()).toBe(true);
+      }
+      expect(await query("UPDATE t SET v = v WHERE id = 5", other)).toBe("UPDATE 1");
+      expect(await query(sums, other)).toBe(before);
+      expect(await time.runUntil(() => store.intentCount === 0, 300_000)).toBe(true);
+    },
+  );
+
+  test.each(["serializable", "repeatable read", "read committed"])(
+    "does not overwrite a key that another has inserted meanwhile: %s",
+    async (level) => {
+      const { query, other, isClean } = await open(4, {}, 1);
+      await query(schema);
+      await query(`BEGIN ISOLATION LEVEL ${level}; ${fill(12_000)}`);
+      expect(await query("INSERT INTO t VALUES (11990, -1, -1)", other)).toBe("INSERT 0 1");
+      expect(await query("SELECT 1; COMMIT")).toContain("40001");
+      expect(await query(sums)).toContain("1 | 11990 | -1 | -1");
+      expect(await isClean()).toBe(true);
+    },
+  );
+
+  test("waits for a table lock without intents in anybody's way", async () => {
+    const { query, send, time, other, store, isClean } = await open(5);
+    await query(
+      `${schema}; CREATE TABLE last (id int PRIMARY KEY); INSERT INTO t VALUES (0, 0, 0)`,
+    );
+    await query(`BEGIN; ${fill(4_000)}; INSERT INTO last VALUES (1)`);
+    await query("BEGIN; LOCK TABLE last", other);
+    const committing = send("COMMIT");
+    await time.runFor(20_000);
+    expect(store.intentCount).toBe(0);
+    await query("COMMIT", other);
+    expect(await time.run(committing)).toBe("COMMIT");
+    expect(await query("SELECT count(*) FROM t, last", other)).toContain("4001");
+    expect(await isClean()).toBe(true);
+  });
+
+  test("gets 53400 at the limit of temporary files, and can go on from a savepoint", async () => {
+    const { query, files, isClean } = await open(6, {}, 1);
+    files.knobs.spillBytesMax = 150_000;
+    await query(`${schema}; BEGIN; INSERT INTO t VALUES (0, 0, 0); SAVEPOINT s`);
+    expect(await query(fill(9_000))).toContain("53400");
+    expect(await query(`ROLLBACK TO s; COMMIT; ${sums}`)).toContain("1 | 0 | 0 | 0");
+    expect(await isClean()).toBe(true);
+  });
+});
+
+describe("beyond the limit of row locks", () => {
+  test("a large statement locks its table, waits for who has a row, and loses no update", async () => {
+    const { cluster, query, send, time, other } = await open(7, { rowLocksMax: 1_000 });
+    await query(`${schema}; ${fill(6_000)}`);
+    await query("BEGIN; SELECT FROM t WHERE id = 5000 FOR UPDATE", other);
+    await query("BEGIN ISOLATION LEVEL READ COMMITTED");
+    const updating = send("UPDATE t SET v = 100");
+    expect(await Promise.race([updating, time.runFor(5_000)])).toBeUndefined();
+    await query("COMMIT", other);
+    expect(await time.run(updating)).toBe("UPDATE 6000");
+    await time.runFor(100);
+    const held = cluster.upNodes.map(({ running }) => running.stores.locks.count);
+    expect(Math.max(...held)).toBeLessThan(1_100);
+    const adding = send("UPDATE t SET v = v + 1 WHERE id = 4000", other);
+    expect(await Promise.race([adding, time.runFor(2_000)])).toBeUndefined();
+    expect(await query("COMMIT")).toBe("COMMIT");
+    expect(await time.run(adding)).toBe("UPDATE 1");
+    expect(await query("SELECT sum(v) FROM t")).toContain("600001");
+  });
+
+  test("a small one does not, and its commit notices a change of its row", async () => {
+    const { query, other } = await open(8, { rowLocksMax: 100 }, 1);
+    await query(`${schema}; ${fill(300)}`);
+    await query("BEGIN ISOLATION LEVEL READ COMMITTED; UPDATE t SET v = 0 WHERE id <= 200");
+    await query("UPDATE t SET v = v + 1 WHERE id = 250");
+    expect(await query("UPDATE t SET v = v + 10 WHERE id = 250", other)).toBe("UPDATE 1");
+    expect(await query("COMMIT")).toContain("40001");
+  });
+});
+
+test("of very many rows that refer to a missing parent, the last one left is an error", async () => {
+  const session = await (await SqlClient.inMemory()).connect();
+  const query = async (text: string) => showResult(await runText(session, text));
+  await query(`CREATE TABLE p (id int PRIMARY KEY); INSERT INTO p VALUES (1);
+    CREATE TABLE c (id int PRIMARY KEY, p int REFERENCES p DEFERRABLE INITIALLY DEFERRED)`);
+  await query("BEGIN");
+  const lines = Array.from({ length: 100_020 }, (_, at) => `${at}\t${at < 100_010 ? 1 : 2}`);
+  expect(await copy(session, "c", lines)).toBe("COPY 100020");
+  await query("DELETE FROM c WHERE id BETWEEN 100010 AND 100018; SAVEPOINT s");
+  expect(await query("SET CONSTRAINTS ALL IMMEDIATE")).toContain("Key (p)=(2) is not present");
+  await query("ROLLBACK TO s; DELETE FROM c WHERE id = 100019");
+  expect(await query("SET CONSTRAINTS ALL IMMEDIATE")).toBe("SET CONSTRAINTS");
+});
