@@ -47,6 +47,9 @@ export interface KeyDecimal {
   readonly scale: number;
 }
 
+/** Takes a bigint apart, or puts it together. Each step of arithmetic would make another one, and hidden row ids are such numbers. */
+const wide = new DataView(new ArrayBuffer(8));
+
 /** 256^n. */
 const powers256 = [1, 2 ** 8, 2 ** 16, 2 ** 24, 2 ** 32, 2 ** 40, 2 ** 48, 2 ** 56] as const;
 
@@ -316,11 +319,8 @@ export class KeyWriter {
   }
 
   #bigUnsigned(value: bigint, bytes: number): void {
-    for (let i = bytes - 1; i >= 0; i--) {
-      this.#buffer[this.#length + i] = Number(value & 0xffn);
-      value >>= 8n;
-    }
-    this.#length += bytes;
+    wide.setBigUint64(0, value);
+    for (let at = 8 - bytes; at < 8; at++) this.#buffer[this.#length++] = wide.getUint8(at);
   }
 
   #reserve(bytes: number): void {
@@ -406,11 +406,12 @@ export class KeyReader {
           ? 0
           : integerInlineFirst - first;
     if (bytes < 7) return BigInt(this.integer());
+    if (bytes > 8) throw new MalformedBytes(`key integer of ${bytes} bytes`);
     this.#offset++;
     const isNegative = first < integerInlineFirst;
-    let value = 0n;
-    for (let i = 0; i < bytes; i++) value = (value << 8n) | BigInt(this.u8());
-    return isNegative ? value - (1n << BigInt(bytes * 8)) : value;
+    wide.setUint8(0, isNegative ? 0xff : 0);
+    for (let at = 8 - bytes; at < 8; at++) wide.setUint8(at, this.u8());
+    return wide.getBigInt64(0);
   }
 
   /** -0 comes back as 0. */

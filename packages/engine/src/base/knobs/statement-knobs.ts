@@ -36,7 +36,7 @@ export const statementKnobs = {
     maximum: Number.MAX_SAFE_INTEGER,
     unit: "bytes",
     isLive: true,
-    help: "Temporary files of all statements of the node, for rows that memory does not hold; more gets 53400. 0: none.",
+    help: "Temporary files of all statements and transactions of the node, for rows that memory does not hold; more gets 53400. 0: none.",
   }),
   columnBytesMax: integerKnob({
     variable: "HOLO_FUSION_COLUMN_BYTES_MAX",

@@ -53,6 +53,9 @@ export type BrokenRule =
   | { readonly kind: "notNull"; readonly column: ColumnDescriptor }
   | { readonly kind: "check"; readonly name: string };
 
+/** A place in the row, the row's key, or what computes the value. */
+type Source = number | "origin" | Evaluator;
+
 interface Placed {
   readonly slot: number;
   readonly column: ColumnDescriptor;
@@ -73,8 +76,8 @@ export class TableCopies {
   readonly #from: TableCodec;
   /** Whether the copies themselves are stored. Otherwise they only have to satisfy constraints, and get entries in new indexes. */
   readonly #areStored: boolean;
-  /** For each column of a copy, its place in the row, or what computes it. Conversions are bound by the first who needs them. */
-  #sources: readonly (number | Evaluator)[] | undefined;
+  /** For each column of a copy. Conversions are bound by the first who needs them. */
+  #sources: readonly Source[] | undefined;
   readonly #generated: GeneratedColumns | undefined;
   readonly #defaulted: readonly Placed[];
   /** The defaults that the copy of a row gets. */
@@ -194,16 +197,17 @@ export class TableCopies {
 
   *#copySteps(row: Row, run: StatementRun, { heedsDomains } = unheeding): Steps<Row> {
     const { context } = run;
-    const own = conversionContext(this.successor, context, () => this.originOf(row));
-    const frame = new Frame(run, undefined, [], heedsDomains ? withDomains(own, context) : own);
+    let frame: Frame | undefined;
     const sources = (this.#sources ??= this.#sourcesFor(run));
     const copy = new Array<Datum>(sources.length);
     for (let slot = 0; slot < sources.length; slot++) {
-      const source = sources[slot] as number | Evaluator;
-      copy[slot] =
-        typeof source === "number"
-          ? (row[source] ?? null)
-          : yield* evaluationSteps(source, row, frame);
+      const source = sources[slot] as Source;
+      if (typeof source === "number") copy[slot] = row[source] ?? null;
+      else if (source === "origin") copy[slot] = this.originOf(row);
+      else {
+        frame ??= this.#frameOf(row, run, heedsDomains);
+        copy[slot] = yield* evaluationSteps(source, row, frame);
+      }
     }
     const defaults = this.#defaults.get(row) ?? [];
     for (const [at, { slot }] of this.#defaulted.entries()) copy[slot] = defaults[at] ?? null;
@@ -214,13 +218,18 @@ export class TableCopies {
     return copy;
   }
 
-  #sourcesFor(run: StatementRun): readonly (number | Evaluator)[] {
+  #frameOf(row: Row, run: StatementRun, heedsDomains: boolean): Frame {
+    const own = conversionContext(this.successor, run.context, () => this.originOf(row));
+    return new Frame(run, undefined, [], heedsDomains ? withDomains(own, run.context) : own);
+  }
+
+  #sourcesFor(run: StatementRun): readonly Source[] {
     const from = this.#from.table;
     const { conversions } = run.expressionsOf(from);
     return this.successor.table.columns.map((column) => {
       const conversion = conversions.get(column.id);
       if (conversion !== undefined) return compileExpression(conversion, neverWaits);
-      if (column.id === this.successor.originColumnId) return (row: Row) => this.originOf(row);
+      if (column.id === this.successor.originColumnId) return "origin";
       const isCarried = this.successor.carriedColumnIds?.includes(column.id) === true;
       const sourceId = isCarried ? carrierId(column.id) : column.id;
       const slot = from.columns.findIndex(({ id }) => id === sourceId);
