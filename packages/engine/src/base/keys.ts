@@ -175,6 +175,20 @@ export function tableIdOf(key: Uint8Array): number | undefined {
   }
 }
 
+/** Whether both are keys of one index of one table. */
+export function haveSameIndex(one: Uint8Array, other: Uint8Array): boolean {
+  if (one[0] !== tableByte) return false;
+  try {
+    const reader = new KeyReader(one, 1);
+    reader.id();
+    reader.id();
+    for (let at = 0; at < reader.offset; at++) if (one[at] !== other[at]) return false;
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 /** The prefix of all keys of the index; key columns follow. */
 export function indexPrefix(tableId: number, indexId: number): Uint8Array {
   return new KeyWriter().u8(tableByte).id(tableId).id(indexId).finish();

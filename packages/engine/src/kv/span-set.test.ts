@@ -47,3 +47,11 @@ test("it takes in other tables only if it would have too many spans without them
   expect(ofTwo.some((one) => spansOverlap(one, tableSpan(2)))).toBe(false);
   spansOf(Array.from({ length: 100 }, (_, at) => at + 1));
 });
+
+test("it leaves out the end of an index, where new rows come", () => {
+  const keyIn = (indexId: number, row: number) =>
+    Buffer.concat([indexPrefix(1, indexId), Uint8Array.of(row)]);
+  const set = new SpanSet(16);
+  for (let row = 0; row < 99; row++) for (const indexId of [1, 2]) set.addKey(keyIn(indexId, row));
+  expect(set.condensed().some((one) => containsKey(one, keyIn(1, 200)))).toBe(false);
+});

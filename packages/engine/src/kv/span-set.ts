@@ -1,6 +1,6 @@
 import { compareBytes, keyAfter } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
-import { tableIdOf } from "#base/keys.ts";
+import { haveSameIndex, tableIdOf } from "#base/keys.ts";
 import { sortedBy } from "#base/sorted-by.ts";
 import { containsSpan } from "#range/range-descriptor.ts";
 
@@ -64,12 +64,24 @@ export class SpanSet {
     this.#spans = sortedSpans(this.#spans);
     this.#isCoarse = true;
     while (this.#spans.length > this.#spansMax / 2) {
-      // Between two tables lie others, whose writers would fail a transaction that has never touched them.
-      const joined = joinPairs(this.#spans, (a, b) => tableIdOf(a.start) === tableIdOf(b.start));
-      this.#spans = joined.length < this.#spans.length ? joined : joinPairs(joined, () => true);
+      for (const mayJoin of neighbourhoods) {
+        const { length } = this.#spans;
+        this.#spans = joinPairs(this.#spans, mayJoin);
+        if (this.#spans.length < length) break;
+      }
     }
   }
 }
+
+/**
+ * Which neighbours are merged, until there are none of the kind. Between two indexes lie the ends of both, where new rows come, and
+ * between two tables lie others. Their writers would fail a transaction that has never touched them.
+ */
+const neighbourhoods: readonly ((a: Span, b: Span) => boolean)[] = [
+  (a, b) => haveSameIndex(a.start, b.start),
+  (a, b) => tableIdOf(a.start) === tableIdOf(b.start),
+  () => true,
+];
 
 function joinPairs(spans: readonly Span[], mayJoin: (a: Span, b: Span) => boolean): Span[] {
   const joined: Span[] = [];

@@ -1,5 +1,5 @@
 import { compareTimestamps, isBefore, laterTimestamp, type Timestamp } from "#base/hlc.ts";
-import { keyAfter } from "#base/bytes.ts";
+import { compareBytes, keyAfter } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { isAmong, type Intent, type TransactionId } from "#storage/intent.ts";
 import type { Store } from "#storage/store.ts";
@@ -9,6 +9,7 @@ import {
   type GetRequest,
   type RangeResponse,
   type ScanRequest,
+  type ScanResponse,
   type SnapshotRead,
 } from "./range-requests.ts";
 import { answerBytesMax, evaluateGet, evaluateScan } from "./evaluate.ts";
@@ -76,6 +77,10 @@ export class ReadsAmongIntents {
     const rowsMax = request.rowsMax === 0 ? Infinity : request.rowsMax;
     const bytesMax = Math.min(request.bytesMax, answerBytesMax);
     const sight = this.#sightAt(request, timestamp, onTransaction);
+    const mayBeLoaded = !request.reverse && rowsMax >= firstSlice && onTransaction === undefined;
+    const loaded = mayBeLoaded ? this.#scanLoaded(span, { rowsMax, bytesMax }, sight) : undefined;
+    const isCertain = request.timestamp === undefined;
+    if (loaded !== undefined) return { kind: "rows", ...loaded, timestamp, isCertain };
     const passedOver = [...(request.later ?? [])];
     const rows: FoundRow[] = [];
     let bytes = 0;
@@ -101,8 +106,47 @@ export class ReadsAmongIntents {
       }
       ({ rest } = slice);
     }
-    const isCertain = request.timestamp === undefined;
     return { kind: "rows", rows, rest, timestamp, isCertain };
+  }
+
+  /**
+   * The short way behind a load, whose rows lie in runs with nothing else among them. Undefined unless the span begins with
+   * such runs of committed transactions.
+   */
+  #scanLoaded(
+    span: Span,
+    { rowsMax, bytesMax }: { readonly rowsMax: number; readonly bytesMax: number },
+    sight: Sight,
+  ): Pick<ScanResponse, "rows" | "rest"> | undefined {
+    const store = this.#store;
+    const rows: FoundRow[] = [];
+    let end: Uint8Array | undefined;
+    let [bytes, looked] = [0, 0];
+    /** No run of the span was left out. */
+    let isAll = false;
+    const hasRoom = () => rows.length < rowsMax && bytes < bytesMax && looked < lookedMax;
+    for (const run of store.intentRunsIn(span)) {
+      const { writes } = run;
+      isAll = hasRoom() && sight(run) === "version";
+      if (!isAll) break;
+      const isFirst = end === undefined;
+      if (isFirst && store.hasVersionsIn({ start: span.start, end: writes.span.end })) break;
+      let at = 0;
+      for (; at < writes.count && hasRoom(); at++, looked++) {
+        const value = writes.valueAt(at);
+        if (value === undefined) continue;
+        rows.push({ key: writes.keyAt(at), value });
+        bytes += writes.keyLength(at) + value.length;
+      }
+      end = keyAfter(writes.keyAt(at - 1));
+    }
+    if (end === undefined) return undefined;
+    const hasOthers = (part: Span) =>
+      store.singleIntentsIn(part, 1).length > 0 || store.hasVersionsIn(part);
+    if (isAll && hasRoom() && !hasOthers(span)) return { rows, rest: undefined };
+    if (hasOthers({ start: span.start, end })) return undefined;
+    const isWhole = span.end !== undefined && compareBytes(end, span.end) >= 0;
+    return { rows, rest: isWhole ? undefined : { start: end, end: span.end } };
   }
 
   /** Says of intents whether they count as versions for this reader. */

@@ -12,7 +12,7 @@ import { Store } from "#storage/store.ts";
 import { decodeRunBatch, encodeWriteBatch } from "#storage/write-batch.ts";
 import { rowsOf, wholeRows } from "#testing/text-extractor.ts";
 import { changeByIntents } from "./intent-checks.ts";
-import type { TransactionOutcome } from "./range-requests.ts";
+import type { RangeResponse, TransactionOutcome } from "./range-requests.ts";
 import { ReadsAmongIntents } from "./reads-among-intents.ts";
 import { ServingBlocks } from "./serving-blocks.ts";
 
@@ -58,7 +58,7 @@ async function openWorld(blockRowsMax: number, intentBytesMax = 2 ** 23) {
   const among = new ReadsAmongIntents(store, { outcomeOf: (id) => outcomes[id[0] ?? 0] });
   const blocks = new ServingBlocks(store, among);
   /** All rows; or those before the answer that is none, and its kind. */
-  const scan = (time: number, limit = time): string[] => {
+  const scan = (time: number, limit = time, asRows = false): string[] => {
     const found: string[] = [];
     for (
       let span: Span | undefined = { start: Buffer.from("k"), end: Buffer.from("l") };
@@ -72,7 +72,9 @@ async function openWorld(blockRowsMax: number, intentBytesMax = 2 ** 23) {
         extractor: wholeRows,
         ...limits,
       } as const;
-      const answer = blocks.scan({ ...request, span }, at(time));
+      const answer: RangeResponse | undefined = asRows
+        ? among.scan({ ...request, span, rowsMax: 33 }, at(time))
+        : blocks.scan({ ...request, span }, at(time));
       if (answer?.kind !== "rows") return [...found, answer?.kind ?? ""];
       found.push(
         ...rowsOf(answer).map(({ key, value }) => `${keyString(key)}=${keyString(value)}`),
@@ -105,7 +107,7 @@ function laidBy(number: number) {
   return { timestamp: at(2), transaction };
 }
 
-test("blocks among intents show those of the transactions that have committed, and ask about those that may have", async () => {
+test("blocks and rows among intents show those of the transactions that have committed, and ask about those that may have", async () => {
   const ends = new Set<string>();
   for (let seed = 0; seed < 75; seed++) {
     const random = new SimRandom(seed);
@@ -113,7 +115,7 @@ test("blocks among intents show those of the transactions that have committed, a
     let appliedIndex = 0;
     const apply = (what: Partial<Parameters<Store["apply"]>[0]>) =>
       store.apply({ rangeId: 1, appliedIndex: ++appliedIndex, ...what });
-    const share = random.pick([0.05, 0.5, 1]);
+    const share = random.pick([0, 0.05, 0.5, 1]);
     const names = Array.from({ length: 80 }, (_, number) => nameOf(number));
     const stored = names.filter((_, number) => number === 40 || random.chance(share));
     apply({
@@ -153,7 +155,7 @@ test("blocks among intents show those of the transactions that have committed, a
         const value = isSeen ? intent.value : stored.includes(name) ? "old" : undefined;
         if (value !== undefined && stops.size === 0) expected.push(`${name}=${value}`);
       }
-      const found = scan(time, limit);
+      const found = scan(time, limit, round % 3 === 2);
       const stop = stops.size === 0 ? "rows" : (found.pop() ?? "");
       ends.add(stop);
       expect(stops.size === 0 || stops.has(stop)).toBe(true);

@@ -12,6 +12,7 @@ import { statementContext } from "./statement-context.ts";
 import { evaluateOne } from "./operator.ts";
 import type { Batch, Compiled, Operator, RowMaker, RunSingle } from "./operator.ts";
 import type { PlanCompiler } from "./compile-plan.ts";
+import { areVacant, KeyFrontier } from "./key-frontier.ts";
 import { showsNothing } from "./row-change.ts";
 import type { StatementRun } from "./statement-run.ts";
 import type { NamedKey } from "./statement-writes.ts";
@@ -116,6 +117,8 @@ export class InsertOperator implements Operator {
     await run.verifyCatalog(this.#prefix);
     const isBlind = this.#isBlind(run);
     const { bulk } = run;
+    const isPlain = this.#plan.onConflict === undefined && !run.writes.hasSeveralWriters;
+    const frontier = isPlain && !isBlind ? new KeyFrontier() : undefined;
     const place: RowPlace = { number: 0, isStored: false };
     for await (const found of this.#source.run(frame)) {
       for (let from = 0; from < found.length;) {
@@ -130,7 +133,7 @@ export class InsertOperator implements Operator {
           run.countAffected(this.#plan, count);
         } else {
           const before = place.number;
-          const inserting = this.#insert(batch, isBlind, frame, place);
+          const inserting = this.#insert(batch, isBlind, frame, place, frontier);
           const rows = await explained(inserting, run, place);
           from += batch.length;
           place.number = before + batch.length;
@@ -176,6 +179,7 @@ export class InsertOperator implements Operator {
     isBlind: boolean,
     frame: Frame,
     place: RowPlace,
+    frontier?: KeyFrontier,
   ): Promise<readonly Row[]> {
     const encoded: EncodedRow[] = [];
     const first = place.number;
@@ -200,18 +204,24 @@ export class InsertOperator implements Operator {
     }
     place.number = first;
     place.isStored = true;
-    if (isBlind) {
+    const spans = frontier?.advance(encoded);
+    const isNew =
+      spans !== undefined && first >= lockedRowsMax && (await areVacant(spans, frame.run));
+    if (isBlind || isNew) {
       const changes = frame.run.changesOf(this.#plan.table);
       for (const one of encoded) {
-        const writing = this.#writer.insertBlind(one, frame.run);
+        const writing = isNew
+          ? this.#writer.insertNew(one, frame.run)
+          : this.#writer.insertBlind(one, frame.run);
         if (writing !== undefined) await writing;
         changes?.inserted(one);
         place.number++;
       }
     }
-    const rows = isBlind
-      ? encoded.map((one) => this.#returned(one.row, 0))
-      : await this.#insertChecked(encoded, frame, place);
+    const rows =
+      isBlind || isNew
+        ? encoded.map((one) => this.#returned(one.row, 0))
+        : await this.#insertChecked(encoded, frame, place);
     frame.run.bulk?.added(encoded);
     return rows;
   }
@@ -314,8 +324,11 @@ export class InsertOperator implements Operator {
       if (only === undefined) return view.load(keys, table);
       return view.loadToChange(only, table, this.#update.takesPending);
     }
-    const isLoad = onConflict === undefined && place.number >= lockedRowsMax;
-    if (isLoad || run.hasManyLocks) return view.look(keys);
+    // Each of these keys is written, and so checked. Very many reads would count as those of all keys between them.
+    if (onConflict === undefined && place.number >= lockedRowsMax) {
+      return view.look(keys, { isUnchecked: true });
+    }
+    if (run.hasManyLocks) return view.look(keys);
     if (!run.locksWrites || onConflict === undefined) return view.load(keys, table);
     // DO NOTHING lets rows be that are there: only keys that are free are locked.
     return andThen(view.look(keys), () => view.load(keys, table));

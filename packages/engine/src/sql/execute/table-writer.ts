@@ -2,6 +2,7 @@ import { andThen, type Eventual } from "#base/and-then.ts";
 import { equalBytes, keyString } from "#base/bytes.ts";
 import { readsColumn } from "#catalog/descriptor.ts";
 import type { ColumnDescriptor, IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
+import type { ReadOptions } from "#kv/api.ts";
 import type { TableCheck } from "#sql/bind/query-plan.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
@@ -97,8 +98,8 @@ export class KeyView {
   }
 
   /** Like `load`, for keys whose value is needed only if they exist. */
-  look(keys: readonly NamedKey[]): Eventual<void> {
-    return this.#load(keys, (wanted) => this.#run.getMany(wanted));
+  look(keys: readonly NamedKey[], options?: ReadOptions): Eventual<void> {
+    return this.#load(keys, (wanted) => this.#run.getMany(wanted, options));
   }
 
   #load(
@@ -329,6 +330,11 @@ export class TableWriter {
         throw this.#violation(encoded, entry, run);
       }
     }
+    return this.insertNew(encoded, run);
+  }
+
+  /** Inserts a row of which no unique key exists. */
+  insertNew(encoded: EncodedRow, run: StatementRun): Promise<void> | undefined {
     put(run, encoded.primary);
     for (const entry of encoded.entries) put(run, entry);
     run.usage.table(this.table.id).inserted++;

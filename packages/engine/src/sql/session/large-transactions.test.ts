@@ -196,6 +196,22 @@ describe("a transaction whose writes are on disk", () => {
     },
   );
 
+  test("finds a duplicate behind the rows that it locks, and minds no rows between its own", async () => {
+    const { query, other } = await open(9, {}, 1);
+    const even = "INSERT INTO e SELECT 2 * g, 2 * g FROM generate_series(1, 18000) g";
+    await query(
+      "CREATE TABLE e (id int PRIMARY KEY, u int UNIQUE); INSERT INTO e VALUES (-1, 30000)",
+    );
+    await query("BEGIN; SAVEPOINT s");
+    expect(await query(even)).toContain("Key (u)=(30000) already exists");
+    await query("ROLLBACK TO s; UPDATE e SET id = 24000, u = NULL WHERE id = -1; SAVEPOINT s");
+    expect(await query(even)).toContain("Key (id)=(24000) already exists");
+    await query("ROLLBACK; DELETE FROM e");
+    await query(`BEGIN; ${even}`);
+    expect(await query("INSERT INTO e VALUES (30001, 30001)", other)).toBe("INSERT 0 1");
+    expect(await query("COMMIT; SELECT count(*) FROM e")).toContain("18001");
+  });
+
   test("waits for a table lock without intents in anybody's way", async () => {
     const { query, send, time, other, store, isClean } = await open(5);
     await query(

@@ -89,10 +89,12 @@ test("what a node leaves is dropped by another one, once it is known to be no me
   await first.close();
   const left = new Set<number>();
   const second = await SqlClient.open(kv, runtime, 2, {}, undefined, {
-    calls: new Calls(runtime, new SimNetwork(clock.time, runtime.random).attach(2)),
-    // The first one has just joined, and this one has not heard of it.
-    nodes: () => [2],
-    hasLeft: (node) => left.has(node),
+    peers: {
+      calls: new Calls(runtime, new SimNetwork(clock.time, runtime.random).attach(2)),
+      // The first one has just joined, and this one has not heard of it.
+      nodes: () => [2],
+      hasLeft: (node) => left.has(node),
+    },
   });
   const session = await second.connect();
   await clock.run(clock.sleep(601_000));
