@@ -356,10 +356,10 @@ export interface KvTransaction {
   ownWrite(key: Uint8Array): boolean | undefined;
 
   /**
-   * Moves its writes to a temporary file if they take more memory than this; undefined if there is nothing to do. Nothing may be
+   * Moves its writes to a temporary file if they take more memory than this, and says whether it has. Nothing may be
    * written meanwhile. It reads them and rolls them back as before. 53100 or 53400 once it has files and there is no room for more.
    */
-  makeRoom(memoryBytesMax: number): Promise<unknown> | undefined;
+  makeRoom(memoryBytesMax: number): Promise<boolean> | undefined;
   /** Undefined if it may keep nothing in files. */
   openSpool(): WriteSpool | undefined;
 

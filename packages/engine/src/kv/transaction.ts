@@ -195,7 +195,7 @@ export class Transaction implements KvTransaction {
     return own === undefined ? undefined : own.value !== undefined;
   }
 
-  makeRoom(memoryBytesMax: number): Promise<unknown> | undefined {
+  makeRoom(memoryBytesMax: number): Promise<boolean> | undefined {
     const space = this.#buffer.needsRoom(memoryBytesMax) ? this.#spillSpace : undefined;
     return space && this.#buffer.spill(space, this.#options.signal);
   }

@@ -1,5 +1,5 @@
 import { assert } from "#base/assert.ts";
-import { SqlError } from "#base/errors.ts";
+import { isSqlError, SqlError } from "#base/errors.ts";
 import type { KnobValues } from "#base/knobs.ts";
 import type { Disk, DiskFile } from "./ports.ts";
 
@@ -124,4 +124,10 @@ export class SpillFile {
     await this.#file.close();
     await this.#room.remove(this.#length);
   }
+}
+
+/** Whether a temporary file could not grow, for the node's limit or the disk's. */
+export function isWantOfRoom(error: unknown): boolean {
+  const condition = isSqlError(error) ? error.condition : undefined;
+  return condition === "disk_full" || condition === "configuration_limit_exceeded";
 }

@@ -1,11 +1,11 @@
 import { assert } from "#base/assert.ts";
-import { isSqlError, SqlError } from "#base/errors.ts";
+import { SqlError } from "#base/errors.ts";
 import { maxTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { WriteBuffer } from "#kv/write-buffer.ts";
 import { containsKey, containsSpan } from "#range/range-descriptor.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
-import type { SpillSpace } from "#runtime/spill-space.ts";
+import { isWantOfRoom, type SpillSpace } from "#runtime/spill-space.ts";
 import { hashKey, type KeyHash } from "./key-filter.ts";
 import { SpilledWrites } from "./spilled-writes.ts";
 import { MergedWrites } from "./write-layer.ts";
@@ -262,9 +262,4 @@ function firstToMerge(layers: readonly Layer[]): number | undefined {
     if (layers.length - at >= merging.layers && sum >= merging.growth * largest) first = at;
   }
   return first;
-}
-
-function isWantOfRoom(error: unknown): boolean {
-  const condition = isSqlError(error) ? error.condition : undefined;
-  return condition === "disk_full" || condition === "configuration_limit_exceeded";
 }

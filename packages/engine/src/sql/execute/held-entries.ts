@@ -2,7 +2,6 @@ import { assert } from "#base/assert.ts";
 import { ByteReader } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
 import { compareBytes, equalBytes } from "#base/bytes.ts";
-import { isSqlError } from "#base/errors.ts";
 import { getBucket } from "#base/key-bucket.ts";
 import { KeyWriter } from "#base/key-encoding.ts";
 import type { EncodedWrites } from "#kv/api.ts";
@@ -10,7 +9,7 @@ import { fillWritesOf } from "#kv/fill-builder.ts";
 import { EntrySorter } from "./entry-sorter.ts";
 import { inSteps } from "./pacer.ts";
 import type { IndexCodec, StoredEntry, StoredRow } from "./row-codec.ts";
-import type { SpillFile } from "#runtime/spill-space.ts";
+import { isWantOfRoom, type SpillFile } from "#runtime/spill-space.ts";
 import { blocksOf, mergeEntries, spillEntries, type EntryBlocks } from "./spill/spilled-entries.ts";
 import type { StatementRun } from "./statement-run.ts";
 import type { NumberedRow, TableWriter } from "./table-writer.ts";
@@ -118,8 +117,7 @@ export class HeldEntries {
       }
       return true;
     } catch (error) {
-      const condition = isSqlError(error) ? error.condition : undefined;
-      if (condition === "disk_full" || condition === "configuration_limit_exceeded") return false;
+      if (isWantOfRoom(error)) return false;
       throw error;
     }
   }

@@ -122,7 +122,9 @@ export class InsertOperator implements Operator {
     const place: RowPlace = { number: 0, isStored: false };
     for await (const found of this.#source.run(frame)) {
       for (let from = 0; from < found.length;) {
-        const sending = bulk === undefined ? run.makeRoom() : bulk.makeRoom(run, this.#writer);
+        const spilling = run.makeRoom();
+        if (spilling !== undefined) await spilling;
+        const sending = bulk?.makeRoom(run, this.#writer);
         if (sending !== undefined) await sending;
         const rowsMax = Math.min(run.pacer.batchRows, bulk?.room ?? Infinity);
         const isWhole = from === 0 && found.length <= rowsMax;

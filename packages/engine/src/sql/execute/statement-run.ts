@@ -1,4 +1,4 @@
-import type { Eventual } from "#base/and-then.ts";
+import { andThen, type Eventual } from "#base/and-then.ts";
 import { SqlError, isSqlError } from "#base/errors.ts";
 import type { NodeId, Span } from "#base/ids.ts";
 import { versionKey } from "#catalog/record.ts";
@@ -204,6 +204,8 @@ export class StatementRun {
   /** As in the options. */
   readonly lockTimeoutMs: number;
   #keyChanges: KeyChanges | undefined;
+  #watchedSpans = 0;
+  #lockedTables: Set<number> | undefined;
   /** By table, how many keys were locked in passing. */
   #passedKeys: Map<number, number> | undefined;
   #subqueryResults: KeptResults | undefined;
@@ -259,19 +261,34 @@ export class StatementRun {
   }
 
   /** Call it between batches of rows that are written. Returns undefined if there is no need to wait. */
-  makeRoom(): Promise<void> | undefined {
-    return this.writes.makeRoom(this.transaction, this.pacer);
+  makeRoom(): Eventual<void> {
+    const spilling =
+      this.bulk === undefined ? this.writes.makeRoom(this.transaction, this.pacer) : undefined;
+    if (this.#keyChanges === undefined) return spilling;
+    return andThen(spilling, () => this.#keyChanges?.makeRoom(this.spill, this.pacer));
+  }
+
+  /** The same where the statement has handed its writes to the transaction. */
+  async makeRoomAfterFlush(): Promise<void> {
+    await this.writes.makeRoomAfterFlush(this.transaction);
+    await this.#keyChanges?.makeRoom(this.spill, this.pacer);
   }
 
   /** The statement is over. */
   close(): void {
     this.writes.close();
+    this.#keyChanges?.close();
     this.memory.close();
   }
 
   /** The transaction keeps no further locks for what it writes. Each takes memory here and at its leaseholder. */
   get hasManyLocks(): boolean {
     return this.transaction.lockCount >= this.rowLimits.rowLocksMax;
+  }
+
+  /** Whether the commit may be given so many more spans to check one by one. Otherwise it is to check their whole index. */
+  mayWatch(spans: number): boolean {
+    return (this.#watchedSpans += spans) <= this.rowLimits.rowLocksMax;
   }
 
   /** See SubqueryResult. */
@@ -419,9 +436,7 @@ export class StatementRun {
     const { table } = request;
     const before = (this.#passedKeys ??= new Map<number, number>()).get(table.id) ?? 0;
     this.#passedKeys.set(table.id, before + keys.length);
-    if (before < passedKeysMax && before + keys.length >= passedKeysMax) {
-      await this.lockTable(table, { mayStay: true });
-    }
+    if (before + keys.length >= passedKeysMax) await this.lockForWrites(table);
     return this.#lockWaiting(keys, request, true);
   }
 
@@ -481,6 +496,13 @@ export class StatementRun {
       mayStay,
     });
     if (!(await this.pacer.place.releaseWhile("lock", locking))) throw new StaleRows();
+  }
+
+  /** Like `lockTable`, for a statement that can do with its snapshot, and may ask again and again. */
+  async lockForWrites(table: TableDescriptor): Promise<void> {
+    if (this.#lockedTables?.has(table.id) === true) return;
+    await this.lockTable(table, { mayStay: true });
+    (this.#lockedTables ??= new Set()).add(table.id);
   }
 
   /**

@@ -44,6 +44,8 @@ export class StatementWrites {
   #byName: Map<string, PendingWrite> | undefined;
   /** What they count for in the statement's memory. */
   #bytes = 0;
+  /** What those count for that were handed over. */
+  #flushedBytes = 0;
   /** Writes from before those above. */
   #spool: WriteSpool | undefined;
   #maySpill = true;
@@ -133,10 +135,17 @@ export class StatementWrites {
     this.#spool?.publish();
     this.#spool = undefined;
     if (writes.length === 0) return undefined;
-    this.#forget();
+    this.#flushedBytes += this.#forget();
     if (writes.length > pacer.batchRows) return handOverMany(writes, transaction, pacer);
     for (const write of writes) handOver(write, transaction);
     return undefined;
+  }
+
+  /** For the actions of foreign keys, which hand their writes over piece by piece. */
+  async makeRoomAfterFlush(transaction: KvTransaction): Promise<void> {
+    if ((await transaction.makeRoom(this.#memory.bytesMax * writesShare.first)) !== true) return;
+    this.#memory.shrink(this.#flushedBytes);
+    this.#flushedBytes = 0;
   }
 
   #lastOf(name: string): PendingWrite | undefined {

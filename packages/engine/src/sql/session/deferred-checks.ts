@@ -7,7 +7,7 @@ import type { SetConstraintsStatement, Statement } from "#sql/bind/statement.ts"
 import { drop } from "#sql/execute/dependencies/drop-objects.ts";
 import { underCatalog } from "#sql/execute/foreign-keys/deferred-keys.ts";
 import { requireDistinct } from "#sql/execute/foreign-keys/distinct-keys.ts";
-import { enforceKeys } from "#sql/execute/foreign-keys/enforce.ts";
+import { enforceDueKeys } from "#sql/execute/foreign-keys/enforce.ts";
 import type { KeyEvent, UniqueEvent } from "#sql/execute/foreign-keys/key-changes.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { warn } from "./notices.ts";
@@ -110,7 +110,7 @@ async function runDue(
   try {
     await requireCatalog(run, events);
     const { isChanged, snapshot } = run.catalog;
-    await enforceKeys(run, isChanged ? underCatalog(events, snapshot, run.context) : events, true);
+    await enforceDueKeys(run, isChanged ? underCatalog(events, snapshot, run.context) : events);
   } finally {
     run.memory.close();
   }

@@ -78,6 +78,7 @@ function randomStatement(random: SimRandom): string {
     `WITH gone AS (DELETE FROM t WHERE ${within} RETURNING *) INSERT INTO t SELECT id, u, v + 1 FROM gone`,
     `INSERT INTO child SELECT id, id FROM t WHERE ${within} ON CONFLICT DO NOTHING`,
     `INSERT INTO child SELECT g + 100000, g FROM ${series}`,
+    `DELETE FROM t WHERE ${within} AND id % 5 > 0 RETURNING repeat(v::text, 200)`,
   ]);
 }
 
@@ -236,6 +237,51 @@ describe("a transaction whose writes are on disk", () => {
     expect(await query(`ROLLBACK TO s; COMMIT; ${sums}`)).toContain("1 | 0 | 0 | 0");
     expect(await isClean()).toBe(true);
   });
+});
+
+describe("foreign keys of more rows than memory holds", () => {
+  const family = `
+    CREATE TABLE p (id int PRIMARY KEY);
+    CREATE TABLE c (id int PRIMARY KEY, p int REFERENCES p ON DELETE CASCADE ON UPDATE CASCADE);
+    CREATE TABLE g (id int PRIMARY KEY, c int REFERENCES c ON DELETE SET NULL, p int REFERENCES p);
+    CREATE INDEX ON c (p); CREATE INDEX ON g (c); CREATE INDEX ON g (p);
+    INSERT INTO p SELECT generate_series(1, 9000)`;
+
+  test("are checked to the last row, and act on all", async () => {
+    const { query, isClean } = await open(10, { queryMemoryBytesMax: 8 * 2 ** 20 }, 1);
+    await query(family);
+    const children = (parent: string) =>
+      query(`BEGIN; INSERT INTO c SELECT g, ${parent} FROM generate_series(1, 18000) g; COMMIT`);
+    expect(
+      await children("CASE g WHEN 4000 THEN -1 WHEN 4001 THEN -2 ELSE g % 9000 + 1 END"),
+    ).toContain("Key (p)=(-1) is not present");
+    await query("ROLLBACK");
+    expect(await children("greatest(1, g - 9000)")).toContain("COMMIT");
+    await query(
+      "INSERT INTO g SELECT g, g * 2, nullif(g = 9000, false)::int * 8999 FROM generate_series(1, 9000) g",
+    );
+    expect(await query("DELETE FROM p")).toContain(
+      'Key (id)=(8999) is still referenced from table "g"',
+    );
+    expect(await query("DELETE FROM p WHERE id <> 8999")).toBe("DELETE 8999");
+    expect(await query("SELECT (SELECT sum(id) FROM c), count(*), count(c) FROM g")).toContain(
+      "17999 | 9000 | 0",
+    );
+    expect(await isClean()).toBe(true);
+  });
+
+  test.each(["serializable", "read committed"])(
+    "let no orphan in beside a large DELETE: %s",
+    async (level) => {
+      const { query, send, time, other } = await open(11, { rowLocksMax: 2_000 }, 1);
+      await query(family);
+      await query(`BEGIN ISOLATION LEVEL ${level}; DELETE FROM p WHERE id > 10`);
+      const inserting = send("INSERT INTO c VALUES (1, 8000)", other);
+      expect(await Promise.race([inserting, time.runFor(1_000)])).toBeUndefined();
+      expect(await query("COMMIT")).toBe("COMMIT");
+      expect(await time.run(inserting)).toContain("23503");
+    },
+  );
 });
 
 describe("beyond the limit of row locks", () => {

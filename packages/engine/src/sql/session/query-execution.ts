@@ -16,6 +16,9 @@ const noRows: Batch = [];
 /** Less memory makes no value that takes long to write. */
 const largeBytesMin = 64 * 1024;
 
+/** Of its memory, for the rows that a statement which changes or locks some returns. */
+const heldShareMax = 1 / 8;
+
 /** Connections, conflicts, resources, locks, cancels and the system: after these, one more read would fail or wait, too. */
 const circumstances = /^(08|40|53|55P03|57|58|XX)/;
 
@@ -62,7 +65,7 @@ export class QueryExecution {
     try {
       // Compiling the plan raises the errors of its constants.
       const runSingle = run.measures === undefined ? planned.operator.runSingle : undefined;
-      if (runSingle === undefined) await (isRunToEnd ? this.#hold() : this.#pull());
+      if (runSingle === undefined) await (isRunToEnd ? this.#runToEnd() : this.#pull());
       else {
         this.#isExhausted = true;
         const rows = runSingle(new Frame(run, undefined, []));
@@ -151,16 +154,33 @@ export class QueryExecution {
     this.#isExhausted = false;
   }
 
-  async #hold(): Promise<void> {
+  /** Very many rows wait as bytes, and on disk if need be. */
+  async #runToEnd(): Promise<void> {
+    const bytes = await this.#hold(this.run.memory.bytesMax * heldShareMax);
     if (this.#isExhausted) return;
+    const kept = (this.#kept = new KeptRows(this.run));
+    await kept.add(this.#held);
+    this.run.memory.shrink(bytes);
+    while (await this.#pull()) await kept.add(this.#held);
+    this.#batches = kept.read(undefined);
+    this.#isExhausted = false;
+  }
+
+  /** Reads on to the end, or until it holds so many bytes. Returns how many it has added. */
+  async #hold(bytesMax = Infinity): Promise<number> {
+    if (this.#isExhausted) return 0;
     const rest = this.#held.slice(this.#heldFrom);
-    while (await this.#pull()) {
+    let heldBytes = 0;
+    while (heldBytes < bytesMax && (await this.#pull())) {
       for (const row of this.#held) {
-        this.run.memory.grow(rowBytes(row));
+        const bytes = rowBytes(row);
+        this.run.memory.grow(bytes);
+        heldBytes += bytes;
         rest.push(row);
       }
     }
     this.#held = rest;
+    return heldBytes;
   }
 
   /** Every row that is left, to go back to as long as this is open. */

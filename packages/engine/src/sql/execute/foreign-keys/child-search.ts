@@ -2,9 +2,11 @@ import { indexSpan } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
 import type { KeyValue } from "#kv/api.ts";
 import type { Datum } from "#sql/types/datum.ts";
+import { KeptBytes } from "#sql/execute/kept-bytes.ts";
 import { rowBytes } from "#sql/execute/memory-account.ts";
 import { tableCodec } from "#sql/execute/row-codec.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
+import { rowTicks } from "#sql/execute/ticks.ts";
 import type { ParentEvent } from "./key-changes.ts";
 import type { Reference } from "./reference.ts";
 
@@ -16,6 +18,8 @@ export interface ReferringRow {
 
 /** Keys whose rows are searched for at the same time. */
 const searchesAtOnce = 16;
+/** Rows that an action changes at a time, if it can do them in pieces. */
+const pieceRows = 1_000;
 
 /** Where rows may be that refer to one of the events' keys, or to any if there is no event. */
 interface Place {
@@ -23,41 +27,68 @@ interface Place {
   readonly event: ParentEvent | undefined;
 }
 
+interface SearchOptions {
+  /** The search may end at the first event that has any row. */
+  readonly onlyOne?: boolean;
+  /** The caller may change the rows of one piece before it asks for the next. Otherwise there is one piece. */
+  readonly inPieces?: boolean;
+}
+
 /**
- * The rows that refer to lost keys. With `onlyOne`, the search may end at the first event that has any.
+ * The rows that refer to lost keys, in the order of their events. No piece is empty.
  *
  * An index on the constraint's columns leads to them; without one, all rows of the child are read, and others that want
  * to change any of them wait. The commit fails at every isolation level if the spans that were searched have changed by
  * then: another transaction may have added a row that refers to the key.
  */
-export async function findReferring(
+export async function* referringRows(
   run: StatementRun,
   reference: Reference,
   events: readonly ParentEvent[],
-  onlyOne: boolean,
-): Promise<readonly ReferringRow[]> {
+  { onlyOne = false, inPieces = false }: SearchOptions,
+): AsyncGenerator<readonly ReferringRow[]> {
   const { child, childIndex } = reference;
   const byKey = new Map<string, ParentEvent>();
   for (const event of events) {
     if (!byKey.has(event.parentKey.name)) byKey.set(event.parentKey.name, event);
+    const pause = run.pacer.paceAfter(rowTicks);
+    if (pause !== undefined) await pause;
   }
+  const isWhole = childIndex === undefined || !run.mayWatch(byKey.size);
   // The commit finds rows that came after the snapshot, so a change of anything else that was read is no reason to fail.
-  if (childIndex === undefined && run.locksWrites) await run.lockTable(child, { mayStay: true });
+  if (isWhole && run.locksWrites) await run.lockForWrites(child);
   const isExact = childIndex?.places.length === reference.childSlots.length;
   const search = { run, reference, byKey, rowsMax: onlyOne && isExact ? 1 : 1_024 };
-  const places = placesOf(run, reference, [...byKey.values()]);
-  const found: ReferringRow[] = [];
-  for (let from = 0; from < places.length; from += searchesAtOnce) {
-    const some = places.slice(from, from + searchesAtOnce);
-    for (const rows of await Promise.all(some.map((place) => searchPlace(search, place)))) {
-      for (const row of rows) found.push(row);
+  const memory = new KeptBytes(run);
+  let found: ReferringRow[] = [];
+  for (const places of placesOf(run, reference, [...byKey.values()])) {
+    for (let chunk of await Promise.all(places.map((place) => searchChunk(search, place)))) {
+      const { span } = chunk.place;
+      for (;;) {
+        for (const one of chunk.rows) {
+          memory.grow(rowBytes(one.row));
+          found.push(one);
+        }
+        if (inPieces && found.length >= pieceRows) {
+          yield found;
+          found = [];
+          memory.release();
+        }
+        const { rest, place, rows } = chunk;
+        if (rest === undefined || (onlyOne && place.event !== undefined && rows.length > 0)) break;
+        await run.pacer.pace();
+        chunk = await searchChunk(search, { span: rest, event: place.event });
+      }
+      if (!isWhole) run.transaction.watch(span);
     }
-    // Places are in the order of their events.
     if (onlyOne && found.length > 0) break;
     const pause = run.pacer.pace();
     if (pause !== undefined) await pause;
   }
-  return found;
+  if (isWhole)
+    run.transaction.watch(indexSpan(child.id, (childIndex?.codec.index ?? child.primaryIndex).id));
+  if (found.length > 0) yield found;
+  memory.release();
 }
 
 /** Of these names of the parent's keys, those that some row of the child refers to. It reads all rows, and relies on none. */
@@ -102,40 +133,44 @@ interface Search {
   readonly rowsMax: number;
 }
 
-async function searchPlace(
-  { run, reference, byKey, rowsMax }: Search,
-  { span, event }: Place,
-): Promise<readonly ReferringRow[]> {
-  const found: ReferringRow[] = [];
-  for (let left: Span | undefined = span; left !== undefined;) {
-    const chunk = await run.scan(left, { rowsMax });
-    for (const row of await readRows(run, reference, chunk.rows)) {
-      const named = byKey.get(parentNameOf(row, reference, run) ?? "");
-      if (named === undefined || (event !== undefined && event !== named)) continue;
-      run.memory.grow(rowBytes(row));
-      found.push({ row, event: named });
-    }
-    // One row was asked for, and it refers to the key.
-    if (rowsMax === 1 && found.length > 0) return found;
-    left = chunk.rest;
-  }
-  run.transaction.watch(span);
-  return found;
+interface FoundChunk {
+  readonly place: Place;
+  readonly rows: readonly ReferringRow[];
+  readonly rest: Span | undefined;
 }
 
-function placesOf(
+async function searchChunk(
+  { run, reference, byKey, rowsMax }: Search,
+  place: Place,
+): Promise<FoundChunk> {
+  const { span, event } = place;
+  const chunk = await run.scan(span, { rowsMax });
+  const rows: ReferringRow[] = [];
+  for (const row of await readRows(run, reference, chunk.rows)) {
+    const named = byKey.get(parentNameOf(row, reference, run) ?? "");
+    if (named !== undefined && (event === undefined || event === named))
+      rows.push({ row, event: named });
+  }
+  return { place, rows, rest: chunk.rest };
+}
+
+/** Some at a time, in the order of their events. */
+function* placesOf(
   run: StatementRun,
   reference: Reference,
   events: readonly ParentEvent[],
-): readonly Place[] {
+): Generator<readonly Place[]> {
   const { child, childIndex } = reference;
   if (childIndex === undefined) {
-    return [{ span: indexSpan(child.id, child.primaryIndex.id), event: undefined }];
+    yield [{ span: indexSpan(child.id, child.primaryIndex.id), event: undefined }];
+    return;
   }
-  return events.flatMap((event) => {
-    const values = reference.childValues(event.values, run.context);
-    return values === undefined ? [] : [{ span: reference.childSpan(childIndex, values), event }];
-  });
+  for (let from = 0; from < events.length; from += searchesAtOnce) {
+    yield events.slice(from, from + searchesAtOnce).flatMap((event) => {
+      const values = reference.childValues(event.values, run.context);
+      return values === undefined ? [] : [{ span: reference.childSpan(childIndex, values), event }];
+    });
+  }
 }
 
 /** The rows behind what an index, or the table itself, has returned. */

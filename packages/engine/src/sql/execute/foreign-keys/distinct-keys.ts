@@ -33,7 +33,12 @@ export async function requireDistinct(
     const [first] = some;
     if (run.locksWrites && first !== undefined) {
       const keys = some.map(({ key }) => key);
-      await run.lock(keys, { strength: "update", conflict: "wait", table: first.event.table });
+      await run.lock(keys, {
+        strength: "update",
+        conflict: "wait",
+        table: first.event.table,
+        isImplicit: true,
+      });
       // What others have committed while they had the locks.
       run.transaction.beginStatement();
     }

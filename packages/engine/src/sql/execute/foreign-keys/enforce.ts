@@ -6,15 +6,18 @@ import type {
 } from "#catalog/descriptor.ts";
 import { tableCodec } from "#sql/execute/row-codec.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
+import { rowTicks } from "#sql/execute/ticks.ts";
 import { deleteReferring, updateReferring } from "./child-actions.ts";
-import { findReferring, findStillReferred } from "./child-search.ts";
+import { findStillReferred, referringRows } from "./child-search.ts";
 import { requireDistinct } from "./distinct-keys.ts";
-import type {
-  ChildEvent,
-  KeyEvent,
-  ParentEvent,
-  ReferenceEvent,
-  UniqueEvent,
+import {
+  eventBytes,
+  type ChildEvent,
+  type KeyChanges,
+  type KeyEvent,
+  type ParentEvent,
+  type ReferenceEvent,
+  type UniqueEvent,
 } from "./key-changes.ts";
 import { cannotActYet, missingParent, mixedNulls, stillReferenced } from "./key-violation.ts";
 import { findMissing, keepParentsNow } from "./parent-search.ts";
@@ -43,37 +46,47 @@ export class UncheckedKeys extends Error {
  */
 export function finishWrites(run: StatementRun): Promise<void> | undefined {
   const { keyChanges } = run;
-  const events = keyChanges === undefined || keyChanges.isEmpty ? undefined : keyChanges.take();
-  return events === undefined || keepParentsNow(run, events)
-    ? run.writes.flush(run.transaction, run.pacer)
-    : finishWithKeys(run, events);
+  if (keyChanges !== undefined && !keyChanges.isEmpty) {
+    if (keyChanges.hasSpilled || !keepParentsNow(run, keyChanges.known)) {
+      return finishWithKeys(run, keyChanges);
+    }
+    keyChanges.forget();
+  }
+  return run.writes.flush(run.transaction, run.pacer);
 }
 
-async function finishWithKeys(run: StatementRun, events: readonly KeyEvent[]): Promise<void> {
+async function finishWithKeys(run: StatementRun, changes: KeyChanges): Promise<void> {
   const { transaction } = run;
   // What was written ahead cannot be taken back; the transaction ends with the statement.
   const before = run.bulk?.isStreaming === true ? undefined : transaction.savepoint();
   try {
     await run.writes.flush(transaction, run.pacer);
-    await enforceKeys(run, events, false);
+    watchTables(run, changes.known);
+    await enforceWaves(run, await changes.take(run.pacer), false);
   } catch (error) {
     if (before !== undefined && !transaction.isFinished) transaction.rollbackTo(before);
     throw error;
   }
 }
 
+/** Handles events that were put off earlier. */
+export function enforceDueKeys(run: StatementRun, events: readonly KeyEvent[]): Promise<void> {
+  watchTables(run, events);
+  return enforceWaves(run, events, true);
+}
+
 /**
  * Handles events until there are no new ones: the rows that an action has changed may have others that refer to them.
- * `isDue`: the events were put off earlier, and are not put off again.
+ * `isDue`: they are not put off again.
  */
-export async function enforceKeys(
+async function enforceWaves(
   run: StatementRun,
-  events: readonly KeyEvent[],
+  first: readonly KeyEvent[],
   isDue: boolean,
 ): Promise<void> {
-  watchTables(run, events);
   const putOff: KeyEvent[] = [];
-  for (let wave = events; wave.length > 0; wave = run.keyChanges?.take() ?? []) {
+  for (let wave = first; wave.length > 0;) {
+    const putOffBefore = putOff.length;
     const open: ReferenceEvent[] = [];
     const repeatable: UniqueEvent[] = [];
     for (const event of wave) {
@@ -87,6 +100,8 @@ export async function enforceKeys(
       run.transaction.beginStatement();
     }
     await enforceWave(run, open);
+    wave = (await run.keyChanges?.take(run.pacer)) ?? [];
+    run.memory.grow((putOff.length - putOffBefore) * eventBytes);
   }
   run.deferredKeys.putOff(putOff);
 }
@@ -223,19 +238,22 @@ async function enforceGroup(
   if (sample === undefined) return undefined;
   const action = actionOf(sample);
   if (changesRows(action)) {
-    const found = await findReferring(run, reference, parents, false);
-    run.rowLimits.checkFound(found.length);
-    const [first] = found;
-    if (first === undefined) return undefined;
-    // The job may still fail, and could not take back what the action has done.
-    if (reference.isBeingAdded) {
-      return at(first.event, cannotActYet(reference, first.event.values, run.context));
+    const isDelete = action === "cascade" && sample.after === undefined;
+    let count = 0;
+    // A row with another key could be found again, by that one.
+    const inPieces = isDelete || action === "setNull";
+    for await (const found of referringRows(run, reference, parents, { inPieces })) {
+      run.rowLimits.checkFound((count += found.length));
+      const [first] = found;
+      // The job may still fail, and could not take back what the action has done.
+      if (first !== undefined && reference.isBeingAdded) {
+        return at(first.event, cannotActYet(reference, first.event.values, run.context));
+      }
+      if (isDelete) await deleteReferring(run, reference, found);
+      else await updateReferring(run, reference, found, action);
+      await run.makeRoomAfterFlush();
     }
-    if (action === "cascade" && sample.after === undefined) {
-      await deleteReferring(run, reference, found);
-    } else {
-      await updateReferring(run, reference, found, action);
-    }
+    if (count === 0) return undefined;
     // The default may be the very key that was lost.
     if (action !== "setDefault") return undefined;
   }
@@ -287,13 +305,16 @@ async function findReferred(
   events: readonly ParentEvent[],
   mayBeReplaced: boolean,
 ): Promise<ParentEvent | undefined> {
-  const { transaction } = run;
-  const lost = mayBeReplaced
-    ? events.filter(({ parentKey }) => transaction.ownWrite(parentKey.key) !== true)
-    : events;
+  const lost: ParentEvent[] = [];
+  for (const event of events) {
+    if (!mayBeReplaced || run.transaction.ownWrite(event.parentKey.key) !== true) lost.push(event);
+    const pause = run.pacer.paceAfter(rowTicks);
+    if (pause !== undefined) await pause;
+  }
   if (lost.length === 0) return undefined;
-  const found = new Set(
-    (await findReferring(run, reference, lost, true)).map(({ event }) => event),
-  );
+  const found = new Set<ParentEvent>();
+  for await (const rows of referringRows(run, reference, lost, { onlyOne: true })) {
+    for (const { event } of rows) found.add(event);
+  }
   return lost.find((event) => found.has(event));
 }

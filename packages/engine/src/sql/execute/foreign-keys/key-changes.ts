@@ -1,10 +1,13 @@
 import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
+import { isWantOfRoom, type SpillSpace } from "#runtime/spill-space.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import type { MemoryAccount } from "#sql/execute/memory-account.ts";
+import type { Pacer } from "#sql/execute/pacer.ts";
 import type { NamedKey } from "#sql/execute/statement-writes.ts";
 import type { EncodedRow } from "#sql/execute/table-writer.ts";
 import type { DeferrableKey, Reference, TableReferences } from "./reference.ts";
+import { SpilledEvents } from "./spilled-events.ts";
 
 /** Rows of the child have got these values: the parent must have them. */
 export interface ChildEvent {
@@ -44,7 +47,9 @@ export type ReferenceEvent = ChildEvent | ParentEvent;
 export type KeyEvent = ReferenceEvent | UniqueEvent;
 
 /** Memory of an event besides its key. */
-const eventBytes = 400;
+export const eventBytes = 400;
+/** Of the statement's memory. More events than that wait on disk. */
+const shareMax = 1 / 8;
 /** Keys of further rows that are noted for events that have one. A load has millions. */
 const moreRowKeysMax = 100_000;
 
@@ -56,6 +61,12 @@ export class KeyChanges {
   readonly #context: EvalContext;
   readonly #memory: MemoryAccount;
   #events: KeyEvent[] = [];
+  /** What they count for in the statement's memory, and those that were taken last. */
+  #bytes = 0;
+  #takenBytes = 0;
+  /** Events from before those above. */
+  #spilled: SpilledEvents | undefined;
+  #maySpill = true;
   #moreRowKeys = 0;
   readonly #byParentKey = new Map<Reference, Map<string, ChildEvent>>();
 
@@ -65,15 +76,61 @@ export class KeyChanges {
   }
 
   get isEmpty(): boolean {
-    return this.#events.length === 0;
+    return this.#events.length === 0 && !this.hasSpilled;
   }
 
-  /** The events so far; later ones are on their own. */
-  take(): readonly KeyEvent[] {
-    const events = this.#events;
-    this.#events = [];
-    this.#byParentKey.clear();
+  get hasSpilled(): boolean {
+    return this.#spilled?.isEmpty === false;
+  }
+
+  /** The events in memory, and a sample of each kind of the others. */
+  get known(): readonly KeyEvent[] {
+    return this.#spilled === undefined ? this.#events : [...this.#spilled.samples, ...this.#events];
+  }
+
+  /** The events so far, or the first of very many; later ones are on their own. Those of the last call no longer count as memory. */
+  async take(pacer: Pacer): Promise<readonly KeyEvent[]> {
+    this.#memory.shrink(this.#takenBytes);
+    this.#takenBytes = 0;
+    if (this.#spilled?.isEmpty !== false) {
+      const events = this.#events;
+      this.#takenBytes = this.forget();
+      return events;
+    }
+    const events = await this.#spilled.take(this.#context, pacer);
+    this.#memory.grow((this.#takenBytes = events.length * eventBytes));
     return events;
+  }
+
+  /** Drops the events in memory, and returns what they count for. */
+  forget(): number {
+    const bytes = this.#bytes;
+    this.#events = [];
+    this.#bytes = 0;
+    this.#byParentKey.clear();
+    return bytes;
+  }
+
+  /** Call it between batches of rows. Returns undefined while the events may stay in memory. */
+  makeRoom(space: SpillSpace | undefined, pacer: Pacer): Promise<void> | undefined {
+    const isDue = this.#maySpill && this.#bytes >= this.#memory.bytesMax * shareMax;
+    return isDue && space?.isOpen === true ? this.#spill(space, pacer) : undefined;
+  }
+
+  async #spill(space: SpillSpace, pacer: Pacer): Promise<void> {
+    try {
+      this.#spilled ??= await SpilledEvents.open(space);
+      await this.#spilled.add(this.#events, pacer);
+      this.#memory.shrink(this.forget());
+    } catch (error) {
+      if (!isWantOfRoom(error)) throw error;
+      this.#maySpill = false;
+    }
+  }
+
+  /** The statement is over. A file that cannot be removed now goes at the node's next start. */
+  close(): void {
+    this.#spilled?.close().catch(() => undefined);
   }
 
   of(references: TableReferences): TableChanges {
@@ -98,7 +155,7 @@ export class KeyChanges {
       else event.hasOtherRows = true;
       return;
     }
-    this.#memory.grow(eventBytes + name.length * 2);
+    this.#grow(eventBytes + name.length * 2);
     const added: ChildEvent = {
       kind: "child",
       reference,
@@ -115,7 +172,7 @@ export class KeyChanges {
   mayRepeat({ table, index, slots }: DeferrableKey, { row }: EncodedRow): void {
     const values = valuesAt(row, slots);
     if (values.includes(null) && index.nullsNotDistinct !== true) return;
-    this.#memory.grow(eventBytes);
+    this.#grow(eventBytes);
     this.#events.push({ kind: "unique", table, index, values, row });
   }
 
@@ -131,8 +188,13 @@ export class KeyChanges {
       );
       if (!isRespelt || reference.key.onUpdate !== "cascade") return;
     }
-    this.#memory.grow(eventBytes + parentKey.name.length * 2);
+    this.#grow(eventBytes + parentKey.name.length * 2);
     this.#events.push({ kind: "parent", reference, values, parentKey, after: valuesAfter });
+  }
+
+  #grow(bytes: number): void {
+    this.#bytes += bytes;
+    this.#memory.grow(bytes);
   }
 }
 

@@ -1,3 +1,4 @@
+import { tableSpan } from "#base/keys.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { NamedKey } from "#sql/execute/statement-writes.ts";
 import { rowTicks } from "#sql/execute/ticks.ts";
@@ -6,6 +7,8 @@ import type { Reference } from "./reference.ts";
 
 /** Keys that are asked for in one go. More than that are only locked in a transaction that locks what it writes. */
 const keysMax = 1_000;
+/** Each takes memory until the commit. Beyond them, any change of the parent fails it. */
+const keptKeysMax = 1_000_000;
 /** More keys are cheaper to ask for together. */
 const keysNowMax = 8;
 const keptNow = { strength: "keyShare", conflict: "skip", onlyExistence: true } as const;
@@ -74,7 +77,8 @@ export async function findMissing(
     for (const [at, { name }] of open.entries()) if (values[at] === undefined) missing.add(name);
     if (found.length === 0) continue;
     if (!locks) {
-      transaction.keep(bytesOf(found));
+      if (transaction.lockCount < keptKeysMax) transaction.keep(bytesOf(found));
+      else transaction.watch(tableSpan(parent.id));
       continue;
     }
     // Another transaction is about to remove them. What it has only just inserted is not waited for.
