@@ -167,6 +167,8 @@ export interface BeginOptions {
   readonly trace?: StatementTrace;
   /** Where writes wait that are too many for memory; see `KvTransaction.makeRoom`. */
   readonly spill?: SpillSpace | undefined;
+  /** What they may take in memory. It is read when it is needed. */
+  readonly writeMemoryBytesMax?: number;
   /** Absent: serializable. */
   readonly isolation?: Isolation;
   /** The session on this node, shown with its locks; absent if there is none. */
@@ -356,10 +358,10 @@ export interface KvTransaction {
   ownWrite(key: Uint8Array): boolean | undefined;
 
   /**
-   * Moves its writes to a temporary file if they take more memory than this, and says whether it has. Nothing may be
+   * Moves its writes to a temporary file if they take more than `writeMemoryBytesMax`, and says whether it has. Nothing may be
    * written meanwhile. It reads them and rolls them back as before. 53100 or 53400 once it has files and there is no room for more.
    */
-  makeRoom(memoryBytesMax: number): Promise<boolean> | undefined;
+  makeRoom(): Promise<boolean> | undefined;
   /** Undefined if it may keep nothing in files. */
   openSpool(): WriteSpool | undefined;
 

@@ -39,7 +39,7 @@ import { refreshBasis } from "./refresh.ts";
 import { SearchTime } from "./search-time.ts";
 import { commitStreamed } from "./spill/streamed-commit.ts";
 import { Spool } from "./spill/spool.ts";
-import { WriteStack } from "./spill/write-stack.ts";
+import { writeOverheadBytes, WriteStack } from "./spill/write-stack.ts";
 import { TransactionLocks } from "./transaction-locks.ts";
 import { TransactionSnapshot } from "./transaction-snapshot.ts";
 import { groupsOf, WriteAhead } from "./write-ahead.ts";
@@ -195,8 +195,9 @@ export class Transaction implements KvTransaction {
     return own === undefined ? undefined : own.value !== undefined;
   }
 
-  makeRoom(memoryBytesMax: number): Promise<boolean> | undefined {
-    const space = this.#buffer.needsRoom(memoryBytesMax) ? this.#spillSpace : undefined;
+  makeRoom(): Promise<boolean> | undefined {
+    const { writeMemoryBytesMax = Infinity } = this.#options;
+    const space = this.#buffer.needsRoom(writeMemoryBytesMax) ? this.#spillSpace : undefined;
     return space && this.#buffer.spill(space, this.#options.signal);
   }
 
@@ -432,6 +433,7 @@ export class Transaction implements KvTransaction {
       signal,
       trace,
       writes,
+      keptCountMax: (this.#options.writeMemoryBytesMax ?? Infinity) / writeOverheadBytes,
       readTimestamp,
       sent: (sent) => {
         for (const { key, since = readTimestamp } of sent) {

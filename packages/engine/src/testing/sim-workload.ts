@@ -193,8 +193,11 @@ export class SimWorkload {
       const { kv } = node.running;
       const spills = !writesAhead && spillShare > 0 && random.chance(spillShare);
       const files = spills ? (this.#spill ??= openSimSpill(this.#cluster.time)) : undefined;
-      const spill = files && (await this.#wait(node, files)).space;
-      transaction = kv.begin({ label: `transaction ${number}`, isolation, spill });
+      const spill = files && {
+        spill: (await this.#wait(node, files)).space,
+        writeMemoryBytesMax: 1,
+      };
+      transaction = kv.begin({ label: `transaction ${number}`, isolation, ...spill });
       if (isInBurst && !this.#isHurrying) {
         const options = { strength: "noKeyUpdate", conflict: "wait", timeoutMs: 2_000 } as const;
         await this.#lockKeys(node, transaction, record, { names: ["k00"], options, random });
@@ -218,7 +221,7 @@ export class SimWorkload {
         }
         if (mayLock && random.chance(0.4)) await this.#lock(node, transaction, record, random);
         else await this.#step(node, transaction, record, random);
-        const spilling = this.#isHurrying ? undefined : transaction.makeRoom(1);
+        const spilling = this.#isHurrying ? undefined : transaction.makeRoom();
         if (spilling !== undefined) await this.#wait(node, spilling);
         if (!writesAhead || this.#isHurrying || !random.chance(0.6)) continue;
         const key = await this.#writeAhead(node, transaction, record, random);

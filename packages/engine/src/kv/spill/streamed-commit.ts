@@ -1,6 +1,6 @@
 import { compareTimestamps, maxTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
-import { keyMin, tablesSpan } from "#base/keys.ts";
+import { keyMin, tablesSpan, wholeSpan } from "#base/keys.ts";
 import { commitWrittenAhead } from "#kv/commit-across-ranges.ts";
 import { commitBytesMax, tooLarge } from "#kv/commit-errors.ts";
 import type { CommitPlan, CommitResult, TransactionNode } from "#kv/commit-plan.ts";
@@ -23,6 +23,8 @@ const systemSpan: Span = { start: keyMin, end: tablesSpan.start };
 /** What a streamed commit needs of its transaction. */
 export interface StreamedTransaction extends WriteAheadOptions, Pick<CommitPlan, "lock"> {
   readonly writes: WriteStack;
+  /** So many may be in memory at a time. Without intents, each replica writes them only once. */
+  readonly keptCountMax: number;
   /** As in CommitPlan. */
   readonly readTimestamp: Timestamp | undefined;
   /** These writes check for themselves that their keys are unchanged. */
@@ -32,7 +34,7 @@ export interface StreamedTransaction extends WriteAheadOptions, Pick<CommitPlan,
 }
 
 /**
- * Commits a transaction whose writes are too many to be in memory at a time. They go to their ranges in key order, as those of
+ * Commits a transaction whose writes lie in layers, or are too many for one request. Unless they are few after all, they go to their ranges in key order, as those of
  * a bulk insert do, and readers ignore them meanwhile.
  *
  * - The catalog's keys go last. Every statement of the cluster would meet an intent there.
@@ -44,11 +46,11 @@ export async function commitStreamed(
   transaction: StreamedTransaction,
 ): Promise<CommitResult> {
   const { writes, signal, label } = transaction;
-  const last = systemWrites(node, writes);
-  transaction.sent(last);
-  const firstKey = (writes.walk(tablesSpan).next() ?? last[0])?.key ?? keyMin;
-  if (!writes.hasWithin(tablesSpan)) {
-    return commitTransaction(node, transaction.plan(last, firstKey));
+  const isFew = writes.count <= transaction.keptCountMax && writes.totalBytes <= commitBytesMax;
+  const last = await gather(node, transaction, isFew ? wholeSpan : systemSpan);
+  const firstKey = isFew ? undefined : writes.walk(tablesSpan).next()?.key;
+  if (firstKey === undefined) {
+    return commitTransaction(node, transaction.plan(last, last[0]?.key ?? keyMin));
   }
   for (let { id } = transaction; ; id = withNewAttempt(id)) {
     const ahead = new WriteAhead(node, { ...transaction, id });
@@ -78,12 +80,26 @@ export async function commitStreamed(
   }
 }
 
-function systemWrites(node: TransactionNode, stack: WriteStack): readonly CommitWrite[] {
-  const walk = stack.walk(systemSpan);
-  const writes = walk.some(Infinity, commitBytesMax);
-  if (walk.isDone) return stack.forCommit(writes);
-  node.tooLarge();
-  throw tooLarge(commitBytesMax + 1);
+/** The writes of the span, for one request. */
+async function gather(
+  node: TransactionNode,
+  { writes: stack, sent }: StreamedTransaction,
+  span: Span,
+): Promise<readonly CommitWrite[]> {
+  const writes: CommitWrite[] = [];
+  let bytes = 0;
+  for (const walk = stack.walk(span); !walk.isDone; await node.runtime.clock.yield()) {
+    const chunk = stack.forCommit(walk.some(chunkWritesMax, node.knobs.bulkBatchBytesMax));
+    sent(chunk);
+    for (const write of chunk) {
+      writes.push(write);
+      bytes += write.key.length + (write.value?.length ?? 0);
+    }
+    if (bytes <= commitBytesMax) continue;
+    node.tooLarge();
+    throw tooLarge(bytes);
+  }
+  return writes;
 }
 
 /** Resolves when nothing is under way any more. */

@@ -13,7 +13,7 @@ import { MergedWrites } from "./write-layer.ts";
 type Layer = WriteBuffer | SpilledWrites;
 
 /** What a write takes in memory besides its bytes: two buffers and its object. */
-const writeOverheadBytes = 350;
+export const writeOverheadBytes = 350;
 /** So many layers become one, if that is so many times as large as the largest of them. */
 const merging = { layers: 16, growth: 8 } as const;
 
@@ -63,6 +63,11 @@ export class WriteStack {
     let { bytes } = this.#top;
     for (const kept of this.#kept) bytes += "memoryBytes" in kept ? kept.memoryBytes : kept.bytes;
     return bytes;
+  }
+
+  /** Of keys and values, wherever they lie. */
+  get totalBytes(): number {
+    return this.#layers.reduce((sum, { bytes }) => sum + bytes, this.#top.bytes);
   }
 
   get hasLayers(): boolean {

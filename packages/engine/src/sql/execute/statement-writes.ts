@@ -143,7 +143,7 @@ export class StatementWrites {
 
   /** For the actions of foreign keys, which hand their writes over piece by piece. */
   async makeRoomAfterFlush(transaction: KvTransaction): Promise<void> {
-    if ((await transaction.makeRoom(this.#memory.bytesMax * writesShare.first)) !== true) return;
+    if ((await transaction.makeRoom()) !== true) return;
     this.#memory.shrink(this.#flushedBytes);
     this.#flushedBytes = 0;
   }

@@ -4,6 +4,7 @@ import { schemaRecordsSpan } from "#catalog/record.ts";
 import type { AttemptStart, BeginOptions, Isolation, StatementTrace } from "#kv/api.ts";
 import type { SpillSpace } from "#runtime/spill-space.ts";
 import { describeKey } from "#sql/execute/key-description.ts";
+import { writesShare } from "#sql/execute/statement-writes.ts";
 import type { SqlTransaction, TransactionOptions } from "./sql-transaction.ts";
 
 /**
@@ -40,6 +41,10 @@ export class KvOptions implements BeginOptions {
 
   get spill(): SpillSpace | undefined {
     return this.#options.spill;
+  }
+
+  get writeMemoryBytesMax(): number {
+    return this.#options.knobs.queryMemoryBytesMax * writesShare.first;
   }
 
   outdatedAt(timestamp: Timestamp): Promise<readonly Span[] | undefined> {

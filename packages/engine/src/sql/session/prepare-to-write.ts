@@ -1,5 +1,4 @@
 import type { TableDescriptor } from "#catalog/descriptor.ts";
-import { writesShare } from "#sql/execute/statement-writes.ts";
 import { settleCursors } from "./open-cursors.ts";
 import type { SessionState } from "./session-state.ts";
 
@@ -23,5 +22,5 @@ function makeRoom(state: SessionState): Promise<unknown> | undefined {
   if (kv.writeCount === 0) return undefined;
   // Small statements take none of the node's memory, so a long row of them would never be refused.
   if (kv.writeCount + kv.lockCount > manyKeys) memory.take(0);
-  return kv.makeRoom(state.engine.knobs.queryMemoryBytesMax * writesShare.first);
+  return kv.makeRoom();
 }

@@ -329,6 +329,7 @@ export class SessionState {
       kv: this.engine.kv,
       memory: this.engine.memory,
       spill: this.engine.spill,
+      knobs: this.engine.knobs,
       catalogStore: this.#catalog,
       signal: () => this.signal,
       processId: this.options.processId,

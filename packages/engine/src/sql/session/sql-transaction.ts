@@ -1,6 +1,7 @@
 import { assert } from "#base/assert.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import { timestampToBigint } from "#base/hlc.ts";
+import type { KnobValues } from "#base/knobs.ts";
 import type { CatalogSource } from "#catalog/catalog-source.ts";
 import { TransactionCatalog, type CatalogMark } from "#catalog/transaction-catalog.ts";
 import type {
@@ -41,6 +42,7 @@ export interface TransactionOptions {
   readonly kv: KvClient;
   readonly memory: NodeMemory;
   readonly spill: SpillSpace | undefined;
+  readonly knobs: Pick<KnobValues, "queryMemoryBytesMax">;
   readonly catalogStore: CatalogSource;
   /** Another one after a rollback to a savepoint. */
   readonly signal: () => AbortSignal;
