@@ -24,6 +24,10 @@ test("each copy has what a plain map has after the same changes, and later ones 
         }
         for (const copy of copies) {
           for (let at = 0; at <= 31; at++) expect(copy.map.get(at)).toBe(copy.plain.get(at));
+          const apart = copy.map.keysApartFrom(map);
+          for (let at = 0; at <= 31; at++) {
+            if (!apart.has(at)) expect(copy.plain.get(at)).toBe(plain.get(at));
+          }
           const sorted = (values: Iterable<number>) => [...values].sort((a, b) => a - b);
           expect(sorted(copy.map.values())).toEqual(sorted(copy.plain.values()));
         }

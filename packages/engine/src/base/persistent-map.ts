@@ -38,6 +38,21 @@ export class PersistentMap<Key, Value> {
     return new PersistentMap([newest, ...rest]);
   }
 
+  /** All keys whose values may differ in the other map. They are few if both have come from one map by few changes. */
+  keysApartFrom(other: PersistentMap<Key, Value>): ReadonlySet<Key> {
+    let shared = 0;
+    const most = Math.min(this.#layers.length, other.#layers.length);
+    while (shared < most && this.#layers.at(-1 - shared) === other.#layers.at(-1 - shared))
+      shared++;
+    const keys = new Set<Key>();
+    for (const layers of [this.#layers, other.#layers]) {
+      for (const layer of layers.slice(0, layers.length - shared)) {
+        for (const key of layer.keys()) keys.add(key);
+      }
+    }
+    return keys;
+  }
+
   /** In no particular order. */
   values(): readonly Value[] {
     const values: Value[] = [];

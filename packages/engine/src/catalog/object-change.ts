@@ -2,9 +2,9 @@ import { virtualSchemas } from "./builtin-objects.ts";
 import type { DatabaseDescriptor } from "./database.ts";
 import type { SchemaDescriptor, TableDescriptor } from "./descriptor.ts";
 import { databaseKey, schemaKey, sequenceKey, tableKey, typeKey, viewKey } from "./record.ts";
-import type { OwnRelation } from "./relations.ts";
+import type { StoredRelation } from "./relations.ts";
 import type { SequenceDescriptor } from "./sequence.ts";
-import { CatalogSnapshot } from "./snapshot.ts";
+import type { CatalogSnapshot } from "./snapshot.ts";
 import type { TypeDescriptor } from "./user-type.ts";
 import type { ViewDescriptor } from "./view.ts";
 
@@ -58,20 +58,42 @@ export function changesBetween(
   from: CatalogSnapshot,
   to: CatalogSnapshot,
 ): readonly ObjectChange[] {
+  const ids = [...to.relationChangesFrom(from).keys()].sort((one, other) => one - other);
+  const among = <Found>(find: (snapshot: CatalogSnapshot, id: number) => Found | undefined) =>
+    [ids.flatMap((id) => find(from, id) ?? []), ids.flatMap((id) => find(to, id) ?? [])] as const;
+  const around = <Found>(list: (snapshot: CatalogSnapshot) => readonly Found[]) =>
+    to.hasSurroundingsOf(from) ? ([[], []] as const) : ([list(from), list(to)] as const);
   return [
-    ...changesOf("database", from.databases, to.databases),
-    ...changesOf("schema", from.schemas, to.schemas),
-    ...changesOf("table", from.tables, to.tables),
-    ...changesOf("sequence", from.sequences, to.sequences),
-    ...changesOf("type", from.types, to.types),
-    ...changesOf("view", from.views, to.views),
+    ...changesOf(
+      "database",
+      around(({ databases }) => databases),
+    ),
+    ...changesOf(
+      "schema",
+      around(({ schemas }) => schemas),
+    ),
+    ...changesOf(
+      "table",
+      among((snapshot, id) => snapshot.findTableById(id)),
+    ),
+    ...changesOf(
+      "sequence",
+      among((snapshot, id) => snapshot.findSequenceById(id)),
+    ),
+    ...changesOf(
+      "type",
+      around(({ types }) => types),
+    ),
+    ...changesOf(
+      "view",
+      among((snapshot, id) => snapshot.findViewById(id)),
+    ),
   ];
 }
 
 function* changesOf<Kind extends ObjectKind>(
   kind: Kind,
-  from: readonly Descriptors[Kind][],
-  to: readonly Descriptors[Kind][],
+  [from, to]: readonly [readonly Descriptors[Kind][], readonly Descriptors[Kind][]],
 ): Generator<ObjectChange<Kind>> {
   const left = new Map(from.map((before) => [before.id, before]));
   for (const after of to) {
@@ -84,12 +106,12 @@ function* changesOf<Kind extends ObjectKind>(
   for (const [id, before] of left) yield { kind, id, before };
 }
 
-/** The catalog of a transaction that has made these changes. Those of relations take no longer in a large catalog. */
+/** The catalog of a transaction that has made these changes. It takes no longer if there are many relations. */
 export function withChanges(
   snapshot: CatalogSnapshot,
   changes: readonly ObjectChange[],
 ): CatalogSnapshot {
-  const relations = new Map<number, OwnRelation | undefined>();
+  const relations = new Map<number, StoredRelation | undefined>();
   let { storedDatabases: databases, schemas, types } = snapshot;
   for (const { kind, id, after } of changes) {
     if (kind === "table") relations.set(id, after && { kind, table: after });
@@ -99,22 +121,13 @@ export function withChanges(
     else if (kind === "schema") schemas = replaced(schemas, id, after);
     else types = replaced(types, id, after);
   }
-  const changed = snapshot.with(undefined, relations);
-  if (changes.every(({ id }) => relations.has(id))) return changed;
-  const { database, tables, sequences, views, virtualTables } = changed;
-  return CatalogSnapshot.of(
-    {
-      version: undefined,
-      databaseId: database.id,
-      databases,
-      schemas: schemas.filter((schema) => !virtualSchemas.includes(schema)),
-      tables,
-      sequences,
-      types: types.toSorted((one, other) => one.id - other.id),
-      views,
-    },
-    virtualTables,
-  );
+  if (changes.every(({ id }) => relations.has(id))) return snapshot.with(undefined, relations);
+  return snapshot.with(undefined, relations, {
+    databaseId: snapshot.database.id,
+    databases,
+    schemas: schemas.filter((schema) => !virtualSchemas.includes(schema)),
+    types: types.toSorted((one, other) => one.id - other.id),
+  });
 }
 
 function replaced<Item extends { readonly id: number }>(

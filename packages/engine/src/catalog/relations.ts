@@ -18,6 +18,16 @@ export type OwnRelation =
   | { readonly kind: "view"; readonly view: ViewDescriptor }
   | { readonly kind: "composite"; readonly type: CompositeDescriptor };
 
+/** One whose record is that of a relation. Composite types have theirs as types. */
+export type StoredRelation = Extract<OwnRelation, { readonly kind: "table" | "sequence" | "view" }>;
+
+export function descriptorOf(
+  relation: StoredRelation,
+): TableDescriptor | SequenceDescriptor | ViewDescriptor {
+  if (relation.kind === "table") return relation.table;
+  return relation.kind === "view" ? relation.view : relation.sequence;
+}
+
 /** Something a name in FROM, DROP or regclass may mean. Indexes and sequences share the name space of tables. */
 export type Relation =
   | OwnRelation
@@ -92,6 +102,17 @@ export class Relations {
     return this.#byOid.values();
   }
 
+  /** What `with` needs to make these tables, sequences and views of the other ones. */
+  changesFrom(other: Relations): Changes<number, StoredRelation> {
+    const changes = new Map<number, StoredRelation | undefined>();
+    for (const oid of this.#byOid.keysApartFrom(other.#byOid)) {
+      const [before, after] = [other.#findStored(oid), this.#findStored(oid)];
+      if ((before && descriptorOf(before)) !== (after && descriptorOf(after)))
+        changes.set(oid, after);
+    }
+    return changes;
+  }
+
   /** By their ids: what takes the place of the relation, or undefined when it is gone. */
   with(changes: Changes<number, OwnRelation>): Relations {
     const byName = new Map<string, Relation | undefined>();
@@ -118,6 +139,12 @@ export class Relations {
       this.#referrers.with(this.#changedReferrers(changes)),
       this.#ownedSequences.with(this.#changedSequences(changes)),
     );
+  }
+
+  #findStored(oid: number): StoredRelation | undefined {
+    const relation = this.#byOid.get(oid);
+    const kind = relation?.kind;
+    return kind === "table" || kind === "sequence" || kind === "view" ? relation : undefined;
   }
 
   #changedReferrers(changes: Changes<number, OwnRelation>): Changes<number, readonly Referrer[]> {

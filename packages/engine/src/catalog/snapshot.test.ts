@@ -3,6 +3,8 @@ import { expect, test } from "vitest";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 import { runText, SqlClient } from "#testing/sql-client.ts";
+import type { CatalogSource } from "./catalog-source.ts";
+import { changesBetween, withChanges } from "./object-change.ts";
 import type { CatalogSnapshot } from "./snapshot.ts";
 import { VirtualTables } from "./snapshot.ts";
 import { CatalogStore } from "./store.ts";
@@ -56,23 +58,43 @@ test("the first schema change may be that of the schema that is there from the b
   }
 });
 
-test("a catalog that was changed step by step is the one that is read as a whole", async () => {
+/** Few random statements would find something to work on in an empty database. */
+const beginning = "CREATE TABLE t0 (id serial PRIMARY KEY, v int); CREATE TYPE c0 AS (x int)";
+
+test("a catalog that was changed step by step is the one that is read as a whole, in each database", async () => {
+  const step = fc.record({ text: statement, at: fc.nat(2), isRead: fc.boolean() });
   await fc.assert(
-    fc.asyncProperty(fc.array(statement, { minLength: 5, maxLength: 30 }), async (texts) => {
+    fc.asyncProperty(fc.array(step, { minLength: 15, maxLength: 30 }), async (steps) => {
       const kv = new MemoryKv();
-      const session = await (await SqlClient.open(kv, simRuntime(1))).connect();
+      const client = await SqlClient.open(kv, simRuntime(1));
+      const first = await client.connect();
+      await runText(first, beginning);
+      await runText(first, "CREATE DATABASE other");
+      const sessions = [first];
+      for (const database of ["other", "postgres"]) {
+        sessions.push(await client.connect(undefined, undefined, { database }));
+      }
       const virtualTables = new VirtualTables([]);
       const kept = new CatalogStore(virtualTables);
-      const read = async (store: CatalogStore): Promise<CatalogSnapshot> => {
+      const earlier = new Map<CatalogSource, CatalogSnapshot>();
+      const read = async (source: CatalogSource): Promise<CatalogSnapshot> => {
         const transaction = kv.begin();
-        const snapshot = await store.at(transaction);
+        const snapshot = await source.at(transaction);
         transaction.rollback();
         return snapshot;
       };
-      for (const text of texts) {
-        await runText(session, text);
-        const whole = contentOf(await read(new CatalogStore(virtualTables)));
-        expect(contentOf(await read(kept))).toEqual(whole);
+      for (const { text, at, isRead } of [{ text: beginning, at: 1, isRead: true }, ...steps]) {
+        await runText(sessions[at] ?? first, text);
+        if (!isRead) continue;
+        for (const { id } of (await read(kept)).databases) {
+          const before = earlier.get(kept.ofDatabase(id));
+          const after = await read(kept.ofDatabase(id));
+          const whole = await read(new CatalogStore(virtualTables).ofDatabase(id));
+          expect(contentOf(after)).toEqual(contentOf(whole));
+          const made = before && withChanges(before, changesBetween(before, after));
+          if (made !== undefined) expect(contentOf(made)).toEqual(contentOf(whole));
+          earlier.set(kept.ofDatabase(id), after);
+        }
       }
     }),
     { numRuns: 20 },

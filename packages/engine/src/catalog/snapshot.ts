@@ -7,7 +7,13 @@ import {
   type DatabaseDescriptor,
 } from "./database.ts";
 import type { SchemaDescriptor, TableDescriptor } from "./descriptor.ts";
-import { Relations, type OwnRelation, type Referrer, type Relation } from "./relations.ts";
+import {
+  Relations,
+  type OwnRelation,
+  type Referrer,
+  type Relation,
+  type StoredRelation,
+} from "./relations.ts";
 import type { SequenceDescriptor } from "./sequence.ts";
 import { EnumLabels, type TypeDescriptor } from "./user-type.ts";
 import type { ViewDescriptor } from "./view.ts";
@@ -27,6 +33,12 @@ export interface CatalogContent {
   /** Absent: none. */
   readonly views?: readonly ViewDescriptor[];
 }
+
+/** What a catalog has beside its relations. */
+export type SurroundingContent = Pick<
+  CatalogContent,
+  "databaseId" | "databases" | "schemas" | "types"
+>;
 
 /** The virtual tables of one build, by schema and name. The same for every snapshot. */
 export class VirtualTables {
@@ -65,9 +77,9 @@ class Surroundings {
   readonly enumLabels = new Map<number, EnumLabels>();
   readonly content: Pick<CatalogContent, "databases" | "types">;
 
-  constructor(content: CatalogContent) {
-    this.content = content;
+  constructor(content: SurroundingContent) {
     const { databaseId = firstDatabase.id, databases = [], types } = content;
+    this.content = { databases, types };
     this.databases = withBuiltinDatabases(databases).filter(({ isDropped }) => !isDropped);
     this.database = this.databases.find(({ id }) => id === databaseId) ?? {
       ...firstDatabase,
@@ -86,6 +98,18 @@ class Surroundings {
         .map((type) => [`${type.schemaName}.${type.name}`, type]),
     );
   }
+}
+
+function changedComposites(from: Surroundings, to: Surroundings): Changes<number, OwnRelation> {
+  const changes = new Map<number, OwnRelation | undefined>();
+  for (const [id, { kind }] of from.typesById) {
+    if (kind === "composite" && !to.typesById.has(id)) changes.set(id, undefined);
+  }
+  for (const [id, type] of to.typesById) {
+    if (type.kind === "composite" && type !== from.typesById.get(id))
+      changes.set(id, { kind: "composite", type });
+  }
+  return changes;
 }
 
 interface StoredRelations {
@@ -144,14 +168,39 @@ export class CatalogSnapshot {
     );
   }
 
-  /** The catalog with other relations, by their ids. It is made in the time that the changes take. */
-  with(version: number | undefined, changes: Changes<number, OwnRelation>): CatalogSnapshot {
+  /**
+   * The catalog with other relations, by their ids, and perhaps with other databases, schemas and types. The relations that stay
+   * add nothing to the time that this takes.
+   */
+  with(
+    version: number | undefined,
+    changes: Changes<number, StoredRelation>,
+    content?: SurroundingContent,
+  ): CatalogSnapshot {
+    const surroundings = content === undefined ? this.#surroundings : new Surroundings(content);
+    const all =
+      content === undefined
+        ? changes
+        : new Map<number, OwnRelation | undefined>([
+            ...changedComposites(this.#surroundings, surroundings),
+            ...changes,
+          ]);
     return new CatalogSnapshot(
       version,
       this.virtualTables,
-      this.#surroundings,
-      this.#relations.with(changes),
+      surroundings,
+      this.#relations.with(all),
     );
+  }
+
+  /** The tables, sequences and views that are other objects here than there. Quick if both have come from one snapshot by `with`. */
+  relationChangesFrom(other: CatalogSnapshot): Changes<number, StoredRelation> {
+    return this.#relations.changesFrom(other.#relations);
+  }
+
+  /** True: the databases, schemas and types are the same. False: they may differ. */
+  hasSurroundingsOf(other: CatalogSnapshot): boolean {
+    return this.#surroundings === other.#surroundings;
   }
 
   /** The one that names are looked for in. */

@@ -3,6 +3,7 @@ import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
 import { schemaRecordsSpan } from "./record.ts";
+import { Relations } from "./relations.ts";
 
 const everything = `SELECT relname, relkind, relnatts, nspname FROM pg_class JOIN pg_namespace n ON n.oid = relnamespace
   WHERE nspname NOT IN ('pg_catalog', 'information_schema')
@@ -32,4 +33,30 @@ test("a node reads only the records of its own schema change, and has the catalo
     expect(showResult(await runText(other, everything)), text).toBe(here);
     expect(fullReads(), text).toHaveLength(1);
   }
+});
+
+test("a schema change costs no more among many tables, in any database and beside the changes of other sessions", async () => {
+  const kv = new MemoryKv();
+  const client = await SqlClient.open(kv, simRuntime(1));
+  await runText(await client.connect(), "CREATE DATABASE shop");
+  const connect = () => client.connect(undefined, undefined, { database: "shop" });
+  const [one, other] = [await connect(), await connect()];
+  const tables = Array.from({ length: 300 }, (_, at) => `CREATE TABLE t${at} (v int);`);
+  await runText(one, tables.join(""));
+  await runText(one, "TABLE t0");
+  const scan = vi.spyOn(Object.getPrototypeOf(kv.begin()) as ReturnType<MemoryKv["begin"]>, "scan");
+  scan.mockClear();
+  const made = vi.spyOn(Relations.prototype, "with");
+  for (const [session, text] of [
+    [one, "BEGIN; ALTER TABLE t1 ADD w int"],
+    [other, "BEGIN; CREATE SCHEMA s"],
+    [one, "COMMIT"],
+    [other, "COMMIT"],
+    [one, "CREATE TEMP TABLE mine (v int)"],
+    [other, "SELECT w FROM t1"],
+  ] as const) {
+    expect((await runText(session, text)).error, text).toBeUndefined();
+  }
+  expect(Math.max(...made.mock.calls.map(([changes]) => changes.size))).toBeLessThan(3);
+  expect(scan.mock.calls.filter(([span]) => span === schemaRecordsSpan)).toEqual([]);
 });

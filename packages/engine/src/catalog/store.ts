@@ -7,7 +7,7 @@ import { publicSchema } from "./builtin-objects.ts";
 import type { CatalogSource } from "./catalog-source.ts";
 import type { DatabaseDescriptor } from "./database.ts";
 import { DatabaseCatalog } from "./database-catalog.ts";
-import type { SchemaDescriptor, TableDescriptor } from "./descriptor.ts";
+import type { SchemaDescriptor } from "./descriptor.ts";
 import {
   decodeDatabase,
   decodeNumber,
@@ -20,17 +20,17 @@ import {
   schemaRecordsSpan,
   versionKey,
 } from "./record.ts";
-import { oidOf, type OwnRelation } from "./relations.ts";
-import type { SequenceDescriptor } from "./sequence.ts";
-import { CatalogSnapshot, emptyCatalog } from "./snapshot.ts";
-import type { VirtualTables } from "./snapshot.ts";
+import { oidOf, type StoredRelation } from "./relations.ts";
+import { emptyCatalog } from "./snapshot.ts";
+import type { CatalogSnapshot, SurroundingContent, VirtualTables } from "./snapshot.ts";
 import type { TypeDescriptor } from "./user-type.ts";
-import type { ViewDescriptor } from "./view.ts";
 
 /** Snapshots kept for transactions that read in the past. */
 const snapshotsMax = 8;
 /** After a change of more records, all are read. */
 const changedKeysMax = 256;
+/** The changes of so many versions are remembered: sessions that change the schema side by side skip those of each other. */
+const changesMax = 64;
 
 /** Each change of a record writes the version, too. */
 const afterVersion = { isCertain: true } as const;
@@ -48,7 +48,7 @@ interface LoadedRecord extends KeyValue {
 
 /** What a record describes. */
 type StoredObject =
-  | OwnRelation
+  | StoredRelation
   | { readonly kind: "database"; readonly database: DatabaseDescriptor }
   | { readonly kind: "schema"; readonly schema: SchemaDescriptor }
   | { readonly kind: "type"; readonly type: TypeDescriptor };
@@ -67,8 +67,8 @@ export class CatalogStore implements CatalogSource {
   #latest: Loaded;
   /** The last time at which the latest snapshot was confirmed to be current. */
   #latestSeenAt: Timestamp = zeroTimestamp;
-  /** The last change that this node has made itself. */
-  #change: { readonly version: number; readonly keys: readonly Uint8Array[] } | undefined;
+  /** The keys of the last changes that this node has made itself, by the version that each has made. */
+  readonly #changes = new Map<number, readonly Uint8Array[]>();
   readonly #byDatabase = new Map<number, DatabaseCatalog>();
 
   constructor(virtualTables: VirtualTables) {
@@ -107,7 +107,9 @@ export class CatalogStore implements CatalogSource {
   }
 
   changed(version: number, keys: readonly Uint8Array[]): void {
-    this.#change = keys.length <= changedKeysMax ? { version, keys } : undefined;
+    if (keys.length <= changedKeysMax) this.#changes.set(version, keys);
+    const [oldest = version] = this.#changes.keys();
+    if (this.#changes.size > changesMax) this.#changes.delete(oldest);
   }
 
   isPromised(version: number | undefined, { changedAt, until }: QuietSpan): boolean {
@@ -119,19 +121,31 @@ export class CatalogStore implements CatalogSource {
     const previous = this.#latest;
     // Before the first schema change, there is a schema without a record.
     const isFirst = version === 0 || previous.snapshot.version === 0;
-    const change = this.#change;
-    const isNext = change?.version === version && previous.snapshot.version === version - 1;
+    const keys = isFirst ? undefined : this.#keysBetween(previous.snapshot.version ?? 0, version);
     const { records, gone, added } =
-      isNext && !isFirst
-        ? await readChanged(transaction, previous.records, change.keys)
-        : await readAll(transaction, previous.records);
-    const changes = isFirst ? undefined : changedRelations(gone, added);
-    const snapshot =
-      changes === undefined
-        ? snapshotOf(version, records, this.#virtualTables)
-        : previous.snapshot.with(version, changes);
+      keys === undefined
+        ? await readAll(transaction, previous.records)
+        : await readChanged(transaction, previous.records, keys);
+    const isAlike =
+      !isFirst &&
+      [...gone, ...added].every(({ object }) => object === undefined || isRelation(object));
+    const snapshot = previous.snapshot.with(
+      version,
+      changedRelations(gone, added),
+      isAlike ? undefined : surroundingsOf(version, records),
+    );
     this.#keep(version, { snapshot, records });
     return snapshot;
+  }
+
+  /** Those of all records in which two versions may differ, if this node has made each change between them. */
+  #keysBetween(one: number, other: number): readonly Uint8Array[] | undefined {
+    const keys: Uint8Array[] = [];
+    for (let version = Math.min(one, other) + 1; version <= Math.max(one, other); version++) {
+      const changed = this.#changes.get(version);
+      if (changed === undefined || keys.push(...changed) > changedKeysMax) return undefined;
+    }
+    return keys;
   }
 
   #keep(version: number, loaded: Loaded): void {
@@ -219,50 +233,26 @@ function decodeObject({ key, value }: KeyValue): StoredObject | undefined {
   }
 }
 
-function snapshotOf(
-  version: number,
-  records: readonly LoadedRecord[],
-  virtualTables: VirtualTables,
-): CatalogSnapshot {
+function surroundingsOf(version: number, records: readonly LoadedRecord[]): SurroundingContent {
   const databases: DatabaseDescriptor[] = [];
   const schemas: SchemaDescriptor[] = [];
-  const tables: TableDescriptor[] = [];
-  const sequences: SequenceDescriptor[] = [];
   const types: TypeDescriptor[] = [];
-  const views: ViewDescriptor[] = [];
   for (const { object } of records) {
     if (object?.kind === "database") databases.push(object.database);
     else if (object?.kind === "schema") schemas.push(object.schema);
-    else if (object?.kind === "table") tables.push(object.table);
-    else if (object?.kind === "sequence") sequences.push(object.sequence);
     else if (object?.kind === "type") types.push(object.type);
-    else if (object?.kind === "view") views.push(object.view);
   }
-  return CatalogSnapshot.of(
-    {
-      version,
-      databases,
-      // Nothing is stored before the first schema change.
-      schemas: version === 0 ? [publicSchema] : schemas,
-      tables,
-      sequences,
-      types,
-      views,
-    },
-    virtualTables,
-  );
+  // Nothing is stored before the first schema change.
+  return { databases, schemas: version === 0 ? [publicSchema] : schemas, types };
 }
 
-/** What has become of relations; undefined when something else has changed, too. */
 function changedRelations(
   gone: readonly LoadedRecord[],
   added: readonly LoadedRecord[],
-): Changes<number, OwnRelation> | undefined {
-  const changes = new Map<number, OwnRelation | undefined>();
-  for (const { object } of [...gone, ...added]) {
-    if (object === undefined) continue;
-    if (!isRelation(object)) return undefined;
-    changes.set(oidOf(object), undefined);
+): Changes<number, StoredRelation> {
+  const changes = new Map<number, StoredRelation | undefined>();
+  for (const { object } of gone) {
+    if (object !== undefined && isRelation(object)) changes.set(oidOf(object), undefined);
   }
   for (const { object } of added) {
     if (object !== undefined && isRelation(object)) changes.set(oidOf(object), object);
@@ -270,7 +260,7 @@ function changedRelations(
   return changes;
 }
 
-function isRelation(object: StoredObject): object is OwnRelation {
+function isRelation(object: StoredObject): object is StoredRelation {
   return object.kind !== "database" && object.kind !== "schema" && object.kind !== "type";
 }
 
