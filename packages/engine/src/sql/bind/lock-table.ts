@@ -1,4 +1,7 @@
 import { SqlError } from "#base/errors.ts";
+import type { TableDescriptor } from "#catalog/descriptor.ts";
+import type { CatalogSnapshot } from "#catalog/snapshot.ts";
+import type { ViewDescriptor } from "#catalog/view.ts";
 import type { LockStmt } from "#sql/parse/ast.ts";
 import type { Environment } from "./environment.ts";
 import { lookupRelation, withoutPosition } from "./lookup-relation.ts";
@@ -37,6 +40,7 @@ export function bindLock(
         },
       );
     }
+    if (relation.kind === "view") return tablesUnder(environment.catalog.snapshot, relation.view);
     return relation.kind === "table" ? [relation.table] : [];
   });
   if (mode <= lockModes.rowExclusive) {
@@ -53,4 +57,15 @@ export function bindLock(
           ? "share"
           : "exclusive",
   };
+}
+
+/** The lock of a view is that of the tables that it reads, also through other views. Materialized views stay free, as in PostgreSQL. */
+function tablesUnder(snapshot: CatalogSnapshot, view: ViewDescriptor): readonly TableDescriptor[] {
+  const ids = new Set([view.id]);
+  for (const id of ids) {
+    for (const { relationId } of snapshot.findViewById(id)?.query.reads ?? []) ids.add(relationId);
+  }
+  return [...ids]
+    .flatMap((id) => snapshot.findTableById(id) ?? [])
+    .filter(({ materialized }) => materialized === undefined);
 }

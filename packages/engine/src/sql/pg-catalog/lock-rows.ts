@@ -5,7 +5,7 @@ import type { LockRecord } from "#kv/lock-reader.ts";
 import { postgresEpochMicros } from "#sql/execute/statement-context.ts";
 import type { NamedRow, RelationRows, RowSource } from "./virtual-relation.ts";
 
-/** What PostgreSQL calls the locks of tuples. */
+/** What PostgreSQL calls the locks of tuples and tables. */
 const modes: Readonly<Record<LockRecord["strength"], string>> = {
   keyShare: "AccessShareLock",
   share: "RowShareLock",
@@ -15,8 +15,8 @@ const modes: Readonly<Record<LockRecord["strength"], string>> = {
   tableShare: "ShareLock",
 };
 
-/** Each transaction holds itself; beside that there are locks of rows, in all nodes. */
-async function lockRows({ run }: RowSource): Promise<readonly NamedRow[]> {
+/** Each transaction holds itself; beside that there are locks of rows and tables, in all nodes. */
+async function lockRows({ run, snapshot }: RowSource): Promise<readonly NamedRow[]> {
   const rows: NamedRow[] = [];
   const [{ sessions }, { locks }] = await Promise.all([run.readSessions(), run.readLocks()]);
   for (const session of sessions) {
@@ -32,26 +32,39 @@ async function lockRows({ run }: RowSource): Promise<readonly NamedRow[]> {
       fastpath: true,
     });
   }
+  const databaseIds = new Map(snapshot.databases.map(({ name, id }) => [name, id]));
+  const databaseOf = new Map(sessions.map((one) => [one.processId, databaseIds.get(one.database)]));
+  const ofTables = new Map<string, NamedRow>();
   for (const lock of locks) {
     const id = readAdvisoryLockKey(lock.key);
-    rows.push(id === undefined ? tupleLock(lock) : advisoryLock(lock, id));
+    if (id !== undefined) {
+      rows.push(advisoryLock(lock, id));
+      continue;
+    }
+    const relation = tableIdOf(lock.key) ?? null;
+    // A job has no session, so its database is known only if it is this one.
+    const isHere = relation !== null && snapshot.findRelationById(relation) !== undefined;
+    const database = isHere ? snapshot.database.id : (databaseOf.get(lock.owner.processId) ?? null);
+    const row = { ...holding(lock), database, relation, mode: modes[lock.strength] };
+    if (lock.strength === "table" || lock.strength === "tableShare") {
+      // It is taken in each range of the table.
+      const key = [lock.owner.processId, relation, lock.strength, lock.isGranted].join();
+      ofTables.set(key, { ...row, locktype: "relation" });
+    } else rows.push({ ...row, ...tupleOf(lock) });
   }
-  return rows;
+  return [...rows, ...ofTables.values()];
 }
 
 /**
  * A key has no place in a table. Page and tuple are digests of it, so that the usual joins of pg_locks with
  * itself find who waits for whom.
  */
-function tupleLock(lock: LockRecord): NamedRow {
-  const digest = crc32c(lock.key);
+function tupleOf({ key }: LockRecord): NamedRow {
+  const digest = crc32c(key);
   return {
-    ...holding(lock),
     locktype: "tuple",
-    relation: tableIdOf(lock.key) ?? null,
     page: digest | 0,
-    tuple: crc32c(lock.key, 0, lock.key.length, digest) & 0x7fff,
-    mode: modes[lock.strength],
+    tuple: crc32c(key, 0, key.length, digest) & 0x7fff,
   };
 }
 
@@ -73,7 +86,6 @@ function advisoryLock(
 /** Who has the lock, or waits for it. */
 function holding({ owner, isGranted, sinceMs }: LockRecord): NamedRow {
   return {
-    database: builtinOids.database,
     virtualtransaction: virtualTransaction(owner.processId),
     pid: owner.processId === 0 ? null : owner.processId,
     granted: isGranted,
@@ -84,6 +96,19 @@ function holding({ owner, isGranted, sinceMs }: LockRecord): NamedRow {
 
 function virtualTransaction(processId: number): string {
   return `${processId}/1`;
+}
+
+/** By process: `wait_event` of those that wait for an advisory lock or to lock a table. */
+export async function lockWaitEvents({
+  run,
+}: Pick<RowSource, "run">): Promise<ReadonlyMap<number, string>> {
+  const events = new Map<number, string>();
+  for (const { waiter, key, strength } of (await run.readLocks()).waits) {
+    if (readAdvisoryLockKey(key) !== undefined) events.set(waiter.processId, "advisory");
+    else if (strength === "table" || strength === "tableShare")
+      events.set(waiter.processId, "relation");
+  }
+  return events;
 }
 
 export const lockRelationRows: RelationRows = { pg_locks: lockRows };

@@ -1,6 +1,7 @@
 import { builtinOids, roleName } from "#catalog/builtin-objects.ts";
 import type { SessionActivity } from "#sql/execute/session-view.ts";
 import { oids } from "#sql/types/builtin-types.ts";
+import { lockWaitEvents } from "./lock-rows.ts";
 import { arrayValue } from "./virtual-relation.ts";
 import type { NamedRow, RelationRows, RowSource } from "./virtual-relation.ts";
 
@@ -140,6 +141,8 @@ const idle = ["Client", "ClientRead"] as const;
 
 async function activityRows({ run, snapshot }: RowSource): Promise<Iterable<NamedRow>> {
   const { sessions } = await run.readSessions();
+  const isAnyWaiting = sessions.some(({ waitsFor }) => waitsFor === "lock");
+  const lockEvents = isAnyWaiting ? await lockWaitEvents({ run }) : undefined;
   return sessions.map((session) => {
     const { waitsFor } = session;
     const working = waitsFor === undefined ? [] : waitEvents[waitsFor];
@@ -158,7 +161,8 @@ async function activityRows({ run, snapshot }: RowSource): Promise<Iterable<Name
       query_start: momentOf(session.statementStartedAt),
       state_change: BigInt(session.stateChangedAt),
       wait_event_type: waitType,
-      wait_event: waitEvent,
+      wait_event:
+        (waitType === "Lock" ? lockEvents?.get(session.processId) : undefined) ?? waitEvent,
       state: session.state,
       query: session.statement,
       backend_type: "client backend",

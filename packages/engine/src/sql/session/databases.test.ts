@@ -130,6 +130,14 @@ test("locks and channels of one database are not those of another", async () => 
   expect(await show(home, `${listed} WHERE locktype = 'advisory' ORDER BY 1`)).toBe(
     "datname\ndatafusion\nshop\nSELECT 2",
   );
+  await runText(shop, "CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)");
+  await runText(shop, "BEGIN; SELECT FROM t FOR UPDATE");
+  for (const session of [home, shop]) {
+    expect(await show(session, `${listed} WHERE locktype = 'tuple'`)).toBe(
+      "datname\nshop\nSELECT 1",
+    );
+  }
+  await runText(shop, "COMMIT");
   await runText(shop, "LISTEN news");
   expect(await show(shop, "SELECT pg_listening_channels()")).toContain("news");
 });

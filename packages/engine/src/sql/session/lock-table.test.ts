@@ -127,3 +127,23 @@ test("a held cursor does not keep the lock", async () => {
   await time.runFor(100);
   expect(await time.run(other("BEGIN; LOCK t NOWAIT"))).not.toContain("ERROR");
 });
+
+test("the lock of a view is that of the tables under it, and shows as one of a relation", async () => {
+  const { time, holder, other } = await open(89);
+  await time.run(
+    holder("CREATE VIEW below AS TABLE t; CREATE VIEW above AS SELECT EXISTS (TABLE below)"),
+  );
+  await time.run(holder("BEGIN; LOCK TABLE above"));
+  await time.run(other("BEGIN"));
+  const locking = other("LOCK TABLE t IN SHARE MODE");
+  await time.runFor(1_000);
+  const listed = `SELECT locktype, relation::regclass, mode, granted, wait_event
+    FROM pg_locks JOIN pg_stat_activity USING (pid) WHERE relation IS NOT NULL ORDER BY mode`;
+  expect((await time.run(holder(listed))).split("\n").slice(-3, -1)).toEqual([
+    "relation | t | AccessExclusiveLock | t | ∅",
+    "relation | t | ShareLock | f | relation",
+  ]);
+  await time.run(holder("COMMIT"));
+  expect(await time.run(locking)).toContain("LOCK TABLE");
+  await time.run(other("COMMIT"));
+});
