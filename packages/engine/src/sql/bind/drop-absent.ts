@@ -108,12 +108,18 @@ function absentRoutine(environment: Environment, object: Node, word: string): Ab
     return bound.domain ?? bound.type.oid;
   });
   const isByName = routine.args_unspecified === true;
-  const found = builtInFunctions(environment, parts).find(
-    (fn) => isByName || fn.argTypes.join() === argTypes.join(),
-  );
-  if (found !== undefined) throw required(found);
-  const kind = word === "routine" ? "function" : word;
   const shown = argTypes.map((oid) => formatType(oid)).join(", ");
+  // A name alone is looked for only among the routines that the command could drop, and no procedure is built in.
+  const [found, other] = builtInFunctions(environment, parts).filter((fn) =>
+    isByName ? word !== "procedure" : fn.argTypes.join() === argTypes.join(),
+  );
+  if (isByName && other !== undefined) {
+    throw new SqlError("ambiguous_function", `${word} name "${written}" is not unique`, {
+      hint: `Specify the argument list to select the ${word} unambiguously.`,
+    });
+  }
+  if (found !== undefined) throw refusal(found, word, `${written}(${shown})`);
+  const kind = word === "routine" ? "function" : word;
   const message = isByName
     ? `could not find a ${kind} named "${written}"`
     : `${kind} ${written}(${shown === "" && word === "aggregate" ? "*" : shown}) does not exist`;
@@ -137,6 +143,21 @@ function builtInFunctions(
           ? isExtensionFunction(environment, schema, name)
           : schema === "pg_catalog"),
     );
+}
+
+/** Why the command cannot drop this function, which is there. */
+function refusal(fn: SqlFunction, word: string, written: string): SqlError {
+  if (word === "procedure")
+    return new SqlError("wrong_object_type", `${written} is not a procedure`);
+  if (word === "aggregate" && fn.kind !== "aggregate") {
+    return new SqlError("wrong_object_type", `function ${written} is not an aggregate`);
+  }
+  if (word === "function" && fn.kind === "aggregate") {
+    return new SqlError("wrong_object_type", `"${fn.name}" is an aggregate function`, {
+      hint: "Use DROP AGGREGATE to drop aggregate functions.",
+    });
+  }
+  return required(fn);
 }
 
 function required(fn: SqlFunction): SqlError {

@@ -1,5 +1,5 @@
 import { SqlError, notSupported } from "#base/errors.ts";
-import type { CommonTableExpr, Node, SelectStmt } from "#sql/parse/ast.ts";
+import type { CommonTableExpr, Node, RangeVar, SelectStmt } from "#sql/parse/ast.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { clauses } from "./bind-context.ts";
 import { coerceArgument } from "./coerce.ts";
@@ -241,9 +241,11 @@ export function handingOn(
       `with a SEARCH or CYCLE clause, the recursive reference to WITH query "${name}" must be at the top level of its right-hand SELECT`,
     );
   }
+  const qualifier =
+    joinAliasOver(relation, step.fromClause ?? []) ?? relation.alias?.aliasname ?? name;
   const aliases = nameParts(relation.alias?.colnames);
   const references = added.map((column, at): Node => {
-    const parts = [relation.alias?.aliasname ?? name, aliases[ownCount + at] ?? column.name];
+    const parts = [qualifier, aliases[ownCount + at] ?? column.name];
     return { ColumnRef: { fields: parts.map((sval) => ({ String: { sval } })) } };
   });
   const { targetList = [], groupClause } = step;
@@ -252,6 +254,17 @@ export function handingOn(
     targetList: [...targetList, ...references.map((val) => ({ ResTarget: { val } }))],
     ...(groupClause !== undefined && { groupClause: [...groupClause, ...references] }),
   };
+}
+
+/** The alias of a join hides the names inside it, and those of the joins inside it. */
+function joinAliasOver(relation: RangeVar, from: readonly Node[]): string | undefined {
+  for (let items = from; ;) {
+    const item = items.find((one) => relationsIn([one]).includes(relation));
+    if (item === undefined || !("JoinExpr" in item)) return undefined;
+    const { alias, larg, rarg } = item.JoinExpr;
+    if (alias !== undefined) return alias.aliasname;
+    items = [larg, rarg].filter((side) => side !== undefined);
+  }
 }
 
 /** The rows of the start, or of a step that hands on its parents' columns, with the added columns of their own. */

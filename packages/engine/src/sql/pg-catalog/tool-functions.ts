@@ -70,6 +70,8 @@ export const toolFunctions: readonly SqlFunction[] = [
   ...usageFunctions.map(([name]) => byExecutor(name, [oid], int8)),
   ...[
     ...rowCountFunctions.map(([name]) => byExecutor(name, [oid], int8)),
+    // No session keeps counts to itself.
+    scalar("pg_stat_force_next_flush", [], voidType, () => "", { volatility: "volatile" }),
     scalar("_pg_interval_type", [oid, int4], text, intervalType, stable),
   ].map((fn) => ({ ...fn, sinceClusterVersion: 10 })),
   scalar(

@@ -53,5 +53,7 @@ function callableIo(type: SqlType): readonly ScalarFunction[] {
 /** `uuid_in`, `int8send` and the like. Defaults that make UUIDs are often written with them. */
 export const callableIoFunctions: readonly ScalarFunction[] = builtinTypes
   .filter(hasCallableIo)
-  .flatMap(callableIo)
-  .map((fn) => ({ ...fn, sinceClusterVersion: 9 }));
+  .flatMap((type) => {
+    const sinceClusterVersion = type.category === "A" ? 10 : 9;
+    return callableIo(type).map((fn) => ({ ...fn, sinceClusterVersion }));
+  });

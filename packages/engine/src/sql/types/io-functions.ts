@@ -68,9 +68,11 @@ export const ioFunctions: ReadonlyMap<string, IoFunction> = (() => {
 })();
 
 /** Whether the type's functions for input, output and sending are its own, and need no catalog. */
-export function hasCallableIo({ kind, category, extension, binary, text }: SqlType): boolean {
+export function hasCallableIo({ oid, kind, category, extension, binary, text }: SqlType): boolean {
   const isPlain = text.dependsOn === "nothing" || text.dependsOn === "settings";
-  const isSingle = kind === "base" && category !== "A" && category !== "Z";
+  // Queries for the bloat of indexes take `indkey` apart by `int2vectorout`.
+  const isVector = oid === oids.int2vector || oid === oids.oidvector;
+  const isSingle = kind === "base" && (category !== "A" || isVector) && category !== "Z";
   return isPlain && isSingle && extension === undefined && binary !== undefined;
 }
 

@@ -74,6 +74,11 @@ function bind(given: readonly number[], wanted: readonly number[]): Bindings | s
         break;
       }
       case oids.anyarray: {
+        // Columns of pg_stats have this very type. Their elements have none, so only a function that ignores these takes them.
+        if (have === oids.anyarray && wanted.filter(isPolymorphic).length === 1) {
+          array = have;
+          break;
+        }
         const item = itemTypeOf(have);
         if (item === undefined) {
           return `argument declared anyarray is not an array but type ${formatType(have)}`;
@@ -150,6 +155,9 @@ export function settlePolymorphicTypes(
   }
   const bindings = bind(given, wanted);
   if (typeof bindings === "string") return bindings;
+  if (bindings.array === oids.anyarray && isPolymorphic(returnType)) {
+    return 'cannot determine element type of "anyarray" argument';
+  }
   let { element, compatible } = bindings;
   if (element === undefined && bindings.elementUnknown) {
     // array_append('{}', …) and the like cannot be decided; only anyelement alone may default.

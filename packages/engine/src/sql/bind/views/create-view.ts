@@ -30,9 +30,8 @@ export function bindCreateView(environment: Environment, node: ViewStmt): Create
   const names = nameParts(aliases);
   const bound = bindDefinition(environment, select, names, "CREATE VIEW");
   // It cannot outlive what it reads.
-  const relation: RangeVar = readsTemporary(environment, bound.query)
-    ? { ...view, relpersistence: "t" }
-    : view;
+  const becomesTemporary = readsTemporary(environment, bound.query) && view.relpersistence !== "t";
+  const relation: RangeVar = becomesTemporary ? { ...view, relpersistence: "t" } : view;
   const { checkOption, texts } = viewOptions(options ?? [], withCheckOption);
   if (checkOption !== undefined)
     requireUpdatable(environment, { name: relation.relname ?? "", ...bound });
@@ -51,6 +50,7 @@ export function bindCreateView(environment: Environment, node: ViewStmt): Create
     schema,
     name,
     replaced: existing?.view,
+    becomesTemporary,
     ...bound,
     checkOption,
     options: texts,

@@ -19,6 +19,8 @@ export interface CreateViewStatement extends Pick<
   readonly schema: string;
   /** The view that it takes the place of. */
   readonly replaced: ViewDescriptor | undefined;
+  /** It is temporary only because what it reads is. */
+  readonly becomesTemporary: boolean;
 }
 
 export interface AlterViewStatement extends SkippedObjects {

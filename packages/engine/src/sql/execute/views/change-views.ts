@@ -7,11 +7,21 @@ import { columnObject } from "#sql/execute/dependencies/schema-object.ts";
 import type { SchemaChangeOptions } from "#sql/execute/schema-change.ts";
 
 export async function createView(
-  { schema, name, replaced, columns, query, checkOption, options }: CreateViewStatement,
-  { run: { catalog, reserveOids } }: SchemaChangeOptions,
+  {
+    schema,
+    name,
+    replaced,
+    columns,
+    query,
+    checkOption,
+    options,
+    becomesTemporary,
+  }: CreateViewStatement,
+  { run: { catalog, reserveOids }, notice }: SchemaChangeOptions,
 ): Promise<void> {
   const found = catalog.snapshot.findSchema(schema);
   assert(found !== undefined, `schema ${schema} was not checked by the binder`);
+  if (becomesTemporary) notice(`view "${name}" will be a temporary view`);
   const definition = { query, checkOption, options };
   if (replaced !== undefined) {
     // Defaults and comments of the columns stay.

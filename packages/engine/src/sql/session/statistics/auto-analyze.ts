@@ -14,8 +14,8 @@ import type { TableChanges } from "./table-changes.ts";
 const roundMs = 10_000;
 
 /** A table is analysed again when so many rows, and this share of those it had, have been changed through one node. */
-const changedRowsMin = 50;
-const changedShare = 0.1;
+export const changedRowsMin = 50;
+export const changedShare = 0.1;
 
 /** Between two analyses of a table there is at least this time, and so many times as much as the first one took. */
 const pauseMsMin = 30_000;

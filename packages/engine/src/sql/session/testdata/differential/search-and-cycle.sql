@@ -28,3 +28,7 @@ WITH RECURSIVE s(n) AS (SELECT 1 UNION SELECT n FROM (SELECT n FROM s) p) CYCLE 
 WITH RECURSIVE s(n) AS (SELECT 1 UNION (SELECT n FROM s UNION SELECT 2)) CYCLE n SET seen USING path SELECT * FROM s;
 -- Paths that queries keep by themselves are sorted and compared, too.
 SELECT DISTINCT ARRAY[ROW(f, label)] FROM g ORDER BY 1;
+
+-- The alias of a join hides the name of the query.
+WITH RECURSIVE g(a) AS (SELECT 1 UNION ALL SELECT j.a % 3 + 1 FROM (g JOIN (VALUES (1)) x(b) ON b = 1) j) CYCLE a SET looped USING path SELECT * FROM g;
+WITH RECURSIVE g(a) AS (SELECT 1 UNION ALL SELECT k.a + 1 FROM (VALUES (1)) z(d) JOIN ((g JOIN (VALUES (1)) x(b) ON true) j JOIN (VALUES (1)) y(c) ON true) k ON k.a < 3) SEARCH DEPTH FIRST BY a SET place SELECT * FROM g;
