@@ -71,9 +71,17 @@ function idsNeededBy({ id, before, after }: ObjectChange, base: CatalogSnapshot)
   return [...ids];
 }
 
+/** Kept, because each change of a table that uses a type asks for those of the type again. Descriptors never change. */
+const knownOids = new WeakMap<object, readonly number[]>();
+
 function oidsIn(descriptor: object): readonly number[] {
-  const numbers = JSON.stringify(descriptor).match(/\b\d{5,10}\b/g) ?? [];
-  return numbers.map(Number).filter((oid) => oid >= firstUserOid);
+  let oids = knownOids.get(descriptor);
+  if (oids === undefined) {
+    const numbers = JSON.stringify(descriptor).match(/\b\d{5,10}\b/g) ?? [];
+    oids = numbers.map(Number).filter((oid) => oid >= firstUserOid);
+    knownOids.set(descriptor, oids);
+  }
+  return oids;
 }
 
 /** Each with its name space. Relations have types of their names, so the two share one. */

@@ -249,12 +249,17 @@ export class TransactionCatalog {
   async publish(options: {
     readonly timeoutMs: number;
     readonly signal: AbortSignal;
+    /** Gives an earlier commit of this node the time to call `committed`, which saves reading the whole catalog. */
+    readonly earlierCommit?: () => Promise<void>;
   }): Promise<void> {
     const changes = this.#allChanges();
     if (changes.length > 0) {
       const newest = await this.#transaction.lockNewest(versionKey, options.timeoutMs);
       const isLater = readVersion(newest.value) !== this.#base.version;
-      if (isLater) this.#rebase(await this.#committedAt(newest.timestamp, options.signal));
+      if (isLater) {
+        await options.earlierCommit?.();
+        this.#rebase(await this.#committedAt(newest.timestamp, options.signal));
+      }
     }
     this.#write(changes);
   }

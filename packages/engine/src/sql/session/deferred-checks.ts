@@ -33,9 +33,11 @@ export async function commitChecked(
     }
   }
   if (state.temporaries.isUsed) await emptyTemporaries(state);
-  if (state.transaction?.catalog.isChanged === true) await finishSchemaChange(state);
+  const changesSchema = state.transaction?.catalog.isChanged === true;
+  if (changesSchema) await finishSchemaChange(state);
   const notifications = state.transaction?.notifications;
   const committing = state.commit();
+  if (changesSchema) state.engine.schemaCommits.add(committing);
   if (notifications === undefined) return committing;
   return state.notifications.afterCommit(committing, notifications);
 }
@@ -45,7 +47,11 @@ async function finishSchemaChange(state: SessionState): Promise<void> {
   try {
     requireVersionForTexts(catalog.snapshot, state.engine.knobs);
     await staged?.publish();
-    const options = { timeoutMs: state.settings.timeouts.lockMs, signal: state.signal };
+    const options = {
+      timeoutMs: state.settings.timeouts.lockMs,
+      signal: state.signal,
+      earlierCommit: () => state.engine.schemaCommits.answered(),
+    };
     await state.slot.releaseWhile("lock", catalog.publish(options));
   } catch (error) {
     await state.rollback();

@@ -20,6 +20,7 @@ import type { FunctionRegistry } from "#sql/types/registry.ts";
 import type { KnobPort } from "./knob-port.ts";
 import type { ClusterNotifications } from "./notifications/cluster-notifications.ts";
 import type { RangePort } from "./range-port.ts";
+import type { SchemaCommits } from "./schema-commits.ts";
 import type { SettingCatalog } from "./settings.ts";
 import type { PlansByShape } from "./shared-plans.ts";
 import type { StatementLog } from "./statement-log.ts";
@@ -73,6 +74,7 @@ export interface SqlEngine {
   readonly kv: KvClient;
   readonly retries: RetryGovernor;
   readonly catalogStore: CatalogStore;
+  readonly schemaCommits: SchemaCommits;
   readonly cache: StatementCache;
   readonly sharedPlans: PlansByShape;
   readonly functions: FunctionRegistry;

@@ -44,6 +44,7 @@ import { SilentSink } from "./temporary/silent-sink.ts";
 import { TemporarySchemas } from "./temporary/temporary-schemas.ts";
 import { SqlSession } from "./session.ts";
 import { SessionRegistry } from "./session-registry.ts";
+import { SchemaCommits } from "./schema-commits.ts";
 import { ConstraintJob } from "./schema-jobs/constraint-job.ts";
 import { IndexJob } from "./schema-jobs/index-job.ts";
 import { RewriteJob } from "./schema-jobs/rewrite-job.ts";
@@ -195,6 +196,7 @@ class SqlSessions implements SqlSessionFactory {
       kv,
       retries: options.retries ?? new RetryGovernor(runtime, defaultKnobValues()),
       catalogStore,
+      schemaCommits: new SchemaCommits(runtime.clock),
       cache: new StatementCache({
         ...defaultStatementCacheLimits,
         statementLengthMax:
