@@ -74,7 +74,7 @@ async function lastingPromise(
   for (;;) {
     const promise = promises.latest(span);
     if (promise !== undefined && isBefore(hlc.now(), promise.until)) return promise;
-    await promises.renewed(span);
+    await promises.renewed(span, { isNeeded: true });
     const renewed = promises.latest(span);
     if (renewed !== undefined && isBefore(hlc.now(), renewed.until)) return renewed;
     await runtime.clock.sleep(pauseMs, signal);

@@ -11,6 +11,11 @@ import type { Router } from "./router.ts";
 const renewalMs = 100;
 /** Pause after a promise was refused. */
 const pauseMs = 50;
+/**
+ * A node that has changed the span is likely to do so again, as in a migration, and would wait for its own promise each time. So
+ * for this long it asks only once it has had so many uses for one.
+ */
+const afterChange = { ms: 3_000, uses: 100 } as const;
 
 interface Held {
   readonly span: Span;
@@ -18,6 +23,9 @@ interface Held {
   /** Under way: the request for the next promise. */
   asking: Promise<void> | undefined;
   notBeforeMs: number;
+  /** Uses that are to go without a promise, up to this time. */
+  usesToSkip: number;
+  skipsUntilMs: number;
 }
 
 /**
@@ -71,9 +79,17 @@ export class QuietSpans {
     return held.promise;
   }
 
-  /** Resolves when `latest` gives a promise that lasts, or when there is none to be had. */
-  async renewed(span: Span): Promise<void> {
+  /** Call it when a transaction of this node is about to commit a change of the span. */
+  changing(span: Span): void {
     const held = this.#heldOn(span);
+    held.usesToSkip = afterChange.uses;
+    held.skipsUntilMs = this.#runtime.clock.monotonicMs() + afterChange.ms;
+  }
+
+  /** Resolves when `latest` gives a promise that lasts, or when there is none to be had. `isNeeded`: the caller cannot do without. */
+  async renewed(span: Span, { isNeeded = false } = {}): Promise<void> {
+    const held = this.#heldOn(span);
+    if (isNeeded) held.usesToSkip = 0;
     this.#renew(held);
     await held.asking;
   }
@@ -81,7 +97,14 @@ export class QuietSpans {
   #heldOn(span: Span): Held {
     const known = this.#held.find((each) => each.span === span);
     if (known !== undefined) return known;
-    const held = { span, promise: undefined, asking: undefined, notBeforeMs: 0 };
+    const held = {
+      span,
+      promise: undefined,
+      asking: undefined,
+      notBeforeMs: 0,
+      usesToSkip: 0,
+      skipsUntilMs: 0,
+    };
     this.#held.push(held);
     return held;
   }
@@ -90,7 +113,9 @@ export class QuietSpans {
     if (held.asking !== undefined) return;
     const now = this.#hlc.present;
     const isFresh = held.promise !== undefined && lastsFor(held.promise, addMs(now, renewalMs));
-    if (isFresh || this.#runtime.clock.monotonicMs() < held.notBeforeMs) return;
+    if (isFresh) return;
+    const nowMs = this.#runtime.clock.monotonicMs();
+    if (nowMs < held.notBeforeMs || (nowMs < held.skipsUntilMs && held.usesToSkip-- > 0)) return;
     held.asking = this.#ask(held.span)
       .then((promise) => {
         if (promise !== undefined) held.promise = promise;

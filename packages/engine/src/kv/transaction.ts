@@ -385,6 +385,8 @@ export class Transaction implements KvTransaction {
     const startMs = this.#node.runtime.clock.monotonicMs();
     let written: readonly CommitWrite[] = [];
     try {
+      const { untracked } = this.#options;
+      if (untracked && this.#buffer.hasWithin(untracked)) this.#node.promises.changing(untracked);
       const isLarge = this.#buffer.hasLayers || this.#buffer.bytes > commitBytesMax;
       const plan = isLarge ? undefined : this.#wholePlan();
       const result = await (plan === undefined ? this.#commitLarge() : this.#commit(plan));

@@ -181,3 +181,21 @@ test("writers in the catalog's range do not wait with a schema change for the en
   await time.run(writing);
   expect(slowestMs).toBeLessThan(120);
 });
+
+test("a migration that also changes rows waits for a promise once, and a busy node has one again", async () => {
+  const { time, run } = await open();
+  /** By the simulated clock. */
+  const tookMs = async (text: string): Promise<number> => {
+    const startMs = time.nowMs;
+    expect(await run(2, text)).not.toContain("ERROR");
+    return time.nowMs - startMs;
+  };
+  await tookMs("ALTER TABLE a ADD first int");
+  for (let step = 0; step < 5; step++) {
+    await tookMs(`INSERT INTO a VALUES (${10 + step}, 0)`);
+    await tookMs("SELECT count(*) FROM b");
+    expect(await tookMs(`ALTER TABLE a ADD c${step} int`)).toBeLessThan(150);
+  }
+  for (let step = 0; step < 150; step++) await tookMs("SELECT v FROM b WHERE id = 1");
+  expect(await tookMs("ALTER TABLE a ADD last int")).toBeGreaterThan(150);
+});
