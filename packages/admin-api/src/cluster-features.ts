@@ -164,6 +164,11 @@ const clusterFeatures: readonly ClusterFeature[] = [
     sentence:
       "Open transactions still commit when their table gets a new column, or an index by a job.",
   },
+  {
+    clusterVersion: 11,
+    name: "Faster commits across ranges",
+    sentence: "Small transactions that write in several ranges take fewer steps.",
+  },
 ];
 
 /** What comes with raising a cluster from one version to another. */

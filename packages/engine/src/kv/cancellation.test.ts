@@ -13,10 +13,9 @@ test("a statement that is given up is worked for nowhere any more", async () => 
   await time.run(left.getMany([key("a"), key("x")]));
   for (const name of ["a", "x"]) left.put(key(name), Buffer.from("1"));
   left.commit().catch(() => {});
-  await time.runFor(2.8);
-  cluster.crash(3);
   const { calls, store } = cluster.node(1).running;
-  expect(store.intentCount).toBeGreaterThan(0);
+  expect(await time.runUntil(() => store.intentCount > 0, 1_000)).toBe(true);
+  cluster.crash(3);
 
   // Whoever reads above its intents waits at the anchor until it has expired.
   const giveUp = new AbortController();

@@ -31,11 +31,15 @@ export interface TransactionNode {
   /** What became of transactions, for the replicas on this node. */
   readonly finished: Pick<FinishedTransactions, "finished">;
   /** The row locks of the ranges that this node serves. */
-  readonly locks: Pick<LockTable, "has">;
+  readonly locks: Pick<LockTable, "has" | "waitsAt">;
   readonly targets: Targets;
   readonly knobs: Pick<
     KnobValues,
     | "writePipelineDepth"
+    | "writeBatchEntriesMax"
+    | "writeBatchBytesMax"
+    | "proposalEntriesMax"
+    | "proposalBytesMax"
     | "bulkBatchEntriesMax"
     | "bulkBatchBytesMax"
     | "bulkPipelineDepth"

@@ -1,17 +1,13 @@
 import { assert } from "#base/assert.ts";
 import { compareBytes, keyAfter } from "#base/bytes.ts";
-import { isBefore, zeroTimestamp } from "#base/hlc.ts";
+import { isBefore } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { catalogSpan } from "#base/keys.ts";
-import {
-  commitTagBytes,
-  type CommitRequest,
-  type CommitWrite,
-  type IntentsResponse,
-} from "#range/range-requests.ts";
+import type { CommitWrite, IntentsResponse } from "#range/range-requests.ts";
 import { containsKey, containsSpan } from "#range/range-descriptor.ts";
 import { labelOfWriter } from "#range/writer-labels.ts";
 import { commitAcrossRanges } from "./commit-across-ranges.ts";
+import { commitAtAnchor } from "./commit-at-anchor.ts";
 import type { CommitDependencies } from "./commit-dependencies.ts";
 import {
   lockBlocked,
@@ -19,10 +15,15 @@ import {
   type CommitResult,
   type TransactionNode,
 } from "./commit-plan.ts";
+import {
+  commitRequest,
+  findEarlier,
+  firstWrite,
+  onlyReads,
+  type LocalChecks,
+} from "./commit-request.ts";
 import { NeighbourChecks } from "./neighbour-checks.ts";
-import { isMoved, partsOfKeys } from "./over-ranges.ts";
 import { refreshBasis } from "./refresh.ts";
-import { outcomeUnknown } from "./router.ts";
 import { lowerBound } from "./sorted-writes.ts";
 
 const longPlanWrites = 10_000;
@@ -72,12 +73,14 @@ export async function commitTransaction(
       current = { ...current, ...(await current.renewBasis()) };
     } else if (result.kind !== "moved") return result;
   }
-  return (await commitAmongNeighbours(node, current)) ?? commitAcrossRanges(node, current);
+  const result =
+    (await commitAmongNeighbours(node, current)) ?? (await commitAtAnchor(node, current));
+  return result ?? commitAcrossRanges(node, current);
 }
 
 /**
  * Commits a transaction that has built on pending commits. It goes into the log right behind them if it lies in their range.
- * Every other way waits for their outcome first.
+ * A small one across ranges lays its intents meanwhile. Every other way waits for their outcome first.
  */
 export async function commitDependent(
   node: TransactionNode,
@@ -86,6 +89,15 @@ export async function commitDependent(
 ): Promise<CommitResult> {
   const { guard, writes } = plan;
   const location = node.router.find(firstWrite(writes).key);
+  if (
+    location !== undefined &&
+    writes.some(({ key }) => !containsKey(location.descriptor.span, key))
+  ) {
+    const result = await commitAtAnchor(node, plan, dependencies);
+    if (result !== undefined) return result;
+    await dependencies.settle();
+    return commitAcrossRanges(node, plan);
+  }
   if (
     location !== undefined &&
     node.router.isHere(location) &&
@@ -146,9 +158,6 @@ type OneRangeResult =
   /** Only a commit across ranges can commit below the transaction that was pushed. */
   | { readonly kind: "pushed" };
 
-/** Conditions that only this node can check. */
-type LocalChecks = Pick<CommitRequest, "mayCommitAt" | "dependencies">;
-
 async function commitInOneRange(
   node: TransactionNode,
   plan: CommitPlan,
@@ -203,17 +212,6 @@ async function commitInOneRange(
   }
 }
 
-/**
- * Whether all intents in the way are on keys that the transaction only read. A single request cannot commit
- * below a running bulk insert; a commit across ranges can.
- */
-function onlyReads({ writes }: CommitPlan, { intents }: IntentsResponse): boolean {
-  return !intents.some(({ key }) => {
-    const write = writes[lowerBound(writes, key)];
-    return write !== undefined && compareBytes(write.key, key) === 0;
-  });
-}
-
 /** The intents that were found, and as many writes behind them, where there may be more intents. */
 function spanBehind(
   writes: readonly CommitWrite[],
@@ -225,65 +223,6 @@ function spanBehind(
   const behind = writes.at(Math.min(lowerBound(writes, last.key) + reach, writes.length - 1));
   const end = behind !== undefined && compareBytes(behind.key, last.key) > 0 ? behind : last;
   return { start: first.key, end: keyAfter(end.key) };
-}
-
-/**
- * Finds the outcome of an unanswered commit whose range has since been split. The repeated commit has a
- * deadline that rules out executing it, so it only looks for the earlier one. A part of its writes is enough
- * for that.
- */
-async function findEarlier(node: TransactionNode, plan: CommitPlan): Promise<OneRangeResult> {
-  const { router } = node;
-  for (;;) {
-    const [part] = await partsOfKeys(router, plan.writes, ({ key }) => key);
-    assert(part !== undefined, "a commit without writes");
-    const inquiry: CommitRequest = {
-      ...commitRequest(plan),
-      readSpans: [],
-      expected: [],
-      writes: part.items,
-      isRepeated: true,
-      notAfter: zeroTimestamp,
-    };
-    const { signal } = plan;
-    const answer = await router
-      .execute(firstWrite(part.items).key, inquiry, { untilSent: signal })
-      .catch(() => {
-        throw outcomeUnknown();
-      });
-    if (isMoved(answer)) continue;
-    switch (answer.kind) {
-      case "committed":
-      case "keyExists":
-      case "conflict":
-        return answer;
-      case "tooLate":
-      case "intents":
-      case "blocked":
-        // It did not take place, and can no longer.
-        return { kind: "moved" };
-      default:
-        throw outcomeUnknown();
-    }
-  }
-}
-
-function commitRequest(plan: CommitPlan, local?: LocalChecks): CommitRequest {
-  return {
-    kind: "commit",
-    tag: plan.id.subarray(0, commitTagBytes),
-    startTimestamp: plan.startTimestamp,
-    readTimestamp: plan.readTimestamp,
-    readSpans: plan.readSpans,
-    expected: plan.expected,
-    writes: plan.writes,
-    deadline: plan.startTimestamp,
-    isRepeated: false,
-    label: plan.label,
-    notAfter: local === undefined ? plan.guard?.until : zeroTimestamp,
-    mayCommitAt: local?.mayCommitAt,
-    dependencies: local?.dependencies,
-  };
 }
 
 /** Whether the span holds all writes and, with `besides` or by itself, all that the commit checks. */
@@ -298,10 +237,4 @@ function liesWithin(
   for (const read of readSpans) if (!holds(read)) return false;
   for (const { spans } of expected) for (const seen of spans) if (!holds(seen)) return false;
   return true;
-}
-
-function firstWrite(writes: readonly CommitWrite[]): CommitWrite {
-  const [first] = writes;
-  assert(first !== undefined, "a commit without writes");
-  return first;
 }

@@ -137,7 +137,8 @@ export class Dispatcher {
     const { budget, batchSize } = target;
     const { writes } = request;
     const size = { rows: writes.length, bytes: writesBytes(request) };
-    if (isOfSystem(request)) budget.enterAhead(size);
+    const isEnd = request.kind === "commit" && request.decides !== undefined;
+    if (isEnd || isOfSystem(request)) budget.enterAhead(size);
     else if (!budget.enter(size)) {
       const isIn = await budget.wait(size, mayBeDone ? undefined : untilSent);
       if (!isIn) return noted(target, { kind: "notReached" });

@@ -58,8 +58,8 @@ export interface CommittedTransaction {
   readonly writtenSpans: readonly Span[];
 }
 
-/** Most transactions that are cleaned up at the same time. */
-const clearingMax = 64;
+/** Most transactions that are cleaned up at the same time. Small ones wait at their ranges, to share a log entry. */
+const clearingMax = 256;
 /** If more than this many wait for their clean-up, commits wait too. */
 const backlogMax = 1_024;
 /** Most outcomes remembered in each of the two generations. */

@@ -108,14 +108,19 @@ describe("a locked key", () => {
       const [first, second] = [kv.begin(readCommitted), kv.begin(readCommitted)];
       await time.run(lock(first, "q"));
       const { store } = cluster.node(1).running;
-      const waiting = lock(second, "q").then(({ values }) => ({
-        values,
-        isIntent: store.intentAt(key("q")) !== undefined,
-      }));
+      const lockAgain = () =>
+        lock(second, "q").then(({ values }) => ({
+          values,
+          isIntent: store.intentAt(key("q")) !== undefined,
+        }));
       first.put(key("a"), Buffer.from("2"));
       if (value === undefined) first.remove(key("q"));
       else first.put(key("q"), Buffer.from(value));
-      await time.run(first.commit());
+      // A key that somebody waits for by now would be the anchor, and no intent.
+      const committed = first.commit();
+      await time.runFor(0.1);
+      const waiting = lockAgain();
+      await time.run(committed);
       expect(await time.run(waiting)).toEqual({ values: [value], isIntent: true });
       second.put(key("q"), Buffer.from("3"));
       expect(await time.run(second.commit())).toMatchObject({ kind: "committed" });

@@ -1,8 +1,11 @@
+import { equalBytes, keyAfter } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { RangeId, Span } from "#base/ids.ts";
 import { containsKey, containsSpan } from "#range/range-descriptor.ts";
-import type { Expectation } from "#range/range-requests.ts";
+import type { CommitWrite, Expectation, TransactionId } from "#range/range-requests.ts";
 import type { CommitPlan, Conflict } from "./commit-plan.ts";
+import type { RangePart } from "./over-ranges.ts";
+import { lowerBound } from "./sorted-writes.ts";
 import type { Router } from "./router.ts";
 
 /** They are all checked in one turn of the event loop. */
@@ -25,11 +28,19 @@ export class NeighbourChecks {
   readonly ownPlan: CommitPlan;
   readonly #router: Router;
   readonly #checks: readonly Check[];
+  /** Of the transaction's own intents, if it has any. */
+  readonly #transactionId: TransactionId | undefined;
   #isClosed = false;
   /** What `holdAt` has found changed. */
   conflict: Conflict | undefined;
 
-  private constructor(router: Router, ownPlan: CommitPlan, checks: readonly Check[]) {
+  private constructor(
+    router: Router,
+    ownPlan: CommitPlan,
+    checks: readonly Check[],
+    transactionId: TransactionId | undefined,
+  ) {
+    this.#transactionId = transactionId;
     this.#router = router;
     this.ownPlan = ownPlan;
     this.#checks = checks;
@@ -37,11 +48,26 @@ export class NeighbourChecks {
 
   /** Undefined unless the plan writes to one range, has a few checks in others, and all these are known to be served here. */
   static of(router: Router, plan: CommitPlan): NeighbourChecks | undefined {
-    const { writes, readTimestamp } = plan;
+    const { writes } = plan;
     const [first, last] = [writes[0], writes.at(-1)];
     const home = first && router.find(first.key);
     if (home === undefined || last === undefined || !router.isHere(home)) return undefined;
     if (!containsKey(home.descriptor.span, last.key)) return undefined;
+    const found = NeighbourChecks.atAnchor(router, plan, { location: home, items: writes });
+    return found?.isEmpty === false ? found : undefined;
+  }
+
+  /**
+   * For the commit of these writes, when the plan's other writes are intents with this id. Undefined unless all checks in other ranges
+   * are made by those intents, or are a few, and in ranges that are known to be served here as the commit's is.
+   */
+  static atAnchor(
+    router: Router,
+    plan: CommitPlan,
+    { location: home, items: writes }: RangePart<CommitWrite>,
+    transactionId?: TransactionId,
+  ): NeighbourChecks | undefined {
+    const { readTimestamp } = plan;
     const checks: Check[] = [];
     /** The spans of the commit's own range; undefined if another cannot be checked here. */
     const divide = ({ since, spans, onlyRemovals }: Expectation): readonly Span[] | undefined => {
@@ -51,7 +77,9 @@ export class NeighbourChecks {
           own.push(span);
           continue;
         }
-        const other = checks.length < checksMax ? router.find(span.start) : undefined;
+        if (transactionId !== undefined && isKeptByIntent(plan, span, since)) continue;
+        const mayCheck = checks.length < checksMax && router.isHere(home);
+        const other = mayCheck ? router.find(span.start) : undefined;
         if (other === undefined || !router.isHere(other)) return undefined;
         if (!containsSpan(other.descriptor.span, span)) return undefined;
         checks.push({ rangeId: other.descriptor.rangeId, since, spans: [span], onlyRemovals });
@@ -70,8 +98,13 @@ export class NeighbourChecks {
       if (spans.length > 0)
         expected.push({ since: each.since, spans, onlyRemovals: each.onlyRemovals });
     }
-    if (checks.length === 0) return undefined;
-    return new NeighbourChecks(router, { ...plan, readSpans, expected }, checks);
+    const ownPlan = { ...plan, writes, readSpans, expected };
+    return new NeighbourChecks(router, ownPlan, checks, transactionId);
+  }
+
+  /** Nothing is checked here, so the commit may take place on any node. */
+  get isEmpty(): boolean {
+    return this.#checks.length === 0;
   }
 
   /** False also where a range cannot tell at once, as when a write is under way there. */
@@ -84,7 +117,7 @@ export class NeighbourChecks {
         spans,
         from,
         to,
-        transactionId: undefined,
+        transactionId: this.#transactionId,
         label,
         onlyRemovals,
       });
@@ -98,4 +131,21 @@ export class NeighbourChecks {
   close(): void {
     this.#isClosed = true;
   }
+}
+
+/**
+ * Whether the span is one key whose intent is laid only if it is unchanged since that time. Nobody writes the key from then on. A key
+ * that must be absent may have come and gone.
+ */
+function isKeptByIntent(
+  { writes, readTimestamp }: CommitPlan,
+  span: Span,
+  since: Timestamp,
+): boolean {
+  const write = writes[lowerBound(writes, span.start)];
+  if (write === undefined || write.mustBeAbsent || span.end === undefined) return false;
+  if (!equalBytes(write.key, span.start) || !equalBytes(keyAfter(write.key), span.end))
+    return false;
+  const checkedSince = write.since ?? readTimestamp;
+  return checkedSince !== undefined && !isBefore(since, checkedSince);
 }

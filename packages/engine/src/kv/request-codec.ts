@@ -10,6 +10,7 @@ import {
   writeTransactionMeta,
   type CommitRequest,
   type CommitWrite,
+  type Decision,
   type Expectation,
   type FillRequest,
   type GetRequest,
@@ -105,6 +106,7 @@ export function encodeRequest({ clock, rangeId, request }: RequestEnvelope): Pie
       writeSpans(writer, request.readSpans);
       writeExpected(writer, request.expected ?? []);
       writeWrites(writer, request.writes);
+      if (request.decides !== undefined) writeDecision(writer, request.decides);
       break;
     case "prewrite":
       writeTransactionMeta(writer, request.transaction);
@@ -214,6 +216,7 @@ function readRequest(reader: ByteReader): RangeRequest {
         readSpans: readSpans(reader),
         expected: readExpected(reader),
         writes: readWrites(reader),
+        ...(reader.remaining > 0 && { decides: readDecision(reader) }),
       };
     case "prewrite":
       return {
@@ -274,6 +277,16 @@ function readRequest(reader: ByteReader): RangeRequest {
         spans: readSpans(reader),
       };
   }
+}
+
+function writeDecision(writer: ByteWriter, decision: Decision): void {
+  writer.raw(decision.transactionId).timestamp(decision.expiration);
+  writeSpans(writer, decision.writtenSpans);
+}
+
+function readDecision(reader: ByteReader): Decision {
+  const transactionId = readId(reader);
+  return { transactionId, expiration: reader.timestamp(), writtenSpans: readSpans(reader) };
 }
 
 type PassedOver = Pick<SnapshotRead, "ignoring" | "later"> & Pick<GetRequest, "mayShorten">;

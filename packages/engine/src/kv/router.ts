@@ -417,7 +417,9 @@ function isRead({ kind }: RangeRequest): boolean {
 }
 
 /** Requests that let others continue are always seen through, whatever the limits on retries. */
-function isAwaitedByOthers({ kind }: RangeRequest): boolean {
+function isAwaitedByOthers(request: RangeRequest): boolean {
+  const { kind } = request;
+  if (kind === "commit") return request.decides !== undefined;
   return (
     kind === "end" || kind === "resolve" || kind === "forget" || kind === "push" || kind === "renew"
   );

@@ -38,19 +38,19 @@ test("requests and log entries of a transaction over two ranges are as large as 
     // The leaseholder may be another node, which hears of it a little later.
     await time.runFor(2_000);
   };
-  const usual = await commit();
-  expect(usual.requests).toBe(2);
+  expect(await commit()).toEqual({ requests: 2, entries: 1 });
+  // Where the writes do not fit one request and one entry, the left range has intents too, and an entry for the record.
   await set("HOLO_FUSION_DML_WRITE_MAX_BATCH_ENTRIES", 6);
-  expect(await commit()).toEqual({ requests: 8, entries: usual.entries + 3 });
+  expect(await commit()).toEqual({ requests: 8, entries: 4 + 1 });
   await set("HOLO_FUSION_DML_WRITE_MAX_BATCH_ENTRIES", 1024);
   await set("HOLO_FUSION_DML_WRITE_MAX_BATCH_BYTES", 1024);
   expect((await commit()).requests).toBe(6);
   await set("HOLO_FUSION_DML_WRITE_MAX_BATCH_BYTES", 1048576);
   await set("HOLO_RANGE_WRITE_BATCH_TARGET", 4);
-  expect(await commit()).toEqual({ requests: 2, entries: usual.entries + 5 });
+  expect(await commit()).toEqual({ requests: 2, entries: 6 + 1 });
   await set("HOLO_RANGE_WRITE_BATCH_TARGET", 1024);
   await set("HOLO_RANGE_WRITE_BATCH_MAX_BYTES", 1024);
-  expect(await commit()).toEqual({ requests: 2, entries: usual.entries + 2 });
+  expect(await commit()).toEqual({ requests: 2, entries: 3 + 1 });
 });
 
 test("write requests to one node follow each other, or go together, as deep as the knob says", async () => {

@@ -136,11 +136,12 @@ export function checkCommit(
   store: Store,
   request: CommitRequest,
   outcomes: KnownOutcomes,
+  makeWay?: MakeWay,
 ): Verdict | undefined {
   return (
     checkReads(store, request, request.readSpans, outcomes) ??
     checkExpected(store, request.expected, outcomes) ??
-    checkWrites(store, request, request.writes)
+    checkWrites(store, request, request.writes, makeWay)
   );
 }
 
@@ -256,6 +257,7 @@ export function checkWrites(
   store: Store,
   writer: Writer,
   writes: readonly CommitWrite[],
+  makeWay?: MakeWay,
 ): Verdict | undefined {
   const { readTimestamp, transaction } = writer;
   const hasIntents = hasIntentsAmong(store, writes);
@@ -291,8 +293,12 @@ export function checkWrites(
       return { kind: "conflict", after: "write", key, timestamp: newest.timestamp };
     }
   }
-  return hasIntents ? intentsOnKeys(store, writes, transaction?.id) : undefined;
+  const met = hasIntents ? intentsOnKeys(store, writes, transaction?.id) : undefined;
+  return met === undefined || makeWay?.(met, writer) === true ? undefined : met;
 }
+
+/** Asked when nothing but these intents on its keys stops a writer. See GatheredCleanUp. */
+type MakeWay = (met: IntentsResponse, writer: Writer) => boolean;
 
 const finished: Verdict = { kind: "finished" };
 

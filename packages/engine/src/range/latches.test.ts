@@ -16,6 +16,7 @@ function claim(writes: string, ...reads: string[]): Required<Omit<LatchSpans, "b
     writeSpans: isSpan ? [span(writes)] : [],
     readSpans: reads.map(span),
     stopsReaders: false,
+    keepsBounds: false,
   };
 }
 

@@ -27,6 +27,8 @@ export interface LatchSpans {
   readonly readSpans?: readonly Span[];
   /** Once the request is evaluated, it blocks all readers of what it writes, whatever their timestamp. */
   readonly stopsReaders?: boolean;
+  /** It conflicts with those that stop readers, whatever their keys: they are the ones that take keys away from the range. */
+  readonly keepsBounds?: boolean;
   /** Whether the request need not wait for an earlier one that is in the log already. */
   readonly buildsOn?: ((earlier: PendingCommit) => boolean) | undefined;
 }
@@ -40,6 +42,7 @@ export class Latch {
   readonly writeKeys: readonly Uint8Array[];
   readonly writeSpans: readonly Span[];
   readonly stopsReaders: boolean;
+  readonly keepsBounds: boolean;
   /** Set once a small commit is proposed. */
   pending: PendingCommit | undefined;
   #readSpans: readonly Span[];
@@ -57,7 +60,9 @@ export class Latch {
     writeSpans = none,
     readSpans = none,
     stopsReaders = false,
+    keepsBounds = false,
   }: LatchSpans) {
+    this.keepsBounds = keepsBounds;
     this.stopsReaders = stopsReaders;
     this.writeKeys = writeKeys;
     this.writeSpans = writeSpans;
@@ -156,7 +161,9 @@ export class Latches {
   acquire(spans: LatchSpans): Latch {
     const latch = new Latch(spans);
     for (const earlier of this.#latches) {
-      if (writesMeet(latch, earlier) || readsMeetWrites(latch.readSpans, earlier)) {
+      if (latch.keepsBounds || earlier.keepsBounds) {
+        if (latch.stopsReaders || earlier.stopsReaders) latch.blockOn(earlier, "writes");
+      } else if (writesMeet(latch, earlier) || readsMeetWrites(latch.readSpans, earlier)) {
         const { pending } = earlier;
         if (pending !== undefined && spans.buildsOn?.(pending) === true) continue;
         latch.blockOn(earlier, "writes");

@@ -3,6 +3,7 @@ import { compareBytes, keyString } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { tableIdOf } from "#base/keys.ts";
 import { findWrite, type KeyWrite } from "#storage/write-batch.ts";
+import { ExpiringMap } from "./expiring-map.ts";
 import { isTableLock } from "./lock-owner.ts";
 import type { LockOwner, LockRecord, LockStrength } from "./lock-owner.ts";
 import { OwnedKeys } from "./owned-keys.ts";
@@ -80,6 +81,8 @@ export function excludes(a: LockStrength, b: LockStrength): boolean {
 
 /** Most keys with locks, in all ranges of a node. Beyond this, locks are granted but not recorded. */
 const keysMax = 1_000_000;
+/** Most keys whose waits are counted, in each of two generations. */
+const waitedKeysMax = 1_024;
 /** Most blocking transactions that are listed. */
 export const blockersMax = 16;
 /** Most blocked keys of a commit that are listed. */
@@ -107,6 +110,8 @@ export class LockTable {
   readonly #owned = new Map<string, OwnedKeys>();
   /** Names of keys with a table lock, or with transactions that waited for one. */
   readonly #tableKeys = new Set<string>();
+  /** By the name of the key. */
+  readonly #waits = new ExpiringMap<number>(waitedKeysMax);
   readonly #keysMax: number;
 
   constructor(keysMaximum = keysMax) {
@@ -126,6 +131,16 @@ export class LockTable {
   /** Whether the key is held or waited for. */
   has(key: Uint8Array): boolean {
     return this.#keys.size > 0 && this.#keys.has(keyString(key));
+  }
+
+  /** How often the key was waited for, since it last went without that for a turn of the generations. */
+  waitsAt(key: Uint8Array): number {
+    return this.#waits.count === 0 ? 0 : (this.#waits.get(keyString(key)) ?? 0);
+  }
+
+  /** Call it periodically. */
+  turn(): void {
+    this.#waits.turn();
   }
 
   /** Takes the lock and returns true if nobody is in the way. Otherwise changes nothing. */
@@ -160,6 +175,7 @@ export class LockTable {
     const { owner, strength, savepoints, takesPending } = place;
     const { key, queue } = entry;
     const sinceMs = nowMs;
+    this.#waits.set(name, (this.#waits.get(name) ?? 0) + 1);
     queue.push({ key, owner, strength, savepoints, takesPending, by, sinceMs, go, pauses: 0 });
     if (isTableLock(place.strength)) this.#tableKeys.add(name);
     this.#own(by, name, savepoints);

@@ -24,6 +24,8 @@ export const commitTagBytes = transactionTagBytes;
  *
  *   prewrite (each range) ─→ refresh what was read ─→ end (at the anchor) ─→ resolve (each) ─→ forget
  *
+ * A small one lays no intents in the anchor's range. A `commit` there that `decides` takes the place of refresh and end.
+ *
  * A request that finds one of its intents in between asks the anchor with `push` and then resolves the
  * intent.
  *
@@ -191,6 +193,19 @@ export interface CommitRequest {
   readonly mayCommitAt?: ((timestamp: Timestamp) => boolean) | undefined;
   /** It is `tooLate` unless these precede it. They do not travel either, so this goes with `mayCommitAt`. */
   readonly dependencies?: readonly PendingCommit[] | undefined;
+  /** From cluster version 11 on. The first of the writes is the anchor key, and all intents are below `startTimestamp`. */
+  readonly decides?: Decision | undefined;
+}
+
+/**
+ * Makes a commit the end of a transaction that has intents in other ranges: its log entry also writes the record. It is `tooLate` from
+ * the expiration on, and under a lease that began after its `startTimestamp`.
+ */
+export interface Decision {
+  readonly transactionId: TransactionId;
+  readonly expiration: Timestamp;
+  /** As in EndRequest. */
+  readonly writtenSpans: readonly Span[];
 }
 
 /**
@@ -398,7 +413,7 @@ export interface FoundRow {
 
 /**
  * `isCertain`: the leaseholder chose the timestamp, and no acknowledged write in its range is above it. False
- * while the range has intents, because their transactions may have committed above its clock.
+ * while the range has intents that are not gathered, because their transactions may have committed above its clock.
  */
 export interface GetResponse {
   readonly kind: "values";

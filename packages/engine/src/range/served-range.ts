@@ -13,6 +13,7 @@ import type { CommandPlace } from "./command.ts";
 import { ConflictHistory } from "./conflict-history.ts";
 import type { Verdict } from "./evaluate.ts";
 import { FinishedTransactions } from "./finished-transactions.ts";
+import { GatheredCleanUp } from "./gathered-clean-up.ts";
 import { clockOffsetMsMax, type HlcClock } from "./hlc-clock.ts";
 import { Latches } from "./latches.ts";
 import type { Lease } from "./lease.ts";
@@ -88,6 +89,7 @@ export class ServingMemory {
     this.recent.turn();
     this.finished.turn();
     this.ahead.turn();
+    this.locks.turn();
   }
 }
 
@@ -133,6 +135,7 @@ export class ServedRange {
   readonly figures: Readonly<ServedFigures>;
   readonly #figures: ServedFigures = { ...nothingServed };
   readonly latches = new Latches();
+  readonly cleanUp: GatheredCleanUp = new GatheredCleanUp(this);
   readonly recent: RecentCommits;
   readonly finished: FinishedTransactions;
   readonly locks: LockTable;
@@ -197,11 +200,12 @@ export class ServedRange {
     return span !== undefined && containsSpan(span, inner);
   }
 
-  /** False if the range certainly has no intents. */
+  /** False if the range certainly has no intents that could be committed above this node's clock. */
   get hasIntents(): boolean {
     const { store } = this.node;
     const span = this.replica.descriptor?.span;
-    return span !== undefined && store.mayHaveIntents(span);
+    if (span === undefined || store.intentCount === 0) return false;
+    return this.cleanUp.hasIntentsBesides(span) ?? store.mayHaveIntents(span);
   }
 
   /** Returns an answer if others have locked keys of a writer; undefined if it may write. */

@@ -1,10 +1,17 @@
 import type { Eventual } from "#base/and-then.ts";
+import { assert } from "#base/assert.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { Cancellation } from "#runtime/calls.ts";
 import { encodeWriteBatch, type WriteBatch } from "#storage/write-batch.ts";
-import type { CommitRequest, CommitWrite, Expectation, RangeResponse } from "./range-requests.ts";
-import { encodeLargeCommand, encodeWriteCommand } from "./command.ts";
+import type {
+  CommitRequest,
+  CommitWrite,
+  Decision,
+  Expectation,
+  RangeResponse,
+} from "./range-requests.ts";
+import { encodeLargeCommand, encodeWriteCommand, type CommandPlace } from "./command.ts";
 import {
   checkCommit,
   checkLargeCommit,
@@ -16,11 +23,12 @@ import type { Latch } from "./latches.ts";
 import { PendingCommit, type Proposer } from "./pending-commit.ts";
 import { spanOfKeys, type ServedRange } from "./served-range.ts";
 import type { QuietSpans } from "./quiet-spans.ts";
+import { writeTransactionCommand } from "./transaction-command.ts";
 import { underLatch } from "./under-latch.ts";
 
 /**
  * Commits of transactions that lie in one range. Each is checked, written in one log entry, and answered when
- * that is applied.
+ * that is applied. The same goes for the writes in the anchor's range of a small transaction across ranges; see Decision.
  *
  * - The lease must not change hands between the check of a commit and its proposal. Where there is an await
  *   in between, the term is compared.
@@ -75,18 +83,21 @@ export class ServingCommits {
     if (before !== undefined) return before;
     // Check for space only now: a repeated commit may have taken place before the disk was full.
     store.ensureSpace(request.writes);
-    if (isLargeCommit(request)) return this.#commitLarge(request, latch);
-    const batch = this.#evaluate(request, checkCommit(store, request, range.finished), latch);
+    if (request.decides === undefined && isLargeCommit(request)) {
+      return this.#commitLarge(request, latch);
+    }
+    const verdict = checkCommit(store, request, range.finished, range.cleanUp.makeWay);
+    const batch = this.#evaluate(request, verdict, latch);
     if ("kind" in batch) return batch;
-    return this.#proposeSmall(batch, latch, request.label);
+    return this.#proposeSmall(batch, latch, request);
   }
 
-  #proposeSmall(batch: WriteBatch, latch: Latch, label: string): Promise<RangeResponse> {
+  #proposeSmall(batch: WriteBatch, latch: Latch, request: CommitRequest): Promise<RangeResponse> {
     const range = this.#range;
     const { locks, replica, node } = range;
-    const encoded = encodeWriteBatch(batch);
+    range.cleanUp.goAlong();
     const countBefore = replica.proposals.count;
-    const proposed = range.propose((place) => encodeWriteCommand(place, encoded), batch);
+    const proposed = range.propose((place) => encodeCommit(place, batch, request.decides), batch);
     // A command that Raft has refused is no proposal, and later ones would not depend on it.
     if (replica.proposals.count > countBefore) {
       latch.pending = new PendingCommit(batch, this.#proposer);
@@ -97,7 +108,7 @@ export class ServingCommits {
     }
     return proposed.then((failure) => {
       latch.pending?.end(failure === undefined ? "applied" : "lost");
-      return failure ?? this.#committed(batch, label);
+      return failure ?? this.#committed(batch, request);
     });
   }
 
@@ -118,7 +129,7 @@ export class ServingCommits {
     // The checks are only valid under the lease of that time. Another leaseholder may have written since.
     if (range.replica.raft.term !== term) return range.notLeaseholder();
     const failure = range.refusal(hlc.now()) ?? (await range.propose(encode, batch));
-    return failure ?? this.#committed(batch, request.label);
+    return failure ?? this.#committed(batch, request);
   }
 
   /** Gives a commit that was checked its timestamp, or refuses it. */
@@ -140,6 +151,7 @@ export class ServingCommits {
     const timestamp = range.node.hlc.now();
     const refusal = range.refusal(timestamp);
     if (refusal !== undefined) return refusal;
+    if (!this.#mayDecideAt(timestamp, request)) return { kind: "tooLate", timestamp };
     const { notAfter, mayCommitAt } = request;
     const isInTime =
       mayCommitAt?.(timestamp) ?? (notAfter === undefined || !isBefore(notAfter, timestamp));
@@ -153,15 +165,52 @@ export class ServingCommits {
     return { timestamp, tag: request.tag, writes: request.writes };
   }
 
-  #committed(batch: WriteBatch, label: string): RangeResponse {
+  /**
+   * From the expiration on, pushes call the transaction aborted. And once a request is refused, its coordinator removes the intents. Only
+   * a node that has started again could run a copy of that request, and it would do so under a later lease.
+   */
+  #mayDecideAt(timestamp: Timestamp, { decides, startTimestamp }: CommitRequest): boolean {
+    if (decides === undefined) return true;
+    const { lease } = this.#range.replica;
+    if (lease === undefined || isBefore(startTimestamp, lease.start)) return false;
+    return isBefore(timestamp, decides.expiration);
+  }
+
+  #committed(batch: WriteBatch, { label, decides }: CommitRequest): RangeResponse {
     const range = this.#range;
     range.count("writes");
     range.count("rowsWritten", batch.writes.length);
-    const response: RangeResponse = { kind: "committed", timestamp: batch.timestamp };
+    const response = { kind: "committed", timestamp: batch.timestamp } as const;
     range.recent.remember(batch.tag, response, label);
-    range.unlock(batch.tag);
+    if (decides === undefined) {
+      range.unlock(batch.tag);
+      return response;
+    }
+    range.finished.finished(decides.transactionId, response);
+    // Its other ranges release their locks when they gather its intents, so that the next holders need not wait for those.
+    range.unlock(batch.tag, range.replica.descriptor?.span);
     return response;
   }
+}
+
+function encodeCommit(
+  place: CommandPlace,
+  batch: WriteBatch,
+  decides: Decision | undefined,
+): Uint8Array {
+  if (decides === undefined) return encodeWriteCommand(place, encodeWriteBatch(batch));
+  const [anchor] = batch.writes;
+  assert(anchor !== undefined, "a commit without writes");
+  const { transactionId, expiration, writtenSpans } = decides;
+  const commitTimestamp = batch.timestamp;
+  const record = {
+    transactionId,
+    anchorKey: anchor.key,
+    commitTimestamp,
+    expiration,
+    writtenSpans,
+  };
+  return writeTransactionCommand({ kind: "decide", ...place, record, writes: batch.writes });
 }
 
 /** A loop, because `flatMap` takes microseconds even for one span. */

@@ -7,6 +7,7 @@ import { onAbandoned, type Cancellation } from "#runtime/calls.ts";
 import type { Version } from "#storage/store-reader.ts";
 import {
   lockPlaceMs,
+  type IntentsResponse,
   type LockRequest,
   type RangeRefusal,
   type RangeResponse,
@@ -48,7 +49,7 @@ export class ServingLocks {
     if (early !== undefined) return early;
     if (conflict !== "wait") {
       // Do not lock keys that may be skipped. Whether they may be depends on the transaction's anchor.
-      const intents = this.#intentsOn(request, noPlaces);
+      const intents = this.#intentsInTheWay(request, noPlaces);
       if (intents !== undefined) return intents;
     }
     const only = keys.length === 1 ? keys[0] : undefined;
@@ -199,7 +200,7 @@ export class ServingLocks {
       });
     }
     const intents =
-      rows === undefined ? this.#intentsOn(request, skipped) : intentsInSpans(store, [rows]);
+      rows === undefined ? this.#intentsInTheWay(request, skipped) : intentsInSpans(store, [rows]);
     const committed =
       intents === undefined || rows !== undefined ? undefined : this.#beingResolved(keys);
     if (intents !== undefined && committed === undefined) return intents;
@@ -209,7 +210,9 @@ export class ServingLocks {
     let bytes = 0;
     for (const key of keys) {
       if (bytes >= bytesMax) break;
-      const newest = skipped.has(values.length) ? undefined : (committed ?? store.newest(key));
+      const newest = skipped.has(values.length)
+        ? undefined
+        : (committed ?? range.cleanUp.versionAt(key) ?? store.newest(key));
       if (newest !== undefined && isBefore(writtenAt, newest.timestamp)) {
         writtenAt = newest.timestamp;
       }
@@ -290,10 +293,16 @@ export class ServingLocks {
     return clip(tableSpan(tableId), descriptor.span);
   }
 
+  /** Gathered intents are read as the versions that they will be. */
+  #intentsInTheWay(request: LockRequest, skipped: ReadonlySet<number>): RangeResponse | undefined {
+    const found = this.#intentsOn(request, skipped);
+    return found === undefined || this.#range.cleanUp.hasAll(found) ? undefined : found;
+  }
+
   #intentsOn(
     { keys, owner }: LockRequest,
     skipped: ReadonlySet<number>,
-  ): RangeResponse | undefined {
+  ): IntentsResponse | undefined {
     const { store } = this.#range.node;
     if (store.intentCount === 0) return undefined;
     const wanted = keys.filter((_, at) => !skipped.has(at)).map((key) => ({ key }));

@@ -111,7 +111,7 @@ export class ServingPrewrites {
     const { term } = range.replica.raft;
     const verdict = isLarge
       ? await checkManyWrites(store, request, runtime.clock)
-      : checkWrites(store, request, writes);
+      : checkWrites(store, request, writes, range.cleanUp.makeWay);
     if (verdict !== undefined) return range.refuse(verdict, transaction);
     const timestamp = hlc.now();
     const refusal = this.#refuseAt(timestamp, transaction);
@@ -123,6 +123,7 @@ export class ServingPrewrites {
     // Readers at or above the timestamp wait for the latch from here on.
     latch.evaluatedAt(timestamp);
     this.#promises.written(missing, timestamp);
+    range.cleanUp.goAlong();
     const encode = (part: readonly CommitWrite[], place: CommandPlace): Uint8Array => {
       const isRun = part.length >= store.runWritesMin && knobs.clusterVersion >= 4;
       const kind = isRun ? "prewriteRun" : "prewrite";

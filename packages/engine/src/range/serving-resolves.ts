@@ -10,11 +10,14 @@ import type { QuietSpans } from "./quiet-spans.ts";
 import type { RangeRefusal, RangeResponse, ResolveRequest } from "./range-requests.ts";
 import type { ServedRange } from "./served-range.ts";
 import { ownIntent } from "./evaluate.ts";
+import { gatheredIntentsMax } from "./gathered-clean-up.ts";
 import { intentsPerCommand, writeTransactionCommand } from "./transaction-command.ts";
 import { underLatch } from "./under-latch.ts";
 
 /** Intents that are read in one go while those of one command are looked for. */
 const intentsPerLook = 50;
+/** Intents that are looked at, whoever's they are, to find the few of a small transaction. */
+const gatheredLookMax = 256;
 /** A command that resolves them takes about so many of their bytes. */
 const bytesPerCommand = 1024 * 1024;
 /** In runs they cost next to nothing, but a replica that got them by a snapshot has them one by one. */
@@ -76,11 +79,40 @@ export class ServingResolves {
     if (spans.length === 0) return { kind: "finished" };
     const { clearing } = range.node.memory;
     const resolving = { transactionId, outcome, isAwaited, refuse, signal };
-    const answer = clearing.shared(() => this.#resolveSpans(resolving, spans));
+    const answer =
+      this.#gather(resolving, spans) ?? clearing.shared(() => this.#resolveSpans(resolving, spans));
     // The next holder of a lock goes by the outcome, so it need not wait for the log. An aborted transaction may be about to
     // retry, with another id and the same locks.
     if (outcome.kind === "committed") range.unlock(transactionId, range.replica.descriptor?.span);
     return answer;
+  }
+
+  /** Undefined unless these are a few intents of a committed transaction, and nobody waits for them. */
+  #gather(resolving: Resolving, spans: readonly Span[]): Promise<RangeResponse> | undefined {
+    const { node, cleanUp } = this.#range;
+    const { transactionId, outcome, isAwaited } = resolving;
+    if (outcome.kind !== "committed" || isAwaited === true) return undefined;
+    if (spans.length > gatheredIntentsMax) return undefined;
+    const own: Intent[] = [];
+    for (const span of spans) {
+      // Promises are about keys of the system.
+      if (isSystemKey(span.start)) return undefined;
+      const { intents, last } = node.store.intentSlice(span, gatheredLookMax);
+      if (last !== undefined) return undefined;
+      for (const intent of intents) {
+        if (!equalBytes(intent.transaction.id, transactionId)) continue;
+        // One that came late will be no version.
+        if (isBefore(outcome.timestamp, intent.timestamp)) return undefined;
+        if (own.push(intent) > gatheredIntentsMax) return undefined;
+      }
+    }
+    const [first] = own;
+    if (first === undefined) return undefined;
+    this.#expectAbove(own, outcome.timestamp);
+    const applied = cleanUp.resolve(transactionId, outcome.timestamp, own);
+    if (applied === undefined) return undefined;
+    this.#noteWritten(resolving, { count: own.length, label: first.transaction.label });
+    return applied.then((failure) => failure ?? resolved);
   }
 
   /**

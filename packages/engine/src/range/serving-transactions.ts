@@ -34,6 +34,9 @@ const lookAgainMs = 500;
  * - from a later one, because it serves only above everything that this one was asked;
  * - from an earlier one, because its proposals that were not applied when the lease changed never will be.
  *
+ * The same holds for a commit that decides a transaction (Decision). Such a transaction has no intent on its anchor key and names no
+ * coordinator, so nothing ends it early.
+ *
  * A bulk insert extends its expiration with `renew`. What counts is then the expiration in the intent on its
  * anchor key, which is replicated and moves with the key. That intent also keeps the promise to readers that
  * have pushed the insert: nothing is committed below its timestamp.
@@ -178,6 +181,8 @@ export class ServingTransactions {
       if (refusal !== undefined) return refusal;
       return range.holdsKey(anchorKey) ? undefined : range.mismatch(spanOfKeys([anchorKey]));
     };
+    const gathered = refuse() === undefined ? range.cleanUp.forget(transactionId) : undefined;
+    if (gathered !== undefined) return (await gathered) ?? { kind: "forgotten" };
     // Only a split or merge that takes the record away must wait. They latch whole spans, so a key beside the anchor will do,
     // and writers of the anchor's row go on.
     const beside = keyAfter(anchorKey);
@@ -199,21 +204,26 @@ export class ServingTransactions {
     const { clock } = range.node.runtime;
     const { transaction } = request;
     const untilMs = clock.monotonicMs() + request.waitMs;
+    // A busy anchor key always has a commit under way, so the question keeps its time while it waits for those before it.
+    let askedAt: Timestamp | undefined;
     for (;;) {
       if (signal?.aborted === true) return { kind: "busy", reason: "deadline" };
       const refusal = range.refusalAtPresent();
       if (refusal !== undefined) return refusal;
-      const now = range.node.hlc.now();
+      const now = askedAt ?? range.node.hlc.now();
+      askedAt = undefined;
       if (!range.holdsKey(transaction.anchorKey)) {
         return range.mismatch(spanOfKeys([transaction.anchorKey]));
       }
-      // An `end` under way decides the transaction; a split under way moves the question to another range.
+      const outcome = this.#outcomeOf(transaction.id);
+      if (outcome?.kind === "committed") return { kind: "pushed", state: outcome };
+      // An `end` or a commit under way may decide the transaction; a split under way moves the question to another range.
       const writer = range.latches.findWriterOfKeys([transaction.anchorKey], now);
       if (writer !== undefined) {
+        askedAt = now;
         await writer.released();
         continue;
       }
-      const outcome = this.#outcomeOf(transaction.id);
       if (outcome !== undefined) return { kind: "pushed", state: outcome };
       const anchor = ownIntent(range.node.store, transaction.anchorKey, transaction.id);
       const expiration = this.#expirationOf(transaction);

@@ -1,7 +1,7 @@
 import { ByteReader, MalformedBytes } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
 import { compareBytes, equalBytes, keyAfter } from "#base/bytes.ts";
-import { isBefore, type Timestamp } from "#base/hlc.ts";
+import { isBefore, laterTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import {
   readTransactionMeta,
@@ -14,7 +14,12 @@ import {
 } from "#storage/intent.ts";
 import type { IntentRun } from "#storage/intent-runs.ts";
 import type { Apply, Store } from "#storage/store.ts";
-import { appendWrites, transactionTagBytes, type KeyWrite } from "#storage/write-batch.ts";
+import {
+  appendWrites,
+  transactionTagBytes,
+  type KeyWrite,
+  type WriteBatch,
+} from "#storage/write-batch.ts";
 import { WriteRun } from "#storage/write-run.ts";
 import type { TransactionOutcome } from "./range-requests.ts";
 import type { CommandPlace } from "./command.ts";
@@ -56,7 +61,27 @@ export type TransactionCommand = CommandPlace &
         readonly span: Span & { readonly end: Uint8Array };
       }
     | { readonly kind: "forget"; readonly transactionId: TransactionId }
+    | {
+        /** From cluster version 11 on: an `end`, and versions at its commit timestamp that never were intents. */
+        readonly kind: "decide";
+        readonly record: TransactionRecord;
+        readonly writes: readonly KeyWrite[];
+      }
+    | {
+        /** From cluster version 11 on: a `resolve` or a `forget` for each of many committed transactions. */
+        readonly kind: "cleanUp";
+        /** No key is there twice for one transaction. */
+        readonly resolves: readonly CommittedKeys[];
+        readonly forgets: readonly TransactionId[];
+      }
   );
+
+/** Keys on which a committed transaction has intents, or had. */
+export interface CommittedKeys {
+  readonly transactionId: TransactionId;
+  readonly timestamp: Timestamp;
+  readonly keys: readonly Uint8Array[];
+}
 
 /** A prewrite of many keys as it is read: its intents stay in the entry's bytes. */
 export interface RunCommand extends CommandPlace {
@@ -74,6 +99,8 @@ const kinds = {
   forget: 5,
   prewriteRun: 6,
   resolveSpan: 7,
+  decide: 8,
+  cleanUp: 9,
 } as const;
 
 /** Written after the command's format number. */
@@ -99,6 +126,19 @@ export function writeTransactionCommand(command: TransactionCommand): Uint8Array
       break;
     case "forget":
       writer.raw(command.transactionId);
+      break;
+    case "decide":
+      writer.bytes(encodeTransactionRecord(command.record)).varint(command.writes.length);
+      appendWrites(writer, command.writes);
+      break;
+    case "cleanUp":
+      writer.varint(command.resolves.length);
+      for (const { transactionId, timestamp, keys } of command.resolves) {
+        writer.raw(transactionId).timestamp(timestamp).varint(keys.length);
+        for (const key of keys) writer.bytes(key);
+      }
+      writer.varint(command.forgets.length);
+      for (const transactionId of command.forgets) writer.raw(transactionId);
       break;
   }
   return writer.view();
@@ -158,10 +198,7 @@ export function readTransactionCommand(
       };
     case kinds.resolve: {
       const decided = readOutcome(reader);
-      const keys: Uint8Array[] = [];
-      for (let count = reader.varint(); count > 0; count--) keys.push(reader.bytes());
-      if (keys.length > intentsPerCommand) throw new MalformedBytes("too many keys to resolve");
-      return { kind: "resolve", ...place, ...decided, keys };
+      return { kind: "resolve", ...place, ...decided, keys: readResolvedKeys(reader) };
     }
     case kinds.resolveSpan: {
       const decided = readOutcome(reader);
@@ -170,9 +207,34 @@ export function readTransactionCommand(
     }
     case kinds.forget:
       return { kind: "forget", ...place, transactionId: reader.raw(transactionIdBytes) };
+    case kinds.decide: {
+      const record = decodeTransactionRecord(reader.bytes());
+      return { kind: "decide", ...place, record, writes: readWrites(reader, reader.varint()) };
+    }
+    case kinds.cleanUp:
+      return readCleanUp(place, reader);
     default:
       return undefined;
   }
+}
+
+function readCleanUp(place: CommandPlace, reader: ByteReader): TransactionCommand {
+  const resolves: CommittedKeys[] = [];
+  for (let count = reader.varint(); count > 0; count--) {
+    const transactionId = reader.raw(transactionIdBytes);
+    resolves.push({ transactionId, timestamp: reader.timestamp(), keys: readResolvedKeys(reader) });
+  }
+  const forgets: TransactionId[] = [];
+  for (let count = reader.varint(); count > 0; count--)
+    forgets.push(reader.raw(transactionIdBytes));
+  return { kind: "cleanUp", ...place, resolves, forgets };
+}
+
+function readResolvedKeys(reader: ByteReader): readonly Uint8Array[] {
+  const keys: Uint8Array[] = [];
+  for (let count = reader.varint(); count > 0; count--) keys.push(reader.bytes());
+  if (keys.length > intentsPerCommand) throw new MalformedBytes("too many keys to resolve");
+  return keys;
 }
 
 function readWrites(reader: ByteReader, count: number): readonly KeyWrite[] {
@@ -188,7 +250,7 @@ function readWrites(reader: ByteReader, count: number): readonly KeyWrite[] {
 /** The changes that the command makes, and their latest timestamp. */
 export interface TransactionEffect extends Pick<
   Apply,
-  "batch" | "runBatches" | "intents" | "run" | "removedRuns"
+  "batch" | "batches" | "runBatches" | "intents" | "run" | "removedRuns"
 > {
   readonly records: NonNullable<Apply["state"]>;
   readonly timestamp: Timestamp | undefined;
@@ -231,7 +293,34 @@ export function effectOf(
     }
     case "forget":
       return { records: [recordRemoval(command.transactionId)], timestamp: undefined };
+    case "decide": {
+      const { record, writes } = command;
+      const timestamp = record.commitTimestamp;
+      const tag = record.transactionId.subarray(0, transactionTagBytes);
+      return { batch: { timestamp, tag, writes }, records: [recordWrite(record)], timestamp };
+    }
+    case "cleanUp":
+      return cleanedUp(command.resolves, command.forgets, store);
   }
+}
+
+/** A key has one intent, so it is in one of the batches at most. */
+function cleanedUp(
+  resolves: readonly CommittedKeys[],
+  forgets: readonly TransactionId[],
+  store: Store,
+): TransactionEffect {
+  const intents: IntentWrite[] = [];
+  const batches: WriteBatch[] = [];
+  let latest: Timestamp | undefined;
+  for (const { transactionId, timestamp, keys } of resolves) {
+    const outcome = { kind: "committed", timestamp } as const;
+    const effect = resolved({ transactionId, outcome }, intentsOn(store, keys), []);
+    intents.push(...(effect.intents ?? []));
+    if (effect.batch !== undefined) batches.push(effect.batch);
+    latest = laterTimestamp(latest ?? timestamp, timestamp);
+  }
+  return { intents, batches, records: forgets.map(recordRemoval), timestamp: latest };
 }
 
 /** Of these intents, those of the transaction are resolved. */
@@ -286,7 +375,7 @@ const walkedKeysMin = 8;
 
 function bytesExpected(command: TransactionCommand): number {
   let bytes = 512;
-  if (command.kind === "prewrite" || command.kind === "prewriteRun") {
+  if ("writes" in command) {
     for (const { key, value } of command.writes) bytes += key.length + (value?.length ?? 0) + 10;
   } else if (command.kind === "resolve") {
     for (const key of command.keys) bytes += key.length + 3;

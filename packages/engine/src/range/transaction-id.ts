@@ -47,6 +47,14 @@ export function withNewAttempt(id: TransactionId): TransactionId {
   return next;
 }
 
+/**
+ * For a transaction that has no intent on its anchor key. The request that commits it may outlive its coordinator, so the end of that
+ * must not count as an abort. No node has the number 0, and so no life of it ever ends.
+ */
+export function withoutCoordinator(id: TransactionId): TransactionId {
+  return Buffer.from(id).fill(0, nodeAt, attemptAt);
+}
+
 export function coordinatorOf(id: TransactionId): Coordinator {
   const view = new DataView(id.buffer, id.byteOffset, id.length);
   return {

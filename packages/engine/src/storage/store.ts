@@ -49,7 +49,8 @@ export interface Apply {
   /** Index of the entry; greater than any applied before. */
   readonly appliedIndex: number;
   readonly batch?: WriteBatch | undefined;
-  /** More versions. No key is in two batches. */
+  /** More versions, as `runBatches` are. No key is in two batches. */
+  readonly batches?: readonly WriteBatch[] | undefined;
   readonly runBatches?: readonly RunBatch[] | undefined;
   /** The intents that runs have from the first to the last key of each of these are removed. */
   readonly removedRuns?: readonly WriteRun[] | undefined;
@@ -183,17 +184,15 @@ export class Store {
   /** For small batches; use `applySliced` for large ones. */
   apply(apply: Apply): void {
     const { rangeId, appliedIndex, batch, runBatches, intents, run, removedRuns } = apply;
-    const { splitKey, state } = apply;
+    const { batches, splitKey, state } = apply;
     this.#advance(rangeId, appliedIndex);
     // In a layer of its own, a long run meets nothing.
     if (runBatches?.some((each) => this.#activeLayer().isCrowded(each, sliceWrites)) === true) {
       this.#setLayers([new OverlayLayer(), ...this.#layers]);
     }
     const layer = this.#activeLayer();
-    if (batch !== undefined) {
-      layer.add(rangeId, batch, 0, batch.writes.length);
-      this.#heads.written(batch.writes);
-    }
+    if (batch !== undefined) this.#applyBatch(layer, rangeId, batch);
+    for (const each of batches ?? none) this.#applyBatch(layer, rangeId, each);
     for (const each of runBatches ?? none) {
       layer.addRun(rangeId, each);
       this.#heads.writtenRun(each.writes);
@@ -514,6 +513,11 @@ export class Store {
       rangeId,
     );
     record.appliedIndex = appliedIndex;
+  }
+
+  #applyBatch(layer: OverlayLayer, rangeId: RangeId, batch: WriteBatch): void {
+    layer.add(rangeId, batch, 0, batch.writes.length);
+    this.#heads.written(batch.writes);
   }
 
   #applyRun(layer: OverlayLayer, whole: IntentRun): void {

@@ -1,0 +1,95 @@
+import { assert } from "#base/assert.ts";
+import { compareBytes } from "#base/bytes.ts";
+import { zeroTimestamp } from "#base/hlc.ts";
+import {
+  commitTagBytes,
+  type CommitRequest,
+  type CommitWrite,
+  type IntentsResponse,
+} from "#range/range-requests.ts";
+import type { CommitPlan, CommitResult, TransactionNode } from "./commit-plan.ts";
+import { isMoved, partsOfKeys } from "./over-ranges.ts";
+import { outcomeUnknown } from "./router.ts";
+import { lowerBound } from "./sorted-writes.ts";
+
+/** Conditions that only this node can check. */
+export type LocalChecks = Pick<CommitRequest, "mayCommitAt" | "dependencies">;
+
+/**
+ * Finds the outcome of an unanswered commit whose range has since been split. The repeated commit has a
+ * deadline that rules out executing it, so it only looks for the earlier one. A part of its writes is enough
+ * for that.
+ */
+export async function findEarlier(
+  node: TransactionNode,
+  plan: CommitPlan,
+): Promise<CommitResult | { readonly kind: "moved" }> {
+  const { router } = node;
+  for (;;) {
+    const [part] = await partsOfKeys(router, plan.writes, ({ key }) => key);
+    assert(part !== undefined, "a commit without writes");
+    const inquiry: CommitRequest = {
+      ...commitRequest(plan),
+      readSpans: [],
+      expected: [],
+      writes: part.items,
+      isRepeated: true,
+      notAfter: zeroTimestamp,
+    };
+    const { signal } = plan;
+    const answer = await router
+      .execute(firstWrite(part.items).key, inquiry, { untilSent: signal })
+      .catch(() => {
+        throw outcomeUnknown();
+      });
+    if (isMoved(answer)) continue;
+    switch (answer.kind) {
+      case "committed":
+      case "keyExists":
+      case "conflict":
+        return answer;
+      case "tooLate":
+      case "intents":
+      case "blocked":
+        // It did not take place, and can no longer.
+        return { kind: "moved" };
+      default:
+        throw outcomeUnknown();
+    }
+  }
+}
+
+export function commitRequest(plan: CommitPlan, local?: LocalChecks): CommitRequest {
+  return {
+    kind: "commit",
+    tag: plan.id.subarray(0, commitTagBytes),
+    startTimestamp: plan.startTimestamp,
+    readTimestamp: plan.readTimestamp,
+    readSpans: plan.readSpans,
+    expected: plan.expected,
+    writes: plan.writes,
+    deadline: plan.startTimestamp,
+    isRepeated: false,
+    label: plan.label,
+    notAfter: local === undefined ? plan.guard?.until : zeroTimestamp,
+    mayCommitAt: local?.mayCommitAt,
+    dependencies: local?.dependencies,
+  };
+}
+
+/**
+ * Whether all intents in the way are on keys that the transaction only read. A single request cannot commit
+ * below a running bulk insert; a commit across ranges can.
+ */
+export function onlyReads({ writes }: CommitPlan, { intents }: IntentsResponse): boolean {
+  return !intents.some(({ key }) => {
+    const write = writes[lowerBound(writes, key)];
+    return write !== undefined && compareBytes(write.key, key) === 0;
+  });
+}
+
+export function firstWrite(writes: readonly CommitWrite[]): CommitWrite {
+  const [first] = writes;
+  assert(first !== undefined, "a commit without writes");
+  return first;
+}
