@@ -10,7 +10,7 @@ import { merging } from "./sim-merges.ts";
 import { moves } from "./sim-moves.ts";
 import { SimRangesCheck } from "./sim-ranges-check.ts";
 import { SimReshapings } from "./sim-reshaping.ts";
-import { splitsAt } from "./sim-splits.ts";
+import { splitHotKeys, splitsAt } from "./sim-splits.ts";
 import { SimTrace } from "./sim-trace.ts";
 import { SimWorkload } from "./sim-workload.ts";
 
@@ -74,6 +74,7 @@ class SimRun {
   /** Of every second seed. */
   readonly #damage: SimDamage | undefined;
   readonly #ranges: SimRangesCheck;
+  readonly #wideShare: number;
   readonly #problems: string[] = [];
 
   constructor(options: SimRunOptions) {
@@ -114,6 +115,7 @@ class SimRun {
         }
       },
     });
+    this.#wideShare = new SimRandom(seed, "wide").pick([0, 0.3, 0.7]);
     const keyCount = random.pick([4, 12, 30]);
     const locks = options.locks ?? seed % 2 === 1;
     this.#workload = new SimWorkload(this.#cluster, random.fork("workload"), this.#trace, {
@@ -123,6 +125,7 @@ class SimRun {
       pauseMs: random.pick([20, 60, 120]),
       locks,
       burstShare: locks ? new SimRandom(seed, "bursts").pick([0, 0.3]) : 0,
+      wideShare: this.#wideShare,
       aheadShare: new SimRandom(seed, "ahead").pick([0, 0.05, 0.2]),
     });
     const losesFolder = failsDisks && new SimRandom(seed, "lost folder").chance(0.3);
@@ -177,6 +180,7 @@ class SimRun {
     let recoveryMs = 0;
     try {
       await this.#cluster.bootstrap(nodes);
+      if (this.#wideShare > 0) await splitHotKeys(this.#cluster);
       this.#workload.start();
       this.#faults.start();
       this.#reshapings.start();

@@ -1,3 +1,4 @@
+import type { SimCluster } from "./sim-cluster.ts";
 import type { Reshaping } from "./sim-reshaping.ts";
 import { encodeKey } from "./sim-store-history.ts";
 
@@ -17,4 +18,10 @@ export function splitsAt(keyCount: number): Reshaping {
       return `${key}: ${outcome.value.left.rangeId}, ${outcome.value.right.rangeId}`;
     },
   };
+}
+
+/** Random splits seldom come between the hot keys, so transactions across ranges would seldom meet. */
+export async function splitHotKeys(cluster: SimCluster): Promise<void> {
+  const { splits } = cluster.node(1).running.cluster;
+  for (const key of ["k01", "k02"]) await cluster.time.run(splits.splitAt(encodeKey(key)));
 }

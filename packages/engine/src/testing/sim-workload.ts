@@ -1,24 +1,11 @@
 import { isSqlError } from "#base/errors.ts";
 import { addMs, showTimestamp } from "#base/hlc.ts";
 import { wholeSpan } from "#base/keys.ts";
-import type {
-  Isolation,
-  KvTransaction,
-  LockedKeys,
-  LockOptions,
-  LockStrength,
-  ScanChunk,
-} from "#kv/api.ts";
+import type { KvTransaction, LockedKeys, LockOptions, ScanChunk } from "#kv/api.ts";
 import type { SimRandom } from "#runtime/sim/sim-random.ts";
-import type {
-  KeyName,
-  LockedKeyRecord,
-  OutcomeRecord,
-  ReadRecord,
-  TransactionRecord,
-  Value,
-} from "./kv-history.ts";
+import type { KeyName, OutcomeRecord, TransactionRecord, Value } from "./kv-history.ts";
 import type { SimCluster, SimNode } from "./sim-cluster.ts";
+import { Recorder } from "./sim-recorder.ts";
 import { decodeKey, encodeKey, workloadTable } from "./sim-store-history.ts";
 import type { SimTrace } from "./sim-trace.ts";
 import { rowsOf, wholeRows } from "./text-extractor.ts";
@@ -34,6 +21,8 @@ export interface WorkloadOptions {
   readonly aheadShare: number;
   /** How often a client sends several updates of the hottest keys at once, as a fraction. It takes `locks`. */
   readonly burstShare?: number;
+  /** How many transactions begin by reading several keys and changing most of them, as a fraction. */
+  readonly wideShare?: number;
 }
 
 /** A node that took this long over one step, with nothing wrong with it, has hung. */
@@ -43,6 +32,7 @@ const isolations = ["serializable", "repeatableRead", "readCommitted"] as const;
 /** Of the steps of a transaction: those before it read. */
 const firstWriteKind = 5;
 const strengths = ["keyShare", "share", "noKeyUpdate", "update"] as const;
+const asUpdate = { strength: "noKeyUpdate", conflict: "wait", timeoutMs: 2_000 } as const;
 
 /** Thrown to a client whose node died: it never hears of its request again. */
 class NodeDied extends Error {
@@ -182,16 +172,31 @@ export class SimWorkload {
     let transaction: KvTransaction | undefined;
     let isCommitting = false;
     try {
-      const { locks, aheadShare } = this.#options;
+      const { locks, aheadShare, wideShare = 0 } = this.#options;
       const writesAhead = !isInBurst && aheadShare > 0 && random.chance(aheadShare);
       if (locks) record.isolation = random.pick(isolations);
       const { isolation, number } = record;
       transaction = node.running.kv.begin({ label: `transaction ${number}`, isolation });
-      if (isInBurst && !this.#isHurrying) {
-        const options = { strength: "noKeyUpdate", conflict: "wait", timeoutMs: 2_000 } as const;
-        await this.#lockKeys(node, transaction, record, { names: ["k00"], options, random });
+      const isWide = wideShare > 0 && random.chance(wideShare);
+      const firstKeys = new Set<KeyName>(isInBurst ? ["k00"] : []);
+      for (let count = isWide ? 3 + random.integer(3) : 0; count > 0; count--)
+        firstKeys.add(this.#pickKey(random));
+      for (const key of this.#isHurrying ? [] : [...firstKeys].sort()) {
+        if (locks)
+          await this.#lockKeys(node, transaction, record, {
+            names: [key],
+            options: asUpdate,
+            random,
+          });
+        else {
+          const own = record.own();
+          const value = textOf(await this.#wait(node, transaction.get(encodeKey(key))));
+          record.reads.push({ kind: "get", key, value, own });
+          if (random.chance(0.6)) transaction.put(encodeKey(key), record.nextValue(key));
+        }
       }
-      for (let steps = isInBurst ? random.integer(2) : 1 + random.integer(4); steps > 0; steps--) {
+      const isShort = isInBurst || isWide;
+      for (let steps = isShort ? random.integer(2) : 1 + random.integer(4); steps > 0; steps--) {
         if (isolation === "readCommitted" && random.chance(0.7)) {
           record.endStatement(transaction);
           transaction.beginStatement();
@@ -498,61 +503,6 @@ export class SimWorkload {
       inserts,
       outcome,
     });
-  }
-}
-
-/** What is known of a transaction while it runs. */
-class Recorder {
-  readonly number: number;
-  readonly node: number;
-  readonly startedAtMs: number;
-  isolation: Isolation = "serializable";
-  readonly reads: ReadRecord[] = [];
-  readonly locked = new Map<KeyName, LockedKeyRecord>();
-  writes = new Map<KeyName, Value>();
-  inserts = new Set<KeyName>();
-  /** Keys whose writes the transaction does not see any more. */
-  readonly ahead = new Set<KeyName>();
-  #valueCount = 0;
-  #readsDone = 0;
-
-  constructor(number: number, node: number, startedAtMs: number) {
-    this.number = number;
-    this.node = node;
-    this.startedAtMs = startedAtMs;
-  }
-
-  /** What was read since the last one was read at the present snapshot. */
-  endStatement({ readTimestamp }: KvTransaction): void {
-    if (this.isolation !== "readCommitted") return;
-    for (; this.#readsDone < this.reads.length; this.#readsDone++) {
-      const read = this.reads[this.#readsDone];
-      if (read !== undefined) this.reads[this.#readsDone] = { ...read, snapshot: readTimestamp };
-    }
-  }
-
-  /** The first lock of a key counts, and the first that keeps others from changing it. */
-  lock(key: KeyName, strength: LockStrength, { readTimestamp }: KvTransaction): void {
-    const mayChange = strength === "keyShare";
-    const known = this.locked.get(key);
-    if (readTimestamp === undefined || (known !== undefined && mayChange >= known.mayChange))
-      return;
-    this.locked.set(key, { since: readTimestamp, mayChange });
-  }
-
-  own(): ReadonlyMap<KeyName, Value> {
-    return new Map([...this.writes].filter(([key]) => !this.ahead.has(key)));
-  }
-
-  write(key: KeyName, value: Value): void {
-    this.writes.set(key, value);
-  }
-
-  /** A value that nobody else writes, noted as this transaction's write. */
-  nextValue(key: KeyName): Uint8Array {
-    const value = `v${this.number}.${this.#valueCount++}`;
-    this.write(key, value);
-    return Buffer.from(value);
   }
 }
 
