@@ -212,6 +212,14 @@ export const works: readonly Work[] = [
     measure: load("queue"),
   },
   {
+    name: "tpcb-ranges",
+    lines: [{ name: "pgbench tpcb-like, scale 10, in several ranges", unit: "tps", ratioMin: 0.7 }],
+    beside: "sync",
+    // The accounts outgrow a range, which is split among them. So the tellers and the branches lie apart.
+    prepare: (target) => seedTpcb(target, 10),
+    measure: load("tpcb"),
+  },
+  {
     name: "moved",
     lines: [
       { name: "prepared point select, half served by another node", unit: "tps", ratioMin: 0.7 },

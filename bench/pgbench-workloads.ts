@@ -40,7 +40,7 @@ export async function seedOrders(target: Target, rows: number): Promise<number> 
 }
 
 /** The tables of `pgbench -i`, in transactions of a size that HoloFusion allows. */
-export async function seedTpcb(target: Target): Promise<void> {
+export async function seedTpcb(target: Target, scale = 1): Promise<void> {
   await inSession(target, async (client) => {
     for (const text of [
       "DROP TABLE IF EXISTS pgbench_accounts, pgbench_branches, pgbench_history, pgbench_tellers",
@@ -48,12 +48,15 @@ export async function seedTpcb(target: Target): Promise<void> {
       "CREATE TABLE pgbench_tellers (tid int PRIMARY KEY, bid int, tbalance int, filler char(84))",
       "CREATE TABLE pgbench_accounts (aid int PRIMARY KEY, bid int, abalance int, filler char(84))",
       "CREATE TABLE pgbench_branches (bid int PRIMARY KEY, bbalance int, filler char(88))",
-      "INSERT INTO pgbench_branches VALUES (1, 0)",
-      "INSERT INTO pgbench_tellers SELECT g, 1, 0 FROM generate_series(1, 10) AS g",
-      "INSERT INTO pgbench_accounts SELECT g, 1, 0, '' FROM generate_series(1, 50000) AS g",
-      "INSERT INTO pgbench_accounts SELECT g, 1, 0, '' FROM generate_series(50001, 100000) AS g",
+      `INSERT INTO pgbench_branches SELECT g, 0 FROM generate_series(1, ${scale}) AS g`,
+      `INSERT INTO pgbench_tellers SELECT g, (g - 1) / 10 + 1, 0 FROM generate_series(1, ${10 * scale}) AS g`,
     ]) {
       await client.query(text);
+    }
+    for (let last = 50_000; last <= scale * 100_000; last += 50_000) {
+      await client.query(
+        `INSERT INTO pgbench_accounts SELECT g, (g - 1) / 100000 + 1, 0, '' FROM generate_series(${last - 49_999}, ${last}) AS g`,
+      );
     }
   });
 }
