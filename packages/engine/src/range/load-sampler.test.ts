@@ -28,6 +28,19 @@ function commit(...keys: readonly Uint8Array[]): RangeRequest {
   };
 }
 
+function prewrite(...keys: readonly Uint8Array[]): RangeRequest {
+  const time = { wallMs: 1, logical: 0 };
+  const id = new Uint8Array(16);
+  return {
+    kind: "prewrite",
+    transaction: { id, anchorKey: key(0), startTimestamp: time, expiration: time, label: "" },
+    readTimestamp: time,
+    writes: keys.map((written) => ({ key: written, value: written, mustBeAbsent: false })),
+    deadline: time,
+    isRepeated: false,
+  };
+}
+
 /** So many seconds of a steady load. */
 function load(
   sampler: LoadSampler,
@@ -143,21 +156,24 @@ test("a sample does not keep its request in memory", () => {
   expect(sampler.divide()?.key.buffer.byteLength).toBeLessThan(request.length);
 });
 
-test("no split is made through the rows that commits change together", () => {
-  /** Each transaction reads a row six times, and writes these. */
-  const divisionOf = (writtenAt: (row: number) => readonly number[]) => {
-    const sampler = new LoadSampler(7);
-    for (let n = 0; n < 10_000; n++) {
-      const row = (n * 7_919) % 1_000;
-      for (let read = 0; read < 6; read++) sampler.note(get(key(row)));
-      sampler.note(commit(...writtenAt(row).map(key)));
-    }
-    sampler.turn(1_000);
-    return sampler.divide();
-  };
-  expect(divisionOf((row) => [row, 1_000])).toBeUndefined();
-  expect(divisionOf((row) => [row, row + 1])?.kind).toBe("key");
-  // Two groups of tables that no transaction joins are divided between them.
-  const between = divisionOf((row) => (row < 400 ? [0, 399] : [400, 999]));
-  expect(between?.key).toEqual(key(400));
-});
+test.each([commit, prewrite])(
+  "no split is made through the rows that requests change together (%o)",
+  (writing) => {
+    /** Each transaction reads a row six times, and writes these. */
+    const divisionOf = (writtenAt: (row: number) => readonly number[]) => {
+      const sampler = new LoadSampler(7);
+      for (let n = 0; n < 10_000; n++) {
+        const row = (n * 7_919) % 1_000;
+        for (let read = 0; read < 6; read++) sampler.note(get(key(row)));
+        sampler.note(writing(...writtenAt(row).map(key)));
+      }
+      sampler.turn(1_000);
+      return sampler.divide();
+    };
+    expect(divisionOf((row) => [row, 1_000])).toBeUndefined();
+    expect(divisionOf((row) => [row, row + 1])?.kind).toBe("key");
+    // Two groups of tables that no transaction joins are divided between them.
+    const between = divisionOf((row) => (row < 400 ? [0, 399] : [400, 999]));
+    expect(between?.key).toEqual(key(400));
+  },
+);

@@ -27,7 +27,7 @@ export type LoadDivision =
 
 interface Sample {
   readonly key: Uint8Array;
-  /** Of a commit with several writes: the first and the last. */
+  /** Of a commit or prewrite with several writes: the first and the last. */
   readonly written: { readonly first: Uint8Array; readonly last: Uint8Array } | undefined;
 }
 
@@ -127,7 +127,7 @@ export class LoadSampler {
     return { kind: "hotKey", key: hot.key, fraction: hot.run / count };
   }
 
-  /** The commits that a split at this key would make ones across ranges. */
+  /** The commits that a split at this key would spread over one more range. */
   #countCut(key: Uint8Array): number {
     return this.#samples.filter(
       ({ written }) =>
@@ -189,7 +189,9 @@ export class LoadSampler {
 }
 
 function writtenBy(request: RangeRequest): Sample["written"] {
-  if (request.kind !== "commit") return undefined;
+  if (request.kind !== "commit" && request.kind !== "prewrite") return undefined;
+  // The chunks of a load are large enough to be divided.
+  if ("run" in request.writes) return undefined;
   const [first, last] = [request.writes[0], request.writes.at(-1)];
   if (first === undefined || last === undefined || first === last) return undefined;
   return { first: Buffer.from(first.key), last: Buffer.from(last.key) };
