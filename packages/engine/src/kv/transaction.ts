@@ -28,6 +28,7 @@ import type {
   WrittenAhead,
   TableLockOptions,
 } from "./api.ts";
+import { checkedSince, commitBasis, type Seen } from "./commit-basis.ts";
 import { commitBytesMax, tookTooLong, tooLarge } from "./commit-errors.ts";
 import { commitDependent, commitTransaction } from "./commit.ts";
 import { commitWrittenAhead } from "./commit-across-ranges.ts";
@@ -427,7 +428,7 @@ export class Transaction implements KvTransaction {
     }
     await this.settle();
     const { signal, trace, firstAttempt } = this.#options;
-    const readTimestamp = this.#checkedSince;
+    const readTimestamp = checkedSince(this.#seen);
     return commitStreamed(this.#node, {
       id: this.#idAsBytes,
       firstTimestamp: (firstAttempt ?? this).startTimestamp,
@@ -442,7 +443,8 @@ export class Transaction implements KvTransaction {
           if (since !== undefined) this.#locks?.forgetExpected(key);
         }
       },
-      plan: (last, firstKey) => this.#commitPlan(last, () => this.#basis(firstKey, () => false)),
+      plan: (last, firstKey) =>
+        this.#commitPlan(last, () => commitBasis(this.#seen, firstKey, () => false)),
       lock: (keys, strength) => this.#lockAll(keys, strength),
     });
   }
@@ -569,32 +571,16 @@ export class Transaction implements KvTransaction {
     }
   }
 
-  /** From when on written keys must be unchanged, unless their writes say so themselves. */
-  get #checkedSince(): Timestamp | undefined {
-    return this.#isolation === "readCommitted" ? undefined : this.#snapshot.timestamp;
+  get #seen(): Seen {
+    return { isolation: this.#isolation, snapshot: this.#snapshot, locks: this.#locks };
   }
 
-  /** Locked keys are checked, because locks may have been lost; but not those that are checked as writes. */
-  #basis(
-    firstWritten: Uint8Array,
-    isChecked = (key: Uint8Array) => this.#isChecked(key),
-  ): CommitBasis {
-    const reads =
-      this.#isolation === "serializable" ? this.#snapshot.readsToCheck(firstWritten) : undefined;
-    const { expected, guard } = reads ?? this.#snapshot.watchedToCheck(firstWritten);
-    const readSpans = reads?.readSpans ?? [];
-    const locked = this.#locks?.expectations(isChecked) ?? [];
-    return {
-      readTimestamp: this.#checkedSince,
-      readSpans,
-      expected: [...expected, ...locked],
-      guard,
-    };
-  }
-
-  #isChecked(key: Uint8Array): boolean {
-    const own = this.#buffer.find(key);
-    return own !== undefined && (own.since ?? this.#checkedSince) !== undefined;
+  #basis(firstWritten: Uint8Array): CommitBasis {
+    const seen = this.#seen;
+    return commitBasis(seen, firstWritten, (key) => {
+      const own = this.#buffer.find(key);
+      return own !== undefined && (own.since ?? checkedSince(seen)) !== undefined;
+    });
   }
 
   readonly #label = (): string => {

@@ -70,10 +70,13 @@ export const toolFunctions: readonly SqlFunction[] = [
   ...usageFunctions.map(([name]) => byExecutor(name, [oid], int8)),
   ...[
     ...rowCountFunctions.map(([name]) => byExecutor(name, [oid], int8)),
-    // No session keeps counts to itself.
-    scalar("pg_stat_force_next_flush", [], voidType, () => "", { volatility: "volatile" }),
     scalar("_pg_interval_type", [oid, int4], text, intervalType, stable),
   ].map((fn) => ({ ...fn, sinceClusterVersion: 10 })),
+  {
+    // No session keeps counts to itself.
+    ...scalar("pg_stat_force_next_flush", [], voidType, () => "", { volatility: "volatile" }),
+    sinceClusterVersion: 11,
+  },
   scalar(
     "pg_describe_object",
     [oid, oid, int4],

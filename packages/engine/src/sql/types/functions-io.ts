@@ -54,6 +54,6 @@ function callableIo(type: SqlType): readonly ScalarFunction[] {
 export const callableIoFunctions: readonly ScalarFunction[] = builtinTypes
   .filter(hasCallableIo)
   .flatMap((type) => {
-    const sinceClusterVersion = type.category === "A" ? 10 : 9;
+    const sinceClusterVersion = type.category === "A" ? 11 : 9;
     return callableIo(type).map((fn) => ({ ...fn, sinceClusterVersion }));
   });
