@@ -1,9 +1,8 @@
 import { equalBytes } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
-import { indexSpan, tableSpan } from "#base/keys.ts";
 import type { KvClient } from "#kv/api.ts";
 import type { Clock } from "#runtime/ports.ts";
-import { garbageKey, garbageSpan, readGarbageKey } from "./record.ts";
+import { garbageKey, garbageSpan, readGarbageKey, spanOfGarbage } from "./record.ts";
 import type { GarbageRecord } from "./record.ts";
 import { collectStagings } from "./staging.ts";
 
@@ -47,7 +46,7 @@ export async function collectGarbage(
     const record = await firstRecord(kv, signal);
     if (record === undefined) return removed;
     if (record.indexId === undefined) await rest.forgetTable(record.tableId);
-    let left: Span | undefined = spanOf(record);
+    let left: Span | undefined = spanOfGarbage(record);
     while (left !== undefined) {
       const startMs = pace.clock.monotonicMs();
       const step = await removeSome(kv, record, left, signal);
@@ -58,7 +57,7 @@ export async function collectGarbage(
       const restMs = Math.max(pace.restMs(workedMs), workedMs * restsMin);
       await pace.clock.sleep(Math.min(restMs, restMsMax), signal);
     }
-    rest.emptied(spanOf(record));
+    rest.emptied(spanOfGarbage(record));
   }
 }
 
@@ -81,7 +80,7 @@ async function removeSome(
   signal: AbortSignal,
 ): Promise<{ readonly keyCount: number; readonly left: Span | undefined }> {
   const { tableId, indexId } = record;
-  const whole = spanOf(record);
+  const whole = spanOfGarbage(record);
   const transaction = kv.begin({ label: "garbage", signal });
   const { rows, rest } = await transaction.scan(span, { rowsMax: keysPerTransaction });
   for (const { key } of rows) transaction.remove(key);
@@ -89,8 +88,4 @@ async function removeSome(
   if (isWhole) transaction.remove(garbageKey(tableId, indexId ?? 0));
   await transaction.commit();
   return { keyCount: rows.length, left: isWhole ? undefined : (rest ?? whole) };
-}
-
-function spanOf({ tableId, indexId }: GarbageRecord): Span {
-  return indexId === undefined ? tableSpan(tableId) : indexSpan(tableId, indexId);
 }

@@ -1,6 +1,6 @@
 import { SqlError } from "#base/errors.ts";
 import { KeyReader, KeyWriter } from "#base/key-encoding.ts";
-import { catalogKey, catalogSpan, prefixSpan } from "#base/keys.ts";
+import { catalogKey, catalogSpan, indexSpan, prefixSpan, tableSpan } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
 import type { DatabaseDescriptor } from "./database.ts";
 import type { SchemaDescriptor, TableDescriptor, TableSuccessor } from "./descriptor.ts";
@@ -116,6 +116,11 @@ export interface GarbageRecord {
   readonly tableId: number;
   /** Undefined: the whole table. */
   readonly indexId: number | undefined;
+}
+
+/** The keys that are to be removed. */
+export function spanOfGarbage({ tableId, indexId }: GarbageRecord): Span {
+  return indexId === undefined ? tableSpan(tableId) : indexSpan(tableId, indexId);
 }
 
 export function readGarbageKey(key: Uint8Array): GarbageRecord {

@@ -19,7 +19,15 @@ import {
   withChanges,
   type ObjectChange,
 } from "./object-change.ts";
-import { encodeRecord, garbageKey, schemaRecordsSpan, tableKey, versionKey } from "./record.ts";
+import {
+  encodeRecord,
+  garbageKey,
+  schemaRecordsSpan,
+  spanOfGarbage,
+  tableKey,
+  versionKey,
+  type GarbageRecord,
+} from "./record.ts";
 import { countsAlike, type SequenceDescriptor } from "./sequence.ts";
 import type { CatalogSnapshot } from "./snapshot.ts";
 import { readVersion } from "./store.ts";
@@ -67,7 +75,8 @@ export class TransactionCatalog {
   /** A promise that replaces reading the catalog version. */
   #promise: QuietSpan | undefined;
   #watched: Set<number> | undefined;
-  #hasGarbage = false;
+  /** Some may have been rolled back to a savepoint. */
+  #garbage: GarbageRecord[] | undefined;
   /** In the order in which they were made. */
   #changes: ObjectChange[] | undefined;
   /** Of what lies in a database that the transaction makes or drops, and that `snapshot` does not show. */
@@ -97,7 +106,7 @@ export class TransactionCatalog {
 
   /** Whether dropped objects have left keys that must be removed after the commit. */
   get hasGarbage(): boolean {
-    return this.#hasGarbage;
+    return this.#garbage !== undefined;
   }
 
   /** The transaction has changed the schema itself. */
@@ -294,7 +303,7 @@ export class TransactionCatalog {
 
   /** Marks the keys of an index, or of the whole table, for removal after the commit. */
   addGarbage(tableId: number, indexId: number | undefined): void {
-    this.#hasGarbage = true;
+    (this.#garbage ??= []).push({ tableId, indexId });
     this.#transaction.put(garbageKey(tableId, indexId ?? 0), new Uint8Array(0));
   }
 
@@ -453,6 +462,17 @@ export class TransactionCatalog {
     const steps = [...(this.#changes ?? []), ...(this.#changesElsewhere ?? [])];
     for (const key of fencesFor(steps, this.#backfilled)) this.#transaction.remove(key);
     this.#published = { version, keys: records.map(keyOfChange) };
+    this.#leaveOutGarbage();
+  }
+
+  /** What a new table has lost again, by DROP, TRUNCATE or a rewrite, would only be written to be collected. */
+  #leaveOutGarbage(): void {
+    const unseen = (this.#garbage ?? []).filter(
+      ({ tableId, indexId }) =>
+        this.#base.findTableById(tableId) === undefined &&
+        this.#transaction.ownWrite(garbageKey(tableId, indexId ?? 0)) === true,
+    );
+    if (unseen.length > 0) this.#transaction.leaveOut(unseen.map(spanOfGarbage));
   }
 }
 

@@ -384,6 +384,12 @@ export interface KvTransaction {
   overrule(span: Span): void;
 
   /**
+   * The commit need not make the writes inside these spans, which no other transaction will ever read. Reads still see them. Call it
+   * at most once, when no savepoint is returned to any more.
+   */
+  leaveOut(spans: readonly Span[]): void;
+
+  /**
    * Uses the promise instead of reading its span. The snapshot must lie within the promise; beyond its end,
    * the span is validated.
    */

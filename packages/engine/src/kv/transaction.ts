@@ -43,7 +43,7 @@ import { Spool } from "./spill/spool.ts";
 import { writeOverheadBytes, WriteStack } from "./spill/write-stack.ts";
 import { TransactionLocks } from "./transaction-locks.ts";
 import { TransactionSnapshot } from "./transaction-snapshot.ts";
-import { groupsOf, WriteAhead } from "./write-ahead.ts";
+import { groupsOf, WriteAhead, type WriteAheadOptions } from "./write-ahead.ts";
 
 const labelLengthMax = 200;
 /** Nobody would see the deadlock if the holder of a lock waited for the intents that were written ahead. */
@@ -234,6 +234,11 @@ export class Transaction implements KvTransaction {
     this.#buffer.overrule(span);
   }
 
+  leaveOut(spans: readonly Span[]): void {
+    this.#expectOpen();
+    this.#buffer.leaveOut(spans);
+  }
+
   relyOn(promise: QuietSpan): void {
     this.#expectOpen();
     this.#snapshot.relyOn(promise);
@@ -342,15 +347,7 @@ export class Transaction implements KvTransaction {
     this.#expectWritable("write");
     const groups = "start" in what ? groupsOf(this.#buffer.take(what)) : what;
     if (groups.length === 0) return { kind: "laid" };
-    const { signal, trace, firstAttempt } = this.#options;
-    this.#ahead ??= new WriteAhead(this.#node, {
-      id: this.#idAsBytes,
-      firstTimestamp: (firstAttempt ?? this).startTimestamp,
-      label: this.#label(),
-      signal,
-      trace,
-    });
-    const ahead = this.#ahead;
+    const ahead = (this.#ahead ??= new WriteAhead(this.#node, this.#asWriter(this.#label())));
     // Under READ COMMITTED, buffered writes say for themselves since when their keys must be unchanged.
     const isSnapshotChecked = this.#isolation !== "readCommitted" || !("start" in what);
     const laid = await ahead.lay(groups, isSnapshotChecked ? this.#snapshot.timestamp : undefined);
@@ -360,8 +357,8 @@ export class Transaction implements KvTransaction {
       case "keyExists": {
         // Report the existing key only if the snapshot is still valid.
         const to = this.#node.hlc.now();
-        const label = this.#label();
-        const options = { to, holds: undefined, own: this.#idBytes, label, signal };
+        const { signal } = this.#options;
+        const options = { to, holds: undefined, own: this.#idBytes, label: this.#label(), signal };
         const changed = await refreshBasis(this.#node, this.#basis(laid.key), options);
         if (changed !== undefined) throw this.#snapshot.conflict(changed);
         return laid;
@@ -427,14 +424,9 @@ export class Transaction implements KvTransaction {
       throw tooLarge(writes.bytes);
     }
     await this.settle();
-    const { signal, trace, firstAttempt } = this.#options;
     const readTimestamp = checkedSince(this.#seen);
     return commitStreamed(this.#node, {
-      id: this.#idAsBytes,
-      firstTimestamp: (firstAttempt ?? this).startTimestamp,
-      label: this.#writers.text(this.#label()),
-      signal,
-      trace,
+      ...this.#asWriter(this.#writers.text(this.#label())),
       writes,
       keptCountMax: (this.#options.writeMemoryBytesMax ?? Infinity) / writeOverheadBytes,
       readTimestamp,
@@ -533,6 +525,12 @@ export class Transaction implements KvTransaction {
       this.#locks = new TransactionLocks(this.#node, transaction, this.#searchTime, this.#options);
     }
     return this.#locks;
+  }
+
+  #asWriter(label: string): WriteAheadOptions {
+    const { signal, trace, firstAttempt } = this.#options;
+    const firstTimestamp = (firstAttempt ?? this).startTimestamp;
+    return { id: this.#idAsBytes, firstTimestamp, label, signal, trace };
   }
 
   #wholePlan(): CommitPlan {

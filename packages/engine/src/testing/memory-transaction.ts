@@ -226,6 +226,9 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
     this.#overruled.push(spanText(span));
   }
 
+  /** Here all writes are made. */
+  leaveOut(): void {}
+
   relyOn(): void {
     throw new Error("no promise is made here");
   }

@@ -34,8 +34,8 @@ export interface StreamedTransaction extends WriteAheadOptions, Pick<CommitPlan,
 }
 
 /**
- * Commits a transaction whose writes lie in layers, or are too many for one request. Unless they are few after all, they go to their ranges in key order, as those of
- * a bulk insert do, and readers ignore them meanwhile.
+ * Commits a transaction whose writes lie in layers, or are too many for one request. Unless they are few after all,
+ * they go to their ranges in key order, as those of a bulk insert do, and readers ignore them meanwhile.
  *
  * - The catalog's keys go last. Every statement of the cluster would meet an intent there.
  * - Where others hold a lock for long, it removes its intents, waits for the lock, and begins again. So nobody waits for
@@ -46,9 +46,9 @@ export async function commitStreamed(
   transaction: StreamedTransaction,
 ): Promise<CommitResult> {
   const { writes, signal, label } = transaction;
-  const isFew = writes.count <= transaction.keptCountMax && writes.totalBytes <= commitBytesMax;
+  const isFew = fitsOneRequest(node, transaction);
   const last = await gather(node, transaction, isFew ? wholeSpan : systemSpan);
-  const firstKey = isFew ? undefined : writes.walk(tablesSpan).next()?.key;
+  const firstKey = isFew ? undefined : writes.walkToCommit(tablesSpan).next()?.key;
   if (firstKey === undefined) {
     return commitTransaction(node, transaction.plan(last, last[0]?.key ?? keyMin));
   }
@@ -80,6 +80,19 @@ export async function commitStreamed(
   }
 }
 
+function fitsOneRequest(node: TransactionNode, transaction: StreamedTransaction): boolean {
+  const { writes, keptCountMax } = transaction;
+  if (writes.count <= keptCountMax && writes.totalBytes <= commitBytesMax) return true;
+  // Most of them may be left out.
+  const walk = writes.walkToCommit(wholeSpan);
+  const first = walk.some(Math.min(chunkWritesMax, keptCountMax), node.knobs.bulkBatchBytesMax);
+  return walk.isDone && bytesOf(first) <= commitBytesMax;
+}
+
+function bytesOf(writes: readonly CommitWrite[]): number {
+  return writes.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
+}
+
 /** The writes of the span, for one request. */
 async function gather(
   node: TransactionNode,
@@ -88,13 +101,11 @@ async function gather(
 ): Promise<readonly CommitWrite[]> {
   const writes: CommitWrite[] = [];
   let bytes = 0;
-  for (const walk = stack.walk(span); !walk.isDone; await node.runtime.clock.yield()) {
+  for (const walk = stack.walkToCommit(span); !walk.isDone; await node.runtime.clock.yield()) {
     const chunk = stack.forCommit(walk.some(chunkWritesMax, node.knobs.bulkBatchBytesMax));
     sent(chunk);
-    for (const write of chunk) {
-      writes.push(write);
-      bytes += write.key.length + (write.value?.length ?? 0);
-    }
+    writes.push(...chunk);
+    bytes += bytesOf(chunk);
     if (bytes <= commitBytesMax) continue;
     node.tooLarge();
     throw tooLarge(bytes);
@@ -111,7 +122,7 @@ async function layAll(
   const underWay: Promise<Outcome>[] = [];
   const outcomes: Outcome[] = [];
   const countMax = Math.min(chunkWritesMax, knobs.bulkBatchEntriesMax);
-  for (const walk = writes.walk(tablesSpan); !walk.isDone && outcomes.every(isLaid);) {
+  for (const walk = writes.walkToCommit(tablesSpan); !walk.isDone && outcomes.every(isLaid);) {
     signal?.throwIfAborted();
     const chunk = writes.forCommit(walk.some(countMax, knobs.bulkBatchBytesMax));
     sent(chunk);

@@ -1,6 +1,7 @@
 import { compareBytes } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { lowerBound } from "#kv/sorted-writes.ts";
+import { clip, spansOverlap } from "#range/range-descriptor.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
 
 /** Some writes in key order; never none. */
@@ -15,6 +16,34 @@ export interface WriteLayer {
   pages(span: Span, reverse: boolean): Iterator<WritePage, void>;
 }
 
+type Pages = Pick<WriteLayer, "pages">;
+
+/** The layer's writes within these spans, which are in order and apart. It is walked forwards only. */
+export function layerWithin(layer: WriteLayer, spans: readonly Span[]): Pages {
+  return { pages: (bounds) => pagesWithin(layer, spans, bounds) };
+}
+
+function* pagesWithin(
+  layer: WriteLayer,
+  spans: readonly Span[],
+  bounds: Span,
+): Generator<WritePage, void> {
+  for (const span of spans) {
+    if (!spansOverlap(span, bounds)) continue;
+    const pages = layer.pages(clip(span, bounds), false);
+    for (let page = pages.next().value; page !== undefined; page = pages.next().value) {
+      const [from, to] = placesIn(page, span);
+      if (from < to) yield page.slice(from, to);
+    }
+  }
+}
+
+/** Where the page's writes within the span begin and end. */
+function placesIn(page: WritePage, { start, end }: Span): readonly [number, number] {
+  const from = lowerBound(page, start);
+  return [from, end === undefined ? page.length : Math.max(from, lowerBound(page, end))];
+}
+
 /** A place among the writes that one layer has in a span. */
 class Cursor {
   /** Of two writes of a key, that of the higher layer is the later one. */
@@ -26,7 +55,7 @@ class Cursor {
   #at = 0;
   #stop = 0;
 
-  constructor(layer: WriteLayer, height: number, span: Span, reverse: boolean) {
+  constructor(layer: Pages, height: number, span: Span, reverse: boolean) {
     this.height = height;
     this.#pages = layer.pages(span, reverse);
     this.#span = span;
@@ -37,9 +66,7 @@ class Cursor {
     while (this.#at === this.#stop) {
       const { value: page } = this.#pages.next();
       if (page === undefined) return undefined;
-      const { start, end } = this.#span;
-      const from = lowerBound(page, start);
-      const to = end === undefined ? page.length : Math.max(from, lowerBound(page, end));
+      const [from, to] = placesIn(page, this.#span);
       this.#page = page;
       [this.#at, this.#stop] = this.#step === 1 ? [from, to] : [to - 1, from - 1];
     }
@@ -64,7 +91,7 @@ export class MergedWrites {
   readonly #direction: 1 | -1;
 
   /** The oldest layer is the first. */
-  constructor(layers: readonly WriteLayer[], span: Span, reverse = false) {
+  constructor(layers: readonly Pages[], span: Span, reverse = false) {
     this.#direction = reverse ? -1 : 1;
     for (const [height, layer] of layers.entries()) {
       const cursor = new Cursor(layer, height, span, reverse);

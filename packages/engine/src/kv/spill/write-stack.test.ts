@@ -91,6 +91,16 @@ test.each([1, 2])("has what a plain map has, wherever its writes lie: seed %i", 
       expect(value && Buffer.from(value).toString()).toBe(naive.get(name)?.value?.toString());
     }
   }
+  const leftOut = Array.from({ length: 4 }, () => [pickName(), pickName()].sort());
+  stack.leaveOut(
+    leftOut.map(([a = "", b = ""]) => ({ start: Buffer.from(a), end: Buffer.from(b) })),
+  );
+  const committed = [...naive].filter(
+    ([name]) => !leftOut.some(([a = "", b = ""]) => name >= a && name < b),
+  );
+  expect(stack.walkToCommit(wholeSpan).some(Infinity, Infinity).map(show)).toEqual(
+    committed.map(([, each]) => show(each)).sort(),
+  );
   expect(await bytesOnDisk()).toBeGreaterThan(0);
   stack.close();
   expect([await bytesOnDisk(), stack.bytes]).toEqual([0, 0]);

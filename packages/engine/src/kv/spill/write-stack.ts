@@ -2,13 +2,15 @@ import { assert } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
 import { maxTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
+import { keyMin, wholeSpan } from "#base/keys.ts";
+import { sortedSpans } from "#kv/span-set.ts";
 import { WriteBuffer } from "#kv/write-buffer.ts";
 import { containsKey, containsSpan } from "#range/range-descriptor.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
 import { isWantOfRoom, type SpillSpace } from "#runtime/spill-space.ts";
 import { hashKey, type KeyHash } from "./key-filter.ts";
 import { SpilledWrites } from "./spilled-writes.ts";
-import { MergedWrites } from "./write-layer.ts";
+import { layerWithin, MergedWrites } from "./write-layer.ts";
 
 type Layer = WriteBuffer | SpilledWrites;
 
@@ -47,6 +49,8 @@ export class WriteStack {
   #kept: readonly Layer[] = none;
   /** Where writes are not checked. */
   #overruled: Span[] | undefined;
+  /** Where writes are committed, if not everywhere. */
+  #committed: readonly Span[] | undefined;
   #state: "open" | "spilling" | "closed" = "open";
   /** The first file found no room, so all stays in memory. */
   #isInMemoryOnly = false;
@@ -102,10 +106,25 @@ export class WriteStack {
     return new MergedWrites([...this.#layers, this.#top], span, reverse);
   }
 
-  /** All writes in key order, of a stack without layers. */
+  /** See KvTransaction.leaveOut. */
+  leaveOut(spans: readonly Span[]): void {
+    assert(this.#committed === undefined, "writes are left out twice");
+    this.#committed = spansBetween(sortedSpans(spans));
+  }
+
+  /** The same as `walk`, but for those that are left out. */
+  walkToCommit(span: Span): MergedWrites {
+    const spans = this.#committed;
+    if (spans === undefined) return this.walk(span);
+    const layers = [...this.#layers, this.#top].map((layer) => layerWithin(layer, spans));
+    return new MergedWrites(layers, span);
+  }
+
+  /** The writes to commit in key order, of a stack without layers. */
   sorted(): readonly CommitWrite[] {
     assert(!this.hasLayers, "layers are read part by part");
-    return this.#top.sorted();
+    if (this.#committed === undefined) return this.#top.sorted();
+    return this.walkToCommit(wholeSpan).some(Infinity, Infinity);
   }
 
   /** See WriteBuffer.take. */
@@ -250,6 +269,14 @@ export class WriteStack {
 
 function memoryOf({ bytes, count }: WriteBuffer): number {
   return bytes + count * writeOverheadBytes;
+}
+
+/** All keys that are in none of these spans, which are in order and apart. */
+function spansBetween(spans: readonly Span[]): readonly Span[] {
+  const starts = [keyMin, ...spans.map(({ end }) => end)];
+  return starts.flatMap((start, at) =>
+    start === undefined ? [] : [{ start, end: spans[at]?.start }],
+  );
 }
 
 function isEmptyIn(layer: Layer, span: Span): boolean {

@@ -1,7 +1,8 @@
 import { describe, expect, test, vi } from "vitest";
 import { SqlError } from "#base/errors.ts";
-import { catalogSpan, tablePrefix, tablesSpan } from "#base/keys.ts";
+import { catalogSpan, tableIdOf, tablePrefix, tablesSpan } from "#base/keys.ts";
 import type { KnobValues } from "#base/knobs.ts";
+import { WriteStack } from "#kv/spill/write-stack.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import { openSimSpill } from "#testing/sim-spill.ts";
@@ -228,6 +229,27 @@ describe("a transaction whose writes are on disk", () => {
     expect(await query("SELECT count(*) FROM t, last", other)).toContain("4001");
     expect(await isClean()).toBe(true);
   });
+
+  test.each([20, 4_000])(
+    "commits none of the %i rows of a table that it has made and dropped",
+    async (rows) => {
+      const { query } = await open(12, {}, 1);
+      const staging = `CREATE TEMP TABLE staging (id int PRIMARY KEY) ON COMMIT DROP;
+      INSERT INTO staging SELECT generate_series(1, ${rows})`;
+      const committed = vi.spyOn(WriteStack.prototype, "forCommit");
+      await query(
+        `BEGIN; CREATE TABLE kept (id int); INSERT INTO kept VALUES (1), (2); ${staging}`,
+      );
+      await query(
+        "SAVEPOINT s; TRUNCATE kept; ROLLBACK TO s; INSERT INTO kept SELECT max(id) FROM staging",
+      );
+      expect(await query("COMMIT")).toBe("COMMIT");
+      const sent = committed.mock.calls.flatMap(([writes]) => writes);
+      committed.mockRestore();
+      expect(sent.filter(({ key }) => tableIdOf(key) !== undefined)).toHaveLength(3);
+      expect(await query("SELECT sum(id) FROM kept")).toContain(String(rows + 3));
+    },
+  );
 
   test("gets 53400 at the limit of temporary files, and can go on from a savepoint", async () => {
     const { query, files, isClean } = await open(6, {}, 1);

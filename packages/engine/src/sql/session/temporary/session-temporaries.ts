@@ -100,6 +100,7 @@ export class SessionTemporaries {
       for (let rest: Span | undefined = tableSpan(id); rest !== undefined;) {
         const chunk = await transaction.scan(rest);
         for (const { key } of chunk.rows) transaction.remove(key);
+        await transaction.makeRoom();
         ({ rest } = chunk);
       }
     }
