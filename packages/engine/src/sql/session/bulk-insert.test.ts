@@ -146,6 +146,7 @@ describe("a bulk insert", () => {
       ["started", "completed", "failed"].map((name) => metrics.value(`ingest_jobs_${name}`));
     const isClean = () => time.runUntil(() => store.intentCount === 0, 10_000);
     return {
+      cluster,
       client,
       time,
       clock: runtime.clock,
@@ -225,14 +226,16 @@ describe("a bulk insert", () => {
   });
 
   test("is as large as it likes; the kill switch brings the limit of a commit back, at once", async () => {
-    const { query, counts, knobs } = await open(3);
+    const { query, counts, knobs, cluster } = await open(3);
     const insert = (from: number) =>
       query(
         `INSERT INTO t SELECT g, repeat('x', 1000000) FROM generate_series(${from}, ${from + 51}) g`,
       );
     expect(await insert(1)).toBe("INSERT 0 52");
     expect(counts()).toEqual([1, 1, 0]);
+    // The sessions of this test have other knobs than the transactions under them.
     knobs.bulkIngestEnabled = false;
+    await cluster.setKnob("phase10_bulk_ingest_enabled", "false");
     expect(await insert(101)).toContain("54000");
     expect(counts()).toEqual([1, 1, 0]);
     expect(await query("SELECT count(*), sum(length(w)) FROM t")).toContain("52 | 52000000");
