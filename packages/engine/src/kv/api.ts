@@ -169,6 +169,8 @@ export interface BeginOptions {
   readonly spill?: SpillSpace | undefined;
   /** What they may take in memory. It is read when it is needed. */
   readonly writeMemoryBytesMax?: number;
+  /** Whether other clients have many statements run on this node. A very large commit gives way to them. */
+  isBusy?(): boolean;
   /** Absent: serializable. */
   readonly isolation?: Isolation;
   /** The session on this node, shown with its locks; absent if there is none. */

@@ -17,6 +17,8 @@ import type { WriteStack } from "./write-stack.ts";
 /** A chunk is put together in one go. */
 const chunkWritesMax = 4_096;
 const chunksUnderWayMax = 4;
+/** Beside many other statements, one such chunk goes at a time. No rest follows it, since others may wait for the locks. */
+const writesBesideOthers = 512;
 
 const systemSpan: Span = { start: keyMin, end: tablesSpan.start };
 
@@ -25,6 +27,7 @@ export interface StreamedTransaction extends WriteAheadOptions, Pick<CommitPlan,
   readonly writes: WriteStack;
   /** So many may be in memory at a time. Without intents, each replica writes them only once. */
   readonly keptCountMax: number;
+  readonly isBusy: () => boolean;
   /** As in CommitPlan. */
   readonly readTimestamp: Timestamp | undefined;
   /** These writes check for themselves that their keys are unchanged. */
@@ -116,19 +119,21 @@ async function gather(
 /** Resolves when nothing is under way any more. */
 async function layAll(
   { runtime, knobs }: TransactionNode,
-  { writes, sent, readTimestamp, signal }: StreamedTransaction,
+  { writes, sent, readTimestamp, signal, isBusy }: StreamedTransaction,
   ahead: WriteAhead,
 ): Promise<Laid> {
   const underWay: Promise<Outcome>[] = [];
   const outcomes: Outcome[] = [];
   const countMax = Math.min(chunkWritesMax, knobs.bulkBatchEntriesMax);
-  for (const walk = writes.walkToCommit(tablesSpan); !walk.isDone && outcomes.every(isLaid);) {
+  for (const walk = writes.walkToCommit(tablesSpan); !walk.isDone && outcomes.length === 0;) {
     signal?.throwIfAborted();
-    const chunk = writes.forCommit(walk.some(countMax, knobs.bulkBatchBytesMax));
+    const givesWay = isBusy();
+    const count = givesWay ? Math.min(writesBesideOthers, countMax) : countMax;
+    const chunk = writes.forCommit(walk.some(count, knobs.bulkBatchBytesMax));
     sent(chunk);
     underWay.push(layChunk(ahead, chunk, readTimestamp).catch((error: unknown) => ({ error })));
-    const oldest = underWay.length < chunksUnderWayMax ? undefined : underWay.shift();
-    if (oldest !== undefined) outcomes[0] = await oldest;
+    const due = underWay.splice(0, underWay.length - (givesWay ? 0 : chunksUnderWayMax - 1));
+    outcomes.push(...(await Promise.all(due)).filter((outcome) => !isLaid(outcome)));
     await runtime.clock.yield();
   }
   outcomes.push(...(await Promise.all(underWay)));

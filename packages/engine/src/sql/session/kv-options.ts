@@ -47,6 +47,10 @@ export class KvOptions implements BeginOptions {
     return this.#options.knobs.queryMemoryBytesMax * writesShare.first;
   }
 
+  isBusy(): boolean {
+    return this.#options.admission.isBusy();
+  }
+
   outdatedAt(timestamp: Timestamp): Promise<readonly Span[] | undefined> {
     return this.#transaction.catalog.outdatedAt(timestamp, this.signal);
   }

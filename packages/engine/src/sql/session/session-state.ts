@@ -329,6 +329,7 @@ export class SessionState {
       kv: this.engine.kv,
       memory: this.engine.memory,
       spill: this.engine.spill,
+      admission: this.engine.admission,
       knobs: this.engine.knobs,
       catalogStore: this.#catalog,
       signal: () => this.signal,

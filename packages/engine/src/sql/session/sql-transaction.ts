@@ -4,6 +4,7 @@ import { timestampToBigint } from "#base/hlc.ts";
 import type { KnobValues } from "#base/knobs.ts";
 import type { CatalogSource } from "#catalog/catalog-source.ts";
 import { TransactionCatalog, type CatalogMark } from "#catalog/transaction-catalog.ts";
+import type { Admission } from "#kv/admission/admission.ts";
 import type {
   AttemptStart,
   Isolation,
@@ -42,6 +43,7 @@ export interface TransactionOptions {
   readonly kv: KvClient;
   readonly memory: NodeMemory;
   readonly spill: SpillSpace | undefined;
+  readonly admission: Pick<Admission, "isBusy">;
   readonly knobs: Pick<KnobValues, "queryMemoryBytesMax">;
   readonly catalogStore: CatalogSource;
   /** Another one after a rollback to a savepoint. */
