@@ -71,6 +71,14 @@ export function replicaOn(
 
 const formatVersion = 1;
 
+/** The id was given out, and its owner is not a member any more. */
+export function hasLeft(descriptor: RangeDescriptor, replicaId: ReplicaId): boolean {
+  return (
+    replicaId < descriptor.nextReplicaId &&
+    !descriptor.replicas.some((replica) => replica.replicaId === replicaId)
+  );
+}
+
 export function writeSpan(writer: ByteWriter, span: Span): void {
   writer.bytes(span.start).boolean(span.end !== undefined);
   if (span.end !== undefined) writer.bytes(span.end);

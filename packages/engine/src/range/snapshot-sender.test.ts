@@ -1,8 +1,17 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { assert } from "#base/assert.ts";
 import { defaultKnobValues } from "#base/knobs.ts";
 import { configurationOf } from "#raft/configuration.ts";
 import { RangeTransactions } from "#testing/range-transactions.ts";
 import { SnapshotSender, type SendingReplica } from "./snapshot-sender.ts";
+
+const message = {
+  kind: "snapshot",
+  from: 8,
+  to: 7,
+  term: 3,
+  snapshot: { index: 9, term: 3, configuration: configurationOf({ voters: [7, 8] }) },
+} as const;
 
 /** Seed 10000662: the leader waited for ever for the end of a snapshot that an earlier replica of its node had sent. */
 test("whoever asked last hears how the snapshot went that is under way", async () => {
@@ -11,6 +20,7 @@ test("whoever asked last hears how the snapshot went that is under way", async (
   const heard: string[] = [];
   const replica = (name: string): SendingReplica => ({
     rangeId: 4,
+    descriptor: undefined,
     // Nobody sends anything who does not lead.
     raft: { role: "follower" },
     isClosed: false,
@@ -19,15 +29,37 @@ test("whoever asked last hears how the snapshot went that is under way", async (
       heard.push(`${name}: ${outcome} to ${peer}`);
     },
   });
-  const message = {
-    kind: "snapshot",
-    from: 8,
-    to: 7,
-    term: 3,
-    snapshot: { index: 9, term: 3, configuration: configurationOf({ voters: [7, 8] }) },
-  } as const;
   void sender.send(replica("before"), 3, message);
   void sender.send(replica("now"), 3, message);
   await cluster.time.runFor(10);
   expect(heard).toEqual(["now: failed to 7"]);
+});
+
+test("a transfer ends when its receiver has left the range, and not before", async () => {
+  const { cluster, node } = await RangeTransactions.start(1);
+  const call = vi
+    .spyOn(node.calls, "call")
+    .mockImplementation(async (_to, _method, _payload, { signal }) => {
+      await node.runtime.clock.sleep(60_000, signal);
+      return new Uint8Array(0);
+    });
+  const sender = new SnapshotSender({ ...node, knobs: defaultKnobValues() });
+  const own = node.stores.replica(1)?.descriptor;
+  assert(own !== undefined, "the node has the first range");
+  const replicas = own.replicas.map((each) => ({ ...each, nodeId: 3, replicaId: 7 }));
+  const reportSnapshot = vi.fn<SendingReplica["reportSnapshot"]>();
+  const replica = {
+    rangeId: 1,
+    descriptor: { ...own, replicas, nextReplicaId: 8 },
+    raft: { role: "leader" } as const,
+    isClosed: false,
+    holdLog: () => () => undefined,
+    reportSnapshot,
+  };
+  void sender.send(replica, 3, message);
+  await cluster.time.runFor(5_000);
+  expect([call.mock.calls.length, reportSnapshot.mock.calls]).toEqual([1, []]);
+  replica.descriptor.replicas = [];
+  await cluster.time.runFor(600);
+  expect(reportSnapshot.mock.calls).toEqual([[7, "failed"]]);
 });

@@ -6,6 +6,7 @@ import type { Network, Runtime } from "#runtime/ports.ts";
 import type { SharedLog } from "#storage/shared-log.ts";
 import { openSnapshot, type StoreSnapshot } from "#storage/snapshot.ts";
 import type { Store } from "#storage/store.ts";
+import { hasLeft } from "./range-descriptor.ts";
 import type { Replica } from "./replica.ts";
 import { replicaStateFrom } from "./replica-state.ts";
 import {
@@ -20,11 +21,15 @@ const chunkBytes = 256 * 1024;
 const callTimeoutMs = 10_000;
 /** Installing may have to wait for a flush and for the disk. */
 const finishTimeoutMs = 60_000;
+/** How often a transfer looks whether its receiver is still a member. */
+const memberCheckMs = 500;
+
+const receiverLeft = new Error("the receiver has left the range");
 
 /** What the sender needs of a replica. */
 export interface SendingReplica extends Pick<
   Replica,
-  "rangeId" | "isClosed" | "holdLog" | "reportSnapshot"
+  "rangeId" | "descriptor" | "isClosed" | "holdLog" | "reportSnapshot"
 > {
   readonly raft: Pick<Replica["raft"], "role">;
 }
@@ -57,7 +62,7 @@ export function onChannel(network: Network, channel: "bulk"): Network {
 
 /**
  * Sends a range's state to a replica that is too far behind for the log. Sends one at a time to each node,
- * because it accepts no more; others wait here.
+ * because it accepts no more; others wait here. So a transfer ends when its receiver has left the range, as after a cancelled move.
  */
 export class SnapshotSender {
   readonly #options: SnapshotSenderOptions;
@@ -68,7 +73,9 @@ export class SnapshotSender {
   readonly #underWay = new Map<string, SendingReplica>();
   /** For each node: settles when all waiting and running snapshots for it are done. */
   readonly #lanes = new Map<NodeId, Promise<void>>();
-  readonly #abort = new AbortController();
+  /** Of the transfers that are sending. */
+  readonly #aborts = new Set<AbortController>();
+  #isClosed = false;
   #lastId = 0;
   /** When the next bytes may be sent without exceeding the rate. */
   #freeAtMs = 0;
@@ -86,7 +93,7 @@ export class SnapshotSender {
     to: NodeId,
     message: SnapshotMessage,
   ): Promise<"finished" | "failed"> {
-    if (this.#abort.signal.aborted) return "failed";
+    if (this.#isClosed) return "failed";
     const name = `${replica.rangeId}/${message.to}`;
     const isUnderWay = this.#underWay.has(name);
     this.#underWay.set(name, replica);
@@ -106,7 +113,8 @@ export class SnapshotSender {
   }
 
   close(): void {
-    this.#abort.abort(new Error("the node stops"));
+    this.#isClosed = true;
+    for (const abort of this.#aborts) abort.abort(new Error("the node stops"));
   }
 
   async #transfer(
@@ -116,11 +124,17 @@ export class SnapshotSender {
   ): Promise<"finished" | "failed"> {
     const { log, store, runtime } = this.#options;
     const { rangeId } = replica;
-    if (replica.raft.role !== "leader" || replica.isClosed || this.#abort.signal.aborted) {
+    if (replica.raft.role !== "leader" || replica.isClosed || this.#isClosed) {
       return "failed";
     }
     // The entries after the snapshot must still exist when it has arrived.
     const release = replica.holdLog();
+    const abort = new AbortController();
+    this.#aborts.add(abort);
+    const stopChecking = runtime.clock.every(memberCheckMs, () => {
+      const { descriptor } = replica;
+      if (descriptor !== undefined && hasLeft(descriptor, message.to)) abort.abort(receiverLeft);
+    });
     let snapshot: StoreSnapshot | undefined;
     try {
       // The range may be split before the snapshot is open.
@@ -130,7 +144,7 @@ export class SnapshotSender {
       const records = new Map(snapshot.state.map(({ name, value }) => [name, value]));
       const state = replicaStateFrom((name) => records.get(name));
       if (term === undefined || state === undefined) return "failed";
-      await this.#stream(to, snapshot, {
+      await this.#stream(to, snapshot, abort.signal, {
         rangeId,
         span: snapshot.span,
         message: { ...message, snapshot: { index, term, configuration: state.configuration } },
@@ -140,38 +154,40 @@ export class SnapshotSender {
       return "finished";
     } catch (error) {
       // A receiver accepts one snapshot at a time, so refusals are normal.
-      const level = isRefusal(error) ? "debug" : "warn";
+      const level = isRefusal(error) || error === receiverLeft ? "debug" : "warn";
       runtime.log[level]("snapshot not sent", { range: rangeId, to, reason: reasonOf(error) });
       return "failed";
     } finally {
+      stopChecking();
+      this.#aborts.delete(abort);
       snapshot?.close();
       release();
     }
   }
 
   /** Waits until so many more bytes may be sent. */
-  async #pace(bytes: number): Promise<void> {
+  async #pace(bytes: number, signal: AbortSignal): Promise<void> {
     const { knobs, runtime } = this.#options;
     const nowMs = runtime.clock.monotonicMs();
     const startsAtMs = Math.max(nowMs, this.#freeAtMs);
     this.#freeAtMs = startsAtMs + (bytes * 1_000) / knobs.snapshotBytesPerSecond;
-    if (startsAtMs > nowMs) await runtime.clock.sleep(startsAtMs - nowMs, this.#abort.signal);
+    if (startsAtMs > nowMs) await runtime.clock.sleep(startsAtMs - nowMs, signal);
   }
 
   async #stream(
     to: NodeId,
     snapshot: StoreSnapshot,
+    signal: AbortSignal,
     header: Parameters<typeof encodeSnapshotHeader>[1],
   ): Promise<void> {
     const { calls } = this.#options;
-    const { signal } = this.#abort;
     const id = ++this.#lastId;
     const options = { timeoutMs: callTimeoutMs, signal };
     await calls.call(to, snapshotMethods.begin, encodeSnapshotHeader(id, header), options);
     let chunk = await snapshot.next();
     for (let number = 0; chunk !== undefined; number++) {
       const payload = encodeSnapshotChunk(id, number, chunk);
-      await this.#pace(payload.length);
+      await this.#pace(payload.length, signal);
       // The next chunk is read while the receiver stores this one. Neither may outlast a failure of the other.
       const [sent, read] = await Promise.allSettled([
         calls.call(to, snapshotMethods.chunk, payload, options),

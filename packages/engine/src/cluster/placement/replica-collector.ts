@@ -3,7 +3,7 @@ import { ByteWriter } from "#base/byte-writer.ts";
 import type { NodeId, RangeId, ReplicaId } from "#base/ids.ts";
 import { keyMin } from "#base/keys.ts";
 import { findHeir } from "#range/merge.ts";
-import type { RangeDescriptor } from "#range/range-descriptor.ts";
+import { hasLeft, type RangeDescriptor } from "#range/range-descriptor.ts";
 import type { Replica } from "#range/replica.ts";
 import type { NodeReplicas } from "#range/node-replicas.ts";
 import type { Calls } from "#runtime/calls.ts";
@@ -238,14 +238,6 @@ export class ReplicaCollector {
       }),
     );
   }
-}
-
-/** The id was given out, and its owner is not a member any more. */
-function hasLeft(descriptor: RangeDescriptor, replicaId: ReplicaId): boolean {
-  return (
-    replicaId < descriptor.nextReplicaId &&
-    !descriptor.replicas.some((replica) => replica.replicaId === replicaId)
-  );
 }
 
 function writeNames(names: readonly ReplicaName[]): Uint8Array {
