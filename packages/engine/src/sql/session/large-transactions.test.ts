@@ -251,6 +251,16 @@ describe("a transaction whose writes are on disk", () => {
     },
   );
 
+  test("empties a table with ON COMMIT DELETE ROWS", async () => {
+    const { query, isClean } = await open(13, {}, 1);
+    await query("CREATE TEMP TABLE scratch (id int PRIMARY KEY) ON COMMIT DELETE ROWS");
+    await query("BEGIN; INSERT INTO scratch SELECT generate_series(1, 8000)");
+    expect(await query("SELECT count(*) FROM scratch")).toContain("8000");
+    expect(await query("COMMIT")).toBe("COMMIT");
+    expect(await query("SELECT count(*) + 100 FROM scratch")).toContain("\n100\n");
+    expect(await isClean()).toBe(true);
+  });
+
   test("gets 53400 at the limit of temporary files, and can go on from a savepoint", async () => {
     const { query, files, isClean } = await open(6, {}, 1);
     files.knobs.spillBytesMax = 150_000;
