@@ -189,6 +189,12 @@ export function haveSameIndex(one: Uint8Array, other: Uint8Array): boolean {
   }
 }
 
+/** What a whole key of a table has in common with all others of its index, as a copy. */
+export function indexPrefixOf(key: Uint8Array): Uint8Array {
+  const reader = new KeyReader(key, 1);
+  return indexPrefix(reader.id(), reader.id());
+}
+
 /** The prefix of all keys of the index; key columns follow. */
 export function indexPrefix(tableId: number, indexId: number): Uint8Array {
   return new KeyWriter().u8(tableByte).id(tableId).id(indexId).finish();

@@ -480,14 +480,22 @@ export interface KvTransaction {
   rollback(): void;
 }
 
-/** Takes the writes of a large statement, which its transaction is not to see before the statement ends. It ends with the transaction. */
+/** Lets others have their turn in long work, and throws to end it. Undefined: there is nothing to wait for. */
+export type Pace = () => Promise<void> | undefined;
+
+/**
+ * Takes the writes to tables of a large statement, which its transaction is not to see before the statement ends. It copies their
+ * bytes, and keeps no object for any. It ends with the transaction.
+ */
 export interface WriteSpool extends Pick<KvTransaction, "put" | "remove" | "insert"> {
+  /** It has as many writes in memory as it should, however small they are. */
+  readonly isFull: boolean;
   /** The last write of the key. */
   find(key: Uint8Array): { readonly value: Uint8Array | undefined } | undefined;
   /** Moves all that it has in memory to a file. False: there is no room, and they stay. Errors as for `makeRoom`. */
-  spill(): Promise<boolean>;
+  spill(pace: Pace): Promise<boolean>;
   /** Makes them the transaction's latest writes. */
-  publish(): void;
+  publish(pace: Pace): Promise<void>;
   /** Drops them, unless they are published. */
   discard(): void;
 }

@@ -40,10 +40,11 @@ import { refreshBasis } from "./refresh.ts";
 import { SearchTime } from "./search-time.ts";
 import { commitStreamed } from "./spill/streamed-commit.ts";
 import { Spool } from "./spill/spool.ts";
-import { writeOverheadBytes, WriteStack } from "./spill/write-stack.ts";
+import { WriteStack } from "./spill/write-stack.ts";
 import { TransactionLocks } from "./transaction-locks.ts";
 import { TransactionSnapshot } from "./transaction-snapshot.ts";
 import { groupsOf, WriteAhead, type WriteAheadOptions } from "./write-ahead.ts";
+import { writeOverheadBytes } from "./write-buffer.ts";
 
 const labelLengthMax = 200;
 /** Nobody would see the deadlock if the holder of a lock waited for the intents that were written ahead. */

@@ -6,6 +6,9 @@ import type { CommitWrite } from "#range/range-requests.ts";
 import { SortedWrites } from "./sorted-writes.ts";
 import type { WriteLayer, WritePage } from "./spill/write-layer.ts";
 
+/** What a write takes in memory besides its bytes: two buffers and its object. */
+export const writeOverheadBytes = 350;
+
 interface Undo {
   readonly key: Uint8Array;
   /** The previous write of the key; undefined if there was none. */
@@ -35,6 +38,10 @@ export class WriteBuffer implements WriteLayer {
 
   get bytes(): number {
     return this.#bytes;
+  }
+
+  get memoryBytes(): number {
+    return this.#bytes + this.#count * writeOverheadBytes;
   }
 
   find(key: Uint8Array): CommitWrite | undefined {

@@ -13,7 +13,12 @@ export interface KeyHash {
 }
 
 export function hashKey(key: Uint8Array): KeyHash {
-  return { line: mixed(seedOf(key, 1)), bits: mixed(seedOf(key, 0x5bd1e995)) };
+  return { line: shortHashOf(key), bits: mixed(seedOf(key, 0x5bd1e995)) };
+}
+
+/** 31 bits. */
+export function shortHashOf(key: Uint8Array): number {
+  return mixed(seedOf(key, 1));
 }
 
 /** A blocked Bloom filter. It never denies a key that was added. */

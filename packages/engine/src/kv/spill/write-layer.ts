@@ -12,6 +12,8 @@ export interface WriteLayer {
   readonly count: number;
   /** Of keys and values. */
   readonly bytes: number;
+  /** About what it takes in memory. */
+  readonly memoryBytes: number;
   /** The pages that may have keys of the span, from its start or, in reverse, from its end. */
   pages(span: Span, reverse: boolean): Iterator<WritePage, void>;
 }

@@ -8,14 +8,13 @@ import { WriteBuffer } from "#kv/write-buffer.ts";
 import { containsKey, containsSpan } from "#range/range-descriptor.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
 import { isWantOfRoom, type SpillSpace } from "#runtime/spill-space.ts";
+import type { CompactWrites } from "./compact-writes.ts";
 import { hashKey, type KeyHash } from "./key-filter.ts";
 import { SpilledWrites } from "./spilled-writes.ts";
 import { layerWithin, MergedWrites } from "./write-layer.ts";
 
-type Layer = WriteBuffer | SpilledWrites;
+type Layer = WriteBuffer | CompactWrites | SpilledWrites;
 
-/** What a write takes in memory besides its bytes: two buffers and its object. */
-export const writeOverheadBytes = 350;
 /** So many layers become one, if that is so many times as large as the largest of them. */
 const merging = { layers: 16, growth: 8 } as const;
 
@@ -65,7 +64,9 @@ export class WriteStack {
   /** Of keys and values in memory, and of what it takes to find the others. */
   get bytes(): number {
     let { bytes } = this.#top;
-    for (const kept of this.#kept) bytes += "memoryBytes" in kept ? kept.memoryBytes : kept.bytes;
+    for (const kept of this.#kept) {
+      bytes += kept instanceof WriteBuffer ? kept.bytes : kept.memoryBytes;
+    }
     return bytes;
   }
 
@@ -182,6 +183,13 @@ export class WriteStack {
     this.#setLayers(this.#layers);
   }
 
+  /** Takes over these writes, as later than its own. They are sorted. */
+  push(layer: CompactWrites): void {
+    assert(this.#state === "open", "a layer for a stack that is %", this.#state);
+    this.#freeze();
+    this.#setLayers([...this.#layers, layer]);
+  }
+
   /** Takes over all writes of the other one, as later than its own. The other is closed then. */
   absorb(other: WriteStack): void {
     assert(this.#state === "open" && other.#state === "open", "a stack is absorbed too late");
@@ -196,8 +204,8 @@ export class WriteStack {
   /** Whether `spill` is due: its writes take more memory than this, or it has too many layers. */
   needsRoom(memoryBytesMax: number): boolean {
     if (this.#isInMemoryOnly) return false;
-    let bytes = memoryOf(this.#top);
-    for (const layer of this.#layers) if (layer instanceof WriteBuffer) bytes += memoryOf(layer);
+    let bytes = this.#top.memoryBytes;
+    for (const layer of this.#layers) if (!isOnDisk(layer)) bytes += layer.memoryBytes;
     return bytes >= memoryBytesMax || firstToMerge(this.#layers) !== undefined;
   }
 
@@ -220,16 +228,15 @@ export class WriteStack {
       else this.#setLayers(this.#layers.toSpliced(from, to - from, spilled));
     };
     try {
-      for (let at = 0; at < this.#layers.length; at++) {
-        if (this.#layers[at] instanceof WriteBuffer) await replace(at, at + 1);
-      }
       const from = firstToMerge(this.#layers);
       if (from !== undefined) await replace(from, this.#layers.length);
+      for (const [at, layer] of this.#layers.entries()) {
+        if (!isOnDisk(layer)) await replace(at, at + 1);
+      }
       goOn();
       return true;
     } catch (error) {
-      const hasFiles = this.#layers.some((layer) => layer instanceof SpilledWrites);
-      if (hasFiles || !isWantOfRoom(error)) throw error;
+      if (this.#layers.some(isOnDisk) || !isWantOfRoom(error)) throw error;
       this.#isInMemoryOnly = true;
       return false;
     } finally {
@@ -261,14 +268,14 @@ export class WriteStack {
     const kept = new Set([...layers, ...this.#earlier.flatMap((one) => [one.top, ...one.layers])]);
     for (const layer of this.#kept) {
       // A file that cannot be removed now goes at the node's next start.
-      if (layer instanceof SpilledWrites && !kept.has(layer)) layer.close().catch(() => undefined);
+      if (isOnDisk(layer) && !kept.has(layer)) layer.close().catch(() => undefined);
     }
     this.#kept = [...kept];
   }
 }
 
-function memoryOf({ bytes, count }: WriteBuffer): number {
-  return bytes + count * writeOverheadBytes;
+function isOnDisk(layer: Layer): layer is SpilledWrites {
+  return layer instanceof SpilledWrites;
 }
 
 /** All keys that are in none of these spans, which are in order and apart. */

@@ -6,6 +6,7 @@ import type { Clock } from "#runtime/ports.ts";
 import type { Row } from "#sql/types/datum.ts";
 import { Chunk, type ChunkTarget } from "./chunk.ts";
 import { ChunkSize } from "./chunk-size.ts";
+import { EarlyRows } from "./early-rows.ts";
 import type { TableChanges } from "./foreign-keys/key-changes.ts";
 import { HeldEntries, type HeldPart } from "./held-entries.ts";
 import type { IngestJob } from "./ingest-jobs.ts";
@@ -58,9 +59,7 @@ export class BulkInsert {
   #job: IngestJob | undefined;
   #givesWay = false;
   /** Rows from before the first chunk, in their order. They are among the statement's writes, too. */
-  #kept: StoredKeys[] = [];
-  /** Size of their keys and values. */
-  #keptBytes = 0;
+  #kept = new EarlyRows();
   #stream: Stream | undefined;
 
   constructor(options: BulkInsertOptions) {
@@ -94,11 +93,11 @@ export class BulkInsert {
     if (!this.hasFullChunk) return undefined;
     if (this.#job === undefined) {
       this.#job = this.#options.begin(writer.table.name);
-      this.#job.made(this.#kept.length, this.#keptBytes);
+      this.#job.made(this.#kept.count, this.#kept.bytes);
     }
     const isBusy = this.#options.isBusy();
     const rowsMax = keptChunks * this.#options.knobs.bulkChunkRowsMax;
-    const mayKeep = !this.#isHeavy && this.#kept.length < rowsMax && !run.writes.isFull;
+    const mayKeep = !this.#isHeavy && this.#kept.count < rowsMax && !run.writes.isFull;
     if (this.#stream === undefined && mayKeep) return undefined;
     this.#givesWay = isBusy;
     return this.#stream === undefined ? this.#beginStream(run, writer) : this.#send(this.#stream);
@@ -107,13 +106,7 @@ export class BulkInsert {
   /** Until it is streaming: these rows are among the statement's writes. */
   added(rows: readonly StoredKeys[]): void {
     assert(this.#stream === undefined, "rows are kept after the first chunk");
-    let bytes = 0;
-    for (const { primary, entries, terms } of rows) {
-      const kept = { primary, entries, terms };
-      this.#kept.push(kept);
-      bytes += storedBytes(kept);
-    }
-    this.#keptBytes += bytes;
+    const bytes = this.#kept.add(rows);
     this.#job?.made(rows.length, bytes);
   }
 
@@ -146,7 +139,7 @@ export class BulkInsert {
   /** Call it after the last row. Resolves when the ranges have everything that the commit does not carry. */
   async finish(run: StatementRun, writer: TableWriter): Promise<void> {
     // One row cannot be divided, and as the anchor of its transaction it would travel with each renewal.
-    if (this.#isHeavy && this.#kept.length > 1) await this.makeRoom(run, writer);
+    if (this.#isHeavy && this.#kept.count > 1) await this.makeRoom(run, writer);
     const stream = this.#stream;
     if (stream === undefined) return;
     if (stream.chunk.rowCount > 0) await this.#send(stream);
@@ -167,11 +160,11 @@ export class BulkInsert {
 
   /** Rows that are in no chunk that has left. */
   get #waitingRows(): number {
-    return this.#stream?.chunk.rowCount ?? this.#kept.length;
+    return this.#stream?.chunk.rowCount ?? this.#kept.count;
   }
 
   get #isHeavy(): boolean {
-    return this.#keptBytes >= keptRequests * this.#options.knobs.bulkBatchBytesMax;
+    return this.#kept.bytes >= keptRequests * this.#options.knobs.bulkBatchBytesMax;
   }
 
   /** Moves the kept rows into chunks. */
@@ -180,10 +173,9 @@ export class BulkInsert {
     const stream = { ...target, chunk: new Chunk(target) };
     const kept = this.#kept;
     this.#stream = stream;
-    this.#kept = [];
-    this.#keptBytes = 0;
+    this.#kept = new EarlyRows();
     run.writes.clear();
-    for (const row of kept) {
+    for (const row of kept.rows()) {
       run.memory.grow(storedBytes(row));
       stream.chunk.add(row);
       const pause = this.hasFullChunk ? this.#send(stream) : run.pacer.paceAfter(rowTicks);

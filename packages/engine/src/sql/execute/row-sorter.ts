@@ -1,6 +1,6 @@
+import { sortSteps, sortStepsByNumber } from "#base/sort-steps.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { Numeric } from "#sql/types/numeric.ts";
-import { sortSteps, sortStepsByNumber } from "#sql/types/steps.ts";
 import { KeptBytes } from "./kept-bytes.ts";
 import { rowBytes } from "./memory-account.ts";
 import { batchesOf, type Batch } from "./operator.ts";

@@ -4,17 +4,12 @@ import { compareBytes, equalBytes, prefixEnd } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { KeyWriter } from "#base/key-encoding.ts";
 import { prefixSpan } from "#base/keys.ts";
+import { sortSteps, sortStepsByNumber } from "#base/sort-steps.ts";
 import type { KeyBound, ScanPlan } from "#sql/bind/query-plan.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
-import {
-  allSteps,
-  sortSteps,
-  sortStepsByNumber,
-  stepLength,
-  type Steps,
-} from "#sql/types/steps.ts";
+import { allSteps, stepLength, type Steps } from "#sql/types/steps.ts";
 import type { Frame } from "./frame.ts";
 import { writeKeyColumn } from "./key-datum.ts";
 import type { IndexCodec } from "./row-codec.ts";

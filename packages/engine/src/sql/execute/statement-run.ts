@@ -262,8 +262,8 @@ export class StatementRun {
 
   /** Call it between batches of rows that are written. Returns undefined if there is no need to wait. */
   makeRoom(): Eventual<void> {
-    const spilling =
-      this.bulk === undefined ? this.writes.makeRoom(this.transaction, this.pacer) : undefined;
+    this.writes.compact(this.transaction);
+    const spilling = this.bulk === undefined ? this.writes.makeRoom(this.pacer) : undefined;
     if (this.#keyChanges === undefined) return spilling;
     return andThen(spilling, () => this.#keyChanges?.makeRoom(this.spill, this.pacer));
   }

@@ -8,11 +8,14 @@ import type { Pacer } from "./pacer.ts";
  */
 export const writeOverheadBytes = 600;
 
-/**
- * Of a statement's memory, how much its writes take before they go to the disk. Those that stay in memory have a cheaper commit.
- * Once that is out of reach, small pieces cost the least collection of garbage.
- */
-export const writesShare = { first: 1 / 4, later: 1 / 16 } as const;
+/** The same in a spool: its head, its place, and its share of the arrays that find and sort it. */
+const spooledOverheadBytes = 64;
+
+/** Beyond so many, writes go to a spool. Objects that live for long are copied by every collection of garbage until they are old. */
+const objectWritesMax = 2_048;
+
+/** Of a statement's memory, how much its writes take before they go to the disk. */
+export const writesShare = 1 / 4;
 
 /** A key together with its name (`keyString`), which is made once per row. */
 export interface NamedKey {
@@ -32,7 +35,7 @@ type Writable = Pick<KvTransaction, "put" | "remove" | "insert">;
 /**
  * The writes of a statement so far. The transaction gets them when the statement ends. So the statement's own
  * scans keep reading the earlier state, and no row is updated twice because it moved ahead of the scan.
- * Uniqueness is checked against both. Those for which the statement has no memory wait in a spool of the transaction.
+ * Uniqueness is checked against both. Those of a large statement wait in a spool of the transaction, and beyond its memory on disk.
  */
 export class StatementWrites {
   /** A WITH query changes data, so two parts of the statement may meet at one key. */
@@ -46,7 +49,7 @@ export class StatementWrites {
   #bytes = 0;
   /** What those count for that were handed over. */
   #flushedBytes = 0;
-  /** Writes from before those above. */
+  /** Once there is one, it has all of them. */
   #spool: WriteSpool | undefined;
   #maySpill = true;
 
@@ -56,7 +59,7 @@ export class StatementWrites {
 
   /** The pending value; undefined when removed; null when the statement has not touched the key. */
   find({ key, name }: NamedKey): Uint8Array | undefined | null {
-    const write = this.#lastOf(name) ?? this.#spool?.find(key);
+    const write = this.#spool === undefined ? this.#lastOf(name) : this.#spool.find(key);
     return write === undefined ? null : write.value;
   }
 
@@ -91,27 +94,38 @@ export class StatementWrites {
   /** Those in memory have taken their share of it. */
   get isFull(): boolean {
     const memory = this.#memory;
-    const share = this.#spool === undefined ? writesShare.first : writesShare.later;
-    return this.#bytes >= memory.bytesMax * share || memory.shouldSpill(this.#bytes);
+    const isLarge = this.#bytes >= memory.bytesMax * writesShare || this.#spool?.isFull === true;
+    return isLarge || memory.shouldSpill(this.#bytes);
   }
 
-  /** Call it between batches of rows. Returns undefined while the writes may stay in memory. */
-  makeRoom(transaction: KvTransaction, pacer: Pacer): Promise<void> | undefined {
-    if (!this.#maySpill || !this.isFull) return undefined;
-    const spool = (this.#spool ??= transaction.openSpool());
-    return spool && this.#spill(spool, pacer);
+  /** Call it between batches of rows. Moves the writes to a spool once they are many. */
+  compact(transaction: KvTransaction): void {
+    if (this.#spool !== undefined) return;
+    if (this.#writes.length <= objectWritesMax && !this.isFull) return;
+    this.#spool = transaction.openSpool();
+    if (this.#spool === undefined) return;
+    const writes = this.#writes;
+    this.#memory.shrink(this.#forget());
+    for (const write of writes) this.#write(write, write.value, write.isBlind);
+  }
+
+  /** Call it after `compact`. Returns undefined while the writes may stay in memory. */
+  makeRoom(pacer: Pacer): Promise<void> | undefined {
+    const spool = this.#spool;
+    if (spool === undefined) return undefined;
+    return (this.#maySpill ? this.isFull : spool.isFull) ? this.#spill(spool, pacer) : undefined;
   }
 
   async #spill(spool: WriteSpool, pacer: Pacer): Promise<void> {
-    await handOverMany(this.#writes, spool, pacer);
-    const bytes = this.#forget();
-    this.#maySpill = await spool.spill();
+    this.#maySpill = await spool.spill(() => pacer.pace());
     // Where there was no room, they go on counting.
-    if (this.#maySpill) this.#memory.shrink(bytes);
+    if (this.#maySpill) this.#memory.shrink(this.#forget());
   }
 
-  /** Forgets those in memory: they reach the ranges in another way. */
+  /** Forgets them: they reach the ranges in another way. */
   clear(): void {
+    this.close();
+    this.#spool = undefined;
     this.#memory.shrink(this.#forget());
   }
 
@@ -132,13 +146,18 @@ export class StatementWrites {
   /** Hands everything over, in the order of writing. They go on counting in the statement's memory. */
   flush(transaction: KvTransaction, pacer: Pacer): Promise<void> | undefined {
     const writes = this.#writes;
-    this.#spool?.publish();
-    this.#spool = undefined;
+    if (this.#spool !== undefined) return this.#publish(this.#spool, pacer);
     if (writes.length === 0) return undefined;
     this.#flushedBytes += this.#forget();
     if (writes.length > pacer.batchRows) return handOverMany(writes, transaction, pacer);
-    for (const write of writes) handOver(write, transaction);
+    for (const { key, value, isBlind } of writes) handOver(transaction, key, value, isBlind);
     return undefined;
+  }
+
+  async #publish(spool: WriteSpool, pacer: Pacer): Promise<void> {
+    await spool.publish(() => pacer.pace());
+    this.#spool = undefined;
+    this.#flushedBytes += this.#forget();
   }
 
   /** For the actions of foreign keys, which hand their writes over piece by piece. */
@@ -157,9 +176,15 @@ export class StatementWrites {
   }
 
   #write({ key, name }: NamedKey, value: Uint8Array | undefined, isBlind: boolean): void {
-    const bytes = key.length + (value?.length ?? 0) + writeOverheadBytes;
+    const spool = this.#spool;
+    const overheadBytes = spool === undefined ? writeOverheadBytes : spooledOverheadBytes;
+    const bytes = key.length + (value?.length ?? 0) + overheadBytes;
     this.#bytes += bytes;
     this.#memory.grow(bytes);
+    if (spool !== undefined) {
+      handOver(spool, key, value, isBlind);
+      return;
+    }
     const last = this.#byName?.get(name);
     if (last !== undefined) {
       last.value = value;
@@ -178,8 +203,8 @@ async function handOverMany(
   pacer: Pacer,
 ): Promise<void> {
   let left = pacer.batchRows;
-  for (const write of writes) {
-    handOver(write, target);
+  for (const { key, value, isBlind } of writes) {
+    handOver(target, key, value, isBlind);
     if (--left > 0) continue;
     left = pacer.batchRows;
     const pause = pacer.pace();
@@ -187,7 +212,12 @@ async function handOverMany(
   }
 }
 
-function handOver({ key, value, isBlind }: PendingWrite, target: Writable): void {
+function handOver(
+  target: Writable,
+  key: Uint8Array,
+  value: Uint8Array | undefined,
+  isBlind: boolean,
+): void {
   if (value === undefined) target.remove(key);
   else if (isBlind) target.insert(key, value);
   else target.put(key, value);

@@ -44,7 +44,7 @@ export class KvOptions implements BeginOptions {
   }
 
   get writeMemoryBytesMax(): number {
-    return this.#options.knobs.queryMemoryBytesMax * writesShare.first;
+    return this.#options.knobs.queryMemoryBytesMax * writesShare;
   }
 
   isBusy(): boolean {

@@ -1,3 +1,4 @@
+import { sortSteps } from "#base/sort-steps.ts";
 import type { Expression, SortKey } from "#sql/bind/expression.ts";
 import { callsVolatile, mapColumns, someExpression } from "#sql/bind/expression-walk.ts";
 import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
@@ -6,7 +7,6 @@ import { evaluateOne, type Compiled } from "#sql/execute/operator.ts";
 import { inSteps } from "#sql/execute/pacer.ts";
 import { datumOrder, slotKey } from "#sql/execute/row-order.ts";
 import type { Datum } from "#sql/types/datum.ts";
-import { sortSteps } from "#sql/types/steps.ts";
 import { fillRow, slotsOf } from "./column-filter.ts";
 import type { Selection } from "./selection.ts";
 import type { ColumnBlock } from "./table-columns.ts";

@@ -1,7 +1,7 @@
 import { isSqlError } from "#base/errors.ts";
 import type { EncodedWrites } from "#kv/api.ts";
+import { EntrySorter, fetchLength } from "#kv/entry-sorter.ts";
 import { FillBuilder, type EntryPlace } from "#kv/fill-builder.ts";
-import { EntrySorter, fetchLength } from "#sql/execute/entry-sorter.ts";
 import { inSteps } from "#sql/execute/pacer.ts";
 import type { StoredEntry, WrittenEntry } from "#sql/execute/row-codec.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";

@@ -2,8 +2,8 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { compareBytes, hex } from "#base/bytes.ts";
 import { allSteps } from "#sql/types/steps.ts";
+import type { FilledEntry } from "./api.ts";
 import { EntrySorter } from "./entry-sorter.ts";
-import type { StoredEntry } from "./row-codec.ts";
 
 const bytes = (maxLength: number) => fc.uint8Array({ maxLength, max: 3 });
 
@@ -15,7 +15,7 @@ test("entries come in the order of their keys, as they were", () => {
       const sorter = new EntrySorter();
       for (const each of entries) sorter.add(each);
       const sorted = [...sorter.inOrder(allSteps(sorter.sort()))];
-      const text = ({ key, value, isUnique }: StoredEntry) =>
+      const text = ({ key, value, isUnique }: FilledEntry) =>
         `${hex(key)} ${hex(value)} ${isUnique}`;
       const expected = entries.toSorted((one, other) => compareBytes(one.key, other.key));
       expect(sorted.map(text)).toEqual(expected.map(text));

@@ -1,16 +1,21 @@
 import { assert } from "#base/assert.ts";
-import type { EntryPlace } from "#kv/fill-builder.ts";
-import { sortSteps, stepLength, type Steps } from "#sql/types/steps.ts";
-import type { StoredEntry, WrittenEntry } from "./row-codec.ts";
+import type { ByteWriter } from "#base/byte-writer.ts";
+import type { KeyWriter } from "#base/key-encoding.ts";
+import { sortStepLength, sortSteps, type SortSteps } from "#base/sort-steps.ts";
+import type { FilledEntry } from "./api.ts";
+import type { EntryPlace } from "./fill-builder.ts";
 
 const blockBits = 20;
 const blockBytes = 2 ** blockBits;
+/** Blocks grow from this size, since many sorters get few entries. */
+const firstBlockBytes = 32 * 1024;
 /** A place has 32 bits. */
 const blocksMax = 2 ** (32 - blockBits);
 /** What an entry takes besides its bytes while it is sorted. */
 const placeBytes = 32;
-/** Length of the key, length of the value, and whether the entry is unique. */
-const headBytes = 7;
+/** Length of the key (2), length of the value (4), mark (4). */
+const headBytes = 10;
+const markAt = 6;
 /** As many bytes as a number compares exactly. */
 const prefixBytes = 6;
 /** Four such digits make a prefix, and the places that one pass writes to stay in the processor's cache. */
@@ -20,6 +25,13 @@ const digitStepLength = 50_000;
 /** Entries that are looked up in one go. */
 export const fetchLength = 256;
 
+/** An entry that is still in its writers. */
+interface UnfinishedEntry {
+  readonly key: KeyWriter;
+  readonly value: ByteWriter;
+  readonly isUnique: boolean;
+}
+
 /** Places of entries, each with its prefix. */
 interface Prefixed {
   readonly prefixes: Float64Array;
@@ -27,8 +39,10 @@ interface Prefixed {
 }
 
 /**
- * Takes index entries in the order of their rows, and gives them in their own. They lie in a few large buffers, since as
- * objects a million of them would take ten times the memory.
+ * Takes keys with values in any order, and gives them in their own. They lie in a few large buffers, since as objects a million
+ * of them would take ten times the memory, and hold up each collection of garbage.
+ *
+ * Each entry has a mark of 32 bits for its owner. That of an index entry is 1 if it is unique.
  */
 export class EntrySorter {
   readonly #blocks: Buffer[] = [];
@@ -38,6 +52,7 @@ export class EntrySorter {
   #places = new Uint32Array(64);
   #count = 0;
   #bytes = 0;
+  #ascendingCount = 0;
   /** What all keys begin with, as far as is known. */
   #common: Uint8Array | undefined;
 
@@ -55,39 +70,54 @@ export class EntrySorter {
     return this.#blocks.length >= blocksMax / 2;
   }
 
+  /** So many entries at the beginning have each a greater key than the one before. */
+  get ascendingCount(): number {
+    return this.#ascendingCount;
+  }
+
+  /** In the order in which the entries came. */
+  get places(): Uint32Array {
+    return this.#places;
+  }
+
   /** Copies the entry. */
-  add({ key, value, isUnique }: StoredEntry): void {
-    const block = this.#reserve(key.length, value.length, isUnique);
+  add({ key, value, isUnique }: FilledEntry): void {
+    this.addMarked(key, value, Number(isUnique));
+  }
+
+  /** Returns the place of the copy. */
+  addMarked(key: Uint8Array, value: Uint8Array, mark: number): number {
+    const block = this.#reserve(key.length, value.length, mark);
     const keyEnd = this.#taken - value.length;
     copyInto(block, key, keyEnd - key.length);
     copyInto(block, value, keyEnd);
-    this.#narrowCommon(block, keyEnd - key.length, keyEnd);
+    return this.#added(block, keyEnd - key.length, keyEnd);
   }
 
-  /** The same for one that is still in its writers. */
-  addWritten({ key, value, isUnique }: WrittenEntry): void {
-    const block = this.#reserve(key.length, value.length, isUnique);
+  addWritten({ key, value, isUnique }: UnfinishedEntry): void {
+    const block = this.#reserve(key.length, value.length, Number(isUnique));
     const keyEnd = this.#taken - value.length;
     key.copyInto(block, keyEnd - key.length);
     value.copyInto(block, keyEnd);
-    this.#narrowCommon(block, keyEnd - key.length, keyEnd);
+    this.#added(block, keyEnd - key.length, keyEnd);
   }
 
   /** Writes the head of an entry. Returns the block whose last taken bytes are for its key and its value. */
-  #reserve(keyLength: number, valueLength: number, isUnique: boolean): Buffer {
+  #reserve(keyLength: number, valueLength: number, mark: number): Buffer {
     const length = headBytes + keyLength + valueLength;
     let block = this.#blocks.at(-1);
     if (block === undefined || this.#taken + length > block.length) {
       assert(this.#blocks.length < blocksMax, "more entries are sorted than have a place");
-      block = Buffer.allocUnsafeSlow(Math.max(blockBytes, length));
+      const usual = Math.min(blockBytes, Math.max(firstBlockBytes, this.#bytes));
+      block = Buffer.allocUnsafeSlow(Math.max(usual, length));
       this.#blocks.push(block);
       this.#taken = 0;
     }
     const at = this.#taken;
     block[at] = keyLength;
     block[at + 1] = keyLength >>> 8;
-    for (let byte = 0; byte < 4; byte++) block[at + 2 + byte] = valueLength >>> (8 * byte);
-    block[at + 6] = isUnique ? 1 : 0;
+    putWord(block, at + 2, valueLength);
+    putWord(block, at + markAt, mark);
     this.#taken += length;
     this.#bytes += length + placeBytes;
     if (this.#count === this.#places.length) {
@@ -99,6 +129,18 @@ export class EntrySorter {
     return block;
   }
 
+  /** Takes note of the last entry's key, and returns its place. */
+  #added(block: Buffer, start: number, end: number): number {
+    const last = this.#count - 1;
+    const place = this.#places[last] ?? 0;
+    this.#narrowCommon(block, start, end);
+    if (this.#ascendingCount === last) {
+      const isAbove = last === 0 || this.compareKeys(this.#places[last - 1] ?? 0, place) < 0;
+      if (isAbove) this.#ascendingCount++;
+    }
+    return place;
+  }
+
   #narrowCommon(block: Buffer, start: number, end: number): void {
     const common = this.#common ?? Uint8Array.from(block.subarray(start, end));
     const sharedMax = Math.min(common.length, end - start);
@@ -107,13 +149,14 @@ export class EntrySorter {
     this.#common = shared === common.length ? common : common.subarray(0, shared);
   }
 
-  /** The entries' places in the order of their keys: by the digits of their prefixes, and then those with the same. */
-  *sort(): Steps<Uint32Array> {
+  /** The entries' places in the order of their keys: by the digits of their prefixes, and then those with the same. It is stable. */
+  *sort(): SortSteps<Uint32Array> {
     const { count } = this;
-    const prefixes = new Float64Array(count);
     const places = this.#places.slice(0, count);
-    for (let from = 0; from < count; from += 4 * stepLength) {
-      this.#findPrefixes({ prefixes, places }, from, Math.min(count, from + 4 * stepLength));
+    if (this.#ascendingCount === count) return places;
+    const prefixes = new Float64Array(count);
+    for (let from = 0; from < count; from += 4 * sortStepLength) {
+      this.#findPrefixes({ prefixes, places }, from, Math.min(count, from + 4 * sortStepLength));
       yield;
     }
     let sorted: Prefixed = { prefixes, places };
@@ -126,22 +169,22 @@ export class EntrySorter {
     return sorted.places;
   }
 
-  *#sortTies({ prefixes, places }: Prefixed): Steps<void> {
-    const compare = (one: number, other: number) => this.#compareKeys(one, other);
-    let stepEnd = stepLength;
+  *#sortTies({ prefixes, places }: Prefixed): SortSteps<void> {
+    const compare = (one: number, other: number) => this.compareKeys(one, other);
+    let stepEnd = sortStepLength;
     for (let from = 0, to = 1; from < places.length; from = to++) {
       while (prefixes[to] === prefixes[from]) to++;
-      if (to - from > stepLength) {
+      if (to - from > sortStepLength) {
         places.set(yield* sortSteps([...places.subarray(from, to)], compare), from);
       } else if (to - from > 1) places.subarray(from, to).sort(compare);
       if (to < stepEnd) continue;
-      stepEnd = to + stepLength;
+      stepEnd = to + sortStepLength;
       yield;
     }
   }
 
   /** Views of the entries at these places. */
-  *inOrder(places: Uint32Array): Generator<StoredEntry> {
+  *inOrder(places: Uint32Array): Generator<FilledEntry> {
     for (let from = 0; from < places.length; from += fetchLength) {
       yield* this.#fetch(places.subarray(from, from + fetchLength));
     }
@@ -158,13 +201,13 @@ export class EntrySorter {
       const head = offsetOf(place);
       const start = head + headBytes;
       const keyEnd = start + (keyLengths[at] ?? 0);
-      const end = keyEnd + bytes.readUInt32LE(head + 2);
-      visit({ bytes, start, keyEnd, end, isUnique: bytes[head + 6] === 1 });
+      const end = keyEnd + wordAt(bytes, head + 2);
+      visit({ bytes, start, keyEnd, end, isUnique: bytes[head + markAt] === 1 });
     }
   }
 
-  #fetch(places: Uint32Array): StoredEntry[] {
-    const entries: StoredEntry[] = [];
+  #fetch(places: Uint32Array): FilledEntry[] {
+    const entries: FilledEntry[] = [];
     this.visit(places, ({ bytes, start, keyEnd, end, isUnique }) => {
       entries.push({
         key: bytes.subarray(start, keyEnd),
@@ -173,6 +216,37 @@ export class EntrySorter {
       });
     });
     return entries;
+  }
+
+  keyAt(place: number): Uint8Array {
+    const start = offsetOf(place) + headBytes;
+    return this.#blockAt(place).subarray(start, start + this.#keyLengthAt(place));
+  }
+
+  valueAt(place: number): Uint8Array {
+    const block = this.#blockAt(place);
+    const start = offsetOf(place) + headBytes + this.#keyLengthAt(place);
+    return block.subarray(start, start + wordAt(block, offsetOf(place) + 2));
+  }
+
+  markAt(place: number): number {
+    return wordAt(this.#blockAt(place), offsetOf(place) + markAt);
+  }
+
+  setMark(place: number, mark: number): void {
+    putWord(this.#blockAt(place), offsetOf(place) + markAt, mark);
+  }
+
+  /** Below zero if the entry's key is below this one. */
+  compareWith(place: number, key: Uint8Array): number {
+    const block = this.#blockAt(place);
+    const start = offsetOf(place) + headBytes;
+    const length = this.#keyLengthAt(place);
+    for (let at = 0; at < length && at < key.length; at++) {
+      const difference = (block[start + at] ?? 0) - (key[at] ?? 0);
+      if (difference !== 0) return difference;
+    }
+    return length - key.length;
   }
 
   #blockAt(place: number): Buffer {
@@ -202,7 +276,7 @@ export class EntrySorter {
     }
   }
 
-  #compareKeys(one: number, other: number): number {
+  compareKeys(one: number, other: number): number {
     const block = this.#blockAt(one);
     const otherBlock = this.#blockAt(other);
     const start = offsetOf(one) + headBytes;
@@ -221,6 +295,16 @@ function offsetOf(place: number): number {
   return place & (blockBytes - 1);
 }
 
+function putWord(block: Buffer, at: number, word: number): void {
+  for (let byte = 0; byte < 4; byte++) block[at + byte] = word >>> (8 * byte);
+}
+
+function wordAt(block: Buffer, at: number): number {
+  let word = 0;
+  for (let byte = 0; byte < 4; byte++) word |= (block[at + byte] ?? 0) << (8 * byte);
+  return word >>> 0;
+}
+
 /** For few bytes, a loop beats the call out of JavaScript. */
 function copyInto(block: Buffer, bytes: Uint8Array, at: number): void {
   if (bytes.length > 32) block.set(bytes, at);
@@ -228,7 +312,7 @@ function copyInto(block: Buffer, bytes: Uint8Array, at: number): void {
 }
 
 /** One stable pass of a radix sort, by the digit that counts `scale` times. */
-function* sortByDigit(source: Prefixed, target: Prefixed, scale: number): Steps<void> {
+function* sortByDigit(source: Prefixed, target: Prefixed, scale: number): SortSteps<void> {
   const { length } = source.places;
   const starts = new Uint32Array(digitValues);
   for (let from = 0; from < length; from += digitStepLength) {

@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { allSteps, sortSteps, sortStepsByNumber } from "./steps.ts";
+import { allSteps } from "#sql/types/steps.ts";
+import { sortSteps, sortStepsByNumber } from "./sort-steps.ts";
 
 test("the order is that of Array.prototype.sort, equal items included, and others get their turns", () => {
   const items = fc.array(fc.nat(20), { minLength: 0, maxLength: 5_000, size: "max" });
