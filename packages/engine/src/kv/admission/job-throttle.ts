@@ -79,7 +79,7 @@ export class JobThrottle {
 
   /** How many writes a job may have under way. */
   tasks(nowMs: number): number {
-    if (!this.#hasOthers(nowMs)) return tasksMax;
+    if (!this.hasOthers(nowMs)) return tasksMax;
     return clamp(Math.round(this.#efforts.writing), 1, tasksMax);
   }
 
@@ -93,14 +93,14 @@ export class JobThrottle {
   }
 
   /** Whether clients have statements run, as far as this node sees. */
-  #hasOthers(nowMs: number): boolean {
+  hasOthers(nowMs: number): boolean {
     return nowMs - this.#finishedAtMs <= othersAwayMs;
   }
 
   /** How long to rest after so much work; 0 while nobody else is there. */
   restMs(workedMs: number, nowMs: number, work: JobWork = "writing"): number {
     this.#workedAtMs = nowMs;
-    if (!this.#hasOthers(nowMs)) return 0;
+    if (!this.hasOthers(nowMs)) return 0;
     if (nowMs < this.#quietEndMs) return this.#quietEndMs - nowMs;
     if (this.#isQuiet) {
       this.#adjust();

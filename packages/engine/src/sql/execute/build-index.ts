@@ -1,4 +1,4 @@
-import { andThen, type Eventual } from "#base/and-then.ts";
+import type { Eventual } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
 import { equalBytes } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
@@ -9,6 +9,7 @@ import type { KvTransaction } from "#kv/api.ts";
 import { isLongText } from "#sql/types/call-size.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { keyText } from "./constraint-errors.ts";
+import { countKeys } from "./count-keys.ts";
 import { placeOfDeferrable } from "./index-place.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { IndexCodec, RowDecoder, StoredRow, TableCodec } from "./row-codec.ts";
@@ -145,15 +146,12 @@ export class IndexFiller {
    */
   async isComplete(transaction: KvTransaction): Promise<boolean> {
     const { table, index } = this;
-    const { rowDecoder } = this.#codec;
-    const needsEntry = ({ key, value }: StoredRow) =>
-      andThen(this.#valuesInSteps(rowDecoder.decode(key, value)), (values) => values !== undefined);
-    const wanted = await this.#count(
-      transaction,
-      indexSpan(table.id, table.primaryIndex.id),
-      index.predicate === undefined ? () => true : needsEntry,
-    );
-    return wanted === (await this.#count(transaction, indexSpan(table.id, index.id), () => true));
+    const { pacer } = this.#run;
+    const rows = indexSpan(table.id, table.primaryIndex.id);
+    const wanted = await (index.predicate === undefined
+      ? countKeys(transaction, rows, pacer)
+      : this.#countIndexed(transaction, rows));
+    return wanted === (await countKeys(transaction, indexSpan(table.id, index.id), pacer));
   }
 
   /**
@@ -189,17 +187,15 @@ export class IndexFiller {
     }
   }
 
-  async #count(
-    transaction: KvTransaction,
-    span: Span,
-    counts: (row: StoredRow) => Eventual<boolean>,
-  ): Promise<number> {
+  /** The rows that a partial index has entries for. */
+  async #countIndexed(transaction: KvTransaction, span: Span): Promise<number> {
+    const { rowDecoder } = this.#codec;
     let count = 0;
     for (let rest: Span | undefined = span; rest !== undefined;) {
       const chunk = await transaction.scan(rest, { rowsMax: batchRows });
-      for (const row of chunk.rows) {
-        const isCounted = counts(row);
-        if (isCounted instanceof Promise ? await isCounted : isCounted) count++;
+      for (const { key, value } of chunk.rows) {
+        const values = this.#valuesInSteps(rowDecoder.decode(key, value));
+        if ((values instanceof Promise ? await values : values) !== undefined) count++;
         const turn = this.#run.pacer.paceAfter(rowTicks);
         if (turn !== undefined) await turn;
       }

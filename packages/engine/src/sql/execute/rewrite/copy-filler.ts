@@ -1,5 +1,6 @@
+import { andThen, type Eventual } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
-import { equalBytes } from "#base/bytes.ts";
+import { equalBytes, keyAfter } from "#base/bytes.ts";
 import type { SqlError } from "#base/errors.ts";
 import { indexSpan } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
@@ -10,12 +11,13 @@ import type { KvTransaction } from "#kv/api.ts";
 import { duplicatedKey } from "#sql/execute/build-index.ts";
 import { compileScalar } from "#sql/execute/compile-plan.ts";
 import { keyText } from "#sql/execute/constraint-errors.ts";
+import { countKeys } from "#sql/execute/count-keys.ts";
 import { violatedCheck, type RowCheck } from "#sql/execute/existing-rows.ts";
 import { referenceCheck } from "#sql/execute/foreign-keys/define-key.ts";
 import { Reference } from "#sql/execute/foreign-keys/reference.ts";
 import { termsPerStep, type IndexEntry } from "#sql/execute/index-entries.ts";
 import { inSteps } from "#sql/execute/pacer.ts";
-import { tableCodec, type RowDecoder, type StoredRow } from "#sql/execute/row-codec.ts";
+import { tableCodec, type RowDecoder } from "#sql/execute/row-codec.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { containsNulls } from "#sql/execute/table-rewrite.ts";
 import { rowTicks } from "#sql/execute/ticks.ts";
@@ -42,7 +44,7 @@ export interface FillOptions {
 }
 
 interface Copy extends Pick<EncodedCopy, "copy" | "entries" | "primaryKey"> {
-  readonly origin: Uint8Array;
+  readonly row: Row;
 }
 
 /**
@@ -92,15 +94,16 @@ export class CopyFiller {
       }));
       for (const check of references) await check(decoded);
       for (const { row } of decoded) {
-        const copy = await this.#copyOf(row, seen);
+        const copying = this.#copyOf(row, seen);
+        const copy = copying instanceof Promise ? await copying : copying;
         for (const entry of copy.entries) entries.push({ copy, entry });
         const pause = this.#run.pacer.paceAfter(rowTicks);
         if (pause !== undefined) await pause;
       }
       // A unique entry is looked for in any case. As an insert, it would go through after a writer has removed it.
       const isAsked = ({ isUnique }: IndexEntry): boolean => looks || isUnique;
-      const asked = entries.filter(({ entry }) => isAsked(entry)).map(({ entry }) => entry.key);
-      const found = (asked.length === 0 ? [] : await transaction.getMany(asked)).values();
+      const asked = entries.map(({ entry }) => entry).filter(isAsked);
+      const found = (await valuesOf(asked, transaction)).values();
       for (const [at, { copy, entry }] of entries.entries()) {
         if (at % termsPerStep === 0) await this.#pace();
         const there = isAsked(entry) ? found.next().value : undefined;
@@ -129,55 +132,71 @@ export class CopyFiller {
   }
 
   /** Throws what converting the row does, and 23502, 23514 or 23505 if it does not suit the table's constraints. */
-  async #copyOf(row: Row, seen: Set<string>): Promise<Copy> {
-    const copies = this.#copies;
-    const tested = copies.needPreparation
-      ? await copies.test(row, this.#run, compileScalar)
-      : undefined;
-    const copying = copies.copyOf(row, this.#run);
-    const copy = copying instanceof Promise ? await copying : copying;
-    const broken = tested ?? copies.brokenRule(copy);
-    if (broken !== undefined) throw this.#violation(broken);
-    const encoding = copies.encode(copy, this.#run);
-    const encoded = encoding instanceof Promise ? await encoding : encoding;
-    const entries = [...encoded.entries];
-    const made = {
-      copy,
-      entries,
-      primaryKey: encoded.primaryKey,
-      origin: this.#copies.originOf(row),
-    };
+  #copyOf(row: Row, seen: Set<string>): Eventual<Copy> {
+    const [copies, run] = [this.#copies, this.#run];
+    const testing = copies.needPreparation ? copies.test(row, run, compileScalar) : undefined;
+    const copying = andThen(testing, (tested) =>
+      andThen(copies.copyOf(row, run), (copy) => {
+        const broken = tested ?? copies.brokenRule(copy);
+        if (broken !== undefined) throw this.#violation(broken);
+        return copies.encode(copy, run);
+      }),
+    );
+    return andThen(copying, (encoded) => this.#withEntries(row, encoded, seen));
+  }
+
+  #withEntries(row: Row, encoded: EncodedCopy, seen: Set<string>): Eventual<Copy> {
+    const { copy, primaryKey } = encoded;
+    const made = { copy, entries: encoded.entries, primaryKey, row };
     for (const entry of encoded.entries) {
       if (!entry.isUnique) continue;
       if (seen.has(entry.name)) throw this.#duplicate(entry, made);
       seen.add(entry.name);
     }
-    if (!copies.hasTerms) return made;
-    await inSteps(
-      encoded.terms((entry) => entries.push(entry)),
-      this.#run.pacer,
-    );
-    return made;
+    if (!this.#copies.hasTerms) return made;
+    const entries = [...encoded.entries];
+    const terms = encoded.terms((entry) => entries.push(entry));
+    return inSteps(terms, this.#run.pacer).then(() => ({ ...made, entries }));
   }
 
   /** Whether the value of a new key is that of the row itself. */
-  #isOwn({ codec, key }: IndexEntry, there: Uint8Array, { primaryKey, origin }: Copy): boolean {
+  #isOwn({ codec, key }: IndexEntry, there: Uint8Array, { primaryKey, row }: Copy): boolean {
     const { codec: copyCodec, successor } = this.#copies;
     if (codec !== copyCodec.primary) {
       return equalBytes(copyCodec.primaryKeyOfEntry(codec, there), primaryKey);
     }
     const [of] = copyCodec.decoder([successor.originColumnId ?? 0]).decode(key, there);
-    return of instanceof Uint8Array && equalBytes(of, origin);
+    return of instanceof Uint8Array && equalBytes(of, this.#copies.originOf(row));
   }
 
-  /** Whether all indexes of the copies have as many entries as the rows need. */
+  /** Whether all indexes of the copies have as many entries as the rows need. Call it when each row can have a copy. */
   async isComplete(transaction: KvTransaction): Promise<boolean> {
+    const { table } = this;
+    const { pacer } = this.#run;
+    const indexes = copiedIndexes(table);
+    const rows = indexSpan(table.id, table.primaryIndex.id);
+    const hasOneEach = indexes.every(({ predicate, method }) => !predicate && method !== "gin");
+    const rowCount = hasOneEach ? await countKeys(transaction, rows, pacer) : 0;
+    const counts = hasOneEach ? undefined : await this.#countEntries(transaction, rows);
+    for (const index of indexes) {
+      const count = await countKeys(transaction, indexSpan(table.id, index.id), pacer);
+      if (count !== (counts?.get(index) ?? rowCount)) return false;
+    }
+    return true;
+  }
+
+  /** How many entries the copies of the rows need in each index. */
+  async #countEntries(
+    transaction: KvTransaction,
+    span: Span,
+  ): Promise<ReadonlyMap<IndexDescriptor, number>> {
     const counts = new Map<IndexDescriptor, number>();
     const count = ({ codec: { index } }: IndexEntry): void => {
       counts.set(index, (counts.get(index) ?? 0) + 1);
     };
-    for await (const rows of this.#stored(transaction, this.table.primaryIndex.id)) {
-      for (const { key, value } of rows) {
+    for (let rest: Span | undefined = span; rest !== undefined; await this.#pace()) {
+      const chunk = await transaction.scan(rest, { rowsMax: batchRows });
+      for (const { key, value } of chunk.rows) {
         const encoding = this.#copies.encodeStored(this.#decoder.decode(key, value), this.#run);
         const copy = encoding instanceof Promise ? await encoding : encoding;
         if (copy === undefined) continue;
@@ -186,26 +205,9 @@ export class CopyFiller {
         const pause = this.#run.pacer.paceAfter(rowTicks);
         if (pause !== undefined) await pause;
       }
-    }
-    for (const index of copiedIndexes(this.table)) {
-      let left = counts.get(index) ?? 0;
-      for await (const entries of this.#stored(transaction, index.id)) left -= entries.length;
-      if (left !== 0) return false;
-    }
-    return true;
-  }
-
-  async *#stored(
-    transaction: KvTransaction,
-    indexId: number,
-  ): AsyncGenerator<readonly StoredRow[]> {
-    let rest: Span | undefined = indexSpan(this.table.id, indexId);
-    while (rest !== undefined) {
-      const chunk = await transaction.scan(rest, { rowsMax: batchRows });
-      yield chunk.rows;
       ({ rest } = chunk);
-      await this.#pace();
     }
+    return counts;
   }
 
   async #pace(): Promise<void> {
@@ -223,4 +225,21 @@ export class CopyFiller {
       ? containsNulls(this.table, broken.column.name)
       : violatedCheck(this.table, broken.name);
   }
+}
+
+/**
+ * What the entries' keys have now, in their order; it may end early where the rest have nothing. A new key mostly ascends with the
+ * rows, into a span that one short scan finds empty.
+ */
+async function valuesOf(
+  entries: readonly IndexEntry[],
+  transaction: KvTransaction,
+): Promise<readonly (Uint8Array | undefined)[]> {
+  const [first, last] = [entries[0], entries.at(-1)];
+  if (first === undefined || last === undefined) return [];
+  if (entries.every(({ name }, at) => at === 0 || (entries[at - 1]?.name ?? "") < name)) {
+    const span = { start: first.key, end: keyAfter(last.key) };
+    if ((await transaction.scan(span, { rowsMax: 1 })).rows.length === 0) return [];
+  }
+  return transaction.getMany(entries.map(({ key }) => key));
 }

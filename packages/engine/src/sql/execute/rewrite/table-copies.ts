@@ -12,6 +12,7 @@ import {
   openColumnIds,
 } from "#catalog/successor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
+import { isLongText } from "#sql/types/call-size.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import { allSteps, type Steps } from "#sql/types/steps.ts";
@@ -55,6 +56,10 @@ export type BrokenRule =
 
 /** A place in the row, the row's key, or what computes the value. */
 type Source = number | "origin" | Evaluator;
+
+function isComputed(source: Source): source is Evaluator {
+  return typeof source === "function";
+}
 
 interface Placed {
   readonly slot: number;
@@ -192,7 +197,29 @@ export class TableCopies {
 
   /** Throws what converting the row's values does. The rules of domains may depend on the time, so old rows are not held to them. */
   copyOf(row: Row, run: StatementRun, options = unheeding): Eventual<Row> {
+    const sources = (this.#sources ??= this.#sourcesFor(run));
+    const isPlain =
+      !options.heedsDomains && this.#generated === undefined && !sources.some(isComputed);
+    // Generators would take a third of the time of a job that only gives the table another key.
+    if (isPlain)
+      return this.#withDefaults(
+        row,
+        sources.map((source) => this.#taken(row, source)),
+      );
     return inStepsIfLong(this.#copySteps(row, run, options), run.pacer);
+  }
+
+  /** Null for what has to be computed. */
+  #taken(row: Row, source: Source): Datum {
+    if (typeof source === "number") return row[source] ?? null;
+    return source === "origin" ? this.originOf(row) : null;
+  }
+
+  #withDefaults(row: Row, copy: Datum[]): Datum[] {
+    if (this.#defaulted.length === 0) return copy;
+    const defaults = this.#defaults.get(row) ?? [];
+    for (const [at, { slot }] of this.#defaulted.entries()) copy[slot] = defaults[at] ?? null;
+    return copy;
   }
 
   *#copySteps(row: Row, run: StatementRun, { heedsDomains } = unheeding): Steps<Row> {
@@ -202,15 +229,12 @@ export class TableCopies {
     const copy = new Array<Datum>(sources.length);
     for (let slot = 0; slot < sources.length; slot++) {
       const source = sources[slot] as Source;
-      if (typeof source === "number") copy[slot] = row[source] ?? null;
-      else if (source === "origin") copy[slot] = this.originOf(row);
-      else {
+      if (isComputed(source)) {
         frame ??= this.#frameOf(row, run, heedsDomains);
         copy[slot] = yield* evaluationSteps(source, row, frame);
-      }
+      } else copy[slot] = this.#taken(row, source);
     }
-    const defaults = this.#defaults.get(row) ?? [];
-    for (const [at, { slot }] of this.#defaulted.entries()) copy[slot] = defaults[at] ?? null;
+    this.#withDefaults(row, copy);
     if (this.#generated !== undefined) yield* this.#generated.fillSteps(copy, run);
     if (!heedsDomains) return copy;
     for (const { slot, column } of this.#domains)
@@ -251,7 +275,9 @@ export class TableCopies {
 
   /** Only entries of new keys are unique: the others are kept apart by their rows. */
   encode(copy: Row, run: StatementRun): Eventual<EncodedCopy> {
-    return inStepsIfLong(this.#encodeSteps(copy, run, this.#areStored), run.pacer);
+    const isLong = this.codec.hasLongValues(copy) || copy.some(isLongText);
+    if (isLong) return inStepsIfLong(this.#encodeSteps(copy, run, this.#areStored), run.pacer);
+    return this.#encoded(copy, this.#areStored ? this.codec.value(copy) : noValue, run);
   }
 
   *#encodeSteps(copy: Row, run: StatementRun, withValue: boolean): Steps<EncodedCopy> {
@@ -260,20 +286,19 @@ export class TableCopies {
     if (withValue) value = valueSteps === undefined ? this.codec.value(copy) : yield* valueSteps;
     const preparing = this.#indexes.prepareSteps(copy, run);
     if (preparing !== undefined) yield* preparing;
+    return this.#encoded(copy, value, run);
+  }
+
+  #encoded(copy: Row, value: Uint8Array, run: StatementRun): EncodedCopy {
     const { primary } = this.codec;
     const key = this.codec.primaryKey(copy);
     const isNew = ({ index }: IndexCodec): boolean => isNewKey(this.successor, index);
     const own = { codec: primary, key, name: keyString(key), value, isUnique: isNew(primary) };
-    const others = this.#indexes.of(copy, key, run);
-    return {
-      copy,
-      primaryKey: key,
-      entries: [
-        ...(this.#areStored ? [own] : []),
-        ...others.map((entry) => ({ ...entry, isUnique: entry.isUnique && isNew(entry.codec) })),
-      ],
-      terms: this.#indexes.termsOf(copy, key, run),
-    };
+    const entries: IndexEntry[] = this.#areStored ? [own] : [];
+    for (const entry of this.#indexes.of(copy, key, run)) {
+      entries.push(entry.isUnique && !isNew(entry.codec) ? { ...entry, isUnique: false } : entry);
+    }
+    return { copy, primaryKey: key, entries, terms: this.#indexes.termsOf(copy, key, run) };
   }
 
   /** For a row that is to be written. Its copy has to be possible, and to satisfy the constraints. */

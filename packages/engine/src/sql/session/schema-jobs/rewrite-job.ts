@@ -23,6 +23,14 @@ const pieceRows = 2_000;
 const pieceRowsMin = 50;
 /** They grow with each that was written. */
 const pieceRowsFirst = 200;
+/** On a quiet node, the next piece is read while the last one commits. */
+const piecesUnderWayMax = 2;
+
+interface PieceUnderWay {
+  readonly from: Span;
+  /** Undefined: it was refused. */
+  readonly committed: Promise<FilledPiece | undefined>;
+}
 
 /**
  * Copies the rows of a table to its successor, which writers keep up already, and then puts that in the table's place.
@@ -106,23 +114,50 @@ class RowCopying {
   /** Writes what is left by the checkpoint. */
   async #fill(isAgain: boolean): Promise<void> {
     const filler = this.#fillerIn(await this.#work.presentCatalog());
+    const underWay: PieceUnderWay[] = [];
     let looks = isAgain;
-    for (let span = this.#progress.left(filler); span !== undefined;) {
-      const options = { rowsMax: this.#rowsMax, looks };
-      const from = span;
-      const piece = await this.#work.inTurn(() => this.#copy(from, options));
-      // Others were in the way, perhaps with copies of their own: those stay.
-      looks = isAgain || piece === undefined;
-      if (piece === undefined) continue;
-      this.#progress.reached(filler, piece.rest, this.#job.rowsDone + piece.rows);
-      span = piece.rest;
+    let unread = this.#progress.left(filler);
+    try {
+      for (;;) {
+        while (unread !== undefined && underWay.length < this.#piecesMax) {
+          unread = await this.#begin(unread, looks, underWay);
+        }
+        const oldest = underWay.shift();
+        if (oldest === undefined) return;
+        const piece = await oldest.committed;
+        // Others were in the way, perhaps with copies of their own: those stay.
+        looks = isAgain || piece === undefined;
+        if (piece === undefined) {
+          await Promise.all(underWay.splice(0).map(({ committed }) => committed));
+          unread = oldest.from;
+        } else this.#progress.reached(filler, piece.rest, this.#job.rowsDone + piece.rows);
+      }
+    } finally {
+      await Promise.allSettled(underWay.map(({ committed }) => committed));
     }
+  }
+
+  get #piecesMax(): number {
+    return this.#work.isAlone ? piecesUnderWayMax : 1;
+  }
+
+  /** Adds a piece to those under way. Resolves when it is read: to the rows behind it, and to none if it was refused before that. */
+  #begin(from: Span, looks: boolean, underWay: PieceUnderWay[]): Promise<Span | undefined> {
+    return new Promise((resolve) => {
+      const options = { rowsMax: this.#rowsMax, looks };
+      const committed = this.#work.inTurn(() => this.#copy(from, options, resolve));
+      underWay.push({ from, committed });
+      // An error is thrown when it is this piece's turn.
+      const onEnd = () => resolve(undefined);
+      committed.then(onEnd, onEnd);
+    });
   }
 
   /** Copies rows from the beginning of the span in one transaction. Undefined: others have changed some, or the table. */
   async #copy(
     span: Span,
     options: Omit<FillOptions, "snapshot">,
+    onRead: (rest: Span | undefined) => void,
   ): Promise<FilledPiece | undefined> {
     const { transaction, catalog } = this.#work.begin({ isolation: "repeatableRead" });
     try {
@@ -132,6 +167,7 @@ class RowCopying {
       this.#progress.requireRowsOf(filler.table);
       catalog.expectUnchanged(filler.table);
       const piece = await filler.fill(transaction, span, { ...options, snapshot });
+      onRead(piece.rest);
       if ((await transaction.commit()).kind !== "committed") return undefined;
       this.#rowsMax = Math.min(pieceRows, this.#rowsMax + pieceRowsMin);
       return piece;
