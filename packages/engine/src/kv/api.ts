@@ -123,6 +123,10 @@ export interface LockOptions {
    * before this one commits, that is 40001.
    */
   readonly isPassing?: boolean;
+  /** With `isPassing`: the transaction has locked the table of the keys, so it only waits for those who were there before. */
+  readonly isUnderTableLock?: boolean;
+  /** The caller has read the keys at the snapshot, and does not look at the values of the answer. */
+  readonly isWithoutValues?: boolean;
 }
 
 export interface TableLockOptions extends Pick<LockOptions, "timeoutMs" | "mayStay"> {

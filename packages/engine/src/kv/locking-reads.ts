@@ -50,7 +50,8 @@ export class LockingReads {
   }
 
   async #lock(keys: readonly Uint8Array[], options: LockOptions): Promise<LockedKeys> {
-    const { isolation, locks, buffer, dependencies } = this.#parts;
+    const { isolation, locks, snapshot, buffer, dependencies } = this.#parts;
+    const knownAt = options.isWithoutValues === true ? snapshot.timestamp : undefined;
     const values = keys.map((key) => buffer.find(key)?.value);
     const hasOwn = values.some((value) => value !== undefined);
     if (hasOwn && !dependencies.isSettled) await dependencies.settle();
@@ -61,7 +62,7 @@ export class LockingReads {
     while (left.length > 0) {
       const wanted = left.slice(0, keysMax).map((place) => keyAt(keys, place));
       const mark = skipsChanged ? locks.savepoint() : undefined;
-      let part = await locks.lockSome(wanted, options);
+      let part = await locks.lockSome(wanted, options, knownAt);
       if (mark !== undefined && this.#isAboveSnapshot(part.seen?.writtenAt)) {
         locks.rollbackTo(mark);
         // The answer does not say which of several keys has changed.
@@ -121,7 +122,7 @@ export class LockingReads {
     if (seen.pending !== undefined) dependencies.add(keyAt(taken, 0), seen.pending);
     const onlyExistence = options.onlyExistence === true;
     if (isolation !== "serializable" || onlyExistence) {
-      locks.expect(taken, options.strength, seen.timestamp);
+      if (options.isUnderTableLock !== true) locks.expect(taken, options.strength, seen.timestamp);
     } else if (options.isPassing !== true) locks.countUnexpected(taken.length);
     if (onlyExistence) return values;
     if (this.#mayKeepSnapshot(taken, options, seen.writtenAt)) {

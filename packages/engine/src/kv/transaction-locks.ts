@@ -59,15 +59,16 @@ export class TransactionLocks {
   readonly #transaction: LockingTransaction;
   readonly #searchTime: SearchTime;
   readonly #options: Pick<BeginOptions, "signal">;
-  /** Keys that nobody may change, and keys that nobody may delete, by name. */
-  readonly #unchanged = new Map<string, Seen>();
-  readonly #kept = new Map<string, Seen>();
-  /** The entries of the two maps above, in the order in which they were added. */
+  /** Keys that nobody may change, and keys that nobody may delete, by name: since when. */
+  readonly #unchanged = new Map<string, Timestamp>();
+  readonly #kept = new Map<string, Timestamp>();
+  /** The entries of the two maps above, as they were added together. */
   readonly #expected: {
-    readonly held: Map<string, Seen>;
-    readonly name: string;
+    readonly held: Map<string, Timestamp>;
+    readonly names: readonly string[];
     readonly savepoints: number;
   }[] = [];
+  #expectedCount = 0;
   /** Keys that were locked and are in neither of the maps, as often as they were. */
   #unexpectedCount = 0;
   #savepoints = 0;
@@ -92,7 +93,7 @@ export class TransactionLocks {
 
   /** About how many keys it holds. */
   get count(): number {
-    return this.#expected.length + this.#unexpectedCount;
+    return this.#expectedCount + this.#unexpectedCount;
   }
 
   /** Locks the key if this node can do so without waiting. Otherwise returns undefined, and may have locked it. */
@@ -120,8 +121,12 @@ export class TransactionLocks {
     return answer?.kind === "locked" ? { location, answer } : undefined;
   }
 
-  /** Locks the first of the keys, which must be in order. Errors as for KvTransaction.lock. */
-  async lockSome(keys: readonly Uint8Array[], options: LockOptions): Promise<LockedPart> {
+  /** Locks the first of the keys, which must be in order. Errors as for KvTransaction.lock. `knownAt`: as in LockRequest. */
+  async lockSome(
+    keys: readonly Uint8Array[],
+    options: LockOptions,
+    knownAt?: Timestamp,
+  ): Promise<LockedPart> {
     const { router } = this.#node;
     const { signal } = this.#options;
     const searchTime = this.#searchTime;
@@ -153,6 +158,8 @@ export class TransactionLocks {
           ended,
           mayShorten: wanted.length > 1,
           takesPending: keys.length === 1 && options.takesPending,
+          isUnderTableLock: options.isUnderTableLock,
+          knownAt,
         };
         const answer = await router.execute(first, request, { signal, location, searchTime });
         if (isMoved(answer)) continue;
@@ -178,12 +185,15 @@ export class TransactionLocks {
   /** From now on the keys must not change. For transactions whose reads are not validated. */
   expect(keys: readonly Uint8Array[], strength: LockOptions["strength"], since: Timestamp): void {
     const held = strength === "keyShare" ? this.#kept : this.#unchanged;
+    const names: string[] = [];
     for (const key of keys) {
       const name = keyString(key);
       if (held.has(name)) continue;
-      held.set(name, { span: { start: key, end: keyAfter(key) }, since });
-      this.#expected.push({ held, name, savepoints: this.#savepoints });
+      held.set(name, since);
+      names.push(name);
     }
+    if (names.length > 0) this.#expected.push({ held, names, savepoints: this.#savepoints });
+    this.#expectedCount += names.length;
   }
 
   /** So many keys were locked that the commit checks among the reads. */
@@ -209,7 +219,8 @@ export class TransactionLocks {
     for (;;) {
       const last = this.#expected.at(-1);
       if (last === undefined || last.savepoints < savepoints) break;
-      last.held.delete(last.name);
+      for (const name of last.names) last.held.delete(name);
+      this.#expectedCount -= last.names.length;
       this.#expected.pop();
     }
     if (this.#savepointsAsked < savepoints) return;
@@ -220,20 +231,23 @@ export class TransactionLocks {
 
   /** When the key was locked against changes; undefined if it was not. */
   lockedSince(key: Uint8Array): Timestamp | undefined {
-    return this.#unchanged.get(keyString(key))?.since;
+    return this.#unchanged.get(keyString(key));
   }
 
   /** Whether the key has been locked against removal since then, or longer. */
   isKeptAt(key: Uint8Array, timestamp: Timestamp): boolean {
-    const since = this.#kept.get(keyString(key))?.since;
+    const since = this.#kept.get(keyString(key));
     return since !== undefined && !isBefore(timestamp, since);
   }
 
   /** What the commit must check, except for keys that it writes and checks anyway. */
   expectations(isWritten: (key: Uint8Array) => boolean): readonly Expectation[] {
-    const open = (held: ReadonlyMap<string, Seen>, onlyRemovals: boolean) => {
+    const open = (held: ReadonlyMap<string, Timestamp>, onlyRemovals: boolean) => {
       const seen: Seen[] = [];
-      for (const one of held.values()) if (!isWritten(one.span.start)) seen.push(one);
+      for (const [name, since] of held) {
+        const key = Buffer.from(name, "latin1");
+        if (!isWritten(key)) seen.push({ span: { start: key, end: keyAfter(key) }, since });
+      }
       return expectationsOf(seen, onlyRemovals);
     };
     if (this.#unchanged.size === 0) return open(this.#kept, true);

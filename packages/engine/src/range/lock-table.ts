@@ -133,6 +133,13 @@ export class LockTable {
     return this.#keys.size > 0 && this.#keys.has(keyString(key));
   }
 
+  /** False if no other transaction holds or waits for the key, or for any key. */
+  mayBlock(transactionId: Uint8Array, key?: Uint8Array): boolean {
+    const { size } = this.#owned;
+    if (size === 0 || (size === 1 && this.#owned.has(tagName(transactionId)))) return false;
+    return key === undefined || this.has(key);
+  }
+
   /** How often the key was waited for, since it last went without that for a turn of the generations. */
   waitsAt(key: Uint8Array): number {
     return this.#waits.count === 0 ? 0 : (this.#waits.get(keyString(key)) ?? 0);
@@ -146,14 +153,12 @@ export class LockTable {
   /** Takes the lock and returns true if nobody is in the way. Otherwise changes nothing. */
   acquire(place: LockPlace, nowMs: number): boolean {
     const name = keyString(place.key);
-    let entry = this.#keys.get(name);
+    const entry = this.#keys.get(name);
     if (entry === undefined) {
-      if (this.#keys.size >= this.#keysMax) return true;
-      entry = { key: place.key.slice(), holders: [], queue: [] };
-      this.#keys.set(name, entry);
-    } else if (findBlockers(entry, place, 1).length > 0) {
-      return false;
+      if (this.#keys.size < this.#keysMax) this.#grantFree(name, place, nowMs);
+      return true;
     }
+    if (findBlockers(entry, place, 1).length > 0) return false;
     this.#grant(name, entry, place, nowMs);
     return true;
   }
@@ -250,6 +255,7 @@ export class LockTable {
    * locked their table.
    */
   blockedWrites(transactionId: Uint8Array, writes: readonly KeyWrite[]): readonly Uint8Array[] {
+    if (!this.mayBlock(transactionId)) return [];
     const tableKey = this.tableKey(transactionId, writes);
     if (tableKey !== undefined) return [tableKey];
     const by = tagName(transactionId);
@@ -278,11 +284,28 @@ export class LockTable {
     assert(within === undefined || savepoints === 0, "a rollback concerns all ranges");
     if (this.#owned.size === 0) return;
     const by = tagName(transactionId);
+    if (within === undefined && savepoints === 0) {
+      this.#releaseAll(by, nowMs);
+      return;
+    }
     for (const name of this.#owned.get(by)?.takeSince(savepoints) ?? []) {
       const entry = this.#keys.get(name);
       if (entry === undefined || (within !== undefined && !containsKey(within, entry.key)))
         continue;
       this.#giveUp(name, entry, { by, savepoints }, nowMs);
+    }
+  }
+
+  /** The keys that others wait for or hold, too, are given up one by one. All others just go. */
+  #releaseAll(by: string, nowMs: number): void {
+    const names = this.#owned.get(by)?.names;
+    if (names === undefined) return;
+    this.#owned.delete(by);
+    for (const name of names) {
+      const entry = this.#keys.get(name);
+      if (entry === undefined) continue;
+      if (entry.holders.length === 1 && entry.queue.length === 0) this.#remove(name);
+      else this.#giveUp(name, entry, { by, savepoints: 0 }, nowMs);
     }
   }
 
@@ -379,6 +402,16 @@ export class LockTable {
     if (entry === undefined || remove(entry.queue, (each) => each === waiter).length === 0) return;
     if (!isOwned(entry, waiter.by)) this.#disown(waiter.by, name);
     this.#letGo(name, entry, nowMs);
+  }
+
+  /** Nearly all keys keep their one holder. An array that is pushed to would take room for seventeen. */
+  #grantFree(name: string, place: LockPlace, nowMs: number): void {
+    const { key, owner, strength, savepoints } = place;
+    const by = tagName(owner.transactionId);
+    const holders = [{ owner, by, grants: [{ strength, savepoints }], sinceMs: nowMs }];
+    this.#keys.set(name, { key: key.slice(), holders, queue: [] });
+    if (isTableLock(strength)) this.#tableKeys.add(name);
+    this.#own(by, name, savepoints);
   }
 
   #grant(name: string, entry: LockedKey, place: LockPlace, nowMs: number): void {

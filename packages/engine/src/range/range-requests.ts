@@ -380,6 +380,10 @@ export interface LockRequest {
    * This does not travel to other nodes.
    */
   readonly takesPending?: boolean | undefined;
+  /** The owner has locked the table, so keys that nobody else has locked need no lock of their own. This does not travel either. */
+  readonly isUnderTableLock?: boolean | undefined;
+  /** The owner has read the keys at this time, so values that are no newer may be left out. Nor does this travel. */
+  readonly knownAt?: Timestamp | undefined;
 }
 
 /** How long a request keeps its place in the queue after it was told to ask again. */

@@ -66,6 +66,7 @@ export class ServingLocks {
     signal: Cancellation | undefined,
   ): Promise<RangeResponse> {
     const { keys, conflict, owner, strength, savepoints, takesPending } = request;
+    const { locks } = this.#range;
     const untilMs = this.#range.node.runtime.clock.monotonicMs() + request.waitMs;
     const tableKey = this.#tableKey(request);
     if (tableKey !== undefined) {
@@ -75,9 +76,11 @@ export class ServingLocks {
     }
     const skipped = new Set<number>();
     for (const [at, key] of keys.entries()) {
+      if (request.isUnderTableLock === true && !locks.mayBlock(owner.transactionId, key)) continue;
       const place = { key, owner, strength, savepoints, takesPending };
+      if (this.#acquire(place)) continue;
       if (conflict === "skip") {
-        if (!this.#acquire(place)) skipped.add(at);
+        skipped.add(at);
         continue;
       }
       const refusal = await this.#take(place, request, untilMs, signal);
@@ -207,12 +210,17 @@ export class ServingLocks {
     let writtenAt = rows === undefined ? this.#sharedAt(request, now) : now;
     const values: (Uint8Array | undefined)[] = [];
     const bytesMax = request.mayShorten === true ? answerBytesMax : Infinity;
+    const { knownAt } = request;
+    const reads = knownAt === undefined ? store.forKeys(keys) : store;
     let bytes = 0;
     for (const key of keys) {
       if (bytes >= bytesMax) break;
-      const newest = skipped.has(values.length)
-        ? undefined
-        : (committed ?? range.cleanUp.versionAt(key) ?? store.newest(key));
+      const isSkipped = skipped.has(values.length);
+      let newest = isSkipped ? undefined : (committed ?? range.cleanUp.versionAt(key));
+      if (newest === undefined && !isSkipped) {
+        const isKnown = knownAt !== undefined && !store.changes.hasNewer(key, knownAt);
+        newest = isKnown ? undefined : reads.newest(key);
+      }
       if (newest !== undefined && isBefore(writtenAt, newest.timestamp)) {
         writtenAt = newest.timestamp;
       }

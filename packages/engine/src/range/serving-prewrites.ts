@@ -91,7 +91,9 @@ export class ServingPrewrites {
     const timestamp = hlc.now();
     const refusal =
       this.#refuseAt(timestamp, transaction) ??
-      (range.locks.count === 0 ? undefined : range.blocked(transaction.id, writes.list()));
+      (range.locks.mayBlock(transaction.id)
+        ? range.blocked(transaction.id, writes.list())
+        : undefined);
     if (refusal !== undefined) return refusal;
     latch.evaluatedAt(timestamp);
     return this.#propose(

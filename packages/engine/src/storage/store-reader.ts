@@ -89,7 +89,7 @@ export interface StoredChange {
 }
 
 /** What can be asked of single keys. */
-export type KeyReads = Pick<StoreReader, "get" | "read">;
+export type KeyReads = Pick<StoreReader, "get" | "read" | "newest">;
 
 /** For fewer keys a reader of their own is not worth it. */
 const manyKeysMin = 32;

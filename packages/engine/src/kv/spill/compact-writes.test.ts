@@ -36,7 +36,7 @@ test.each([1, 2, 3, 4, 5, 6])("has what a buffer of objects has: seed %i", (seed
     const key = keyOf(index, step < (orderedUpTo[index] ?? 0) ? step : random.integer(4_000));
     const length = random.chance(0.001) ? 40_000 : random.integer(9);
     const value = random.chance(0.2) ? undefined : Buffer.alloc(length, step);
-    const [mustBeAbsent, since] = [random.chance(0.1), random.pick(sinces)];
+    const [mustBeAbsent, since] = [random.chance(0.1), sinces[random.integer(sinces.length)]];
     for (const writes of [compact, plain]) writes.set(key, value, mustBeAbsent, since);
     const wanted = random.chance(0.2) ? key : pickKey();
     const [found, expected] = [compact, plain].map((writes) => {

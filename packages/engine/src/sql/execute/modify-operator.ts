@@ -56,10 +56,11 @@ class TargetRows {
   ) {
     const { table } = plan;
     this.#writer = writer;
-    this.#lock = { strength, conflict: "wait", table, isImplicit: true };
+    const lock = { strength, conflict: "wait", table, isImplicit: true } as const;
+    this.#lock = { ...lock, isWithoutValues: true };
     const takesPending =
       plan.kind === "update" && plan.source.kind === "scan" && showsNothing(plan);
-    const scanLock = { ...this.#lock, isImplicit: true, takesPending };
+    const scanLock = { ...lock, takesPending };
     const source = compiler.lockingOperator(plan.source, scanLock);
     this.#source = source.operator;
     this.#isLocked = source.locks;

@@ -120,7 +120,7 @@ export interface StatementRunOptions {
 /** How a statement locks a row. */
 export interface LockRequest extends Pick<
   LockOptions,
-  "strength" | "conflict" | "onlyExistence" | "takesPending" | "skipsChanged"
+  "strength" | "conflict" | "onlyExistence" | "takesPending" | "skipsChanged" | "isWithoutValues"
 > {
   readonly table: TableDescriptor;
   /** The keys are locked only because the statement writes them. */
@@ -455,7 +455,9 @@ export class StatementRun {
       onlyExistence,
       takesPending,
       skipsChanged,
+      isWithoutValues: request.isWithoutValues === true,
       isPassing,
+      isUnderTableLock: isPassing && this.#lockedTables?.has(table.id) === true,
     };
     const [first] = keys;
     // An outdated plan may name the place from which a job has moved the row. Whoever holds that lock is not in the way.

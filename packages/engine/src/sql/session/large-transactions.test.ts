@@ -1,16 +1,27 @@
-import { describe, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { SqlError } from "#base/errors.ts";
 import { catalogSpan, tableIdOf, tablePrefix, tablesSpan } from "#base/keys.ts";
 import type { KnobValues } from "#base/knobs.ts";
+import { Admission } from "#kv/admission/admission.ts";
+import { CompactWrites } from "#kv/spill/compact-writes.ts";
 import { WriteStack } from "#kv/spill/write-stack.ts";
+import { WriteAhead } from "#kv/write-ahead.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import { openSimSpill } from "#testing/sim-spill.ts";
 import { CollectingSink, runText, showResult, SqlClient } from "#testing/sql-client.ts";
 import type { Session } from "./protocol.ts";
 
-/** A statement's writes go to the disk from about 1,500 on. */
 const littleMemory: Partial<KnobValues> = { queryMemoryBytesMax: 4 * 2 ** 20 };
+
+// A statement's writes go to the disk from about 1,500 on. To fill even this memory would take ten times as many.
+beforeEach(() => {
+  const isCrowded = vi.spyOn(CompactWrites.prototype, "isCrowded", "get");
+  isCrowded.mockImplementation(function (this: CompactWrites) {
+    return this.count > 1_500;
+  });
+});
+afterEach(() => void vi.restoreAllMocks());
 
 /** Three nodes, of which the second has the clients. Tables lie apart from the catalog. */
 async function open(seed: number, knobs: Partial<KnobValues> = {}, nodes = 3) {
@@ -123,7 +134,33 @@ test.each([
   expect(await isClean()).toBe(true);
 });
 
+test("a statement's writes stay in memory up to a share of its limit", async () => {
+  vi.restoreAllMocks();
+  const { query, files } = await open(11, {}, 1);
+  const insert = (from: number, to: number) =>
+    query(`INSERT INTO t SELECT g FROM generate_series(${from}, ${to}) g`);
+  await query("CREATE TABLE t (id int PRIMARY KEY); BEGIN");
+  expect([await insert(1, 10_000), files.space.bytes]).toEqual(["INSERT 0 10000", 0]);
+  await insert(10_001, 30_000);
+  expect(files.space.bytes).toBeGreaterThan(100_000);
+  expect(await query("COMMIT; SELECT count(*), sum(id) FROM t")).toContain("30000 | 450015000");
+});
+
 describe("a transaction whose writes are on disk", () => {
+  test.each([false, true])(
+    "commits in small chunks only beside busy clients: %s",
+    async (isBusy) => {
+      const { query } = await open(10, {}, 1);
+      await query(`${schema}; BEGIN; ${fill(3_000)}`);
+      vi.spyOn(Admission.prototype, "isBusy").mockReturnValue(isBusy);
+      const lay = vi.spyOn(WriteAhead.prototype, "lay");
+      expect(await query("COMMIT")).toBe("COMMIT");
+      const lengths = lay.mock.calls.flatMap(([groups]) => groups.map(({ length }) => length));
+      expect(lengths.reduce((sum, length) => sum + length)).toBe(9_000);
+      expect(Math.max(...lengths) <= 512).toBe(isBusy);
+    },
+  );
+
   test("loads a table as pgbench and pg_restore do, and tells a duplicate by its line", async () => {
     const { query, time, session, files, store, isClean, send } = await open(1);
     const lines = Array.from({ length: 13_000 }, (_, at) => `${at}\t${at % 9}`);
@@ -317,24 +354,42 @@ describe("foreign keys of more rows than memory holds", () => {
 });
 
 describe("beyond the limit of row locks", () => {
-  test("a large statement locks its table, waits for who has a row, and loses no update", async () => {
-    const { cluster, query, send, time, other } = await open(7, { rowLocksMax: 1_000 });
-    await query(`${schema}; ${fill(6_000)}`);
-    await query("BEGIN; SELECT FROM t WHERE id = 5000 FOR UPDATE", other);
-    await query("BEGIN ISOLATION LEVEL READ COMMITTED");
-    const updating = send("UPDATE t SET v = 100");
-    expect(await Promise.race([updating, time.runFor(5_000)])).toBeUndefined();
-    await query("COMMIT", other);
-    expect(await time.run(updating)).toBe("UPDATE 6000");
-    await time.runFor(100);
-    const held = cluster.upNodes.map(({ running }) => running.stores.locks.count);
-    expect(Math.max(...held)).toBeLessThan(1_100);
-    const adding = send("UPDATE t SET v = v + 1 WHERE id = 4000", other);
-    expect(await Promise.race([adding, time.runFor(2_000)])).toBeUndefined();
-    expect(await query("COMMIT")).toBe("COMMIT");
-    expect(await time.run(adding)).toBe("UPDATE 1");
-    expect(await query("SELECT sum(v) FROM t")).toContain("600001");
-  });
+  test.each([1, 3])(
+    "a large statement locks its table, waits for who has a row, and loses no update: %i nodes",
+    async (nodes) => {
+      const { cluster, query, send, time, other } = await open(7, { rowLocksMax: 1_000 }, nodes);
+      await query(`${schema}; ${fill(6_000)}`);
+      await query("BEGIN; SELECT FROM t WHERE id = 5000 FOR UPDATE", other);
+      await query("BEGIN ISOLATION LEVEL READ COMMITTED");
+      const updating = send("UPDATE t SET v = 100");
+      expect(await Promise.race([updating, time.runFor(5_000)])).toBeUndefined();
+      await query("COMMIT", other);
+      expect(await time.run(updating)).toBe("UPDATE 6000");
+      await time.runFor(100);
+      const held = cluster.upNodes.map(({ running }) => running.stores.locks.count);
+      expect(Math.max(...held)).toBeLessThan(1_100);
+      const adding = send("UPDATE t SET v = v + 1 WHERE id = 4000", other);
+      expect(await Promise.race([adding, time.runFor(2_000)])).toBeUndefined();
+      expect(await query("COMMIT")).toBe("COMMIT");
+      expect(await time.run(adding)).toBe("UPDATE 1");
+      expect(await query("SELECT sum(v) FROM t")).toContain("600001");
+    },
+  );
+
+  test.each([500, 5_000])(
+    "it sees a row that was changed while it waited for an earlier one: row %i",
+    async (id) => {
+      const { query, send, time, other } = await open(9, { rowLocksMax: 1_000 }, 1);
+      await query(`${schema}; ${fill(6_000)}; UPDATE t SET v = 0`);
+      await query("BEGIN; SELECT FROM t WHERE id = 1 FOR UPDATE", other);
+      await query("BEGIN ISOLATION LEVEL READ COMMITTED");
+      const updating = send("UPDATE t SET v = v + 1");
+      await time.runFor(1_000);
+      await query(`UPDATE t SET v = 100 WHERE id = ${id}; COMMIT`, other);
+      expect(await time.run(updating)).toBe("UPDATE 6000");
+      expect(await query("COMMIT; SELECT sum(v) FROM t")).toContain("6100");
+    },
+  );
 
   test("a small one does not, and its commit notices a change of its row", async () => {
     const { query, other } = await open(8, { rowLocksMax: 100 }, 1);
