@@ -169,6 +169,11 @@ const clusterFeatures: readonly ClusterFeature[] = [
     name: "Faster commits across ranges",
     sentence: "Small transactions that write in several ranges take fewer steps.",
   },
+  {
+    clusterVersion: 12,
+    name: "Faster changes of large schemas",
+    sentence: "After a schema change, nodes read only the definitions that have changed.",
+  },
 ];
 
 /** What comes with raising a cluster from one version to another. */

@@ -9,6 +9,8 @@ export interface CatalogSource {
    */
   readonly latest: CatalogSnapshot;
   readonly virtualTables: VirtualTables;
+  /** Whether commits write the journal. Only from cluster version 12 on. */
+  readonly hasJournal: boolean;
   /** The catalog as the transaction's snapshot has it. */
   at(transaction: KvTransaction): Promise<CatalogSnapshot>;
   /** The transaction has found this version to be the catalog's at its own snapshot. */

@@ -37,6 +37,10 @@ export class DatabaseCatalog implements CatalogSource {
     return this.#all.virtualTables;
   }
 
+  get hasJournal(): boolean {
+    return this.#all.hasJournal;
+  }
+
   async at(transaction: KvTransaction): Promise<CatalogSnapshot> {
     const all = await this.#all.at(transaction);
     return all === this.#all.latest ? this.latest : this.#cutOut(all);

@@ -1,3 +1,4 @@
+import { equalBytes } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
 import { KeyReader, KeyWriter } from "#base/key-encoding.ts";
 import { catalogKey, catalogSpan, indexSpan, prefixSpan, tableSpan } from "#base/keys.ts";
@@ -27,6 +28,7 @@ import type { ViewDescriptor } from "./view.ts";
  *   '{'        the next id of a staged index
  *   '|' index  indexes that a transaction stages, by the first one's id
  *   '}'        the next oid to give out, from cluster version 10 on
+ *   '~' place  the keys that one of the last versions has changed, from cluster version 12 on
  *
  * Values are JSON behind one byte that names the format.
  */
@@ -47,6 +49,7 @@ const kinds = {
   nextStagedId: 0x7b,
   staging: 0x7c,
   nextOid: 0x7d,
+  journal: 0x7e,
 } as const;
 
 export const versionKey: Uint8Array = catalogKey(Uint8Array.of(kinds.version));
@@ -104,6 +107,12 @@ export function stagingKey(firstIndexId: number): Uint8Array {
 
 export const stagingSpan: Span = prefixSpan(catalogKey(Uint8Array.of(kinds.staging)));
 
+export function journalKey(place: number): Uint8Array {
+  return recordKey(kinds.journal, place);
+}
+
+export const journalSpan: Span = prefixSpan(catalogKey(Uint8Array.of(kinds.journal)));
+
 export const garbageSpan: Span = prefixSpan(catalogKey(Uint8Array.of(kinds.garbage)));
 
 /**
@@ -150,6 +159,14 @@ export function recordKind(key: Uint8Array): RecordKind {
     default:
       return "other";
   }
+}
+
+/** Of the table that has its record or a fence at this key. */
+export function tableIdOfRecord(key: Uint8Array): number | undefined {
+  const { start } = catalogSpan;
+  if (!equalBytes(key.subarray(0, start.length), start) || recordKind(key) !== "table")
+    return undefined;
+  return key.length > start.length + 1 ? new KeyReader(key, start.length + 1).id() : undefined;
 }
 
 export function encodeRecord(content: object | number): Uint8Array {

@@ -103,10 +103,10 @@ export class Relations {
   }
 
   /** What `with` needs to make these tables, sequences and views of the other ones. */
-  changesFrom(other: Relations): Changes<number, StoredRelation> {
+  changesFrom(other = Relations.none): Changes<number, StoredRelation> {
     const changes = new Map<number, StoredRelation | undefined>();
     for (const oid of this.#byOid.keysApartFrom(other.#byOid)) {
-      const [before, after] = [other.#findStored(oid), this.#findStored(oid)];
+      const [before, after] = [other.findStored(oid), this.findStored(oid)];
       if ((before && descriptorOf(before)) !== (after && descriptorOf(after)))
         changes.set(oid, after);
     }
@@ -141,7 +141,7 @@ export class Relations {
     );
   }
 
-  #findStored(oid: number): StoredRelation | undefined {
+  findStored(oid: number): StoredRelation | undefined {
     const relation = this.#byOid.get(oid);
     const kind = relation?.kind;
     return kind === "table" || kind === "sequence" || kind === "view" ? relation : undefined;

@@ -5,6 +5,7 @@ import { MemoryKv } from "#testing/memory-kv.ts";
 import { runText, SqlClient } from "#testing/sql-client.ts";
 import type { CatalogSource } from "./catalog-source.ts";
 import { changesBetween, withChanges } from "./object-change.ts";
+import { descriptorOf, type StoredRelation } from "./relations.ts";
 import type { CatalogSnapshot } from "./snapshot.ts";
 import { VirtualTables } from "./snapshot.ts";
 import { CatalogStore } from "./store.ts";
@@ -34,10 +35,18 @@ const statement = fc.oneof(
   fc.constantFrom("BEGIN", "COMMIT", "ROLLBACK", "SAVEPOINT p", "ROLLBACK TO p"),
 );
 
+const initialOf = (relation: StoredRelation) => [descriptorOf(relation).name.charAt(0)];
+
 /** All that can be asked of a snapshot, in words. */
 function contentOf(snapshot: CatalogSnapshot): unknown {
   const { schemas, tables, sequences, types, views } = snapshot;
   const names = [0, 1, 2, 3].flatMap((at) => ["t", "i", "w", "s", "c"].map((one) => `${one}${at}`));
+  for (const initial of ["t", "w", "s"]) {
+    const expected = [...tables, ...sequences, ...views].filter(({ name }) => name[0] === initial);
+    expect(snapshot.relationsBy(initialOf, initial).map(descriptorOf)).toEqual(
+      expected.sort((one, other) => one.id - other.id),
+    );
+  }
   return {
     schemas,
     tables,
@@ -93,6 +102,8 @@ test("a catalog that was changed step by step is the one that is read as a whole
           expect(contentOf(after)).toEqual(contentOf(whole));
           const made = before && withChanges(before, changesBetween(before, after));
           if (made !== undefined) expect(contentOf(made)).toEqual(contentOf(whole));
+          // Lookups go back, too.
+          if (before !== undefined) contentOf(before);
           earlier.set(kept.ofDatabase(id), after);
         }
       }

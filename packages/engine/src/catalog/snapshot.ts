@@ -7,6 +7,7 @@ import {
   type DatabaseDescriptor,
 } from "./database.ts";
 import type { SchemaDescriptor, TableDescriptor } from "./descriptor.ts";
+import { RelationLookups, type KeysOfRelation } from "./relation-lookups.ts";
 import {
   Relations,
   type OwnRelation,
@@ -131,6 +132,7 @@ export class CatalogSnapshot {
   readonly virtualTables: VirtualTables;
   readonly #surroundings: Surroundings;
   readonly #relations: Relations;
+  readonly #lookups: RelationLookups;
   #stored: StoredRelations | undefined;
 
   private constructor(
@@ -138,11 +140,13 @@ export class CatalogSnapshot {
     virtualTables: VirtualTables,
     surroundings: Surroundings,
     relations: Relations,
+    lookups: RelationLookups,
   ) {
     this.version = version;
     this.virtualTables = virtualTables;
     this.#surroundings = surroundings;
     this.#relations = relations;
+    this.#lookups = lookups;
   }
 
   static of(content: CatalogContent, virtualTables: VirtualTables): CatalogSnapshot {
@@ -165,6 +169,7 @@ export class CatalogSnapshot {
       virtualTables,
       surroundings,
       Relations.none.with(relations),
+      new RelationLookups(),
     );
   }
 
@@ -190,6 +195,7 @@ export class CatalogSnapshot {
       this.virtualTables,
       surroundings,
       this.#relations.with(all),
+      this.#lookups,
     );
   }
 
@@ -236,6 +242,18 @@ export class CatalogSnapshot {
 
   get views(): readonly ViewDescriptor[] {
     return this.#storedRelations().views;
+  }
+
+  /**
+   * Those that have the key, in the order of their oids. For what each schema change asks: `tables`, `sequences` and `views` are
+   * made anew for every snapshot.
+   */
+  relationsBy<Key>(keysOf: KeysOfRelation<Key>, key: Key): readonly StoredRelation[] {
+    return this.#lookups.find(this.#relations, keysOf, key);
+  }
+
+  tablesBy<Key>(keysOf: KeysOfRelation<Key>, key: Key): readonly TableDescriptor[] {
+    return this.relationsBy(keysOf, key).flatMap((one) => (one.kind === "table" ? one.table : []));
   }
 
   findSchema(name: string): SchemaDescriptor | undefined {

@@ -9,13 +9,13 @@ const everything = `SELECT relname, relkind, relnatts, nspname FROM pg_class JOI
   WHERE nspname NOT IN ('pg_catalog', 'information_schema')
   UNION ALL SELECT typname, typtype, 0, '' FROM pg_type WHERE typtype = 'e' ORDER BY 1`;
 
-test("a node reads only the records of its own schema change, and has the catalog of one that reads all", async () => {
+test("a node reads only the records of a schema change, its own or another's, and has the catalog of one that reads all", async () => {
   const kv = new MemoryKv();
   const connect = async (nodeId: number) =>
     (await SqlClient.open(kv, simRuntime(nodeId), nodeId)).connect();
   const [own, other] = [await connect(1), await connect(2)];
   await runText(own, "CREATE TABLE first (id int)");
-  await runText(own, everything);
+  for (const session of [own, other]) await runText(session, everything);
   const scan = vi.spyOn(Object.getPrototypeOf(kv.begin()) as ReturnType<MemoryKv["begin"]>, "scan");
   const fullReads = () => scan.mock.calls.splice(0).filter(([span]) => span === schemaRecordsSpan);
   for (const text of [
@@ -29,8 +29,9 @@ test("a node reads only the records of its own schema change, and has the catalo
   ]) {
     expect((await runText(own, text)).error, text).toBeUndefined();
     const here = showResult(await runText(own, everything));
-    expect(fullReads(), text).toEqual([]);
     expect(showResult(await runText(other, everything)), text).toBe(here);
+    expect(fullReads(), text).toEqual([]);
+    expect(showResult(await runText(await connect(3), everything)), text).toBe(here);
     expect(fullReads(), text).toHaveLength(1);
   }
 });
@@ -59,4 +60,21 @@ test("a schema change costs no more among many tables, in any database and besid
   }
   expect(Math.max(...made.mock.calls.map(([changes]) => changes.size))).toBeLessThan(3);
   expect(scan.mock.calls.filter(([span]) => span === schemaRecordsSpan)).toEqual([]);
+});
+
+test("common schema changes make no list of all relations", async () => {
+  const session = await (await SqlClient.inMemory()).connect();
+  await runText(session, "CREATE TABLE parent (id int PRIMARY KEY)");
+  const all = vi.spyOn(Relations.prototype, "all");
+  for (const text of [
+    "CREATE TABLE t (id serial PRIMARY KEY, v int CHECK (v > 0), p int REFERENCES parent)",
+    "CREATE INDEX ON t (v); CREATE VIEW w AS SELECT id FROM t",
+    "ALTER TABLE t ALTER v TYPE bigint, DROP p; ALTER TABLE t RENAME v TO u",
+    "CREATE TYPE mood AS ENUM ('ok'); DROP TYPE mood; CREATE SCHEMA s; DROP SCHEMA s",
+    "CREATE TEMP TABLE mine (v int) ON COMMIT DROP",
+    "TRUNCATE t; DROP TABLE t CASCADE",
+  ]) {
+    expect((await runText(session, text)).error, text).toBeUndefined();
+    expect(all, text).not.toHaveBeenCalled();
+  }
 });

@@ -10,6 +10,8 @@ import type {
   TableSuccessor,
 } from "./descriptor.ts";
 import { indexesOf, isRowId } from "./descriptor.ts";
+import type { StoredRelation } from "./relations.ts";
+import type { CatalogSnapshot } from "./snapshot.ts";
 
 /**
  * Columns that only a job has get ids that no table reaches. Rows keep such values until they are written again, as they do
@@ -179,13 +181,17 @@ export function requireNoSuccessor(before: TableDescriptor, after: TableDescript
 /** 55006 for a change of a type that copies are computed with. */
 export function requireNoCopiesOf(
   type: { readonly id: number; readonly name: string },
-  tables: readonly TableDescriptor[],
+  snapshot: CatalogSnapshot,
 ): void {
-  const table = tables.find(({ successor }) => successor?.typeIds?.includes(type.id));
+  const [table] = snapshot.tablesBy(typesOfCopies, type.id);
   if (table === undefined) return;
   throw inUse(
     `cannot change type "${type.name}" while a job writes rows of "${table.name}" with it`,
   );
+}
+
+function typesOfCopies(relation: StoredRelation): readonly number[] {
+  return (relation.kind === "table" ? relation.table.successor?.typeIds : undefined) ?? [];
 }
 
 function inUse(message: string): SqlError {

@@ -12,6 +12,7 @@ import { firstDatabase, maintenanceDatabase, type DatabaseDescriptor } from "./d
 import type { SchemaDescriptor, TableDescriptor } from "./descriptor.ts";
 import { fencesFor, fencesOf } from "./fence.ts";
 import { findInterference } from "./interference.ts";
+import { writeJournal } from "./journal.ts";
 import {
   changesBetween,
   keyOfChange,
@@ -258,7 +259,7 @@ export class TransactionCatalog {
   async publish(options: {
     readonly timeoutMs: number;
     readonly signal: AbortSignal;
-    /** Gives an earlier commit of this node the time to call `committed`, which saves reading the whole catalog. */
+    /** Gives an earlier commit of this node the time to call `committed`, which saves reading what it has changed. */
     readonly earlierCommit?: () => Promise<void>;
   }): Promise<void> {
     const changes = this.#allChanges();
@@ -364,12 +365,12 @@ export class TransactionCatalog {
 
   putType(after: TypeDescriptor): void {
     const { id } = after;
-    requireNoCopiesOf(after, this.#snapshot.tables);
+    requireNoCopiesOf(after, this.#snapshot);
     this.#change({ kind: "type", id, before: this.#snapshot.findTypeById(id), after });
   }
 
   removeType(type: TypeDescriptor): void {
-    requireNoCopiesOf(type, this.#snapshot.tables);
+    requireNoCopiesOf(type, this.#snapshot);
     this.#change({ kind: "type", id: type.id, before: type });
   }
 
@@ -461,7 +462,9 @@ export class TransactionCatalog {
     }
     const steps = [...(this.#changes ?? []), ...(this.#changesElsewhere ?? [])];
     for (const key of fencesFor(steps, this.#backfilled)) this.#transaction.remove(key);
-    this.#published = { version, keys: records.map(keyOfChange) };
+    const keys = records.map(keyOfChange);
+    if (keys.length > 0 && this.#store.hasJournal) writeJournal(this.#transaction, version, keys);
+    this.#published = { version, keys };
     this.#leaveOutGarbage();
   }
 

@@ -1,6 +1,7 @@
 import { SqlError, notSupported } from "#base/errors.ts";
 import { isPrimaryKey, isReferable, hasHiddenKey } from "#catalog/descriptor.ts";
 import type { ForeignKeyAction, TableDescriptor } from "#catalog/descriptor.ts";
+import type { StoredRelation } from "#catalog/relations.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import { constraintsOf } from "#catalog/table-constraints.ts";
 import type { Constraint, RangeVar } from "#sql/parse/ast.ts";
@@ -277,12 +278,17 @@ function chooseName(
   names: ConstraintNames,
   columns: readonly string[],
 ): string {
-  const used = new Set(names.taken);
-  for (const table of snapshot.tables) {
-    if (table.schemaName !== names.schema || table.name === names.table) continue;
-    for (const { name } of constraintsOf(table)) used.add(name);
-  }
-  return freeName([names.table, columns.join("_"), "fkey"], (name) => used.has(name));
+  const taken = new Set(names.taken);
+  const isUsed = (name: string): boolean =>
+    taken.has(name) ||
+    snapshot
+      .tablesBy(constraintNames, name)
+      .some((table) => table.schemaName === names.schema && table.name !== names.table);
+  return freeName([names.table, columns.join("_"), "fkey"], isUsed);
+}
+
+function constraintNames(relation: StoredRelation): readonly string[] {
+  return relation.kind === "table" ? constraintsOf(relation.table).map(({ name }) => name) : [];
 }
 
 function matchOf(letter: string | undefined): ForeignKeyDefinition["match"] {

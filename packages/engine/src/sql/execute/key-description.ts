@@ -1,8 +1,8 @@
 import { equalBytes, hex } from "#base/bytes.ts";
 import { KeyReader } from "#base/key-encoding.ts";
-import { indexPrefix } from "#base/keys.ts";
+import { indexPrefix, tableIdOf } from "#base/keys.ts";
 import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
-import { tableKey } from "#catalog/record.ts";
+import { tableIdOfRecord } from "#catalog/record.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import { hasHiddenKey, indexesOf } from "#catalog/descriptor.ts";
 import { indexPartText } from "#sql/bind/index-text.ts";
@@ -17,10 +17,10 @@ export function describeKey(
   snapshot: CatalogSnapshot,
   context: InputContext,
 ): string {
-  for (const table of snapshot.tables) {
-    const record = tableKey(table.id);
-    if (equalBytes(key.subarray(0, record.length), record))
-      return `The definition of table "${table.name}"`;
+  const defined = tableIdOfRecord(key);
+  const table = snapshot.findTableById(defined ?? tableIdOf(key) ?? 0);
+  if (table !== undefined) {
+    if (defined !== undefined) return `The definition of table "${table.name}"`;
     for (const index of indexesOf(table)) {
       const prefix = indexPrefix(table.id, index.id);
       if (equalBytes(key.subarray(0, prefix.length), prefix)) {

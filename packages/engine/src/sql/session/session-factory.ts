@@ -190,7 +190,9 @@ class SqlSessions implements SqlSessionFactory {
       statistics,
       rangeSizes: async () => (await options.ranges?.sizes()) ?? noRangeSizes,
     };
-    const catalogStore = new CatalogStore(new VirtualTables(virtualTableDescriptors));
+    const catalogStore = new CatalogStore(new VirtualTables(virtualTableDescriptors), {
+      knobs,
+    });
     this.#engine = {
       runtime,
       kv,

@@ -1,3 +1,4 @@
+import { descriptorOf, oidOf, type StoredRelation } from "#catalog/relations.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import { dependenciesOf, goesWith, needing } from "./dependency.ts";
 import type { Definition, Dependency } from "./dependency.ts";
@@ -28,18 +29,17 @@ export function findDefinition(snapshot: CatalogSnapshot, id: number): Definitio
 /** The dependencies in one catalog, by what is needed. */
 export class DependencyGraph {
   readonly #snapshot: CatalogSnapshot;
-  /** By the id of the needed descriptor: what other descriptors need of it, and all that is needed of it. */
-  readonly #inward = new Map<number, Dependency[]>();
+  /** By the id of the needed descriptor: all that is needed of it. */
   readonly #all = new Map<number, readonly Dependency[]>();
+  /** The same for what types need of others. */
+  readonly #ofTypes = new Map<number, Dependency[]>();
 
   constructor(snapshot: CatalogSnapshot) {
     this.#snapshot = snapshot;
-    for (const definition of definitionsIn(snapshot)) {
-      for (const dependency of outwardDependencies(definition)) {
-        const known = this.#inward.get(dependency.needed.ownerId);
-        if (known === undefined) this.#inward.set(dependency.needed.ownerId, [dependency]);
-        else known.push(dependency);
-      }
+    for (const dependency of snapshot.types.flatMap(outwardDependencies)) {
+      const known = this.#ofTypes.get(dependency.needed.ownerId);
+      if (known === undefined) this.#ofTypes.set(dependency.needed.ownerId, [dependency]);
+      else known.push(dependency);
     }
   }
 
@@ -66,21 +66,45 @@ export class DependencyGraph {
         .map((one) =>
           goesWith(relationObject(one.id), columnObject(id, one.ownedBy?.columnId ?? 0)),
         ),
-      ...(this.#inward.get(id) ?? []),
+      ...(this.#ofTypes.get(id) ?? []),
+      ...inOrderOfKinds(this.#snapshot.relationsBy(neededIds, id))
+        .flatMap(outwardOfRelation)
+        .filter(({ needed }) => needed.ownerId === id),
     ];
     this.#all.set(id, found);
     return found;
   }
 
   #onSchema(needed: SchemaObject): readonly Dependency[] {
-    const { tables, views, sequences, types } = this.#snapshot;
+    const { types } = this.#snapshot;
     const isInside = ({ schemaId }: { readonly schemaId: number }) => schemaId === needed.id;
-    const free = sequences.filter(({ ownedBy }) => ownedBy === undefined);
+    const relations = inOrderOfKinds(this.#snapshot.relationsBy(schemaUnlessOwned, needed.id));
     const { extensions = [] } = this.#snapshot.findSchemaById(needed.id) ?? {};
     return [
       ...extensions.map(({ name }) => extensionObject(name)),
       ...types.filter(isInside).map(typeObject),
-      ...[...tables, ...views, ...free].filter(isInside).map(({ id }) => relationObject(id)),
+      ...relations.map((relation) => relationObject(oidOf(relation))),
     ].flatMap((dependent) => needing(dependent, [{ needed }]));
   }
+}
+
+function outwardOfRelation(relation: StoredRelation): readonly Dependency[] {
+  if (relation.kind === "sequence") return [];
+  return outwardDependencies(relation.kind === "table" ? relation.table : relation.view);
+}
+
+function neededIds(relation: StoredRelation): readonly number[] {
+  return outwardOfRelation(relation).map(({ needed }) => needed.ownerId);
+}
+
+/** A sequence that a column owns goes with that. */
+function schemaUnlessOwned(relation: StoredRelation): readonly number[] {
+  const isOwned = relation.kind === "sequence" && relation.sequence.ownedBy !== undefined;
+  return isOwned ? [] : [descriptorOf(relation).schemaId];
+}
+
+function inOrderOfKinds(relations: readonly StoredRelation[]): readonly StoredRelation[] {
+  return ["table", "view", "sequence"].flatMap((kind) =>
+    relations.filter((relation) => relation.kind === kind),
+  );
 }

@@ -1,4 +1,5 @@
 import { isSqlError, notSupported } from "#base/errors.ts";
+import type { StoredRelation } from "#catalog/relations.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import { bindStoredExpressions } from "#sql/bind/bind-statement.ts";
 import { bindStoredCheck } from "#sql/bind/domain-check.ts";
@@ -41,7 +42,7 @@ export function fieldReaders(
     });
     if (reads.some(isWanted)) found.push(relationObject(owner.view.id));
   }
-  for (const owner of [...snapshot.tables, ...snapshot.types]) {
+  for (const owner of [...snapshot.tablesBy(hasFieldsInChecks, true), ...snapshot.types]) {
     if (!("checks" in owner)) continue;
     for (const [at, check] of owner.checks.entries()) {
       const reads = remembered(check, check.conditionSql, () =>
@@ -76,6 +77,11 @@ const known = new WeakMap<object, readonly FieldRead[]>();
 
 /** A field behind a parenthesis, or a list of columns behind a call. Most texts have neither, and need no binding. */
 const mayReadFields = /[)\]]\.|\) (?:WITH ORDINALITY )?(?:\w+\(|")/;
+
+function hasFieldsInChecks(relation: StoredRelation): readonly true[] {
+  const checks = relation.kind === "table" ? relation.table.checks : [];
+  return checks.some(({ conditionSql }) => mayReadFields.test(conditionSql)) ? [true] : [];
+}
 
 function remembered(
   holder: object,

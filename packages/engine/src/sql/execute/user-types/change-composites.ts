@@ -2,6 +2,7 @@ import { assert } from "#base/assert.ts";
 import { SqlError, notSupported } from "#base/errors.ts";
 import { roleName } from "#catalog/builtin-objects.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
+import type { StoredRelation } from "#catalog/relations.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { CompositeDescriptor } from "#catalog/user-type.ts";
 import type {
@@ -11,7 +12,6 @@ import type {
 import { fieldReaders } from "#sql/execute/dependencies/field-readers.ts";
 import { columnObject } from "#sql/execute/dependencies/schema-object.ts";
 import type { SchemaChangeOptions } from "#sql/execute/schema-change.ts";
-import { queryOf, queryOwners } from "#sql/execute/views/query-owners.ts";
 import { rowArrayOid, rowTypeOid, typesIn } from "#sql/types/user-type.ts";
 import { columnsHolding, keepFields } from "./composite-values.ts";
 
@@ -101,25 +101,53 @@ function refuseUnderExpressions(
 
 /** 0A000 for the drop of a column, or a new type, if a stored expression spells out a whole row of its table, as `ROW(1, 2)::orders`. */
 export function refuseWrittenRows(snapshot: CatalogSnapshot, { id, name }: TableDescriptor): void {
-  const written = new RegExp(`[')]::pg_type\\."(?:${rowTypeOid(id)}|${rowArrayOid(id)})"`);
-  if (!storedExpressions(snapshot).some((sql) => written.test(sql))) return;
+  const ofDomains = typesWrittenIn(expressionsOfDomains(snapshot));
+  const isWritten = (oid: number): boolean =>
+    snapshot.relationsBy(typesWrittenBy, oid).length > 0 || ofDomains.includes(oid);
+  if (![rowTypeOid(id), rowArrayOid(id)].some(isWritten)) return;
   throw notSupported(`changing a column of "${name}" while a stored expression has a row of it`);
 }
 
+type StoredText = string | undefined;
+
 function storedExpressions(snapshot: CatalogSnapshot): readonly string[] {
-  const ofTables = snapshot.tables.flatMap((table) => [
+  const { tables, views } = snapshot;
+  return [
+    ...tables.flatMap(expressionsOfTable),
+    ...expressionsOfDomains(snapshot),
+    ...views.map(({ query }) => query.sql),
+  ].filter((sql) => sql !== undefined);
+}
+
+function expressionsOfTable(table: TableDescriptor): readonly StoredText[] {
+  return [
     ...table.columns.flatMap(({ defaultSql, generated }) => [defaultSql, generated?.sql]),
     ...table.checks.map(({ conditionSql }) => conditionSql),
     ...table.secondaryIndexes.flatMap(({ expressions = [], predicate }) => [
       ...expressions.map(({ sql }) => sql),
       predicate?.sql,
     ]),
-  ]);
-  const ofDomains = snapshot.types.flatMap((type) =>
+    table.materialized?.sql,
+  ];
+}
+
+function expressionsOfDomains({ types }: CatalogSnapshot): readonly StoredText[] {
+  return types.flatMap((type) =>
     type.kind === "domain"
       ? [type.defaultSql, ...type.checks.map(({ conditionSql }) => conditionSql)]
       : [],
   );
-  const ofViews = queryOwners(snapshot).map((owner) => queryOf(owner).sql);
-  return [...ofTables, ...ofDomains, ...ofViews].filter((sql) => sql !== undefined);
+}
+
+function typesWrittenBy(relation: StoredRelation): readonly number[] {
+  if (relation.kind === "sequence") return [];
+  return typesWrittenIn(
+    relation.kind === "view" ? [relation.view.query.sql] : expressionsOfTable(relation.table),
+  );
+}
+
+/** The oids of the types that the texts spell out values of. */
+function typesWrittenIn(texts: readonly StoredText[]): readonly number[] {
+  const casts = texts.join(" ").matchAll(/[')]::pg_type\."(\d+)"/g);
+  return [...casts].map(([, oid]) => Number(oid));
 }

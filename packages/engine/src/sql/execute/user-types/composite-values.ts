@@ -1,5 +1,6 @@
 import { changeColumn } from "#catalog/changed-table.ts";
 import type { ColumnDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
+import type { StoredRelation } from "#catalog/relations.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import { attributesOf } from "#sql/bind/row-attributes.ts";
 import type { SchemaChangeOptions } from "#sql/execute/schema-change.ts";
@@ -35,12 +36,19 @@ export function columnsHolding(
     }
     return answer;
   };
-  const found = snapshot.tables.flatMap((table) =>
-    table.columns.filter(({ type }) => holds(type.oid)).map((column) => ({ table, column })),
-  );
+  const found = snapshot
+    .tablesBy(hasComposites, true)
+    .flatMap((table) =>
+      table.columns.filter(({ type }) => holds(type.oid)).map((column) => ({ table, column })),
+    );
   // Arrays have a type of their own, which PostgreSQL looks at first.
   const isArray = ({ column }: HoldingColumn): boolean => itemTypeOf(column.type.oid) !== undefined;
   return [...found.filter(isArray), ...found.filter((one) => !isArray(one))];
+}
+
+function hasComposites(relation: StoredRelation): readonly true[] {
+  const columns = relation.kind === "table" ? relation.table.columns : [];
+  return columns.some(({ type }) => isComposite(itemTypeOf(type.oid) ?? type.oid)) ? [true] : [];
 }
 
 /** Takes out of all values the fields that are not in `kept`, which has the places of the others. */

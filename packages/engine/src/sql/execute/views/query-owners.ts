@@ -1,4 +1,5 @@
 import type { TableDescriptor } from "#catalog/descriptor.ts";
+import type { StoredRelation } from "#catalog/relations.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { StoredQuery, ViewDescriptor } from "#catalog/view.ts";
 
@@ -13,12 +14,17 @@ export function queryOf({ view }: QueryOwner): StoredQuery {
 }
 
 export function queryOwners(snapshot: CatalogSnapshot): readonly QueryOwner[] {
-  return [
-    ...snapshot.views.map((view) => ({ kind: "view", view }) as const),
-    ...snapshot.tables
-      .filter(({ materialized }) => materialized !== undefined)
-      .map((view) => ({ kind: "materialized view", view }) as const),
-  ].sort((one, other) => one.view.id - other.view.id);
+  return snapshot.relationsBy(hasQuery, true).flatMap((relation) => ownerOf(relation) ?? []);
+}
+
+function ownerOf(relation: StoredRelation): QueryOwner | undefined {
+  if (relation.kind === "view") return relation;
+  if (relation.kind !== "table" || relation.table.materialized === undefined) return undefined;
+  return { kind: "materialized view", view: relation.table };
+}
+
+function hasQuery(relation: StoredRelation): readonly true[] {
+  return ownerOf(relation) === undefined ? [] : [true];
 }
 
 /** The first view that mentions the column. */

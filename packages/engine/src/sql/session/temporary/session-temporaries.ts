@@ -3,6 +3,7 @@ import { tableSpan } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
 import { roleName } from "#catalog/builtin-objects.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
+import type { StoredRelation } from "#catalog/relations.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { TransactionCatalog } from "#catalog/transaction-catalog.ts";
 import { intoOf } from "#sql/bind/create-table-as.ts";
@@ -109,9 +110,7 @@ export class SessionTemporaries {
   /** The session's tables that a commit changes. There is seldom one, and each commit asks. */
   #changingOnCommit(snapshot: CatalogSnapshot): readonly TableDescriptor[] {
     if (this.#changing?.in !== snapshot) {
-      const tables = snapshot.tables.filter(
-        ({ schemaName, onCommit }) => onCommit !== undefined && schemaName === this.name,
-      );
+      const tables = snapshot.tablesBy(schemaIfChangingOnCommit, this.name);
       this.#changing = { in: snapshot, tables };
     }
     return this.#changing.tables;
@@ -141,4 +140,9 @@ export function newRelation(node: Node): RangeVar | undefined {
   if ("CreateTableAsStmt" in node) return node.CreateTableAsStmt.into?.rel;
   if ("ViewStmt" in node) return node.ViewStmt.view;
   return "CreateSeqStmt" in node ? node.CreateSeqStmt.sequence : undefined;
+}
+
+function schemaIfChangingOnCommit(relation: StoredRelation): readonly string[] {
+  const isChanging = relation.kind === "table" && relation.table.onCommit !== undefined;
+  return isChanging ? [relation.table.schemaName] : [];
 }
