@@ -29,6 +29,8 @@ export interface KvClient {
    * request.
    */
   promiseOn(span: Span, besides: Uint8Array, transaction: KvTransaction): QuietSpan | undefined;
+  /** This node has come upon a change of the span. While many follow each other, it asks for no promises, which they would wait for. */
+  sawChange(span: Span): void;
   /** This node's hybrid clock, for timestamps that clients may pass on. */
   now(): Timestamp;
   /**

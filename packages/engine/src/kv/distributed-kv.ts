@@ -144,6 +144,10 @@ export class DistributedKv implements KvClient {
     return this.#promises.find(span, besides, statementTimestamp);
   }
 
+  sawChange(span: Span): void {
+    this.#promises.sawChange(span);
+  }
+
   now(): Timestamp {
     return this.#hlc.now();
   }

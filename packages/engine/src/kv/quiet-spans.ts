@@ -16,6 +16,11 @@ const pauseMs = 50;
  * for this long it asks only once it has had so many uses for one.
  */
 const afterChange = { ms: 3_000, uses: 100 } as const;
+/**
+ * Changes that follow each other this closely are a series, as in a restore, even if each has waited for a promise. No node asks
+ * during one, however busy it is: each promise would hold up the next change for longer than it serves.
+ */
+const seriesGapMs = promiseMsMax + 200;
 
 interface Held {
   readonly span: Span;
@@ -26,6 +31,10 @@ interface Held {
   /** Uses that are to go without a promise, up to this time. */
   usesToSkip: number;
   skipsUntilMs: number;
+  /** When this node last came upon a change. */
+  changeSeenAtMs: number;
+  /** All uses go without a promise up to this time. */
+  seriesUntilMs: number;
 }
 
 /**
@@ -86,10 +95,23 @@ export class QuietSpans {
     held.skipsUntilMs = this.#runtime.clock.monotonicMs() + afterChange.ms;
   }
 
+  /** Call it once for each change of the span that this node comes upon, whoever has made it. A single one has no effect. */
+  sawChange(span: Span): void {
+    const held = this.#heldOn(span);
+    const nowMs = this.#runtime.clock.monotonicMs();
+    const gapMs = nowMs - held.changeSeenAtMs;
+    held.changeSeenAtMs = nowMs;
+    if (gapMs < afterChange.ms) this.changing(span);
+    if (gapMs < seriesGapMs) held.seriesUntilMs = nowMs + seriesGapMs;
+  }
+
   /** Resolves when `latest` gives a promise that lasts, or when there is none to be had. `isNeeded`: the caller cannot do without. */
   async renewed(span: Span, { isNeeded = false } = {}): Promise<void> {
     const held = this.#heldOn(span);
-    if (isNeeded) held.usesToSkip = 0;
+    if (isNeeded) {
+      held.usesToSkip = 0;
+      held.seriesUntilMs = 0;
+    }
     this.#renew(held);
     await held.asking;
   }
@@ -104,6 +126,8 @@ export class QuietSpans {
       notBeforeMs: 0,
       usesToSkip: 0,
       skipsUntilMs: 0,
+      changeSeenAtMs: -Infinity,
+      seriesUntilMs: 0,
     };
     this.#held.push(held);
     return held;
@@ -115,7 +139,8 @@ export class QuietSpans {
     const isFresh = held.promise !== undefined && lastsFor(held.promise, addMs(now, renewalMs));
     if (isFresh) return;
     const nowMs = this.#runtime.clock.monotonicMs();
-    if (nowMs < held.notBeforeMs || (nowMs < held.skipsUntilMs && held.usesToSkip-- > 0)) return;
+    if (nowMs < held.notBeforeMs || nowMs < held.seriesUntilMs) return;
+    if (nowMs < held.skipsUntilMs && held.usesToSkip-- > 0) return;
     held.asking = this.#ask(held.span)
       .then((promise) => {
         if (promise !== undefined) held.promise = promise;

@@ -42,6 +42,9 @@ export class MemoryKv implements KvClient, SharedMemory {
     return undefined;
   }
 
+  /** There are no promises to do without. */
+  sawChange(): void {}
+
   /** There is no other node. */
   takeScanTasks(): void {}
 

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { assert } from "#base/assert.ts";
 import { tablePrefix } from "#base/keys.ts";
+import { journalPlaces } from "#catalog/journal.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
 import type { Session } from "./protocol.ts";
@@ -196,6 +197,40 @@ test("a migration that also changes rows waits for a promise once, and a busy no
     await tookMs("SELECT count(*) FROM b");
     expect(await tookMs(`ALTER TABLE a ADD c${step} int`)).toBeLessThan(150);
   }
+  // The series of changes is over.
+  await time.runFor(1_000);
   for (let step = 0; step < 150; step++) await tookMs("SELECT v FROM b WHERE id = 1");
   expect(await tookMs("ALTER TABLE a ADD last int")).toBeGreaterThan(150);
 });
+
+test.each([0, 1_000])(
+  "a series of schema changes waits for few promises of a node that reads every %i ms",
+  async (pauseMs) => {
+    const { time, run, connect } = await open();
+    const reader = await connect(3);
+    let readAtMs = time.nowMs;
+    let waits = 0;
+    for (let step = 0; step < 60; step++) {
+      const startMs = time.nowMs;
+      expect(await run(2, `ALTER TABLE a ADD c${step} int`)).toBe("ALTER TABLE");
+      if (time.nowMs - startMs > 150) waits++;
+      if (pauseMs > 0) await time.runFor(200);
+      if (time.nowMs - readAtMs < pauseMs) continue;
+      readAtMs = time.nowMs;
+      const read = await time.run(runText(reader, "SELECT v FROM b WHERE id = 1"));
+      expect(read.error).toBeUndefined();
+    }
+    expect(waits).toBeLessThanOrEqual(3);
+  },
+);
+
+test.each(["serializable", "repeatable read", "read committed"])(
+  "a schema change under %s commits after the journal has gone round",
+  async (isolation) => {
+    const { run } = await open();
+    await run(1, `BEGIN ISOLATION LEVEL ${isolation}; ALTER TABLE a ADD late int`);
+    for (let step = 0; step <= journalPlaces; step++) await run(2, `CREATE SEQUENCE s${step}`);
+    expect(await run(1, "COMMIT")).toBe("COMMIT");
+    expect(await run(2, "SELECT late FROM a")).not.toContain("ERROR");
+  },
+);

@@ -66,6 +66,7 @@ function mortal(kv: MemoryKv, commits: number): KvClient {
       return transaction;
     },
     promiseOn: () => undefined,
+    sawChange: () => undefined,
     takeScanTasks: () => undefined,
     now: () => kv.now(),
     fill: (entries, options) => kv.fill(entries, options),

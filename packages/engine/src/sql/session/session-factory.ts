@@ -7,6 +7,7 @@ import {
   MetadataMigrator,
   type MetadataMigratorOptions,
 } from "#catalog/metadata/metadata-migrator.ts";
+import { schemaRecordsSpan } from "#catalog/record.ts";
 import { VirtualTables } from "#catalog/snapshot.ts";
 import { CatalogStore } from "#catalog/store.ts";
 import { JobRunner } from "#jobs/job-runner.ts";
@@ -192,6 +193,7 @@ class SqlSessions implements SqlSessionFactory {
     };
     const catalogStore = new CatalogStore(new VirtualTables(virtualTableDescriptors), {
       knobs,
+      onChange: () => kv.sawChange(schemaRecordsSpan),
     });
     this.#engine = {
       runtime,
