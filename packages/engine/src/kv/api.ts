@@ -31,6 +31,11 @@ export interface KvClient {
   promiseOn(span: Span, besides: Uint8Array, transaction: KvTransaction): QuietSpan | undefined;
   /** This node has come upon a change of the span. While many follow each other, it asks for no promises, which they would wait for. */
   sawChange(span: Span): void;
+  /**
+   * Undefined while this node hears a majority of the key's range, or if it cannot serve that range by itself at any time. Otherwise
+   * the newest time at which its own replicas serve all ranges that have lost their majority.
+   */
+  newestWithoutMajority(key: Uint8Array): Timestamp | undefined;
   /** This node's hybrid clock, for timestamps that clients may pass on. */
   now(): Timestamp;
   /**

@@ -3,6 +3,7 @@ import { compareTimestamps } from "#base/hlc.ts";
 import type { RangeId } from "#base/ids.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
 import type { ClosedPlace } from "#range/range-requests.ts";
+import type { BeginOptions } from "./api.ts";
 import type { TransactionNode } from "./commit-plan.ts";
 import { isFarFrom } from "./over-ranges.ts";
 import type { ExecuteOptions } from "./router.ts";
@@ -27,10 +28,12 @@ interface ReadRange {
  */
 export class ClosedRanges {
   readonly #node: TransactionNode;
+  readonly #isInPast: boolean;
   #ranges: Map<RangeId, ReadRange> | undefined;
 
-  constructor(node: TransactionNode) {
+  constructor(node: TransactionNode, { asOf }: Pick<BeginOptions, "asOf">) {
     this.#node = node;
+    this.#isInPast = asOf !== undefined;
   }
 
   /** What a replica here must have applied to answer; undefined: ask the leaseholder. */
@@ -44,13 +47,24 @@ export class ClosedRanges {
     if (range === undefined || ++range.reads < readsBeforeClosing) return;
     if (range.closing !== undefined) return;
     // Nobody awaits this. The reads go on asking the leaseholder, and meet the trouble themselves if it lasts.
-    this.close(location, timestamp, { signal })?.catch((error: unknown) => {
+    this.#closeOnce(location, timestamp, { signal })?.catch((error: unknown) => {
       this.#node.runtime.log.debug("range not closed for a reader", { error });
     });
   }
 
   /** Closes the range now, unless that is done or cannot be. */
   close(
+    location: RangeLocation,
+    timestamp: Timestamp,
+    options: ExecuteOptions,
+  ): Promise<void> | undefined {
+    // A read of the past may need nothing of the leaseholder, and there may be none.
+    const isClosed =
+      this.#isInPast && this.#node.past.isClosedAt(location.descriptor.rangeId, timestamp);
+    return isClosed ? undefined : this.#closeOnce(location, timestamp, options);
+  }
+
+  #closeOnce(
     location: RangeLocation,
     timestamp: Timestamp,
     options: ExecuteOptions,

@@ -14,6 +14,7 @@ import type { StatementTrace } from "./api.ts";
 import type { IntentResolver } from "./intent-resolver.ts";
 import type { LockWaits } from "./lock-waits.ts";
 import type { Router } from "./router.ts";
+import type { OwnPast } from "./own-past.ts";
 import type { QuietSpans } from "./quiet-spans.ts";
 import type { Targets } from "./targets.ts";
 
@@ -24,6 +25,7 @@ export interface TransactionNode {
   readonly router: Router;
   readonly resolver: IntentResolver;
   readonly promises: QuietSpans;
+  readonly past: OwnPast;
   /** Counters of scans: chunks that were used, and rows that were dropped and read again. */
   readonly scans: { chunks: number; duplicateRows: number };
   /** Learns of scans, to which clearing intents gives way. */

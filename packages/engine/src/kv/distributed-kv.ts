@@ -23,6 +23,7 @@ import { fill } from "./fill.ts";
 import { IntentResolver } from "./intent-resolver.ts";
 import type { LockReader } from "./lock-reader.ts";
 import { LockWaits } from "./lock-waits.ts";
+import { OwnPast } from "./own-past.ts";
 import { RangeCalls } from "./range-calls.ts";
 import { RetryGovernor } from "./retry-governor.ts";
 import { retryTransaction } from "./retry-transaction.ts";
@@ -85,7 +86,16 @@ export class DistributedKv implements KvClient {
       self,
     });
     const dispatcher = new Dispatcher({ runtime, hlc, calls: rangeCalls, targets });
-    this.#router = new Router({ runtime, directory, calls: rangeCalls, dispatcher, retries, self });
+    const past = new OwnPast(stores, options.liveness);
+    this.#router = new Router({
+      runtime,
+      directory,
+      calls: rangeCalls,
+      dispatcher,
+      retries,
+      past,
+      self,
+    });
     this.#resolver = new IntentResolver(runtime, this.#router, stores.clearing, knobs);
     this.#promises = new QuietSpans(runtime, hlc, this.#router);
     const lockWaits = new LockWaits(runtime, calls, stores.nodeId);
@@ -100,6 +110,7 @@ export class DistributedKv implements KvClient {
       router: this.#router,
       resolver: this.#resolver,
       promises: this.#promises,
+      past,
       scans: this.#scans,
       clearing: stores.clearing,
       finished: stores.finished,
@@ -146,6 +157,11 @@ export class DistributedKv implements KvClient {
 
   sawChange(span: Span): void {
     this.#promises.sawChange(span);
+  }
+
+  newestWithoutMajority(key: Uint8Array): Timestamp | undefined {
+    const location = this.#router.find(key);
+    return location && this.#node.past.newestWithoutMajority(location.descriptor.rangeId);
   }
 
   now(): Timestamp {

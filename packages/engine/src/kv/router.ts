@@ -1,5 +1,5 @@
 import { SqlError } from "#base/errors.ts";
-import { showTimestamp, type Timestamp } from "#base/hlc.ts";
+import { isBefore, showTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { NodeId, RangeId } from "#base/ids.ts";
 import type { RangeDirectory } from "#cluster/range-directory.ts";
 import type { RangeLocation, RangeQuery } from "#cluster/range-locations.ts";
@@ -20,6 +20,7 @@ import type { Cancel, Runtime } from "#runtime/ports.ts";
 import type { StatementTrace } from "./api.ts";
 import { isFailure, type Dispatcher } from "./dispatcher.ts";
 import { OutageReports } from "./outage-reports.ts";
+import type { OwnPast } from "./own-past.ts";
 import type { RangeCalls } from "./range-calls.ts";
 import {
   StaleDescriptors,
@@ -71,6 +72,7 @@ export interface RouterOptions {
   readonly calls: RangeCalls;
   readonly dispatcher: Dispatcher;
   readonly retries: RetryGovernor;
+  readonly past: OwnPast;
   readonly self: NodeId;
 }
 
@@ -262,7 +264,7 @@ export class Router {
       const nowMs = clock.monotonicMs();
       if (outage !== undefined) this.#finder.seekElsewhere(location);
       if (outage !== undefined && !mayBeDone && nowMs - startMs >= outageSearchMs) {
-        throw outageOf(rangeId, outage, clock.wallMs());
+        throw outageOf(rangeId, outage, clock.wallMs(), this.#hintFor(rangeId, request));
       }
       const hasFailed = isFailure(response.kind);
       if (isRead(request)) this.#scans[hasFailed ? "retries" : "reroutes"]++;
@@ -285,7 +287,8 @@ export class Router {
         this.#finder.seekElsewhere(location);
       }
       if (searchTime.refused(startMs, nowMs) > searchMs && (hasFailed || !isLedOn)) {
-        const problem = unavailable(`range ${rangeId}`, lastProblem, searchMs);
+        const hint = this.#hintFor(rangeId, request);
+        const problem = unavailable(`range ${rangeId}`, lastProblem, searchMs, hint);
         throw withoutAnswer(request, mayBeDone, problem);
       }
       // Requests that never left this node do not add load.
@@ -300,6 +303,17 @@ export class Router {
       if (!isIgnorant || this.#finder.hasTriedAll(location, tried)) tried.clear();
       await this.#pause(attempt, signal);
     }
+  }
+
+  /** For a read of the past that an earlier time would help. */
+  #hintFor(rangeId: RangeId, request: RangeRequest): string | undefined {
+    if (request.kind !== "get" && request.kind !== "scan") return undefined;
+    if (request.mayFollow !== true || request.timestamp === undefined) return undefined;
+    const { past, runtime } = this.#options;
+    const newest = past.newestWithoutMajority(rangeId);
+    if (newest === undefined || !isBefore(newest, request.timestamp)) return undefined;
+    const seconds = Math.ceil((runtime.clock.wallMs() - newest.wallMs) / 1_000);
+    return `Until more nodes are up, this one serves reads up to AS OF SYSTEM TIME '${showTimestamp(newest)}', which is ${seconds} seconds ago.`;
   }
 
   /** Returns undefined if the statement has been over for a moment and there is still no answer. */
@@ -448,20 +462,30 @@ function tooOld(threshold: Timestamp): SqlError {
   );
 }
 
-function unavailable(what: string, problem: string, searchMs: number): SqlError {
+function unavailable(
+  what: string,
+  problem: string,
+  searchMs: number,
+  hint = "More nodes may have to be up: a range serves while most of its replicas do.",
+): SqlError {
   return new SqlError("cannot_connect_now", `${what} is unavailable: ${problem}`, {
     detail: `Tried for ${Math.ceil(searchMs / 1_000)} seconds in all.`,
-    hint: "More nodes may have to be up: a range serves while most of its replicas do.",
+    hint,
   });
 }
 
-function outageOf(rangeId: number, { sinceMs, silentNodes }: RangeOutage, nowMs: number): SqlError {
+function outageOf(
+  rangeId: number,
+  { sinceMs, silentNodes }: RangeOutage,
+  nowMs: number,
+  hint = "More nodes have to be up: a range serves while most of its replicas do.",
+): SqlError {
   const seconds = Math.max(1, Math.round((nowMs - sinceMs) / 1_000));
   const away = silentNodes.length === 0 ? "" : `; nodes not heard from: ${silentNodes.join(", ")}`;
   return new SqlError(
     "cannot_connect_now",
     `range ${rangeId} is unavailable: it has got nothing done for ${seconds} seconds${away}`,
-    { hint: "More nodes have to be up: a range serves while most of its replicas do." },
+    { hint },
   );
 }
 

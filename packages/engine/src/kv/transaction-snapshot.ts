@@ -107,7 +107,7 @@ export class TransactionSnapshot {
     this.#buffer = buffer;
     this.#ownIntents = ownIntents;
     this.#label = label;
-    this.#closed = new ClosedRanges(node);
+    this.#closed = new ClosedRanges(node, options);
     this.#reads = new TransactionReads(new WatchedSpans(node.promises, options.untracked), options);
     const { present } = node.hlc;
     this.#time = new SnapshotTime({

@@ -45,6 +45,11 @@ export class MemoryKv implements KvClient, SharedMemory {
   /** There are no promises to do without. */
   sawChange(): void {}
 
+  /** No node can be missing. */
+  newestWithoutMajority(): undefined {
+    return undefined;
+  }
+
   /** There is no other node. */
   takeScanTasks(): void {}
 

@@ -1,6 +1,8 @@
 import { isSqlError, SqlError } from "#base/errors.ts";
 import { firstDatabase, type DatabaseDescriptor } from "#catalog/database.ts";
+import { versionKey } from "#catalog/record.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
+import type { BeginOptions } from "#kv/api.ts";
 import type { SqlEngine } from "./engine.ts";
 
 /** How long a new session of the first database waits for the catalog. A node that has never read it outwaits a failover. */
@@ -31,8 +33,9 @@ export async function enterDatabase(
 
 /** Operators need it most when the catalog's range has no majority. Its settings are then those that this node has last seen. */
 async function enterFirst(engine: SqlEngine): Promise<DatabaseDescriptor> {
-  const { runtime, catalogStore, knobs } = engine;
+  const { runtime, kv, catalogStore, knobs } = engine;
   if (knobs.clusterVersion < 8) return firstDatabase;
+  const asOf = kv.newestWithoutMajority(versionKey);
   const patience = new AbortController();
   const waitMs = catalogStore.latest.version === 0 ? patienceMs.withoutCopy : patienceMs.withCopy;
   const cancel = runtime.clock.after(waitMs, () => {
@@ -40,7 +43,9 @@ async function enterFirst(engine: SqlEngine): Promise<DatabaseDescriptor> {
   });
   let catalog: CatalogSnapshot;
   try {
-    catalog = await readCatalog(engine, { signal: patience.signal });
+    catalog = await readCatalog(engine, { signal: patience.signal, asOf });
+    // The node may have seen a later one than its replica is sure of.
+    if (asOf !== undefined) catalog = catalogStore.latest;
   } catch (error) {
     if (!isSqlError(error)) throw error;
     catalog = catalogStore.latest;
@@ -52,7 +57,7 @@ async function enterFirst(engine: SqlEngine): Promise<DatabaseDescriptor> {
 
 async function readCatalog(
   { kv, catalogStore }: SqlEngine,
-  options: { readonly signal?: AbortSignal } = {},
+  options: Pick<BeginOptions, "signal" | "asOf"> = {},
 ): Promise<CatalogSnapshot> {
   const transaction = kv.begin({ isolation: "readCommitted", label: "connect", ...options });
   try {

@@ -67,6 +67,7 @@ function mortal(kv: MemoryKv, commits: number): KvClient {
     },
     promiseOn: () => undefined,
     sawChange: () => undefined,
+    newestWithoutMajority: () => undefined,
     takeScanTasks: () => undefined,
     now: () => kv.now(),
     fill: (entries, options) => kv.fill(entries, options),

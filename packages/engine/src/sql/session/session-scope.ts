@@ -81,7 +81,7 @@ export class SessionScope {
       notifications: state.notifications,
       server: state.engine.server,
       world: this.#world,
-      warn: this.#warn,
+      warn: this.warn,
       requireDomain,
       domainSteps,
     });
@@ -107,7 +107,7 @@ export class SessionScope {
     return warnings;
   }
 
-  readonly #warn = (message: string): void => {
+  readonly warn = (message: string): void => {
     this.#warnings.add(message);
   };
 

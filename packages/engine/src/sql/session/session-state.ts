@@ -2,6 +2,7 @@ import { assert } from "#base/assert.ts";
 import { isSqlError, SqlError } from "#base/errors.ts";
 import { compareTimestamps, type Timestamp } from "#base/hlc.ts";
 import type { CatalogSource } from "#catalog/catalog-source.ts";
+import { versionKey } from "#catalog/record.ts";
 import { firstDatabase } from "#catalog/database.ts";
 import { reserveOids } from "#catalog/oids.ts";
 import type { AttemptStart, CommitOutcome } from "#kv/api.ts";
@@ -28,7 +29,7 @@ import { SessionScope } from "./session-scope.ts";
 import { SessionSettings } from "./settings.ts";
 import { SqlTransaction } from "./sql-transaction.ts";
 import { SessionTrace } from "./statement-log.ts";
-import { resolveSystemTime } from "./system-time.ts";
+import { resolveSystemTime, stalenessWarning } from "./system-time.ts";
 import { SessionTemporaries } from "./temporary/session-temporaries.ts";
 
 /** How each parsed statement was last described to others. Every write and lock asks for it. */
@@ -255,15 +256,23 @@ export class SessionState {
     return compareTimestamps(asOf, this.#resolve(systemTime)) === 0;
   }
 
-  #resolve(systemTime: SystemTime): Timestamp {
-    return resolveSystemTime(systemTime, {
-      now: this.engine.kv.now(),
+  #resolve(systemTime: SystemTime, { warns = false } = {}): Timestamp {
+    const { kv } = this.engine;
+    const context = {
+      now: kv.now(),
+      newestServed: kv.newestWithoutMajority(versionKey),
       statementTimestamp: this.statementTimestamp,
       input: this.inputContext,
-    });
+    };
+    const asOf = resolveSystemTime(systemTime, context);
+    const warning = warns ? stalenessWarning(systemTime, asOf, context) : undefined;
+    if (warning !== undefined) this.scope.warn(warning);
+    return asOf;
   }
 
   #protect(asOf: Timestamp): Promise<{ release(): Promise<void> }> | undefined {
+    // No protection can be written then. If the majority returns and removes versions, the reader gets 72000.
+    if (this.engine.kv.newestWithoutMajority(versionKey) !== undefined) return undefined;
     const { processId, user } = this.options;
     const owner = `session ${processId} of ${user} on node ${this.engine.server.nodeId}`;
     const protection = this.engine.protectPast(asOf, owner, this.#controller.signal);
@@ -320,7 +329,7 @@ export class SessionState {
         "a transaction AS OF SYSTEM TIME cannot be READ WRITE",
       );
     }
-    const asOf = systemTime === undefined ? undefined : this.#resolve(systemTime);
+    const asOf = systemTime === undefined ? undefined : this.#resolve(systemTime, { warns: true });
     const isolation = modes.isolation ?? settings.transactionDefaults.isolation;
     this.transaction = new SqlTransaction({
       asOf,

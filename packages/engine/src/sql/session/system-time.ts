@@ -1,5 +1,12 @@
 import { SqlError } from "#base/errors.ts";
-import { isBefore, laterTimestamp, logicalMax, wallMsMax, type Timestamp } from "#base/hlc.ts";
+import {
+  isBefore,
+  laterTimestamp,
+  logicalMax,
+  showTimestamp,
+  wallMsMax,
+  type Timestamp,
+} from "#base/hlc.ts";
 import { postgresEpochMicros } from "#sql/execute/statement-context.ts";
 import type { SystemTime } from "#sql/parse/system-time.ts";
 import { parseTimestamptz } from "#sql/types/datetime-parse.ts";
@@ -16,6 +23,8 @@ export const followerReadLagMs = 4_200;
 export interface SystemTimeContext {
   /** The node's hybrid clock. */
   readonly now: Timestamp;
+  /** Set while the catalog, which each statement reads, has no majority: the newest time that this node serves by itself. */
+  readonly newestServed: Timestamp | undefined;
   /** When the statement came, microseconds since 2000-01-01 UTC; intervals count from here. */
   readonly statementTimestamp: bigint;
   readonly input: InputContext;
@@ -26,7 +35,9 @@ export interface SystemTimeContext {
  * 22008 for what is no time at all.
  */
 export function resolveSystemTime(systemTime: SystemTime, context: SystemTimeContext): Timestamp {
-  const followerRead = atMs(context.now.wallMs - followerReadLagMs);
+  const { now, newestServed } = context;
+  const usual = atMs(now.wallMs - followerReadLagMs);
+  const followerRead = newestServed && isBefore(newestServed, usual) ? newestServed : usual;
   switch (systemTime.kind) {
     case "exact":
       return pastOnly(readExact(systemTime.text, context), context.now, systemTime.text);
@@ -47,6 +58,18 @@ export function resolveSystemTime(systemTime: SystemTime, context: SystemTimeCon
       return laterTimestamp(followerRead, fromMicros(context.statementTimestamp - micros));
     }
   }
+}
+
+/** What to tell a client that has left the time to the node, and gets an earlier one than usual. */
+export function stalenessWarning(
+  { kind }: SystemTime,
+  asOf: Timestamp,
+  { now }: SystemTimeContext,
+): string | undefined {
+  const ageMs = now.wallMs - asOf.wallMs;
+  if (kind === "exact" || ageMs <= followerReadLagMs) return undefined;
+  const seconds = Math.ceil(ageMs / 1_000);
+  return `this node reaches no majority, and reads the data of ${seconds} seconds ago (AS OF SYSTEM TIME '${showTimestamp(asOf)}')`;
 }
 
 /** A hybrid timestamp, an interval relative to the statement, or a time. */
