@@ -42,6 +42,14 @@ export class MemoryKv implements KvClient, SharedMemory {
     return undefined;
   }
 
+  /** There are no promises to do without. */
+  sawChange(): void {}
+
+  /** No node can be missing. */
+  newestWithoutMajority(): undefined {
+    return undefined;
+  }
+
   /** There is no other node. */
   takeScanTasks(): void {}
 

@@ -66,6 +66,8 @@ function mortal(kv: MemoryKv, commits: number): KvClient {
       return transaction;
     },
     promiseOn: () => undefined,
+    sawChange: () => undefined,
+    newestWithoutMajority: () => undefined,
     takeScanTasks: () => undefined,
     now: () => kv.now(),
     fill: (entries, options) => kv.fill(entries, options),

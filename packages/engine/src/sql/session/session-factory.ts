@@ -7,6 +7,7 @@ import {
   MetadataMigrator,
   type MetadataMigratorOptions,
 } from "#catalog/metadata/metadata-migrator.ts";
+import { schemaRecordsSpan } from "#catalog/record.ts";
 import { VirtualTables } from "#catalog/snapshot.ts";
 import { CatalogStore } from "#catalog/store.ts";
 import { JobRunner } from "#jobs/job-runner.ts";
@@ -190,7 +191,10 @@ class SqlSessions implements SqlSessionFactory {
       statistics,
       rangeSizes: async () => (await options.ranges?.sizes()) ?? noRangeSizes,
     };
-    const catalogStore = new CatalogStore(new VirtualTables(virtualTableDescriptors));
+    const catalogStore = new CatalogStore(new VirtualTables(virtualTableDescriptors), {
+      knobs,
+      onChange: () => kv.sawChange(schemaRecordsSpan),
+    });
     this.#engine = {
       runtime,
       kv,
