@@ -19,6 +19,7 @@ again and again, and kills the job's node (SIGKILL) a little later each time.
   --seconds N    how long they write alone first (default 10)
   --kills N      (default 5)
   --type         gives the key another type instead, which writes all rows anew
+  --block        makes the change in a transaction block, and so without a job
   --enforce      exit 1 also when the index is slower than 50000 rows/s, or the p99 of writes more than doubles
 
 Exit code 1: a write failed beside the index, or rows differ.
@@ -76,9 +77,10 @@ async function settled(client: pg.Client): Promise<string> {
 const createIndex = "CREATE INDEX measured_v ON measured (v) INCLUDE (w)";
 
 /** What is measured: an index, or another type than the last time. */
-function changeOf(isType: boolean, attempt: number): string {
-  if (!isType) return createIndex;
-  return `ALTER TABLE measured ALTER id TYPE ${attempt % 2 === 0 ? "bigint" : "int"}`;
+function changeOf({ type, block }: Record<"type" | "block", boolean>, attempt: number): string {
+  const retype = `ALTER TABLE measured ALTER id TYPE ${attempt % 2 === 0 ? "bigint" : "int"}`;
+  const change = type ? retype : createIndex;
+  return block ? `BEGIN; ${change}; COMMIT` : change;
 }
 
 /** Kills the node that runs the job after so long. What became of the index, in words. */
@@ -88,7 +90,7 @@ async function killOnce(
   afterMs: number,
 ): Promise<readonly string[]> {
   const victim = 3;
-  if (change === createIndex) {
+  if (change.includes(createIndex)) {
     await withClient(cluster.url, (client) => client.query("DROP INDEX IF EXISTS measured_v"));
   }
   const statement = withClient(cluster.urls[victim - 1] ?? "", (client) => client.query(change));
@@ -124,6 +126,7 @@ export async function onlineIndex(args: readonly string[]): Promise<number> {
       seconds: { type: "string", default: "10" },
       kills: { type: "string", default: "5" },
       type: { type: "boolean", default: false },
+      block: { type: "boolean", default: false },
       enforce: { type: "boolean", default: false },
       help: { type: "boolean", default: false },
     },
@@ -162,7 +165,7 @@ export async function onlineIndex(args: readonly string[]): Promise<number> {
     const startedAt = performance.now();
     let tookMs = 0;
     const making = withClient(cluster.url, async (client) => {
-      await client.query(changeOf(values.type, 0));
+      await client.query(changeOf(values, 0));
       tookMs = performance.now() - startedAt;
     });
     const beside = await load(3_600, making);
@@ -174,24 +177,25 @@ export async function onlineIndex(args: readonly string[]): Promise<number> {
     const errors = [...beside.errors].map(([code, count]) => `${count} × ${code}`).join(", ");
     console.log(
       table([
-        ["writes", "p50 ms", "p99 ms", "errors"],
-        ...[["alone", alone] as const, ["beside the job", beside] as const].map(
+        ["writes", "p50 ms", "p99 ms", "longest ms", "errors"],
+        ...[["alone", alone] as const, ["beside the change", beside] as const].map(
           ([name, { millis, errors: seen }]) => [
             `${name}: ${grouped(millis.length)}`,
             percentile(millis, 0.5).toFixed(2),
             percentile(millis, 0.99).toFixed(2),
+            percentile(millis, 1).toFixed(0),
             String([...seen.values()].reduce((sum, count) => sum + count, 0)),
           ],
         ),
       ]),
     );
     console.log(
-      `job: ${(tookMs / 1_000).toFixed(1)} s, ${grouped(rowsPerSecond)} rows/s; ${differ} rows differ; p99 × ${slowdown.toFixed(2)} ${errors}`,
+      `change: ${(tookMs / 1_000).toFixed(1)} s, ${grouped(rowsPerSecond)} rows/s; ${differ} rows differ; p99 × ${slowdown.toFixed(2)} ${errors}`,
     );
     const lines = [["killed after ms", "client", "job", "rows that differ"]];
     const kills = Number(values.kills);
     for (let kill = 0; kill < kills; kill++) {
-      const change = changeOf(values.type, kill + 1);
+      const change = changeOf(values, kill + 1);
       lines.push([...(await killOnce(cluster, change, (tookMs * (kill + 0.2)) / kills))]);
     }
     if (kills > 0) console.log(table(lines));

@@ -174,6 +174,12 @@ const clusterFeatures: readonly ClusterFeature[] = [
     name: "Faster changes of large schemas",
     sentence: "After a schema change, nodes read only the definitions that have changed.",
   },
+  {
+    clusterVersion: 12,
+    name: "Migrations beside writers",
+    sentence:
+      "Writers of a large table go on while a transaction block gives it indexes, constraints or other types.",
+  },
 ];
 
 /** What comes with raising a cluster from one version to another. */

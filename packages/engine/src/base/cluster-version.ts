@@ -24,7 +24,8 @@ import { version, type Release } from "./version.ts";
  *   An index keeps the method that it was declared with.
  * - 10: the counter of oids lies apart from the descriptors. Blocks count on schema changes to set fences.
  * - 11: a commit can decide a transaction that has intents in other ranges. One log entry cleans up after many transactions.
- * - 12: a schema change writes which records it has changed into a journal.
+ * - 12: a schema change writes which records it has changed into a journal. A range lists the keys that were written in a stretch of
+ *   time.
  *
  * For a change of a format or message, add a version here, write the new form only where the cluster has reached it, tell
  * operators of it in admin-api's cluster-features.ts, and write its golden file (testing/golden/README.md).

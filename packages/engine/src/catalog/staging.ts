@@ -4,8 +4,8 @@ import { SqlError } from "#base/errors.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import { firstStagedIndexId } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
-import type { FilledEntry, KvClient, KvTransaction } from "#kv/api.ts";
-import { fillWritesOf } from "#kv/fill-builder.ts";
+import type { EncodedWrites, FilledEntry, KvClient, KvTransaction } from "#kv/api.ts";
+import { fillWritesOf, removalsOf } from "#kv/fill-builder.ts";
 import { retryTransaction } from "#kv/retry-transaction.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import { indexesOf } from "./descriptor.ts";
@@ -30,8 +30,8 @@ interface StagingRecord {
 export interface StagingOptions {
   readonly runtime: Runtime;
   readonly kv: KvClient;
-  /** Of the statement that stages. */
-  readonly signal: AbortSignal;
+  /** Of the transaction's present statement. */
+  readonly signal: () => AbortSignal;
 }
 
 /**
@@ -69,7 +69,7 @@ export class Staging {
   static async begin(tableId: number, count: number, options: StagingOptions): Promise<Staging> {
     const { runtime, kv, signal } = options;
     const transact = <Result>(body: (transaction: KvTransaction) => Promise<Result>) =>
-      retryTransaction(runtime, kv, body, { label, signal });
+      retryTransaction(runtime, kv, body, { label, signal: signal() });
     const { result: first } = await transact(async (transaction) => {
       const next = decodeNumber(await transaction.get(nextStagedIdKey), firstStagedIndexId);
       transaction.put(nextStagedIdKey, encodeRecord(next + count));
@@ -91,11 +91,19 @@ export class Staging {
     return staging;
   }
 
-  /** Writes keys that were not written before. Returns the key of a unique entry that has another value. */
+  /** Writes keys that have no value. Returns the key of a unique entry that has another one. */
   async fill(entries: readonly FilledEntry[]): Promise<Uint8Array | undefined> {
-    if (entries.length === 0) return undefined;
-    const { kv, signal } = this.#options;
-    const writes = fillWritesOf(entries);
+    return entries.length === 0 ? undefined : this.#write(fillWritesOf(entries));
+  }
+
+  /** Removes keys that were filled, which are some, and in order. */
+  async clear(keys: readonly Uint8Array[]): Promise<void> {
+    await this.#write(removalsOf(keys));
+  }
+
+  async #write(writes: EncodedWrites): Promise<Uint8Array | undefined> {
+    const { kv } = this.#options;
+    const signal = this.#options.signal();
     for (;;) {
       const unchanged = { span: stagingSpan, at: this.#seenAt };
       const outcome = await kv.fill(writes, { since: kv.now(), unchanged, label, signal });
@@ -153,7 +161,7 @@ export class Staging {
 
   async #reading<Result>(read: (transaction: KvTransaction) => Promise<Result>): Promise<Result> {
     const { kv, signal } = this.#options;
-    const transaction = kv.begin({ label, readOnly: true, signal });
+    const transaction = kv.begin({ label, readOnly: true, signal: signal() });
     try {
       await transaction.catchUp();
       return await read(transaction);

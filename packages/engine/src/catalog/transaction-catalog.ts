@@ -75,7 +75,9 @@ export class TransactionCatalog {
   #isVerified = false;
   /** A promise that replaces reading the catalog version. */
   #promise: QuietSpan | undefined;
-  #watched: Set<number> | undefined;
+  /** By table, under which snapshot it was last watched. */
+  #watched: Map<number, number> | undefined;
+  #snapshotCount = 0;
   /** Some may have been rolled back to a savepoint. */
   #garbage: GarbageRecord[] | undefined;
   /** In the order in which they were made. */
@@ -131,7 +133,7 @@ export class TransactionCatalog {
     this.#missed = undefined;
     if (!this.isChanged) this.#rebase(this.#store.latest);
     // Earlier watched spans stay watched. A table that is used again is also watched from now on.
-    this.#watched = undefined;
+    this.#snapshotCount++;
     this.#isVerified = false;
     this.#promise = undefined;
   }
@@ -194,9 +196,9 @@ export class TransactionCatalog {
   /** Makes the commit fail when a table that this transaction writes was changed meanwhile. */
   watch(table: TableDescriptor): void {
     if (this.isChanged) (this.#backfilled ??= new Set()).add(table.id);
-    this.#watched ??= new Set();
-    if (this.#watched.has(table.id)) return;
-    this.#watched.add(table.id);
+    this.#watched ??= new Map();
+    if (this.#watched.get(table.id) === this.#snapshotCount) return;
+    this.#watched.set(table.id, this.#snapshotCount);
     this.#transaction.watch(this.watchesFences ? this.#fencesOf(table) : recordSpanOf(table));
     for (const { id, isBuilding, unique } of table.secondaryIndexes) {
       // A job may have written the entry of a row that this transaction changes. What is right follows from the row, and who
@@ -206,7 +208,17 @@ export class TransactionCatalog {
     for (const span of settledCopies(table)) this.#transaction.overrule(span);
   }
 
-  /** The same for any change, and without leave to write entries unchecked. */
+  /** Whether the transaction has written or locked rows of the table, or relies on some that it has read. */
+  hasWatched({ id }: TableDescriptor): boolean {
+    return this.#watched?.has(id) === true;
+  }
+
+  /** The table without the transaction's own changes. */
+  committedTable(id: number): TableDescriptor | undefined {
+    return this.#base.findTableById(id);
+  }
+
+  /** As `watch`, for any change, and without leave to write entries unchecked. */
   expectUnchanged(table: TableDescriptor): void {
     this.#transaction.watch(recordSpanOf(table));
   }
@@ -479,7 +491,7 @@ export class TransactionCatalog {
   }
 }
 
-function concurrentChange(what: string): SqlError {
+export function concurrentChange(what: string): SqlError {
   return new SqlError(
     "serialization_failure",
     "could not serialize access due to a concurrent schema change",

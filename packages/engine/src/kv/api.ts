@@ -4,6 +4,7 @@ import type { EncodedWrites } from "#range/encoded-writes.ts";
 import type { LockStrength } from "#range/lock-owner.ts";
 import type { RowBlock, RowExtractor, TaskOutcome } from "#range/range-requests.ts";
 import type { SpillSpace } from "#runtime/spill-space.ts";
+import type { WrittenPart } from "#storage/written-keys.ts";
 
 export { rowCountOf } from "#range/range-requests.ts";
 export type { EncodedWrites } from "#range/encoded-writes.ts";
@@ -44,6 +45,11 @@ export interface KvClient {
    * repeated.
    */
   fill(writes: EncodedWrites, options: FillOptions): Promise<FillOutcome>;
+  /**
+   * The first keys of the span that were written in a stretch of time, and perhaps some that were only later. Nothing is written
+   * among them at or below its end any more. From cluster version 12 on.
+   */
+  writtenKeys(span: Span, options: WrittenKeysOptions): Promise<WrittenPart>;
   /** From now on, this node does the tasks that come with scans of other nodes. */
   takeScanTasks(open: OpenScanTask): void;
 }
@@ -67,6 +73,15 @@ export type OpenScanTask = (task: Uint8Array, signal: AbortSignal) => ScanTask |
 export interface FilledEntry extends KeyValue {
   /** The key may have no other value. */
   readonly isUnique: boolean;
+}
+
+export type { WrittenPart };
+
+export interface WrittenKeysOptions {
+  /** What was written at this time is left out. */
+  readonly from: Timestamp;
+  readonly to: Timestamp;
+  readonly signal: AbortSignal;
 }
 
 export interface FillOptions {
@@ -369,6 +384,8 @@ export interface KvTransaction {
    * neither.
    */
   ownWrite(key: Uint8Array): boolean | undefined;
+  /** Whether it has written any key of the span. */
+  hasWritten(span: Span): boolean;
 
   /**
    * Moves its writes to a temporary file if they take more than `writeMemoryBytesMax`, and says whether it has. Nothing may be

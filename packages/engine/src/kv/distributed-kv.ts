@@ -16,6 +16,8 @@ import type {
   KvClient,
   KvTransaction,
   OpenScanTask,
+  WrittenKeysOptions,
+  WrittenPart,
 } from "./api.ts";
 import type { TransactionNode } from "./commit-plan.ts";
 import { Dispatcher } from "./dispatcher.ts";
@@ -33,6 +35,7 @@ import { QuietSpans } from "./quiet-spans.ts";
 import { ScanTasks } from "./scan-tasks.ts";
 import { Targets, type HeartbeatFeed, type TargetAddress } from "./targets.ts";
 import { Transaction } from "./transaction.ts";
+import { writtenKeys } from "./written-keys.ts";
 
 export interface DistributedKvOptions {
   readonly runtime: Runtime;
@@ -170,6 +173,10 @@ export class DistributedKv implements KvClient {
 
   fill(writes: EncodedWrites, options: FillOptions): Promise<FillOutcome> {
     return fill(this.#node, writes, options);
+  }
+
+  writtenKeys(span: Span, options: WrittenKeysOptions): Promise<WrittenPart> {
+    return writtenKeys(this.#node, span, options);
   }
 
   takeScanTasks(open: OpenScanTask): void {

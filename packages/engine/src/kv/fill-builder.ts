@@ -22,6 +22,11 @@ export function fillWritesOf(entries: readonly FilledEntry[]): EncodedWrites {
   );
 }
 
+/** The same for keys that are to have no value. */
+export function removalsOf(keys: readonly Uint8Array[]): EncodedWrites {
+  return EncodedWrites.of(keys.map((key) => ({ key, value: undefined, mustBeAbsent: false })));
+}
+
 /** Takes entries in the order of their keys, and divides them into requests. It makes no object for any of them. */
 export class FillBuilder {
   readonly #writer = new ByteWriter(64 * 1024);

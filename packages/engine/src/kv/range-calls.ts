@@ -195,6 +195,7 @@ function changesSomething({ kind }: RangeRequest): boolean {
     case "get":
     case "scan":
     case "close":
+    case "changes":
     case "refresh":
     case "push":
     case "promise":

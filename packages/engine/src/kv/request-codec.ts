@@ -67,6 +67,7 @@ const requestKinds = [
   "renew",
   "fill",
   "close",
+  "changes",
 ] as const satisfies readonly RangeRequest["kind"][];
 
 /** Long values go along as they are. What later versions of the cluster add to a request stands at its end, or is absent. */
@@ -122,6 +123,11 @@ export function encodeRequest({ clock, rangeId, request }: RequestEnvelope): Pie
     case "close":
       writeSpan(writer, request.span);
       writer.timestamp(request.timestamp);
+      break;
+    case "changes":
+      writeSpan(writer, request.span);
+      writer.timestamp(request.from).timestamp(request.to);
+      writeIds(writer, request.later);
       break;
     case "end":
       writeTransactionMeta(writer, request.transaction);
@@ -238,6 +244,11 @@ function readRequest(reader: ByteReader): RangeRequest {
       };
     case "close":
       return { kind, span: readSpan(reader), timestamp: reader.timestamp() };
+    case "changes": {
+      const span = readSpan(reader);
+      const [from, to] = [reader.timestamp(), reader.timestamp()];
+      return { kind, span, from, to, later: readIds(reader) };
+    }
     case "end":
       return {
         kind,

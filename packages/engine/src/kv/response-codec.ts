@@ -68,6 +68,7 @@ const responseKinds = [
   "blocked",
   "unlocked",
   "closed",
+  "changes",
 ] as const satisfies readonly RangeResponse["kind"][];
 
 /** Long values go along as they are: what reads give owns its memory. */
@@ -86,6 +87,10 @@ export function encodeResponse({ clock, response }: ResponseEnvelope): Pieces {
     case "blocked":
       writeKeys(writer, response.keys);
       writeOwners(writer, response.blockers);
+      break;
+    case "changes":
+      writeKeys(writer, response.keys);
+      writeSpans(writer, response.rest === undefined ? [] : [response.rest]);
       break;
     case "rows":
       writer.timestamp(response.timestamp).boolean(response.isCertain);
@@ -186,6 +191,8 @@ function readResponse(reader: ByteReader): RangeResponse {
     }
     case "blocked":
       return { kind, keys: readKeys(reader), blockers: readOwners(reader) };
+    case "changes":
+      return { kind, keys: readKeys(reader), rest: readSpans(reader)[0] };
     case "rows": {
       const timestamp = reader.timestamp();
       const isCertain = reader.boolean();

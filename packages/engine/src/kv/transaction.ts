@@ -197,6 +197,10 @@ export class Transaction implements KvTransaction {
     return own === undefined ? undefined : own.value !== undefined;
   }
 
+  hasWritten(span: Span): boolean {
+    return this.#buffer.hasWithin(span);
+  }
+
   makeRoom(): Promise<boolean> | undefined {
     const { writeMemoryBytesMax = Infinity } = this.#options;
     const space = this.#buffer.needsRoom(writeMemoryBytesMax) ? this.#spillSpace : undefined;

@@ -3,6 +3,7 @@ import type { NodeId, Span } from "#base/ids.ts";
 import type { RowBlock, RowExtractor } from "#storage/block-columns.ts";
 import type { TransactionId, TransactionMeta } from "#storage/intent.ts";
 import { transactionTagBytes, type KeyWrite, type TransactionTag } from "#storage/write-batch.ts";
+import type { WrittenPart } from "#storage/written-keys.ts";
 import type { LeasePosition } from "./closed-timestamp-frames.ts";
 import type { EncodedWrites } from "./encoded-writes.ts";
 import type { LockOwner, LockStrength } from "./lock-owner.ts";
@@ -40,6 +41,7 @@ export type RangeRequest =
   | CommitRequest
   | FillRequest
   | CloseRequest
+  | ChangesRequest
   | PrewriteRequest
   | RenewRequest
   | EndRequest
@@ -140,6 +142,14 @@ export interface RefreshRequest {
   readonly later?: readonly TransactionId[];
   /** Each span is one key, and only its removal is a change. */
   readonly onlyRemovals: boolean;
+}
+
+/** Lists keys that were written in (from, to], and perhaps some that were only later. Answered with `changes` or `intents`. */
+export interface ChangesRequest extends Pick<RefreshRequest, "from" | "to"> {
+  readonly kind: "changes";
+  readonly span: Span;
+  /** As in RefreshRequest. */
+  readonly later: readonly TransactionId[];
 }
 
 export interface CommitWrite extends KeyWrite {
@@ -511,6 +521,7 @@ export type RangeResponse =
   | GetResponse
   | ScanResponse
   | { readonly kind: "refreshed" }
+  | ({ readonly kind: "changes" } & WrittenPart)
   | ClosedResponse
   | { readonly kind: "committed"; readonly timestamp: Timestamp }
   | { readonly kind: "keyExists"; readonly key: Uint8Array }

@@ -10,6 +10,7 @@ import {
   type ServedReplica,
   type ServingNode,
 } from "./served-range.ts";
+import { serveChanges } from "./serving-changes.ts";
 import { ServingCommits } from "./serving-commits.ts";
 import { ServingFills } from "./serving-fills.ts";
 import { ServingLocks } from "./serving-locks.ts";
@@ -80,6 +81,8 @@ export class Serving {
         return this.#reads.close(request, signal);
       case "refresh":
         return this.#reads.refresh(request, signal);
+      case "changes":
+        return serveChanges(this.#range, request, signal);
       case "commit":
         return this.#commits.commit(request, signal);
       case "fill":

@@ -7,6 +7,7 @@ import type { Clock } from "#runtime/ports.ts";
 import type { FlushedLayers } from "./flushed-layers.ts";
 import type { OverlayLayer, OverlayVersion } from "./overlay.ts";
 import type { StoredChange, StoreReader } from "./store-reader.ts";
+import type { WrittenKeys } from "./written-keys.ts";
 
 export interface Change {
   readonly key: Uint8Array;
@@ -97,6 +98,23 @@ export class Changes {
       if (left !== undefined) await this.#options.clock.yield();
     }
     return undefined;
+  }
+
+  /** Adds the keys that have a version above the timestamp. For a recent one, memory has all of them. */
+  listNewer(timestamp: Timestamp, written: WrittenKeys): void {
+    const { layers, flushed, reader } = this.#options;
+    const isLongPast = this.#isLongPast(written.nextSource(), timestamp);
+    if (isLongPast) reader.listNewerStored(timestamp, written);
+    for (const layer of isLongPast ? layers() : [...layers(), ...flushed.newestFirst]) {
+      if (!isBefore(timestamp, layer.maxTimestamp)) continue;
+      const part = written.nextSource();
+      const end = part.end === undefined ? undefined : keyString(part.end);
+      for (const cursor = layer.from(keyString(part.start)); cursor.next();) {
+        if (end !== undefined && cursor.key >= end) break;
+        const { key, batch }: OverlayVersion = cursor.value;
+        if (!written.look(key, isBefore(timestamp, batch.timestamp))) break;
+      }
+    }
   }
 
   /** Whether the span may have flushed versions above it that no layer in memory has. */

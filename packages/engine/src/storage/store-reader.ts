@@ -34,6 +34,7 @@ import {
 } from "./version-codec.ts";
 import type { TransactionTag } from "./write-batch.ts";
 import type { WriteRun } from "./write-run.ts";
+import type { WrittenKeys } from "./written-keys.ts";
 
 /** A version of a key. */
 export interface Version {
@@ -93,6 +94,8 @@ export type KeyReads = Pick<StoreReader, "get" | "read" | "newest">;
 
 /** For fewer keys a reader of their own is not worth it. */
 const manyKeysMin = 32;
+/** To load a pack takes as long as to look at so many rows. */
+const looksPerPack = 8;
 
 /**
  * Reads from the layers and the backend. The layers have the newest versions of a key, the backend the
@@ -230,6 +233,22 @@ export class StoreReader {
       return false;
     });
     return { change, rest };
+  }
+
+  /** A pack has one time for all its rows, so an older one is passed in one step. */
+  listNewerStored(timestamp: Timestamp, written: WrittenKeys): void {
+    const after = { high: timestampHigh(timestamp), low: timestampLow(timestamp) };
+    this.#backend.scanInBulk(
+      cutSpan(written.nextSource()),
+      (key, row) => {
+        if (!isNewestIntact(key, row)) this.#integrity.refuse(key);
+        return written.look(key, isRowAbove(row, after.high, after.low));
+      },
+      (pack, from, to) => {
+        if (isAbove(pack, after)) return from;
+        return written.look(pack.keyAt(to - 1), false, looksPerPack) ? to : undefined;
+      },
+    );
   }
 
   /** Whether any key of the span was ever written, as far as versions of it are left: tombstones count. */

@@ -1,5 +1,6 @@
 import { equalBytes } from "#base/bytes.ts";
 import type { Timestamp } from "#base/hlc.ts";
+import type { Span } from "#base/ids.ts";
 import type {
   BeginOptions,
   EncodedWrites,
@@ -7,6 +8,8 @@ import type {
   FillOutcome,
   KvClient,
   KvTransaction,
+  WrittenKeysOptions,
+  WrittenPart,
 } from "#kv/api.ts";
 import type { Clock } from "#runtime/ports.ts";
 import { MemoryLocks } from "./memory-locks.ts";
@@ -79,6 +82,14 @@ export class MemoryKv implements KvClient, SharedMemory {
     if (taken !== undefined) return Promise.resolve({ kind: "keyExists", key: taken.key });
     this.write(missing.map(({ key, value }) => [keyText(key), value]));
     return Promise.resolve({ kind: "filled" });
+  }
+
+  writtenKeys(span: Span, { from }: Pick<WrittenKeysOptions, "from">): Promise<WrittenPart> {
+    const { start, end } = spanText(span);
+    const keys = [...this.versions.entries(start, end)]
+      .filter(([, versions]) => (versions.at(-1)?.sequence ?? 0) > from.wallMs)
+      .map(([key]) => Buffer.from(key, "latin1"));
+    return Promise.resolve({ keys, rest: undefined });
   }
 
   write(writes: Iterable<readonly [key: string, value: Uint8Array | undefined]>): void {

@@ -213,6 +213,11 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
     return own === undefined ? undefined : own.value !== undefined;
   }
 
+  hasWritten(span: Span): boolean {
+    const { start, end } = spanText(span);
+    return [...this.#buffer.entries(start, end)].length > 0;
+  }
+
   watch(span: Span): void {
     this.#watched.push({ ...spanText(span), since: this.#snapshot() });
   }

@@ -5,7 +5,7 @@ import { indexPrefix, wholeSpan } from "#base/keys.ts";
 import { WriteBuffer } from "#kv/write-buffer.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
-import { allSteps } from "#sql/types/steps.ts";
+import { sortedAtOnce } from "#testing/sorted-at-once.ts";
 import { CompactWrites } from "./compact-writes.ts";
 import { MergedWrites, type WriteLayer } from "./write-layer.ts";
 
@@ -45,7 +45,7 @@ test.each([1, 2, 3, 4, 5, 6])("has what a buffer of objects has: seed %i", (seed
     });
     if (found?.value !== expected?.value || !found !== !expected) expect(found).toEqual(expected);
   }
-  allSteps(compact.sort());
+  sortedAtOnce(compact.sort());
   expect(walked(compact, wholeSpan, false)).toBe(walked(plain, wholeSpan, false));
   for (let round = 0; round < 20; round++) {
     const [start = Buffer.of(), end] = [pickKey(), pickKey()].sort(Buffer.compare);

@@ -189,6 +189,17 @@ export function callsVolatile(expression: Expression): boolean {
   );
 }
 
+/** Volatile functions that leave nothing behind. */
+const byChance = /^(random|gen_random_.*|uuid_generate_.*|gen_salt|clock_timestamp)$/;
+
+/** Whether it may matter to anything else that it was worked out. What subqueries call does not count. */
+export function hasEffects(expression: Expression): boolean {
+  return someExpression(
+    expression,
+    (one) => one.kind === "call" && one.fn.volatility === "volatile" && !byChance.test(one.fn.name),
+  );
+}
+
 /** Whether it follows from the row at hand, without any effect or further read. */
 export function isOfRowAlone(expression: Expression): boolean {
   return (

@@ -4,6 +4,7 @@ import { changeColumn } from "#catalog/changed-table.ts";
 import { readsColumn, indexesOf } from "#catalog/descriptor.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { AlterTableAction } from "#sql/bind/alter-table-statement.ts";
+import { callsVolatile, hasEffects } from "#sql/bind/expression-walk.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { AlterTableOptions } from "./alter-table.ts";
 import { compileScalar } from "./compile-plan.ts";
@@ -11,7 +12,7 @@ import type { DropOptions } from "./dependencies/drop-options.ts";
 import { fieldReaders } from "./dependencies/field-readers.ts";
 import { columnObject, relationObject, shownObject } from "./dependencies/schema-object.ts";
 import { requireCheck, requireNoNulls } from "./existing-rows.ts";
-import { validateForeignKey } from "./foreign-keys/define-key.ts";
+import { validateForeignKey } from "./foreign-keys/validate-key.ts";
 import { Frame } from "./frame.ts";
 import { evaluateOne, type Compiled } from "./operator.ts";
 import type { PlannedSuccessor } from "./rewrite/plan-successor.ts";
@@ -57,9 +58,22 @@ export async function alterColumnTypes(
     }
     return converted;
   };
-  const table = await rewriteTable(before, rewritten, convert, options);
+  const unsteadyIds = actions.filter((action) => !isSteady(action)).map(({ columnId }) => columnId);
+  const hasSteadyKey = !before.primaryIndex.columnIds.some((id) => unsteadyIds.includes(id));
+  const follows = unsteadyIds.length === 0 ? "row" : hasSteadyKey ? "key" : "nothing";
+  const isEffective = actions.some(({ value }) => value !== undefined && hasEffects(value));
+  const conversion = { convert, follows, hasEffects: isEffective } as const;
+  const table = await rewriteTable(before, rewritten, conversion, options);
   for (const columnId of values.keys()) await requireConstraints(table, columnId, options);
   return table;
+}
+
+/** Whether a row gets the same value however often it is converted. */
+function isSteady({
+  value,
+  conversion,
+}: AlterTableAction & { readonly kind: "alterType" }): boolean {
+  return value === undefined || (conversion !== undefined && !callsVolatile(value));
 }
 
 /** The descriptor alone. Throws where something needs the column as it is. */

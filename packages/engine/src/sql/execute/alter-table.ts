@@ -10,7 +10,7 @@ import { changeColumn, changeForeignKey } from "#catalog/changed-table.ts";
 import { constraintsOf } from "#catalog/table-constraints.ts";
 import { tableAfter } from "#sql/bind/alter-order.ts";
 import { columnsWithNames } from "#sql/bind/generated-column.ts";
-import { callsVolatile } from "#sql/bind/expression-walk.ts";
+import { callsVolatile, hasEffects } from "#sql/bind/expression-walk.ts";
 import { indexesWithNames } from "#sql/bind/changed-indexes.ts";
 import type { AlterTableAction, AlterTableStatement } from "#sql/bind/alter-table-statement.ts";
 import { checksWithNames } from "#sql/bind/stored-expression.ts";
@@ -24,11 +24,8 @@ import { dropIdentitySequence } from "./dependencies/drop-dependents.ts";
 import { dropObjects } from "./dependencies/drop-objects.ts";
 import { requireRenamable } from "./dependencies/field-readers.ts";
 import { columnObject, type SchemaObject } from "./dependencies/schema-object.ts";
-import {
-  putForeignKey,
-  requireReferableTypes,
-  validateForeignKey,
-} from "./foreign-keys/define-key.ts";
+import { putForeignKey, requireReferableTypes } from "./foreign-keys/define-key.ts";
+import { validateForeignKey } from "./foreign-keys/validate-key.ts";
 import { requireCheck, requireNoNulls } from "./existing-rows.ts";
 import { Frame } from "./frame.ts";
 import { GeneratedColumns } from "./generated-columns.ts";
@@ -50,7 +47,7 @@ import {
 import type { OidSource } from "./table-descriptors.ts";
 import { refuseRowHolders } from "./user-types/change-composites.ts";
 import { requireDomain } from "./user-types/domain-rules.ts";
-import { containsNulls, fillLastIndex, rewriteTable } from "./table-rewrite.ts";
+import { containsNulls, fillLastIndex, rewriteTable, type Conversion } from "./table-rewrite.ts";
 import { hasRows } from "./table-rows.ts";
 
 export interface AlterTableOptions extends SchemaChangeOptions {
@@ -203,7 +200,7 @@ async function apply(
       const keyed = withPrimaryKey(table, action.key, await takeOids(options.run, 2));
       return (
         (await rewriteByJob(table, withNewKey(keyed), options)) ??
-        rewriteTable(table, keyed, dropLast, options)
+        rewriteTable(table, keyed, rekeying, options)
       );
     }
     case "distributeKey": {
@@ -213,7 +210,7 @@ async function apply(
       const planned = { table: spread, conversions: [], newKeyOids: [] };
       return (
         (await rewriteByJob(table, planned, options)) ??
-        rewriteTable(table, spread, (row) => row, options)
+        rewriteTable(table, spread, { convert: (row) => row, follows: "row" }, options)
       );
     }
     case "addCheck": {
@@ -303,9 +300,7 @@ function requireColumn(table: TableDescriptor, columnId: number): ColumnDescript
 }
 
 /** Removes the hidden row id, which is the last column. */
-function dropLast(row: Row): Row {
-  return row.slice(0, -1);
-}
+const rekeying: Conversion = { convert: (row) => row.slice(0, -1), follows: "row" };
 
 async function addColumn(
   before: TableDescriptor,
@@ -338,17 +333,14 @@ async function addColumn(
     const planned = { table: filled, conversions: [], newKeyOids: [], defaultedColumnIds };
     const copied = await rewriteByJob(before, planned, options);
     if (copied !== undefined) return copied;
-    table = await rewriteTable(
-      before,
-      filled,
-      async (row) => {
-        // Each row is new to the expression, which may have to wait for its value.
-        const added = await evaluateOne(value, [], frame);
-        if (domain !== undefined) await requireDomain(domain, added, run);
-        return isHidden ? [...row.slice(0, -1), added, ...row.slice(-1)] : [...row, added];
-      },
-      options,
-    );
+    const convert = async (row: Row): Promise<Row> => {
+      // Each row is new to the expression, which may have to wait for its value.
+      const added = await evaluateOne(value, [], frame);
+      if (domain !== undefined) await requireDomain(domain, added, run);
+      return isHidden ? [...row.slice(0, -1), added, ...row.slice(-1)] : [...row, added];
+    };
+    const conversion = { convert, follows: "key", hasEffects: hasEffects(defaultValue) } as const;
+    table = await rewriteTable(before, filled, conversion, options);
     if (column.notNull) await requireNoNulls(table, lastVisible(table), run);
   } else {
     const missing: Datum = value === undefined ? null : await evaluateOne(value, [], frame);
@@ -370,7 +362,7 @@ async function addColumn(
     table = await rewriteTable(
       table,
       withPrimaryKey(table, action.primaryKey, nextOid),
-      dropLast,
+      rekeying,
       options,
     );
   }
@@ -402,7 +394,7 @@ async function addGenerated(
     const filled = row.toSpliced(slot, 0, null);
     return generated?.fillInSteps(filled, run)?.then(() => filled) ?? filled;
   };
-  const table = await rewriteTable(before, changed, fill, options);
+  const table = await rewriteTable(before, changed, { convert: fill, follows: "row" }, options);
   if (lastVisible(table).notNull) await requireNoNulls(table, lastVisible(table), run);
   return table;
 }

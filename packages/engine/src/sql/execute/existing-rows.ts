@@ -7,7 +7,7 @@ import { Frame } from "./frame.ts";
 import { evaluateOne } from "./operator.ts";
 import type { StatementRun } from "./statement-run.ts";
 import { containsNulls } from "./table-rewrite.ts";
-import { tableRows } from "./table-rows.ts";
+import { rowsForPass } from "./table-rows.ts";
 
 /** Throws when one of these rows, which are older than a constraint, does not satisfy it. */
 export type RowCheck = (rows: readonly { readonly row: Row }[]) => Promise<void> | void;
@@ -47,21 +47,33 @@ export function violatedCheck(table: TableDescriptor, name: string): SqlError {
   );
 }
 
-export async function requireNoNulls(
+/** Has all rows of the table checked, also those that others write until the commit. */
+export async function checkRows(
+  table: TableDescriptor,
+  check: RowCheck,
+  run: StatementRun,
+): Promise<void> {
+  const isUnlocked = await run.unlocked?.admit(table, run);
+  for await (const rows of rowsForPass(table, run)) await check(rows);
+  if (isUnlocked !== true) return;
+  run.unlocked?.follow(table, async (changes) => {
+    for await (const rows of changes.rows("after", table)) await check(rows);
+  });
+}
+
+export function requireNoNulls(
   table: TableDescriptor,
   column: ColumnDescriptor,
   run: StatementRun,
 ): Promise<void> {
-  const check = noNullsCheck(table, column);
-  for await (const rows of tableRows(table, run)) await check(rows);
+  return checkRows(table, noNullsCheck(table, column), run);
 }
 
-export async function requireCheck(
+export function requireCheck(
   table: TableDescriptor,
   name: string,
   condition: Expression,
   run: StatementRun,
 ): Promise<void> {
-  const check = conditionCheck(table, name, condition, run);
-  for await (const rows of tableRows(table, run)) await check(rows);
+  return checkRows(table, conditionCheck(table, name, condition, run), run);
 }

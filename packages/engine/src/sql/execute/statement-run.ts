@@ -39,6 +39,7 @@ import type { SeenSessions } from "./session-view.ts";
 import type { KeptResults } from "./subquery-results.ts";
 import type { SpillSpace } from "#runtime/spill-space.ts";
 import type { StatementWrites } from "./statement-writes.ts";
+import type { UnlockedTables } from "./unlocked/unlocked-tables.ts";
 import type { Usage } from "./usage/usage.ts";
 import type { SeenUsage } from "./usage/usage-view.ts";
 
@@ -115,6 +116,8 @@ export interface StatementRunOptions {
   readonly deferredKeys: DeferredKeys;
   /** False under session_replication_role = replica. */
   readonly checksForeignKeys: boolean;
+  /** Absent: a schema change locks each table whose rows it reads. */
+  readonly unlocked?: UnlockedTables | undefined;
 }
 
 /** How a statement locks a row. */
@@ -201,6 +204,7 @@ export class StatementRun {
   readonly expressionsOf: (table: TableDescriptor) => BoundTableExpressions;
   readonly deferredKeys: DeferredKeys;
   readonly checksForeignKeys: boolean;
+  readonly unlocked: UnlockedTables | undefined;
   /** As in the options. */
   readonly lockTimeoutMs: number;
   #keyChanges: KeyChanges | undefined;
@@ -242,6 +246,7 @@ export class StatementRun {
     this.expressionsOf = options.expressionsOf;
     this.deferredKeys = options.deferredKeys;
     this.checksForeignKeys = options.checksForeignKeys;
+    this.unlocked = options.unlocked;
     this.lockTimeoutMs = options.lockTimeoutMs;
   }
 
@@ -485,7 +490,13 @@ export class StatementRun {
    * Makes others wait that want to change rows of the table, until the transaction ends. Errors as for
    * `lock`. Without waiting, a table that is locked is an error at once.
    */
-  async lockTable(
+  async lockTable(table: TableDescriptor, options: TableLockOptions = {}): Promise<void> {
+    if (options.mode !== "shareUpdateExclusive") await this.unlocked?.beforeLock(table, this);
+    await this.takeTableLock(table, options);
+  }
+
+  /** The lock alone, without a look at what schema changes have to catch up with. */
+  async takeTableLock(
     table: TableDescriptor,
     { mayWait = true, mode = "exclusive", mayStay = false }: TableLockOptions = {},
   ): Promise<void> {

@@ -1,3 +1,5 @@
+import { andThen, type Eventual } from "#base/and-then.ts";
+import { assert } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
 import { indexesOf } from "#catalog/descriptor.ts";
 import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
@@ -9,16 +11,29 @@ import { rowBytes } from "./memory-account.ts";
 import { inSteps } from "./pacer.ts";
 import { KeptEntries } from "./rewrite/kept-entries.ts";
 import type { NewEntries } from "./rewrite/new-entries.ts";
-import { StagedEntries } from "./rewrite/staged-entries.ts";
+import { StagedEntries, type StagedEntriesOptions } from "./rewrite/staged-entries.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { IndexCodec, StoredEntry } from "./row-codec.ts";
 import type { SchemaChangeOptions } from "./schema-change.ts";
 import type { StatementRun } from "./statement-run.ts";
-import { isLarger, tableRows, type Size } from "./table-rows.ts";
+import { isLarger, rowsForPass, type Size, type TableRow } from "./table-rows.ts";
 import { rowTicks } from "./ticks.ts";
+import type { RowReader } from "./unlocked/row-reader.ts";
 
 /** Less is not worth staging, however much the transaction has written. */
 const stagedBytesMin = 64 * 1024;
+
+/** How the rows of a table become those of its next version. */
+export interface Conversion {
+  readonly convert: (row: Row) => Row | Promise<Row>;
+  /**
+   * What of the new row follows from the old one alone. With the key, the copy of a row that others change can be found again, so they
+   * need not wait.
+   */
+  readonly follows: "row" | "key" | "nothing";
+  /** Such as numbers taken from a sequence. Rows are then converted by this statement only. */
+  readonly hasEffects?: boolean;
+}
 
 /** Stores a version whose last index is new, with that index's entries. 23505 when a unique one cannot be. */
 export function fillLastIndex(
@@ -35,19 +50,19 @@ export async function fillIndexes(
   options: SchemaChangeOptions,
 ): Promise<TableDescriptor> {
   const { run } = options;
-  const isLarge = (limit: Size) => isLarger(changed, limit, run);
-  const place = await putWithPlace(changed, { fresh, isLarge }, options);
-  const codecs = place.table.secondaryIndexes
+  const place = await placeBeside(changed, { from: changed, fresh, mayFollow: true }, options);
+  const { table } = place;
+  const codecs = table.secondaryIndexes
     .filter(({ oid }) => fresh.some((one) => one.oid === oid))
-    .map(({ id }) => tableCodec(place.table).indexCodec(id));
-  for await (const rows of tableRows(place.table, run)) {
-    for (const row of rows) {
-      const writing = putEntries(row, codecs, place);
-      if (writing !== undefined) await writing;
-    }
-  }
-  await place.entries.finish();
-  return place.table;
+    .map(({ id }) => tableCodec(table).indexCodec(id));
+  const put = (row: TableRow, target: Place) => putEntries(row, codecs, target);
+  await putAll(rowsForPass(table, run), place, put);
+  if (run.unlocked?.has(table) !== true) return table;
+  run.unlocked.follow(table, async (changes) => {
+    await putAll(changes.rows("before", table), again(place, "remove"), put);
+    await putAll(changes.rows("after", table), again(place, "add"), put);
+  });
+  return table;
 }
 
 /**
@@ -57,23 +72,63 @@ export async function fillIndexes(
 export async function rewriteTable(
   from: TableDescriptor,
   to: TableDescriptor,
-  convert: (row: Row) => Row | Promise<Row>,
+  { convert, follows, hasEffects = false }: Conversion,
   options: SchemaChangeOptions,
 ): Promise<TableDescriptor> {
   const { run } = options;
-  const isLarge = (limit: Size) => isLarger(from, limit, run);
-  const place = await putWithPlace(to, { fresh: indexesOf(to), isLarge }, options);
+  const mayFollow = follows !== "nothing";
+  const place = await placeBeside(to, { from, fresh: indexesOf(to), mayFollow }, options);
   await options.spread(place.table);
-  for await (const rows of tableRows(from, run)) {
-    for (const { row } of rows) {
-      const result = convert(row);
-      const writing = putRow(result instanceof Promise ? await result : result, place);
+  const putCopy = ({ row }: TableRow, target: Place) =>
+    andThen(convert(row), (copy) => putRow(copy, target));
+  await putAll(rowsForPass(from, run), place, putCopy);
+  for (const { id } of indexesOf(from)) run.catalog.addGarbage(from.id, id);
+  const { unlocked } = run;
+  if (unlocked?.has(from) !== true) return place.table;
+  unlocked.follow(from, async (changes) => {
+    const copies = stagedCopies(changes.rows("before", from), convert, place.table, unlocked);
+    await putAll(copies, again(place, "remove"), ({ row }, target) => putRow(row, target));
+    await putAll(changes.rows("after", from), again(place, "add"), putCopy);
+  });
+  if (hasEffects) unlocked.lockAfterStatement();
+  return place.table;
+}
+
+async function putAll(
+  batches: AsyncIterable<readonly TableRow[]>,
+  place: Place,
+  put: (row: TableRow, place: Place) => Eventual<void>,
+): Promise<void> {
+  for await (const rows of batches) {
+    for (const row of rows) {
+      const writing = put(row, place);
       if (writing !== undefined) await writing;
     }
   }
   await place.entries.finish();
-  for (const { id } of indexesOf(from)) run.catalog.addGarbage(from.id, id);
-  return place.table;
+}
+
+/** The copies that these rows have got. Only their keys can be worked out again. */
+async function* stagedCopies(
+  batches: AsyncIterable<readonly TableRow[]>,
+  convert: Conversion["convert"],
+  table: TableDescriptor,
+  reader: RowReader,
+): AsyncGenerator<readonly TableRow[]> {
+  const codec = tableCodec(table);
+  for await (const rows of batches) {
+    const keys: Uint8Array[] = [];
+    for (const { row } of rows) keys.push(codec.primaryKey(await convert(row)));
+    const values = await reader.getMany(keys);
+    yield keys.map((key, at) => {
+      const value = values[at];
+      if (value !== undefined) return { key, row: codec.rowDecoder.decode(key, value) };
+      throw new SqlError(
+        "serialization_failure",
+        `could not serialize access: the copy of a changed row of "${table.name}" is gone`,
+      );
+    });
+  }
 }
 
 /**
@@ -104,16 +159,16 @@ export async function fillFromQuery(
   let count = 0;
   try {
     const place = await putWithPlace(empty, { fresh: indexesOf(empty), isLarge }, options);
-    const putAll = async (rows: readonly Row[]): Promise<void> => {
+    const putRows = async (rows: readonly Row[]): Promise<void> => {
       for (const row of rows) {
         const writing = putRow([...row, run.rowIds.next()], place) ?? run.pacer.pace();
         if (writing !== undefined) await writing;
       }
       count += rows.length;
     };
-    for (const rows of first.splice(0)) await putAll(rows);
+    for (const rows of first.splice(0)) await putRows(rows);
     run.memory.shrink(firstBytes);
-    for await (const rows of { [Symbol.asyncIterator]: () => batches }) await putAll(rows);
+    for await (const rows of { [Symbol.asyncIterator]: () => batches }) await putRows(rows);
     await place.entries.finish();
   } finally {
     await batches.return?.();
@@ -126,6 +181,34 @@ interface Place {
   readonly table: TableDescriptor;
   readonly entries: NewEntries;
   readonly run: StatementRun;
+  /** Absent: the entries wait for the commit. */
+  readonly staged?: StagedEntriesOptions;
+}
+
+/** The place for what follows from changed rows, once that of all rows is there. */
+function again({ table, run, staged }: Place, change: "add" | "remove"): Place {
+  assert(staged !== undefined, "entries beside writers are staged");
+  return { table, run, entries: new StagedEntries(table, { ...staged, change }) };
+}
+
+/** As `putWithPlace`, for entries that are made of the rows of `from`. That is left to its writers if it can be. */
+async function placeBeside(
+  changed: TableDescriptor,
+  source: {
+    readonly from: TableDescriptor;
+    readonly fresh: readonly IndexDescriptor[];
+    readonly mayFollow: boolean;
+  },
+  options: SchemaChangeOptions,
+): Promise<Place> {
+  const { from, fresh, mayFollow } = source;
+  const { run } = options;
+  const isUnlocked =
+    mayFollow &&
+    (await run.unlocked?.admit(run.catalog.snapshot.findTableById(from.id) ?? from, run)) === true;
+  if (!isUnlocked && run.unlocked?.has(from) === true) await run.lockTable(from);
+  const isLarge = async (limit: Size) => isUnlocked || isLarger(from, limit, run);
+  return putWithPlace(changed, { fresh, isLarge }, options);
 }
 
 /** Stores the table, and chooses where the entries of its `fresh` indexes go. Staged indexes get other ids. */
@@ -153,8 +236,9 @@ async function putWithPlace(
     primaryIndex: staged(kept.primaryIndex),
     secondaryIndexes: kept.secondaryIndexes.map(staged),
   });
-  const { sortBytesMax } = stage;
-  return { table, entries: new StagedEntries(table, { staging, run, sortBytesMax }), run };
+  const reader = run.unlocked?.has(table) === true ? run.unlocked : undefined;
+  const options = { staging, run, sortBytesMax: stage.sortBytesMax, reader };
+  return { table, entries: new StagedEntries(table, options), run, staged: options };
 }
 
 /** About how many times the bytes of its rows an index may take. Each part of a value has a key in a GIN index. */

@@ -1,9 +1,12 @@
-import { indexSpan } from "#base/keys.ts";
+import { indexPrefix, indexSpan } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
+import type { KvClient, ScanChunk } from "#kv/api.ts";
 import type { Datum } from "#sql/types/datum.ts";
+import type { Pacer } from "./pacer.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { StatementRun } from "./statement-run.ts";
+import type { RowReader } from "./unlocked/row-reader.ts";
 
 export interface TableRow {
   readonly key: Uint8Array;
@@ -19,26 +22,84 @@ export async function* tableRows(
   table: TableDescriptor,
   run: StatementRun,
 ): AsyncGenerator<readonly TableRow[]> {
-  const decoder = tableCodec(table).rowDecoder;
-  const all = indexSpan(table.id, table.primaryIndex.id);
   await run.lockTable(table);
-  let span: Span | undefined = all;
+  let isWatched = false;
+  const scan: RowReader["scan"] = async (span, options) => {
+    const chunk = await run.scan(span, options);
+    if (!isWatched) run.transaction.watch(span);
+    isWatched = true;
+    return chunk;
+  };
+  yield* rowsBy({ scan }, table, run.pacer);
+}
+
+/** The rows of a table as the reader sees them, in batches. */
+export async function* rowsBy(
+  reader: Pick<RowReader, "scan">,
+  table: TableDescriptor,
+  pacer: Pacer,
+): AsyncGenerator<readonly TableRow[]> {
+  const decoder = tableCodec(table).rowDecoder;
+  let span: Span | undefined = indexSpan(table.id, table.primaryIndex.id);
   while (span !== undefined) {
-    const chunk = await run.scan(span, { rowsMax: 1_024 });
-    if (span === all) run.transaction.watch(all);
+    const chunk: ScanChunk = await reader.scan(span, { rowsMax: 1_024 });
     span = chunk.rest;
     const rows = chunk.rows.map(({ key, value }) => ({ key, row: decoder.decode(key, value) }));
     if (rows.length > 0) yield rows;
-    const pause = run.pacer.pace();
+    const pause = pacer.pace();
     if (pause !== undefined) await pause;
   }
 }
 
+/** The rows for a pass: those of the present if the table is left to its writers, and else as `tableRows` has them. */
+export async function* rowsForPass(
+  table: TableDescriptor,
+  run: StatementRun,
+): AsyncGenerator<readonly TableRow[]> {
+  const { unlocked } = run;
+  if (unlocked?.has(table) !== true) return yield* tableRows(table, run);
+  await unlocked.catchUp(run);
+  yield* rowsBy(unlocked.readerAt(indexPrefix(table.id, table.primaryIndex.id)), table, run.pacer);
+}
+
+/** Where it says no, the commit fails if the table has got rows. */
 export async function hasRows(table: TableDescriptor, run: StatementRun): Promise<boolean> {
+  if (run.unlocked?.has(table) === true) {
+    if ((await rowsForPass(table, run).next()).done !== true) return true;
+    await run.lockTable(table);
+  }
   const span = indexSpan(table.id, table.primaryIndex.id);
   const { rows } = await run.scan(span, { rowsMax: 1 });
   run.transaction.watch(span);
   return rows.length > 0;
+}
+
+/** Counts in a transaction of its own: the statement's could not lock the table later if these rows changed meanwhile. */
+export async function hasMoreRows(
+  table: TableDescriptor,
+  rows: number,
+  {
+    kv,
+    pacer,
+    signal,
+  }: { readonly kv: KvClient; readonly pacer: Pacer; readonly signal: AbortSignal },
+): Promise<boolean> {
+  const transaction = kv.begin({ readOnly: true, signal });
+  try {
+    let left = rows;
+    let span: Span | undefined = indexSpan(table.id, table.primaryIndex.id);
+    while (span !== undefined) {
+      const chunk = await transaction.scan(span, { rowsMax: Math.min(left + 1, 1_000) });
+      left -= chunk.rows.length;
+      if (left < 0) return true;
+      ({ rest: span } = chunk);
+      const pause = pacer.pace();
+      if (pause !== undefined) await pause;
+    }
+    return false;
+  } finally {
+    transaction.rollback();
+  }
 }
 
 export interface Size {

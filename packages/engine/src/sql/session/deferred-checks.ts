@@ -15,6 +15,7 @@ import type { ResultSink } from "./protocol.ts";
 import { newRun } from "./run-query.ts";
 import type { SessionState } from "./session-state.ts";
 import { requireVersionForTexts } from "./schema-version-needs.ts";
+import { lockUnlocked } from "./unlocked-tables.ts";
 
 /**
  * Commits the open transaction, after the checks of foreign keys that it has put off, and then sends its notifications.
@@ -43,9 +44,13 @@ export async function commitChecked(
 }
 
 async function finishSchemaChange(state: SessionState): Promise<void> {
-  const { catalog, staged } = state.requireTransaction();
+  const { catalog, staged, unlocked } = state.requireTransaction();
   try {
     requireVersionForTexts(catalog.snapshot, state.engine.knobs);
+    if (unlocked?.isEmpty === false) {
+      await state.beginStatement();
+      await lockUnlocked(newRun(state, []), "commit");
+    }
     await staged?.publish();
     const options = {
       timeoutMs: state.settings.timeouts.lockMs,

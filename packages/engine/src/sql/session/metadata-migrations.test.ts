@@ -68,6 +68,7 @@ function mortal(kv: MemoryKv, commits: number): KvClient {
     promiseOn: () => undefined,
     sawChange: () => undefined,
     newestWithoutMajority: () => undefined,
+    writtenKeys: (span, options) => kv.writtenKeys(span, options),
     takeScanTasks: () => undefined,
     now: () => kv.now(),
     fill: (entries, options) => kv.fill(entries, options),

@@ -20,6 +20,7 @@ import { prepareToWrite } from "./prepare-to-write.ts";
 import { mayComeFromSchema, QueryExecution } from "./query-execution.ts";
 import type { SessionState } from "./session-state.ts";
 import type { SqlTransaction } from "./sql-transaction.ts";
+import { lockUnlocked, needsLocksForQuery } from "./unlocked-tables.ts";
 
 /** How often a statement is run again because rows changed before it could lock them. */
 const restartsMax = 100;
@@ -84,6 +85,7 @@ export function newRun(
     expressionsOf: (table) => bindStoredExpressions(state.scope.bindCatalog(), table),
     deferredKeys: transaction.deferredKeys,
     checksForeignKeys: state.settings.value("session_replication_role") !== "replica",
+    unlocked: transaction.unlocked,
   });
 }
 
@@ -111,6 +113,7 @@ export async function startQuery(
     const plannedWith = catalog.snapshot;
     if (transaction.protection !== undefined) await transaction.protection;
     requireWritable(transaction, planned);
+    if (needsLocksForQuery(state, planned.tables)) await lockUnlocked(newRun(state, []), "use");
     const preparing = planned.isReadOnly ? undefined : prepareToWrite(state, planned.tables);
     if (preparing !== undefined) await preparing;
     const execution = new QueryExecution(planned, newRun(state, parameters, options));
@@ -199,7 +202,7 @@ export async function runQuery(
   replan: () => Promise<PlannedQuery>,
 ): Promise<string> {
   const { sink, parameters } = invocation;
-  if (query.point !== undefined) {
+  if (query.point !== undefined && !needsLocksForQuery(state, query.tables)) {
     const tag = await runPoint(state, query, invocation);
     if (tag !== undefined) return tag;
   }

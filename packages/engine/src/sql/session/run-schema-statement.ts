@@ -39,6 +39,7 @@ import type { SessionState } from "./session-state.ts";
 import { withStatistics } from "./statistics/with-statistics.ts";
 import { spreadBuckets } from "./spread-buckets.ts";
 import { StagedIndexes } from "./staged-indexes.ts";
+import { allowUnlockedTables } from "./unlocked-tables.ts";
 
 /** A third of what a commit may carry: the block has other writes, too. */
 const keptBytesMax = 16 * 1024 * 1024;
@@ -88,9 +89,12 @@ export async function runSchemaStatement(
   }
   if (statement.kind !== "createTable") await settleCursors(state, undefined);
   const mayWriteAhead = isAlone && fillsTable(statement) && !holdsRows(statement);
+  allowUnlockedTables(state);
   const run = newRun(state, parameters, { mayWriteAhead, ...(measures && { measures }) });
   try {
-    return await change(state, statement, run, { sink, isAlone });
+    const tag = await change(state, statement, run, { sink, isAlone });
+    await run.unlocked?.endStatement(run);
+    return tag;
   } finally {
     run.close();
   }
@@ -242,7 +246,7 @@ function stageOf(state: SessionState): Stage | undefined {
     begin(tableId, count) {
       const transaction = state.requireTransaction();
       transaction.staged ??= new StagedIndexes(engine, transaction);
-      return transaction.staged.begin(tableId, count, state.signal);
+      return transaction.staged.begin(tableId, count, () => state.signal);
     },
   };
 }

@@ -52,6 +52,7 @@ import { planToRun } from "./schema-targets.ts";
 import type { SessionState } from "./session-state.ts";
 import { runAnalyze } from "./statistics/run-analyze.ts";
 import { SilentSink } from "./temporary/silent-sink.ts";
+import { lockUnlocked, needsLocksFor } from "./unlocked-tables.ts";
 
 /** Runs a statement that is no query. Returns its command tag. */
 export async function runUtility(
@@ -61,6 +62,7 @@ export async function runUtility(
 ): Promise<string> {
   const { statement } = bound;
   const { sink } = invocation;
+  if (needsLocksFor(state, statement)) await lockUnlocked(newRun(state, []), "use");
   switch (statement.kind) {
     case "begin":
     case "commit":

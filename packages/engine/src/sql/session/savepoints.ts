@@ -15,6 +15,7 @@ export function takeSavepoint(state: SessionState, name: string): Savepoint {
     deferredKeys: transaction.deferredKeys.mark(),
     advisoryLocks: state.advisoryLocks.savepoint(),
     notifications: transaction.notifications?.mark() ?? 0,
+    unlocked: transaction.unlocked?.savepoint() ?? 0,
   };
 }
 
@@ -28,4 +29,5 @@ export function rollBackTo(state: SessionState, savepoint: Savepoint): void {
   transaction.deferredKeys.rollbackTo(savepoint.deferredKeys);
   state.advisoryLocks.rollbackTo(savepoint.advisoryLocks);
   transaction.notifications?.rollbackTo(savepoint.notifications);
+  transaction.unlocked?.rollbackTo(savepoint.unlocked);
 }

@@ -7,6 +7,7 @@ import type { ParsedStatement } from "#sql/parse/parser.ts";
 import { planStatement, type Planned } from "./plan-statement.ts";
 import { newRun } from "./run-query.ts";
 import type { SessionState } from "./session-state.ts";
+import { allowUnlockedTables } from "./unlocked-tables.ts";
 
 /** Each attempt keeps its locks, so another one is only needed where a name has come to mean another table. */
 const attemptsMax = 64;
@@ -41,7 +42,8 @@ export async function planToRun(
 
 /**
  * Migrations count on ALTER TABLE to keep writers out until their block ends: they add a column, copy another into it and drop
- * that one. Below SERIALIZABLE, nothing else would notice a row that came in between, and it would lose its value.
+ * that one. Below SERIALIZABLE, nothing else would notice a row that came in between, and it would lose its value. A large table is
+ * locked only when the block comes to use its rows.
  *
  * The parent of a new foreign key gets a new version, too. Its lock only holds off other changes of it.
  */
@@ -58,9 +60,16 @@ async function lockTargets(state: SessionState, statement: Statement): Promise<v
     .flatMap(({ parentId = 0 }) => catalog.snapshot.findTableById(parentId) ?? [])
     .filter(isShared);
   catalog.expectChanges();
+  allowUnlockedTables(state);
   const run = newRun(state, []);
+  const mayStayUnlocked = statement.kind === "alterTable" || statement.kind === "createIndex";
+  const locked: TableDescriptor[] = [];
   try {
-    for (const table of tables) await run.lockTable(table);
+    for (const table of tables) {
+      if (mayStayUnlocked && (await run.unlocked?.admit(table, run)) === true) continue;
+      await run.lockTable(table);
+      locked.push(table);
+    }
     for (const parent of parents) await run.lockTable(parent, { mode: "shareUpdateExclusive" });
   } finally {
     run.memory.close();
@@ -69,7 +78,7 @@ async function lockTargets(state: SessionState, statement: Statement): Promise<v
   if (parents.length > 0 && isolation !== "repeatable read") await kv.catchUp();
   catalog.requireCurrent([...tables, ...parents]);
   // A lock is lost if its node dies.
-  for (const { id, primaryIndex } of tables) kv.watch(indexSpan(id, primaryIndex.id));
+  for (const { id, primaryIndex } of locked) kv.watch(indexSpan(id, primaryIndex.id));
 }
 
 function targetsOf(statement: Statement): readonly TableDescriptor[] {

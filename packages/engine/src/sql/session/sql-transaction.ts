@@ -17,6 +17,7 @@ import type { SpillSpace } from "#runtime/spill-space.ts";
 import type { IsolationLevel } from "#sql/bind/session-statements.ts";
 import { DeferredKeys, type DeferredMark } from "#sql/execute/foreign-keys/deferred-keys.ts";
 import { TransactionMemory, type NodeMemory } from "#sql/execute/memory-account.ts";
+import type { UnlockedTables } from "#sql/execute/unlocked/unlocked-tables.ts";
 import type { SystemTime } from "#sql/parse/system-time.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
 import { KvOptions } from "./kv-options.ts";
@@ -37,6 +38,7 @@ export interface Savepoint {
   readonly deferredKeys: DeferredMark;
   readonly advisoryLocks: number;
   readonly notifications: number;
+  readonly unlocked: number;
 }
 
 export interface TransactionOptions {
@@ -119,6 +121,8 @@ export class SqlTransaction {
   notifications: TransactionNotifications | undefined;
   /** Undefined until a schema change writes more than the commit should carry. */
   staged: StagedIndexes | undefined;
+  /** Undefined until a schema change. */
+  unlocked: UnlockedTables | undefined;
   readonly memory: TransactionMemory;
   isReadOnly: boolean;
   isDeferrable: boolean;

@@ -144,9 +144,14 @@ test.each([30, 3_000])(
   },
 );
 
-test.each(["SERIALIZABLE", "READ COMMITTED"])(
-  "a %s block whose indexes were collected reads no part of them, and does not commit",
-  async (level) => {
+test.each([
+  ["SERIALIZABLE", "ERROR: 40001"],
+  // Its snapshot is from before the collection.
+  ["SERIALIZABLE; LOCK TABLE t", "\n7\n"],
+  ["READ COMMITTED; LOCK TABLE t", "ERROR: 40001"],
+])(
+  "a block whose indexes were collected reads no part of them, and does not commit: %s",
+  async (level, answer) => {
     const { cluster, time, session, checkClean } = await open(4);
     const holder = cluster.leaseholder(1) ?? 0;
     const migrate = await session(holder === 2 ? 3 : 2);
@@ -156,7 +161,7 @@ test.each(["SERIALIZABLE", "READ COMMITTED"])(
     await time.runFor(10_000);
     await time.run(collectStagings(cluster.kv(2), new AbortController().signal));
     const found = await migrate("SELECT id FROM t WHERE x = '7'");
-    expect(found).toContain(level === "SERIALIZABLE" ? "\n7\n" : "ERROR: 40001");
+    expect(found).toContain(answer);
     expect(await migrate("COMMIT")).toMatch(/^(ERROR: 40001|ROLLBACK)/);
     expect((await checkClean()).secondaryIndexes).toHaveLength(2);
   },

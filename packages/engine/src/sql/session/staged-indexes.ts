@@ -20,7 +20,7 @@ export class StagedIndexes {
     this.#owner = owner;
   }
 
-  async begin(tableId: number, count: number, signal: AbortSignal): Promise<Staging> {
+  async begin(tableId: number, count: number, signal: () => AbortSignal): Promise<Staging> {
     const { runtime, kv } = this.#engine;
     const staging = await Staging.begin(tableId, count, { runtime, kv, signal });
     this.#stagings.push(staging);
@@ -30,6 +30,11 @@ export class StagedIndexes {
   /** For each new snapshot, which might otherwise show an index that is being collected. */
   async requireKept(): Promise<void> {
     for (const staging of this.#named) await staging.requireKept(this.#owner.kv);
+  }
+
+  /** The same for those that the catalog names no longer, too: later ones may have been made of them. */
+  async requireAllKept(): Promise<void> {
+    for (const staging of this.#stagings) await staging.requireKept(this.#owner.kv);
   }
 
   /** Call it last before the commit. */

@@ -12,7 +12,7 @@ const file = new URL("staging-v4.json", import.meta.url);
 test("the records of staged indexes of cluster version 4 are read, and still written so", async () => {
   const { signal } = new AbortController();
   const writer = new MemoryKv();
-  await Staging.begin(16_384, 2, { runtime: simRuntime(1), kv: writer, signal });
+  await Staging.begin(16_384, 2, { runtime: simRuntime(1), kv: writer, signal: () => signal });
   const { rows } = await writer.begin().scan(catalogSpan);
   const written = rows.map(({ key, value }) => [hex(key), Buffer.from(value).toString("utf8")]);
   if (process.env["REWRITE"] === "1") writeFileSync(file, `${JSON.stringify(written)}\n`);

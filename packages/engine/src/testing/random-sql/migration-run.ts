@@ -101,7 +101,7 @@ class MigrationRun {
     const [cluster, random] = [this.#cluster, this.#random];
     for (const id of [1, 2, 3]) cluster.node(id).clockOffsetMs = random.between(-100, 100);
     await cluster.bootstrap(3);
-    const knobs = { schemaChangeJobRows: random.pick([3, 10_000]) };
+    const knobs = { schemaChangeJobRows: random.pick([3, 3, 10_000]) };
     const ids = this.#hasCrashes ? [2, 3] : [1, 2, 3];
     const nodes = await Promise.all(ids.map((id) => SqlClient.onNode(cluster, id, knobs)));
     const clients: Client[] = [];
@@ -185,7 +185,9 @@ class MigrationRun {
 
   async #migrate(client: Client): Promise<void> {
     await this.#pause(600);
-    const { steps, needsBlock, violations, undo } = migration(this.#random, `m${this.#nextId++}`);
+    const chosen = migration(this.#random, `m${this.#nextId++}`);
+    const { steps, repair, needsBlock, violations, undo } = chosen;
+    if (repair !== undefined) await this.#send(client, repair);
     const isBlock = needsBlock ?? this.#random.chance(0.4);
     const dropCount = Number(steps.some((text) => /\bDROP\b/.test(text)));
     this.#drops.begun += dropCount;

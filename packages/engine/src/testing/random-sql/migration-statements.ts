@@ -76,6 +76,8 @@ export const preparedStatement =
 
 export interface Migration {
   readonly steps: readonly string[];
+  /** Comes before the steps, and outside of their block. */
+  readonly repair?: string;
   /** Others would meet the states between its steps. */
   readonly needsBlock?: true;
   /** Finds no rows from its success on. */
@@ -102,8 +104,11 @@ export function migration(random: SimRandom, name: string): Migration {
     steps: [`CREATE INDEX ${name} ON ${indexed}`],
     undo: `DROP INDEX IF EXISTS ${name}`,
   };
-  const constraint = (repair: string, definition: string, violations: string): Migration => ({
-    steps: [`UPDATE counters SET ${repair}`, `${alter} ADD CONSTRAINT ${name} ${definition}`],
+  const repairsFirst = random.chance(0.5);
+  const repaired = (repair: string, step: string) =>
+    repairsFirst ? { repair, steps: [step] } : { steps: [repair, step] };
+  const constraint = (values: string, definition: string, violations: string): Migration => ({
+    ...repaired(`UPDATE counters SET ${values}`, `${alter} ADD CONSTRAINT ${name} ${definition}`),
     violations,
     undo: `${alter} DROP CONSTRAINT ${name}`,
   });
@@ -154,6 +159,38 @@ export function migration(random: SimRandom, name: string): Migration {
       violations: `SELECT id::int FROM counters WHERE id <= ${lastingCount} AND ${name} = 1 AND NOT copied`,
     },
     { steps: ["TRUNCATE notes"] },
+    {
+      steps: [
+        `${alter} DROP CONSTRAINT counters_pkey`,
+        `${alter} ADD ${name} uuid DEFAULT gen_random_uuid() UNIQUE`,
+        `${alter} ADD PRIMARY KEY (id)`,
+      ],
+      needsBlock: true,
+      violations: `SELECT id::int FROM counters WHERE ${name}::text IS NULL`,
+      undo: `${alter} DROP ${name}`,
+    },
+    {
+      // Each of these reads what the one before has staged.
+      steps: [
+        `${alter} ALTER id TYPE ${integer} USING id + 0`,
+        ...index.steps,
+        `${alter} ADD ${name}_sum int GENERATED ALWAYS AS (g + 1) STORED`,
+        `${alter} ALTER n TYPE ${integer} USING n + 0, ADD CHECK (n >= 0)`,
+        `CREATE UNIQUE INDEX ON counters (${name}_sum, id)`,
+      ],
+      needsBlock: true,
+      violations: `SELECT id::int FROM counters WHERE ${name}_sum IS DISTINCT FROM g + 1`,
+      undo: `${alter} DROP ${name}_sum`,
+    },
+    {
+      steps: [
+        ...index.steps,
+        "SAVEPOINT m",
+        `${alter} ALTER k TYPE ${integer} USING k + 0`,
+        "ROLLBACK TO m",
+      ],
+      needsBlock: true,
+    },
     {
       steps: [
         `${alter} ADD copy int`,

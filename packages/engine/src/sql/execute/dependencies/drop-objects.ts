@@ -4,10 +4,9 @@ import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { TypeDescriptor } from "#catalog/user-type.ts";
 import type { Statement } from "#sql/bind/statement.ts";
+import { dropPrimaryKey } from "#sql/execute/drop-primary-key.ts";
 import { removeExtension } from "#sql/execute/extensions.ts";
-import { takeOids, type SchemaChangeOptions } from "#sql/execute/schema-change.ts";
-import { withPrimaryKey } from "#sql/execute/table-descriptors.ts";
-import { rewriteTable } from "#sql/execute/table-rewrite.ts";
+import type { SchemaChangeOptions } from "#sql/execute/schema-change.ts";
 import { alterComposite, refuseWrittenRows } from "#sql/execute/user-types/change-composites.ts";
 import { keepFields } from "#sql/execute/user-types/composite-values.ts";
 import { removePlain } from "./drop-dependents.ts";
@@ -134,7 +133,6 @@ async function removeOfTable(
     run.catalog.putTable(withoutIndex(table, index.id));
     run.catalog.addGarbage(table.id, index.id);
   } else if (kind === "constraint" && id === table.primaryIndex.constraintOid) {
-    const withRowIds = withPrimaryKey(table, undefined, await takeOids(run, 2));
-    await rewriteTable(table, withRowIds, (row) => [...row, run.rowIds.next()], options);
+    await dropPrimaryKey(table, options);
   } else removePlain(run.catalog, object);
 }

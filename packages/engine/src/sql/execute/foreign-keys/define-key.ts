@@ -1,5 +1,4 @@
 import { assert } from "#base/assert.ts";
-import { indexSpan } from "#base/keys.ts";
 import type { ForeignKeyDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import { isReferable, indexesOf } from "#catalog/descriptor.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
@@ -10,9 +9,8 @@ import type { Row } from "#sql/types/datum.ts";
 import type { RowCheck } from "#sql/execute/existing-rows.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { OidSource } from "#sql/execute/table-descriptors.ts";
-import { tableRows } from "#sql/execute/table-rows.ts";
 import { missingParent, mixedNulls } from "./key-violation.ts";
-import { Reference } from "./reference.ts";
+import type { Reference } from "./reference.ts";
 
 /**
  * Stores a version of the table with the foreign key. The parent gets a new version, too: transactions that were planned
@@ -142,30 +140,4 @@ export function referenceCheck(
       if (stored[at] === undefined) throw missingParent(reference, values, run.context);
     }
   };
-}
-
-/**
- * Checks that every row of the table refers to one that is there. The commit fails if either table has changed by then, so
- * those who want to change one wait. Where the rows `areAlike` in its columns, the first ones stand for all.
- */
-export async function validateForeignKey(
-  run: StatementRun,
-  table: TableDescriptor,
-  name: string,
-  { areAlike = false }: { readonly areAlike?: boolean } = {},
-): Promise<void> {
-  const key = table.foreignKeys?.find((one) => one.name === name);
-  const parent = run.catalog.snapshot.findTableById(key?.parentId ?? 0);
-  assert(key !== undefined && parent !== undefined, `there is no foreign key ${name}`);
-  if (parent.id !== table.id) await run.lockTable(parent);
-  const check = referenceCheck(new Reference(key, table, parent), run);
-  let isWatched = false;
-  for await (const rows of tableRows(table, run)) {
-    await check(rows);
-    if (isWatched) continue;
-    isWatched = true;
-    const index = indexesOf(parent).find(({ oid }) => oid === key.parentIndexOid);
-    run.transaction.watch(indexSpan(parent.id, index?.id ?? 0));
-    if (areAlike) return;
-  }
 }

@@ -69,7 +69,7 @@ export async function keepFields(
     );
     const change = (row: readonly Datum[]): readonly Datum[] =>
       row.map((value, slot) => (slots.includes(slot) ? convert(value) : value));
-    await rewriteTable(before, after, change, options);
+    await rewriteTable(before, after, { convert: change, follows: "nothing" }, options);
   }
 }
 

@@ -1,13 +1,12 @@
 import { assert } from "#base/assert.ts";
 import { isSqlError, SqlError } from "#base/errors.ts";
-import { indexSpan } from "#base/keys.ts";
-import type { Span } from "#base/ids.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import { withSuccessor } from "#catalog/successor.ts";
 import { createJob, errorOf, type NewJob } from "#jobs/job-record.ts";
 import type { Statement } from "#sql/bind/statement.ts";
 import type { SchemaJobs } from "#sql/execute/schema-change.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
+import { hasMoreRows } from "#sql/execute/table-rows.ts";
 import { commitImplicit } from "#sql/session/autocommit.ts";
 import type { SessionState } from "#sql/session/session-state.ts";
 import type { SchemaTarget } from "./background-work.ts";
@@ -41,7 +40,12 @@ export function schemaJobsOf(
   };
   return {
     clusterVersion,
-    suit: (table) => hasMoreRows(table, schemaChangeJobRows, { state, run }),
+    suit: (table) =>
+      hasMoreRows(table, schemaChangeJobRows, {
+        kv: state.engine.kv,
+        pacer: run.pacer,
+        signal: state.signal,
+      }),
     async fillIndex(table) {
       const [index, ...others] = table.secondaryIndexes.toReversed();
       assert(index !== undefined, "an index was added");
@@ -58,30 +62,6 @@ export function schemaJobsOf(
       await start(withSuccessor(table, successor), { kind: "rewrite", target });
     },
   };
-}
-
-/** Counts in a transaction of its own: the statement's could not lock the table later if these rows changed meanwhile. */
-async function hasMoreRows(
-  table: TableDescriptor,
-  rows: number,
-  { state, run }: { readonly state: SessionState; readonly run: StatementRun },
-): Promise<boolean> {
-  const transaction = state.engine.kv.begin({ readOnly: true, signal: state.signal });
-  try {
-    let left = rows;
-    let span: Span | undefined = indexSpan(table.id, table.primaryIndex.id);
-    while (span !== undefined) {
-      const chunk = await transaction.scan(span, { rowsMax: Math.min(left + 1, 1_000) });
-      left -= chunk.rows.length;
-      if (left < 0) return true;
-      ({ rest: span } = chunk);
-      const pause = run.pacer.pace();
-      if (pause !== undefined) await pause;
-    }
-    return false;
-  } finally {
-    transaction.rollback();
-  }
 }
 
 /**
