@@ -19,6 +19,9 @@ test("queries are described without reading the catalog while it is promised, an
   };
   const reads = vi.spyOn(CatalogStore.prototype, "at");
   for (let width = 1; width <= 3; width++) {
+    expect(await time.run(describe())).toBe(width);
+    // Nobody asks for promises during a series of changes.
+    await time.runFor(3_000);
     reads.mockClear();
     for (let count = 0; count < 100; count++) {
       expect(await time.run(describe())).toBe(width);

@@ -4,6 +4,7 @@ import { StaleRows } from "#sql/execute/statement-run.ts";
 import type { Invocation } from "./invocation.ts";
 import { newRun } from "./run-query.ts";
 import type { SessionState } from "./session-state.ts";
+import { allowUnlockedTables } from "./unlocked-tables.ts";
 
 /** Tries, each with a new snapshot. */
 const attemptsMax = 10;
@@ -22,6 +23,8 @@ export async function runLockTable(
   const mode = wanted === "share" && state.engine.knobs.clusterVersion < 3 ? "exclusive" : wanted;
   const { kv } = transaction;
   const isAtStart = transaction.hasRun !== "queries" && !transaction.hasWritten;
+  // A later schema change is to know that it has no writers to catch up with.
+  allowUnlockedTables(state);
   const run = newRun(state, parameters);
   transaction.isHolding = true;
   if (isAtStart) transaction.hasRun = "locks";

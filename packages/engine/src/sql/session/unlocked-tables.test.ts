@@ -164,6 +164,7 @@ describe("writers wait", () => {
 
   test.each([
     ["the block has written to the table", "DELETE FROM t WHERE id = 1; CREATE INDEX ON t (u)", {}],
+    ["the block has locked the table", "LOCK TABLE t; CREATE INDEX ON t (u)", {}],
     ["rows have taken numbers", "ALTER TABLE t ADD n serial", {}],
     ["rows get keys by chance", "ALTER TABLE t ALTER id TYPE uuid USING gen_random_uuid()", {}],
     ["the table is small", "CREATE INDEX ON t (u)", { schemaChangeJobRows: 300 }],

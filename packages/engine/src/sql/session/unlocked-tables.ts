@@ -44,7 +44,7 @@ const harmless: ReadonlySet<Statement["kind"]> = new Set([
   "unlisten",
 ]);
 
-/** Call it before the first run of a schema change. Releases before cluster version 12 cannot say which rows were written. */
+/** Call it before the first run of a schema change or LOCK TABLE. Releases before cluster version 12 cannot say which rows were written. */
 export function allowUnlockedTables(state: SessionState): void {
   const { kv, knobs } = state.engine;
   if (knobs.clusterVersion < 12) return;
