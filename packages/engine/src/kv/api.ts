@@ -188,6 +188,9 @@ export interface StatementTrace {
 
 export type TransactionStage = "read" | "scan" | "lock wait" | "commit";
 
+/** How long work behaves towards the other clients of its node. With `rests`, it takes about a third of the time. */
+export type GiveWay = "no" | "smallSteps" | "rests";
+
 export interface BeginOptions {
   /** Trace of the session that the transaction belongs to. */
   readonly trace?: StatementTrace;
@@ -195,8 +198,8 @@ export interface BeginOptions {
   readonly spill?: SpillSpace | undefined;
   /** What they may take in memory. It is read when it is needed. */
   readonly writeMemoryBytesMax?: number;
-  /** Whether other clients have many statements run on this node. A very large commit gives way to them. */
-  isBusy?(): boolean;
+  /** Asked for each part of a very large commit. Absent: no. */
+  giveWay?(): GiveWay;
   /** Absent: serializable. */
   readonly isolation?: Isolation;
   /** The session on this node, shown with its locks; absent if there is none. */

@@ -434,7 +434,7 @@ export class Transaction implements KvTransaction {
       ...this.#asWriter(this.#writers.text(this.#label())),
       writes,
       keptCountMax: (this.#options.writeMemoryBytesMax ?? Infinity) / writeOverheadBytes,
-      isBusy: () => this.#options.isBusy?.() === true,
+      giveWay: () => this.#options.giveWay?.() ?? "no",
       readTimestamp,
       sent: (sent) => {
         for (const { key, since = readTimestamp } of sent) {

@@ -1,6 +1,7 @@
 import { compareTimestamps, maxTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { keyMin, tablesSpan, wholeSpan } from "#base/keys.ts";
+import type { GiveWay } from "#kv/api.ts";
 import { commitWrittenAhead } from "#kv/commit-across-ranges.ts";
 import { commitBytesMax, tooLarge } from "#kv/commit-errors.ts";
 import type { CommitPlan, CommitResult, TransactionNode } from "#kv/commit-plan.ts";
@@ -17,8 +18,8 @@ import type { WriteStack } from "./write-stack.ts";
 /** A chunk is put together in one go. */
 const chunkWritesMax = 4_096;
 const chunksUnderWayMax = 4;
-/** Beside many other statements, one such chunk goes at a time. No rest follows it, since others may wait for the locks. */
-const writesBesideOthers = 512;
+/** Beside many other statements, one small chunk goes at a time. `rests`: of the time that it took, so many may follow. */
+const besideOthers = { writes: 512, rests: 2, restMsMax: 100 } as const;
 
 const systemSpan: Span = { start: keyMin, end: tablesSpan.start };
 
@@ -27,7 +28,7 @@ export interface StreamedTransaction extends WriteAheadOptions, Pick<CommitPlan,
   readonly writes: WriteStack;
   /** So many may be in memory at a time. Without intents, each replica writes them only once. */
   readonly keptCountMax: number;
-  readonly isBusy: () => boolean;
+  readonly giveWay: () => GiveWay;
   /** As in CommitPlan. */
   readonly readTimestamp: Timestamp | undefined;
   /** These writes check for themselves that their keys are unchanged. */
@@ -118,8 +119,8 @@ async function gather(
 
 /** Resolves when nothing is under way any more. */
 async function layAll(
-  { runtime, knobs }: TransactionNode,
-  { writes, sent, readTimestamp, signal, isBusy }: StreamedTransaction,
+  { runtime: { clock }, knobs }: TransactionNode,
+  { writes, sent, readTimestamp, signal, giveWay }: StreamedTransaction,
   ahead: WriteAhead,
 ): Promise<Laid> {
   const underWay: Promise<Outcome>[] = [];
@@ -127,14 +128,17 @@ async function layAll(
   const countMax = Math.min(chunkWritesMax, knobs.bulkBatchEntriesMax);
   for (const walk = writes.walkToCommit(tablesSpan); !walk.isDone && outcomes.length === 0;) {
     signal?.throwIfAborted();
-    const givesWay = isBusy();
-    const count = givesWay ? Math.min(writesBesideOthers, countMax) : countMax;
+    const way = giveWay();
+    const givesWay = way !== "no";
+    const startMs = clock.monotonicMs();
+    const count = givesWay ? Math.min(besideOthers.writes, countMax) : countMax;
     const chunk = writes.forCommit(walk.some(count, knobs.bulkBatchBytesMax));
     sent(chunk);
     underWay.push(layChunk(ahead, chunk, readTimestamp).catch((error: unknown) => ({ error })));
     const due = underWay.splice(0, underWay.length - (givesWay ? 0 : chunksUnderWayMax - 1));
     outcomes.push(...(await Promise.all(due)).filter((outcome) => !isLaid(outcome)));
-    await runtime.clock.yield();
+    const restMs = way === "rests" ? (clock.monotonicMs() - startMs) * besideOthers.rests : 0;
+    await (restMs > 0 ? clock.sleep(Math.min(restMs, besideOthers.restMsMax)) : clock.yield());
   }
   outcomes.push(...(await Promise.all(underWay)));
   // A chunk that is refused stops the others, and they may be quicker to say so.

@@ -139,6 +139,8 @@ export class InsertOperator implements Operator {
           const rows = await explained(inserting, run, place);
           from += batch.length;
           place.number = before + batch.length;
+          // A bulk insert rests by itself, between its chunks.
+          if (bulk === undefined && place.number >= lockedRowsMax) run.pacer.restFor(run.company);
           run.countAffected(this.#plan, rows.length);
           if (this.#returning !== undefined && rows.length > 0) {
             yield await this.#returning.makeBatch(rows, frame);

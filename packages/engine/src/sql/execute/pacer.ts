@@ -1,4 +1,5 @@
 import type { Eventual } from "#base/and-then.ts";
+import type { GiveWay } from "#kv/api.ts";
 import type { Clock, Runtime } from "#runtime/ports.ts";
 import type { Errand, Steps } from "#sql/types/steps.ts";
 import { batchRowsMax } from "./operator.ts";
@@ -14,6 +15,8 @@ const politeBatchRows = 128;
 const turnsMax = 16;
 /** After this time a statement counts as long, and its client does not expect an immediate answer. */
 const longMs = 50;
+/** A load rests for so many times its work. A slice may have waited for the client, so there is a limit. */
+const loadRest = { factor: 2, msMax: 10 } as const;
 
 /** The statement's place among others, as far as it matters while it runs. */
 export interface StatementPlace {
@@ -25,6 +28,11 @@ export interface StatementPlace {
   readonly sliceMs?: number;
   /** Waits for something that is no work of this node; others may use the statement's slot meanwhile. */
   releaseWhile<Result>(reason: AsideReason, wait: Promise<Result>): Promise<Result>;
+}
+
+/** The other clients of the node. */
+export interface Company {
+  giveWay(): GiveWay;
 }
 
 /** `time`: it, or its next attempt, sleeps. */
@@ -48,6 +56,7 @@ export class Pacer {
   #lookTicks = lookTicksMin;
   #ticksLeft = lookTicksMin;
   #firstLookMs: number | undefined;
+  #company: Company | undefined;
 
   constructor({ clock, onThread }: Runtime, signal: () => AbortSignal, place: StatementPlace) {
     this.#clock = clock;
@@ -80,7 +89,13 @@ export class Pacer {
       const restMs = this.place.restMs(workedMs);
       if (restMs > 0) return this.#continueAfter(this.#clock.sleep(restMs, this.#signal()));
     }
+    if (this.#company?.giveWay() === "rests") return this.#continueAfter(this.#rest(workedMs));
     return this.#continueAfter(this.#letOthersRun(workedMs));
+  }
+
+  /** From now on the statement is a load, and rests whenever that is asked of it. */
+  restFor(company: Company): void {
+    this.#company = company;
   }
 
   /** Counts work, by whoever cannot wait; the next `paceAfter` makes up for it. See ticks.ts. */
@@ -120,6 +135,12 @@ export class Pacer {
     errand.answer = await this.waitFor((signal) =>
       this.#onThread(errand.job, errand.request, signal),
     );
+  }
+
+  /** A timer of a millisecond may be due at once: the event loop counts from the beginning of its turn. */
+  async #rest(workedMs: number): Promise<void> {
+    const endMs = this.#clock.monotonicMs() + Math.min(loadRest.msMax, workedMs * loadRest.factor);
+    while (this.#clock.monotonicMs() < endMs) await this.#clock.sleep(1, this.#signal());
   }
 
   async #letOthersRun(workedMs: number): Promise<void> {

@@ -30,7 +30,7 @@ import type { TableChanges } from "./foreign-keys/key-changes.ts";
 import { referencesOf } from "./foreign-keys/reference.ts";
 import type { ClusterLocks } from "./lock-view.ts";
 import type { MemoryAccount } from "./memory-account.ts";
-import type { Pacer } from "./pacer.ts";
+import type { Company, Pacer } from "./pacer.ts";
 import type { RowIds } from "./row-ids.ts";
 import { statementContext, type ServerFacts } from "./statement-context.ts";
 import type { RowLimits, StagedRows } from "./row-limits.ts";
@@ -107,6 +107,7 @@ export interface StatementRunOptions {
    * SELECT … FOR UPDATE locks in any case.
    */
   readonly locksWrites: boolean;
+  readonly company: Company;
   /** How long to wait for one lock; 0: as long as it takes. */
   readonly lockTimeoutMs: number;
   /** The source of the inserted rows, so that errors can name it; undefined if there is none. */
@@ -200,6 +201,7 @@ export class StatementRun {
   readonly measureClock: Clock | undefined;
   readonly mayInsertBlind: boolean;
   readonly locksWrites: boolean;
+  readonly company: Company;
   readonly rowSource: RowSource | undefined;
   readonly expressionsOf: (table: TableDescriptor) => BoundTableExpressions;
   readonly deferredKeys: DeferredKeys;
@@ -242,6 +244,7 @@ export class StatementRun {
     this.measureClock = options.measureClock;
     this.mayInsertBlind = options.mayInsertBlind;
     this.locksWrites = options.locksWrites;
+    this.company = options.company;
     this.rowSource = options.rowSource;
     this.expressionsOf = options.expressionsOf;
     this.deferredKeys = options.deferredKeys;

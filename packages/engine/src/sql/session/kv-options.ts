@@ -1,7 +1,7 @@
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { schemaRecordsSpan } from "#catalog/record.ts";
-import type { AttemptStart, BeginOptions, Isolation, StatementTrace } from "#kv/api.ts";
+import type { AttemptStart, BeginOptions, GiveWay, Isolation, StatementTrace } from "#kv/api.ts";
 import type { SpillSpace } from "#runtime/spill-space.ts";
 import { describeKey } from "#sql/execute/key-description.ts";
 import { writesShare } from "#sql/execute/statement-writes.ts";
@@ -47,8 +47,8 @@ export class KvOptions implements BeginOptions {
     return this.#options.knobs.queryMemoryBytesMax * writesShare;
   }
 
-  isBusy(): boolean {
-    return this.#options.admission.isBusy();
+  giveWay(): GiveWay {
+    return this.#transaction.giveWay();
   }
 
   outdatedAt(timestamp: Timestamp): Promise<readonly Span[] | undefined> {

@@ -11,6 +11,7 @@ import { SimCluster } from "#testing/sim-cluster.ts";
 import { openSimSpill } from "#testing/sim-spill.ts";
 import { CollectingSink, runText, showResult, SqlClient } from "#testing/sql-client.ts";
 import type { Session } from "./protocol.ts";
+import { SqlTransaction } from "./sql-transaction.ts";
 
 const littleMemory: Partial<KnobValues> = { queryMemoryBytesMax: 4 * 2 ** 20 };
 
@@ -160,6 +161,24 @@ describe("a transaction whose writes are on disk", () => {
       expect(Math.max(...lengths) <= 512).toBe(isBusy);
     },
   );
+
+  test.each([
+    ["SELECT count(*) FROM t", true],
+    ["INSERT INTO t VALUES (-2)", true],
+    ["DELETE FROM t WHERE id = -1", false],
+    ["SELECT id FROM t WHERE id = -1 FOR UPDATE", false],
+    ["LOCK TABLE t", false],
+    ["TRUNCATE t", false],
+  ])("rests for busy clients only if it keeps none waiting: after %s", async (text, rests) => {
+    const { query } = await open(11, {}, 1);
+    await query("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (-1)");
+    vi.spyOn(Admission.prototype, "isBusy").mockReturnValue(true);
+    const asked = vi.spyOn(SqlTransaction.prototype, "giveWay");
+    await query(`BEGIN; ${text}; INSERT INTO t SELECT generate_series(1, 3000)`);
+    expect(await query("COMMIT")).toBe("COMMIT");
+    const ways = new Set(asked.mock.results.map(({ value }) => value));
+    expect([...ways]).toEqual([rests ? "rests" : "smallSteps"]);
+  });
 
   test("loads a table as pgbench and pg_restore do, and tells a duplicate by its line", async () => {
     const { query, time, session, files, store, isClean, send } = await open(1);

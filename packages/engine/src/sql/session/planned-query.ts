@@ -82,6 +82,7 @@ export class PlannedQuery {
   #parts: CompiledParts | undefined;
   #operator: Operator | undefined;
   #insertsMany: boolean | undefined;
+  #leavesRowsFree: boolean | undefined;
 
   /** `plan` is the query's, optimised. */
   private constructor(
@@ -219,6 +220,12 @@ export class PlannedQuery {
   get insertsMany(): boolean {
     return (this.#insertsMany ??=
       onlyInserts(this) && compiled(() => this.operator.runSingle === undefined) === true);
+  }
+
+  /** It takes no lock that anybody is likely to want: it reads, or inserts without ON CONFLICT. */
+  get leavesRowsFree(): boolean {
+    return (this.#leavesRowsFree ??=
+      this.lockingPhrase === undefined && (this.isReadOnly || onlyInserts(this)));
   }
 
   /** Looks at no rows: PostgreSQL computes it when it is bound, and says then what is wrong. */

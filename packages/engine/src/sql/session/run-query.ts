@@ -80,6 +80,7 @@ export function newRun(
     measureClock: options.measures === undefined ? undefined : engine.runtime.clock,
     mayInsertBlind: options.mayInsertBlind === true && !locksWrites,
     locksWrites,
+    company: transaction,
     lockTimeoutMs: state.settings.timeouts.lockMs,
     rowSource: options.rowSource,
     expressionsOf: (table) => bindStoredExpressions(state.scope.bindCatalog(), table),
@@ -113,6 +114,7 @@ export async function startQuery(
     const plannedWith = catalog.snapshot;
     if (transaction.protection !== undefined) await transaction.protection;
     requireWritable(transaction, planned);
+    if (!planned.leavesRowsFree) transaction.mayKeepOthersWaiting = true;
     if (needsLocksForQuery(state, planned.tables)) await lockUnlocked(newRun(state, []), "use");
     const preparing = planned.isReadOnly ? undefined : prepareToWrite(state, planned.tables);
     if (preparing !== undefined) await preparing;

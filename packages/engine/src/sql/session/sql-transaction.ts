@@ -7,6 +7,7 @@ import { TransactionCatalog, type CatalogMark } from "#catalog/transaction-catal
 import type { Admission } from "#kv/admission/admission.ts";
 import type {
   AttemptStart,
+  GiveWay,
   Isolation,
   KvClient,
   KvSavepoint,
@@ -113,6 +114,8 @@ export class SqlTransaction {
   isFailed = false;
   /** The transaction has locked or written something, so others may be waiting for it. */
   isHolding = false;
+  /** It has locked a table, or has changed or locked rows that were there before. */
+  mayKeepOthersWaiting = false;
   /** Rows that a block has changed. */
   stagedRows = 0;
   /** Checks of foreign keys that wait for the commit. */
@@ -157,6 +160,12 @@ export class SqlTransaction {
   /** Whether objects such as cursors may last until the end of the transaction. */
   get isInBlock(): boolean {
     return this.isBlock || this.isTextBlock;
+  }
+
+  /** Only a load rests for busy clients. Any other transaction may have locks that they wait for. */
+  giveWay(): GiveWay {
+    if (!this.#options.admission.isBusy()) return "no";
+    return this.mayKeepOthersWaiting || this.catalog.isChanged ? "smallSteps" : "rests";
   }
 
   get hasWritten(): boolean {
