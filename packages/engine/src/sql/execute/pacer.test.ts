@@ -19,7 +19,7 @@ test.each<[GiveWay, number, number]>([
   const clock = new SimClock();
   const { signal } = new AbortController();
   const pacer = new Pacer(simRuntime(1, { clock }), () => signal, place);
-  pacer.restFor({ giveWay: () => way });
+  pacer.restFor({ mayKeepOthersWaiting: false, giveWay: () => way });
   await clock.time.runFor(workedMs);
   await clock.run(Promise.resolve(pacer.pace()));
   expect(Math.floor(clock.nowMs())).toBe(workedMs + restMs);

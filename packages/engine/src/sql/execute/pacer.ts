@@ -15,8 +15,8 @@ const politeBatchRows = 128;
 const turnsMax = 16;
 /** After this time a statement counts as long, and its client does not expect an immediate answer. */
 const longMs = 50;
-/** A load rests for so many times its work. A slice may have waited for the client, so there is a limit. */
-const loadRest = { factor: 2, msMax: 10 } as const;
+/** A statement that gives way rests for so many times its work. A slice may have waited for the client, so there is a limit. */
+const rests = { factor: 2, msMax: 10 } as const;
 
 /** The statement's place among others, as far as it matters while it runs. */
 export interface StatementPlace {
@@ -30,8 +30,10 @@ export interface StatementPlace {
   releaseWhile<Result>(reason: AsideReason, wait: Promise<Result>): Promise<Result>;
 }
 
-/** The other clients of the node. */
+/** How a transaction stands towards the other clients of its node. */
 export interface Company {
+  /** It has locked a table against its writers, or has changed or locked rows that were there before. */
+  mayKeepOthersWaiting: boolean;
   giveWay(): GiveWay;
 }
 
@@ -93,7 +95,7 @@ export class Pacer {
     return this.#continueAfter(this.#letOthersRun(workedMs));
   }
 
-  /** From now on the statement is a load, and rests whenever that is asked of it. */
+  /** From now on the statement rests whenever that is asked of it. */
   restFor(company: Company): void {
     this.#company = company;
   }
@@ -139,7 +141,7 @@ export class Pacer {
 
   /** A timer of a millisecond may be due at once: the event loop counts from the beginning of its turn. */
   async #rest(workedMs: number): Promise<void> {
-    const endMs = this.#clock.monotonicMs() + Math.min(loadRest.msMax, workedMs * loadRest.factor);
+    const endMs = this.#clock.monotonicMs() + Math.min(rests.msMax, workedMs * rests.factor);
     while (this.#clock.monotonicMs() < endMs) await this.#clock.sleep(1, this.#signal());
   }
 

@@ -505,6 +505,7 @@ export class StatementRun {
   ): Promise<void> {
     // The lock would move the snapshot, which a changed row that was read before makes a conflict.
     if (this.catalog.isNew(table)) return;
+    if (mode !== "shareUpdateExclusive") this.company.mayKeepOthersWaiting = true;
     const timeoutMs = mayWait ? this.lockTimeoutMs : 1;
     const locking = this.transaction.lockTable(table.id, {
       timeoutMs,

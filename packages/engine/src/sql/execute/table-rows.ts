@@ -59,6 +59,7 @@ export async function* rowsForPass(
   const { unlocked } = run;
   if (unlocked?.has(table) !== true) return yield* tableRows(table, run);
   await unlocked.catchUp(run);
+  run.pacer.restFor(run.company);
   yield* rowsBy(unlocked.readerAt(indexPrefix(table.id, table.primaryIndex.id)), table, run.pacer);
 }
 

@@ -48,7 +48,9 @@ export class KvOptions implements BeginOptions {
   }
 
   giveWay(): GiveWay {
-    return this.#transaction.giveWay();
+    const way = this.#transaction.giveWay();
+    // The commits of other schema changes wait for that of this one.
+    return way === "rests" && this.#transaction.catalog.isChanged ? "smallSteps" : way;
   }
 
   outdatedAt(timestamp: Timestamp): Promise<readonly Span[] | undefined> {

@@ -10,8 +10,8 @@ import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import { openSimSpill } from "#testing/sim-spill.ts";
 import { CollectingSink, runText, showResult, SqlClient } from "#testing/sql-client.ts";
+import { KvOptions } from "./kv-options.ts";
 import type { Session } from "./protocol.ts";
-import { SqlTransaction } from "./sql-transaction.ts";
 
 const littleMemory: Partial<KnobValues> = { queryMemoryBytesMax: 4 * 2 ** 20 };
 
@@ -169,11 +169,12 @@ describe("a transaction whose writes are on disk", () => {
     ["SELECT id FROM t WHERE id = -1 FOR UPDATE", false],
     ["LOCK TABLE t", false],
     ["TRUNCATE t", false],
+    ["CREATE TABLE u ()", false],
   ])("rests for busy clients only if it keeps none waiting: after %s", async (text, rests) => {
     const { query } = await open(11, {}, 1);
     await query("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (-1)");
     vi.spyOn(Admission.prototype, "isBusy").mockReturnValue(true);
-    const asked = vi.spyOn(SqlTransaction.prototype, "giveWay");
+    const asked = vi.spyOn(KvOptions.prototype, "giveWay");
     await query(`BEGIN; ${text}; INSERT INTO t SELECT generate_series(1, 3000)`);
     expect(await query("COMMIT")).toBe("COMMIT");
     const ways = new Set(asked.mock.results.map(({ value }) => value));

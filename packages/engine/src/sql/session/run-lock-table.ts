@@ -27,7 +27,6 @@ export async function runLockTable(
   allowUnlockedTables(state);
   const run = newRun(state, parameters);
   transaction.isHolding = true;
-  transaction.mayKeepOthersWaiting = true;
   if (isAtStart) transaction.hasRun = "locks";
   try {
     for (const table of tables) {

@@ -18,6 +18,7 @@ import type { SpillSpace } from "#runtime/spill-space.ts";
 import type { IsolationLevel } from "#sql/bind/session-statements.ts";
 import { DeferredKeys, type DeferredMark } from "#sql/execute/foreign-keys/deferred-keys.ts";
 import { TransactionMemory, type NodeMemory } from "#sql/execute/memory-account.ts";
+import type { Company } from "#sql/execute/pacer.ts";
 import type { UnlockedTables } from "#sql/execute/unlocked/unlocked-tables.ts";
 import type { SystemTime } from "#sql/parse/system-time.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
@@ -84,7 +85,7 @@ const kvIsolation: Readonly<Record<IsolationLevel, Isolation>> = {
  *
  *   implicit ── BEGIN in the same text ── block ── error ── failed block ── ROLLBACK
  */
-export class SqlTransaction {
+export class SqlTransaction implements Company {
   kv: KvTransaction;
   catalog: TransactionCatalog;
   /**
@@ -114,7 +115,6 @@ export class SqlTransaction {
   isFailed = false;
   /** The transaction has locked or written something, so others may be waiting for it. */
   isHolding = false;
-  /** It has locked a table, or has changed or locked rows that were there before. */
   mayKeepOthersWaiting = false;
   /** Rows that a block has changed. */
   stagedRows = 0;
@@ -162,10 +162,10 @@ export class SqlTransaction {
     return this.isBlock || this.isTextBlock;
   }
 
-  /** Only a load rests for busy clients. Any other transaction may have locks that they wait for. */
+  /** It does not rest with locks that others may be waiting for. */
   giveWay(): GiveWay {
     if (!this.#options.admission.isBusy()) return "no";
-    return this.mayKeepOthersWaiting || this.catalog.isChanged ? "smallSteps" : "rests";
+    return this.mayKeepOthersWaiting ? "smallSteps" : "rests";
   }
 
   get hasWritten(): boolean {
