@@ -2,6 +2,9 @@ import { SqlError } from "#base/errors.ts";
 import { frontend } from "./frontend-messages.ts";
 import { MalformedMessage, type MessageReader } from "./message-reader.ts";
 
+/** Many clients send a message for each row. To take each by itself would cost a third of a load's time. */
+const pieceBytesMax = 32 * 1024;
+
 /** What a client's message means in the middle of COPY FROM STDIN: a piece of the data, or what comes instead. */
 export function readCopyMessage(
   reader: MessageReader,
@@ -9,7 +12,7 @@ export function readCopyMessage(
   const type = reader.messageType;
   switch (type) {
     case frontend.copyData:
-      return reader.bytes(reader.remainingBytes);
+      return reader.joinedBodies(pieceBytesMax);
     case frontend.copyDone:
       return "end";
     case frontend.copyFail:

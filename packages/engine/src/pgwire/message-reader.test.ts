@@ -20,3 +20,19 @@ test.each([
   expect(reader.next()).toBe("message");
   expect(String.fromCharCode(reader.nextTypeBehind(passedOver))).toBe(type);
 });
+
+const data = (body: string) => `d\0\0\0${String.fromCharCode(4 + body.length)}${body}`;
+
+test.each([
+  ["all that have come", data("b") + data("") + data("cd"), "abcd", "none"],
+  ["up to another type", data("b") + sync + data("c"), "ab", "message"],
+  ["up to one that is cut off", data("b") + data("cd").slice(0, -1), "ab", "none"],
+  ["up to the limit", data("bcd") + data("efg"), "abcd", "message"],
+  ["up to one that is too long", data("bcde"), "a", "tooLong"],
+])("bodies are joined: %s", (_, following, joined, next) => {
+  const reader = new MessageReader({ messageBytesMax: 3 });
+  reader.push(Buffer.from(data("a") + following, "latin1"));
+  reader.next();
+  expect(Buffer.from(reader.joinedBodies(6)).toString()).toBe(joined);
+  expect(reader.next()).toBe(next);
+});

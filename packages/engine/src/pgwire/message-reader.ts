@@ -189,6 +189,29 @@ export class MessageReader {
     return this.#buffer.subarray(from, this.#cursor);
   }
 
+  /** The rest of the body, and the bodies of the whole messages of its type that follow it, as far as they fit into so many bytes. */
+  joinedBodies(bytesMax: number): Uint8Array {
+    const first = this.bytes(this.remainingBytes);
+    const buffer = this.#buffer;
+    let [end, total] = [this.#at, first.length];
+    while (end + 5 <= this.#end && buffer[end] === this.#messageType) {
+      const length = buffer.readUInt32BE(end + 1) - 4;
+      const isWhole = length >= 0 && end + 5 + length <= this.#end;
+      if (!isWhole || length > this.#messageBytesMax || total + length > bytesMax) break;
+      end += 5 + length;
+      total += length;
+    }
+    if (end === this.#at) return first;
+    const joined = Buffer.allocUnsafe(total);
+    joined.set(first);
+    for (let filled = first.length; this.#at < end;) {
+      const next = this.#at + 1 + buffer.readUInt32BE(this.#at + 1);
+      filled += buffer.copy(joined, filled, this.#at + 5, next);
+      this.#at = next;
+    }
+    return joined;
+  }
+
   /** A zero-terminated string; 22021 when it is not UTF-8. */
   string(): string {
     const from = this.#cursor;
