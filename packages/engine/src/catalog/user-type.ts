@@ -46,6 +46,7 @@ export interface DomainCheck {
   readonly conditionSql: string;
   /** False: values from before the check were not looked at. */
   readonly validated: boolean;
+  readonly comment?: string | undefined;
 }
 
 /** A type of rows. As in PostgreSQL, it is a relation as well, whose oid is `id`. */

@@ -1,9 +1,10 @@
 import { assert } from "#base/assert.ts";
 import { SqlError, notSupported } from "#base/errors.ts";
 import { constraintsOf } from "#catalog/table-constraints.ts";
-import type { CompositeDescriptor } from "#catalog/user-type.ts";
+import type { CompositeDescriptor, DomainDescriptor } from "#catalog/user-type.ts";
 import type { CommentStmt, RangeVar } from "#sql/parse/ast.ts";
 import { findDatabase } from "./database.ts";
+import { lookupDomain } from "./domain.ts";
 import { nameParts } from "./environment.ts";
 import type { Environment } from "./environment.ts";
 import { commentedExtension } from "./extension.ts";
@@ -81,6 +82,13 @@ export function bindComment(environment: Environment, node: CommentStmt): Commen
       }
       return { kind: "comment", target: { kind: "part", table, oid: constraint.oid }, text };
     }
+    case "OBJECT_DOMCONSTRAINT": {
+      const [named, ...rest] = "List" in object ? (object.List.items ?? []) : [];
+      const names = named !== undefined && "TypeName" in named ? named.TypeName.names : [];
+      const domain = lookupDomain(environment, nameParts(names));
+      const type = withCheckComment(domain, nameParts(rest)[0] ?? "", text);
+      return { kind: "comment", target: { kind: "type", type }, text: type.comment };
+    }
     case "OBJECT_SEQUENCE": {
       const { sequence } = findSequence(environment, relationName(parts), false);
       assert(sequence !== undefined, "a missing sequence was refused");
@@ -128,6 +136,21 @@ function withCommentOn(
   }
   const attributes = type.attributes.map((one) => (one.name === name ? { ...one, comment } : one));
   return { ...type, attributes };
+}
+
+function withCheckComment(
+  domain: DomainDescriptor,
+  name: string,
+  comment: string | undefined,
+): DomainDescriptor {
+  if (!domain.checks.some((check) => check.name === name)) {
+    throw new SqlError(
+      "undefined_object",
+      `constraint "${name}" for domain ${domain.name} does not exist`,
+    );
+  }
+  const checks = domain.checks.map((one) => (one.name === name ? { ...one, comment } : one));
+  return { ...domain, checks };
 }
 
 function relationName(parts: readonly string[]): RangeVar {

@@ -384,7 +384,10 @@ function commentOnPart(
       : catalog === "pg_class"
         ? undefined
         : findConstraint(snapshot, id)?.table;
-  return table?.partComments?.[id];
+  const isOfDomain = table === undefined && (catalog ?? "pg_constraint") === "pg_constraint";
+  if (!isOfDomain) return table?.partComments?.[id];
+  const checks = snapshot.types.flatMap((type) => (type.kind === "domain" ? type.checks : []));
+  return checks.find(({ oid }) => oid === id)?.comment;
 }
 
 /** A name that has no schema before it. */

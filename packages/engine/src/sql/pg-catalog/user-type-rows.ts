@@ -56,6 +56,10 @@ export function* typeDescriptionRows({ snapshot }: RowSource): Generator<NamedRo
         yield { objoid: id, classoid: catalogOids.pgClass, objsubid, description };
       }
     }
+    for (const { oid, comment: description } of type.kind === "domain" ? type.checks : []) {
+      if (description === undefined) continue;
+      yield { objoid: oid, classoid: catalogOids.pgConstraint, description };
+    }
     if (comment === undefined) continue;
     yield { objoid: userTypeOid(kind, id), classoid: catalogOids.pgType, description: comment };
   }
