@@ -2,11 +2,11 @@ import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { EncodedWrites } from "#range/encoded-writes.ts";
 import type { LockStrength } from "#range/lock-owner.ts";
-import type { RowBlock, RowExtractor, TaskOutcome } from "#range/range-requests.ts";
+import type { RowBlock, RowExtractor, TaskOutcome, WrittenPart } from "#range/range-requests.ts";
 import type { SpillSpace } from "#runtime/spill-space.ts";
-import type { WrittenPart } from "#storage/written-keys.ts";
 
 export { rowCountOf } from "#range/range-requests.ts";
+export type { WrittenPart } from "#range/range-requests.ts";
 export type { EncodedWrites } from "#range/encoded-writes.ts";
 export type { LockStrength } from "#range/lock-owner.ts";
 export type {
@@ -74,8 +74,6 @@ export interface FilledEntry extends KeyValue {
   /** The key may have no other value. */
   readonly isUnique: boolean;
 }
-
-export type { WrittenPart };
 
 export interface WrittenKeysOptions {
   /** What was written at this time is left out. */

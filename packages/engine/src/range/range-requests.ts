@@ -13,6 +13,7 @@ import type { RangeDescriptor } from "./range-descriptor.ts";
 export { readTransactionMeta, transactionIdBytes, writeTransactionMeta } from "#storage/intent.ts";
 export type { TransactionId, TransactionMeta } from "#storage/intent.ts";
 export type { BlockBuilder, BlockColumn, RowBlock, RowExtractor } from "#storage/block-columns.ts";
+export type { WrittenPart } from "#storage/written-keys.ts";
 
 /** Length of a commit's tag. */
 export const commitTagBytes = transactionTagBytes;
