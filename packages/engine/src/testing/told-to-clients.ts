@@ -1,6 +1,7 @@
 import { Client, DatabaseError } from "pg";
 import type { QueryArrayResult } from "pg";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import type { Session } from "#sql/session/protocol.ts";
 import { MemoryKv } from "./memory-kv.ts";
 import { oracleUrl } from "./postgres-oracle.ts";
 import { SqlClient, runText } from "./sql-client.ts";
@@ -38,13 +39,36 @@ function showRows(text: string, rows: readonly (readonly (string | null)[])[]): 
 
 /** PostgreSQL, in a schema of its own that goes when it is closed. */
 export async function postgres(schema: string): Promise<Side> {
+  const client = await connect(oracleUrl);
+  await client.query(`DROP SCHEMA IF EXISTS ${schema} CASCADE`);
+  await client.query(`CREATE SCHEMA ${schema}; SET search_path = ${schema}`);
+  return {
+    ...sideOfClient(client),
+    async close() {
+      await client.query("ROLLBACK");
+      await client.query(`DROP SCHEMA IF EXISTS ${schema} CASCADE`);
+      await client.end();
+    },
+  };
+}
+
+/** PostgreSQL, in a database that is there already. */
+export async function postgresDatabase(name: string): Promise<Side> {
+  const url = new URL(oracleUrl ?? "");
+  url.pathname = name;
+  return sideOfClient(await connect(url.href));
+}
+
+async function connect(connectionString: string | undefined): Promise<Client> {
   const client = new Client({
-    connectionString: oracleUrl,
+    connectionString,
     types: { getTypeParser: () => (text: string | Buffer) => text.toString() },
   });
   await client.connect();
-  await client.query(`DROP SCHEMA IF EXISTS ${schema} CASCADE`);
-  await client.query(`CREATE SCHEMA ${schema}; SET search_path = ${schema}`);
+  return client;
+}
+
+function sideOfClient(client: Client): Side {
   let notices: string[] = [];
   client.on("notice", ({ message = "", detail }) => {
     notices.push(`${message}${detail === undefined ? "" : `\n${detail}`}`);
@@ -63,11 +87,7 @@ export async function postgres(schema: string): Promise<Side> {
         return [...notices, ...showError(error.code, error.message, { ...error })];
       }
     },
-    async close() {
-      await client.query("ROLLBACK");
-      await client.query(`DROP SCHEMA IF EXISTS ${schema} CASCADE`);
-      await client.end();
-    },
+    close: () => client.end(),
   };
 }
 
@@ -75,6 +95,10 @@ export async function holoFusion(schema: string): Promise<Side> {
   const client = await SqlClient.open(new MemoryKv(), simRuntime(1));
   const session = await client.connect();
   await runText(session, `CREATE SCHEMA ${schema}; SET search_path = ${schema}`);
+  return sideOfSession(session);
+}
+
+export function sideOfSession(session: Session): Side {
   return {
     async run(text) {
       const { results, notices, error } = await runText(session, text);
