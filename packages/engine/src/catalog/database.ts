@@ -1,5 +1,8 @@
 import { builtinOids, databaseName, roleName } from "./builtin-objects.ts";
-import type { SchemaDescriptor } from "./descriptor.ts";
+import type { SchemaDescriptor, TableDescriptor } from "./descriptor.ts";
+import type { SequenceDescriptor } from "./sequence.ts";
+import type { TypeDescriptor } from "./user-type.ts";
+import type { ViewDescriptor } from "./view.ts";
 
 /** A database: schemas of its own. Everything else in it is in one of them. Id is its oid. */
 export interface DatabaseDescriptor {
@@ -15,6 +18,15 @@ export interface DatabaseDescriptor {
   readonly settings?: readonly (readonly [name: string, value: string])[] | undefined;
   /** One that was there from the start and was dropped. Its record stays, so that it does not come back. */
   readonly isDropped?: true | undefined;
+}
+
+/** All that has a record in a database. */
+export interface DatabaseContent {
+  readonly schemas: readonly SchemaDescriptor[];
+  readonly types: readonly TypeDescriptor[];
+  readonly sequences: readonly SequenceDescriptor[];
+  readonly tables: readonly TableDescriptor[];
+  readonly views: readonly ViewDescriptor[];
 }
 
 /** The database of a cluster that has only one. It can be neither renamed nor dropped. */

@@ -8,7 +8,12 @@ import type { KvClient, KvTransaction, QuietSpan } from "#kv/api.ts";
 import { virtualSchemas } from "./builtin-objects.ts";
 import { builtinRecords, requireOwnDatabase } from "./builtin-records.ts";
 import type { CatalogSource } from "./catalog-source.ts";
-import { firstDatabase, maintenanceDatabase, type DatabaseDescriptor } from "./database.ts";
+import {
+  firstDatabase,
+  maintenanceDatabase,
+  type DatabaseContent,
+  type DatabaseDescriptor,
+} from "./database.ts";
 import type { SchemaDescriptor, TableDescriptor } from "./descriptor.ts";
 import { fencesFor, fencesOf } from "./fence.ts";
 import { findInterference } from "./interference.ts";
@@ -84,6 +89,7 @@ export class TransactionCatalog {
   #changes: ObjectChange[] | undefined;
   /** Of what lies in a database that the transaction makes or drops, and that `snapshot` does not show. */
   #changesElsewhere: readonly ObjectChange[] | undefined;
+  #dropsDatabase = false;
   /** Tables that it has watched since its first own change: it may have filled a new column. */
   #backfilled: Set<number> | undefined;
   #expectsChanges = false;
@@ -320,15 +326,22 @@ export class TransactionCatalog {
     this.#transaction.put(garbageKey(tableId, indexId ?? 0), new Uint8Array(0));
   }
 
-  /** What another database has in it, as this transaction's snapshot has it. */
-  contentOf(database: DatabaseDescriptor): Promise<CatalogSnapshot> {
-    return this.#store.ofDatabase(database.id).at(this.#transaction);
+  /** What another database has in it, as the reader's snapshot has it. */
+  contentOf(database: DatabaseDescriptor, reader = this.#transaction): Promise<CatalogSnapshot> {
+    return this.#store.ofDatabase(database.id).at(reader);
   }
 
-  /** A new one, with its first schemas. Not inside a savepoint. */
-  addDatabase(database: DatabaseDescriptor, schemas: readonly SchemaDescriptor[]): void {
-    const own = schemas.map((schema) => ({ ...schema, databaseId: database.id }));
-    this.#changeElsewhere(own.map((after) => ({ kind: "schema", id: after.id, after })));
+  /** A new one, with objects that refer to nothing in other databases. Not inside a savepoint. */
+  addDatabase(database: DatabaseDescriptor, content: DatabaseContent): void {
+    const { tables, sequences, types, views } = content;
+    const schemas = content.schemas.map((schema) => ({ ...schema, databaseId: database.id }));
+    this.#changeElsewhere([
+      ...schemas.map((after) => ({ kind: "schema", id: after.id, after }) as const),
+      ...types.map((after) => ({ kind: "type", id: after.id, after }) as const),
+      ...sequences.map((after) => ({ kind: "sequence", id: after.id, after }) as const),
+      ...tables.map((after) => ({ kind: "table", id: after.id, after }) as const),
+      ...views.map((after) => ({ kind: "view", id: after.id, after }) as const),
+    ]);
     this.putDatabase(database);
   }
 
@@ -341,6 +354,7 @@ export class TransactionCatalog {
   removeDatabase(database: DatabaseDescriptor, content: CatalogSnapshot): void {
     const { tables, sequences, types, views } = content;
     const schemas = content.schemas.filter((schema) => !virtualSchemas.includes(schema));
+    this.#dropsDatabase = true;
     for (const { id } of [...tables, ...sequences]) this.addGarbage(id, undefined);
     this.#changeElsewhere([
       ...tables.map((before) => ({ kind: "table", id: before.id, before }) as const),
@@ -436,8 +450,8 @@ export class TransactionCatalog {
     if (this.#changes === undefined) this.#snapshot = base;
     else if (base.version === this.#base.version) return;
     else {
-      // The base does not show what others have made in a database that is dropped, or that serves as a template.
-      if (this.#changesElsewhere !== undefined) throw concurrentChange("The catalog");
+      // The base does not show what others have made in a database that is dropped. Nobody knows of one that is new.
+      if (this.#dropsDatabase) throw concurrentChange("The catalog");
       const own = netChanges(this.#changes);
       this.#requireApart(own, changesBetween(this.#base, base));
       this.#snapshot = withChanges(base, own);

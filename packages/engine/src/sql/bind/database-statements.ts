@@ -12,7 +12,7 @@ export interface CreateDatabaseStatement {
   readonly name: string;
   readonly options: DatabaseOptions;
   /** Undefined: one with nothing in it. */
-  readonly templateId: number | undefined;
+  readonly template: DatabaseDescriptor | undefined;
 }
 
 export interface DropDatabaseStatement extends SkippedObjects {

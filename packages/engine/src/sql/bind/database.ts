@@ -52,14 +52,11 @@ export function bindCreateDatabase(
   { dbname = "", options = [] }: CreatedbStmt,
 ): CreateDatabaseStatement {
   const elements = elementsByName(environment, options);
-  const template = textOf(elements.get("template")) ?? "template1";
+  const name = textOf(elements.get("template")) ?? "template1";
   const found = readOptions(environment, elements);
+  const template = emptyTemplates.has(name) ? undefined : findTemplate(environment, name);
   refuseTakenName(environment, dbname);
-  if (!emptyTemplates.has(template)) {
-    const { id } = findTemplate(environment, template);
-    return { kind: "createDatabase", name: dbname, options: found, templateId: id };
-  }
-  return { kind: "createDatabase", name: dbname, options: found, templateId: undefined };
+  return { kind: "createDatabase", name: dbname, options: found, template };
 }
 
 export function bindDropDatabase(

@@ -1,53 +1,37 @@
-import { SqlError, notSupported } from "#base/errors.ts";
-import { firstDatabase, type DatabaseDescriptor } from "#catalog/database.ts";
-import { publicSchema, roleName, virtualSchemas } from "#catalog/builtin-objects.ts";
-import type { SchemaDescriptor } from "#catalog/descriptor.ts";
-import type { CatalogSnapshot } from "#catalog/snapshot.ts";
+import { SqlError } from "#base/errors.ts";
+import { firstDatabase, type DatabaseContent, type DatabaseDescriptor } from "#catalog/database.ts";
+import { publicSchema, roleName } from "#catalog/builtin-objects.ts";
 import type {
   AlterDatabaseStatement,
   CreateDatabaseStatement,
   DatabaseOptions,
   DropDatabaseStatement,
 } from "#sql/bind/database-statements.ts";
-import { takeOids, type SchemaChangeOptions } from "./schema-change.ts";
+import type { SchemaChangeOptions } from "./schema-change.ts";
 import type { StatementRun } from "./statement-run.ts";
+import { copyTemplate, type TemplateOptions } from "./templates/copy-template.ts";
 import { endSession } from "./waiting-functions.ts";
 
 /** How long a statement waits for sessions to end, as in PostgreSQL. */
 const endWaitMsMax = 5_000;
 const lookMs = 100;
 
+/** Throws 55006 while other sessions are connected to the template. */
 export async function createDatabase(
-  { name, options, templateId }: CreateDatabaseStatement,
-  { run }: SchemaChangeOptions,
+  { name, options, template }: CreateDatabaseStatement,
+  how: TemplateOptions,
 ): Promise<void> {
-  const { catalog } = run;
-  const template = catalog.snapshot.databases.find(({ id }) => id === templateId);
-  const schemas =
-    template === undefined ? [publicSchema] : schemasOf(await catalog.contentOf(template));
-  const extensions = schemas.flatMap((schema) => schema.extensions ?? []);
-  const nextOid = await takeOids(run, 1 + schemas.length + extensions.length);
-  const database = { id: nextOid(), name, owner: roleName, comment: undefined };
-  const copies = schemas.map((schema) => ({
-    ...schema,
-    id: nextOid(),
-    extensions: schema.extensions?.map((one) => ({ ...one, oid: nextOid() })),
-  }));
-  catalog.addDatabase(withOptions(database, options), copies);
+  const { run } = how;
+  if (template !== undefined) await requireUnused(template, run, "source database");
+  const id = await run.reserveOids(template === undefined ? 2 : 1);
+  const content = template === undefined ? emptyContent(id + 1) : await copyTemplate(template, how);
+  const database = { id, name, owner: roleName, comment: undefined };
+  run.catalog.addDatabase(withOptions(database, options), content);
 }
 
-/** 0A000 if the template has more than schemas and extensions. */
-function schemasOf({
-  schemas,
-  tables,
-  sequences,
-  types,
-  views,
-}: CatalogSnapshot): readonly SchemaDescriptor[] {
-  if (tables.length + sequences.length + types.length + views.length > 0) {
-    throw notSupported("CREATE DATABASE from a template that is not empty");
-  }
-  return schemas.filter((one) => !virtualSchemas.includes(one) && one.temporaryOn === undefined);
+function emptyContent(publicId: number): DatabaseContent {
+  const schemas = [{ ...publicSchema, id: publicId }];
+  return { schemas, types: [], sequences: [], tables: [], views: [] };
 }
 
 /** Throws 55006 while anybody is connected to it, unless FORCE ends their sessions. */
@@ -94,7 +78,11 @@ function refuseFirst(database: DatabaseDescriptor, what: string): void {
   );
 }
 
-async function requireUnused(database: DatabaseDescriptor, run: StatementRun): Promise<void> {
+async function requireUnused(
+  database: DatabaseDescriptor,
+  run: StatementRun,
+  what = "database",
+): Promise<void> {
   let { length } = await sessionsIn(database, run);
   // A client that has just closed its connection cannot know when its session is gone.
   for (let waitedMs = 0; length > 0 && waitedMs < endWaitMsMax; waitedMs += lookMs) {
@@ -105,18 +93,21 @@ async function requireUnused(database: DatabaseDescriptor, run: StatementRun): P
   const others = length === 1 ? "There is 1 other session" : `There are ${length} other sessions`;
   throw new SqlError(
     "object_in_use",
-    `database "${database.name}" is being accessed by other users`,
+    `${what} "${database.name}" is being accessed by other users`,
     { detail: `${others} using the database.` },
   );
 }
 
-/** As of now, on all nodes that answer. */
+/** As of now, on all nodes that answer, without the statement's own. */
 async function sessionsIn(
   { name }: DatabaseDescriptor,
   run: StatementRun,
 ): Promise<readonly number[]> {
   const { sessions } = await run.readSessionsNow();
-  return sessions.filter(({ database }) => database === name).map(({ processId }) => processId);
+  const { backendPid } = run.context.session;
+  return sessions
+    .filter(({ database, processId }) => database === name && processId !== backendPid)
+    .map(({ processId }) => processId);
 }
 
 function withOptions(

@@ -247,7 +247,7 @@ function addWeight(sum: number, { method }: IndexDescriptor): number {
 }
 
 /** Writes a row with all of its entries. Returns undefined if there is no need to wait. */
-function putRow(row: Row, place: Place): Promise<void> | undefined {
+export function putRow(row: Row, place: Place): Promise<void> | undefined {
   const { table, entries } = place;
   const codec = tableCodec(table);
   requireKeyValues(table, row);

@@ -199,7 +199,9 @@ test.each(["datafusion", "postgres"])(
   async (name) => {
     await runText(home, `CREATE DATABASE bare TEMPLATE ${name}`);
     expect(await show(await connect("bare"), "CREATE TABLE t ()")).toBe("CREATE TABLE");
-    await runText(await connect(name), "CREATE SCHEMA stock; CREATE EXTENSION citext");
+    const maker = await connect(name);
+    await runText(maker, "CREATE SCHEMA stock; CREATE EXTENSION citext");
+    await maker.close();
     await runText(home, `CREATE DATABASE shop TEMPLATE ${name}`);
     expect(await show(await connect("shop"), "CREATE TABLE stock.t (name citext)")).toBe(
       "CREATE TABLE",

@@ -200,7 +200,14 @@ async function change(
       moveExtension(statement, options);
       break;
     case "createDatabase":
-      await createDatabase(statement, options);
+      await createDatabase(statement, {
+        ...options,
+        beginReader: () =>
+          state.engine.kv.begin({ readOnly: true, label: "template", signal: state.signal }),
+        admitTable({ primaryIndex }) {
+          if (primaryIndex.hashBuckets !== undefined && !knobs.hashKeysEnabled) throw noHashKeys();
+        },
+      });
       break;
     case "dropDatabase":
       await dropDatabase(statement, options);
@@ -327,13 +334,7 @@ function refuseHashKeys(
   { hashKeysEnabled, hashKeyChangesEnabled }: SessionKnobs,
 ): void {
   const isNew = statement.kind === "createTable" && statement.primaryKey?.hashBuckets !== undefined;
-  if (isNew && !hashKeysEnabled && !statement.alreadyExists) {
-    throw new SqlError(
-      "feature_not_supported",
-      "new tables with a PRIMARY KEY … USING HASH are switched off",
-      { hint: "Leave USING HASH out, or set phase10_hash_pk_ddl_enabled to true." },
-    );
-  }
+  if (isNew && !hashKeysEnabled && !statement.alreadyExists) throw noHashKeys();
   if (statement.kind !== "alterTable" || hashKeyChangesEnabled) return;
   const isChange = statement.actions.some(
     (action) =>
@@ -348,6 +349,14 @@ function refuseHashKeys(
     {
       hint: "The table goes on as it is; set phase10_hash_pk_migration_enabled to true to change it.",
     },
+  );
+}
+
+function noHashKeys(): SqlError {
+  return new SqlError(
+    "feature_not_supported",
+    "new tables with a PRIMARY KEY … USING HASH are switched off",
+    { hint: "Leave USING HASH out, or set phase10_hash_pk_ddl_enabled to true." },
   );
 }
 
