@@ -14,6 +14,8 @@ export interface DatabaseDescriptor {
   readonly connectionsMax?: number | undefined;
   /** False: nobody may connect. */
   readonly isOpen?: false | undefined;
+  /** It cannot be dropped. Any database may be copied. */
+  readonly isTemplate?: true | undefined;
   /** What its new sessions begin with, by ALTER DATABASE … SET. From cluster version 8 on. */
   readonly settings?: readonly (readonly [name: string, value: string])[] | undefined;
   /** One that was there from the start and was dropped. Its record stays, so that it does not come back. */

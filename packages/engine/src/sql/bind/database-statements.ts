@@ -5,6 +5,7 @@ export interface DatabaseOptions {
   /** On each node; −1: any number. */
   readonly connectionsMax?: number | undefined;
   readonly isOpen?: boolean | undefined;
+  readonly isTemplate?: boolean | undefined;
 }
 
 export interface CreateDatabaseStatement {

@@ -29,7 +29,6 @@ const fixedOptions: Readonly<Record<string, readonly string[]>> = {
   locale_provider: ["libc"],
   strategy: ["wal_log", "file_copy"],
   tablespace: ["pg_default"],
-  is_template: ["false", "off", "0"],
 };
 
 /** Accepted, and of no effect: texts are in the order of their characters in every database. */
@@ -148,7 +147,9 @@ function readOptions(
       }
       options = { ...options, connectionsMax: limit };
     } else if (name === "allow_connections") {
-      options = { ...options, isOpen: !["false", "off", "0"].includes(text?.toLowerCase() ?? "") };
+      options = { ...options, isOpen: text === undefined || booleanOf(name, text) };
+    } else if (name === "is_template") {
+      options = { ...options, isTemplate: text !== undefined && booleanOf(name, text) };
     } else if (name in fixedOptions) {
       const isAsHere = text === undefined || fixedOptions[name]?.includes(text.toLowerCase());
       if (isAsHere !== true) throw notSupported(`a database with ${name.toUpperCase()} ${text}`);
@@ -158,6 +159,12 @@ function readOptions(
     }
   }
   return options;
+}
+
+function booleanOf(option: string, text: string): boolean {
+  if (/^(true|on|1)$/i.test(text)) return true;
+  if (/^(false|off|0)$/i.test(text)) return false;
+  throw new SqlError("syntax_error", `${option} requires a Boolean value`);
 }
 
 /** Undefined: DEFAULT. */

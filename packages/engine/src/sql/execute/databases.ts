@@ -41,6 +41,9 @@ export async function dropDatabase(
 ): Promise<void> {
   for (const message of notices) notice(message);
   if (database === undefined) return;
+  if (database.isTemplate === true) {
+    throw new SqlError("wrong_object_type", "cannot drop a template database");
+  }
   if (database.id === run.catalog.snapshot.database.id) {
     throw new SqlError("object_in_use", "cannot drop the currently open database");
   }
@@ -112,7 +115,7 @@ async function sessionsIn(
 
 function withOptions(
   database: DatabaseDescriptor,
-  { connectionsMax, isOpen }: DatabaseOptions,
+  { connectionsMax, isOpen, isTemplate }: DatabaseOptions,
 ): DatabaseDescriptor {
   return {
     ...database,
@@ -123,5 +126,6 @@ function withOptions(
           ? undefined
           : connectionsMax,
     isOpen: isOpen === undefined ? database.isOpen : isOpen ? undefined : false,
+    isTemplate: (isTemplate ?? database.isTemplate) === true || undefined,
   };
 }

@@ -8,13 +8,20 @@ import type { NamedRow, RelationRows, RowSource } from "./virtual-relation.ts";
 const utf8Encoding = 6;
 
 function* databaseRows({ snapshot }: RowSource): Generator<NamedRow> {
-  for (const { id, name, connectionsMax = -1, isOpen = true } of snapshot.databases) {
+  for (const {
+    id,
+    name,
+    connectionsMax = -1,
+    isOpen = true,
+    isTemplate = false,
+  } of snapshot.databases) {
     yield {
       oid: id,
       datname: name,
       datdba: builtinOids.role,
       encoding: utf8Encoding,
       datlocprovider: "c",
+      datistemplate: isTemplate,
       datallowconn: isOpen,
       datconnlimit: connectionsMax,
       dattablespace: builtinOids.tablespaceDefault,

@@ -42,7 +42,14 @@ test.skipIf(oracleUrl === undefined)(
         ...script("template.sql"),
         `CREATE DATABASE ${first} TEMPLATE ${template}`,
       ]);
-      await run("postgres", [`CREATE DATABASE ${second} TEMPLATE ${first}`]);
+      await run("postgres", [
+        `ALTER DATABASE ${first} IS_TEMPLATE true`,
+        `CREATE DATABASE ${second} TEMPLATE ${first}`,
+        `SELECT datistemplate FROM pg_database WHERE datname IN ('${first}', '${second}') ORDER BY 1`,
+        `DROP DATABASE ${first}`,
+        `ALTER DATABASE ${first} IS_TEMPLATE maybe`,
+        `ALTER DATABASE ${first} IS_TEMPLATE false`,
+      ]);
       await run(template, script("use.sql"));
       await drop(template);
       await run(second, script("use.sql"));
