@@ -25,10 +25,18 @@ const shown = (text: string, { rows, code }: Pick<OracleAnswer, "rows" | "code">
   return { text, code, rows: /order by/i.test(text) ? lines : lines.sort() };
 };
 
-test.skipIf(oracleUrl === undefined).for(files)(
-  "%s gives what PostgreSQL gives when jobs change every table that has rows",
+/** A text of several statements is a block, which leaves large tables to their writers. */
+const inBlock = (text: string) =>
+  /^(alter table|create (unique )?index(?! concurrently))/i.test(text)
+    ? `${text}\n; UNLISTEN *`
+    : text;
+
+const cases = files.flatMap((file) => [[file, "jobs"] as const, [file, "blocks"] as const]);
+
+test.skipIf(oracleUrl === undefined).for(cases)(
+  "%s gives what PostgreSQL gives when %s take every table with rows for a large one",
   { timeout: 60_000 },
-  async (file) => {
+  async ([file, way]) => {
     const runtime = simRuntime(1);
     const client = await SqlClient.open(new MemoryKv(), runtime, 1, { schemaChangeJobRows: 0 });
     const session = await client.connect();
@@ -40,7 +48,8 @@ test.skipIf(oracleUrl === undefined).for(files)(
         const text = part.replaceAll(/^\s*--.*$/gm, "").trim();
         if (text === "") continue;
         const expected = await oracle.run(text);
-        const { results, error } = await runtime.clock.run(runText(session, text));
+        const sent = way === "blocks" ? inBlock(text) : text;
+        const { results, error } = await runtime.clock.run(runText(session, sent));
         const actual = { rows: results.at(-1)?.rows ?? [], code: error?.code };
         expect(shown(text, actual)).toEqual(shown(text, expected));
       }
