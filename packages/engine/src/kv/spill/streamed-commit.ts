@@ -6,6 +6,7 @@ import { commitWrittenAhead } from "#kv/commit-across-ranges.ts";
 import { commitBytesMax, tooLarge } from "#kv/commit-errors.ts";
 import type { CommitPlan, CommitResult, TransactionNode } from "#kv/commit-plan.ts";
 import { commitTransaction } from "#kv/commit.ts";
+import { chunkLengthBesideOthers, restMsAfterChunk } from "#kv/giving-way.ts";
 import type { Laid } from "#kv/intent-writer.ts";
 import { refreshBasis } from "#kv/refresh.ts";
 import { WriteAhead, type WriteAheadOptions } from "#kv/write-ahead.ts";
@@ -18,8 +19,6 @@ import type { WriteStack } from "./write-stack.ts";
 /** A chunk is put together in one go. */
 const chunkWritesMax = 4_096;
 const chunksUnderWayMax = 4;
-/** Beside many other statements, one small chunk goes at a time. `rests`: of the time that it took, so many may follow. */
-const besideOthers = { writes: 512, rests: 2, restMsMax: 100 } as const;
 
 const systemSpan: Span = { start: keyMin, end: tablesSpan.start };
 
@@ -131,14 +130,14 @@ async function layAll(
     const way = giveWay();
     const givesWay = way !== "no";
     const startMs = clock.monotonicMs();
-    const count = givesWay ? Math.min(besideOthers.writes, countMax) : countMax;
+    const count = givesWay ? Math.min(chunkLengthBesideOthers, countMax) : countMax;
     const chunk = writes.forCommit(walk.some(count, knobs.bulkBatchBytesMax));
     sent(chunk);
     underWay.push(layChunk(ahead, chunk, readTimestamp).catch((error: unknown) => ({ error })));
     const due = underWay.splice(0, underWay.length - (givesWay ? 0 : chunksUnderWayMax - 1));
     outcomes.push(...(await Promise.all(due)).filter((outcome) => !isLaid(outcome)));
-    const restMs = way === "rests" ? (clock.monotonicMs() - startMs) * besideOthers.rests : 0;
-    await (restMs > 0 ? clock.sleep(Math.min(restMs, besideOthers.restMsMax)) : clock.yield());
+    const restMs = way === "rests" ? restMsAfterChunk(clock.monotonicMs() - startMs) : 0;
+    await (restMs > 0 ? clock.sleep(restMs) : clock.yield());
   }
   outcomes.push(...(await Promise.all(underWay)));
   // A chunk that is refused stops the others, and they may be quicker to say so.

@@ -2,6 +2,7 @@ import { andThen, type Eventual } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
 import { isSqlError } from "#base/errors.ts";
 import type { KnobValues } from "#base/knobs.ts";
+import { chunkLengthBesideOthers, restMsAfterChunk } from "#kv/giving-way.ts";
 import type { Clock } from "#runtime/ports.ts";
 import type { Row } from "#sql/types/datum.ts";
 import { Chunk, type ChunkTarget } from "./chunk.ts";
@@ -22,8 +23,6 @@ const chunksUnderWayMax = 4;
  */
 const keptChunks = 8;
 const keptRequests = 2;
-/** Beside many other statements, one small chunk goes at a time. `rests`: of the time that it took, so many follow. */
-const besideOthers = { rows: 512, rests: 2, restMsMax: 100 } as const;
 
 export interface BulkInsertOptions {
   readonly clock: Clock;
@@ -154,7 +153,7 @@ export class BulkInsert {
 
   get #chunkRows(): number {
     if (!this.#givesWay) return this.#size.rows;
-    const rows = Math.max(besideOthers.rows, this.#options.knobs.bulkChunkRowsMin);
+    const rows = Math.max(chunkLengthBesideOthers, this.#options.knobs.bulkChunkRowsMin);
     return Math.min(rows, this.#size.rows);
   }
 
@@ -259,8 +258,7 @@ export class BulkInsert {
     const { clock } = this.#options;
     const startMs = clock.monotonicMs();
     await laying;
-    const tookMs = clock.monotonicMs() - startMs;
-    await clock.sleep(Math.min(besideOthers.restMsMax, tookMs * besideOthers.rests));
+    await clock.sleep(restMsAfterChunk(clock.monotonicMs() - startMs));
   }
 }
 
