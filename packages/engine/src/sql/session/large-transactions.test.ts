@@ -7,6 +7,7 @@ import { CompactWrites } from "#kv/spill/compact-writes.ts";
 import { WriteStack } from "#kv/spill/write-stack.ts";
 import { WriteAhead } from "#kv/write-ahead.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
+import { Pacer } from "#sql/execute/pacer.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import { openSimSpill } from "#testing/sim-spill.ts";
 import { CollectingSink, runText, showResult, SqlClient } from "#testing/sql-client.ts";
@@ -179,6 +180,22 @@ describe("a transaction whose writes are on disk", () => {
     expect(await query("COMMIT")).toBe("COMMIT");
     const ways = new Set(asked.mock.results.map(({ value }) => value));
     expect([...ways]).toEqual([rests ? "rests" : "smallSteps"]);
+  });
+
+  test("rests in a load's statement, and between the chunks of its commit", async () => {
+    const { query, time } = await open(12);
+    await query("CREATE TABLE t (id int PRIMARY KEY); CREATE TABLE u (id int PRIMARY KEY)");
+    vi.spyOn(Admission.prototype, "isBusy").mockReturnValue(true);
+    const restFor = vi.spyOn(Pacer.prototype, "restFor");
+    const commitMs = async (text: string) => {
+      await query(`BEGIN; ${text} SELECT generate_series(1, 10500)`);
+      const startMs = time.nowMs;
+      expect(await query("COMMIT")).toBe("COMMIT");
+      return time.nowMs - startMs;
+    };
+    const restingMs = await commitMs("INSERT INTO t");
+    expect(restFor).toHaveBeenCalled();
+    expect(restingMs).toBeGreaterThan(2 * (await commitMs("LOCK TABLE u; INSERT INTO u")));
   });
 
   test("loads a table as pgbench and pg_restore do, and tells a duplicate by its line", async () => {

@@ -1,6 +1,8 @@
 import { describe, expect, test, vi } from "vitest";
 import type { KnobValues } from "#base/knobs.ts";
 import { Staging } from "#catalog/staging.ts";
+import { Admission } from "#kv/admission/admission.ts";
+import { Pacer } from "#sql/execute/pacer.ts";
 import { sampled } from "#testing/sampled.ts";
 import { openSplitTable } from "#testing/split-table.ts";
 import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
@@ -195,6 +197,19 @@ test("rows that come during a statement without a job are numbered, too", async 
     "left\n0\n",
   );
   await checkIndexes();
+});
+
+test.each([
+  ["CREATE INDEX ON t (u)", "rests"],
+  ["CREATE INDEX ON other (id); CREATE INDEX ON t (u)", "smallSteps"],
+])("a pass rests for busy clients unless a table is locked: %s", async (text, way) => {
+  const { migrate } = await open();
+  const isBusy = vi.spyOn(Admission.prototype, "isBusy").mockReturnValue(true);
+  const restFor = vi.spyOn(Pacer.prototype, "restFor");
+  expect(await migrate(`BEGIN; ${text}`)).not.toContain("ERROR");
+  expect(restFor.mock.lastCall?.[0].giveWay()).toBe(way);
+  restFor.mockRestore();
+  isBusy.mockRestore();
 });
 
 test("a block does not commit what a failed statement has left half-way", async () => {
