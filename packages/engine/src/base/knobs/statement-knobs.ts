@@ -69,7 +69,7 @@ export const statementKnobs = {
     maximum: 100_000_000,
     unit: "rows",
     isLive: true,
-    help: "A table with more rows gets indexes, constraints and changed columns by jobs, or in a block by staged indexes.",
+    help: "A table with more rows gets indexes, constraints and changed columns by jobs, or in a block while its writers go on.",
   }),
   schemaChangeSortBytesMax: integerKnob({
     variable: "HOLO_FUSION_SCHEMA_CHANGE_SORT_BYTES_MAX",
