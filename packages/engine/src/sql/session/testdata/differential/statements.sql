@@ -185,7 +185,7 @@ CREATE TABLE ordered (a int, b text, c int);
 INSERT INTO ordered VALUES (1, 'x', 3), (2, 'y', null), (null, 'z', 1), (2, null, 2);
 CREATE INDEX ordered_ab ON ordered (a DESC, b NULLS FIRST);
 CREATE UNIQUE INDEX ordered_c ON ordered (c DESC NULLS LAST);
-SELECT indexname, replace(indexdef, current_schema() || '.', '') FROM pg_indexes WHERE tablename = 'ordered' ORDER BY 1;
+SELECT indexname, replace(indexdef, current_schema() || '.', '') FROM pg_indexes WHERE schemaname = current_schema AND tablename = 'ordered' ORDER BY 1;
 SELECT indoption FROM pg_index WHERE indrelid = 'ordered'::regclass ORDER BY indexrelid;
 SELECT * FROM ordered WHERE a > 0 ORDER BY a DESC, b NULLS FIRST;
 SELECT * FROM ordered ORDER BY c DESC NULLS LAST LIMIT 2;
