@@ -43,7 +43,7 @@ drop extension citext;
 select relname, nspname from pg_class c join pg_namespace n on n.oid = relnamespace where nspname = 'moved_to' order by 1;
 alter index moved_to.it_b2 attach partition moved_to.it_e;
 reindex index moved_to.it_b2;
-select reloptions from pg_class where relname = 'it_b2';
+select reloptions from pg_class where oid = 'it_b2'::regclass;
 create index it_f on moved_to.indexed_rows (b) with (fillfactor = 70);
 create index it_g on moved_to.indexed_rows (b) with (fastupdate = 70);
 alter table moved_to.indexed_rows alter constraint it_pkey deferrable;

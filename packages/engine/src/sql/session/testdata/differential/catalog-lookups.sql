@@ -15,7 +15,7 @@ select count(*) from pg_type where typinput = 'array_in(cstring,oid,integer)'::r
 select '"pg_catalog"."int4"'::regtype, '"pg_catalog"."uuid"'::regtype, 'pg_catalog.uuid[]'::regtype, 'r1'::regtype, 'r1[]'::regtype;
 select 'r9'::regtype;
 select null::r1;
-select 'r1'::regtype::oid = (select reltype from pg_class where relname = 'r1');
+select 'r1'::regtype::oid = (select reltype from pg_class where oid = 'r1'::regclass);
 select (information_schema._pg_expandarray(i.indkey)).n from pg_index i where i.indrelid = 'r1'::regclass;
 select (k.keys).x, (k.keys).n, k.keys from (select information_schema._pg_expandarray(i.indkey) as keys from pg_index i where i.indrelid = 'r1'::regclass) k;
 select (information_schema._pg_expandarray(array[5,6])).*;
@@ -32,7 +32,7 @@ select tableoid from r1, r2;
 select tableoid from (select 1) s;
 select relname from pg_statio_user_tables where schemaname = current_schema() order by 1;
 select datname is not null from pg_stat_database where datname = current_database();
-select * from pg_stats where tablename = 'r1';
+select * from pg_stats where tablename = 'r1' and schemaname = current_schema;
 select count(*) from pg_stat_progress_vacuum;
 select abbrev, utc_offset, is_dst from pg_timezone_names where name = 'UTC';
 select (array['a'])[1], ('1 2'::int2vector)[0];
@@ -44,8 +44,8 @@ select nextvalue('x');
 select jsonb_nope('{}');
 select (null::r1).b, to_jsonb(row(3, 4)::r1), (row(3, 4)::r1).b;
 select relname from pg_stat_user_tables where relname in ('r1', 'r2') order by 1;
-select relname, indexrelname from pg_stat_user_indexes where relname = 'r1' order by 1;
-select to_regtype('r1'), to_regtype('r9'), format_type('r1'::regtype, -1), format_type((select reltype from pg_class where relname = 'r1'), null);
+select relname, indexrelname from pg_stat_user_indexes where relname = 'r1' and schemaname = current_schema order by 1;
+select to_regtype('r1'), to_regtype('r9'), format_type('r1'::regtype, -1), format_type((select reltype from pg_class where oid = 'r1'::regclass), null);
 -- pg_dump.
 SELECT typname[0], typname[63], typname[64], typname[0] = '_' FROM pg_type WHERE typname IN ('_int4', 'int4') ORDER BY typname;
 SELECT p.proacl IS DISTINCT FROM pip.initprivs FROM pg_proc p LEFT JOIN pg_init_privs pip ON false LIMIT 1;

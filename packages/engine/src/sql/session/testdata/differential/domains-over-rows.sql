@@ -24,7 +24,7 @@ select * from dt order by id;
 alter domain dcomp add constraint c2 check ((value).r > (value).i);
 alter domain dcomp add constraint c2 check ((value).i < 1000);
 alter domain dcomp drop constraint c2;
-select pg_get_constraintdef(oid) from pg_constraint where conname = 'dcomp_check';
+select pg_get_constraintdef(oid) from pg_constraint where conname = 'dcomp_check' and connamespace = current_schema::regnamespace;
 alter type comp add attribute z text;
 select * from dt order by id;
 select row(1,2,'x')::dcomp;

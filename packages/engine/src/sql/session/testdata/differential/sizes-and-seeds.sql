@@ -13,7 +13,7 @@ select setseed(2);
 select setseed('nan');
 select format_type(23, 0), format_type(1043, 9);
 create type typ as enum ('a');
-select format_type(oid, 0), format_type(oid, -1), format_type(typarray, 5) from pg_type where typname = 'typ';
+select format_type(oid, 0), format_type(oid, -1), format_type(typarray, 5) from pg_type where oid = 'typ'::regtype;
 select proname, provariadic, proargmodes from pg_proc where proname in ('json_extract_path', 'concat', 'jsonb_extract_path_text','num_nulls','format') order by 1,2;
 select to_regprocedure('abs(numeric)'), to_regprocedure('absinthe(numeric)'), to_regprocedure('now()');
 select to_regprocedure('abs(nope)');

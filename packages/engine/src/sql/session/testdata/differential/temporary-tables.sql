@@ -50,7 +50,7 @@ SELECT count(*) FROM named;
 CREATE TEMP TABLE lasting (id int);
 CREATE TEMP TABLE IF NOT EXISTS lasting (id int);
 CREATE TABLE plain (id int);
-SELECT relpersistence FROM pg_class WHERE relname = 'plain';
+SELECT relpersistence FROM pg_class WHERE relname = 'plain' AND pg_table_is_visible(oid);
 DISCARD TEMP;
 SELECT * FROM lasting;
 CREATE TEMP TABLE lasting (id int);

@@ -68,6 +68,6 @@ INSERT INTO skewed SELECT g, 'k' || g % 3 FROM generate_series(1, 30) g;
 ANALYZE skewed;
 SELECT string_to_array(textin(int2vectorout(indkey)), ' ')::int[], textin(oidvectorout('1 2')) FROM pg_index WHERE indrelid = 'skewed'::regclass;
 SELECT array_length(most_common_vals, 1), cardinality(most_common_vals), length(array_to_string(most_common_vals, ',')) FROM pg_stats WHERE tablename = 'skewed' AND attname = 'b' AND schemaname = current_schema;
-SELECT unnest(most_common_vals) FROM pg_stats WHERE tablename = 'skewed';
+SELECT unnest(most_common_vals) FROM pg_stats WHERE tablename = 'skewed' AND schemaname = current_schema;
 SELECT current_setting('autovacuum_freeze_max_age'), current_setting('autovacuum_analyze_threshold'), current_setting('autovacuum_analyze_scale_factor');
 SELECT pg_stat_force_next_flush();

@@ -1,6 +1,6 @@
 -- A view goes with a column that it reads, whatever takes the column away.
 CREATE TABLE kept (id int);
-CREATE VIEW left_over AS SELECT string_agg(relname, ' ' ORDER BY relname) AS names FROM pg_class WHERE relname LIKE 'reads\_%';
+CREATE VIEW left_over AS SELECT string_agg(relname, ' ' ORDER BY relname) AS names FROM pg_class WHERE relname LIKE 'reads\_%' AND relnamespace = current_schema::regnamespace;
 CREATE VIEW reads_id AS SELECT id FROM kept;
 
 CREATE SCHEMA lost_with;
