@@ -180,6 +180,12 @@ const clusterFeatures: readonly ClusterFeature[] = [
     sentence:
       "Writers of a large table go on while a transaction block gives it indexes, constraints or other types.",
   },
+  {
+    clusterVersion: 13,
+    name: "Migrations as jobs",
+    sentence:
+      "A transaction block that goes through a large table shows its progress, and can be paused and cancelled.",
+  },
 ];
 
 /** What comes with raising a cluster from one version to another. */

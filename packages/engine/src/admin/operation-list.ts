@@ -186,6 +186,7 @@ function jobOperation(job: JobView): Operation {
   const { id, status, rowsDone, rowsTotal, finishedAtMs } = job;
   const control = (kind: JobControl): Action => ({ kind: "jobControl", jobId: id, control: kind });
   const isOver = finishedAtMs !== undefined;
+  const holds = job.keepsWritersWaiting ? [] : [control(status === "paused" ? "resume" : "pause")];
   return {
     id: `job/${id}`,
     kind: "job",
@@ -205,17 +206,15 @@ function jobOperation(job: JobView): Operation {
     nodeIds: job.nodeId === undefined ? [] : [job.nodeId],
     cause: job.application === "" ? job.user : `${job.user} (${job.application})`,
     retries: 0,
-    controls:
-      isOver || status === "undoing"
-        ? []
-        : [control(status === "paused" ? "resume" : "pause"), control("cancel")],
+    controls: isOver || status === "undoing" ? [] : [...holds, control("cancel")],
   };
 }
 
-function phaseOf({ status, nodeId, rowsPerSecond }: JobView): string {
+function phaseOf({ status, nodeId, rowsPerSecond, keepsWritersWaiting }: JobView): string {
   if (status === "undoing") return "removing what it has made";
   if (status !== "running") return "";
-  return nodeId === undefined ? "waiting for a node" : `${rowsPerSecond} rows/s`;
+  if (nodeId === undefined) return "waiting for a node";
+  return `${keepsWritersWaiting ? "writers may wait for its locks; " : ""}${rowsPerSecond} rows/s`;
 }
 
 function stateOf(nowMs: number, progressAtMs: number, isPaused: boolean): OperationState {

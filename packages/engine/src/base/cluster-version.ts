@@ -26,11 +26,12 @@ import { version, type Release } from "./version.ts";
  * - 11: a commit can decide a transaction that has intents in other ranges. One log entry cleans up after many transactions.
  * - 12: a schema change writes which records it has changed into a journal. A range lists the keys that were written in a stretch of
  *   time.
+ * - 13: a transaction that goes through a large table has a job.
  *
  * For a change of a format or message, add a version here, write the new form only where the cluster has reached it, tell
  * operators of it in admin-api's cluster-features.ts, and write its golden file (testing/golden/README.md).
  */
-export const clusterVersionNewest = 12;
+export const clusterVersionNewest = 13;
 
 /** Of the descriptions of tables, in a new cluster. Clusters of before are migrated to it (sql/session/metadata-migrations.ts). */
 export const metadataVersionNewest = 2;

@@ -47,6 +47,8 @@ export interface JobRecord {
   /** Somebody has asked to have it undone. */
   readonly isCancelled: boolean;
   readonly lease?: JobLease | undefined;
+  /** Its transaction has locks, so it cannot be paused. */
+  readonly keepsWritersWaiting?: true | undefined;
   readonly rowsDone: number;
   /** About how many there are; absent: not known. */
   readonly rowsTotal?: number | undefined;
@@ -73,6 +75,15 @@ export async function readJob(
   // The counter has the key of number 0.
   const bytes = id > 0 ? await transaction.get(jobKey(id)) : undefined;
   return bytes === undefined ? undefined : (decode(bytes) as JobRecord);
+}
+
+/** The newest record, whatever the transaction's snapshot. Nobody else changes it until the transaction ends. */
+export async function lockJob(
+  transaction: KvTransaction,
+  id: number,
+): Promise<JobRecord | undefined> {
+  const { value } = await transaction.lockNewest(jobKey(id), 0);
+  return value === undefined ? undefined : (decode(value) as JobRecord);
 }
 
 /** In the order of their numbers. */
@@ -124,6 +135,10 @@ export function errorOf({ error }: Pick<JobRecord, "error">): SqlError | undefin
 export function recordedError({ condition, message, fields }: SqlError): JobError {
   const { cause: _, ...told } = fields;
   return { condition, message, fields: told };
+}
+
+export function cancelledError(): SqlError {
+  return new SqlError("query_canceled", "canceling statement due to user request");
 }
 
 function encode(content: object | number): Uint8Array {

@@ -27,8 +27,14 @@ export class JobStopped extends Error {
 export class JobRun {
   readonly record: JobRecord;
   readonly run: string;
+  /** Asked each time that the record is written. */
+  keepsWritersWaiting = (): boolean => false;
   readonly #clock: Pick<Clock, "monotonicMs">;
-  readonly #beganMs: number;
+  /** Later by the time of each pause that is over. */
+  #beganMs: number;
+  /** Undefined: it is not paused. */
+  #pause: { readonly sinceMs: number; readonly wakers: Set<() => void> } | undefined;
+  #description: string;
   readonly #controller = new AbortController();
   #rowsDone: number;
   #rowsTotal: number | undefined;
@@ -39,6 +45,7 @@ export class JobRun {
     this.run = run;
     this.#clock = clock;
     this.#beganMs = clock.monotonicMs();
+    this.#description = record.description;
     this.#rowsDone = record.rowsDone;
     this.#rowsTotal = record.rowsTotal;
     this.#checkpoint = record.checkpoint;
@@ -67,18 +74,54 @@ export class JobRun {
     this.#rowsTotal = Math.ceil(rowsTotal);
   }
 
+  describe(description: string): void {
+    this.#description = description;
+  }
+
   stop(reason: StopReason): void {
     this.#controller.abort(new JobStopped(reason));
+    this.setWaiting(false);
+  }
+
+  /** The job is paused, and is of a kind whose run `waitsInPause`. */
+  get isWaiting(): boolean {
+    return this.#pause !== undefined;
+  }
+
+  setWaiting(isWaiting: boolean): void {
+    const [pause, nowMs] = [this.#pause, this.#clock.monotonicMs()];
+    if (isWaiting && !this.signal.aborted) this.#pause ??= { sinceMs: nowMs, wakers: new Set() };
+    if (isWaiting || pause === undefined) return;
+    this.#pause = undefined;
+    this.#beganMs += nowMs - pause.sinceMs;
+    for (const wake of pause.wakers) wake();
+  }
+
+  /** Resolves when it no longer waits. Rejects when the signal aborts. */
+  async resumed(signal: AbortSignal): Promise<void> {
+    const wakers = this.#pause?.wakers;
+    if (wakers !== undefined && !signal.aborted) {
+      let wake = (): void => {};
+      const woken = new Promise<void>((resolve) => (wake = resolve));
+      wakers.add(wake);
+      signal.addEventListener("abort", wake);
+      await woken;
+      signal.removeEventListener("abort", wake);
+    }
+    signal.throwIfAborted();
   }
 
   /** The record with what this run has done since it was read. */
   advanced(record: JobRecord): JobRecord {
+    const untilMs = this.#pause?.sinceMs ?? this.#clock.monotonicMs();
     return {
       ...record,
+      description: this.#description,
+      keepsWritersWaiting: this.keepsWritersWaiting() || undefined,
       rowsDone: this.#rowsDone,
       rowsTotal: this.#rowsTotal,
       checkpoint: this.#checkpoint,
-      workedMs: this.record.workedMs + Math.round(this.#clock.monotonicMs() - this.#beganMs),
+      workedMs: this.record.workedMs + Math.round(untilMs - this.#beganMs),
     };
   }
 
@@ -90,16 +133,21 @@ export class JobRun {
     const record = await this.#own(transaction);
     if (record.isCancelled) throw new JobStopped("cancelled");
     if (record.status === "paused") throw new JobStopped("paused");
-    const { lease: _, ...rest } = this.advanced(record);
-    const rowsTotal = this.#rowsDone;
-    putJob(transaction, { ...rest, rowsTotal, status: "succeeded", finishedAtMs: nowMs });
+    putJob(transaction, this.succeeded(record, nowMs));
   }
 
-  /** The same for a job whose traces the transaction removes. */
+  /** The record as it is once this run has completed the job. */
+  succeeded(record: JobRecord, nowMs: number): JobRecord {
+    const { lease: _, error: __, ...rest } = this.advanced(record);
+    return { ...rest, rowsTotal: this.#rowsDone, status: "succeeded", finishedAtMs: nowMs };
+  }
+
+  /** As `succeed`, for a job whose traces the transaction removes. */
   async fail(transaction: KvTransaction, nowMs: number, error: SqlError): Promise<void> {
     const record = await this.#own(transaction);
     const { lease: _, ...rest } = this.advanced(record);
-    const status = record.isCancelled ? "cancelled" : "failed";
+    const isCancelled = record.isCancelled || error.condition === "query_canceled";
+    const status = isCancelled ? "cancelled" : "failed";
     putJob(transaction, { ...rest, status, finishedAtMs: nowMs, error: recordedError(error) });
   }
 

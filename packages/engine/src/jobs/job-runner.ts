@@ -3,6 +3,8 @@ import type { KvClient, KvTransaction } from "#kv/api.ts";
 import { retryTransaction } from "#kv/retry-transaction.ts";
 import type { Cancel, Runtime } from "#runtime/ports.ts";
 import {
+  cancelledError,
+  createJob,
   isOver,
   isPassing,
   putJob,
@@ -10,15 +12,28 @@ import {
   readJobs,
   removeJob,
   type JobRecord,
+  type NewJob,
 } from "./job-record.ts";
 import { JobRun, JobStopped } from "./job-run.ts";
 
 /** What is done for jobs of one kind. Both may be called again, on any node, for work that is partly or wholly done. */
 export interface JobKind {
+  /** A run would take its work with it, so a pause leaves it alive. The work has to ask whether its run `isWaiting`. */
+  readonly waitsInPause?: boolean;
   /** Does the work from the checkpoint on, and calls `succeed` in the transaction that completes it. */
   run(job: JobRun): Promise<void>;
   /** Removes all traces, and calls `fail` in the transaction that does so. */
   undo(job: JobRun, error: SqlError): Promise<void>;
+}
+
+/** A job whose first run is the work of whoever has made it. */
+export interface AttendedJob {
+  readonly run: JobRun;
+  /**
+   * Call it once, also after the job's success. The job fails with the error; without one, another node goes on with it. Resolves to
+   * false if it was over before, or another run has it.
+   */
+  end(error: SqlError | undefined): Promise<boolean>;
 }
 
 export interface JobRunnerOptions {
@@ -52,6 +67,8 @@ const shownMs = 24 * 3_600_000;
 export class JobRunner {
   readonly #options: JobRunnerOptions;
   readonly #running = new Map<number, { readonly job: JobRun; readonly end: Promise<void> }>();
+  /** How many of those are attended. They take no room: their sessions have been admitted. */
+  #attendedCount = 0;
   readonly #waiting = new Map<number, Set<() => void>>();
   readonly #closing = new AbortController();
   #stopLooking: Cancel = () => {};
@@ -108,7 +125,7 @@ export class JobRunner {
 
   /** Runs the job here, if it needs to be run and there is room. If that is not possible now, some node does it later. */
   async begin(id: number): Promise<void> {
-    if (this.#running.has(id) || this.#running.size >= runsMax) return;
+    if (this.#running.has(id) || this.#running.size - this.#attendedCount >= runsMax) return;
     const run = this.#options.runtime.random.uuid();
     let record: JobRecord | undefined;
     try {
@@ -119,12 +136,61 @@ export class JobRunner {
     }
     if (record === undefined || this.#running.has(id)) return;
     const job = new JobRun(record, run, this.#options.runtime.clock);
-    const end = this.#run(job).finally(() => {
+    this.#keep(job, this.#run(job));
+    if (this.#closing.signal.aborted) job.stop("closing");
+  }
+
+  #keep(job: JobRun, work: Promise<void>): void {
+    const { id } = job.record;
+    const end = work.finally(() => {
       this.#running.delete(id);
       for (const wake of this.#waiting.get(id) ?? []) wake();
     });
     this.#running.set(id, { job, end });
-    if (this.#closing.signal.aborted) job.stop("closing");
+  }
+
+  /** Makes a job that is this node's from the beginning, and renews its lease while the caller does the work. */
+  async attend(job: NewJob): Promise<AttendedJob> {
+    const { clock, random } = this.#options.runtime;
+    const runId = random.uuid();
+    const record = await this.#transact(async (transaction) => {
+      const leased = { ...(await createJob(transaction, job)), lease: this.#lease(runId) };
+      putJob(transaction, leased);
+      return leased;
+    });
+    const run = new JobRun(record, runId, clock);
+    const stopRenewing = clock.every(renewMs, () => void this.#renew(run));
+    let ended = (): void => {};
+    this.#attendedCount++;
+    this.#keep(run, new Promise((resolve) => (ended = resolve)));
+    const end = async (error: SqlError | undefined): Promise<boolean> => {
+      stopRenewing();
+      try {
+        return await this.#endAttended(run, error);
+      } finally {
+        this.#attendedCount--;
+        ended();
+      }
+    };
+    return { run, end };
+  }
+
+  async #endAttended(job: JobRun, error: SqlError | undefined): Promise<boolean> {
+    const { clock, log } = this.#options.runtime;
+    const { signal } = this.#closing;
+    for (;;) {
+      try {
+        if (error === undefined) await this.#release(job);
+        else await this.#transact((transaction) => job.fail(transaction, this.#nowMs, error));
+        return true;
+      } catch (failure) {
+        if (failure instanceof JobStopped) return false;
+        const isTriedAgain = isSqlError(failure) && !signal.aborted;
+        log[isSqlError(failure) ? "debug" : "error"]("a job's end is not recorded", { failure });
+        if (!isTriedAgain) return false;
+      }
+      await clock.sleep(renewMs, signal).catch(() => {});
+    }
   }
 
   /** Undefined: somebody else runs it, or nobody is to. */
@@ -201,10 +267,12 @@ export class JobRunner {
     );
   }
 
-  /** Its run ends, and what it has done stays. */
+  /** What it has done stays. A job that keeps writers waiting goes on. */
   pause(id: number): Promise<JobRecord | undefined> {
     return this.#ask(id, (record) =>
-      isOver(record) || record.isCancelled ? undefined : { ...record, status: "paused" },
+      isOver(record) || record.isCancelled || record.keepsWritersWaiting
+        ? undefined
+        : { ...record, status: "paused" },
     );
   }
 
@@ -224,8 +292,10 @@ export class JobRunner {
     try {
       // A newer release may have begun it.
       if (code === undefined) return;
+      if (job.record.status === "paused" && code.waitsInPause !== true) return;
+      job.setWaiting(job.record.status === "paused");
       const error = job.record.isCancelled
-        ? cancelled()
+        ? cancelledError()
         : await this.#repeat(job, () => code.run(job), fields);
       if (error === undefined) return;
       runtime.log.info("a job is undone", { ...fields, error });
@@ -261,7 +331,7 @@ export class JobRunner {
       } catch (error) {
         const reason: unknown = job.signal.aborted ? job.signal.reason : error;
         if (reason instanceof JobStopped) {
-          return reason.reason === "cancelled" ? cancelled() : undefined;
+          return reason.reason === "cancelled" ? cancelledError() : undefined;
         }
         if (!isSqlError(reason)) {
           log.error("a job met an error of its own", { ...fields, error: reason });
@@ -278,15 +348,19 @@ export class JobRunner {
   async #renew(job: JobRun): Promise<void> {
     if (job.signal.aborted) return;
     try {
-      const stop = await this.#transact(async (transaction) => {
+      const asked = await this.#transact(async (transaction) => {
         const record = await readJob(transaction, job.record.id);
         if (record === undefined || isOver(record) || record.lease?.run !== job.run) return "lost";
         if (record.isCancelled && !job.record.isCancelled) return "cancelled";
-        if (record.status === "paused") return "paused";
-        putJob(transaction, { ...job.advanced(record), lease: this.#lease(job.run) });
-        return undefined;
+        const waitsInPause = this.#options.kinds[record.kind]?.waitsInPause === true;
+        if (record.status === "paused" && !waitsInPause) return "paused";
+        const advanced = job.advanced(record);
+        const status = advanced.keepsWritersWaiting ? "running" : record.status;
+        putJob(transaction, { ...advanced, status, lease: this.#lease(job.run) });
+        return status === "paused" ? "waits" : "goesOn";
       });
-      if (stop !== undefined) job.stop(stop);
+      if (asked === "waits" || asked === "goesOn") job.setWaiting(asked === "waits");
+      else job.stop(asked);
     } catch (error) {
       if (!isSqlError(error)) throw error;
       this.#options.runtime.log.debug("a job's lease is renewed later", { error });
@@ -303,8 +377,9 @@ export class JobRunner {
     });
   }
 
+  /** A paused job has a lease only while a run waits with it. */
   #isFree({ status, lease }: JobRecord): boolean {
-    return status === "running" && (lease === undefined || lease.untilMs < this.#nowMs);
+    return lease === undefined ? status === "running" : lease.untilMs < this.#nowMs;
   }
 
   #lease(run: string) {
@@ -322,7 +397,3 @@ export class JobRunner {
 }
 
 const noEnd: Promise<void> = Promise.resolve();
-
-function cancelled(): SqlError {
-  return new SqlError("query_canceled", "canceling statement due to user request");
-}

@@ -7,6 +7,8 @@ export interface JobView {
   readonly description: string;
   /** `undoing`: it was cancelled, and its traces are being removed. */
   readonly status: JobRecord["status"] | "undoing";
+  /** It has locks, and cannot be paused. */
+  readonly keepsWritersWaiting?: boolean;
   readonly rowsDone: number;
   /** Undefined where nobody can tell. */
   readonly rowsTotal: number | undefined;
@@ -38,6 +40,7 @@ export function viewJob(record: JobRecord): JobView {
     kind,
     description,
     status: record.isCancelled && !isOver(record) ? "undoing" : status,
+    keepsWritersWaiting: isRunning && record.keepsWritersWaiting === true,
     rowsDone,
     rowsTotal,
     rowsPerSecond,

@@ -65,7 +65,7 @@ export class Transaction implements KvTransaction {
   #locking: LockingReads | undefined;
   #spools: WriteSpool[] | undefined;
   readonly #writers = new WriterLabels();
-  #newest: { readonly key: Uint8Array; readonly timestamp: Timestamp } | undefined;
+  #newest: { readonly key: Uint8Array; readonly timestamp: Timestamp }[] | undefined;
   #state: "open" | "committing" | "finished" = "open";
 
   constructor(node: TransactionNode, options: BeginOptions) {
@@ -286,7 +286,7 @@ export class Transaction implements KvTransaction {
         timeoutMs: isCut ? aheadWaitMsMax : timeoutMs,
       });
       assert(seen !== undefined, "a key that was waited for is skipped");
-      this.#newest = { key, timestamp: seen.timestamp };
+      (this.#newest ??= []).unshift({ key, timestamp: seen.timestamp });
       return { value: values[0], timestamp: seen.timestamp };
     } catch (error) {
       if (!isCut || !isSqlError(error) || error.condition !== "lock_not_available") throw error;
@@ -490,8 +490,8 @@ export class Transaction implements KvTransaction {
 
   /** The snapshot may have moved when the transaction commits. */
   #sinceOf(key: Uint8Array): Timestamp | undefined {
-    const newest = this.#newest;
-    if (newest !== undefined && equalBytes(key, newest.key)) return newest.timestamp;
+    const newest = this.#newest?.find((one) => equalBytes(key, one.key));
+    if (newest !== undefined) return newest.timestamp;
     return this.#isolation === "readCommitted"
       ? (this.#locks?.lockedSince(key) ?? this.#snapshot.timestamp)
       : undefined;

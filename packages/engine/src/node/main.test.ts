@@ -293,7 +293,7 @@ test("a release that cannot serve the folder ends with 2, names the one that can
   const refused = await start([`--data-dir=${data}`], {}, [], older);
   expect(await refused.exited).toBe(2);
   expect(refused.errors()).toBe(
-    "holo-fusion: the data folder needs release 1.4.0: it is at cluster version 12, and release 1.3.0 serves versions up to 1. Nothing was changed. Start release 1.4.0, or one after it; an upgrade that was finalised cannot be taken back\n",
+    "holo-fusion: the data folder needs release 1.4.0: it is at cluster version 13, and release 1.3.0 serves versions up to 1. Nothing was changed. Start release 1.4.0, or one after it; an upgrade that was finalised cannot be taken back\n",
   );
   expect(content()).toEqual(before);
 });

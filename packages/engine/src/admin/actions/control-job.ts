@@ -25,6 +25,12 @@ export const jobControlAction: ActionHandler<ControlJob> = {
       });
     }
     const { description, status } = job;
+    if (control === "pause" && job.keepsWritersWaiting === true) {
+      return refusedDraft(action, `${title}: ${description}`, {
+        reason: "Its transaction has locks that writers would go on waiting for.",
+        remedy: "Let it finish, or cancel it.",
+      });
+    }
     return {
       action,
       title: `${title}: ${description}`,

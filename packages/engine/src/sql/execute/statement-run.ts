@@ -31,6 +31,7 @@ import { referencesOf } from "./foreign-keys/reference.ts";
 import type { ClusterLocks } from "./lock-view.ts";
 import type { MemoryAccount } from "./memory-account.ts";
 import type { Company, Pacer } from "./pacer.ts";
+import type { PassProgress } from "./pass-progress.ts";
 import type { RowIds } from "./row-ids.ts";
 import { statementContext, type ServerFacts } from "./statement-context.ts";
 import type { RowLimits, StagedRows } from "./row-limits.ts";
@@ -119,6 +120,8 @@ export interface StatementRunOptions {
   readonly checksForeignKeys: boolean;
   /** Absent: a schema change locks each table whose rows it reads. */
   readonly unlocked?: UnlockedTables | undefined;
+  /** Absent: nobody sees how far a schema change is. */
+  readonly progress?: PassProgress | undefined;
 }
 
 /** How a statement locks a row. */
@@ -207,6 +210,7 @@ export class StatementRun {
   readonly deferredKeys: DeferredKeys;
   readonly checksForeignKeys: boolean;
   readonly unlocked: UnlockedTables | undefined;
+  readonly progress: PassProgress | undefined;
   /** As in the options. */
   readonly lockTimeoutMs: number;
   #keyChanges: KeyChanges | undefined;
@@ -250,6 +254,7 @@ export class StatementRun {
     this.deferredKeys = options.deferredKeys;
     this.checksForeignKeys = options.checksForeignKeys;
     this.unlocked = options.unlocked;
+    this.progress = options.progress;
     this.lockTimeoutMs = options.lockTimeoutMs;
   }
 

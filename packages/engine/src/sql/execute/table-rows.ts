@@ -30,7 +30,20 @@ export async function* tableRows(
     isWatched = true;
     return chunk;
   };
-  yield* rowsBy({ scan }, table, run.pacer);
+  yield* asPass({ scan }, table, run);
+}
+
+async function* asPass(
+  reader: Pick<RowReader, "scan">,
+  table: TableDescriptor,
+  { pacer, progress }: StatementRun,
+): AsyncGenerator<readonly TableRow[]> {
+  const count = progress?.begin(table, pacer);
+  for await (const rows of rowsBy(reader, table, pacer)) {
+    // Those who only look whether there are rows do not come back.
+    yield rows;
+    await count?.(rows.length);
+  }
 }
 
 /** The rows of a table as the reader sees them, in batches. */
@@ -60,7 +73,7 @@ export async function* rowsForPass(
   if (unlocked?.has(table) !== true) return yield* tableRows(table, run);
   await unlocked.catchUp(run);
   run.pacer.restFor(run.company);
-  yield* rowsBy(unlocked.readerAt(indexPrefix(table.id, table.primaryIndex.id)), table, run.pacer);
+  yield* asPass(unlocked.readerAt(indexPrefix(table.id, table.primaryIndex.id)), table, run);
 }
 
 /** Where it says no, the commit fails if the table has got rows. */

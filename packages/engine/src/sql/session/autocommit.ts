@@ -77,7 +77,10 @@ async function attempt(
       writeCount = Math.max(writeCount, state.transaction?.kv.writeCount ?? 0);
       // A commit that lost has left the session without a transaction.
       hasChangedSchema ||= transaction?.catalog.isChanged === true;
-      await state.rollback();
+      await state.rollback(error);
+      if (transaction?.job !== undefined && (await transaction.job.hasSucceeded())) {
+        return complete(state, sink, transaction.job.command);
+      }
       if (error instanceof UncheckedKeys) {
         mayInsertBlind = false;
         sink.restart();

@@ -44,7 +44,7 @@ export async function commitChecked(
 }
 
 async function finishSchemaChange(state: SessionState): Promise<void> {
-  const { catalog, staged, unlocked } = state.requireTransaction();
+  const { catalog, staged, unlocked, job } = state.requireTransaction();
   try {
     requireVersionForTexts(catalog.snapshot, state.engine.knobs);
     if (unlocked?.isEmpty === false) {
@@ -58,8 +58,9 @@ async function finishSchemaChange(state: SessionState): Promise<void> {
       earlierCommit: () => state.engine.schemaCommits.answered(),
     };
     await state.slot.releaseWhile("lock", catalog.publish(options));
+    await job?.succeed();
   } catch (error) {
-    await state.rollback();
+    await state.rollback(error);
     throw error;
   }
 }

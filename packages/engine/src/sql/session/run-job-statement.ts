@@ -81,7 +81,7 @@ export async function runControlJob(
   const statement = `${command} JOB`;
   if (settings.show("default_transaction_read_only") === "on") throw readOnlyError(statement);
   if (jobId >= processIdsPerNode) await stopIngest(state, command, jobId);
-  else requireEffect(await changes[command](engine.jobs, jobId), jobId);
+  else requireEffect(await changes[command](engine.jobs, jobId), command, jobId);
   return statement;
 }
 
@@ -105,13 +105,20 @@ async function stopIngest(
   await engine.server.sessions.stop({ kind: "cancel", processId });
 }
 
-function requireEffect(before: JobRecord | undefined, jobId: number): void {
+function requireEffect(
+  before: JobRecord | undefined,
+  command: ControlJobStatement["command"],
+  jobId: number,
+): void {
   if (before === undefined) throw unknownJob(jobId);
-  if (!isOver(before)) return;
-  throw new SqlError(
-    "object_not_in_prerequisite_state",
-    `job ${jobId} is over: it has ${before.status}`,
-  );
+  const condition = "object_not_in_prerequisite_state";
+  if (isOver(before))
+    throw new SqlError(condition, `job ${jobId} is over: it has ${before.status}`);
+  if (command !== "PAUSE" || before.keepsWritersWaiting !== true) return;
+  throw new SqlError(condition, `job ${jobId} cannot be paused`, {
+    detail: "Its transaction has locks that writers would go on waiting for.",
+    hint: "Let it finish, or cancel it.",
+  });
 }
 
 function unknownJob(jobId: number): SqlError {

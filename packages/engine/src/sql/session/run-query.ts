@@ -87,6 +87,7 @@ export function newRun(
     deferredKeys: transaction.deferredKeys,
     checksForeignKeys: state.settings.value("session_replication_role") !== "replica",
     unlocked: transaction.unlocked,
+    progress: transaction.job,
   });
 }
 

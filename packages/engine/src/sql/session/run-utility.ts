@@ -41,6 +41,7 @@ import {
   runSchemaStatement,
   schemaCommand,
 } from "./run-schema-statement.ts";
+import { announceChange } from "./schema-jobs/transaction-job.ts";
 import { createElements } from "./schema-elements.ts";
 import { runSet, runShow } from "./run-setting-statement.ts";
 import {
@@ -131,6 +132,7 @@ export async function runUtility(
       return runDiscard(state, statement, invocation);
     case "reindex":
       admitSchemaStatement(state, bound);
+      announceChange(state, statement, { command: "REINDEX", isAlone: invocation.isAlone });
       return runReindex(state, statement, invocation);
     case "maintain":
       return runMaintain(state, statement, invocation);
@@ -178,6 +180,7 @@ export async function runUtility(
       const command = schemaCommand(statement.kind);
       if (command === undefined) throw notSupported(`statement ${statement.kind}`);
       admitSchemaStatement(state, bound);
+      announceChange(state, statement, { command, isAlone: invocation.isAlone });
       const rest = "rest" in statement ? statement.rest : undefined;
       // A job would commit the first part by itself.
       const first = rest === undefined ? invocation : { ...invocation, isAlone: false };

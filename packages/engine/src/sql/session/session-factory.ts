@@ -48,10 +48,12 @@ import { SessionRegistry } from "./session-registry.ts";
 import { SchemaCommits } from "./schema-commits.ts";
 import { ConstraintJob } from "./schema-jobs/constraint-job.ts";
 import { IndexJob } from "./schema-jobs/index-job.ts";
+import { LeftTransaction } from "./schema-jobs/left-transaction.ts";
 import { RewriteJob } from "./schema-jobs/rewrite-job.ts";
 import { metadataMigrations } from "./metadata-migrations.ts";
 import type { KnobPort } from "./knob-port.ts";
 import { ClusterNotifications } from "./notifications/cluster-notifications.ts";
+import { openOwnSession } from "./own-session.ts";
 import type { RangePort } from "./range-port.ts";
 import { settingDefinitions } from "./setting-definitions.ts";
 import { SettingCatalog } from "./settings.ts";
@@ -248,6 +250,8 @@ class SqlSessions implements SqlSessionFactory {
           index: new IndexJob(() => this.#engine),
           constraint: new ConstraintJob(() => this.#engine),
           rewrite: new RewriteJob(() => this.#engine),
+          block: new LeftTransaction(() => this.#engine),
+          statement: new LeftTransaction(() => this.#engine),
         },
         isEnabled: () => knobs.clusterVersion >= 3,
       }),
@@ -363,20 +367,9 @@ class SqlSessions implements SqlSessionFactory {
   async #runAlone(databaseName: string, text: string): Promise<void> {
     if (this.#closing.signal.aborted) return;
     const { databases } = this.#engine.catalogStore.latest;
-    const databaseId = databases.find(({ name }) => name === databaseName)?.id;
-    if (databaseId === undefined) return;
-    const session = new SqlSession(
-      this.#engine,
-      {
-        user: roleName,
-        database: databaseName,
-        parameters: new Map(),
-        remoteAddress: "",
-        remotePort: 0,
-        processId: 0,
-      },
-      { databaseId, closed: () => undefined },
-    );
+    const database = databases.find(({ name }) => name === databaseName);
+    if (database === undefined) return;
+    const session = openOwnSession(this.#engine, database);
     try {
       await session.simpleQuery(text, new SilentSink());
     } finally {

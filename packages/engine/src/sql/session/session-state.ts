@@ -5,6 +5,7 @@ import type { CatalogSource } from "#catalog/catalog-source.ts";
 import { versionKey } from "#catalog/record.ts";
 import { firstDatabase } from "#catalog/database.ts";
 import { reserveOids } from "#catalog/oids.ts";
+import type { JobRun } from "#jobs/job-run.ts";
 import type { AttemptStart, CommitOutcome } from "#kv/api.ts";
 import type { Cancel } from "#runtime/ports.ts";
 import type { IsolationLevel, TransactionModes } from "#sql/bind/session-statements.ts";
@@ -67,6 +68,8 @@ export class SessionState {
   firstAttempt: AttemptStart | undefined;
   /** The present statement, when it inserts many rows. */
   ingestJob: IngestJob | undefined;
+  /** The job for which the node has opened this session. */
+  takenJob: JobRun | undefined;
   isRunning = false;
   readonly trace: SessionTrace;
   readonly slot = new AdmissionSlot(this);
@@ -402,7 +405,7 @@ export class SessionState {
       if (isCommitted) transaction.catalog.committed();
       return outcome;
     } catch (error) {
-      this.#countConflict(transaction, error);
+      this.#noteFailure(transaction, error);
       throw error;
     } finally {
       if (isCommitted && held.length > 0) this.heldCursors.keep(held, transaction);
@@ -420,9 +423,10 @@ export class SessionState {
     }
   }
 
-  async rollback(): Promise<void> {
+  async rollback(reason?: unknown): Promise<void> {
     const transaction = this.transaction;
     if (transaction === undefined) return;
+    if (transaction.job !== undefined) transaction.job.failure ??= reason;
     await this.closePortals();
     if (!transaction.kv.isFinished) transaction.kv.rollback();
     this.settings.rollbackTo(transaction.settingsMark);
@@ -431,9 +435,10 @@ export class SessionState {
     this.#countEnd(transaction, false);
   }
 
-  #end({ protection, memory, staged }: SqlTransaction, isMemoryHeld = false): void {
+  #end({ protection, memory, staged, job }: SqlTransaction, isMemoryHeld = false): void {
     this.transaction = undefined;
     void staged?.end();
+    job?.end();
     this.advisoryLocks.endTransaction();
     if (isMemoryHeld) memory.keepWrites(0);
     else memory.close();
@@ -478,7 +483,7 @@ export class SessionState {
   async fail(error: unknown): Promise<void> {
     const transaction = this.transaction;
     if (transaction === undefined) return this.settings.undoBatch();
-    this.#countConflict(transaction, error);
+    this.#noteFailure(transaction, error);
     if (transaction.isBlock) {
       transaction.isFailed = true;
       // The transaction can only return to a savepoint. Release the locks taken after it, so that others need
@@ -486,6 +491,7 @@ export class SessionState {
       const savepoint = transaction.savepoints.at(-1);
       await this.closePortals(savepoint?.portals);
       this.advisoryLocks.rollbackTo(savepoint?.advisoryLocks ?? 0);
+      if (savepoint === undefined) transaction.job?.end();
       if (transaction.kv.isFinished) return;
       if (savepoint === undefined) transaction.kv.rollback();
       else transaction.kv.rollbackTo(savepoint.kv);
@@ -503,7 +509,8 @@ export class SessionState {
     else this.engine.counters.blocksRolledBack++;
   }
 
-  #countConflict({ isBlock }: SqlTransaction, error: unknown): void {
+  #noteFailure({ isBlock, job }: SqlTransaction, error: unknown): void {
+    if (job !== undefined) job.failure = error;
     if (isBlock && isSqlError(error) && error.condition === "serialization_failure") {
       this.engine.counters.blockConflicts++;
     }

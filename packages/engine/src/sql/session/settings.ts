@@ -138,6 +138,17 @@ export class SessionSettings {
     this.#store(known, value, isLocal);
   }
 
+  /** All that differs from the server's defaults, in the kept form. */
+  own(): readonly (readonly [string, string])[] {
+    return [...new Map([...this.#defaults, ...this.#state.session, ...this.#state.local])];
+  }
+
+  /** Takes over what `own` has returned for another session. */
+  adopt(values: readonly (readonly [string, string])[]): void {
+    for (const [key, value] of values) this.#defaults.set(key, value);
+    this.#forget();
+  }
+
   reset(name: string): void {
     this.set(name, undefined, false);
   }

@@ -25,6 +25,7 @@ import type { InputContext } from "#sql/types/format-settings.ts";
 import { KvOptions } from "./kv-options.ts";
 import type { TransactionNotifications } from "./notifications/transaction-notifications.ts";
 import type { Portal } from "./portal.ts";
+import type { TransactionJob } from "./schema-jobs/transaction-job.ts";
 import type { SettingsMark } from "./settings.ts";
 import type { StagedIndexes } from "./staged-indexes.ts";
 
@@ -126,6 +127,8 @@ export class SqlTransaction implements Company {
   staged: StagedIndexes | undefined;
   /** Undefined until a schema change. */
   unlocked: UnlockedTables | undefined;
+  /** The same. */
+  job: TransactionJob | undefined;
   readonly memory: TransactionMemory;
   isReadOnly: boolean;
   isDeferrable: boolean;

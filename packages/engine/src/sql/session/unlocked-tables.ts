@@ -77,6 +77,7 @@ export function needsLocksForQuery(
 /** Ends the run. */
 export async function lockUnlocked(run: StatementRun, occasion: "use" | "commit"): Promise<void> {
   try {
+    await run.progress?.pause(run.pacer);
     await (occasion === "use" ? run.unlocked?.lockAll(run) : run.unlocked?.finish(run));
   } finally {
     run.close();

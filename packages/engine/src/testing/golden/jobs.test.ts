@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { jobKey } from "#base/keys.ts";
 import { createJob, putJob, readJob } from "#jobs/job-record.ts";
+import type { StatementTarget } from "#sql/session/schema-jobs/transaction-job.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 
 const file = new URL("jobs-v3.json", import.meta.url);
@@ -27,4 +28,32 @@ test("a job of cluster version 3 is read, and still written so", async () => {
   expect(written).toBe(golden);
   transaction.put(jobKey(2), Buffer.from(golden, "utf8"));
   expect(await readJob(transaction, 2)).toEqual(begun);
+});
+
+test("the job of a statement, of cluster version 13, is read, and still written so", async () => {
+  const transaction = new MemoryKv().begin();
+  const target: StatementTarget = {
+    databaseId: 16_000,
+    tableId: 16_384,
+    tableVersion: 4,
+    text: "ALTER TABLE sales ALTER shop TYPE bigint USING shop + 100",
+    settings: [["search_path", "shops"]],
+  };
+  const job = await createJob(transaction, {
+    kind: "statement",
+    description: "ALTER COLUMN shop TYPE bigint OF sales",
+    user: "datafusion",
+    application: "migrate",
+    createdAtMs: 1_750_000_000_000,
+    target,
+  });
+  const locking = { ...job, keepsWritersWaiting: true } as const;
+  putJob(transaction, locking);
+  const written = Buffer.from((await transaction.get(jobKey(1))) ?? []).toString("utf8");
+  const newer = new URL("jobs-v13.json", import.meta.url);
+  if (process.env["REWRITE"] === "1") writeFileSync(newer, `${JSON.stringify(written)}\n`);
+  const golden = JSON.parse(readFileSync(newer, "utf8")) as string;
+  expect(written).toBe(golden);
+  transaction.put(jobKey(2), Buffer.from(golden, "utf8"));
+  expect(await readJob(transaction, 2)).toEqual(locking);
 });

@@ -54,6 +54,9 @@ export class StagedEntries implements NewEntries {
   /** A row comes before its entries, so the primary index is the first if it is among them. */
   readonly #piece = new Map<IndexCodec, EntrySorter>();
   #bytes = 0;
+  #rows = 0;
+  /** Of the piece, while it is written. */
+  #rowsPerEntry = 0;
   /** The greatest primary key of earlier pieces. */
   #lastKey: Uint8Array | undefined;
 
@@ -77,6 +80,7 @@ export class StagedEntries implements NewEntries {
   }
 
   endRow(): Promise<void> | undefined {
+    this.#holdBack(this.#rows + 1);
     const isFull = this.#bytes >= this.#sortBytesMax || this.#run.memory.shouldSpill(this.#bytes);
     return isFull ? this.#writePiece() : undefined;
   }
@@ -101,7 +105,14 @@ export class StagedEntries implements NewEntries {
     await this.#staging.requireKept(transaction);
   }
 
+  #holdBack(rows: number): void {
+    this.#rows = rows;
+    if (this.#change === undefined) this.#run.progress?.holdBack(rows);
+  }
+
   async #writePiece(): Promise<void> {
+    const entryCount = [...this.#piece.values()].reduce((sum, { count }) => sum + count, 0);
+    this.#rowsPerEntry = this.#rows / Math.max(1, entryCount);
     for (const [codec, entries] of this.#piece) {
       const duplicate = await this.#writeIndex(codec, entries);
       if (duplicate === undefined) continue;
@@ -111,6 +122,7 @@ export class StagedEntries implements NewEntries {
     this.#piece.clear();
     this.#run.memory.shrink(this.#bytes);
     this.#bytes = 0;
+    this.#holdBack(0);
   }
 
   /** Returns an entry whose key another row has, too. Nothing is under way afterwards. */
@@ -136,10 +148,12 @@ export class StagedEntries implements NewEntries {
         // It may fail while an earlier one is awaited.
         writing.catch(() => {});
         underWay.push(writing);
+        this.#holdBack(this.#rows - request.length * this.#rowsPerEntry);
         [request, bytes] = [[], 0];
         const duplicate =
           underWay.length < requestsUnderWayMax ? undefined : await underWay.shift();
         if (duplicate !== undefined) return duplicate;
+        await this.#run.progress?.pause(pacer);
         await pacer.pace();
       }
       const duplicates = await Promise.all(underWay);

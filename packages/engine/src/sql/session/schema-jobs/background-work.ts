@@ -49,7 +49,7 @@ export class BackgroundWork implements StatementPlace {
   #busyTurns = 0;
   #restMs = 0;
 
-  constructor(engine: SqlEngine, { record, signal }: JobRun) {
+  constructor(engine: SqlEngine, { record, signal }: Pick<JobRun, "record" | "signal">) {
     const { databaseId } = record.target as SchemaTarget;
     this.engine = engine;
     this.signal = signal;

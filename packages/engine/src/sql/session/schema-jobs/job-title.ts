@@ -98,7 +98,6 @@ function changeText(action: AlterTableAction, nameOf: (columnId: number) => stri
     case "checkForeignKeys":
       return `${action.enabled ? "ENABLE" : "DISABLE"} TRIGGER`;
     default:
-      // No job does these, so nobody sees this.
       return "ALTER";
   }
 }

@@ -90,7 +90,9 @@ test.each(
   const isComposite = change.includes("pair");
   // Texts are no values of the new type.
   expect((await stop()).filter((error) => !isComposite || !error.includes("22P02"))).toEqual([]);
-  expect(await run("SHOW JOBS")).toMatch(/^[^\n]*\n1 \| rewrite \| .* t \| succeeded.*\nSHOW$/);
+  expect((await run("SHOW JOBS")).replaceAll(/^\d+ \| block .*\n/gm, "")).toMatch(
+    /^[^\n]*\n\d \| rewrite \| .* t \| succeeded.*\nSHOW$/,
+  );
   expect(await run(`ALTER TABLE u ${change.replaceAll("$", "u")}; SELECT`)).not.toContain("ERROR");
   await check("id, v, w, x::text");
   // The next column shows whether the job has used up a number.

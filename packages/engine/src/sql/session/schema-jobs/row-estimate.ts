@@ -12,29 +12,33 @@ const countedRowsMax = 50_000;
 const uncountedRowsMin = 4 * countedRowsMax;
 const batchRows = 500;
 
-/**
- * Tells those who wait for a job how many rows it has to go through. A small table is counted, because its range holds other
- * things, too, and learns of new rows late. For a larger one, the first figure counts that the count does not prove wrong.
- * Without one, nobody is told anything.
- */
+/** Tells those who wait for a job how many rows it has to go through. */
 export async function estimateRows(work: BackgroundWork, job: JobRun): Promise<void> {
   if (job.record.rowsTotal !== undefined) return;
+  const rows = await expectedRows(work, (job.record.target as SchemaTarget).tableId);
+  if (rows !== undefined) job.expects(rows);
+}
+
+/**
+ * A small table is counted, because its range holds other things, too, and learns of new rows late. For a larger one, the first
+ * figure counts that the count does not prove wrong. Undefined: there is none.
+ */
+export async function expectedRows(
+  work: BackgroundWork,
+  tableId: number,
+): Promise<number | undefined> {
   try {
-    const { tableId } = job.record.target as SchemaTarget;
     const table = (await work.presentCatalog()).findTableById(tableId);
-    if (table === undefined) return;
+    if (table === undefined) return undefined;
     const analysed = await analysedRows(work, table);
-    if (analysed !== undefined && analysed >= uncountedRowsMin) {
-      job.expects(analysed);
-      return;
-    }
+    if (analysed !== undefined && analysed >= uncountedRowsMin) return analysed;
     const { rows, areAll } = await countRows(work, table);
     const figures = areAll ? [rows] : [analysed, await rangeRows(work, table)];
-    const figure = figures.find((one) => one !== undefined && one >= rows);
-    if (figure !== undefined) job.expects(figure);
+    return figures.find((one) => one !== undefined && one >= rows);
   } catch (error) {
     // The job can do without.
     if (!isSqlError(error)) throw error;
+    return undefined;
   }
 }
 

@@ -1,8 +1,7 @@
 import { assert } from "#base/assert.ts";
-import { isSqlError, SqlError } from "#base/errors.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import { withSuccessor } from "#catalog/successor.ts";
-import { createJob, errorOf, type NewJob } from "#jobs/job-record.ts";
+import { createJob, type NewJob } from "#jobs/job-record.ts";
 import type { Statement } from "#sql/bind/statement.ts";
 import type { SchemaJobs } from "#sql/execute/schema-change.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
@@ -13,9 +12,7 @@ import type { SchemaTarget } from "./background-work.ts";
 import type { ConstraintTarget } from "./constraint-job.ts";
 import type { IndexTarget } from "./index-job.ts";
 import { titleOf } from "./job-title.ts";
-
-/** How long a cancelled statement waits for its traces to be gone. They go anyway. */
-const undoneMsMax = 10_000;
+import { waitForJob } from "./wait-for-job.ts";
 
 /** Undefined: the statement has to do it all itself, or releases that know no jobs may serve the cluster. */
 export function schemaJobsOf(
@@ -64,10 +61,7 @@ export function schemaJobsOf(
   };
 }
 
-/**
- * Commits what the statement has changed together with the job, and waits for it as the client does. A client that gives up,
- * or is gone, cancels the job; when the node stops, another one goes on with it.
- */
+/** Commits what the statement has changed together with the job, and waits for it as the client does. */
 async function runJob(
   state: SessionState,
   job: Pick<NewJob, "kind" | "description" | "target">,
@@ -82,25 +76,4 @@ async function runJob(
   await commitImplicit(state);
   await engine.jobs.begin(id);
   await state.slot.releaseWhile("time", waitForJob(state, id));
-}
-
-async function waitForJob({ engine, signal }: SessionState, id: number): Promise<void> {
-  const { jobs, runtime } = engine;
-  try {
-    const job = await jobs.wait(id, signal);
-    const error = job && errorOf(job);
-    if (error !== undefined) throw error;
-  } catch (error) {
-    const reason: unknown = signal.reason;
-    const isLeft = isSqlError(reason) && reason.condition === "admin_shutdown";
-    if (!signal.aborted || isLeft) throw error;
-    await jobs.cancel(id);
-    const patience = new AbortController();
-    const stop = runtime.clock.after(undoneMsMax, () => {
-      patience.abort(new SqlError("query_canceled", "the job is undone later"));
-    });
-    await jobs.wait(id, patience.signal).catch(() => undefined);
-    stop();
-    throw error;
-  }
 }

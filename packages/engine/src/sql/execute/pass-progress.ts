@@ -1,0 +1,12 @@
+import type { TableDescriptor } from "#catalog/descriptor.ts";
+import type { Pacer } from "./pacer.ts";
+
+/** Hears how far a transaction's schema changes are with their passes over whole tables. Each call may wait, or throw 57014. */
+export interface PassProgress {
+  /** A pass begins. Call the result after each batch of rows. */
+  begin(table: TableDescriptor, pacer: Pacer): (rows: number) => Promise<void>;
+  /** So many of the rows that were read still have their entries in memory. */
+  holdBack(rows: number): void;
+  /** Waits while somebody has paused the work. */
+  pause(pacer: Pacer): Promise<void>;
+}

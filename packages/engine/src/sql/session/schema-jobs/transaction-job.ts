@@ -1,0 +1,243 @@
+import { isSqlError, SqlError } from "#base/errors.ts";
+import type { TableDescriptor } from "#catalog/descriptor.ts";
+import { cancelledError, isOver, lockJob, putJob } from "#jobs/job-record.ts";
+import { JobStopped, type JobRun } from "#jobs/job-run.ts";
+import type { AttendedJob } from "#jobs/job-runner.ts";
+import type { Statement } from "#sql/bind/statement.ts";
+import type { Pacer } from "#sql/execute/pacer.ts";
+import type { PassProgress } from "#sql/execute/pass-progress.ts";
+import type { SessionState } from "#sql/session/session-state.ts";
+import type { SqlTransaction } from "#sql/session/sql-transaction.ts";
+import { BackgroundWork, type SchemaTarget } from "./background-work.ts";
+import { titleOf } from "./job-title.ts";
+import { expectedRows } from "./row-estimate.ts";
+import { isShutdown, undoneMsMax, waitForJob } from "./wait-for-job.ts";
+
+/** A title is one line in a list. */
+const statementsNamedMax = 3;
+/** How much of a row's work is left while its entries are in memory. */
+const writingShare = 0.6;
+
+/** What another node needs to run a statement that is all of its transaction. */
+export interface StatementTarget extends SchemaTarget {
+  readonly text: string;
+  readonly settings: readonly (readonly [string, string])[];
+  /** Any commit of the statement raises it, so none takes place twice. */
+  readonly tableVersion: number;
+}
+
+/** Call it before each schema change. Releases before cluster version 13 would never end such a job. */
+export function announceChange(
+  state: SessionState,
+  statement: Statement,
+  { command, isAlone }: { readonly command: string; readonly isAlone: boolean },
+): void {
+  if (state.engine.knobs.clusterVersion < 13) return;
+  const transaction = state.requireTransaction();
+  transaction.job ??= new TransactionJob(state, transaction);
+  transaction.job.announce(statement, command, isAlone);
+}
+
+/**
+ * The job of a transaction that goes through the rows of large tables itself
+ * ([why](../../../../../../docs/decisions/0024-transactions-attend-their-jobs.md)).
+ *
+ *   no record ── a pass has read many rows ── running ⇄ paused ──┬── the commit says that it has succeeded
+ *                                                                └── any other end says that it has not
+ *
+ * - Once the job is cancelled, the transaction cannot commit.
+ * - A statement that is alone begins anew only when no other node can take its job over any more.
+ */
+export class TransactionJob implements PassProgress {
+  /** Why the transaction fails, if it does. */
+  failure: unknown;
+  /** The tag of its latest schema change. */
+  command = "";
+  readonly #state: SessionState;
+  readonly #transaction: SqlTransaction;
+  /** Of the present statement, for the table whose rows it reads. */
+  #titleFor: (table: TableDescriptor) => string = ({ name }) => name;
+  readonly #titles = new Set<string>();
+  /** Undefined: no other node could run the transaction. */
+  #statement: StatementTarget | undefined;
+  #run: JobRun | undefined;
+  /** Undefined also where the job's runner has begun the session, and ends the job. */
+  #attended: AttendedJob | undefined;
+  #ending: Promise<boolean> | undefined;
+  /** By the passes over large tables. */
+  #rowsRead = 0;
+  #rowsHeld = 0;
+
+  constructor(state: SessionState, transaction: SqlTransaction) {
+    this.#state = state;
+    this.#transaction = transaction;
+    if (state.takenJob !== undefined) this.#adopt(state.takenJob);
+  }
+
+  announce(statement: Statement, command: string, isAlone: boolean): void {
+    this.command = command;
+    const isOfTable = statement.kind === "alterTable" || statement.kind === "createIndex";
+    const named = isOfTable ? statement.table : undefined;
+    this.#titleFor = (table) => {
+      const start = titleOf(statement) ?? (isOfTable ? command : `${command} FOR`);
+      return `${start} ${(named ?? table).name}`;
+    };
+    if (!isAlone) return;
+    const { databaseId, lastStatement, settings, takenJob } = this.#state;
+    if (takenJob !== undefined) requireSame(takenJob.record.target as StatementTarget, named);
+    if (named === undefined || lastStatement === undefined) return;
+    const table = { tableId: named.id, tableVersion: named.version };
+    this.#statement = { databaseId, ...table, text: lastStatement.text, settings: settings.own() };
+  }
+
+  begin(table: TableDescriptor, pacer: Pacer): (rows: number) => Promise<void> {
+    const rowsBefore = this.#rowsRead;
+    const committed = this.#transaction.catalog.committedTable(table.id);
+    const isShared = committed !== undefined && table.schemaName !== this.#state.temporaries.name;
+    const { schemaChangeJobRows } = this.#state.engine.knobs;
+    let rowsSeen = 0;
+    return async (rows) => {
+      const wasSmall = rowsSeen <= schemaChangeJobRows;
+      rowsSeen += rows;
+      if (isShared && rowsSeen > schemaChangeJobRows) {
+        if (wasSmall) await this.#list(committed, rowsBefore);
+        this.#rowsRead = rowsBefore + rowsSeen;
+        this.#report();
+      }
+      await this.pause(pacer);
+    };
+  }
+
+  holdBack(rows: number): void {
+    const isWritten = rows < this.#rowsHeld;
+    this.#rowsHeld = rows;
+    if (isWritten) this.#report();
+  }
+
+  #report(): void {
+    const rowsDone = Math.floor(this.#rowsRead - this.#rowsHeld * writingShare);
+    this.#run?.reached(Math.max(this.#run.rowsDone, rowsDone), undefined);
+  }
+
+  async pause(pacer: Pacer): Promise<void> {
+    const run = this.#run;
+    if (run === undefined) return;
+    if (run.isWaiting && !this.#transaction.mayKeepOthersWaiting) {
+      await pacer.waitFor((signal) => run.resumed(signal));
+    }
+    if (isCancelled(run)) throw cancelledError();
+  }
+
+  async #list(table: TableDescriptor, rowsBefore: number): Promise<void> {
+    const { engine, options, settings, databaseId } = this.#state;
+    this.#titles.add(this.#titleFor(table));
+    const named = [...this.#titles].slice(0, statementsNamedMax);
+    const more = this.#titles.size - named.length;
+    const description = named.join("; ") + (more > 0 ? `; AND ${more} MORE` : "");
+    let run = this.#run;
+    if (run === undefined) {
+      this.#attended = await engine.jobs.attend({
+        kind: this.#statement === undefined ? "block" : "statement",
+        description,
+        user: options.user,
+        application: settings.value("application_name"),
+        createdAtMs: engine.runtime.clock.wallMs(),
+        target: this.#statement ?? { databaseId, tableId: table.id },
+      });
+      run = this.#attended.run;
+      this.#adopt(run);
+      run.signal.addEventListener("abort", () => this.#stopped(), { once: true });
+    }
+    run.describe(description);
+    const work = new BackgroundWork(engine, { record: run.record, signal: this.#state.signal });
+    try {
+      run.expects(rowsBefore + ((await expectedRows(work, table.id)) ?? 0));
+    } finally {
+      await work.close();
+    }
+  }
+
+  #adopt(run: JobRun): void {
+    this.#run = run;
+    run.reached(0, undefined);
+    run.keepsWritersWaiting = () => this.#transaction.mayKeepOthersWaiting;
+  }
+
+  /** A run that has only lost its lease goes on: its commit finds out whether it still may take place. */
+  #stopped(): void {
+    if (this.#run === undefined || this.#ending !== undefined) return;
+    if (isCancelled(this.#run)) this.#state.cancel(cancelledError());
+    else if (reasonOf(this.#run) === "lost") return;
+    this.end();
+  }
+
+  /** Call it last before the commit. The record changes each second, so the transaction's snapshot is of no use for it. */
+  async succeed(): Promise<void> {
+    const run = this.#run;
+    if (run === undefined) return;
+    const { kv } = this.#transaction;
+    const record = await lockJob(kv, run.record.id);
+    if (isCancelled(run) || record?.isCancelled === true) throw cancelledError();
+    if (record === undefined) return;
+    // Whoever has ended the job of a block took its node for dead, and has done nothing else.
+    if (isOver(record) && this.#statement !== undefined) {
+      throw new SqlError("serialization_failure", `another node has ended job ${record.id}`);
+    }
+    run.reached(this.#rowsRead, undefined);
+    putJob(kv, run.succeeded(record, this.#state.engine.runtime.clock.wallMs()));
+  }
+
+  /** The transaction is over, or cannot commit any more. */
+  end(): void {
+    const attended = this.#attended;
+    if (attended === undefined || this.#ending !== undefined) return;
+    const { signal } = this.#state;
+    const failure: unknown = signal.aborted ? signal.reason : this.failure;
+    const isLeft = isShutdown(failure) || reasonOf(attended.run) === "closing";
+    const error = isSqlError(failure)
+      ? failure
+      : new SqlError("query_canceled", "the transaction was rolled back");
+    this.#ending = attended.end(isLeft && this.#statement !== undefined ? undefined : error);
+  }
+
+  /**
+   * For a statement that is alone, after an attempt has failed. True: its job has succeeded all the same, on another node or by a
+   * commit whose answer was lost. Throws what the job has failed with elsewhere.
+   */
+  async hasSucceeded(): Promise<boolean> {
+    const [ending, id] = [this.#ending, this.#run?.record.id];
+    if (ending === undefined || id === undefined || this.#statement === undefined) return false;
+    const state = this.#state;
+    const hasEnded = await new Promise<boolean | undefined>((resolve) => {
+      const stop = state.engine.runtime.clock.after(undoneMsMax, () => resolve(undefined));
+      void ending.finally(stop).then(resolve);
+    });
+    if (hasEnded === undefined) {
+      throw new SqlError("statement_completion_unknown", `job ${id} may still make the change`, {
+        hint: "SHOW JOBS tells how it ends.",
+      });
+    }
+    if (hasEnded) return false;
+    await state.slot.releaseWhile("time", waitForJob(state, id));
+    return true;
+  }
+}
+
+function reasonOf({ signal }: JobRun): JobStopped["reason"] | undefined {
+  return signal.reason instanceof JobStopped ? signal.reason.reason : undefined;
+}
+
+function isCancelled(run: JobRun): boolean {
+  return reasonOf(run) === "cancelled";
+}
+
+function requireSame(target: StatementTarget, table: TableDescriptor | undefined): void {
+  if (table?.id !== target.tableId || table.version !== target.tableVersion) throw tableChanged();
+}
+
+export function tableChanged(): SqlError {
+  return new SqlError(
+    "object_not_in_prerequisite_state",
+    "the table was changed before another node could go on with the job",
+  );
+}
