@@ -160,7 +160,7 @@ class RowUpdate {
       if (completing !== undefined) await completing;
       const checking = this.#writer.check(row, frame);
       if (checking !== undefined) await checking;
-      const encoding = this.#writer.encode(row, run);
+      const encoding = this.#writer.encode(row, run, encoded);
       const after = encoding instanceof Promise ? await encoding : encoding;
       changes.push({ before: encoded, after, source });
       uniqueKeys.push(...this.#writer.changedUniqueKeys(encoded, after));

@@ -130,6 +130,8 @@ export class TableWriter {
   readonly table: TableDescriptor;
   readonly codec: TableCodec;
   readonly #indexes: IndexEntries;
+  /** No update changes a primary key. */
+  readonly #keepsKeys: boolean;
   readonly #generated: GeneratedColumns | undefined;
   readonly #copies: TableCopies | undefined;
   readonly #compile: (expression: Expression) => Compiled;
@@ -149,6 +151,8 @@ export class TableWriter {
     this.table = table;
     this.codec = tableCodec(table);
     this.#indexes = new IndexEntries(this.codec, indexesToKeep(table, changedColumnIds));
+    this.#keepsKeys =
+      changedColumnIds !== undefined && !mayChange(table, changedColumnIds, table.primaryIndex);
     this.#generated = GeneratedColumns.of(table);
     this.#copies = TableCopies.of(table);
     this.#compile = compile;
@@ -234,41 +238,50 @@ export class TableWriter {
   /**
    * Returns a promise only for a row with long values or terms, or when it is the turn of others. Every row that is written
    * passes here, so this also makes up for the work of generated columns, domains and indexes, which do not pause for it.
+   * `before`: the row that an update makes this one of.
    */
-  encode(row: Row, run: StatementRun): EncodedRow | Promise<EncodedRow> {
+  encode(row: Row, run: StatementRun, before?: EncodedRow): EncodedRow | Promise<EncodedRow> {
+    const known = this.#keepsKeys ? before?.primary : undefined;
     const pause = run.pacer.paceAfter(rowTicks);
-    if (pause === undefined) return this.#encodeWhole(row, run);
-    return pause.then(() => this.#encodeWhole(row, run));
+    if (pause === undefined) return this.#encodeWhole(row, run, known);
+    return pause.then(this.#encodeWhole.bind(this, row, run, known));
   }
 
-  #encodeWhole(row: Row, run: StatementRun): EncodedRow | Promise<EncodedRow> {
+  #encodeWhole(row: Row, run: StatementRun, known: NamedKey | undefined): Eventual<EncodedRow> {
     const steps = this.codec.valueSteps(row);
-    if (steps === undefined) return this.#encode(row, run, this.codec.value(row));
-    return inSteps(steps, run.pacer).then((value) => this.#encode(row, run, value));
+    if (steps === undefined) return this.#encode(row, run, known, this.codec.value(row));
+    return inSteps(steps, run.pacer).then(this.#encode.bind(this, row, run, known));
   }
 
   /** The same for a row that is there: its value is not needed to change or to remove it. */
   encodeKeys(row: Row, run: StatementRun): EncodedRow | Promise<EncodedRow> {
     const pause = run.pacer.paceAfter(rowTicks);
-    if (pause === undefined) return this.#encode(row, run, noValue);
-    return pause.then(() => this.#encode(row, run, noValue));
+    if (pause === undefined) return this.#encode(row, run, undefined, noValue);
+    return pause.then(this.#encode.bind(this, row, run, undefined, noValue));
   }
 
-  #encode(row: Row, run: StatementRun, value: Uint8Array): EncodedRow | Promise<EncodedRow> {
+  /** `known`: the row's primary key, if that was made before. */
+  #encode(
+    row: Row,
+    run: StatementRun,
+    known: NamedKey | undefined,
+    value: Uint8Array,
+  ): Eventual<EncodedRow> {
     const preparing = this.#indexes.prepare(row, run);
-    if (preparing === undefined) return this.#encodePrepared(row, run, value);
-    return preparing.then(this.#encodePrepared.bind(this, row, run, value));
+    if (preparing === undefined) return this.#encodePrepared(row, run, known, value);
+    return preparing.then(this.#encodePrepared.bind(this, row, run, known, value));
   }
 
   #encodePrepared(
     row: Row,
     run: StatementRun,
+    known: NamedKey | undefined,
     value: Uint8Array,
   ): EncodedRow | Promise<EncodedRow> {
-    const key = this.codec.primaryKey(row);
+    const key = known?.key ?? this.codec.primaryKey(row);
     const encoded = {
       row,
-      primary: { key, name: keyString(key), value },
+      primary: { key, name: known?.name ?? keyString(key), value },
       entries: this.#indexes.of(row, key, run),
       copies: noEntries,
       terms: noEntries,
@@ -463,11 +476,20 @@ export function indexesToKeep(
   const { secondary } = tableCodec(table);
   // A job's copies get their terms together with those of their rows.
   if (changedColumnIds === undefined || table.successor !== undefined) return secondary;
-  // Every update computes all generated columns anew.
-  const generatedIds = table.columns.flatMap(({ id, generated }) => (generated ? [id] : []));
-  const ids = [...changedColumnIds, ...generatedIds];
-  const changes = (index: IndexDescriptor) => ids.some((id) => readsColumn(index, id));
+  const changes = (index: IndexDescriptor) => mayChange(table, changedColumnIds, index);
   return changes(table.primaryIndex) ? secondary : secondary.filter(({ index }) => changes(index));
+}
+
+/** Every update computes all generated columns anew. */
+function mayChange(
+  table: TableDescriptor,
+  changedColumnIds: readonly number[],
+  index: IndexDescriptor,
+): boolean {
+  return table.columns.some(
+    ({ id, generated }) =>
+      (generated !== undefined || changedColumnIds.includes(id)) && readsColumn(index, id),
+  );
 }
 
 /** A row's entry in the index at this place; undefined: a partial index has none. */
