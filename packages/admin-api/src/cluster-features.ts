@@ -186,6 +186,11 @@ const clusterFeatures: readonly ClusterFeature[] = [
     sentence:
       "A transaction block that goes through a large table shows its progress, and can be paused and cancelled.",
   },
+  {
+    clusterVersion: 13,
+    name: "Lighter changes of whole tables",
+    sentence: "After a large UPDATE, DELETE or DROP, old rows take less time and room.",
+  },
 ];
 
 /** What comes with raising a cluster from one version to another. */

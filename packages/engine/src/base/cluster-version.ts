@@ -1,4 +1,4 @@
-import type { StorageFormat } from "./storage-format.ts";
+import type { PackedTables, StorageFormat } from "./storage-format.ts";
 import { version, type Release } from "./version.ts";
 
 /**
@@ -26,7 +26,7 @@ import { version, type Release } from "./version.ts";
  * - 11: a commit can decide a transaction that has intents in other ranges. One log entry cleans up after many transactions.
  * - 12: a schema change writes which records it has changed into a journal. A range lists the keys that were written in a stretch of
  *   time.
- * - 13: a transaction that goes through a large table has a job.
+ * - 13: a transaction that goes through a large table has a job. A pack whose rows are all replaced moves to the history as it is.
  *
  * For a change of a format or message, add a version here, write the new form only where the cluster has reached it, tell
  * operators of it in admin-api's cluster-features.ts, and write its golden file (testing/golden/README.md).
@@ -58,9 +58,10 @@ export function storageFormatAt(clusterVersion: number): StorageFormat {
   return clusterVersion >= 2 ? 2 : 1;
 }
 
-/** Whether stores write packs (storage/pack.ts) at this version of the cluster. Nodes never send them to each other. */
-export function hasPacksAt(clusterVersion: number): boolean {
-  return clusterVersion >= 5;
+/** Where stores write packs at this version of the cluster. Nodes never send them to each other. */
+export function packedTablesAt(clusterVersion: number): PackedTables {
+  if (clusterVersion >= 13) return "both";
+  return clusterVersion >= 5 ? "newest" : "none";
 }
 
 /** The first version of the cluster with this storage format: the two have the same number. */

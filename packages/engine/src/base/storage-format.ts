@@ -7,3 +7,6 @@
 export type StorageFormat = 1 | 2;
 
 export const storageFormatNewest: StorageFormat = 2;
+
+/** Where a store may write packs (storage/pack.ts): nowhere, among the newest versions, or in the history as well. */
+export type PackedTables = "none" | "newest" | "both";

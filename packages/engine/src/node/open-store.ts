@@ -1,5 +1,5 @@
 import {
-  hasPacksAt,
+  packedTablesAt,
   metadataVersionNewest,
   servedVersions,
   storageFormatAt,
@@ -162,7 +162,7 @@ async function openFiles({ config, world, closeStack }: StartContext): Promise<{
     nodeId: config.values.nodeId,
     log,
     format: storageFormatAt(state.clusterVersion),
-    writesPacks: hasPacksAt(state.clusterVersion),
+    packedTables: packedTablesAt(state.clusterVersion),
   });
   // The names of the log's folder and the store's file, which a first start has made.
   await disk.syncDirectory("");

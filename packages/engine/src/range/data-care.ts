@@ -1,5 +1,5 @@
 import { addChecksums } from "#storage/checksum-pass.ts";
-import { hasPacksAt, storageFormatAt } from "#base/cluster-version.ts";
+import { packedTablesAt, storageFormatAt } from "#base/cluster-version.ts";
 import { Mending, type MendingOptions } from "./mending.ts";
 import { ReplicaComparison, type ReplicaComparisonOptions } from "./replica-comparison.ts";
 
@@ -23,7 +23,7 @@ export class DataCare {
     const { signal } = this.#abort;
     const format = storageFormatAt(clusterVersion);
     store.integrity.format = format;
-    if (hasPacksAt(clusterVersion)) store.startPacking();
+    store.packIn(packedTablesAt(clusterVersion));
     if (format < 2 || this.#isAddingChecksums) return;
     this.#isAddingChecksums = true;
     addChecksums(store, runtime.clock, signal).then(

@@ -49,7 +49,7 @@ async function openWorld(blockRowsMax: number, intentBytesMax = 2 ** 23) {
   const backend = new CountingStore(clock, new MemoryTables());
   const options = {
     format: 2,
-    writesPacks: true,
+    packedTables: "both",
     runWritesMin: 2,
     blockRowsMax,
     intentBytesMax,

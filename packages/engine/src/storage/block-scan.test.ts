@@ -9,6 +9,7 @@ import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { textExtractor, textsOf } from "#testing/text-extractor.ts";
 import type { BlockResult } from "./block-scan.ts";
 import { MemoryStore, MemoryTables } from "./memory-store.ts";
+import { PackedReader } from "./packed-reader.ts";
 import { keyOf } from "./pack-directory.ts";
 import type { StoreOptions } from "./store-options.ts";
 import { Store, type RangeStatistics } from "./store.ts";
@@ -61,7 +62,7 @@ class Twins {
       new MemoryStore(clock, tables),
       {
         format: 2,
-        writesPacks: true,
+        packedTables: "both",
         ...options,
       },
     );
@@ -221,6 +222,13 @@ function rewritten(from: number, to: number, value: string | undefined): Writes 
   return Array.from({ length: to - from }, (_, step) => [nameOf(from + step), value]);
 }
 
+function olderVersionsIn(tables: MemoryTables): number {
+  let count = 0;
+  const all = { start: new Uint8Array(0), end: undefined };
+  new PackedReader(new MemoryStore(new SimClock(), tables)).scan("history", all, () => ++count > 0);
+  return count;
+}
+
 test("rows that all change stay in packs, whether they grow, shrink or go", async () => {
   const tables = new MemoryTables();
   const twins = await Twins.open(1, tables, { runWritesMin: 8, flushRowsMax: 200 });
@@ -228,7 +236,7 @@ test("rows that all change stay in packs, whether they grow, shrink or go", asyn
     twins.apply(rewritten(0, keyCount, value), true);
     await twins.clock.run(twins.store.flush());
     expect(tables.tables.newest.size).toBe(0);
-    expect(tables.tables.history.size).toBe((twins.batches.length - 1) * keyCount);
+    expect(olderVersionsIn(tables)).toBe((twins.batches.length - 1) * keyCount);
     expect(twins.store.statistics(1)).toEqual(twins.liveRows());
     for (let time = 0; time < 5; time++) twins.checkKeys();
   }
@@ -264,7 +272,7 @@ test("packs that are replaced lose nothing in a crash, wherever it interrupts th
       if (life === 3) {
         await clock.run(store.flush());
         expect(store.statistics(1)).toEqual(twins.liveRows());
-        expect(tables.tables.history.size).toBe(log.flat().length - twins.rowsAt(log.length).size);
+        expect(olderVersionsIn(tables)).toBe(log.flat().length - twins.rowsAt(log.length).size);
         for (let time = 0; time < 3; time++) twins.checkBlocks();
       }
       tables.crash();

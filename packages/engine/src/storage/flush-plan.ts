@@ -1,6 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { isBefore, logicalMax, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { RangeId } from "#base/ids.ts";
+import type { HistoryPackChange } from "./history-level.ts";
 import type { Integrity } from "./integrity.ts";
 import type { NearbyReader } from "./nearby-reader.ts";
 import type { OverlayBatch, OverlayVersion } from "./overlay.ts";
@@ -48,6 +49,7 @@ export class FlushPlan {
   readonly #rows: Row[] = [];
   readonly #packs: StoredPack[] = [];
   readonly #retired: Stretch[] = [];
+  readonly #historyPacks: HistoryPackChange[] = [];
   readonly #packWriter = new PackWriter();
   readonly #changes = new Map<RangeId, { liveKeys: number; liveBytes: number }>();
   #movedBytes = 0;
@@ -70,7 +72,8 @@ export class FlushPlan {
 
   /** Whether it is to be written before more is added. */
   isFull(rowsMax: number): boolean {
-    const rowCount = this.#rows.length + this.#packs.length * rowsPerPack;
+    const rowCount =
+      this.#rows.length + (this.#packs.length + this.#historyPacks.length) * rowsPerPack;
     return rowCount >= rowsMax || this.#movedBytes >= movedBytesMax;
   }
 
@@ -121,7 +124,7 @@ export class FlushPlan {
     for (const { from, to, places } of findReplacements(this.#reader, run)) {
       at += this.#addAmongStored(batch, writes.slice(at, from));
       if (at < from) return at;
-      for (const place of places) this.#retire(place, batch.rangeId);
+      for (const place of places) this.#retire(place, batch);
       this.#addInFreeSpan(run, from, to);
       at = to;
     }
@@ -129,14 +132,22 @@ export class FlushPlan {
   }
 
   /** Moves all rows of a pack to the history. */
-  #retire(place: Stretch, rangeId: RangeId): void {
+  #retire(place: Stretch, { rangeId, timestamp: replacedAt }: OverlayBatch): void {
+    const whole = this.#reader.retirement(place, replacedAt);
     const pack = this.#reader.packAt(place);
     assert(pack !== undefined, "a pack that was intact is not");
+    this.#retired.push(place);
+    if (whole !== undefined) {
+      this.#historyPacks.push(whole);
+      const [change, live] = [this.#changeOf(rangeId), pack.countLive(0, pack.count)];
+      change.liveKeys -= live.keys;
+      change.liveBytes -= live.bytes;
+      return;
+    }
     const timestamp = readTimestamp(pack.rowAt(0));
     for (let index = 0; index < pack.count; index++) {
       this.#moveToHistory(pack.keyAt(index), pack.rowAt(index), timestamp, rangeId);
     }
-    this.#retired.push(place);
   }
 
   /** The writes [from, to), between which nothing stays stored. */
@@ -201,6 +212,7 @@ export class FlushPlan {
   put(batch: PackedBatch): void {
     for (const { table, key, value } of this.#rows) batch.put(table, key, value);
     for (const place of this.#retired) batch.removePack(place);
+    for (const change of this.#historyPacks) batch.changeHistoryPack(change);
     for (const pack of this.#packs) batch.putPack(pack);
   }
 

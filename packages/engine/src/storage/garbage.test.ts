@@ -46,7 +46,7 @@ test.each([
   async ({ how, packCount }) => {
     const world = await openWorld();
     const { store, time, tables } = world;
-    store.startPacking();
+    store.packIn("both");
     const keys = Array.from({ length: 20 }, (_, number) => Buffer.from(`key ${number + 10}`));
     const write = async (wallMs: number, valueOf: (number: number) => Buffer | undefined) => {
       const writes = keys.map((key, number) => ({ key, value: valueOf(number) }));

@@ -2,8 +2,12 @@ import { assert } from "#base/assert.ts";
 import { keyAfter } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
+import { readFlushedTimestamp } from "./flushed-timestamp.ts";
+import { planPackRemoval, type PackRemoval } from "./history-pack-removal.ts";
 import type { Integrity } from "./integrity.ts";
 import type { OrderedRange, OrderedReader } from "./ordered-store.ts";
+import { keyOf } from "./pack-directory.ts";
+import { namedSpan, type NamedSpan } from "./pack-edits.ts";
 import { tableRange } from "./snapshot-chunk.ts";
 import type { PackedStore } from "./packed-store.ts";
 import type { Store } from "./store.ts";
@@ -57,39 +61,92 @@ export async function collectGarbage(
   threshold: Timestamp,
   options: CollectOptions = {},
 ): Promise<CollectedGarbage> {
-  const rowsMax = options.rowsMax ?? rowsPerSlice;
-  let versions = 0;
-  let bytes = 0;
-  for (const table of options.withLoneTombstones === true ? bothTables : historyOnly) {
-    const plan = table === "history" ? planHistory : planTombstones;
-    let rest: OrderedRange | undefined = tableRange(table, span);
-    while (rest !== undefined && options.isCancelled?.() !== true) {
+  const sweep = new Sweep(store, threshold, options);
+  await sweep.removePacks(span);
+  await sweep.removeRows(planHistory, tableRange("history", span));
+  if (options.withLoneTombstones === true) await sweep.removeRows(planTombstones, span);
+  return { versions: sweep.versions, bytes: sweep.bytes };
+}
+
+class Sweep {
+  versions = 0;
+  bytes = 0;
+  readonly #store: Store;
+  readonly #threshold: Timestamp;
+  readonly #rowsMax: number;
+  readonly #isCancelled: () => boolean;
+
+  constructor(store: Store, threshold: Timestamp, options: CollectOptions) {
+    this.#store = store;
+    this.#threshold = threshold;
+    this.#rowsMax = options.rowsMax ?? rowsPerSlice;
+    this.#isCancelled = options.isCancelled ?? (() => false);
+  }
+
+  async removeRows(plan: typeof planHistory, range: OrderedRange): Promise<void> {
+    const store = this.#store;
+    let rest: OrderedRange | undefined = range;
+    while (rest !== undefined && !this.#isCancelled()) {
       const from: OrderedRange = rest;
       await store.exclusively(async (backend) => {
-        const slice = plan(
-          { reader: backend, integrity: store.integrity },
-          from,
-          threshold,
-          rowsMax,
-        );
-        versions += slice.removals.length;
-        bytes += slice.bytes;
+        const source = { reader: backend, integrity: store.integrity };
+        const slice = plan(source, from, this.#threshold, this.#rowsMax);
+        this.versions += slice.removals.length;
+        this.bytes += slice.bytes;
         rest = slice.rest;
         if (slice.removals.length > 0) await remove(backend, slice.removals);
       });
       await store.clock.yield();
     }
   }
-  return { versions, bytes };
-}
 
-const historyOnly = ["history"] as const;
-const bothTables = ["history", "newest"] as const;
+  /** Packs of the history, and then the tombstones that have hidden nothing else. */
+  async removePacks(whole: Span): Promise<void> {
+    const span = namedSpan(whole);
+    let levelCount = 0;
+    await this.#store.exclusively(({ history }) => {
+      levelCount = history.levels.length;
+      return Promise.resolve();
+    });
+    for (let level = 0; level < levelCount; level++) {
+      let from: string | undefined = span.start;
+      while (from !== undefined && !this.#isCancelled()) {
+        const { hull, rest }: PackRemoval = await this.#removeSomePacks(level, span, from);
+        from = rest;
+        await this.#store.clock.yield();
+        if (hull === undefined) continue;
+        const start = keyOf(hull.start < span.start ? span.start : hull.start);
+        const end = keyOf(span.end !== undefined && span.end < hull.end ? span.end : hull.end);
+        await this.removeRows(planTombstones, { start, end });
+      }
+    }
+  }
+
+  async #removeSomePacks(number: number, span: NamedSpan, from: string): Promise<PackRemoval> {
+    let slice: PackRemoval | undefined;
+    await this.#store.exclusively(async (backend) => {
+      const level = backend.history.levels[number];
+      assert(level !== undefined, "a level of the history is gone");
+      slice = planPackRemoval(level, span, from, {
+        threshold: this.#threshold,
+        flushedAt: readFlushedTimestamp(backend),
+        packsMax: Math.ceil(this.#rowsMax / rowsPerPack),
+      });
+      if (slice.changes.length > 0) await backend.changeHistoryPacks(slice.changes);
+    });
+    assert(slice !== undefined, "no slice was planned");
+    this.versions += slice.versions;
+    this.bytes += slice.bytes;
+    return slice;
+  }
+}
 
 /** Two or three milliseconds of looking, and one write of moderate size. */
 const rowsPerSlice = 1_000;
 /** To look into the history of one key takes as long as to pass so many rows. */
 const rowsPerKey = 4;
+/** The same for removing a pack. */
+const rowsPerPack = 10;
 
 interface Removal {
   readonly table: "newest" | "history";
@@ -105,7 +162,7 @@ interface Slice {
 
 /** Where to search, and where to report damage. */
 interface Source {
-  readonly reader: OrderedReader;
+  readonly reader: PackedStore;
   readonly integrity: Integrity;
 }
 
@@ -176,18 +233,18 @@ function hasHistory(reader: OrderedReader, key: Uint8Array): boolean {
 }
 
 /**
- * The first key of the range with a row of history at or below the threshold: no other has garbage. After so many rows,
+ * The first key of the range with a single row of history at or below the threshold: no other has garbage. After so many rows,
  * the key at which the search has stopped.
  */
 function nextOldKey(
-  reader: OrderedReader,
+  reader: PackedStore,
   range: OrderedRange,
   threshold: Timestamp,
   rowsMax: number,
 ): { readonly key: Uint8Array; readonly isOld: boolean; readonly rowsSeen: number } | undefined {
   let found: ReturnType<typeof nextOldKey>;
   let rowsSeen = 0;
-  reader.scan("history", range, (stored) => {
+  reader.history.scanSingles(range, (stored) => {
     const isOld = !isBefore(threshold, historyTimestamp(stored));
     if (++rowsSeen < rowsMax && !isOld) return true;
     found = { key: ungroupKey(stored), isOld, rowsSeen };
@@ -218,13 +275,17 @@ function garbageOf(
   let isAll = true;
   let isDamaged = false;
   const range = { start: historyKey(key, threshold), end: historyEnd(key) };
-  reader.scan("history", range, (stored, value) => {
+  /** A row in a pack goes only with the pack, and until then needs the tombstone that hides it. */
+  let hasPacked = false;
+  reader.history.scan(range, (stored, value, isPacked = false) => {
+    hasPacked ||= isPacked;
     if (!isNewestVisible && visible === undefined) {
       isDamaged = !isHistoryIntact(key, historyTimestamp(stored), value);
       if (isDamaged) return false;
       visible = { key: Buffer.from(stored), isTombstone: isHistoryTombstone(value) };
       return true;
     }
+    if (isPacked) return true;
     if (removals.length >= rowsMax) {
       isAll = false;
       return false;
@@ -237,11 +298,11 @@ function garbageOf(
     integrity.report(key);
     return nothing;
   }
-  if (isAll && visible?.isTombstone === true) {
+  if (isAll && !hasPacked && visible?.isTombstone === true) {
     removals.push({ table: "history", key: visible.key });
     bytes += visible.key.length;
   }
-  if (isAll && isNewestGarbage) {
+  if (isAll && !hasPacked && isNewestGarbage) {
     removals.push({ table: "newest", key });
     bytes += key.length;
   }

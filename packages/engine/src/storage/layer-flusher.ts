@@ -8,6 +8,7 @@ import { FlushPlan } from "./flush-plan.ts";
 import { IntentEncoder } from "./intent.ts";
 import { encodeIntentRun } from "./intent-runs.ts";
 import type { Integrity } from "./integrity.ts";
+import { JoinedRuns } from "./joined-runs.ts";
 import type { OverlayLayer, OverlayVersion } from "./overlay.ts";
 import { countUpToPack } from "./pack-replacement.ts";
 import type { PackedStore } from "./packed-store.ts";
@@ -68,12 +69,11 @@ export class LayerFlusher {
       if (plan.isFull(this.#rowsMax)) plan = await this.#writeEarly(layer, plan);
       else if (this.#isSliceOver) await this.#yield();
     }
-    for (const { batch, writes: all } of layer.runs()) {
-      for (let rest: WriteRun | undefined = all; rest !== undefined;) {
-        rest = rest.slice(plan.addRun({ batch, writes: this.#firstSlice(rest) }));
-        if (plan.isFull(this.#rowsMax)) plan = await this.#writeEarly(layer, plan);
-        else if (this.#isSliceOver) await this.#yield();
-      }
+    for (const runs = new JoinedRuns(layer.runs(), 2 * sliceRows, sliceBytes); runs.next();) {
+      const { batch, writes } = runs.present;
+      runs.pass(plan.addRun({ batch, writes: this.#firstSlice(writes) }));
+      if (plan.isFull(this.#rowsMax)) plan = await this.#writeEarly(layer, plan);
+      else if (this.#isSliceOver) await this.#yield();
     }
     const locks = await this.#encodeIntents(layer);
     await this.#writePart(layer, plan, locks);

@@ -1,6 +1,6 @@
 /**
  * The keyspaces of a store: newest versions by themselves and in packs, older versions, intents by themselves and in runs, ranges' own records, the node's
- * records, and what a snapshot that is on its way has brought.
+ * records, what a snapshot that is on its way has brought, and older versions in packs.
  */
 export type TableName =
   | "newest"
@@ -10,7 +10,8 @@ export type TableName =
   | "run"
   | "range"
   | "node"
-  | "staging";
+  | "staging"
+  | "replaced";
 
 export const tableNames: readonly TableName[] = [
   "newest",
@@ -21,6 +22,7 @@ export const tableNames: readonly TableName[] = [
   "range",
   "node",
   "staging",
+  "replaced",
 ];
 
 export interface OrderedRange {

@@ -59,6 +59,12 @@ export class PackDirectory {
     return this.#seek(undefined, name === undefined ? undefined : keyAfter(keyOf(name)));
   }
 
+  /** The pack whose span has this end. */
+  endingAt(end: string): Stretch | undefined {
+    const place = this.#seek(keyOf(end), undefined);
+    return place?.end === end ? place : undefined;
+  }
+
   /** A write is about to change the packs that end at these keys, or to make them. Call `settled` when it is over. */
   changing(ends: Iterable<string>): void {
     this.#changes++;

@@ -2,7 +2,14 @@
 import { keyAfter } from "#base/bytes.ts";
 import { keyBytesMax } from "#base/keys.ts";
 import { seedOf, xxh32 } from "#base/xxh32.ts";
-import { RowEnds, rowEndBytes, stampBytes, stampOf, type Stamp } from "./version-codec.ts";
+import {
+  RowEnds,
+  rowEndBytes,
+  stampBytes,
+  stampOf,
+  tombstoneFlag,
+  type Stamp,
+} from "./version-codec.ts";
 import type { WriteRun } from "./write-run.ts";
 
 /**
@@ -75,8 +82,9 @@ export class PackWriter {
     }
     const sumAt = next;
     next += sumBytes;
+    const sourceView = new DataView(source.buffer, source.byteOffset, source.length);
     for (let at = from; at < to; at++) {
-      next = rows.put(writes, at, bytes, view, next);
+      next = rows.put(writes, sourceView, at, bytes, view, next);
       view.setUint16(entries + (at - from) * entryBytes + 2, next - begin, true);
     }
     view.setUint32(sumAt, xxh32(bytes, directory, sumAt, seedOf(end, 0)), true);
@@ -193,6 +201,24 @@ export class PackReader {
 
   valueEnd(index: number): number {
     return this.#rowEnd(index) - sumBytes;
+  }
+
+  /** The rows [from, to) that are no tombstones, and the bytes of their keys and values. */
+  countLive(from: number, to: number): { readonly keys: number; readonly bytes: number } {
+    let keys = 0;
+    let bytes = 0;
+    for (let at = from; at < to; at++) {
+      if (this.isTombstone(at)) continue;
+      keys++;
+      bytes += this.#prefix + this.#keyEnd(at) - this.#keyStart(at);
+      bytes += this.valueEnd(at) - this.valueStart(at);
+    }
+    return { keys, bytes };
+  }
+
+  /** By its flags, which may be damaged. */
+  isTombstone(index: number): boolean {
+    return (this.#bytes[this.#rowStart(index)]! & tombstoneFlag) !== 0;
   }
 
   /** The first row whose key is at or above this one; `count` if there is none. */

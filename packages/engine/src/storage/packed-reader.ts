@@ -1,5 +1,6 @@
 import { keyString } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
+import { HistoryPacks } from "./history-packs.ts";
 import { LoadedPacks } from "./loaded-packs.ts";
 import { NearbyReader } from "./nearby-reader.ts";
 import type { OrderedRange, OrderedReader, TableName } from "./ordered-store.ts";
@@ -30,13 +31,14 @@ const shortScanPacksMax = 8;
 const spareReaders: PackReader[] = [];
 
 /**
- * Reads `newest` as one table, whether its rows lie by themselves or in packs.
+ * Reads `newest` as one table, whether its rows lie by themselves or in packs. Scans of `history` do the same.
  *
  * - The spans of packs do not overlap.
  * - A row by itself hides the one with its key in a pack.
  * - In the span of a damaged pack, any key without a row of its own has `lostRows`. A scan meets that once, as soon as it gets there.
  */
 export class PackedReader implements OrderedReader {
+  readonly history: HistoryPacks;
   readonly #tables: OrderedReader;
   protected readonly directory: PackDirectory;
   /** For single keys, which often come in order. */
@@ -46,6 +48,7 @@ export class PackedReader implements OrderedReader {
 
   constructor(tables: OrderedReader) {
     this.#tables = tables;
+    this.history = new HistoryPacks(tables);
     this.directory = new PackDirectory(tables);
   }
 
@@ -68,7 +71,8 @@ export class PackedReader implements OrderedReader {
   }
 
   scan(table: TableName, range: OrderedRange, visit: Visit): void {
-    if (table !== "newest") this.#tables.scan(table, range, visit);
+    if (table === "history") this.history.scan(range, visit);
+    else if (table !== "newest") this.#tables.scan(table, range, visit);
     else if (range.reverse === true) this.#scanDown(range, { visit });
     else this.#scanUp(range, { visit });
   }

@@ -1,12 +1,17 @@
 import { keyString } from "#base/bytes.ts";
+import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
+import type { PackedTables } from "#base/storage-format.ts";
+import { putHistoryPack, type HistoryPackChange } from "./history-level.ts";
+import { planCutOut } from "./history-pack-removal.ts";
 import type { OrderedBatch, OrderedReader, OrderedStore, StoreSpace } from "./ordered-store.ts";
 import { keyOf } from "./pack-directory.ts";
-import { lostPack, PackReader, type StoredPack } from "./pack.ts";
+import { cutOut, keepRows, namedSpan, type PackChanges } from "./pack-edits.ts";
+import { PackReader, type StoredPack } from "./pack.ts";
 import { PackedReader } from "./packed-reader.ts";
 import { RowCache } from "./row-cache.ts";
 import type { Stretch } from "./stretches.ts";
-import { cutBound, lostRows } from "./version-codec.ts";
+import { lostRows } from "./version-codec.ts";
 
 export interface PackedBatch extends OrderedBatch {
   /** No other pack has a key of its span, and none of its keys has a row yet, but for packs that this batch removes. */
@@ -15,10 +20,9 @@ export interface PackedBatch extends OrderedBatch {
   removePack(place: Stretch): void;
   /** Gives back the room of the key's row in a pack, if another row hides it. */
   removeHidden(key: Uint8Array): void;
+  /** A new pack needs a level that is free there. Rows of such packs cannot be removed by their keys. */
+  changeHistoryPack(change: HistoryPackChange): void;
 }
-
-/** What becomes of packs, by their ends. Undefined removes one. */
-type PackChanges = Map<string, Uint8Array | undefined>;
 
 /** Packs that one write removes. */
 const removedPacksMax = 200;
@@ -36,7 +40,7 @@ export class PackedStore extends PackedReader implements OrderedStore {
   readonly #rowsMin: number;
   readonly #cache = new RowCache();
   #writesUnderWay = 0;
-  #isPacking = false;
+  #packed: PackedTables = "none";
 
   constructor(tables: OrderedStore, rowsMin: number) {
     super(tables);
@@ -46,11 +50,19 @@ export class PackedStore extends PackedReader implements OrderedStore {
 
   /** Fewer rows are not worth a pack. Infinity while none may be written. */
   get packRowsMin(): number {
-    return this.#isPacking ? this.#rowsMin : Infinity;
+    return this.#packed === "none" ? Infinity : this.#rowsMin;
   }
 
-  startPacking(): void {
-    this.#isPacking = true;
+  packIn(tables: PackedTables): void {
+    this.#packed = tables;
+  }
+
+  /** What moves the pack to the history as it is; undefined if its rows have to go there one by one. */
+  retirement(place: Stretch, replacedAt: Timestamp): HistoryPackChange | undefined {
+    const level = this.#packed === "both" ? this.history.freeLevel(place) : undefined;
+    const stored = level === undefined ? undefined : this.#tables.get("pack", keyOf(place.end));
+    if (level === undefined || stored === undefined) return undefined;
+    return { level, end: place.end, value: Buffer.from(stored), replacedAt };
   }
 
   /** The span of the pack that the key lies in, or of the next one. */
@@ -70,6 +82,7 @@ export class PackedStore extends PackedReader implements OrderedStore {
 
   async write(fill: (batch: PackedBatch) => void): Promise<void> {
     let changes: PackChanges | undefined;
+    let settleHistory: (() => void) | undefined;
     this.#writesUnderWay++;
     try {
       await this.#tables.write((batch) => {
@@ -77,6 +90,7 @@ export class PackedStore extends PackedReader implements OrderedStore {
         const removed: Uint8Array[] = [];
         const hidden: Uint8Array[] = [];
         const replaced: Stretch[] = [];
+        const historic: HistoryPackChange[] = [];
         fill({
           put: (table, key, value) => {
             batch.put(table, key, value);
@@ -89,7 +103,10 @@ export class PackedStore extends PackedReader implements OrderedStore {
           putPack: (pack) => void added.push(pack),
           removePack: (place) => void replaced.push(place),
           removeHidden: (key) => void hidden.push(key),
+          changeHistoryPack: (change) => void historic.push(change),
         });
+        if (historic.length > 0) settleHistory ??= this.history.changing(historic);
+        for (const change of historic) putHistoryPack(batch, change);
         for (const key of removed) this.#cache.forget(key);
         if (replaced.length > 0) this.#cache.clear();
         // A fill may run again when the write has taken place, and would then find nothing left to change.
@@ -103,20 +120,33 @@ export class PackedStore extends PackedReader implements OrderedStore {
       });
     } finally {
       this.#writesUnderWay--;
+      settleHistory?.();
       if (changes !== undefined && changes.size > 0) this.directory.settled();
     }
   }
 
+  changeHistoryPacks(changes: readonly HistoryPackChange[]): Promise<void> {
+    return this.write((batch) => {
+      for (const change of changes) batch.changeHistoryPack(change);
+    });
+  }
+
   /** Removes what packs have of the span, damaged ones too, in several writes. */
   async removePacked(span: Span): Promise<void> {
-    const start = keyString(cutBound(span.start));
-    const end = span.end === undefined ? undefined : keyString(cutBound(span.end));
+    const { start, end } = namedSpan(span);
+    for (const level of this.history.levels) {
+      for (let from: string | undefined = start; from !== undefined;) {
+        const { changes, rest } = planCutOut(level, { start, end }, from, removedPacksMax);
+        if (changes.length > 0) await this.changeHistoryPacks(changes);
+        from = rest;
+      }
+    }
     for (let from: string | undefined = start; from !== undefined;) {
       const changes: PackChanges = new Map();
       while (from !== undefined && changes.size < removedPacksMax) {
         const place = this.directory.from(from, { remembers: false });
         const isInside = place !== undefined && (end === undefined || place.start < end);
-        if (isInside) this.#cutOut(place, start, end, changes);
+        if (isInside) cutOut(this.packAt(place), place, { start, end }, changes);
         from = isInside ? place.end : undefined;
       }
       if (changes.size === 0) return;
@@ -175,31 +205,9 @@ export class PackedStore extends PackedReader implements OrderedStore {
       // A damaged pack stays until its ranges are mended.
       if (!this.load(place, this.#pack)) continue;
       const gone = new Set(own.map((key) => this.#pack.indexOf(key)));
-      this.#keep(place, (index) => !gone.has(index), changes);
+      keepRows(this.#pack, place, (index) => !gone.has(index), changes);
     }
     return changes;
-  }
-
-  #cutOut(place: Stretch, start: string, end: string | undefined, changes: PackChanges): void {
-    const pack = this.#pack;
-    if (this.load(place, pack)) {
-      const low = pack.from(keyOf(start));
-      const high = end === undefined ? pack.count : pack.from(keyOf(end));
-      this.#keep(place, (index) => index < low || index >= high, changes);
-      return;
-    }
-    // Its other rows are other ranges', which have to notice that they are lost.
-    const lost = (from: string, to: string) => lostPack(keyOf(from), keyOf(to)).value;
-    changes.set(place.end, end !== undefined && end < place.end ? lost(end, place.end) : undefined);
-    if (place.start < start) changes.set(start, lost(place.start, start));
-  }
-
-  /** Of the pack that is loaded. */
-  #keep({ end }: Stretch, isKept: (index: number) => boolean, changes: PackChanges): void {
-    const pack = this.#pack;
-    const kept = Array.from({ length: pack.count }, (_, index) => index).filter(isKept);
-    if (kept.length === pack.count) return;
-    changes.set(end, kept.length === 0 ? undefined : pack.keeping(keyOf(end), kept).value);
   }
 }
 

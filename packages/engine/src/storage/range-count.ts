@@ -1,16 +1,18 @@
 import { keyAfter } from "#base/bytes.ts";
 import type { RangeId, Span } from "#base/ids.ts";
-import type { OrderedReader } from "./ordered-store.ts";
+import type { PackedReader, VisitPacked } from "./packed-reader.ts";
 import type { RangeStatistics, Store } from "./store.ts";
 import { isNewestTombstone, newestValueBytes } from "./version-codec.ts";
 
 /** Rows looked at in one go: a few milliseconds. */
 const rowsPerSlice = 2_000;
+/** To count a pack takes as long as so many rows. */
+const rowsPerPack = 12;
 
 /**
  * Counts a range's live keys and bytes. Before a split, writes to its keys were counted under another range's
  * id. They are flushed first, so that from now on only this range's own writes are added. Flushes wait
- * meanwhile: about a second for a million rows.
+ * meanwhile: about a second for a million rows that are not packed.
  */
 export async function recountRange(store: Store, rangeId: RangeId, span: Span): Promise<void> {
   await store.flush();
@@ -21,28 +23,44 @@ export async function recountRange(store: Store, rangeId: RangeId, span: Span): 
 
 async function countSpan(
   store: Store,
-  backend: OrderedReader,
+  backend: PackedReader,
   span: Span,
 ): Promise<RangeStatistics> {
   let liveKeys = 0;
   let liveBytes = 0;
   let rest: Span | undefined = span;
   while (rest !== undefined) {
-    let last: Uint8Array | undefined;
-    let rows = 0;
-    backend.scan("newest", rest, (key, value) => {
-      if (!isNewestTombstone(value)) {
-        liveKeys++;
-        liveBytes += key.length + newestValueBytes(value);
-      }
-      if (++rows < rowsPerSlice) return true;
-      last = Buffer.from(key);
-      return false;
+    rest = scanSlice(backend, rest, (keys, bytes) => {
+      liveKeys += keys;
+      liveBytes += bytes;
     });
-    rest = last === undefined ? undefined : { start: keyAfter(last), end: span.end };
     await store.clock.yield();
   }
   return { liveKeys, liveBytes };
+}
+
+/** Tells how many live keys and bytes the first rows in the span have. Returns what is left of it. */
+function scanSlice(
+  backend: PackedReader,
+  span: Span,
+  count: (liveKeys: number, liveBytes: number) => void,
+): Span | undefined {
+  let rest: Span | undefined;
+  let rows = 0;
+  const visit = (key: Buffer, row: Buffer): boolean => {
+    if (!isNewestTombstone(row)) count(1, key.length + newestValueBytes(row));
+    if (++rows >= rowsPerSlice) rest = { start: keyAfter(key), end: span.end };
+    return rest === undefined;
+  };
+  const visitPacked: VisitPacked = (pack, from, to) => {
+    const { keys, bytes } = pack.countLive(from, to);
+    count(keys, bytes);
+    if ((rows += rowsPerPack) < rowsPerSlice) return to;
+    rest = { start: keyAfter(pack.keyAt(to - 1)), end: span.end };
+    return undefined;
+  };
+  backend.scanInBulk(span, visit, visitPacked);
+  return rest;
 }
 
 /**

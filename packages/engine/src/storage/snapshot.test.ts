@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { ByteWriter } from "#base/byte-writer.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import { wholeSpan } from "#base/keys.ts";
+import type { PackedTables } from "#base/storage-format.ts";
 import { SimClock } from "#runtime/sim/sim-clock.ts";
 import { SimDisk } from "#runtime/sim/sim-disk.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
@@ -13,6 +14,9 @@ import { SnapshotWriter, openSnapshot } from "./snapshot.ts";
 import { Store } from "./store.ts";
 import { appendWrites } from "./write-batch.ts";
 import { WriteRun } from "./write-run.ts";
+
+const packedAt = (seed: number): PackedTables =>
+  seed % 4 === 0 ? "none" : seed % 4 === 1 ? "newest" : "both";
 
 const at = (wallMs: number): Timestamp => ({ wallMs, logical: 0 });
 const bytes = (text: string) => Buffer.from(text);
@@ -29,7 +33,7 @@ function newWorld(seed: number) {
       writeMs: () => random.between(0, 4),
       hasRoom: () => room.writes-- > 0,
     });
-    const options = { flushIntervalMs: 10, runWritesMin: 1, writesPacks: seed % 3 !== 0 };
+    const options = { flushIntervalMs: 10, runWritesMin: 1, packedTables: packedAt(seed) };
     return clock.run(Store.open(runtime, disk.attach(), backend, options));
   };
   return { clock, random, disk, room, open };

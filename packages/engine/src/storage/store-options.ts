@@ -1,6 +1,6 @@
 import type { NodeId } from "#base/ids.ts";
 import type { KnobValues } from "#base/knobs.ts";
-import type { StorageFormat } from "#base/storage-format.ts";
+import type { PackedTables, StorageFormat } from "#base/storage-format.ts";
 import type { HeldLog } from "./disk-reserve.ts";
 
 export interface StoreOptions {
@@ -27,6 +27,6 @@ export interface StoreOptions {
   readonly log?: HeldLog;
   /** In which versions are written, as the data folder says. Default 1. */
   readonly format?: StorageFormat;
-  /** Whether the cluster's version allows packs. Default false. */
-  readonly writesPacks?: boolean;
+  /** As the cluster's version allows. Default: none. */
+  readonly packedTables?: PackedTables;
 }

@@ -10,6 +10,7 @@ import { compareTimestamps, maxTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { keyBytesMax, keyMin } from "#base/keys.ts";
 import { FileDisk } from "#runtime/real/file-disk.ts";
+import type { PackedTables } from "#base/storage-format.ts";
 import { SimClock } from "#runtime/sim/sim-clock.ts";
 import { SimDisk } from "#runtime/sim/sim-disk.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
@@ -25,6 +26,9 @@ import { MemoryStore, MemoryTables } from "./memory-store.ts";
 import { Store, type Apply } from "./store.ts";
 import { appendWrites, type KeyWrite } from "./write-batch.ts";
 import { WriteRun } from "./write-run.ts";
+
+const packedAt = (seed: number): PackedTables =>
+  seed % 4 === 0 ? "none" : seed % 4 === 1 ? "newest" : "both";
 
 const folders: string[] = [];
 afterAll(() => {
@@ -381,7 +385,7 @@ test.each([undefined, 0, 1_500])(
           flushIntervalMs: 20,
           blockRowsMax: 1 + random.integer(6),
           runWritesMin: 1 + random.integer(3),
-          writesPacks: seed % 3 !== 0,
+          packedTables: packedAt(seed),
           ...(intentBytesMax === undefined ? {} : { intentBytesMax }),
         };
         const store = await clock.run(Store.open(runtime, disk, backend, options));
@@ -440,7 +444,7 @@ test("after a crash, replaying the log from the durable applied index gives back
           flushRowsMax: 1 + random.integer(10),
           intentBytesMax: 1_000,
           runWritesMin,
-          writesPacks: life >= seed % 3,
+          packedTables: life < seed % 3 ? ("none" as const) : packedAt(2 + life),
         };
         const store = await clock.run(Store.open(runtime, disk.attach(), backend, options));
         const applied = store.appliedIndex(1);

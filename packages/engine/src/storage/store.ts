@@ -5,6 +5,7 @@ import { SqlError } from "#base/errors.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { RangeId, Span } from "#base/ids.ts";
 import { wholeSpan } from "#base/keys.ts";
+import type { PackedTables } from "#base/storage-format.ts";
 import type { Clock, Disk, Runtime } from "#runtime/ports.ts";
 import { BlockScans } from "./block-scan.ts";
 import { Changes } from "./changes.ts";
@@ -173,7 +174,7 @@ export class Store {
     options: StoreOptions = {},
   ): Promise<Store> {
     const backend = new PackedStore(tables, Math.ceil((options.runWritesMin ?? runWritesMin) / 8));
-    if (options.writesPacks === true) backend.startPacking();
+    backend.packIn(options.packedTables ?? "none");
     await finishInstallations(runtime, backend);
     const store = new Store(runtime, disk, backend, options);
     await store.#intents.load(wholeSpan);
@@ -447,9 +448,9 @@ export class Store {
     });
   }
 
-  /** The cluster's version allows packs from now on. */
-  startPacking(): void {
-    this.#backend.startPacking();
+  /** The cluster's version allows packs there from now on. */
+  packIn(tables: PackedTables): void {
+    this.#backend.packIn(tables);
   }
 
   get clock(): Clock {

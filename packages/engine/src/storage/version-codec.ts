@@ -34,7 +34,7 @@ export function cutBound(bound: Uint8Array): Uint8Array {
   return bound.length > boundBytesMax ? bound.subarray(0, boundBytesMax) : bound;
 }
 
-const tombstoneFlag = 1;
+export const tombstoneFlag = 1;
 const checksumFlags = 0xa4;
 const checksumBytes = 4;
 const groupBytes = 8;
@@ -124,9 +124,10 @@ export class RowEnds {
     this.#putTag(view, at + timestampBytes);
   }
 
-  /** Returns where the row ends. `view` is of all of `bytes`, which has at least a tag's length before `at`. */
+  /** Returns where the row ends. `sourceView` is of the writes' source, and `view` of all of `bytes`, which has at least a tag's length before `at`. */
   put(
     writes: WriteRun,
+    sourceView: DataView<ArrayBufferLike>,
     index: number,
     bytes: Uint8Array,
     view: DataView<ArrayBufferLike>,
@@ -137,7 +138,10 @@ export class RowEnds {
     const valueEnd = valueStart + writes.valueLength(index);
     let end = at;
     bytes[end++] = checksumFlags | (valueStart === 0 ? tombstoneFlag : 0);
-    for (let byte = valueStart; byte < valueEnd; byte++) bytes[end++] = source[byte] ?? 0;
+    let byte = valueStart;
+    for (; byte + 4 <= valueEnd; byte += 4, end += 4)
+      view.setInt32(end, sourceView.getInt32(byte, true), true);
+    for (; byte < valueEnd; byte++) bytes[end++] = source[byte] ?? 0;
     const keyStart = writes.keyStart(index);
     const seed = seedOf(source, this.#high, keyStart, keyStart + writes.keyLength(index));
     view.setInt32(end, this.#sum(view, at, end, seed), true);
@@ -391,7 +395,7 @@ export function groupedLength(keyBytes: number): number {
 /** The grouped form of the key, with room for the timestamp left behind it when asked for. */
 export function groupKey(key: Uint8Array, bytesAfter = 0): Buffer {
   assert(key.length <= boundBytesMax, "key of % bytes is longer than %", key.length, keyBytesMax);
-  const grouped = Buffer.alloc(groupedLength(key.length) + bytesAfter);
+  const grouped = Buffer.allocUnsafe(groupedLength(key.length) + bytesAfter).fill(0);
   let to = 0;
   for (let from = 0; ; from += groupBytes) {
     const left = key.length - from;

@@ -1,8 +1,9 @@
 // oxlint-disable typescript/no-non-null-assertion -- every index is in bounds, and these loops see each row of a load
-import { ByteReader } from "#base/byte-reader.ts";
+import { ByteReader, MalformedBytes } from "#base/byte-reader.ts";
 import { keyAfter } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { keyBytesMax } from "#base/keys.ts";
+import { viewOf } from "#base/xxh32.ts";
 import type { KeyWrite } from "./write-batch.ts";
 
 /** Numbers kept of each write: where its key begins and ends, and where its value begins (0 for a removal) and ends. */
@@ -44,24 +45,24 @@ export class WriteRun {
   static read(bytes: Uint8Array, count: number, lengthMax = valueBytesMax): WriteRun | undefined {
     if (count === 0 || count > bytes.length) return undefined;
     const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-    const reader = new ByteReader(buffer);
-    const places = new Uint32Array(count * placesEach);
-    for (let at = 0; at < places.length; at += placesEach) {
-      const keyLength = reader.varint();
-      places[at] = reader.offset;
-      reader.skip(keyLength);
-      places[at + 1] = reader.offset;
-      const length = reader.varint();
-      if (length > lengthMax || keyLength === 0 || keyLength > keyBytesMax) return undefined;
-      if (length > 0) {
-        places[at + 2] = reader.offset;
-        reader.skip(length - 1);
-      }
-      places[at + 3] = reader.offset;
-      if (at > 0 && !isAscending(buffer, places, at)) return undefined;
-    }
-    reader.expectEnd();
+    const places = newPlaces(count);
+    if (!findPlaces(buffer, places, lengthMax) || !areAscending(buffer, places)) return undefined;
     return new WriteRun(buffer, places, 0);
+  }
+
+  /** A copy of runs that follow each other in key order. */
+  static join(runs: readonly WriteRun[]): WriteRun {
+    const places = newPlaces(runs.reduce((sum, { count }) => sum + count, 0));
+    let [at, offset] = [0, 0];
+    for (const run of runs) {
+      const shift = offset - run.#start;
+      const own = run.#places;
+      for (let from = 0; from < own.length; from++) {
+        places[at++] = own[from] === 0 ? 0 : own[from]! + shift;
+      }
+      offset += run.encodedBytes;
+    }
+    return new WriteRun(Buffer.concat(runs.map(({ encoded }) => encoded)), places, 0);
   }
 
   /** As `read` takes them. */
@@ -201,16 +202,54 @@ export function nameAfter(name: string): string {
   return `${name}\0`;
 }
 
-/** Whether the key at this place is above the one before it. */
-function isAscending(bytes: Buffer, places: Uint32Array, at: number): boolean {
-  const start = places[at]!;
-  const length = places[at + 1]! - start;
-  const startBefore = places[at - placesEach]!;
-  const lengthBefore = places[at - placesEach + 1]! - startBefore;
-  const shared = Math.min(length, lengthBefore);
-  for (let next = 0; next < shared; next++) {
-    const difference = bytes[start + next]! - bytes[startBefore + next]!;
-    if (difference !== 0) return difference > 0;
+/** An array with memory of its own takes as long to make as to fill with a hundred writes. Its numbers are not set. */
+function newPlaces(count: number): Uint32Array {
+  const { buffer, byteOffset } = Buffer.allocUnsafe(
+    count * placesEach * Uint32Array.BYTES_PER_ELEMENT,
+  );
+  return new Uint32Array(buffer, byteOffset, count * placesEach);
+}
+
+/** False if a key or a value has no place in a run. */
+function findPlaces(bytes: Buffer, places: Uint32Array, lengthMax: number): boolean {
+  let next = 0;
+  for (let at = 0; at < places.length; at += 2) {
+    let length = bytes[next++] ?? 0x80;
+    if (length >= 0x80) {
+      const reader = new ByteReader(bytes, next - 1);
+      length = reader.varint();
+      next = reader.offset;
+    }
+    const isKey = at % placesEach === 0;
+    if (isKey ? length === 0 || length > keyBytesMax : length > lengthMax) return false;
+    places[at] = length === 0 ? 0 : next;
+    next += isKey || length === 0 ? length : length - 1;
+    places[at + 1] = next;
   }
-  return length > lengthBefore;
+  if (next !== bytes.length) throw new MalformedBytes("writes do not end with their bytes");
+  return true;
+}
+
+/** Neighbours begin alike, so they are compared four bytes at a time. */
+function areAscending(bytes: Buffer, places: Uint32Array): boolean {
+  const view = viewOf(bytes.buffer);
+  const { byteOffset } = bytes;
+  for (let at = placesEach; at < places.length; at += placesEach) {
+    const start = byteOffset + places[at]!;
+    const length = places[at + 1]! - places[at]!;
+    const startBefore = byteOffset + places[at - placesEach]!;
+    const lengthBefore = places[at - placesEach + 1]! - places[at - placesEach]!;
+    const shared = Math.min(length, lengthBefore);
+    let next = 0;
+    while (next + 4 <= shared && view.getInt32(start + next) === view.getInt32(startBefore + next))
+      next += 4;
+    while (next < shared && view.getUint8(start + next) === view.getUint8(startBefore + next))
+      next++;
+    const isAbove =
+      next < shared
+        ? view.getUint8(start + next) > view.getUint8(startBefore + next)
+        : length > lengthBefore;
+    if (!isAbove) return false;
+  }
+  return true;
 }

@@ -1,5 +1,5 @@
 import {
-  hasPacksAt,
+  packedTablesAt,
   ownVersions,
   storageFormatAt,
   type ServedVersions,
@@ -330,7 +330,7 @@ export class SimCluster {
     const store = await Store.open(runtime, disk, backend, {
       knobs,
       format: storageFormatAt(state.clusterVersion),
-      writesPacks: hasPacksAt(state.clusterVersion),
+      packedTables: packedTablesAt(state.clusterVersion),
       log,
       // So few that some are in the table only.
       intentBytesMax: 1_000,

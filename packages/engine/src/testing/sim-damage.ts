@@ -52,7 +52,7 @@ export class SimDamage {
   #strike(): void {
     const random = this.#random;
     const { tables } = this.#cluster.node(this.#nodeId).tables;
-    const table = random.pick(["newest", "newest", "pack", "history"] as const);
+    const table = random.pick(["newest", "newest", "pack", "history", "replaced"] as const);
     const rows = [...tables[table].entries()];
     if (rows.length === 0) return;
     const [name, row] = random.pick(rows);
@@ -61,7 +61,8 @@ export class SimDamage {
     changed[at] = (changed[at] ?? 0) ^ (1 << random.integer(8));
     // A row of the first format has no checksum to tell.
     const key = Buffer.from(name, "latin1");
-    if (table !== "pack" && damagedKey(table, key, changed) === undefined) return;
+    const isOfVersions = table === "newest" || table === "history";
+    if (isOfVersions && damagedKey(table, key, changed) === undefined) return;
     tables[table].set(name, changed);
     this.#trace.add(this.#cluster.time.nowMs, `a bit of ${table} changes on ${this.#nodeId}`);
   }
