@@ -23,6 +23,7 @@ export function rollBackTo(state: SessionState, savepoint: Savepoint): void {
   const transaction = state.requireTransaction();
   transaction.kv.rollbackTo(savepoint.kv);
   transaction.catalog.rollbackTo(savepoint.catalog);
+  state.sequences.afterRollback({ transaction: transaction.kv, catalog: transaction.catalog });
   state.settings.rollbackTo(savepoint.settings);
   transaction.isReadOnly = savepoint.isReadOnly;
   transaction.stagedRows = savepoint.stagedRows;

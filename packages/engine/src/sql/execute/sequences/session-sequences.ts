@@ -1,5 +1,5 @@
 import { SqlError } from "#base/errors.ts";
-import type { SequenceDescriptor } from "#catalog/sequence.ts";
+import { countsAlike, type SequenceDescriptor } from "#catalog/sequence.ts";
 import type { TransactionCatalog } from "#catalog/transaction-catalog.ts";
 import type { KvTransaction } from "#kv/api.ts";
 import {
@@ -32,6 +32,11 @@ interface Kept {
   readonly lastBefore: bigint | undefined;
 }
 
+interface OwnState {
+  readonly sequence: SequenceDescriptor;
+  readonly bytes: Uint8Array;
+}
+
 /** The transaction in which a statement asks for numbers. */
 export interface SequenceUser {
   readonly transaction: KvTransaction;
@@ -53,6 +58,9 @@ export class SessionSequences {
   #lastIdBefore: number | undefined;
   /** By sequence, what earlier attempts of the present statement were given, and how much of it this one has had. */
   readonly #kept = new Map<number, Kept>();
+
+  /** How far each transaction has come with sequences of its own, under each of the rules that they have had there. */
+  readonly #ownStates = new WeakMap<KvTransaction, OwnState[]>();
 
   constructor(blocks: SequenceBlocks) {
     this.#blocks = blocks;
@@ -142,8 +150,8 @@ export class SessionSequences {
         const current = (await user.catalog.reload()).findSequenceById(sequence.id) ?? sequence;
         user.catalog.putSequence({ ...current, restarts: current.restarts + 1 });
       }
-      const state = { last: value, isCalled, nodes: [] };
-      user.transaction.put(stateKey(sequence.id), encodeState(state));
+      const present = user.catalog.snapshot.findSequenceById(sequence.id) ?? sequence;
+      this.#putOwn(present, { last: value, isCalled, nodes: [] }, user);
     } else {
       await this.#blocks.set(sequence, value, isCalled);
     }
@@ -203,11 +211,35 @@ export class SessionSequences {
     await this.takeOver(sequence, user);
     const before = await readOwn(sequence, user);
     const { block, state } = takeBlock(sequence, before, 1, 0);
-    user.transaction.put(stateKey(sequence.id), encodeState({ ...state, nodes: before.nodes }));
+    this.#putOwn(sequence, { ...state, nodes: before.nodes }, user);
     // Its numbers go back with the transaction, so only what currval said is kept.
     this.#keptOf(sequence);
     this.#remember(sequence, block.first);
     return block.first;
+  }
+
+  #putOwn(sequence: SequenceDescriptor, state: SequenceState, { transaction }: SequenceUser): void {
+    const own = { sequence, bytes: encodeState(state) };
+    transaction.put(stateKey(sequence.id), own.bytes);
+    const others = (this.#ownStates.get(transaction) ?? []).filter(
+      (other) => other.sequence.id !== sequence.id || !countsAlike(other.sequence, sequence),
+    );
+    this.#ownStates.set(transaction, [...others, own]);
+  }
+
+  /** Call it after a rollback to a savepoint. That takes back restarts and rules, but no numbers. */
+  afterRollback({ transaction, catalog }: SequenceUser): void {
+    const states = this.#ownStates.get(transaction);
+    if (states === undefined) return;
+    const left: OwnState[] = [];
+    for (const own of states) {
+      const present = catalog.snapshot.findSequenceById(own.sequence.id);
+      if (present === undefined || present.restarts < own.sequence.restarts) continue;
+      left.push(own);
+      if (!countsAlike(present, own.sequence) || !catalog.hasRenumbered(present)) continue;
+      transaction.put(stateKey(present.id), own.bytes);
+    }
+    this.#ownStates.set(transaction, left);
   }
 
   #keptOf({ id }: SequenceDescriptor): Kept {
