@@ -8,26 +8,25 @@ import { batchesOf } from "./operator.ts";
 import type { Batch, Operator } from "./operator.ts";
 import type { RowHash } from "./row-hash.ts";
 import { SeenRows } from "./set-operators.ts";
+import { KeptBatches } from "./spill/kept-batches.ts";
 
 /** The rows of a WITH query while its statement runs. They are read as far as needed, and kept. */
 export class CteRows {
   readonly #source: AsyncIterator<Batch>;
-  readonly #memory: KeptBytes;
-  readonly #batches: Batch[] = [];
+  readonly #batches: KeptBatches;
   #isDone = false;
   #reading: Promise<void> | undefined;
 
   constructor(operator: Operator, frame: Frame) {
     this.#source = operator.run(frame)[Symbol.asyncIterator]();
-    this.#memory = new KeptBytes(frame.run);
+    this.#batches = new KeptBatches(frame.run);
   }
 
   async *read(): AsyncGenerator<Batch> {
     for (let at = 0; ; at++) {
-      while (at >= this.#batches.length && !this.#isDone) await this.#readOne();
-      const batch = this.#batches[at];
-      if (batch === undefined) return;
-      yield batch;
+      while (at >= this.#batches.count && !this.#isDone) await this.#readOne();
+      if (at >= this.#batches.count) return;
+      yield this.#batches.at(at);
     }
   }
 
@@ -37,8 +36,11 @@ export class CteRows {
   }
 
   async close(): Promise<void> {
-    await this.#source.return?.();
-    this.#memory.release();
+    try {
+      await this.#source.return?.();
+    } finally {
+      await this.#batches.close();
+    }
   }
 
   async #readOne(): Promise<void> {
@@ -48,13 +50,10 @@ export class CteRows {
 
   async #advance(): Promise<void> {
     const step = await this.#source.next();
+    if (step.done === true) this.#isDone = true;
+    const spilling = step.done === true ? undefined : this.#batches.add(step.value);
+    if (spilling !== undefined) await spilling;
     this.#reading = undefined;
-    if (step.done === true) {
-      this.#isDone = true;
-      return;
-    }
-    for (const row of step.value) this.#memory.grow(rowBytes(row));
-    this.#batches.push(step.value);
   }
 }
 

@@ -451,3 +451,33 @@ test("of very many rows that refer to a missing parent, the last one left is an 
   await query("ROLLBACK TO s; DELETE FROM c WHERE id = 100019");
   expect(await query("SET CONSTRAINTS ALL IMMEDIATE")).toBe("SET CONSTRAINTS");
 });
+
+test("a cascade changes more rows than memory holds, each once, though keys take each other's place", async () => {
+  const { query, isClean } = await open(61, {}, 1);
+  await query("CREATE TABLE parents (id int PRIMARY KEY DEFERRABLE, code int UNIQUE)");
+  await query(
+    "CREATE TABLE children (id int PRIMARY KEY, code int REFERENCES parents (code) ON UPDATE CASCADE, note text)",
+  );
+  await query("INSERT INTO parents VALUES (1, 2), (2, 1)");
+  const rows = "SELECT g, 1 + g % 2, repeat('x', 200) FROM generate_series(1, 12000) g";
+  expect(await query(`INSERT INTO children ${rows}`)).toBe("INSERT 0 12000");
+  expect(await query("UPDATE parents SET code = code + 1")).toBe("UPDATE 2");
+  expect(await query("SELECT count(*) FROM children WHERE code = 2 + id % 2")).toContain(
+    "\n12000\n",
+  );
+  expect(await isClean()).toBe(true);
+});
+
+test("of more deferred checks than memory holds, those that fail at first still count", async () => {
+  const { query } = await open(62, {}, 1);
+  await query("CREATE TABLE parents (id int PRIMARY KEY)");
+  await query("CREATE TABLE children (parent int REFERENCES parents INITIALLY DEFERRED)");
+  await query("INSERT INTO parents SELECT generate_series(1, 11999)");
+  const load = "BEGIN; INSERT INTO children SELECT generate_series(1, 12000)";
+  expect(await query(load)).toContain("INSERT 0 12000");
+  expect(await query("COMMIT")).toContain("Key (parent)=(12000) is not present");
+  await query(`${load}; INSERT INTO parents VALUES (12000); DELETE FROM parents WHERE id = 7000`);
+  expect(await query("COMMIT")).toContain("Key (id)=(7000) is still referenced");
+  await query(`${load}; INSERT INTO parents VALUES (12000)`);
+  expect(await query("COMMIT")).toBe("COMMIT");
+});

@@ -142,3 +142,15 @@ test.for([
   const rows = await rowsOf(session, `SELECT count(*) FROM (${notes}) s WHERE ${condition}`);
   expect(rows).toEqual([["100"]]);
 });
+
+test("the rows of a WITH query wait on disk for readers at different places", async () => {
+  const { session, files, spill } = await openSpillingSession();
+  const text = `WITH w AS MATERIALIZED (SELECT g, note, j FROM (${values}) v), first AS MATERIALIZED (SELECT g FROM w LIMIT 3)
+    SELECT g, note, j FROM w WHERE g % 5000 = 0 OR g = (SELECT max(g) FROM first) UNION ALL SELECT count(*), max(note), NULL FROM w`;
+  const ample = await openSpillingSession({ queryMemoryBytesMax: 2 ** 30 });
+  expect(await rowsOf(session, text)).toEqual(await rowsOf(ample.session, text));
+  const counted = `WITH RECURSIVE n(g, note) AS (SELECT 1, '' UNION ALL SELECT g + 1, repeat('x', 2000) FROM n WHERE g < 3000)
+    SELECT sum(g), sum(length(note)) FROM (TABLE n UNION ALL TABLE n) twice`;
+  expect(await rowsOf(session, counted)).toEqual([["9003000", "11996000"]]);
+  expect([files(), spill.bytes]).toEqual([[], 0]);
+});

@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import { indexSpan } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
 import type { KeyValue } from "#kv/api.ts";
@@ -5,6 +6,7 @@ import type { Datum } from "#sql/types/datum.ts";
 import { KeptBytes } from "#sql/execute/kept-bytes.ts";
 import { rowBytes } from "#sql/execute/memory-account.ts";
 import { tableCodec } from "#sql/execute/row-codec.ts";
+import { KeptBatches } from "#sql/execute/spill/kept-batches.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { rowTicks } from "#sql/execute/ticks.ts";
 import type { ParentEvent } from "./key-changes.ts";
@@ -18,7 +20,7 @@ export interface ReferringRow {
 
 /** Keys whose rows are searched for at the same time. */
 const searchesAtOnce = 16;
-/** Rows that an action changes at a time, if it can do them in pieces. */
+/** Rows that an action changes at a time. */
 const pieceRows = 1_000;
 
 /** Where rows may be that refer to one of the events' keys, or to any if there is no event. */
@@ -30,12 +32,10 @@ interface Place {
 interface SearchOptions {
   /** The search may end at the first event that has any row. */
   readonly onlyOne?: boolean;
-  /** The caller may change the rows of one piece before it asks for the next. Otherwise there is one piece. */
-  readonly inPieces?: boolean;
 }
 
 /**
- * The rows that refer to lost keys, in the order of their events. No piece is empty.
+ * The rows that refer to lost keys, in the order of their events. No piece is empty. The caller may change the rows of one piece before it asks for the next.
  *
  * An index on the constraint's columns leads to them; without one, all rows of the child are read, and others that want
  * to change any of them wait. The commit fails at every isolation level if the spans that were searched have changed by
@@ -45,7 +45,7 @@ export async function* referringRows(
   run: StatementRun,
   reference: Reference,
   events: readonly ParentEvent[],
-  { onlyOne = false, inPieces = false }: SearchOptions,
+  { onlyOne = false }: SearchOptions = {},
 ): AsyncGenerator<readonly ReferringRow[]> {
   const { child, childIndex } = reference;
   const byKey = new Map<string, ParentEvent>();
@@ -61,6 +61,7 @@ export async function* referringRows(
   const search = { run, reference, byKey, rowsMax: onlyOne && isExact ? 1 : 1_024 };
   const memory = new KeptBytes(run);
   let found: ReferringRow[] = [];
+  let hasYielded = false;
   for (const places of placesOf(run, reference, [...byKey.values()])) {
     for (let chunk of await Promise.all(places.map((place) => searchChunk(search, place)))) {
       const { span } = chunk.place;
@@ -69,8 +70,9 @@ export async function* referringRows(
           memory.grow(rowBytes(one.row));
           found.push(one);
         }
-        if (inPieces && found.length >= pieceRows) {
+        if (found.length >= pieceRows) {
           yield found;
+          hasYielded = true;
           found = [];
           memory.release();
         }
@@ -81,7 +83,7 @@ export async function* referringRows(
       }
       if (!isWhole) run.transaction.watch(span);
     }
-    if (onlyOne && found.length > 0) break;
+    if (onlyOne && (hasYielded || found.length > 0)) break;
     const pause = run.pacer.pace();
     if (pause !== undefined) await pause;
   }
@@ -89,6 +91,32 @@ export async function* referringRows(
     run.transaction.watch(indexSpan(child.id, (childIndex?.codec.index ?? child.primaryIndex).id));
   if (found.length > 0) yield found;
   memory.release();
+}
+
+/** As `referringRows`, for a caller whose changes could be found again: all rows are found before it gets the first piece. */
+export async function* allReferringRows(
+  run: StatementRun,
+  reference: Reference,
+  events: readonly ParentEvent[],
+): AsyncGenerator<readonly ReferringRow[]> {
+  const kept = new KeptBatches(run);
+  const places = new Map(events.map((event, place) => [event, place]));
+  try {
+    let count = 0;
+    for await (const found of referringRows(run, reference, events)) {
+      run.rowLimits.checkFound((count += found.length));
+      await kept.add(found.map(({ row, event }) => [...row, places.get(event) ?? 0]));
+    }
+    for (let at = 0; at < kept.count; at++) {
+      yield (await kept.at(at)).map((row) => {
+        const event = events[Number(row.at(-1))];
+        assert(event !== undefined, "a row has lost its event");
+        return { row: row.slice(0, -1), event };
+      });
+    }
+  } finally {
+    await kept.close();
+  }
 }
 
 /** Of these names of the parent's keys, those that some row of the child refers to. It reads all rows, and relies on none. */

@@ -1,4 +1,4 @@
-import type { SqlError } from "#base/errors.ts";
+import { isSqlError, type SqlError } from "#base/errors.ts";
 import type {
   ForeignKeyAction,
   ForeignKeyDescriptor,
@@ -8,7 +8,7 @@ import { tableCodec } from "#sql/execute/row-codec.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { rowTicks } from "#sql/execute/ticks.ts";
 import { deleteReferring, updateReferring } from "./child-actions.ts";
-import { findStillReferred, referringRows } from "./child-search.ts";
+import { allReferringRows, findStillReferred, referringRows } from "./child-search.ts";
 import { requireDistinct } from "./distinct-keys.ts";
 import {
   eventBytes,
@@ -17,7 +17,6 @@ import {
   type KeyEvent,
   type ParentEvent,
   type ReferenceEvent,
-  type UniqueEvent,
 } from "./key-changes.ts";
 import { cannotActYet, missingParent, mixedNulls, stillReferenced } from "./key-violation.ts";
 import { findMissing, keepParentsNow } from "./parent-search.ts";
@@ -34,6 +33,9 @@ import type { Reference } from "./reference.ts";
  * finds what the earlier one has written. The descriptors of both tables are watched, too, because a new version may keep
  * its rows elsewhere or have other foreign keys.
  */
+
+/** Of a statement's memory. Further checks are put off only if they fail now. */
+const putOffShare = 1 / 4;
 
 /** The commit will find out whether a key that was inserted exists. Until then nobody knows which error comes first. */
 export class UncheckedKeys extends Error {
@@ -86,24 +88,41 @@ async function enforceWaves(
 ): Promise<void> {
   const putOff: KeyEvent[] = [];
   for (let wave = first; wave.length > 0;) {
-    const putOffBefore = putOff.length;
-    const open: ReferenceEvent[] = [];
-    const repeatable: UniqueEvent[] = [];
-    for (const event of wave) {
-      if (!isDue && isPutOff(run, event)) putOff.push(event);
-      else if (event.kind === "unique") repeatable.push(event);
-      else open.push(event);
-    }
-    if (repeatable.length > 0) await requireDistinct(run, repeatable);
-    // The rows are locked by now. Whoever had referred to them before has committed, perhaps after the snapshot.
-    if (run.locksWrites && open.some(({ kind }) => kind === "parent")) {
-      run.transaction.beginStatement();
-    }
-    await enforceWave(run, open);
+    const now: KeyEvent[] = [];
+    const later: KeyEvent[] = [];
+    for (const event of wave) (!isDue && isPutOff(run, event) ? later : now).push(event);
+    await enforceEvents(run, now);
+    const isCrowded =
+      (putOff.length + later.length) * eventBytes > run.memory.bytesMax * putOffShare;
+    const kept = isCrowded && (await holdAlready(run, later)) ? [] : later;
+    for (const event of kept) putOff.push(event);
     wave = (await run.keyChanges?.take(run.pacer)) ?? [];
-    run.memory.grow((putOff.length - putOffBefore) * eventBytes);
+    run.memory.grow(kept.length * eventBytes);
   }
   run.deferredKeys.putOff(putOff);
+}
+
+async function enforceEvents(run: StatementRun, events: readonly KeyEvent[]): Promise<void> {
+  const repeatable = events.filter((event) => event.kind === "unique");
+  const open = events.filter((event) => event.kind !== "unique");
+  if (repeatable.length > 0) await requireDistinct(run, repeatable);
+  // The rows are locked by now. Whoever had referred to them before has committed, perhaps after the snapshot.
+  if (run.locksWrites && open.some(({ kind }) => kind === "parent")) {
+    run.transaction.beginStatement();
+  }
+  await enforceWave(run, open);
+}
+
+/** Checks that pass now need not wait for the commit: whatever could make them fail later is an event of its own. */
+async function holdAlready(run: StatementRun, events: readonly KeyEvent[]): Promise<boolean> {
+  try {
+    await enforceEvents(run, events);
+    return true;
+  } catch (error) {
+    const condition = isSqlError(error) ? error.condition : undefined;
+    if (condition === "foreign_key_violation" || condition === "unique_violation") return false;
+    throw error;
+  }
 }
 
 function actionOf({ reference, after }: ParentEvent): ForeignKeyAction {
@@ -241,8 +260,8 @@ async function enforceGroup(
     const isDelete = action === "cascade" && sample.after === undefined;
     let count = 0;
     // A row with another key could be found again, by that one.
-    const inPieces = isDelete || action === "setNull";
-    for await (const found of referringRows(run, reference, parents, { inPieces })) {
+    const search = isDelete || action === "setNull" ? referringRows : allReferringRows;
+    for await (const found of search(run, reference, parents)) {
       run.rowLimits.checkFound((count += found.length));
       const [first] = found;
       // The job may still fail, and could not take back what the action has done.
