@@ -19,7 +19,7 @@ again and again, and kills the job's node (SIGKILL) a little later each time.
   --seconds N    how long they write alone first (default 10)
   --kills N      (default 5)
   --type         gives the key another type instead, which writes all rows anew
-  --block        makes the change in a transaction block, and so without a job
+  --block        makes the change in a transaction block
   --enforce      exit 1 also when the index is slower than 50000 rows/s, or the p99 of writes more than doubles
 
 Exit code 1: a write failed beside the index, or rows differ.

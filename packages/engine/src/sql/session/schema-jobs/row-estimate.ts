@@ -4,6 +4,7 @@ import { indexSpan } from "#base/keys.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import { isOfRows } from "#catalog/statistics.ts";
 import type { JobRun } from "#jobs/job-run.ts";
+import { countKeys } from "#sql/execute/count-keys.ts";
 import type { BackgroundWork, SchemaTarget } from "./background-work.ts";
 
 /** To count so many rows takes less than a tenth of a second. */
@@ -21,7 +22,7 @@ export async function estimateRows(work: BackgroundWork, job: JobRun): Promise<v
 
 /**
  * A small table is counted, because its range holds other things, too, and learns of new rows late. For a larger one, the first
- * figure counts that the count does not prove wrong. Undefined: there is none.
+ * figure counts that the count does not prove wrong. Right after a load there is none, and all rows are counted.
  */
 export async function expectedRows(
   work: BackgroundWork,
@@ -34,7 +35,7 @@ export async function expectedRows(
     if (analysed !== undefined && analysed >= uncountedRowsMin) return analysed;
     const { rows, areAll } = await countRows(work, table);
     const figures = areAll ? [rows] : [analysed, await rangeRows(work, table)];
-    return figures.find((one) => one !== undefined && one >= rows);
+    return figures.find((one) => one !== undefined && one >= rows) ?? (await countAll(work, table));
   } catch (error) {
     // The job can do without.
     if (!isSqlError(error)) throw error;
@@ -57,6 +58,18 @@ async function countRows(
       await work.pacer.pace();
     }
     return { rows, areAll: rest === undefined };
+  } finally {
+    transaction.rollback();
+  }
+}
+
+async function countAll(
+  work: BackgroundWork,
+  { id, primaryIndex }: TableDescriptor,
+): Promise<number> {
+  const { transaction } = work.begin({ readOnly: true });
+  try {
+    return await countKeys(transaction, indexSpan(id, primaryIndex.id), work.pacer);
   } finally {
     transaction.rollback();
   }

@@ -168,3 +168,10 @@ test("releases of before are left no such job", async () => {
   expect(await migrate(conversion)).toBe("ALTER TABLE");
   expect(await jobs()).toEqual([]);
 });
+
+test("right after a load, which no range has counted yet, the job counts the rows itself", async () => {
+  const { run, jobs, sendPaused } = await open();
+  await run("CREATE TABLE loaded AS SELECT generate_series(1, 70000) id");
+  await sendPaused("BEGIN; ALTER TABLE loaded ALTER id SET NOT NULL");
+  expect(await jobs()).toEqual([expect.stringMatching(/paused \| \d+ \| 70000$/)]);
+});

@@ -67,6 +67,8 @@ export class TransactionJob implements PassProgress {
   /** By the passes over large tables. */
   #rowsRead = 0;
   #rowsHeld = 0;
+  /** As the last pass has found them. */
+  readonly #rowsByTable = new Map<number, number>();
 
   constructor(state: SessionState, transaction: SqlTransaction) {
     this.#state = state;
@@ -102,6 +104,7 @@ export class TransactionJob implements PassProgress {
       if (isShared && rowsSeen > schemaChangeJobRows) {
         if (wasSmall) await this.#list(committed, rowsBefore);
         this.#rowsRead = rowsBefore + rowsSeen;
+        this.#rowsByTable.set(table.id, rowsSeen);
         this.#report();
       }
       await this.pause(pacer);
@@ -149,9 +152,16 @@ export class TransactionJob implements PassProgress {
       run.signal.addEventListener("abort", () => this.#stopped(), { once: true });
     }
     run.describe(description);
-    const work = new BackgroundWork(engine, { record: run.record, signal: this.#state.signal });
+    run.expects(
+      rowsBefore + (this.#rowsByTable.get(table.id) ?? (await this.#estimate(table, run))),
+    );
+  }
+
+  async #estimate({ id }: TableDescriptor, { record }: JobRun): Promise<number> {
+    const { engine, signal } = this.#state;
+    const work = new BackgroundWork(engine, { record, signal });
     try {
-      run.expects(rowsBefore + ((await expectedRows(work, table.id)) ?? 0));
+      return (await expectedRows(work, id)) ?? 0;
     } finally {
       await work.close();
     }
