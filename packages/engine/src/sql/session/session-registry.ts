@@ -4,6 +4,7 @@ import type { SessionActivity, StopRequest } from "#sql/execute/session-view.ts"
 import { reportSession, type SessionReport } from "./session-report.ts";
 import type { Timeline } from "./timeline.ts";
 import type { SqlSession } from "./session.ts";
+import { Terminated } from "./terminated.ts";
 
 /** The open sessions of this node, for pg_stat_activity and for cancelling by process number. */
 export class SessionRegistry {
@@ -62,10 +63,7 @@ export class SessionRegistry {
       session.cancel(new SqlError("query_canceled", "canceling statement due to user request"));
       return true;
     }
-    const reason = new SqlError(
-      "admin_shutdown",
-      "terminating connection due to administrator command",
-    );
+    const reason = new Terminated();
     session.cancel(reason);
     session.state.options.terminate?.(reason);
     return true;

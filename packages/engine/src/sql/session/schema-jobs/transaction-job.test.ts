@@ -42,8 +42,14 @@ async function open(knobs: Partial<KnobValues> = {}) {
       await this.pause(attended.run.record.id);
       return attended;
     });
+    const begin = vi.spyOn(JobRunner.prototype, "begin");
+    begin.mockImplementationOnce(async function (this: JobRunner, id) {
+      await this.pause(id);
+    });
     void migrator(text).then((given) => (answer = given));
     await time.runFor(3_000);
+    begin.mockRestore();
+    attend.mockRestore();
     return () => answer;
   };
   return { ...opened, migrate, jobs, sendPaused };
@@ -109,6 +115,21 @@ test.each(["BEGIN; CREATE INDEX ON t (u)", conversion])("CANCEL JOB ends %s", as
   expect(await jobs()).toEqual([expect.stringContaining("| cancelled |")]);
   expect(await run(converted)).toContain("\n0\n");
 });
+
+test.each(["CREATE INDEX ON t (u)", conversion])(
+  "who ends the session of %s ends its job",
+  async (text) => {
+    const { time, connect, jobs, sendPaused, run } = await open();
+    const answer = await sendPaused(text);
+    const end =
+      "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE query ~ '^(CREATE|ALTER)' AND state = 'active'";
+    expect(await time.run((await connect(3))(end))).toContain("\nt\n");
+    await time.runFor(20_000);
+    expect(answer()).toContain("57P01");
+    expect(await jobs()).toEqual([expect.stringMatching(/\| (cancelled|failed) \|/)]);
+    expect(await run(converted)).toContain("\n0\n");
+  },
+);
 
 test("the job of a block fails with its node, also while it is paused", async () => {
   const { cluster, time, run, sendPaused } = await open();

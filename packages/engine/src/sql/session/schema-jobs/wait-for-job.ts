@@ -1,6 +1,7 @@
 import { isSqlError, SqlError } from "#base/errors.ts";
 import { errorOf } from "#jobs/job-record.ts";
 import type { SessionState } from "#sql/session/session-state.ts";
+import { Terminated } from "#sql/session/terminated.ts";
 
 /** How long a statement that has failed waits for its job's record to say so. That happens anyway. */
 export const undoneMsMax = 10_000;
@@ -25,6 +26,9 @@ export async function waitForJob({ engine, signal }: SessionState, id: number): 
   }
 }
 
+/** Who ends a session means its work, too. A node that stops leaves that to the others. */
 export function isShutdown(reason: unknown): boolean {
-  return isSqlError(reason) && reason.condition === "admin_shutdown";
+  return (
+    isSqlError(reason) && reason.condition === "admin_shutdown" && !(reason instanceof Terminated)
+  );
 }
