@@ -35,6 +35,8 @@ export interface RunChanges {
 
 /** A row is read to find one of its intents, and written again when one of them goes. */
 const rowBytesMax = 7_000;
+/** More than one command resolves. */
+const decodedMax = 128;
 
 export function intentOf({ writes, timestamp, transaction }: IntentRun, index: number): Intent {
   return { key: writes.keyAt(index), value: writes.valueAt(index), timestamp, transaction };
@@ -85,6 +87,8 @@ export class IntentRuns {
   #changes = new OrderedMap<RunChange>();
   /** The run that was found last. Keys are mostly asked for in their order. */
   #recent: IntentRun | undefined;
+  /** Rows that were read lately, by their names. To resolve a run is to find it several times. */
+  readonly #decoded = new Map<string, IntentRun>();
   /** No run reaches into these names, as the last search found; without an end, none lies behind them. */
   #gap: { readonly start: string; readonly end: string | undefined } | undefined;
 
@@ -192,6 +196,7 @@ export class IntentRuns {
   /** Call it when rows have gone from the table. */
   forgetRecent(): void {
     this.#recent = undefined;
+    this.#decoded.clear();
   }
 
   /** Puts what lies before and behind [from, to) in the run's place. */
@@ -214,6 +219,7 @@ export class IntentRuns {
 
   #change(change: RunChange, changes: RunChanges): void {
     this.#recent = undefined;
+    this.#decoded.delete(change.name);
     this.#changes.set(change.name, change);
     changes.setRun(change);
   }
@@ -253,7 +259,7 @@ export class IntentRuns {
           if (last >= end) gaveUpAt = last;
           return last < end;
         }
-        found = decodeIntentRun(row);
+        found = this.#decode(last, row);
         return false;
       });
       if (passedOver.length === 0) {
@@ -262,6 +268,15 @@ export class IntentRuns {
     }
     this.#recent = found ?? recent;
     return found;
+  }
+
+  #decode(name: string, row: Uint8Array): IntentRun {
+    let run = this.#decoded.get(name);
+    if (run !== undefined) return run;
+    if (this.#decoded.size >= decodedMax)
+      this.#decoded.delete(this.#decoded.keys().next().value ?? "");
+    this.#decoded.set(name, (run = decodeIntentRun(row)));
+    return run;
   }
 
   /** The last run that begins before the key. */
