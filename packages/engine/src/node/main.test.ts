@@ -117,7 +117,7 @@ test("a node starts on an empty folder, tells its health, stops on SIGTERM and s
     await expect.poll(async () => (await get("/ready")).status, { timeout: 5_000 }).toBe(200);
     expect(await (await get("/live")).text()).toBe("live\n");
     expect(await (await get("/state")).text()).toMatch(
-      /^state=Ready\ndetail=node 1 of cluster .* \(version=1\.4\.0 commit=9a5605c cluster_version=12\)\n$/,
+      /^state=Ready\ndetail=node 1 of cluster .* \(version=1\.4\.0 commit=9a5605c cluster_version=13\)\n$/,
     );
     expect(await (await get("/metrics")).text()).toContain(
       'build_info{version="1.4.0",commit="9a5605c"} 1\n',

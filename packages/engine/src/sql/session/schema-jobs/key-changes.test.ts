@@ -52,7 +52,11 @@ const parents = `CREATE TABLE IF NOT EXISTS parents (id numeric PRIMARY KEY);
 
 test.each(
   sampled([
-    { before: "ALTER TABLE $ DROP CONSTRAINT $_pkey", change: "ADD y serial PRIMARY KEY" },
+    // Without an index the writers would read all rows, and so conflict with each other.
+    {
+      before: "ALTER TABLE $ DROP CONSTRAINT $_pkey; CREATE INDEX ON $ (id)",
+      change: "ADD y serial PRIMARY KEY",
+    },
     { change: "DROP CONSTRAINT $_pkey, ADD y bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY" },
     // The carrier has the name of a present column.
     {
