@@ -1,5 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { compareBytes, keyString } from "#base/bytes.ts";
+import type { Timestamp } from "#base/hlc.ts";
+import { isAbove } from "./deleted-runs.ts";
 import { HistoryLevel, timesByte, type HistoryPackChange } from "./history-level.ts";
 import type { OrderedRange, OrderedReader } from "./ordered-store.ts";
 import { keyOf } from "./pack-directory.ts";
@@ -11,6 +13,8 @@ import {
   lostRows,
   readTimestamp,
   timestampBytes,
+  timestampHigh,
+  timestampLow,
   ungroupKey,
 } from "./version-codec.ts";
 
@@ -70,6 +74,30 @@ export class HistoryPacks {
     }
   }
 
+  /**
+   * The latest version of the key at or below the timestamp that a pack has, as a lent row of `newest`. It is `lostRows` if one
+   * may be lost.
+   */
+  packedRow(key: Uint8Array, timestamp: Timestamp): Buffer | undefined {
+    if (this.#levels.length === 0) return undefined;
+    const name = keyString(key);
+    const limit = { high: timestampHigh(timestamp), low: timestampLow(timestamp) };
+    let latest: PackReader | undefined;
+    let latestIndex = -1;
+    for (const level of this.#levels) {
+      const place = level.directory.from(name);
+      if (place === undefined || name < place.start) continue;
+      const pack = level.packAt(place);
+      if (pack === undefined) return lostRows;
+      if (isAbove(pack, limit) || (latest !== undefined && isAbove(latest, pack))) continue;
+      const index = pack.indexOf(key);
+      if (index === -1) continue;
+      latest = pack;
+      latestIndex = index;
+    }
+    return latest?.rowAt(latestIndex);
+  }
+
   scanSingles(range: OrderedRange, visit: VisitHistory): void {
     this.#tables.scan("history", range, visit);
   }
@@ -106,8 +134,9 @@ export class HistoryPacks {
     const nameIn = (bound: Uint8Array) => keyString(ungroupKey(Buffer.from(bound)));
     const first = range.start.length === 0 ? "" : nameIn(range.start);
     const last = range.end === undefined ? undefined : nameIn(range.end);
+    const named = { start: range.start, end: range.end, first, last };
     return this.#levels
-      .map((level) => new LevelCursor(level, { ...range, first, last }))
+      .map((level) => new LevelCursor(level, named))
       .filter(({ key }) => key !== undefined);
   }
 }

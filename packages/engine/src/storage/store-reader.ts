@@ -442,9 +442,12 @@ export class StoreReader {
   }
 
   #historic(key: Uint8Array, timestamp: Timestamp): StoredVersion | undefined {
-    const start = historyKey(key, timestamp);
-    let found: StoredVersion | undefined;
-    this.#backend.scan("history", { start, end: historyEnd(key) }, (stored, value) => {
+    const { history } = this.#backend;
+    const packed = history.packedRow(key, timestamp);
+    if (packed !== undefined && !isNewestIntact(key, packed)) this.#integrity.refuse(key);
+    let found = packed && decodeNewest(packed);
+    const end = found === undefined ? historyEnd(key) : historyKey(key, found.timestamp);
+    history.scanSingles({ start: historyKey(key, timestamp), end }, (stored, value) => {
       found = this.#decodeHistory(key, historyTimestamp(stored), value);
       return false;
     });
