@@ -11,6 +11,7 @@ import { namedSpan, type NamedSpan } from "./pack-edits.ts";
 import { tableRange } from "./snapshot-chunk.ts";
 import type { PackedStore } from "./packed-store.ts";
 import type { Store } from "./store.ts";
+import type { Stretch } from "./stretches.ts";
 import {
   groupKey,
   historyEnd,
@@ -108,17 +109,23 @@ class Sweep {
       levelCount = history.levels.length;
       return Promise.resolve();
     });
+    const hulls: Stretch[] = [];
     for (let level = 0; level < levelCount; level++) {
       let from: string | undefined = span.start;
       while (from !== undefined && !this.#isCancelled()) {
         const { hull, rest }: PackRemoval = await this.#removeSomePacks(level, span, from);
+        if (hull !== undefined) hulls.push(hull);
         from = rest;
         await this.#store.clock.yield();
-        if (hull === undefined) continue;
-        const start = keyOf(hull.start < span.start ? span.start : hull.start);
-        const end = keyOf(span.end !== undefined && span.end < hull.end ? span.end : hull.end);
-        await this.removeRows(planTombstones, { start, end });
       }
+    }
+    let done = span.start;
+    for (const hull of hulls.sort((one, other) => (one.start < other.start ? -1 : 1))) {
+      const start = hull.start < done ? done : hull.start;
+      const end = span.end !== undefined && span.end < hull.end ? span.end : hull.end;
+      if (start >= end) continue;
+      await this.removeRows(planTombstones, { start: keyOf(start), end: keyOf(end) });
+      done = end;
     }
   }
 
@@ -214,8 +221,12 @@ function planTombstones(
   });
   const removals: Removal[] = [];
   let bytes = 0;
+  const [lowest, highest] = [tombstones[0], tombstones.at(-1)];
+  // After a DELETE of many rows, one look does for all of them.
+  const mayHide =
+    lowest !== undefined && highest !== undefined && hasHistory(reader, lowest, highest);
   for (const key of tombstones) {
-    if (hasHistory(reader, key)) continue;
+    if (mayHide && hasHistory(reader, key, key)) continue;
     removals.push({ table: "newest", key });
     bytes += key.length;
   }
@@ -223,9 +234,9 @@ function planTombstones(
   return { removals, bytes, rest };
 }
 
-function hasHistory(reader: OrderedReader, key: Uint8Array): boolean {
+function hasHistory(reader: OrderedReader, first: Uint8Array, last: Uint8Array): boolean {
   let isFound = false;
-  reader.scan("history", { start: groupKey(key), end: historyEnd(key) }, () => {
+  reader.scan("history", { start: groupKey(first), end: historyEnd(last) }, () => {
     isFound = true;
     return false;
   });
