@@ -31,7 +31,7 @@ export interface AttendedJob {
   readonly run: JobRun;
   /**
    * Call it once, also after the job's success. The job fails with the error; without one, another node goes on with it. Resolves to
-   * false if it was over before, or another run has it.
+   * false if it was over or cancelled before, or another run has it.
    */
   end(error: SqlError | undefined): Promise<boolean>;
 }
@@ -180,9 +180,12 @@ export class JobRunner {
     const { signal } = this.#closing;
     for (;;) {
       try {
-        if (error === undefined) await this.#release(job);
-        else await this.#transact((transaction) => job.fail(transaction, this.#nowMs, error));
-        return true;
+        if (error === undefined) return await this.#release(job).then(() => true);
+        return await this.#transact(async (transaction) => {
+          const isCancelled = (await readJob(transaction, job.record.id))?.isCancelled === true;
+          await job.fail(transaction, this.#nowMs, isCancelled ? cancelledError() : error);
+          return !isCancelled;
+        });
       } catch (failure) {
         if (failure instanceof JobStopped) return false;
         const isTriedAgain = isSqlError(failure) && !signal.aborted;

@@ -1,4 +1,5 @@
 import { expect, test, vi } from "vitest";
+import { SqlError } from "#base/errors.ts";
 import type { KnobValues } from "#base/knobs.ts";
 import { JobRunner } from "#jobs/job-runner.ts";
 import { StagedEntries } from "#sql/execute/rewrite/staged-entries.ts";
@@ -181,6 +182,18 @@ test("a statement whose node is taken for dead takes place once, and its client 
   expect(await migrate(conversion)).toBe("ALTER TABLE");
   expect(await run(converted)).toContain(`\n${rowCount}\n`);
   expect(await jobs()).toEqual([expect.stringContaining("| succeeded |")]);
+});
+
+test("a statement does not begin anew after a conflict if its job was cancelled just before", async () => {
+  const { connect, migrate, jobs } = await open();
+  const operator = await connect(1);
+  vi.spyOn(StagedEntries.prototype, "finish").mockImplementationOnce(async () => {
+    await operator("CANCEL JOB 1");
+    throw new SqlError("serialization_failure", "a conflict");
+  });
+  expect(await migrate(conversion)).toContain("57014");
+  vi.restoreAllMocks();
+  expect(await jobs()).toEqual([expect.stringContaining("| cancelled |")]);
 });
 
 test("releases of before are left no such job", async () => {
