@@ -4,6 +4,7 @@ import type { KnobValues } from "#base/knobs.ts";
 import { JobRunner } from "#jobs/job-runner.ts";
 import { StagedEntries } from "#sql/execute/rewrite/staged-entries.ts";
 import { openSplitTable } from "#testing/split-table.ts";
+import { BackgroundWork } from "./background-work.ts";
 import { TransactionJob } from "./transaction-job.ts";
 
 const rowCount = 3_000;
@@ -97,7 +98,10 @@ test("a paused block keeps what it has done, and writers go on", async () => {
 
 test("a block with locks cannot be paused, and a cancelled one cannot commit", async () => {
   const { time, run, migrate, jobs, readTable } = await open();
+  const asked = vi.spyOn(BackgroundWork.prototype, "presentCatalog");
   await migrate("BEGIN; LOCK t; CREATE INDEX by_u ON t (u); SAVEPOINT a");
+  expect(asked, "no rows are estimated under the lock").not.toHaveBeenCalled();
+  asked.mockRestore();
   await time.runFor(1_500);
   expect(await run("PAUSE JOB 1")).toContain("55000 job 1 cannot be paused");
   expect(await run("CANCEL JOB 1")).toBe("CANCEL JOB");

@@ -45,7 +45,7 @@ export function announceChange(
  *   no record ── a pass has read many rows ── running ⇄ paused ──┬── the commit says that it has succeeded
  *                                                                └── any other end says that it has not
  *
- * - Once the job is cancelled, the transaction cannot commit.
+ * - Once the job is cancelled, the transaction commits no schema change.
  * - A statement that is alone begins anew only when no other node can take its job over any more.
  */
 export class TransactionJob implements PassProgress {
@@ -158,6 +158,8 @@ export class TransactionJob implements PassProgress {
   }
 
   async #estimate({ id }: TableDescriptor, { record }: JobRun): Promise<number> {
+    // To count rows is background work, which rests. Writers would wait for that, too.
+    if (this.#transaction.mayKeepOthersWaiting) return 0;
     const { engine, signal } = this.#state;
     const work = new BackgroundWork(engine, { record, signal });
     try {
