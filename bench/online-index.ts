@@ -19,6 +19,7 @@ again and again, and kills the job's node (SIGKILL) a little later each time.
   --seconds N    how long they write alone first (default 10)
   --kills N      (default 5)
   --type         gives the key another type instead, which writes all rows anew
+  --numbers      fills a column from a sequence instead, which writers cannot keep up
   --block        makes the change in a transaction block
   --enforce      exit 1 also when the index is slower than 50000 rows/s, or the p99 of writes more than doubles
 
@@ -64,12 +65,16 @@ async function differences(client: pg.Client): Promise<number> {
   return missing + Math.max(0, fromIndex.size - fromTable.size);
 }
 
-/** Waits until no job is under way; the status of the last one. */
-async function settled(client: pg.Client): Promise<string> {
+/** Waits until no job is under way. Of the last one: its status, and its rows when this began and when they were fewest. */
+async function settled(client: pg.Client): Promise<readonly [status: string, rows: string]> {
+  const rowsDone: number[] = [];
   for (;;) {
-    const { rows } = await client.query<{ status: string }>("SHOW JOBS");
-    const last = rows.at(-1)?.status ?? "";
-    if (last !== "running" && last !== "undoing") return last;
+    const { rows } = await client.query<{ status: string; rows_done: string }>("SHOW JOBS");
+    const { status = "", rows_done: done = "0" } = rows.at(-1) ?? {};
+    rowsDone.push(Number(done));
+    if (status !== "running" && status !== "undoing") {
+      return [status, `${grouped(rowsDone[0] ?? 0)} → ${grouped(Math.min(...rowsDone))}`];
+    }
     await sleep(200);
   }
 }
@@ -77,9 +82,13 @@ async function settled(client: pg.Client): Promise<string> {
 const createIndex = "CREATE INDEX measured_v ON measured (v) INCLUDE (w)";
 
 /** What is measured: an index, or another type than the last time. */
-function changeOf({ type, block }: Record<"type" | "block", boolean>, attempt: number): string {
-  const retype = `ALTER TABLE measured ALTER id TYPE ${attempt % 2 === 0 ? "bigint" : "int"}`;
-  const change = type ? retype : createIndex;
+function changeOf(
+  { type, numbers, block }: Record<"type" | "numbers" | "block", boolean>,
+  attempt: number,
+): string {
+  const newType = attempt % 2 === 0 ? "bigint" : "int";
+  let change = type ? `ALTER TABLE measured ALTER id TYPE ${newType}` : createIndex;
+  if (numbers) change = `ALTER TABLE measured ALTER w TYPE ${newType} USING nextval('numbers')`;
   return block ? `BEGIN; ${change}; COMMIT` : change;
 }
 
@@ -103,7 +112,7 @@ async function killOnce(
   if (pid !== undefined) process.kill(pid, "SIGKILL");
   const told = await answer;
   return withClient(cluster.url, async (client) => {
-    const status = await settled(client);
+    const [status, rowsDone] = await settled(client);
     const { rowCount } = await client.query(
       "SELECT 1 FROM pg_indexes WHERE indexname = 'measured_v'",
     );
@@ -112,7 +121,7 @@ async function killOnce(
     await execute("bash", [join(root, "scripts/start_cluster.sh"), "--resume"], {
       env: { ...cluster.environment, HOLO_FUSION_READY_TIMEOUT_SEC: "300" },
     });
-    return [afterMs.toFixed(0), told, status, differ];
+    return [afterMs.toFixed(0), told, status, differ, rowsDone];
   });
 }
 
@@ -126,6 +135,7 @@ export async function onlineIndex(args: readonly string[]): Promise<number> {
       seconds: { type: "string", default: "10" },
       kills: { type: "string", default: "5" },
       type: { type: "boolean", default: false },
+      numbers: { type: "boolean", default: false },
       block: { type: "boolean", default: false },
       enforce: { type: "boolean", default: false },
       help: { type: "boolean", default: false },
@@ -144,7 +154,8 @@ export async function onlineIndex(args: readonly string[]): Promise<number> {
         "INSERT INTO measured SELECT g, g * 7919::bigint % 1000003, 0 FROM generate_series(1, $1::int) g",
         [rows],
       );
-      if (values.type) await client.query(createIndex);
+      await client.query("CREATE SEQUENCE numbers");
+      if (values.type || values.numbers) await client.query(createIndex);
     });
     const change: Statement = {
       name: "change",
@@ -192,7 +203,7 @@ export async function onlineIndex(args: readonly string[]): Promise<number> {
     console.log(
       `change: ${(tookMs / 1_000).toFixed(1)} s, ${grouped(rowsPerSecond)} rows/s; ${differ} rows differ; p99 × ${slowdown.toFixed(2)} ${errors}`,
     );
-    const lines = [["killed after ms", "client", "job", "rows that differ"]];
+    const lines = [["killed after ms", "client", "job", "rows that differ", "progress falls back"]];
     const kills = Number(values.kills);
     for (let kill = 0; kill < kills; kill++) {
       const change = changeOf(values, kill + 1);

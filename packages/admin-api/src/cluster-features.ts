@@ -191,6 +191,12 @@ const clusterFeatures: readonly ClusterFeature[] = [
     name: "Lighter changes of whole tables",
     sentence: "After a large UPDATE, DELETE or DROP, old rows take less time and room.",
   },
+  {
+    clusterVersion: 14,
+    name: "Checkpoints for every ALTER TABLE",
+    sentence:
+      "After a crash, another node goes on from where the change was. Writers wait only for the commit of a migration.",
+  },
 ];
 
 /** What comes with raising a cluster from one version to another. */

@@ -4,7 +4,7 @@ import type { KvClient } from "#kv/api.ts";
 import type { Clock } from "#runtime/ports.ts";
 import { garbageKey, garbageSpan, readGarbageKey, spanOfGarbage } from "./record.ts";
 import type { GarbageRecord } from "./record.ts";
-import { collectStagings } from "./staging.ts";
+import { collectStagings, type StagedIds } from "./staging.ts";
 
 /** Keys removed by one transaction. */
 const keysPerTransaction = 1_000;
@@ -20,12 +20,14 @@ export interface GarbagePace {
   restMs(workedMs: number): number;
 }
 
-/** Records about dropped objects outside the catalog, such as zones. */
+/** What is kept about objects outside the catalog, such as zones and jobs. */
 export interface DroppedRest {
   /** The table was dropped. It may be told of one again. */
   forgetTable(tableId: number): Promise<void>;
   /** Called when the span has no rows, and never will have any. */
   emptied(span: Span): void;
+  /** Those that jobs will go on with. */
+  readonly awaitedStagings?: () => Promise<readonly StagedIds[]>;
 }
 
 /**
@@ -40,7 +42,7 @@ export async function collectGarbage(
   rest: DroppedRest,
   pace: GarbagePace,
 ): Promise<number> {
-  await collectStagings(kv, signal);
+  await collectStagings(kv, signal, rest.awaitedStagings);
   let removed = 0;
   for (;;) {
     const record = await firstRecord(kv, signal);

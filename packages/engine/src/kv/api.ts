@@ -33,6 +33,11 @@ export interface KvClient {
   /** This node has come upon a change of the span. While many follow each other, it asks for no promises, which they would wait for. */
   sawChange(span: Span): void;
   /**
+   * Resolves when the promises about the span have run out, so that a change which follows at once need not wait for them. It only saves
+   * time, and may have no effect. From cluster version 14 on.
+   */
+  withholdPromises(span: Span, signal: AbortSignal): Promise<void>;
+  /**
    * Undefined while this node hears a majority of the key's range, or if it cannot serve that range by itself at any time. Otherwise
    * the newest time at which its own replicas serve all ranges that have lost their majority.
    */
@@ -73,6 +78,12 @@ export type OpenScanTask = (task: Uint8Array, signal: AbortSignal) => ScanTask |
 export interface FilledEntry extends KeyValue {
   /** The key may have no other value. */
   readonly isUnique: boolean;
+}
+
+/** Without a value, the key is removed. */
+export interface Overwrite {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array | undefined;
 }
 
 export interface WrittenKeysOptions {

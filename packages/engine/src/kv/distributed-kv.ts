@@ -162,6 +162,10 @@ export class DistributedKv implements KvClient {
     this.#promises.sawChange(span);
   }
 
+  async withholdPromises(span: Span, signal: AbortSignal): Promise<void> {
+    await this.#router.execute(span.start, { kind: "withhold", span }, { signal });
+  }
+
   newestWithoutMajority(key: Uint8Array): Timestamp | undefined {
     const location = this.#router.find(key);
     return location && this.#node.past.newestWithoutMajority(location.descriptor.rangeId);

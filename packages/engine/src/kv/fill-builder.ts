@@ -1,6 +1,6 @@
 import { ByteWriter } from "#base/byte-writer.ts";
 import { EncodedWrites } from "#range/encoded-writes.ts";
-import type { FilledEntry } from "./api.ts";
+import type { FilledEntry, Overwrite } from "./api.ts";
 
 /** One request to a range: little enough that it holds no node's event loop for more than a moment. */
 const entriesMax = 2_000;
@@ -22,9 +22,9 @@ export function fillWritesOf(entries: readonly FilledEntry[]): EncodedWrites {
   );
 }
 
-/** The same for keys that are to have no value. */
-export function removalsOf(keys: readonly Uint8Array[]): EncodedWrites {
-  return EncodedWrites.of(keys.map((key) => ({ key, value: undefined, mustBeAbsent: false })));
+/** The same for keys that may have other values, or are to have none. */
+export function overwritesOf(writes: readonly Overwrite[]): EncodedWrites {
+  return EncodedWrites.of(writes.map(({ key, value }) => ({ key, value, mustBeAbsent: false })));
 }
 
 /** Takes entries in the order of their keys, and divides them into requests. It makes no object for any of them. */

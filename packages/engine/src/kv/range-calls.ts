@@ -199,6 +199,7 @@ function changesSomething({ kind }: RangeRequest): boolean {
     case "refresh":
     case "push":
     case "promise":
+    case "withhold":
     // Running this twice is harmless, and it must not come too late.
     case "renew":
     // If the lock is granted nevertheless, it is released with its transaction.

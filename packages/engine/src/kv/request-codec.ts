@@ -68,6 +68,7 @@ const requestKinds = [
   "fill",
   "close",
   "changes",
+  "withhold",
 ] as const satisfies readonly RangeRequest["kind"][];
 
 /** Long values go along as they are. What later versions of the cluster add to a request stands at its end, or is absent. */
@@ -154,6 +155,9 @@ export function encodeRequest({ clock, rangeId, request }: RequestEnvelope): Pie
     case "promise":
       writeSpan(writer, request.span);
       writer.timestamp(request.until);
+      break;
+    case "withhold":
+      writeSpan(writer, request.span);
       break;
     case "lock":
       writeLockRequest(writer, request);
@@ -278,6 +282,8 @@ function readRequest(reader: ByteReader): RangeRequest {
       return { kind, transaction: readTransactionMeta(reader) };
     case "promise":
       return { kind, span: readSpan(reader), until: reader.timestamp() };
+    case "withhold":
+      return { kind, span: readSpan(reader) };
     case "lock":
       return readLockRequest(reader);
     case "unlock":

@@ -69,6 +69,7 @@ const responseKinds = [
   "unlocked",
   "closed",
   "changes",
+  "withheld",
 ] as const satisfies readonly RangeResponse["kind"][];
 
 /** Long values go along as they are: what reads give owns its memory. */
@@ -159,6 +160,7 @@ export function encodeResponse({ clock, response }: ResponseEnvelope): Pieces {
     case "ended":
     case "expired":
     case "forgotten":
+    case "withheld":
     case "unlocked":
     case "noReplica":
     case "unknown":
@@ -261,6 +263,7 @@ function readResponse(reader: ByteReader): RangeResponse {
     case "ended":
     case "expired":
     case "forgotten":
+    case "withheld":
     case "unlocked":
     case "noReplica":
     case "unknown":

@@ -3,7 +3,12 @@ import { addMs, isBefore, laterTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { catalogSpan } from "#base/keys.ts";
 import type { Cancellation } from "#runtime/calls.ts";
-import { promiseMsMax, type PromiseRequest, type RangeResponse } from "./range-requests.ts";
+import {
+  promiseMsMax,
+  type PromiseRequest,
+  type RangeResponse,
+  type WithholdRequest,
+} from "./range-requests.ts";
 import { intentsInSpans } from "./intent-checks.ts";
 import { containsKey, containsSpan } from "./range-descriptor.ts";
 import type { ServedRange } from "./served-range.ts";
@@ -13,7 +18,12 @@ interface GivenPromise {
   until: Timestamp;
   /** No version in the span is later than this. */
   changedAt: Timestamp;
+  /** No promise is given up to this time, unless the span is written before. */
+  withheldUntil?: Timestamp | undefined;
 }
+
+/** Long enough for the last steps of a schema change. If it does not come, others commit the long way for this time. */
+const withheldMs = 3_000;
 
 /** Most different spans with a promise. More would be a mistake of the caller. */
 const spansMax = 16;
@@ -22,8 +32,8 @@ type Keys = readonly { readonly key: Uint8Array }[];
 
 /**
  * Promises that nothing in a span is written at or below a time in the near future. Writers wait until their
- * timestamp is above it. A request for a promise waits for writers that are already there. So repeated
- * renewals delay a writer by no more than one promise.
+ * timestamp is above it. No promise is given meanwhile, so repeated renewals delay a writer by no more than one. Those
+ * who ask are refused at once: their commits can do without, and would otherwise wait as long as the writer.
  *
  * - Promises are kept only in memory. A new leaseholder does not know those of the previous one. But they end
  *   at most promiseMsMax after its lease began, and until then it accepts no writes to the catalog.
@@ -35,8 +45,8 @@ export class QuietSpans {
   #leaseSequence = 0;
   /** After a merge: the other range's leaseholder may have given promises until promiseMsMax after this. */
   #absorbedAt: Timestamp | undefined;
-  /** The waits of writers for promises to run out. They may have no latch yet. */
-  readonly #waits = new Set<Promise<void>>();
+  /** The writers that wait for promises to run out. They may have no latch yet. */
+  readonly #waits = new Set<{ readonly writes: Keys }>();
 
   constructor(range: ServedRange) {
     this.#range = range;
@@ -54,9 +64,8 @@ export class QuietSpans {
       const refusal = range.refusal(now);
       if (refusal !== undefined) return refusal;
       if (!range.holdsSpan(span)) return range.mismatch([span]);
-      // A writer that waits has no latch yet, and a new promise would keep it waiting for ever.
-      const [waiting] = this.#waits;
-      const writing = waiting ?? range.latches.findAnyWriterInSpan(span)?.released();
+      if (this.#isAwaited(span, now)) return { kind: "tooLate", timestamp: now };
+      const writing = range.latches.findAnyWriterInSpan(span)?.released();
       if (writing !== undefined) {
         await writing;
         if (signal?.aborted === true) return { kind: "busy", reason: "deadline" };
@@ -72,12 +81,30 @@ export class QuietSpans {
     }
   }
 
+  #isAwaited(span: Span, now: Timestamp): boolean {
+    const withheldUntil = this.#known(span)?.withheldUntil;
+    if (withheldUntil !== undefined && isBefore(now, withheldUntil)) return true;
+    return [...this.#waits].some(({ writes }) => writes.some(({ key }) => containsKey(span, key)));
+  }
+
+  async withhold({ span }: WithholdRequest): Promise<RangeResponse> {
+    const range = this.#range;
+    const { hlc } = range.node;
+    if (!containsSpan(catalogSpan, span)) return range.mismatch([span]);
+    const refusal = range.refusal(hlc.now());
+    if (refusal !== undefined) return refusal;
+    if (!range.holdsSpan(span)) return range.mismatch([span]);
+    this.#find(span).withheldUntil = addMs(hlc.now(), withheldMs);
+    await this.#runOut([{ key: span.start }]);
+    return { kind: "withheld" };
+  }
+
   /** Undefined if a writer of these keys need not wait for promises. That lasts only under the keys' latch. */
   clearance(writes: Keys): Promise<void> | undefined {
     if (!this.#concern(writes) || this.#leftMs(writes) === 0) return undefined;
-    const wait = this.#runOut(writes).finally(() => this.#waits.delete(wait));
+    const wait = { writes };
     this.#waits.add(wait);
-    return wait;
+    return this.#runOut(writes).finally(() => this.#waits.delete(wait));
   }
 
   /** Whether any of these keys, which are in order, could lie in a promised span. */
@@ -108,6 +135,7 @@ export class QuietSpans {
     for (const promise of this.#given) {
       if (!writes.some(({ key }) => containsKey(promise.span, key))) continue;
       promise.changedAt = laterTimestamp(promise.changedAt, timestamp);
+      promise.withheldUntil = undefined;
     }
   }
 
@@ -132,11 +160,15 @@ export class QuietSpans {
     return until;
   }
 
-  #find(span: Span): GivenPromise {
+  #known(span: Span): GivenPromise | undefined {
     this.#forgetOldLease();
-    const known = this.#given.find(
+    return this.#given.find(
       (given) => containsSpan(given.span, span) && containsSpan(span, given.span),
     );
+  }
+
+  #find(span: Span): GivenPromise {
+    const known = this.#known(span);
     if (known !== undefined) return known;
     const changedAt = this.#range.node.store.newestIn(span);
     const promise: GivenPromise = { span, until: changedAt, changedAt };

@@ -50,6 +50,7 @@ export type RangeRequest =
   | ForgetRequest
   | PushRequest
   | PromiseRequest
+  | WithholdRequest
   | LockRequest
   | UnlockRequest;
 
@@ -351,12 +352,18 @@ export interface PushRequest {
  * keyspace.
  *
  * Answers `promised` with the granted `until`, at most promiseMsMax ahead, and `changedAt`, the latest
- * version in the span. Answers `intents` if there are some in the span.
+ * version in the span. Answers `intents` if there are some in the span, and `tooLate` if a writer waits to change it.
  */
 export interface PromiseRequest {
   readonly kind: "promise";
   readonly span: Span;
   readonly until: Timestamp;
+}
+
+/** Asks that no promise is given for the span until its next change, for some seconds at most. Answers `withheld` when all have run out. */
+export interface WithholdRequest {
+  readonly kind: "withhold";
+  readonly span: Span;
 }
 
 /**
@@ -550,6 +557,7 @@ export type RangeResponse =
   | { readonly kind: "expired" }
   | { readonly kind: "resolved"; readonly rest: readonly Span[] }
   | { readonly kind: "forgotten" }
+  | { readonly kind: "withheld" }
   | { readonly kind: "pushed"; readonly state: TransactionState }
   | { readonly kind: "promised"; readonly changedAt: Timestamp; readonly until: Timestamp }
   /** There is a version that may be older than the reader in real time: read again at this timestamp. */

@@ -101,6 +101,8 @@ export class Serving {
         return this.#transactions.push(request, signal);
       case "promise":
         return this.#promises.promise(request, signal);
+      case "withhold":
+        return this.#promises.withhold(request);
       case "lock":
         return this.#locks.lock(request, signal);
       case "unlock":

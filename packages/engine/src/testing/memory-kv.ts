@@ -48,6 +48,10 @@ export class MemoryKv implements KvClient, SharedMemory {
   /** There are no promises to do without. */
   sawChange(): void {}
 
+  withholdPromises(): Promise<void> {
+    return Promise.resolve();
+  }
+
   /** No node can be missing. */
   newestWithoutMajority(): undefined {
     return undefined;

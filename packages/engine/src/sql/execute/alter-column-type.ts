@@ -19,7 +19,7 @@ import type { PlannedSuccessor } from "./rewrite/plan-successor.ts";
 import { rewriteByJob } from "./rewrite/rewrite-by-job.ts";
 import { alterSequence } from "./sequences/change-sequences.ts";
 import { withNewIndexIds } from "./table-descriptors.ts";
-import { rewriteTable } from "./table-rewrite.ts";
+import { rewriteTable, type Conversion } from "./table-rewrite.ts";
 import { refuseRowHolders, refuseWrittenRows } from "./user-types/change-composites.ts";
 import { viewOfColumn } from "./views/query-owners.ts";
 
@@ -63,9 +63,51 @@ export async function alterColumnTypes(
   const follows = unsteadyIds.length === 0 ? "row" : hasSteadyKey ? "key" : "nothing";
   const isEffective = actions.some(({ value }) => value !== undefined && hasEffects(value));
   const conversion = { convert, follows, hasEffects: isEffective } as const;
-  const table = await rewriteTable(before, rewritten, conversion, options);
+  const isCarried = follows === "nothing" && (await run.unlocked?.admit(before, run)) === true;
+  const table = isCarried
+    ? await rewriteUnderNewKeys(
+        before,
+        rewritten,
+        { ...conversion, columnIds: [...values.keys()] },
+        options,
+      )
+    : await rewriteTable(before, rewritten, conversion, options);
   for (const columnId of values.keys()) await requireConstraints(table, columnId, options);
   return table;
+}
+
+/**
+ * Nothing says which key the copy of a changed row has got by chance. So beside writers it takes two steps: the rows get their new
+ * values in further columns under the old key, and then move.
+ */
+async function rewriteUnderNewKeys(
+  before: TableDescriptor,
+  after: TableDescriptor,
+  { columnIds, ...conversion }: Conversion & { readonly columnIds: readonly number[] },
+  options: AlterTableOptions,
+): Promise<TableDescriptor> {
+  const slots = before.columns.flatMap(({ id }, slot) => (columnIds.includes(id) ? slot : []));
+  const carriers = after.columns
+    .filter(({ id }) => columnIds.includes(id))
+    .map((column, at) => ({ ...column, id: before.nextColumnId + at }));
+  const columns = [...before.columns, ...carriers];
+  const carry = async (row: Row): Promise<Row> => {
+    const converted = await conversion.convert(row);
+    return [...row, ...slots.map((slot) => converted[slot] ?? null)];
+  };
+  const carrying = await rewriteTable(
+    before,
+    withNewIndexIds({ ...before, columns, secondaryIndexes: [] }),
+    { ...conversion, convert: carry, follows: "key" },
+    options,
+  );
+  const { length } = before.columns;
+  const move = (row: Row): Row => {
+    const moved = row.slice(0, length);
+    for (const [at, slot] of slots.entries()) moved[slot] = row[length + at] ?? null;
+    return moved;
+  };
+  return rewriteTable(carrying, after, { convert: move, follows: "row" }, options);
 }
 
 /** Whether a row gets the same value however often it is converted. */

@@ -7,7 +7,7 @@ import { Frame } from "./frame.ts";
 import { evaluateOne } from "./operator.ts";
 import type { StatementRun } from "./statement-run.ts";
 import { containsNulls } from "./table-rewrite.ts";
-import { rowsForPass } from "./table-rows.ts";
+import { passOver, type PassWork } from "./table-rows.ts";
 
 /** Throws when one of these rows, which are older than a constraint, does not satisfy it. */
 export type RowCheck = (rows: readonly { readonly row: Row }[]) => Promise<void> | void;
@@ -54,7 +54,11 @@ export async function checkRows(
   run: StatementRun,
 ): Promise<void> {
   const isUnlocked = await run.unlocked?.admit(table, run);
-  for await (const rows of rowsForPass(table, run)) await check(rows);
+  const take: PassWork["take"] = async (rows, done) => {
+    await check(rows);
+    for (const last of rows.slice(-1)) done(last);
+  };
+  await passOver(table, { take }, run);
   if (isUnlocked !== true) return;
   run.unlocked?.follow(table, async (changes) => {
     for await (const rows of changes.rows("after", table)) await check(rows);

@@ -3,7 +3,7 @@ import { assert } from "#base/assert.ts";
 import { changeColumn } from "#catalog/changed-table.ts";
 import type { TableDescriptor, TableSuccessor } from "#catalog/descriptor.ts";
 import { roleName, virtualSchemas } from "#catalog/builtin-objects.ts";
-import type { Staging } from "#catalog/staging.ts";
+import type { StagedIds, Staging } from "#catalog/staging.ts";
 import { copiedIndexes } from "#catalog/successor.ts";
 import type {
   CommentStatement,
@@ -59,6 +59,8 @@ export interface Stage {
   readonly sortBytesMax: number;
   /** Takes ids for so many indexes of the table. */
   begin(tableId: number, count: number): Promise<Staging>;
+  /** See `Staging.takeOver`. */
+  takeOver(ids: StagedIds): Promise<Staging | undefined>;
 }
 
 /** A constraint that rows from before it may not satisfy. */

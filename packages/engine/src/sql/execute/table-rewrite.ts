@@ -3,6 +3,7 @@ import { assert } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
 import { indexesOf } from "#catalog/descriptor.ts";
 import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
+import { hasOpenParts } from "#catalog/successor.ts";
 import type { Row } from "#sql/types/datum.ts";
 import { isLongText } from "#sql/types/call-size.ts";
 import type { Steps } from "#sql/types/steps.ts";
@@ -11,12 +12,13 @@ import { rowBytes } from "./memory-account.ts";
 import { inSteps } from "./pacer.ts";
 import { KeptEntries } from "./rewrite/kept-entries.ts";
 import type { NewEntries } from "./rewrite/new-entries.ts";
+import { JobInTheWay } from "./rewrite/rewrite-by-job.ts";
 import { StagedEntries, type StagedEntriesOptions } from "./rewrite/staged-entries.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { IndexCodec, StoredEntry } from "./row-codec.ts";
 import type { SchemaChangeOptions } from "./schema-change.ts";
 import type { StatementRun } from "./statement-run.ts";
-import { isLarger, rowsForPass, type Size, type TableRow } from "./table-rows.ts";
+import { isLarger, passOver, type PassWork, type Size, type TableRow } from "./table-rows.ts";
 import { rowTicks } from "./ticks.ts";
 import type { RowReader } from "./unlocked/row-reader.ts";
 
@@ -56,7 +58,7 @@ export async function fillIndexes(
     .filter(({ oid }) => fresh.some((one) => one.oid === oid))
     .map(({ id }) => tableCodec(table).indexCodec(id));
   const put = (row: TableRow, target: Place) => putEntries(row, codecs, target);
-  await putAll(rowsForPass(table, run), place, put);
+  await passOver(table, putting(place, put), run);
   if (run.unlocked?.has(table) !== true) return table;
   run.unlocked.follow(table, async (changes) => {
     await putAll(changes.rows("before", table), again(place, "remove"), put);
@@ -81,7 +83,7 @@ export async function rewriteTable(
   await options.spread(place.table);
   const putCopy = ({ row }: TableRow, target: Place) =>
     andThen(convert(row), (copy) => putRow(copy, target));
-  await putAll(rowsForPass(from, run), place, putCopy);
+  await passOver(from, putting(place, putCopy), run);
   for (const { id } of indexesOf(from)) run.catalog.addGarbage(from.id, id);
   const { unlocked } = run;
   if (unlocked?.has(from) !== true) return place.table;
@@ -94,18 +96,30 @@ export async function rewriteTable(
   return place.table;
 }
 
+type Put = (row: TableRow, place: Place) => Eventual<void>;
+
+function putting(place: Place, put: Put): Required<PassWork> {
+  return {
+    async take(rows, done) {
+      for (const row of rows) {
+        const writing = put(row, place);
+        if (writing === undefined) continue;
+        await writing;
+        if (place.entries.isAllStaged === true) done(row);
+      }
+    },
+    finish: () => place.entries.finish(),
+  };
+}
+
 async function putAll(
   batches: AsyncIterable<readonly TableRow[]>,
   place: Place,
-  put: (row: TableRow, place: Place) => Eventual<void>,
+  put: Put,
 ): Promise<void> {
-  for await (const rows of batches) {
-    for (const row of rows) {
-      const writing = put(row, place);
-      if (writing !== undefined) await writing;
-    }
-  }
-  await place.entries.finish();
+  const work = putting(place, put);
+  for await (const rows of batches) await work.take(rows, () => {});
+  await work.finish();
 }
 
 /** The copies that these rows have got. Only their keys can be worked out again. */
@@ -202,7 +216,10 @@ async function placeBeside(
   options: SchemaChangeOptions,
 ): Promise<Place> {
   const { from, fresh, mayFollow } = source;
-  const { run } = options;
+  const { run, jobs } = options;
+  const isBusy = hasOpenParts(from) && from.successor === undefined;
+  // It would have to lock the table, where it can just as well wait for the other job.
+  if (isBusy && (await jobs?.suit(from)) === true) throw new JobInTheWay(from.id);
   const isUnlocked =
     mayFollow &&
     (await run.unlocked?.admit(run.catalog.snapshot.findTableById(from.id) ?? from, run)) === true;
@@ -226,7 +243,8 @@ async function putWithPlace(
   const room = Math.max(stagedBytesMin, stage.keptBytesMax - run.transaction.writeBytes);
   const limit = { rows: stage.keptRowsMax, bytes: room / fresh.reduce(addWeight, 0) };
   if (!(await source.isLarge(limit))) return keep(Infinity);
-  const staging = await stage.begin(kept.id, fresh.length);
+  const staging = await (run.progress?.checkpoints?.stage(kept, fresh.length, stage, run) ??
+    stage.begin(kept.id, fresh.length));
   const staged = (index: IndexDescriptor): IndexDescriptor => {
     const id = staging.indexIds[fresh.findIndex((one) => one.id === index.id)];
     return id === undefined ? index : { ...index, id };

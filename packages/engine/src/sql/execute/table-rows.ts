@@ -1,4 +1,5 @@
-import { indexPrefix, indexSpan } from "#base/keys.ts";
+import type { Eventual } from "#base/and-then.ts";
+import { indexSpan } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { KvClient, ScanChunk } from "#kv/api.ts";
@@ -6,6 +7,7 @@ import type { Datum } from "#sql/types/datum.ts";
 import type { Pacer } from "./pacer.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { StatementRun } from "./statement-run.ts";
+import type { PassMarks } from "./unlocked/checkpoints.ts";
 import type { RowReader } from "./unlocked/row-reader.ts";
 
 export interface TableRow {
@@ -37,10 +39,12 @@ async function* asPass(
   reader: Pick<RowReader, "scan">,
   table: TableDescriptor,
   { pacer, progress }: StatementRun,
+  marks?: PassMarks,
 ): AsyncGenerator<readonly TableRow[]> {
   const count = progress?.begin(table, pacer);
-  for await (const rows of rowsBy(reader, table, pacer)) {
-    // Those who only look whether there are rows do not come back.
+  if (marks !== undefined) await count?.(marks.rowsDone);
+  if (marks !== undefined && marks.rest === undefined) return;
+  for await (const rows of rowsBy(reader, table, pacer, marks?.rest)) {
     yield rows;
     await count?.(rows.length);
   }
@@ -51,9 +55,10 @@ export async function* rowsBy(
   reader: Pick<RowReader, "scan">,
   table: TableDescriptor,
   pacer: Pacer,
+  within: Span = indexSpan(table.id, table.primaryIndex.id),
 ): AsyncGenerator<readonly TableRow[]> {
   const decoder = tableCodec(table).rowDecoder;
-  let span: Span | undefined = indexSpan(table.id, table.primaryIndex.id);
+  let span: Span | undefined = within;
   while (span !== undefined) {
     const chunk: ScanChunk = await reader.scan(span, { rowsMax: 1_024 });
     span = chunk.rest;
@@ -64,22 +69,37 @@ export async function* rowsBy(
   }
 }
 
-/** The rows for a pass: those of the present if the table is left to its writers, and else as `tableRows` has them. */
-export async function* rowsForPass(
+/** What is done for all rows of a table. */
+export interface PassWork {
+  /** Calls `done` for some of the rows, once nothing is left to do for it and those before it. */
+  take(rows: readonly TableRow[], done: (row: TableRow) => void): Eventual<void>;
+  finish?(): Promise<void>;
+}
+
+/** Goes through the rows: those of the present if the table is left to its writers, and else as `tableRows` has them. */
+export async function passOver(
   table: TableDescriptor,
+  work: PassWork,
   run: StatementRun,
-): AsyncGenerator<readonly TableRow[]> {
-  const { unlocked } = run;
-  if (unlocked?.has(table) !== true) return yield* tableRows(table, run);
-  await unlocked.catchUp(run);
-  run.pacer.restFor(run.company);
-  yield* asPass(unlocked.readerAt(indexPrefix(table.id, table.primaryIndex.id)), table, run);
+): Promise<void> {
+  const pass = run.unlocked?.has(table) === true && (await run.unlocked.beginPass(table, run));
+  const marks = pass === false ? undefined : pass.marks;
+  const batches = pass === false ? tableRows(table, run) : asPass(pass.reader, table, run, marks);
+  let rowCount = marks?.rowsDone ?? 0;
+  for await (const rows of batches) {
+    const before = rowCount;
+    await work.take(rows, (row) => marks?.reached(before + rows.lastIndexOf(row) + 1, row.key));
+    rowCount += rows.length;
+  }
+  await work.finish?.();
+  marks?.reached(rowCount);
 }
 
 /** Where it says no, the commit fails if the table has got rows. */
 export async function hasRows(table: TableDescriptor, run: StatementRun): Promise<boolean> {
   if (run.unlocked?.has(table) === true) {
-    if ((await rowsForPass(table, run).next()).done !== true) return true;
+    const reader = await run.unlocked.readerOf(table, run);
+    if ((await rowsBy(reader, table, run.pacer).next()).done !== true) return true;
     await run.lockTable(table);
   }
   const span = indexSpan(table.id, table.primaryIndex.id);

@@ -246,15 +246,16 @@ function stageOf(state: SessionState): Stage | undefined {
   const { engine } = state;
   const { clusterVersion, schemaChangeJobRows, schemaChangeSortBytesMax } = engine.knobs;
   if (clusterVersion < 4) return undefined;
+  const staged = (): StagedIndexes => {
+    const transaction = state.requireTransaction();
+    return (transaction.staged ??= new StagedIndexes(engine, transaction));
+  };
   return {
     keptRowsMax: schemaChangeJobRows,
     keptBytesMax: Math.min(keptBytesMax, schemaChangeSortBytesMax),
     sortBytesMax: schemaChangeSortBytesMax,
-    begin(tableId, count) {
-      const transaction = state.requireTransaction();
-      transaction.staged ??= new StagedIndexes(engine, transaction);
-      return transaction.staged.begin(tableId, count, () => state.signal);
-    },
+    begin: (tableId, count) => staged().begin(tableId, count, () => state.signal),
+    takeOver: (ids) => staged().takeOver(ids, () => state.signal),
   };
 }
 

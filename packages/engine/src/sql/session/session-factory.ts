@@ -49,6 +49,7 @@ import { SchemaCommits } from "./schema-commits.ts";
 import { ConstraintJob } from "./schema-jobs/constraint-job.ts";
 import { IndexJob } from "./schema-jobs/index-job.ts";
 import { LeftTransaction } from "./schema-jobs/left-transaction.ts";
+import { stagedByJobs } from "./schema-jobs/transaction-job.ts";
 import { RewriteJob } from "./schema-jobs/rewrite-job.ts";
 import { metadataMigrations } from "./metadata-migrations.ts";
 import type { KnobPort } from "./knob-port.ts";
@@ -147,6 +148,8 @@ class SqlSessions implements SqlSessionFactory {
   readonly #closing = new AbortController();
   readonly #stopTimer: Cancel;
   #isCollecting = false;
+  /** A collection that is under way has looked for staged indexes already. */
+  #isAskedAgain = false;
 
   constructor(options: SessionFactoryOptions) {
     const { runtime, kv, knobs = defaultKnobValues() } = options;
@@ -421,6 +424,7 @@ class SqlSessions implements SqlSessionFactory {
 
   /** Runs only one collection at a time. */
   #collectGarbage(): void {
+    this.#isAskedAgain = this.#isCollecting;
     if (this.#isCollecting || this.#closing.signal.aborted) return;
     this.#isCollecting = true;
     const { kv, runtime, ranges, statistics, admission } = this.#engine;
@@ -432,6 +436,7 @@ class SqlSessions implements SqlSessionFactory {
         await statistics.remove(tableId);
       },
       emptied: (span) => ranges?.mergeAway(span, signal),
+      awaitedStagings: () => stagedByJobs(this.#engine.jobs),
     };
     collectGarbage(kv, signal, rest, pace)
       .then((keys) => {
@@ -443,6 +448,7 @@ class SqlSessions implements SqlSessionFactory {
       })
       .finally(() => {
         this.#isCollecting = false;
+        if (this.#isAskedAgain) this.#collectGarbage();
       });
   }
 }

@@ -68,8 +68,8 @@ export class SessionState {
   firstAttempt: AttemptStart | undefined;
   /** The present statement, when it inserts many rows. */
   ingestJob: IngestJob | undefined;
-  /** The job for which the node has opened this session. */
-  takenJob: JobRun | undefined;
+  /** The job for which the node has opened this session, and now() of its first run. */
+  takenJob: { readonly run: JobRun; readonly startedAt: bigint | undefined } | undefined;
   isRunning = false;
   readonly trace: SessionTrace;
   readonly slot = new AdmissionSlot(this);
@@ -183,7 +183,7 @@ export class SessionState {
 
   /** A message begins: the statement clock is read, and timeouts of idling end. */
   enter(text: string | undefined): void {
-    this.statementTimestamp = this.now();
+    this.statementTimestamp = this.takenJob?.startedAt ?? this.now();
     this.#stateChangedAt = this.statementTimestamp;
     if (text !== undefined) this.statementText = text;
     this.isRunning = true;
@@ -437,8 +437,9 @@ export class SessionState {
 
   #end({ protection, memory, staged, job }: SqlTransaction, isMemoryHeld = false): void {
     this.transaction = undefined;
-    void staged?.end();
     job?.end();
+    if (job?.leavesWork === true) staged?.leave();
+    else void staged?.end();
     this.advisoryLocks.endTransaction();
     if (isMemoryHeld) memory.keepWrites(0);
     else memory.close();

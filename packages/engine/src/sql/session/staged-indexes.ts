@@ -1,5 +1,5 @@
 import { isSqlError } from "#base/errors.ts";
-import { Staging } from "#catalog/staging.ts";
+import { Staging, type StagedIds } from "#catalog/staging.ts";
 import type { TransactionCatalog } from "#catalog/transaction-catalog.ts";
 import type { KvTransaction } from "#kv/api.ts";
 import type { SqlEngine } from "./engine.ts";
@@ -27,6 +27,13 @@ export class StagedIndexes {
     return staging;
   }
 
+  async takeOver(ids: StagedIds, signal: () => AbortSignal): Promise<Staging | undefined> {
+    const { runtime, kv } = this.#engine;
+    const staging = await Staging.takeOver(ids, { runtime, kv, signal });
+    if (staging !== undefined) this.#stagings.push(staging);
+    return staging;
+  }
+
   /** For each new snapshot, which might otherwise show an index that is being collected. */
   async requireKept(): Promise<void> {
     for (const staging of this.#named) await staging.requireKept(this.#owner.kv);
@@ -39,10 +46,11 @@ export class StagedIndexes {
 
   /** Call it last before the commit. */
   async publish(): Promise<void> {
-    for (const staging of this.#named) await staging.publish(this.#owner.kv);
+    const { clusterVersion } = this.#engine.knobs;
+    for (const staging of this.#named) await staging.publish(this.#owner.kv, clusterVersion);
   }
 
-  /** A commit without `publish` would have the table's own rows collected as garbage. */
+  /** A commit without `publish` might give the table indexes that are collected as garbage. */
   get mayCommit(): boolean {
     return this.#named.every((one) => one.isPublishedBy(this.#owner.kv));
   }
@@ -56,6 +64,11 @@ export class StagedIndexes {
       });
     }
     this.#engine.garbageLeft();
+  }
+
+  /** In place of `end`: the collector will see whether a job still needs them. */
+  leave(): void {
+    for (const staging of this.#stagings) staging.leave();
   }
 
   get #named(): readonly Staging[] {

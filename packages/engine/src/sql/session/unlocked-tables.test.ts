@@ -168,7 +168,6 @@ describe("writers wait", () => {
     ["the block has written to the table", "DELETE FROM t WHERE id = 1; CREATE INDEX ON t (u)", {}],
     ["the block has locked the table", "LOCK TABLE t; CREATE INDEX ON t (u)", {}],
     ["rows have taken numbers", "ALTER TABLE t ADD n serial", {}],
-    ["rows get keys by chance", "ALTER TABLE t ALTER id TYPE uuid USING gen_random_uuid()", {}],
     ["the table is small", "CREATE INDEX ON t (u)", { schemaChangeJobRows: 300 }],
     ["an upgrade is not finalised", "CREATE INDEX ON t (u)", { clusterVersion: 11 }],
   ])("if %s", async (_, text, knobs) => {
@@ -178,10 +177,53 @@ describe("writers wait", () => {
   });
 });
 
+test("rows get keys by chance beside writers", async () => {
+  const { migrate, write, run, checkIndexes } = await open();
+  await migrate(
+    "BEGIN; CREATE INDEX ON t (u); ALTER TABLE t ALTER id TYPE uuid USING gen_random_uuid()",
+  );
+  for (const text of writes) expect(await write(text), text).toMatch(/^(INSERT|UPDATE|DELETE)/);
+  const rows = "SELECT u, p, s FROM t ORDER BY u";
+  const before = await run(rows);
+  expect(await migrate("COMMIT")).toBe("COMMIT");
+  expect(await run(rows)).toBe(before);
+  await checkIndexes();
+});
+
+test.each([
+  ["a large table", "BEGIN; CREATE INDEX ON t (u); ALTER TABLE t ALTER p TYPE bigint; COMMIT", {}],
+  [
+    "a table that is used then",
+    "BEGIN; CREATE INDEX ON t (u); SELECT FROM t WHERE u = 1; COMMIT",
+    {},
+  ],
+  ["a small table", "CREATE INDEX ON t (u)", { schemaChangeJobRows: 1_000 }],
+  ["another table", "ALTER TABLE other ADD x int", {}],
+  ["a table with a job", "CREATE INDEX ON t (u)", {}],
+])("no writer waits for promises to run out, at a change of %s", async (_, text, knobs) => {
+  const { cluster, migrate, time, keepWriting, checkIndexes } = await open(knobs);
+  const { clock } = cluster.node(1).running.runtime;
+  const lastMs = [clock.monotonicMs(), clock.monotonicMs()];
+  let longestMs = 0;
+  const writers = keepWriting([1, 3], 5, (number, session) => {
+    longestMs = Math.max(longestMs, clock.monotonicMs() - (lastMs[session] ?? 0));
+    lastMs[session] = clock.monotonicMs();
+    return `UPDATE t SET u = u + 1 WHERE id = ${1 + ((2 * number + session) % 300)}`;
+  });
+  // The nodes ask for promises again once they have seen no change for some seconds.
+  await time.runFor(3_500);
+  longestMs = 0;
+  expect(await migrate(text)).not.toContain("ERROR");
+  await time.runFor(100);
+  expect(await writers.stop()).toEqual([]);
+  expect(longestMs, "in simulated time, where a promise lasts 400").toBeLessThan(100);
+  await checkIndexes();
+});
+
 test("rows that come during a statement without a job are numbered, too", async () => {
   const { run, time, connect, keepWriting, checkIndexes } = await open();
   const migrator = await connect(2);
-  const clear = vi.spyOn(Staging.prototype, "clear");
+  const clear = vi.spyOn(Staging.prototype, "overwrite");
   const writers = keepWriting([1, 3], 2, (number, session) =>
     session === 0
       ? `INSERT INTO t (id, u) VALUES (${1_000 + number}, 0)`

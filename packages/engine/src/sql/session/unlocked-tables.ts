@@ -1,4 +1,5 @@
 import type { TableDescriptor } from "#catalog/descriptor.ts";
+import { schemaRecordsSpan } from "#catalog/record.ts";
 import type { Statement } from "#sql/bind/statement.ts";
 import { referencesOf } from "#sql/execute/foreign-keys/reference.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
@@ -54,6 +55,9 @@ export function allowUnlockedTables(state: SessionState): void {
     signal: () => state.signal,
     lockedRowsMax: knobs.schemaChangeJobRows,
     requireStaged: async () => transaction.staged?.requireAllKept(),
+    async prepareCommit() {
+      if (knobs.clusterVersion >= 14) await kv.withholdPromises(schemaRecordsSpan, state.signal);
+    },
   });
 }
 

@@ -29,7 +29,9 @@ export async function validateForeignKey(
   assert(key !== undefined && parent !== undefined, `there is no foreign key ${name}`);
   const reference = new Reference(key, table, parent);
   const { unlocked } = run;
-  const atAnySize = (await unlocked?.admit(table, run)) === true;
+  // If one of the two is locked, its writers wait for all that is still to be done for the other.
+  const atAnySize =
+    (await unlocked?.admit(table, run, { atAnySize: unlocked.has(parent) })) === true;
   if ((await unlocked?.admit(parent, run, { atAnySize })) !== true && parent.id !== table.id) {
     await run.lockTable(parent);
   }

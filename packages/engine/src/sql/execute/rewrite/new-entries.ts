@@ -9,6 +9,8 @@ export interface NewEntries {
   add(codec: IndexCodec, entry: StoredEntry, row: Row): void;
   /** Call it after each row. Returns undefined if there is no need to wait. */
   endRow(): Promise<void> | undefined;
+  /** All that was added is in its ranges. */
+  readonly isAllStaged?: boolean;
   /** From then on the transaction reads all entries, and may change them. */
   finish(): Promise<void>;
 }

@@ -85,6 +85,10 @@ export class StagedEntries implements NewEntries {
     return isFull ? this.#writePiece() : undefined;
   }
 
+  get isAllStaged(): boolean {
+    return this.#piece.size === 0;
+  }
+
   async finish(): Promise<void> {
     await this.#writePiece();
     await this.#reveal();
@@ -174,10 +178,11 @@ export class StagedEntries implements NewEntries {
     const [first] = request;
     if (first === undefined) return undefined;
     if (this.#change === "remove") {
-      await this.#staging.clear(request.map(({ key }) => key));
+      await this.#staging.overwrite(request.map(({ key }) => ({ key, value: undefined })));
       return undefined;
     }
-    const mayBeFilled = isPrimary && (this.#change === "add" || !this.#isBehindAll(first.key));
+    const hasOthers = this.#change === "add" || this.#staging.isTakenOver;
+    const mayBeFilled = isPrimary && (hasOthers || !this.#isBehindAll(first.key));
     const filled = mayBeFilled
       ? await this.#staging.findFilled(request.map(({ key }) => key))
       : undefined;

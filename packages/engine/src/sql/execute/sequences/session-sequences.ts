@@ -37,6 +37,14 @@ interface OwnState {
   readonly bytes: Uint8Array;
 }
 
+/** How far a sequence is that only its transaction knows. Another run of the statement gives it another id. */
+export interface OwnNumber {
+  readonly schemaId: number;
+  readonly name: string;
+  readonly last: string;
+  readonly isCalled: boolean;
+}
+
 /** The transaction in which a statement asks for numbers. */
 export interface SequenceUser {
   readonly transaction: KvTransaction;
@@ -225,6 +233,27 @@ export class SessionSequences {
       (other) => other.sequence.id !== sequence.id || !countsAlike(other.sequence, sequence),
     );
     this.#ownStates.set(transaction, [...others, own]);
+  }
+
+  /** In the order in which they are to be restored. */
+  ownNumbers(transaction: KvTransaction): readonly OwnNumber[] {
+    return (this.#ownStates.get(transaction) ?? []).map(({ sequence, bytes }) => {
+      const { last, isCalled } = decodeState(bytes, sequence);
+      return { schemaId: sequence.schemaId, name: sequence.name, last: String(last), isCalled };
+    });
+  }
+
+  /** False if the transaction has no such sequences of its own. */
+  async restoreOwn(numbers: readonly OwnNumber[], user: SequenceUser): Promise<boolean> {
+    for (const { schemaId, name, last, isCalled } of numbers) {
+      const sequence = user.catalog.snapshot.sequences.find(
+        (one) => one.schemaId === schemaId && one.name === name,
+      );
+      if (sequence === undefined || !user.catalog.hasRenumbered(sequence)) return false;
+      const { nodes } = await readOwn(sequence, user);
+      this.#putOwn(sequence, { last: BigInt(last), isCalled, nodes }, user);
+    }
+    return true;
   }
 
   /** Call it after a rollback to a savepoint. That takes back restarts and rules, but no numbers. */

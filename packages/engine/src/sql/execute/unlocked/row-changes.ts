@@ -28,7 +28,7 @@ export interface RowChangesOptions {
   readonly signal: AbortSignal;
 }
 
-/** How the rows of a primary index differ between two times. */
+/** How the keys of an index differ between two times. */
 export class RowChanges {
   /** How many rows differ, once somebody has gone through them. */
   count = 0;
@@ -47,11 +47,18 @@ export class RowChanges {
     table: TableDescriptor,
   ): AsyncGenerator<readonly TableRow[]> {
     const decoder = tableCodec(table).rowDecoder;
-    for await (const changes of this.#kept ?? this.#read()) {
+    for await (const changes of this.batches()) {
       const rows = changes.flatMap(({ key, [side]: value }) =>
         value === undefined ? [] : { key, row: decoder.decode(key, value) },
       );
       if (rows.length > 0) yield rows;
+    }
+  }
+
+  /** In key order. */
+  async *batches(): AsyncGenerator<readonly Change[]> {
+    for await (const changes of this.#kept ?? this.#read()) {
+      yield changes;
       await this.#options.pacer.pace();
     }
   }

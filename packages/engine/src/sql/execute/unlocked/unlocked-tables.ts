@@ -10,13 +10,14 @@ import { concurrentChange } from "#catalog/transaction-catalog.ts";
 import type { KvClient } from "#kv/api.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { hasMoreRows } from "#sql/execute/table-rows.ts";
+import type { PassMarks } from "./checkpoints.ts";
 import { RowChanges } from "./row-changes.ts";
 import { PastReader, type RowReader } from "./row-reader.ts";
 
 /** Writers may wait while so many changed rows are caught up with. */
 const lockedRowsMax = 200;
-/** Writers that are faster than the rounds have to wait after so many. */
-const roundsMax = 8;
+/** Writers that are faster than the rounds have to wait after twice so many. */
+const roundsMax = 6;
 
 export interface UnlockedTablesOptions {
   readonly kv: KvClient;
@@ -26,6 +27,8 @@ export interface UnlockedTablesOptions {
   readonly lockedRowsMax: number;
   /** 40001 unless all that the transaction has staged is still there. */
   readonly requireStaged: () => Promise<void>;
+  /** Does the waiting that the commit would do, for promises about the catalog, while writers still go on. */
+  readonly prepareCommit: () => Promise<void>;
 }
 
 /** Does for changed rows what a pass has done for all. It may fail as the pass does. */
@@ -89,7 +92,10 @@ export class UnlockedTables implements RowReader {
     if (committed === undefined || !this.#isUnused(table, committed, run)) return false;
     const { kv, signal, lockedRowsMax: rowsMax } = this.#options;
     const counting = { kv, pacer: run.pacer, signal: signal() };
-    if (!atAnySize && !(await hasMoreRows(table, rowsMax, counting))) return false;
+    if (!atAnySize && !(await hasMoreRows(table, rowsMax, counting))) {
+      await this.#options.prepareCommit();
+      return false;
+    }
     await run.lockTable(table, { mode: "shareUpdateExclusive" });
     // Whoever had that lock may have changed the table.
     await run.transaction.catchUp();
@@ -117,13 +123,35 @@ export class UnlockedTables implements RowReader {
 
   /** Call it before the transaction locks a table against its writers. */
   async beforeLock(table: TableDescriptor, run: StatementRun): Promise<void> {
+    run.progress?.checkpoints?.close();
     if (this.has(table)) await this.lockAll(run);
     this.#lockedIds.add(table.id);
   }
 
   /** Call it before a pass, so that it finds no fault that was mended before its statement. */
   async catchUp(run: StatementRun): Promise<void> {
-    await this.#round(await this.#present(), run);
+    const repeatsAt = run.progress?.checkpoints?.repeatsAt;
+    if (repeatsAt === undefined) await this.#round(await this.#present(), run);
+    else this.#past ??= this.#readerAt(repeatsAt);
+  }
+
+  /** Catches up, and returns what reads the table's rows. */
+  async readerOf(table: TableDescriptor, run: StatementRun): Promise<RowReader> {
+    await this.catchUp(run);
+    return this.readerAt(rowsOf(table).start);
+  }
+
+  /** The same for a pass, which may have been begun by an earlier run of the statement. */
+  async beginPass(
+    table: TableDescriptor,
+    run: StatementRun,
+  ): Promise<{ readonly reader: RowReader; readonly marks: PassMarks | undefined }> {
+    const reader = await this.readerOf(table, run);
+    run.pacer.restFor(run.company);
+    assert(this.#past !== undefined, "a round has left no time");
+    const unlocked = [...this.#tables.values()].map(({ committed }) => committed);
+    const rows = { asOf: this.#past.asOf, unlocked };
+    return { reader, marks: await run.progress?.checkpoints?.beginPass(table, rows, run) };
   }
 
   /** Call it after a pass over the table's rows. */
@@ -187,9 +215,12 @@ export class UnlockedTables implements RowReader {
         `table "${committed.name}" was written without its lock`,
       );
     }
+    run.progress?.checkpoints?.close();
     const isFollowed = this.#passes.length > 0;
-    for (let round = 0; isFollowed && round < roundsMax; round++) {
-      if ((await this.#round(await this.#present(), run)) <= lockedRowsMax) break;
+    if (isFollowed) {
+      await this.#closeIn(run);
+      await this.#options.prepareCommit();
+      await this.#closeIn(run);
     }
     for (const { committed } of tables) await run.takeTableLock(committed);
     // A lock is lost if its node dies.
@@ -204,6 +235,13 @@ export class UnlockedTables implements RowReader {
     this.#tables.clear();
     this.#passes = [];
     this.#locksAfterStatement = false;
+  }
+
+  /** Does rounds until one is short. */
+  async #closeIn(run: StatementRun): Promise<void> {
+    for (let round = 0; round < roundsMax; round++) {
+      if ((await this.#round(await this.#present(), run)) <= lockedRowsMax) return;
+    }
   }
 
   /** Has all passes follow what was written up to this time. Returns the most rows that one of them had to. */

@@ -47,8 +47,11 @@ export function columnsHolding(
 }
 
 function hasComposites(relation: StoredRelation): readonly true[] {
-  const columns = relation.kind === "table" ? relation.table.columns : [];
-  return columns.some(({ type }) => isComposite(itemTypeOf(type.oid) ?? type.oid)) ? [true] : [];
+  return relation.kind === "table" && hasCompositeColumns(relation.table) ? [true] : [];
+}
+
+export function hasCompositeColumns({ columns }: TableDescriptor): boolean {
+  return columns.some(({ type }) => isComposite(itemTypeOf(type.oid) ?? type.oid));
 }
 
 /** Takes out of all values the fields that are not in `kept`, which has the places of the others. */

@@ -9,7 +9,7 @@ import { openOwnSession } from "#sql/session/own-session.ts";
 import { SilentSink } from "#sql/session/temporary/silent-sink.ts";
 import { tableChanged, type StatementTarget } from "./transaction-job.ts";
 
-/** What becomes of a `TransactionJob` whose node has left it. A block is lost with its client; a statement is run again. */
+/** What becomes of a `TransactionJob` whose node has left it. A block is lost with its client; a statement goes on from its checkpoint. */
 export class LeftTransaction implements JobKind {
   readonly waitsInPause = true;
   readonly #engine: () => SqlEngine;
@@ -33,7 +33,7 @@ export class LeftTransaction implements JobKind {
 
   async #runStatement(job: JobRun): Promise<void> {
     const engine = this.#engine();
-    const { databaseId, text, settings } = job.record.target as StatementTarget;
+    const { databaseId, text, settings, startedAt } = job.record.target as StatementTarget;
     const { databases } = await this.#transact((one) => engine.catalogStore.at(one));
     const database = databases.find(({ id }) => id === databaseId);
     if (database === undefined) throw tableChanged();
@@ -44,7 +44,10 @@ export class LeftTransaction implements JobKind {
       session.state.settings.adopt(settings);
       // Nobody waits for it any more.
       session.state.settings.set("statement_timeout", "0", false);
-      session.state.takenJob = job;
+      session.state.takenJob = {
+        run: job,
+        startedAt: startedAt === undefined ? undefined : BigInt(startedAt),
+      };
       job.signal.throwIfAborted();
       await session.simpleQuery(text, new SilentSink());
     } finally {

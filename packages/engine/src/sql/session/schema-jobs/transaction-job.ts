@@ -1,11 +1,13 @@
 import { isSqlError, SqlError } from "#base/errors.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
+import type { StagedIds } from "#catalog/staging.ts";
 import { cancelledError, isOver, lockJob, putJob } from "#jobs/job-record.ts";
 import { JobStopped, type JobRun } from "#jobs/job-run.ts";
-import type { AttendedJob } from "#jobs/job-runner.ts";
+import type { AttendedJob, JobRunner } from "#jobs/job-runner.ts";
 import type { Statement } from "#sql/bind/statement.ts";
 import type { Pacer } from "#sql/execute/pacer.ts";
 import type { PassProgress } from "#sql/execute/pass-progress.ts";
+import { Checkpoints, type Checkpoint } from "#sql/execute/unlocked/checkpoints.ts";
 import type { SessionState } from "#sql/session/session-state.ts";
 import type { SqlTransaction } from "#sql/session/sql-transaction.ts";
 import { BackgroundWork, type SchemaTarget } from "./background-work.ts";
@@ -24,6 +26,20 @@ export interface StatementTarget extends SchemaTarget {
   readonly settings: readonly (readonly [string, string])[];
   /** Any commit of the statement raises it, so none takes place twice. */
   readonly tableVersion: number;
+  /** Its now(), which has to be the same for all rows. From cluster version 14 on. */
+  readonly startedAt?: string;
+}
+
+/** A checkpoint from which so many attempts have got no further may be what makes them fail, as by its age. */
+const attemptsMax = 3;
+const attemptsFrom = new WeakMap<Checkpoint, number>();
+
+/** What jobs have staged, and will go on with. */
+export async function stagedByJobs(jobs: JobRunner): Promise<readonly StagedIds[]> {
+  return (await jobs.list())
+    .filter((job) => job.kind === "statement" && !isOver(job))
+    .flatMap(({ checkpoint }) => (checkpoint as Checkpoint | undefined)?.steps ?? [])
+    .flatMap(({ staged }) => staged ?? []);
 }
 
 /** Call it before each schema change. Releases before cluster version 13 would never end such a job. */
@@ -53,6 +69,10 @@ export class TransactionJob implements PassProgress {
   failure: unknown;
   /** The tag of its latest schema change. */
   command = "";
+  checkpoints: Checkpoints | undefined;
+  #checkpoint: Checkpoint | undefined;
+  /** Its node stops, and another one is to go on. */
+  #isLeft = false;
   readonly #state: SessionState;
   readonly #transaction: SqlTransaction;
   /** Of the present statement, for the table whose rows it reads. */
@@ -73,7 +93,9 @@ export class TransactionJob implements PassProgress {
   constructor(state: SessionState, transaction: SqlTransaction) {
     this.#state = state;
     this.#transaction = transaction;
-    if (state.takenJob !== undefined) this.#adopt(state.takenJob);
+    if (state.takenJob === undefined) return;
+    this.#checkpoint = nextAttemptFrom(state.takenJob.run.checkpoint as Checkpoint | undefined);
+    this.#adopt(state.takenJob.run);
   }
 
   announce(statement: Statement, command: string, isAlone: boolean): void {
@@ -86,10 +108,27 @@ export class TransactionJob implements PassProgress {
     };
     if (!isAlone) return;
     const { databaseId, lastStatement, settings, takenJob } = this.#state;
-    if (takenJob !== undefined) requireSame(takenJob.record.target as StatementTarget, named);
+    if (takenJob !== undefined) requireSame(takenJob.run.record.target as StatementTarget, named);
     if (named === undefined || lastStatement === undefined) return;
     const table = { tableId: named.id, tableVersion: named.version };
     this.#statement = { databaseId, ...table, text: lastStatement.text, settings: settings.own() };
+    const { kv, knobs } = this.#state.engine;
+    if (knobs.clusterVersion < 14 && this.#checkpoint === undefined) return;
+    this.#statement = { ...this.#statement, startedAt: String(this.#transaction.startedAt) };
+    this.checkpoints ??= new Checkpoints(this.#checkpoint, {
+      kv,
+      signal: () => this.#state.signal,
+      save: (checkpoint) => {
+        this.#checkpoint = checkpoint;
+        this.#report();
+      },
+    });
+  }
+
+  /** Whether another run may go on with what the transaction has staged. Ask after `end`. */
+  get leavesWork(): boolean {
+    if (this.#checkpoint === undefined || this.#run === undefined) return false;
+    return this.#attended === undefined || this.#isLeft || reasonOf(this.#run) === "lost";
   }
 
   begin(table: TableDescriptor, pacer: Pacer): (rows: number) => Promise<void> {
@@ -119,7 +158,7 @@ export class TransactionJob implements PassProgress {
 
   #report(): void {
     const rowsDone = Math.floor(this.#rowsRead - this.#rowsHeld * writingShare);
-    this.#run?.reached(Math.max(this.#run.rowsDone, rowsDone), undefined);
+    this.#run?.reached(Math.max(this.#run.rowsDone, rowsDone), this.#checkpoint);
   }
 
   async pause(pacer: Pacer): Promise<void> {
@@ -171,7 +210,8 @@ export class TransactionJob implements PassProgress {
 
   #adopt(run: JobRun): void {
     this.#run = run;
-    run.reached(0, undefined);
+    const rowsDone = this.#checkpoint?.steps.reduce((sum, { rowCount = 0 }) => sum + rowCount, 0);
+    run.reached(rowsDone ?? 0, this.#checkpoint);
     run.keepsWritersWaiting = () => this.#transaction.mayKeepOthersWaiting;
   }
 
@@ -205,11 +245,12 @@ export class TransactionJob implements PassProgress {
     if (attended === undefined || this.#ending !== undefined) return;
     const { signal } = this.#state;
     const failure: unknown = signal.aborted ? signal.reason : this.failure;
-    const isLeft = isShutdown(failure) || reasonOf(attended.run) === "closing";
+    const isStopping = isShutdown(failure) || reasonOf(attended.run) === "closing";
+    this.#isLeft = isStopping && this.#statement !== undefined;
     const error = isSqlError(failure)
       ? failure
       : new SqlError("query_canceled", "the transaction was rolled back");
-    this.#ending = attended.end(isLeft && this.#statement !== undefined ? undefined : error);
+    this.#ending = attended.end(this.#isLeft ? undefined : error);
   }
 
   /**
@@ -233,6 +274,13 @@ export class TransactionJob implements PassProgress {
     await state.slot.releaseWhile("time", waitForJob(state, id));
     return true;
   }
+}
+
+function nextAttemptFrom(checkpoint: Checkpoint | undefined): Checkpoint | undefined {
+  if (checkpoint === undefined) return undefined;
+  const attempts = (attemptsFrom.get(checkpoint) ?? 0) + 1;
+  attemptsFrom.set(checkpoint, attempts);
+  return attempts > attemptsMax ? undefined : checkpoint;
 }
 
 function reasonOf({ signal }: JobRun): JobStopped["reason"] | undefined {
