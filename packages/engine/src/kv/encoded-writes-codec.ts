@@ -31,7 +31,7 @@ export function writeEncodedWrites(writer: ByteWriter, writes: EncodedWrites): b
 
 /**
  * For writes that end their request; `count` is read already. Undefined: nothing more is read, and they are to be read as a
- * list. That goes for removals, too.
+ * list.
  */
 export function readEncodedWrites(request: ByteReader, count: number): EncodedWrites | undefined {
   if (count > request.remaining || !areManyAndSmall(count, request.remaining)) return undefined;
@@ -45,9 +45,7 @@ export function readEncodedWrites(request: ByteReader, count: number): EncodedWr
     absences[at] = flags;
     const start = reader.offset;
     reader.skip(reader.varint());
-    const length = reader.varint();
-    if (length === 0) return undefined;
-    reader.skip(length - 1);
+    reader.skip(Math.max(0, reader.varint() - 1));
     writer.rawPart(source, start, reader.offset);
   }
   request.skip(reader.offset - request.offset);

@@ -218,6 +218,15 @@ export class EntrySorter {
     return entries;
   }
 
+  placeOf(place: number): EntryPlace {
+    const bytes = this.#blockAt(place);
+    const head = offsetOf(place);
+    const start = head + headBytes;
+    const keyEnd = start + this.#keyLengthAt(place);
+    const end = keyEnd + wordAt(bytes, head + 2);
+    return { bytes, start, keyEnd, end, isUnique: bytes[head + markAt] === 1 };
+  }
+
   keyAt(place: number): Uint8Array {
     const start = offsetOf(place) + headBytes;
     return this.#blockAt(place).subarray(start, start + this.#keyLengthAt(place));

@@ -23,6 +23,7 @@ import { expectationsOf, type Seen } from "./expectations.ts";
 import type { LockingTransaction } from "./lock-waits.ts";
 import { spanCovering, isMoved, overRanges, partsOfSpans } from "./over-ranges.ts";
 import type { SearchTime } from "./search-time.ts";
+import type { WritePage } from "./spill/encoded-page.ts";
 
 /**
  * How long a request waits for its locks, the first time and later. In between, this node looks for
@@ -201,12 +202,15 @@ export class TransactionLocks {
     this.#unexpectedCount += count;
   }
 
-  /** The commit has sent a write of the key, which is checked by itself. */
-  forgetExpected(key: Uint8Array): void {
-    if (this.#unchanged.size + this.#kept.size === 0) return;
-    const name = keyString(key);
-    this.#unchanged.delete(name);
-    this.#kept.delete(name);
+  /** The commit has sent these writes. Those with a time to check, their own or this one, are checked by themselves. */
+  forgetExpected(sent: WritePage, readTimestamp: Timestamp | undefined): void {
+    for (let at = 0; at < sent.length && this.#unchanged.size + this.#kept.size > 0; at++) {
+      const write = sent.at(at);
+      if (write === undefined || (write.since ?? readTimestamp) === undefined) continue;
+      const name = keyString(write.key);
+      this.#unchanged.delete(name);
+      this.#kept.delete(name);
+    }
   }
 
   /** A mark for rollbackTo. Always above 0, which stands for the beginning. */

@@ -436,11 +436,7 @@ export class Transaction implements KvTransaction {
       keptCountMax: (this.#options.writeMemoryBytesMax ?? Infinity) / writeOverheadBytes,
       giveWay: () => this.#options.giveWay?.() ?? "no",
       readTimestamp,
-      sent: (sent) => {
-        for (const { key, since = readTimestamp } of sent) {
-          if (since !== undefined) this.#locks?.forgetExpected(key);
-        }
-      },
+      sent: (sent) => this.#locks?.forgetExpected(sent, readTimestamp),
       plan: (last, firstKey) =>
         this.#commitPlan(last, () => commitBasis(this.#seen, firstKey, () => false)),
       lock: (keys, strength) => this.#lockAll(keys, strength),

@@ -4,7 +4,8 @@ import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
 import { SortedWrites } from "./sorted-writes.ts";
-import type { WriteLayer, WritePage } from "./spill/write-layer.ts";
+import type { WritePage } from "./spill/encoded-page.ts";
+import type { WriteLayer } from "./spill/write-layer.ts";
 
 /** What a write takes in memory besides its bytes: two buffers and its object. */
 export const writeOverheadBytes = 350;

@@ -16,11 +16,11 @@ export interface CheckedWrite extends KeyWrite {
 export class EncodedWrites {
   readonly run: WriteRun;
   /** 1 for each write whose key may have no other value. */
-  readonly #absences: Uint8Array;
+  readonly absences: Uint8Array;
 
   private constructor(run: WriteRun, absences: Uint8Array) {
     this.run = run;
-    this.#absences = absences;
+    this.absences = absences;
   }
 
   /** `encoded`: as appendWrites has them. Throws MalformedBytes unless there are some, and their keys ascend. */
@@ -57,7 +57,13 @@ export class EncodedWrites {
   }
 
   mustBeAbsent(index: number): boolean {
-    return this.#absences[index] === 1;
+    return this.absences[index] === 1;
+  }
+
+  /** Undefined if all are removals. */
+  firstValue(): CheckedWrite | undefined {
+    for (let at = 0; at < this.length; at++) if (this.run.valueStart(at) !== 0) return this.at(at);
+    return undefined;
   }
 
   /** For the rare cases that need an object of each. */
@@ -76,14 +82,14 @@ export class EncodedWrites {
   slice(from: number, to: number = this.length): EncodedWrites {
     const run = this.run.slice(from, to);
     assert(run !== undefined, "a slice without writes");
-    return new EncodedWrites(run, this.#absences.subarray(from, to));
+    return new EncodedWrites(run, this.absences.subarray(from, to));
   }
 
   /** Divides them as `WriteRun.parts` does. */
   *parts(countMax: number, bytesMax: number): IterableIterator<EncodedWrites> {
     let from = 0;
     for (const run of this.run.parts(countMax, bytesMax)) {
-      yield new EncodedWrites(run, this.#absences.subarray(from, (from += run.count)));
+      yield new EncodedWrites(run, this.absences.subarray(from, (from += run.count)));
     }
   }
 }

@@ -5,6 +5,7 @@ import type { Span } from "#base/ids.ts";
 import type { Clock } from "#runtime/ports.ts";
 import type { Store } from "#storage/store.ts";
 import type { Intent, TransactionId, TransactionMeta } from "#storage/intent.ts";
+import type { WriteRun } from "#storage/write-run.ts";
 import type {
   CommitRequest,
   CommitWrite,
@@ -60,12 +61,14 @@ export function evaluateGet(
   return { kind: "values", values, timestamp, isCertain: request.timestamp === undefined };
 }
 
+/** `committed`: runs of intents that count as versions. */
 export function evaluateScan(
   store: Store,
   request: ScanRequest,
   timestamp: Timestamp,
+  committed?: readonly WriteRun[],
 ): RangeResponse {
-  const { rows, rest, uncertain } = store.scan({
+  const wanted = {
     span: request.span,
     timestamp,
     uncertaintyLimit: isBefore(timestamp, request.uncertaintyLimit)
@@ -74,7 +77,8 @@ export function evaluateScan(
     rowsMax: request.rowsMax === 0 ? undefined : request.rowsMax,
     bytesMax: Math.min(request.bytesMax, answerBytesMax),
     reverse: request.reverse,
-  });
+  };
+  const { rows, rest, uncertain } = store.scan(wanted, committed);
   if (uncertain !== undefined) return { kind: "uncertain", timestamp: uncertain.timestamp };
   return { kind: "rows", rows, rest, timestamp, isCertain: request.timestamp === undefined };
 }

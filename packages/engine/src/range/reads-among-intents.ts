@@ -1,15 +1,15 @@
 import { compareTimestamps, isBefore, laterTimestamp, type Timestamp } from "#base/hlc.ts";
-import { compareBytes, keyAfter } from "#base/bytes.ts";
+import { keyAfter } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { isAmong, type Intent, type TransactionId } from "#storage/intent.ts";
 import type { Store } from "#storage/store.ts";
+import type { WriteRun } from "#storage/write-run.ts";
 import {
   intentsMax,
   type FoundRow,
   type GetRequest,
   type RangeResponse,
   type ScanRequest,
-  type ScanResponse,
   type SnapshotRead,
 } from "./range-requests.ts";
 import { answerBytesMax, evaluateGet, evaluateScan } from "./evaluate.ts";
@@ -77,10 +77,10 @@ export class ReadsAmongIntents {
     const rowsMax = request.rowsMax === 0 ? Infinity : request.rowsMax;
     const bytesMax = Math.min(request.bytesMax, answerBytesMax);
     const sight = this.#sightAt(request, timestamp, onTransaction);
-    const mayBeLoaded = !request.reverse && rowsMax >= firstSlice && onTransaction === undefined;
-    const loaded = mayBeLoaded ? this.#scanLoaded(span, { rowsMax, bytesMax }, sight) : undefined;
+    const isLong = !request.reverse && rowsMax >= firstSlice && onTransaction === undefined;
+    const ofRuns = isLong ? this.#scanRuns(request, timestamp, sight) : undefined;
+    if (ofRuns !== undefined) return ofRuns;
     const isCertain = request.timestamp === undefined;
-    if (loaded !== undefined) return { kind: "rows", ...loaded, timestamp, isCertain };
     const passedOver = [...(request.later ?? [])];
     const rows: FoundRow[] = [];
     let bytes = 0;
@@ -110,43 +110,33 @@ export class ReadsAmongIntents {
   }
 
   /**
-   * The short way behind a load, whose rows lie in runs with nothing else among them. Undefined unless the span begins with
-   * such runs of committed transactions.
+   * The short way behind a large commit, whose intents lie in runs. Undefined unless the first intents of the span are such runs of
+   * committed transactions.
    */
-  #scanLoaded(
-    span: Span,
-    { rowsMax, bytesMax }: { readonly rowsMax: number; readonly bytesMax: number },
-    sight: Sight,
-  ): Pick<ScanResponse, "rows" | "rest"> | undefined {
+  #scanRuns(request: ScanRequest, timestamp: Timestamp, sight: Sight): RangeResponse | undefined {
     const store = this.#store;
-    const rows: FoundRow[] = [];
-    let end: Uint8Array | undefined;
-    let [bytes, looked] = [0, 0];
-    /** No run of the span was left out. */
-    let isAll = false;
-    const hasRoom = () => rows.length < rowsMax && bytes < bytesMax && looked < lookedMax;
+    const { span } = request;
+    const rowsMax = request.rowsMax === 0 ? Infinity : request.rowsMax;
+    const bytesMax = Math.min(request.bytesMax, answerBytesMax);
+    const runs: WriteRun[] = [];
+    let { end } = span;
+    let [rows, bytes, looked] = [0, 0, 0];
     for (const run of store.intentRunsIn(span)) {
       const { writes } = run;
-      isAll = hasRoom() && sight(run) === "version";
-      if (!isAll) break;
-      const isFirst = end === undefined;
-      if (isFirst && store.hasVersionsIn({ start: span.start, end: writes.span.end })) break;
-      let at = 0;
-      for (; at < writes.count && hasRoom(); at++, looked++) {
-        const value = writes.valueAt(at);
-        if (value === undefined) continue;
-        rows.push({ key: writes.keyAt(at), value });
-        bytes += writes.keyLength(at) + value.length;
+      if (rows >= rowsMax || bytes >= bytesMax || looked >= lookedMax || sight(run) !== "version") {
+        end = writes.keyAt(0);
+        break;
       }
-      end = keyAfter(writes.keyAt(at - 1));
+      runs.push(writes);
+      looked += writes.count;
+      for (let at = 0; at < writes.count; at++) if (writes.valueStart(at) !== 0) rows++;
+      bytes += writes.encodedBytes;
     }
-    if (end === undefined) return undefined;
-    const hasOthers = (part: Span) =>
-      store.singleIntentsIn(part, 1).length > 0 || store.hasVersionsIn(part);
-    if (isAll && hasRoom() && !hasOthers(span)) return { rows, rest: undefined };
-    if (hasOthers({ start: span.start, end })) return undefined;
-    const isWhole = span.end !== undefined && compareBytes(end, span.end) >= 0;
-    return { rows, rest: isWhole ? undefined : { start: end, end: span.end } };
+    const part = { start: span.start, end };
+    if (runs.length === 0 || store.singleIntentsIn(part, 1).length > 0) return undefined;
+    const found = evaluateScan(store, { ...request, span: part }, timestamp, runs);
+    if (found.kind !== "rows" || end === span.end) return found;
+    return { ...found, rest: restOf(span, part, found.rest, false) };
   }
 
   /** Says of intents whether they count as versions for this reader. */

@@ -6,6 +6,7 @@ import type { TransactionId, TransactionMeta } from "#storage/intent.ts";
 import type { CommandPlace } from "./command.ts";
 import { EncodedWrites } from "./encoded-writes.ts";
 import { checkManyWrites, checkWrites, hasIntentsAmong, ownIntent } from "./evaluate.ts";
+import { intentsOnKeys } from "./intent-checks.ts";
 import type { Latch } from "./latches.ts";
 import type { QuietSpans } from "./quiet-spans.ts";
 import type { CommitWrite, PrewriteRequest, RangeResponse } from "./range-requests.ts";
@@ -18,6 +19,9 @@ import {
 } from "./transaction-command.ts";
 import { underLatch } from "./under-latch.ts";
 
+/** Fewer among other rows are those of an ordinary transaction. It latches its keys, so that writers of the rows between them go on. */
+const changedWritesMin = 500;
+
 /** A prewrite with an object for each write. */
 interface ListedPrewrite extends PrewriteRequest {
   readonly writes: readonly CommitWrite[];
@@ -26,8 +30,8 @@ interface ListedPrewrite extends PrewriteRequest {
 /**
  * Lays the intents of transactions across ranges, and of bulk inserts.
  *
- * Most writes of a load go to a vacant span: no key in it has a version or an intent. Nothing there can be in their way, so they
- * stay in their bytes. Any others are checked one by one.
+ * Most writes of a load go to a vacant span: no key in it has a version or an intent. Those of a large UPDATE or DELETE mostly go
+ * where nothing has changed since they were read. Nothing can be in the way of such writes, so they stay in their bytes. Any others are checked one by one.
  */
 export class ServingPrewrites {
   readonly #range: ServedRange;
@@ -41,7 +45,9 @@ export class ServingPrewrites {
   prewrite(request: PrewriteRequest, signal: Cancellation | undefined): Promise<RangeResponse> {
     const range = this.#range;
     const { writes } = request;
-    if (writes instanceof EncodedWrites && this.#goesAsRuns(writes)) {
+    const met = writes instanceof EncodedWrites ? this.#firstIntent(request, writes) : undefined;
+    if (met !== undefined) return Promise.resolve(met);
+    if (writes instanceof EncodedWrites && this.#goesAsRuns(request, writes)) {
       const ends = { ...request, writes: [writes.at(0), writes.at(writes.length - 1)] };
       return underLatch(
         range,
@@ -52,7 +58,7 @@ export class ServingPrewrites {
         },
         (latch) =>
           // Others may have written there while this one waited for them.
-          this.#goesAsRuns(writes)
+          this.#goesAsRuns(request, writes)
             ? this.#layRuns(request.transaction, writes, latch)
             : this.#layChecked(listed(request), latch),
       );
@@ -70,13 +76,35 @@ export class ServingPrewrites {
     );
   }
 
+  /** Behind a large commit, its intents are on all keys. To check each of those would be in vain. */
+  #firstIntent(request: PrewriteRequest, writes: EncodedWrites): RangeResponse | undefined {
+    const range = this.#range;
+    const { store } = range.node;
+    if (writes.length < changedWritesMin || store.intentCount === 0) return undefined;
+    const first = [writes.at(0)];
+    const met = intentsOnKeys(store, first, request.transaction.id);
+    const [intent] = met?.intents ?? [];
+    if (intent === undefined || range.finished.outcomeOf(intent.transaction.id) === undefined) {
+      return undefined;
+    }
+    return refuseWriter(range, { ...request, writes: first }) ?? met;
+  }
+
   /** Promises are about keys of the system, so those take the other way. */
-  #goesAsRuns({ run }: EncodedWrites): boolean {
+  #goesAsRuns({ readTimestamp }: PrewriteRequest, writes: EncodedWrites): boolean {
     const { store, knobs } = this.#range.node;
+    const { run, absences } = writes;
     if (run.count < store.runWritesMin || knobs.clusterVersion < 4) return false;
     const { span } = run;
-    if (isSystemKey(span.start) || store.hasVersionsIn(span)) return false;
-    return store.intentCount === 0 || store.intentsIn(span, 1).length === 0;
+    if (isSystemKey(span.start)) return false;
+    if (store.intentCount > 0 && store.intentsIn(span, 1).length > 0) return false;
+    if (!store.hasVersionsIn(span)) return true;
+    // The versions of a request that comes again are such changes, too.
+    if (readTimestamp === undefined || run.count < changedWritesMin) return false;
+    const newer = store.changes.findNewerLately(span, readTimestamp);
+    if (newer === undefined || newer.change !== undefined) return false;
+    if (!absences.includes(1)) return true;
+    return store.mayHaveVersions(run).every((mark, at) => mark === 0 || absences[at] === 0);
   }
 
   #layRuns(
@@ -87,7 +115,7 @@ export class ServingPrewrites {
     const range = this.#range;
     const { store, hlc, knobs } = range.node;
     if (range.finished.outcomeOf(transaction.id) !== undefined) return { kind: "finished" };
-    store.ensureSpace([writes.at(0)]);
+    store.ensureSpace([writes.firstValue() ?? writes.at(0)]);
     const timestamp = hlc.now();
     const refusal =
       this.#refuseAt(timestamp, transaction) ??

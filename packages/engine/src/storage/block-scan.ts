@@ -1,19 +1,17 @@
 import { assert } from "#base/assert.ts";
 import { keyAfter, keyString } from "#base/bytes.ts";
-import { isBefore, type Timestamp } from "#base/hlc.ts";
+import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
-import { BlockCollector, type BulkCollector } from "./block-collector.ts";
+import { BlockCollector } from "./block-collector.ts";
 import type { BlockColumn, RowBlock, RowExtractor } from "./block-columns.ts";
 import type { Changes } from "./changes.ts";
 import { isAbove, type TimestampHalves } from "./deleted-runs.ts";
 import type { Intents } from "./intents.ts";
 import { hasKeysIn, type KeptBlock, type KeptBlocks } from "./kept-blocks.ts";
-import type { OverlayLayer } from "./overlay.ts";
-import { keyOf } from "./pack-directory.ts";
-import { RunsOver } from "./runs-over.ts";
+import { collectOverRuns } from "./runs-over.ts";
 import type { ScanResult, ScanSnapshot, StoreReader } from "./store-reader.ts";
 import { timestampHigh, timestampLow } from "./version-codec.ts";
-import { nameAfter, type WriteRun } from "./write-run.ts";
+import type { WriteRun } from "./write-run.ts";
 
 export interface BlockRequest extends Omit<ScanSnapshot, "reverse"> {
   readonly extractor: RowExtractor;
@@ -79,7 +77,9 @@ export class BlockScans {
     const { names } = extractor;
     const next = this.nextStart(span);
     const collector = new BlockCollector(extractor, [...names.keys()], this.#kept.rowsMax);
-    const early = this.#collect(request, next ?? span.end, intents, collector);
+    const part = { start: span.start, end: next ?? span.end };
+    const over = { intents, rowsMax: this.#kept.rowsMax };
+    const early = collectOverRuns(this.#reader, { ...request, span: part }, over, collector);
     const { uncertain, lastKey, rowCount } = collector;
     const columns = collector.finish();
     if (uncertain !== undefined) return { block: { rowCount: 0, columns }, rest: span, uncertain };
@@ -91,42 +91,6 @@ export class BlockScans {
     }
     const rest = stop === undefined ? undefined : { start: stop, end: span.end };
     return { block: { rowCount, columns }, rest, uncertain };
-  }
-
-  /**
-   * Reads up to `limit`, or up to the key that it returns. As long as the newest layers have only runs there, these are
-   * laid over the rest like the intents, which takes a tenth of the time.
-   */
-  #collect(
-    { span, timestamp, uncertaintyLimit }: BlockRequest,
-    limit: Uint8Array | undefined,
-    intents: readonly WriteRun[],
-    block: BlockCollector,
-  ): Uint8Array | undefined {
-    const { layers } = this.#reader;
-    const start = keyString(span.start);
-    const bound = limit === undefined ? undefined : keyString(limit);
-    let end = bound;
-    const levels = [intents];
-    for (const layer of layers) {
-      const found = runsOf(layer, { start, end }, timestamp, this.#kept.rowsMax);
-      if (found === undefined) break;
-      levels.push(found.runs);
-      ({ end } = found);
-    }
-    const overs: RunsOver[] = [];
-    let collector: BulkCollector = block;
-    for (const runs of levels) {
-      if (runs.length === 0) continue;
-      const over: RunsOver = new RunsOver(collector, runsBefore(runs, end));
-      overs.unshift(over);
-      collector = over;
-    }
-    const early = end === undefined || end === bound ? undefined : keyOf(end);
-    const part = { span: { start: span.start, end: early ?? limit }, timestamp, uncertaintyLimit };
-    this.#reader.collect(part, collector, layers.slice(levels.length - 1));
-    for (const over of overs) over.finish();
-    return early;
   }
 
   /** Where the next kept block begins behind the start of the span; undefined: there is none in it. */
@@ -192,38 +156,6 @@ export class BlockScans {
       return column;
     });
   }
-}
-
-/**
- * The runs that a layer has from `start` on, as far as one block can get, and where they stop being all that it has.
- * Undefined if it has single versions there, or some that the reader may not see.
- */
-function runsOf(
-  layer: OverlayLayer,
-  { start, end: bound }: { readonly start: string; readonly end: string | undefined },
-  timestamp: Timestamp,
-  rowsMax: number,
-): { readonly runs: readonly WriteRun[]; readonly end: string | undefined } | undefined {
-  const runs: WriteRun[] = [];
-  let room = rowsMax;
-  let end = bound;
-  for (const { batch, writes: all } of layer.runsWithin(start, bound)) {
-    if (isBefore(timestamp, batch.timestamp)) return undefined;
-    const writes = all.slice(0, Math.min(room, all.count)) ?? all;
-    runs.push(writes);
-    room -= writes.count;
-    if (room > 0) continue;
-    end = nameAfter(writes.last);
-    break;
-  }
-  const singles = layer.singles(start);
-  return singles.next() && (end === undefined || singles.key < end) ? undefined : { runs, end };
-}
-
-/** What the runs have before the key. */
-function runsBefore(runs: readonly WriteRun[], end: string | undefined): readonly WriteRun[] {
-  if (end === undefined) return runs;
-  return runs.flatMap((run) => (run.last < end ? run : (run.slice(0, run.from(end)) ?? [])));
 }
 
 function halvesOf(timestamp: Timestamp): TimestampHalves {

@@ -37,6 +37,8 @@ export interface RunChanges {
 const rowBytesMax = 7_000;
 /** More than one command resolves. */
 const decodedMax = 128;
+/** To begin a scan of the table takes as long as to read a row. So a walk from run to run reads so many at a time. */
+const aheadRows = 8;
 
 export function intentOf({ writes, timestamp, transaction }: IntentRun, index: number): Intent {
   return { key: writes.keyAt(index), value: writes.valueAt(index), timestamp, transaction };
@@ -89,6 +91,8 @@ export class IntentRuns {
   #recent: IntentRun | undefined;
   /** Rows that were read lately, by their names. To resolve a run is to find it several times. */
   readonly #decoded = new Map<string, IntentRun>();
+  /** By the name of a row of the table, that of the next one. It holds until the table changes. */
+  readonly #following = new Map<string, string>();
   /** No run reaches into these names, as the last search found; without an end, none lies behind them. */
   #gap: { readonly start: string; readonly end: string | undefined } | undefined;
 
@@ -171,6 +175,7 @@ export class IntentRuns {
   /** The table has these changes now. */
   flushed(changes: Iterable<RunChange>): void {
     if (this.#changes.size === 0) return;
+    this.#following.clear();
     const done = new Set(changes);
     const left = new OrderedMap<RunChange>();
     for (const [name, change] of this.#changes.entries()) {
@@ -183,6 +188,7 @@ export class IntentRuns {
   load(row: Uint8Array): void {
     const { transaction, writes } = decodeIntentRun(row);
     this.#gap = undefined;
+    this.#following.clear();
     this.#hulls.enter(transaction.id, writes);
   }
 
@@ -197,6 +203,7 @@ export class IntentRuns {
   forgetRecent(): void {
     this.#recent = undefined;
     this.#decoded.clear();
+    this.#following.clear();
   }
 
   /** Puts what lies before and behind [from, to) in the run's place. */
@@ -250,7 +257,11 @@ export class IntentRuns {
       if (!isAmong(passedOver, run.transaction.id)) found = run;
       else if (cursor.key >= end) break;
     }
-    if (found === undefined || found.writes.first > name) {
+    const isWalk = recent !== undefined && key === nameAfter(recent.writes.last);
+    const next = isWalk ? this.#storedAfter(recent.writes.last) : undefined;
+    if (next !== undefined && !isAmong(passedOver, next.transaction.id)) {
+      if (found === undefined || next.writes.first < found.writes.first) found = next;
+    } else if (found === undefined || found.writes.first > name) {
       const range = { start: bytesOf(name), end: found && bytesOf(found.writes.first) };
       let gaveUpAt: string | undefined;
       this.#reader.scan("run", range, (key, row) => {
@@ -268,6 +279,26 @@ export class IntentRuns {
     }
     this.#recent = found ?? recent;
     return found;
+  }
+
+  /** The table's next row behind this name, unless there is none or it has been changed. */
+  #storedAfter(name: string): IntentRun | undefined {
+    if (!this.#following.has(name) && !this.#changes.has(name)) this.#readAhead(name);
+    const next = this.#following.get(name);
+    return next === undefined || this.#changes.has(next) ? undefined : this.#decoded.get(next);
+  }
+
+  #readAhead(name: string): void {
+    if (this.#following.size >= decodedMax) this.#following.clear();
+    let [before, count] = [name, 0];
+    this.#reader.scan("run", { start: bytesOf(nameAfter(name)), end: undefined }, (key, row) => {
+      const last = keyString(key);
+      this.#following.set(before, last);
+      if (this.#changes.has(last)) return false;
+      this.#decode(last, row);
+      before = last;
+      return ++count < aheadRows;
+    });
   }
 
   #decode(name: string, row: Uint8Array): IntentRun {

@@ -26,6 +26,7 @@ const refusalsMax = 2;
 
 /** A scan remembers the places of so many packs. */
 const shortScanPacksMax = 8;
+const bulkScanPacksMax = 2;
 
 /** Readers of packs that no scan is using. There are as many as scans were ever inside each other. */
 const spareReaders: PackReader[] = [];
@@ -118,7 +119,7 @@ export class PackedReader implements OrderedReader {
         singlesFrom = this.#firstSingle({ start, end });
       }
       // A scan of a large table would push out the places of all others.
-      const remembers = ++packCount < shortScanPacksMax && visitor.visitPacked === undefined;
+      const remembers = ++packCount < (visitor.visitPacked ? bulkScanPacksMax : shortScanPacksMax);
       place = this.directory.from(place.end, { remembers });
     }
     this.#tables.scan("newest", { start, end }, visitor.visit);

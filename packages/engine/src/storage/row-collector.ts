@@ -1,5 +1,6 @@
 import { keyAfter } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
+import type { BulkCollector } from "./block-collector.ts";
 import type { PackReader } from "./pack.ts";
 import { partOf, roomFor, type Block } from "./row-blocks.ts";
 import type { ScanRequest, ScanResult, ScanRow } from "./store-reader.ts";
@@ -10,6 +11,7 @@ import {
   newestHeaderBytes,
   newestValueEnd,
 } from "./version-codec.ts";
+import type { WriteRun } from "./write-run.ts";
 
 /** A scan ends after this many keys, whether or not they had anything to show. */
 export const scanKeysMax = 16_384;
@@ -44,7 +46,7 @@ export function copyRow(key: Uint8Array, row: Buffer, { bytes, view }: Block, to
 }
 
 /** Gathers the rows of one scan up to its limits. */
-export class RowCollector implements Collector {
+export class RowCollector implements BulkCollector {
   readonly #span: Span;
   readonly #isReverse: boolean;
   readonly #rowsMax: number;
@@ -109,10 +111,38 @@ export class RowCollector implements Collector {
     return true;
   }
 
+  copyPacked(pack: PackReader, from: number, to: number): number {
+    for (let at = from; at < to; at++) {
+      const key = pack.keyAt(at);
+      if (!pack.hasIntactValue(at, key)) return at;
+      const [valueStart, valueEnd] = [pack.valueStart(at), pack.valueEnd(at)];
+      const room = roomFor(key.length + valueEnd - valueStart);
+      const { bytes, start } = room;
+      const { source } = pack;
+      let end = start;
+      for (let next = 0; next < key.length; next++) bytes[end++] = key[next] ?? 0;
+      for (let next = valueStart; next < valueEnd; next++) bytes[end++] = source[next] ?? 0;
+      this.take(partOf(room, start, start + key.length), partOf(room, start + key.length, end));
+      if (this.isDone) return at + 1;
+    }
+    return to;
+  }
+
+  takeRun(writes: WriteRun, from: number, to: number): void {
+    for (let at = from; at < to && !this.isDone; at++) {
+      const value = writes.valueAt(at);
+      if (value !== undefined || this.#keysSeen + 1 >= scanKeysMax)
+        this.take(writes.keyAt(at), value);
+      else this.#keysSeen++;
+    }
+  }
+
   passOver(): void {}
 
-  finish(): ScanResult {
-    return { rows: this.#rows, rest: this.#rest(), uncertain: this.uncertain };
+  /** `stoppedAt`: where a forward scan has ended before the end of its span. */
+  finish(stoppedAt?: Uint8Array): ScanResult {
+    const rest = this.#rest() ?? (stoppedAt && { start: stoppedAt, end: this.#span.end });
+    return { rows: this.#rows, rest, uncertain: this.uncertain };
   }
 
   #rest(): Span | undefined {

@@ -1,14 +1,99 @@
+import { keyString } from "#base/bytes.ts";
+import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { BulkCollector } from "./block-collector.ts";
+import type { OverlayLayer } from "./overlay.ts";
+import { keyOf } from "./pack-directory.ts";
 import type { PackReader } from "./pack.ts";
-import type { ScanResult } from "./store-reader.ts";
+import { RowCollector, scanKeysMax } from "./row-collector.ts";
+import type { ScanRequest, ScanResult, ScanSnapshot, StoreReader } from "./store-reader.ts";
 import { isNewestIntact } from "./version-codec.ts";
-import type { WriteRun } from "./write-run.ts";
+import { nameAfter, type WriteRun } from "./write-run.ts";
+
+/**
+ * A forward scan of the span, or of its keys below the one that it returns. `intents` count as the newest versions of their keys: they
+ * lie in the span, in key order. As long as the newest layers have only runs there, these are laid over the rest in the same way, which takes a
+ * tenth of the time. `rowsMax`: about so many keys will be enough.
+ */
+export function collectOverRuns(
+  reader: StoreReader,
+  { span, timestamp, uncertaintyLimit }: Omit<ScanSnapshot, "reverse">,
+  { intents, rowsMax }: { readonly intents: readonly WriteRun[]; readonly rowsMax: number },
+  target: BulkCollector,
+): Uint8Array | undefined {
+  const { layers } = reader;
+  const start = keyString(span.start);
+  const bound = span.end === undefined ? undefined : keyString(span.end);
+  let end = bound;
+  const levels = [intents];
+  for (const layer of layers) {
+    const found = runsOf(layer, { start, end }, timestamp, rowsMax);
+    if (found === undefined) break;
+    levels.push(found.runs);
+    ({ end } = found);
+  }
+  const overs: RunsOver[] = [];
+  let collector = target;
+  for (const runs of levels) {
+    if (runs.length === 0) continue;
+    const over: RunsOver = new RunsOver(collector, runsBefore(runs, end));
+    overs.unshift(over);
+    collector = over;
+  }
+  const early = end === undefined || end === bound ? undefined : keyOf(end);
+  const part = { span: { start: span.start, end: early ?? span.end }, timestamp, uncertaintyLimit };
+  reader.collect(part, collector, layers.slice(levels.length - 1));
+  for (const over of overs) over.finish();
+  return early;
+}
+
+/** The same for rows. */
+export function scanOverRuns(
+  reader: StoreReader,
+  request: ScanRequest,
+  intents: readonly WriteRun[],
+): ScanResult {
+  const collector = new RowCollector(request);
+  const rowsMax = Math.min(request.rowsMax ?? Infinity, scanKeysMax);
+  return collector.finish(collectOverRuns(reader, request, { intents, rowsMax }, collector));
+}
+
+/**
+ * The runs that a layer has from `start` on, as far as one scan can get, and where they stop being all that it has.
+ * Undefined if it has single versions there, or some that the reader may not see.
+ */
+function runsOf(
+  layer: OverlayLayer,
+  { start, end: bound }: { readonly start: string; readonly end: string | undefined },
+  timestamp: Timestamp,
+  rowsMax: number,
+): { readonly runs: readonly WriteRun[]; readonly end: string | undefined } | undefined {
+  const runs: WriteRun[] = [];
+  let room = rowsMax;
+  let end = bound;
+  for (const { batch, writes: all } of layer.runsWithin(start, bound)) {
+    if (isBefore(timestamp, batch.timestamp)) return undefined;
+    const writes = all.slice(0, Math.min(room, all.count)) ?? all;
+    runs.push(writes);
+    room -= writes.count;
+    if (room > 0) continue;
+    end = nameAfter(writes.last);
+    break;
+  }
+  const singles = layer.singles(start);
+  return singles.next() && (end === undefined || singles.key < end) ? undefined : { runs, end };
+}
+
+/** What the runs have before the key. */
+function runsBefore(runs: readonly WriteRun[], end: string | undefined): readonly WriteRun[] {
+  if (end === undefined) return runs;
+  return runs.flatMap((run) => (run.last < end ? run : (run.slice(0, run.from(end)) ?? [])));
+}
 
 /**
  * Lays runs over what a forward scan finds: a write takes the place of the row with its key. Keys are compared where they
  * lie, so no object is made of a write. Several of these may stand before one collector, the newest runs next to it.
  */
-export class RunsOver implements BulkCollector {
+class RunsOver implements BulkCollector {
   readonly #collector: BulkCollector;
   readonly #runs: readonly WriteRun[];
   #runIndex = 0;

@@ -25,6 +25,7 @@ import { PackedStore } from "./packed-store.ts";
 import { newRangeRecord, readRangeRecords, type RangeRecord } from "./range-records.ts";
 import { isDiskFull, repeatUntilItFits } from "./room.ts";
 import { finishInstallations } from "./snapshot-installation.ts";
+import { scanOverRuns } from "./runs-over.ts";
 import {
   StoreReader,
   type KeyReads,
@@ -417,7 +418,9 @@ export class Store {
     return this.#reader.newestIn(span);
   }
 
-  scan(request: ScanRequest): ScanResult {
+  /** `intents`, in a forward scan: as `collectOverRuns` takes them. */
+  scan(request: ScanRequest, intents?: readonly WriteRun[]): ScanResult {
+    if (intents !== undefined) return scanOverRuns(this.#reader, request, intents);
     return request.reverse === true ? this.#reader.scan(request) : this.#heads.scan(request);
   }
 

@@ -6,13 +6,12 @@ import { indexPrefixOf, isSystemKey } from "#base/keys.ts";
 import { sortStepLength, type SortSteps } from "#base/sort-steps.ts";
 import { EntrySorter } from "#kv/entry-sorter.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
+import type { PageBuilder, WriteConditions, WritePage } from "./encoded-page.ts";
 import { PlacesByHash } from "./places-by-hash.ts";
-import type { WriteLayer, WritePage } from "./write-layer.ts";
+import type { WriteLayer } from "./write-layer.ts";
 
 /** A write's mark: these two bits, and above them the number of its `since`. */
 const marks = { mustBeAbsent: 1, removes: 2, sinceShift: 2 } as const;
-/** Pages grow, since a search in an index mostly wants a few writes, and a commit all. */
-const pageWrites = { first: 4, most: 256 } as const;
 /** A statement goes back and forth between the times of its locks and that of its snapshot. */
 const recentSincesMax = 4;
 
@@ -61,7 +60,8 @@ export class CompactWrites implements WriteLayer {
   find(key: Uint8Array): CommitWrite | undefined {
     const index = this.#indexOf(key);
     const place = index?.find(key);
-    return index === undefined || place === undefined ? undefined : this.#writeAt(index, place);
+    if (index === undefined || place === undefined) return undefined;
+    return writeAt(index.entries, place, this.#sinces);
   }
 
   /** Nothing is added afterwards. */
@@ -70,33 +70,12 @@ export class CompactWrites implements WriteLayer {
   }
 
   *pages({ start, end }: Span, reverse: boolean): Generator<WritePage, void> {
-    let length: number = pageWrites.first;
     for (const index of reverse ? this.#indexes.toReversed() : this.#indexes) {
-      const { sorted } = index;
-      let [from, to] = [
-        index.countBelow(start),
-        end === undefined ? sorted.length : index.countBelow(end),
-      ];
-      for (; from < to; length = Math.min(4 * length, pageWrites.most)) {
-        const count = Math.min(length, to - from);
-        const first = reverse ? (to -= count) : (from += count) - count;
-        const page: CommitWrite[] = [];
-        for (let at = first; at < first + count; at++) {
-          page.push(this.#writeAt(index, sorted[at] ?? 0));
-        }
-        yield page;
-      }
+      const { entries, sorted } = index;
+      const to = end === undefined ? sorted.length : index.countBelow(end);
+      const places = sorted.subarray(index.countBelow(start), to);
+      if (places.length > 0) yield new PlacedWrites(entries, places, this.#sinces);
     }
-  }
-
-  #writeAt({ entries }: IndexWrites, place: number): CommitWrite {
-    const mark = entries.markAt(place);
-    return {
-      key: entries.keyAt(place),
-      value: mark & marks.removes ? undefined : entries.valueAt(place),
-      mustBeAbsent: (mark & marks.mustBeAbsent) !== 0,
-      since: this.#sinces[mark >>> marks.sinceShift],
-    };
   }
 
   #numberOf(since: Timestamp | undefined): number {
@@ -128,6 +107,54 @@ export class CompactWrites implements WriteLayer {
     this.#indexes.push(index);
     this.#indexes.sort((one, other) => compareBytes(one.prefix, other.prefix));
     return index;
+  }
+}
+
+type Sinces = readonly (Timestamp | undefined)[];
+
+function conditionsOf(mark: number, sinces: Sinces): WriteConditions {
+  return {
+    removes: (mark & marks.removes) !== 0,
+    mustBeAbsent: (mark & marks.mustBeAbsent) !== 0,
+    since: sinces[mark >>> marks.sinceShift],
+  };
+}
+
+function writeAt(entries: EntrySorter, place: number, sinces: Sinces): CommitWrite {
+  const { removes, mustBeAbsent, since } = conditionsOf(entries.markAt(place), sinces);
+  const value = removes ? undefined : entries.valueAt(place);
+  return { key: entries.keyAt(place), value, mustBeAbsent, since };
+}
+
+/** The writes at these places. An object is made of one only when it is asked for. */
+class PlacedWrites implements WritePage {
+  readonly #entries: EntrySorter;
+  readonly #places: Uint32Array;
+  readonly #sinces: Sinces;
+
+  constructor(entries: EntrySorter, places: Uint32Array, sinces: Sinces) {
+    this.#entries = entries;
+    this.#places = places;
+    this.#sinces = sinces;
+  }
+
+  get length(): number {
+    return this.#places.length;
+  }
+
+  at(index: number): CommitWrite | undefined {
+    const place = this.#places[index];
+    return place === undefined ? undefined : writeAt(this.#entries, place, this.#sinces);
+  }
+
+  copyTo(builder: PageBuilder, from: number, to: number): number {
+    const entries = this.#entries;
+    let at = from;
+    for (; at < to && builder.room > 0; at++) {
+      const place = this.#places[at] ?? 0;
+      builder.addPlaced(entries.placeOf(place), conditionsOf(entries.markAt(place), this.#sinces));
+    }
+    return at;
   }
 }
 

@@ -12,8 +12,12 @@ export interface KeyHash {
   readonly bits: number;
 }
 
-export function hashKey(key: Uint8Array): KeyHash {
-  return { line: shortHashOf(key), bits: mixed(seedOf(key, 0x5bd1e995)) };
+/** Of the key that lies there in these bytes. */
+export function hashKey(bytes: Uint8Array, start = 0, end = bytes.length): KeyHash {
+  return {
+    line: mixed(seedOf(bytes, 1, start, end)),
+    bits: mixed(seedOf(bytes, 0x5bd1e995, start, end)),
+  };
 }
 
 /** 31 bits. */

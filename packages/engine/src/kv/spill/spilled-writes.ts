@@ -1,17 +1,14 @@
-import { assert } from "#base/assert.ts";
-import { ByteReader } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
-import { equalBytes, keyString } from "#base/bytes.ts";
+import { keyString } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
-import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { wholeSpan } from "#base/keys.ts";
 import { xxh32 } from "#base/xxh32.ts";
-import { lowerBound } from "#kv/sorted-writes.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
 import type { SpillFile, SpillSpace } from "#runtime/spill-space.ts";
+import { EncodedPage, type WritePage } from "./encoded-page.ts";
 import { KeyFilter, hashKey, type KeyHash } from "./key-filter.ts";
-import { MergedWrites, type WriteLayer, type WritePage } from "./write-layer.ts";
+import { MergedWrites, type WriteLayer } from "./write-layer.ts";
 
 /** One key is found by reading a whole block. */
 const blockWritesMax = 256;
@@ -22,8 +19,6 @@ const blocksPerWrite = 12;
 const blockOverheadBytes = 120;
 /** A statement mostly reads a table and its indexes side by side. */
 const recentBlocksMax = 3;
-
-const flags = { mustBeAbsent: 1, hasValue: 2, hasSince: 4, hasOtherSince: 8 } as const;
 
 interface Block {
   /** Keys, as `keyString` has them. */
@@ -49,7 +44,7 @@ export class SpilledWrites implements WriteLayer {
   readonly #filter: KeyFilter;
   readonly #blocks: Block[] = [];
   /** The one that was read last is the first. */
-  #recent: { readonly block: Block; readonly page: WritePage }[] = [];
+  #recent: { readonly block: Block; readonly page: EncodedPage }[] = [];
 
   private constructor(file: SpillFile, countMax: number) {
     this.#file = file;
@@ -81,8 +76,7 @@ export class SpilledWrites implements WriteLayer {
     const block = this.#blocks[this.#placeFrom(name)];
     if (block === undefined || name < block.first) return undefined;
     const page = this.#read(block);
-    const write = page[lowerBound(page, key)];
-    return write !== undefined && equalBytes(write.key, key) ? write : undefined;
+    return page.at(page.writes.run.indexOf(name));
   }
 
   *pages(span: Span, reverse: boolean): Generator<WritePage, void> {
@@ -109,7 +103,7 @@ export class SpilledWrites implements WriteLayer {
     for (let offset = 0; !writes.isDone; offset += writer.length) {
       writer.reset();
       for (let count = 0; count < blocksPerWrite && !writes.isDone; count++) {
-        this.#addBlock(writes.some(blockWritesMax, blockBytesMax), writer, offset);
+        this.#addBlock(writes.page(blockWritesMax, blockBytesMax), writer, offset);
         if (writer.length >= blocksPerWrite * blockBytesMax) break;
       }
       await this.#file.append(writer.view());
@@ -118,16 +112,16 @@ export class SpilledWrites implements WriteLayer {
   }
 
   /** `writerOffset`: where the writer's bytes will lie in the file. */
-  #addBlock(page: WritePage, writer: ByteWriter, writerOffset: number): void {
-    const [firstWrite, lastWrite] = [page[0], page.at(-1)];
-    assert(firstWrite !== undefined && lastWrite !== undefined, "a block without writes");
+  #addBlock(page: EncodedPage, writer: ByteWriter, writerOffset: number): void {
     const start = writer.length;
-    encodePage(page, writer);
-    for (const { key, value } of page) {
-      this.#filter.add(hashKey(key));
-      this.bytes += key.length + (value?.length ?? 0);
+    page.write(writer);
+    const { run } = page.writes;
+    const { source, first, last } = run;
+    for (let at = 0; at < run.count; at++) {
+      const keyStart = run.keyStart(at);
+      this.#filter.add(hashKey(source, keyStart, keyStart + run.keyLength(at)));
+      this.bytes += run.keyLength(at) + run.valueLength(at);
     }
-    const [first, last] = [keyString(firstWrite.key), keyString(lastWrite.key)];
     const checksum = xxh32(writer.view(), start, writer.length, 0);
     const length = writer.length - start;
     this.#blocks.push({ first, last, offset: writerOffset + start, length, checksum });
@@ -146,7 +140,7 @@ export class SpilledWrites implements WriteLayer {
     return low;
   }
 
-  #read(block: Block): WritePage {
+  #read(block: Block): EncodedPage {
     for (const recent of this.#recent) if (recent.block === block) return recent.page;
     const bytes = this.#file.readNow(block.offset, block.length);
     if (bytes.length < block.length || xxh32(bytes, 0, bytes.length, 0) !== block.checksum) {
@@ -154,43 +148,11 @@ export class SpilledWrites implements WriteLayer {
         hint: "Nothing of the transaction is stored. Check the disk of this node.",
       });
     }
-    const page = decodePage(bytes);
+    const page = EncodedPage.read(bytes);
     // A long value is not worth its memory.
     if (block.length <= 4 * blockBytesMax) {
       this.#recent = [{ block, page }, ...this.#recent.slice(0, recentBlocksMax - 1)];
     }
     return page;
   }
-}
-
-/** For each write: flags ‖ key ‖ value, unless it removes ‖ `since`, unless the last write with one has the same. */
-function encodePage(page: WritePage, writer: ByteWriter): void {
-  let lastSince: Timestamp | undefined;
-  for (const { key, value, mustBeAbsent, since } of page) {
-    const isOther = since !== undefined && since !== lastSince;
-    writer.u8(
-      (mustBeAbsent ? flags.mustBeAbsent : 0) |
-        (value === undefined ? 0 : flags.hasValue) |
-        (since === undefined ? 0 : flags.hasSince) |
-        (isOther ? flags.hasOtherSince : 0),
-    );
-    writer.bytes(key);
-    if (value !== undefined) writer.bytes(value);
-    if (isOther) writer.timestamp((lastSince = since));
-  }
-}
-
-function decodePage(bytes: Uint8Array): WritePage {
-  const reader = new ByteReader(bytes);
-  const page: CommitWrite[] = [];
-  let lastSince: Timestamp | undefined;
-  while (!reader.isAtEnd) {
-    const set = reader.u8();
-    const key = reader.bytes();
-    const value = set & flags.hasValue ? reader.bytes() : undefined;
-    if (set & flags.hasOtherSince) lastSince = reader.timestamp();
-    const since = set & flags.hasSince ? lastSince : undefined;
-    page.push({ key, value, mustBeAbsent: (set & flags.mustBeAbsent) !== 0, since });
-  }
-  return page;
 }

@@ -1,4 +1,4 @@
-import { compareTimestamps, maxTimestamp, type Timestamp } from "#base/hlc.ts";
+import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { keyMin, tablesSpan, wholeSpan } from "#base/keys.ts";
 import type { GiveWay } from "#kv/api.ts";
@@ -10,15 +10,17 @@ import { chunkLengthBesideOthers, restMsAfterChunk } from "#kv/giving-way.ts";
 import type { Laid } from "#kv/intent-writer.ts";
 import { refreshBasis } from "#kv/refresh.ts";
 import { WriteAhead, type WriteAheadOptions } from "#kv/write-ahead.ts";
-import { EncodedWrites } from "#range/encoded-writes.ts";
 import type { LockStrength } from "#range/lock-owner.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
 import { withNewAttempt } from "#range/transaction-id.ts";
+import type { EncodedPage, WritePage } from "./encoded-page.ts";
 import type { WriteStack } from "./write-stack.ts";
 
 /** A chunk is put together in one go. */
 const chunkWritesMax = 4_096;
 const chunksUnderWayMax = 4;
+/** Each takes a request. Under READ COMMITTED, the rows that were locked together are one. */
+const stretchesMax = 8;
 
 const systemSpan: Span = { start: keyMin, end: tablesSpan.start };
 
@@ -31,7 +33,7 @@ export interface StreamedTransaction extends WriteAheadOptions, Pick<CommitPlan,
   /** As in CommitPlan. */
   readonly readTimestamp: Timestamp | undefined;
   /** These writes check for themselves that their keys are unchanged. */
-  readonly sent: (writes: readonly CommitWrite[]) => void;
+  readonly sent: (writes: WritePage) => void;
   /** The plan for these last writes, once all others are sent. */
   readonly plan: (writes: readonly CommitWrite[], firstKey: Uint8Array) => CommitPlan;
 }
@@ -131,9 +133,11 @@ async function layAll(
     const givesWay = way !== "no";
     const startMs = clock.monotonicMs();
     const count = givesWay ? Math.min(chunkLengthBesideOthers, countMax) : countMax;
-    const chunk = writes.forCommit(walk.some(count, knobs.bulkBatchBytesMax));
+    const chunk = walk.page(count, knobs.bulkBatchBytesMax);
     sent(chunk);
-    underWay.push(layChunk(ahead, chunk, readTimestamp).catch((error: unknown) => ({ error })));
+    for (const laying of layChunk(ahead, chunk, { writes, readTimestamp })) {
+      underWay.push(laying.catch((error: unknown) => ({ error })));
+    }
     const due = underWay.splice(0, underWay.length - (givesWay ? 0 : chunksUnderWayMax - 1));
     outcomes.push(...(await Promise.all(due)).filter((outcome) => !isLaid(outcome)));
     const restMs = way === "rests" ? restMsAfterChunk(clock.monotonicMs() - startMs) : 0;
@@ -154,22 +158,18 @@ function isLaid(outcome: Outcome): boolean {
   return "kind" in outcome && outcome.kind === "laid";
 }
 
-/** Values with one time to check go as bytes, which a range takes as they are where it has no keys yet. */
+/** Writes with one time to check go as bytes, which a range takes as they are where nothing has changed since. */
 function layChunk(
   ahead: WriteAhead,
-  chunk: readonly CommitWrite[],
-  readTimestamp: Timestamp | undefined,
-): Promise<Laid> {
-  const since = chunk[0]?.since;
-  const isPlain =
-    !isSame(since, maxTimestamp) &&
-    chunk.every((write) => write.value !== undefined && isSame(write.since, since));
-  if (!isPlain) return ahead.lay([chunk], readTimestamp);
-  return ahead.lay([EncodedWrites.of(chunk)], since ?? readTimestamp);
-}
-
-function isSame(one: Timestamp | undefined, other: Timestamp | undefined): boolean {
-  return one === other || (!!one && !!other && compareTimestamps(one, other) === 0);
+  chunk: EncodedPage,
+  { writes: stack, readTimestamp }: Pick<StreamedTransaction, "writes" | "readTimestamp">,
+): readonly Promise<Laid>[] {
+  if (stack.overrules || chunk.stretchCount > stretchesMax) {
+    return [ahead.lay([stack.forCommit(chunk.list())], readTimestamp)];
+  }
+  return [...chunk.stretches()].map(({ writes, since }) =>
+    ahead.lay([writes], since ?? readTimestamp),
+  );
 }
 
 /** As `lockBlocked` chooses it. */

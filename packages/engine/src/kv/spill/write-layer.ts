@@ -1,11 +1,8 @@
 import { compareBytes } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
-import { lowerBound } from "#kv/sorted-writes.ts";
 import { clip, spansOverlap } from "#range/range-descriptor.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
-
-/** Some writes in key order; never none. */
-export type WritePage = readonly CommitWrite[];
+import { PageBuilder, type EncodedPage, type WritePage } from "./encoded-page.ts";
 
 /** Writes of a transaction from one stretch of its life, one for each key. They lie in memory or in a file. */
 export interface WriteLayer {
@@ -35,16 +32,38 @@ function* pagesWithin(
     const pages = layer.pages(clip(span, bounds), false);
     for (let page = pages.next().value; page !== undefined; page = pages.next().value) {
       const [from, to] = placesIn(page, span);
-      if (from < to) yield page.slice(from, to);
+      if (from < to) yield partOf(page, from, to);
     }
   }
 }
 
+function partOf(page: WritePage, start: number, end: number): WritePage {
+  if (end - start === page.length) return page;
+  return { length: end - start, at: (index) => page.at(start + index) };
+}
+
 /** Where the page's writes within the span begin and end. */
 function placesIn(page: WritePage, { start, end }: Span): readonly [number, number] {
-  const from = lowerBound(page, start);
-  return [from, end === undefined ? page.length : Math.max(from, lowerBound(page, end))];
+  const from = placeFrom(page, start, 0, page.length);
+  return [from, end === undefined ? page.length : placeFrom(page, end, from, page.length)];
 }
+
+/** The first place of [from, to) whose write is at or above the key; else `to`. Mostly the key lies on one side of them all. */
+export function placeFrom(page: WritePage, key: Uint8Array, from: number, to: number): number {
+  const isBelow = (index: number): boolean => compareBytes(page.at(index)?.key ?? key, key) < 0;
+  if (from === to || !isBelow(from)) return from;
+  if (isBelow(to - 1)) return to;
+  let [low, high] = [from + 1, to - 1];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (isBelow(middle)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/** Where layers take turns more often than after so many writes, it is not worth looking how far one goes. */
+const inRowMin = 4;
 
 /** A place among the writes that one layer has in a span. */
 class Cursor {
@@ -72,9 +91,17 @@ class Cursor {
       this.#page = page;
       [this.#at, this.#stop] = this.#step === 1 ? [from, to] : [to - 1, from - 1];
     }
-    const write = this.#page[this.#at];
+    const write = this.#page.at(this.#at);
     this.#at += this.#step;
     return write;
+  }
+
+  /** Passes the next writes of its page that are below the key, as far as they can be copied in their bytes. */
+  copyBelow(key: Uint8Array | undefined, builder: PageBuilder): void {
+    const page = this.#page;
+    if (page.copyTo === undefined) return;
+    const end = key === undefined ? this.#stop : placeFrom(page, key, this.#at, this.#stop);
+    while (this.#at < end && builder.room > 0) this.#at = page.copyTo(builder, this.#at, end);
   }
 }
 
@@ -128,6 +155,28 @@ export class MergedWrites {
       bytes += write.key.length + (write.value?.length ?? 0);
     }
     return writes;
+  }
+
+  /** The same in bytes, for a walk forwards that is not done. */
+  page(countMax: number, bytesMax: number): EncodedPage {
+    const builder = new PageBuilder(countMax, bytesMax);
+    const heads = this.#heads;
+    let [last, inRow] = [heads.at(-1), 0];
+    for (let head = last; head !== undefined && builder.room > 0; head = heads.at(-1)) {
+      inRow = head === last ? inRow + 1 : 1;
+      last = head;
+      const other = heads.at(-2)?.write.key;
+      const isAlone =
+        inRow >= inRowMin && (other === undefined || compareBytes(head.write.key, other) < 0);
+      if (!isAlone) {
+        builder.add(this.next() ?? head.write);
+        continue;
+      }
+      builder.add(head.write);
+      head.cursor.copyBelow(other, builder);
+      this.#take();
+    }
+    return builder.finish();
   }
 
   get isDone(): boolean {

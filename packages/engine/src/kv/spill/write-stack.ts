@@ -142,6 +142,10 @@ export class WriteStack {
     if (!this.#overruled.some((one) => containsSpan(one, span))) this.#overruled.push(span);
   }
 
+  get overrules(): boolean {
+    return this.#overruled !== undefined;
+  }
+
   /** The writes as they are sent: where they overrule, nothing that others wrote is too new for them. */
   forCommit(writes: readonly CommitWrite[]): readonly CommitWrite[] {
     const spans = this.#overruled;
