@@ -1,4 +1,5 @@
 import type { Eventual } from "#base/and-then.ts";
+import { keyString } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import { isSystemKey } from "#base/keys.ts";
 import type { Cancellation } from "#runtime/calls.ts";
@@ -6,7 +7,7 @@ import type { TransactionId, TransactionMeta } from "#storage/intent.ts";
 import type { CommandPlace } from "./command.ts";
 import { EncodedWrites } from "./encoded-writes.ts";
 import { checkManyWrites, checkWrites, hasIntentsAmong, ownIntent } from "./evaluate.ts";
-import { intentsOnKeys } from "./intent-checks.ts";
+import { answer } from "./intent-checks.ts";
 import type { Latch } from "./latches.ts";
 import type { QuietSpans } from "./quiet-spans.ts";
 import type { CommitWrite, PrewriteRequest, RangeResponse } from "./range-requests.ts";
@@ -76,18 +77,16 @@ export class ServingPrewrites {
     );
   }
 
-  /** Behind a large commit, its intents are on all keys. To check each of those would be in vain. */
-  #firstIntent(request: PrewriteRequest, writes: EncodedWrites): RangeResponse | undefined {
+  /** Behind a large commit, its intents are on all keys. To check each of those before they are resolved would be in vain. */
+  #firstIntent(request: PrewriteRequest, { run }: EncodedWrites): RangeResponse | undefined {
     const range = this.#range;
     const { store } = range.node;
-    if (writes.length < changedWritesMin || store.intentCount === 0) return undefined;
-    const first = [writes.at(0)];
-    const met = intentsOnKeys(store, first, request.transaction.id);
-    const [intent] = met?.intents ?? [];
-    if (intent === undefined || range.finished.outcomeOf(intent.transaction.id) === undefined) {
-      return undefined;
-    }
-    return refuseWriter(range, { ...request, writes: first }) ?? met;
+    if (run.count < changedWritesMin || store.intentCount === 0) return undefined;
+    const [intent] = store.intentsIn(run.span, 1, [request.transaction.id]);
+    if (intent === undefined || run.indexOf(keyString(intent.key)) === -1) return undefined;
+    if (range.finished.outcomeOf(intent.transaction.id) === undefined) return undefined;
+    const writes = [{ key: intent.key, value: undefined, mustBeAbsent: false }];
+    return refuseWriter(range, { ...request, writes }) ?? answer([intent]);
   }
 
   /** Promises are about keys of the system, so those take the other way. */

@@ -42,7 +42,7 @@ interface Step {
 
 interface FoundRuns {
   readonly end: Uint8Array;
-  /** Of intents. */
+  /** Of the transaction's own intents. */
   readonly count: number;
   readonly label: string;
 }
@@ -136,10 +136,7 @@ export class ServingResolves {
       while (left !== undefined) {
         const startMs = clock.monotonicMs();
         if (startMs > untilMs) return { kind: "resolved", rest: [left, ...spans.slice(at + 1)] };
-        const runs = this.#findRuns(left, resolving.transactionId);
-        const { failure, rest }: Step = await (runs === undefined
-          ? this.#resolveKeys(resolving, left)
-          : this.#resolveRuns(resolving, left, runs));
+        const { failure, rest }: Step = await this.#step(resolving, left);
         if (failure !== undefined) return failure;
         left = rest;
         // A request that waits to write one of a few intents' keys is served by the first entry.
@@ -149,22 +146,44 @@ export class ServingResolves {
     return resolved;
   }
 
-  /** Undefined unless the span begins with runs of the transaction, among which there are no other intents. */
-  #findRuns(left: Span, id: TransactionId): FoundRuns | undefined {
-    const { store, knobs } = this.#range.node;
+  /** Runs are resolved whole wherever they can be: what is resolved key by key is not packed. */
+  async #step(resolving: Resolving, left: Span): Promise<Step> {
+    const { store, knobs, runtime } = this.#range.node;
     // Promises are about single keys of the system.
-    if (knobs.clusterVersion < 4 || isSystemKey(left.start)) return undefined;
+    if (knobs.clusterVersion < 4 || isSystemKey(left.start)) {
+      return this.#resolveKeys(resolving, left);
+    }
+    const [single, further] = store.singleIntentsIn(left, 2);
+    const runs = this.#findRuns(left, resolving.transactionId, single?.key);
+    if (runs !== undefined && runs.count > 0) return this.#resolveRuns(resolving, left, runs);
+    if (runs !== undefined) {
+      await runtime.clock.yield();
+      return { failure: undefined, rest: behind(runs.end, left) };
+    }
+    if (single === undefined) return { failure: undefined, rest: undefined };
+    if (further !== undefined) return this.#resolveKeys(resolving, left);
+    // The anchor of a large transaction lies by itself before its runs.
+    const end = keyAfter(single.key);
+    const { failure, rest } = await this.#resolveKeys(resolving, { start: left.start, end });
+    return { failure, rest: rest === undefined ? behind(end, left) : { ...rest, end: left.end } };
+  }
+
+  /**
+   * The first runs of the span, as far as they end before the single intent, and either all or none of them are the transaction's. Undefined:
+   * there are no such.
+   */
+  #findRuns(left: Span, id: TransactionId, single: Uint8Array | undefined): FoundRuns | undefined {
     let found: FoundRuns | undefined;
-    let singles: readonly Intent[] | undefined;
     let bytes = 0;
-    for (const { transaction, writes } of store.intentRunsIn(left)) {
+    for (const { transaction, writes } of this.#range.node.store.intentRunsIn(left)) {
       const end = keyAfter(writes.keyAt(writes.count - 1));
-      singles ??= store.singleIntentsIn(left, 1);
-      if (singles.some(({ key }) => compareBytes(key, end) < 0)) break;
-      if (!equalBytes(transaction.id, id)) break;
-      found = { end, label: transaction.label, count: (found?.count ?? 0) + writes.count };
+      if (single !== undefined && compareBytes(single, end) < 0) break;
+      const isOwn = equalBytes(transaction.id, id);
+      if (found !== undefined && isOwn !== found.count > 0) break;
+      const count = isOwn ? (found?.count ?? 0) + writes.count : 0;
+      found = { end, label: transaction.label, count };
       bytes += writes.bytes;
-      if (found.count >= intentsPerSpanCommand || bytes >= bytesPerCommand) break;
+      if (count >= intentsPerSpanCommand || bytes >= bytesPerCommand) break;
     }
     return found;
   }
@@ -182,8 +201,7 @@ export class ServingResolves {
       );
       return failure ?? resolved;
     });
-    const isAll = left.end !== undefined && equalBytes(runs.end, left.end);
-    const rest = isAll ? undefined : { start: runs.end, end: left.end };
+    const rest = behind(runs.end, left);
     return { failure: answer.kind === "resolved" ? undefined : answer, rest };
   }
 
@@ -289,4 +307,9 @@ export class ServingResolves {
     range.count("writes");
     range.count("rowsWritten", count);
   }
+}
+
+/** What the span has from the key on; undefined: nothing. */
+function behind(start: Uint8Array, { end }: Span): Span | undefined {
+  return end !== undefined && compareBytes(start, end) >= 0 ? undefined : { start, end };
 }

@@ -153,7 +153,7 @@ export class FlushPlan {
   /** The writes [from, to), between which nothing stays stored. */
   #addInFreeSpan(run: VersionRun, from: number, to: number): void {
     for (let at = from; at < to;) {
-      const count = packableCount(run.writes, at, to);
+      const count = this.#packCount(run.writes, at, to);
       if (count < this.#reader.packRowsMin) {
         this.#addVersions(versionOf(run, at++), undefined, undefined);
         continue;
@@ -185,7 +185,7 @@ export class FlushPlan {
     for (let at = from; at < to;) {
       const other = to - at < packRowsMin ? undefined : this.#reader.packFrom(writes.keyAt(at));
       const freeEnd = other === undefined ? to : Math.min(to, writes.from(other.start));
-      const count = freeEnd - at < packRowsMin ? 0 : packableCount(writes, at, freeEnd);
+      const count = freeEnd - at < packRowsMin ? 0 : this.#packCount(writes, at, freeEnd);
       if (count >= packRowsMin) {
         this.#addPack(run, at, at + count);
         at += count;
@@ -197,6 +197,14 @@ export class FlushPlan {
         this.#addVersions(versionOf(run, at), undefined, undefined);
       }
     }
+  }
+
+  /** As many as fit, unless that leaves too few for another pack. */
+  #packCount(writes: WriteRun, from: number, to: number): number {
+    const { packRowsMin } = this.#reader;
+    const count = packableCount(writes, from, to);
+    const left = to - from - count;
+    return left > 0 && left < packRowsMin && count >= 2 * packRowsMin ? count - packRowsMin : count;
   }
 
   #addPack({ batch, writes }: VersionRun, from: number, to: number): void {

@@ -1,9 +1,20 @@
 import { assert } from "#base/assert.ts";
-import { equalBytes } from "#base/bytes.ts";
+import { equalBytes, keyAfter } from "#base/bytes.ts";
 import { compareTimestamps } from "#base/hlc.ts";
 import type { OverlayBatch } from "./overlay.ts";
 import type { VersionRun } from "./version-runs.ts";
 import { WriteRun } from "./write-run.ts";
+
+export interface JoinOptions {
+  /** What is shorter gets the writes that follow, as long as it has fewer bytes than `bytesMax`. */
+  readonly countMin: number;
+  readonly bytesMax: number;
+  /** No pack should reach across such keys, which would have to be stored by themselves. */
+  readonly expectsKeysIn: (span: {
+    readonly start: Uint8Array;
+    readonly end: Uint8Array;
+  }) => boolean;
+}
 
 /**
  * Walks the runs of a layer, and joins short neighbours of one commit. The intents of a large one become versions by the hundred,
@@ -11,16 +22,15 @@ import { WriteRun } from "./write-run.ts";
  */
 export class JoinedRuns {
   readonly #runs: Iterator<VersionRun>;
-  readonly #countMin: number;
-  readonly #bytesMax: number;
+  readonly #options: JoinOptions;
   #present: VersionRun | undefined;
   #following: VersionRun | undefined;
+  /** Of the last writes that have joined the present run. Those of one log entry share it, and have no other intents between them. */
+  #lastTag: Uint8Array | undefined;
 
-  /** What is shorter than `countMin` gets the writes that follow, as long as it has fewer bytes than `bytesMax`. */
-  constructor(runs: Iterable<VersionRun>, countMin: number, bytesMax: number) {
+  constructor(runs: Iterable<VersionRun>, options: JoinOptions) {
     this.#runs = runs[Symbol.iterator]();
-    this.#countMin = countMin;
-    this.#bytesMax = bytesMax;
+    this.#options = options;
     this.#following = this.#pull();
   }
 
@@ -33,19 +43,28 @@ export class JoinedRuns {
   next(): boolean {
     if (this.#present === undefined) {
       this.#present = this.#following;
+      this.#lastTag = this.#present?.batch.tag;
       this.#following = this.#pull();
     }
     if (this.#present === undefined) return false;
+    const { countMin, bytesMax, expectsKeysIn } = this.#options;
     const { batch, writes } = this.#present;
-    if (writes.count >= this.#countMin) return true;
+    if (writes.count >= countMin) return true;
     const parts = [writes];
     let { count, encodedBytes: bytes } = writes;
-    while (count < 2 * this.#countMin && bytes < this.#bytesMax) {
+    while (count < 2 * countMin && bytes < bytesMax) {
       const following = this.#following;
       if (following === undefined || !isSameCommit(batch, following.batch)) break;
-      const [part = following.writes] = following.writes.parts(this.#countMin, this.#bytesMax);
+      if (following.batch.tag !== this.#lastTag) {
+        const last = parts.at(-1) ?? writes;
+        const start = keyAfter(last.keyAt(last.count - 1));
+        if (expectsKeysIn({ start, end: following.writes.keyAt(0) })) break;
+        this.#lastTag = following.batch.tag;
+      }
+      const [part = following.writes] = following.writes.parts(countMin, bytesMax);
       const rest = following.writes.slice(part.count);
-      this.#following = rest === undefined ? this.#pull() : { batch, writes: rest };
+      this.#following =
+        rest === undefined ? this.#pull() : { batch: following.batch, writes: rest };
       parts.push(part);
       count += part.count;
       bytes += part.encodedBytes;

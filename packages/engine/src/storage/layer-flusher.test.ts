@@ -35,6 +35,7 @@ async function flush(count: number, length: number, isUrgent: boolean): Promise<
     integrity: new Integrity(2),
     rowsMax: 3_000,
     isUrgent: () => isUrgent,
+    expectsKeysIn: () => false,
   });
   const layer = new OverlayLayer();
   const writes = Array.from({ length: count }, (_each, at) => ({

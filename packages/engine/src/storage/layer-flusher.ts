@@ -8,7 +8,7 @@ import { FlushPlan } from "./flush-plan.ts";
 import { IntentEncoder } from "./intent.ts";
 import { encodeIntentRun } from "./intent-runs.ts";
 import type { Integrity } from "./integrity.ts";
-import { JoinedRuns } from "./joined-runs.ts";
+import { JoinedRuns, type JoinOptions } from "./joined-runs.ts";
 import type { OverlayLayer, OverlayVersion } from "./overlay.ts";
 import { countUpToPack } from "./pack-replacement.ts";
 import type { PackedStore } from "./packed-store.ts";
@@ -26,6 +26,8 @@ export interface LayerFlusherParts {
   readonly rowsMax: number;
   /** Whether the next flush, or other work on the backend, waits for this one. */
   readonly isUrgent: () => boolean;
+  /** Whether the span has intents, or versions that are not flushed. */
+  readonly expectsKeysIn: JoinOptions["expectsKeysIn"];
 }
 
 interface LockRow {
@@ -59,7 +61,7 @@ export class LayerFlusher {
    * indexes where they are: after a crash between two of them the entries are applied again.
    */
   async write(layer: OverlayLayer): Promise<void> {
-    const { clock } = this.#parts;
+    const { clock, expectsKeysIn } = this.#parts;
     let plan = this.#newPlan();
     this.#sliceStartMs = clock.monotonicMs();
     for (const cursor = layer.singles(); cursor.next();) {
@@ -69,7 +71,8 @@ export class LayerFlusher {
       if (plan.isFull(this.#rowsMax)) plan = await this.#writeEarly(layer, plan);
       else if (this.#isSliceOver) await this.#yield();
     }
-    for (const runs = new JoinedRuns(layer.runs(), 2 * sliceRows, sliceBytes); runs.next();) {
+    const joining = { countMin: 2 * sliceRows, bytesMax: sliceBytes, expectsKeysIn };
+    for (const runs = new JoinedRuns(layer.runs(), joining); runs.next();) {
       const { batch, writes } = runs.present;
       runs.pass(plan.addRun({ batch, writes: this.#firstSlice(writes) }));
       if (plan.isFull(this.#rowsMax)) plan = await this.#writeEarly(layer, plan);

@@ -1,12 +1,13 @@
 import { assert } from "#base/assert.ts";
 import { defaultKnobValues } from "#base/knobs.ts";
-import { equalBytes, keyString } from "#base/bytes.ts";
+import { keyString } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { RangeId, Span } from "#base/ids.ts";
 import { wholeSpan } from "#base/keys.ts";
 import type { PackedTables } from "#base/storage-format.ts";
 import type { Clock, Disk, Runtime } from "#runtime/ports.ts";
+import { applyIntents, applyRun } from "./apply-intents.ts";
 import { BlockScans } from "./block-scan.ts";
 import { Changes } from "./changes.ts";
 import { DeletedHeads } from "./deleted-heads.ts";
@@ -14,10 +15,10 @@ import { DiskReserve } from "./disk-reserve.ts";
 import { FlushedLayers } from "./flushed-layers.ts";
 import { readFlushedTimestamp } from "./flushed-timestamp.ts";
 import type { Intent, IntentWrite, TransactionId } from "./intent.ts";
-import { intentWritesOf, type IntentRun } from "./intent-runs.ts";
+import type { IntentRun } from "./intent-runs.ts";
 import { Intents, type IntentSlice } from "./intents.ts";
 import { Integrity } from "./integrity.ts";
-import { KeptBlocks } from "./kept-blocks.ts";
+import { hasKeysIn, KeptBlocks } from "./kept-blocks.ts";
 import { LayerFlusher } from "./layer-flusher.ts";
 import type { OrderedStore } from "./ordered-store.ts";
 import { OverlayLayer } from "./overlay.ts";
@@ -145,6 +146,9 @@ export class Store {
       integrity: this.integrity,
       rowsMax: options.flushRowsMax ?? 3_000,
       isUrgent: () => this.#backendTaskCount > 1,
+      expectsKeysIn: (span) =>
+        this.#intents.within(span, 1).length > 0 ||
+        this.#layers.some((layer) => hasKeysIn(layer, keyString(span.start), keyString(span.end))),
     });
     const kept = new KeptBlocks(
       runtime.clock,
@@ -201,8 +205,8 @@ export class Store {
     }
     const { runs } = this.#intents;
     if (removedRuns !== undefined) for (const each of removedRuns) runs.remove(each, layer);
-    if (intents !== undefined) this.#applyIntents(layer, intents);
-    if (run !== undefined) this.#applyRun(layer, run);
+    if (intents !== undefined) applyIntents(this.#intents, layer, intents);
+    if (run !== undefined) applyRun(this.#intents, layer, run, this.runWritesMin);
     if (splitKey !== undefined) runs.divideAt(keyString(splitKey), layer);
     if (state !== undefined) this.#applyState(layer, rangeId, state);
     layer.setApplied(rangeId, appliedIndex);
@@ -226,7 +230,7 @@ export class Store {
     }
     this.#advance(rangeId, appliedIndex);
     this.#heads.clear();
-    if (intents !== undefined) this.#applyIntents(layer, intents);
+    if (intents !== undefined) applyIntents(this.#intents, layer, intents);
     if (state !== undefined) this.#applyState(layer, rangeId, state);
     layer.setApplied(rangeId, appliedIndex);
     this.#setLayers([new OverlayLayer(), layer, ...this.#layers.filter((l) => !l.isEmpty)]);
@@ -522,35 +526,6 @@ export class Store {
   #applyBatch(layer: OverlayLayer, rangeId: RangeId, batch: WriteBatch): void {
     layer.add(rangeId, batch, 0, batch.writes.length);
     this.#heads.written(batch.writes);
-  }
-
-  #applyRun(layer: OverlayLayer, whole: IntentRun): void {
-    for (const { run, isFree } of this.#intents.stretchesOf(whole, this.runWritesMin)) {
-      if (isFree) this.#intents.runs.add(run, layer);
-      else this.#applyIntents(layer, intentWritesOf(run));
-    }
-  }
-
-  #applyIntents(layer: OverlayLayer, writes: readonly IntentWrite[]): void {
-    const { runs } = this.#intents;
-    const free = this.#intents.freeNames(writes);
-    for (const write of writes) {
-      const name = keyString(write.key);
-      const isFree = free !== undefined && name >= free.first && name <= free.last;
-      const before = write.before ?? (isFree ? undefined : this.#intents.at(write.key));
-      assert(
-        write.intent === undefined ||
-          before === undefined ||
-          equalBytes(before.transaction.id, write.intent.transaction.id),
-        "a key has an intent of another transaction",
-      );
-      const isInRun = before !== undefined && runs.at(name) !== undefined;
-      if (isInRun) runs.remove({ first: name, last: name }, layer);
-      if (isInRun && write.intent === undefined) continue;
-      const single = isInRun ? undefined : before;
-      const change = layer.setIntent(name, write, single);
-      this.#intents.set(name, write.intent, { before: single, change });
-    }
   }
 
   #applyState(layer: OverlayLayer, rangeId: RangeId, state: readonly RangeStateWrite[]): void {
