@@ -148,6 +148,24 @@ test("a commit in many pieces replaces all packs, and its tombstones go with the
   expect([versions, pack.size, replaced.size]).toEqual([2 * keyCount, 0, 0]);
 });
 
+test("no pack reaches across intents, so these are packed, too, when they become versions", async () => {
+  const clock = new SimClock();
+  const { store, tables, write } = await open(clock, "both");
+  const [before, middle, behind] = [0, 20, 40].map((from) => writesOf(from, from + 20, () => "v"));
+  const stamp = { timestamp: at(1), tag: Buffer.alloc(8, 1) };
+  const runOf = (writes: readonly KeyWrite[] = []) =>
+    decodeRunBatch(encodeWriteBatch({ ...stamp, writes }), 1) ?? expect.fail("no run");
+  const times = { startTimestamp: at(1), expiration: at(9) };
+  const transaction = { id: Buffer.alloc(16, 1), anchorKey: keyAt(0), label: "", ...times };
+  const { writes } = runOf(middle);
+  store.apply({ rangeId: 1, appliedIndex: 1, run: { timestamp: at(1), transaction, writes } });
+  store.apply({ rangeId: 1, appliedIndex: 2, runBatches: [runOf(before)] });
+  await write(1, behind ?? []);
+  store.apply({ rangeId: 1, appliedIndex: 4, removedRuns: [writes], runBatches: [runOf(middle)] });
+  await clock.run(store.flush());
+  expect([tables.tables.newest.size, rowsAt(store, 1).length]).toEqual([0, keyCount]);
+});
+
 test("beyond the last level, and in a cluster of before, rows go to the history one by one", async () => {
   const clock = new SimClock();
   for (const [packedTables, singles] of [

@@ -144,6 +144,7 @@ export async function openSplitTable({ seed, statements, knobs = {} }: SplitTabl
   };
   return {
     cluster,
+    clients,
     time,
     run,
     connect,

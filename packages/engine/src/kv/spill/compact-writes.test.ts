@@ -47,6 +47,11 @@ test.each([1, 2, 3, 4, 5, 6])("has what a buffer of objects has: seed %i", (seed
   }
   sortedAtOnce(compact.sort());
   expect(walked(compact, wholeSpan, false)).toBe(walked(plain, wholeSpan, false));
+  const inBytes: CommitWrite[] = [];
+  for (const walk = new MergedWrites([compact], wholeSpan); !walk.isDone;) {
+    inBytes.push(...walk.page(random.pick([3, 900]), 20_000).list());
+  }
+  expect(inBytes.map(show).join(" ")).toBe(walked(plain, wholeSpan, false));
   for (let round = 0; round < 20; round++) {
     const [start = Buffer.of(), end] = [pickKey(), pickKey()].sort(Buffer.compare);
     const reverse = random.chance(0.5);

@@ -98,9 +98,13 @@ test.each([1, 2])("has what a plain map has, wherever its writes lie: seed %i", 
   const committed = [...naive].filter(
     ([name]) => !leftOut.some(([a = "", b = ""]) => name >= a && name < b),
   );
-  expect(stack.walkToCommit(wholeSpan).some(Infinity, Infinity).map(show)).toEqual(
-    committed.map(([, each]) => show(each)).sort(),
-  );
+  const expected = committed.map(([, each]) => show(each)).sort();
+  expect(stack.walkToCommit(wholeSpan).some(Infinity, Infinity).map(show)).toEqual(expected);
+  const inBytes: CommitWrite[] = [];
+  for (const walk = stack.walkToCommit(wholeSpan); !walk.isDone;) {
+    inBytes.push(...walk.page(random.pick([1, 7, 500]), random.pick([100, 10_000])).list());
+  }
+  expect(inBytes.map(show)).toEqual(expected);
   expect(await bytesOnDisk()).toBeGreaterThan(0);
   stack.close();
   expect([await bytesOnDisk(), stack.bytes]).toEqual([0, 0]);

@@ -16,7 +16,6 @@ const statements: Readonly<Record<string, string>> = {
   AlterStatsStmt: "ALTER STATISTICS",
   AlterTSConfigurationStmt: "ALTER TEXT SEARCH CONFIGURATION",
   AlterTSDictionaryStmt: "ALTER TEXT SEARCH DICTIONARY",
-  AlterTableMoveAllStmt: "ALTER … ALL IN TABLESPACE",
   AlterTableSpaceOptionsStmt: "ALTER TABLESPACE",
   AlterTypeStmt: "ALTER TYPE SET",
   CheckPointStmt: "CHECKPOINT",

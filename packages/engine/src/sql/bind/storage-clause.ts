@@ -1,6 +1,7 @@
 import { SqlError } from "#base/errors.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
-import type { AlterTableCmd } from "#sql/parse/ast.ts";
+import type { AlterTableCmd, AlterTableMoveAllStmt } from "#sql/parse/ast.ts";
+import type { IdleStatement } from "./statement.ts";
 
 /**
  * Clauses about files on a server's disk. There are none of a table's own here, so that they are checked, and change
@@ -17,6 +18,19 @@ export function requireTablespace(name: string | undefined): void {
     );
   }
   throw new SqlError("undefined_object", `tablespace "${name}" does not exist`);
+}
+
+const movedKinds: Readonly<Record<string, string>> = {
+  OBJECT_INDEX: "INDEX",
+  OBJECT_MATVIEW: "MATERIALIZED VIEW",
+};
+
+/** ALTER … ALL IN TABLESPACE. */
+export function bindMoveAll(node: AlterTableMoveAllStmt): IdleStatement {
+  requireTablespace(node.orig_tablespacename);
+  requireTablespace(node.new_tablespacename);
+  const command = `ALTER ${movedKinds[node.objtype ?? ""] ?? "TABLE"}`;
+  return { kind: "idle", command, outsideBlocks: "nothing" };
 }
 
 /** Whether an action of ALTER TABLE says no more than how the table lies on the disk. */

@@ -292,7 +292,6 @@ export function bindCheck(
 ): { readonly check: CheckDefinition; readonly condition: Expression } {
   const { raw_expr: node } = constraint;
   if (node === undefined) throw notSupported("CHECK without a condition");
-  if (constraint.is_no_inherit === true) throw notSupported("NO INHERIT");
   const scope = newTableScope(columns, names);
   const condition = bindCondition({ environment, scope, clause: clauses.check }, node, "CHECK");
   const used = columnsOf(condition, columns);

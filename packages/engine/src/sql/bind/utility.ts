@@ -64,6 +64,7 @@ import { bindTransaction } from "./transaction.ts";
 import { bindTypeName } from "./type-name.ts";
 import { bindCreateView } from "./views/create-view.ts";
 import { bindCreateMaterialized, bindRefresh, requireTable } from "./views/materialized-view.ts";
+import { bindMoveAll } from "./storage-clause.ts";
 
 /** Statements other than queries. What HoloFusion does not have gets 0A000 with its name. */
 export function bindUtility(environment: Environment, statement: ParsedStatement): Statement {
@@ -222,6 +223,7 @@ export function bindUtility(environment: Environment, statement: ParsedStatement
   if ("ClosePortalStmt" in node) {
     return { kind: "closeCursor", name: node.ClosePortalStmt.portalname };
   }
+  if ("AlterTableMoveAllStmt" in node) return bindMoveAll(node.AlterTableMoveAllStmt);
   // Every commit is on disk already.
   if ("CheckPointStmt" in node)
     return { kind: "idle", command: "CHECKPOINT", outsideBlocks: "nothing" };

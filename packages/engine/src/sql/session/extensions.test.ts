@@ -30,8 +30,8 @@ test("what is missing of pgcrypto is named", async () => {
   const run = await connect();
   await run("CREATE EXTENSION pgcrypto");
   expect(await run("SELECT pgp_pub_encrypt('secret', 'key')")).toContain("is not supported");
-  expect(await run("SELECT gen_salt('md5')")).toContain("gen_salt('md5') is not supported");
-  expect(await run("SELECT crypt('secret', '$1$ab$')")).toContain("is not supported");
+  expect(await run("SELECT gen_salt('des')")).toContain("gen_salt('des') is not supported");
+  expect(await run("SELECT crypt('secret', 'ab')")).toContain("is not supported");
 });
 
 test("passwords are found again by their hashes", async () => {

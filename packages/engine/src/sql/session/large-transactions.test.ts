@@ -345,6 +345,54 @@ describe("a transaction whose writes are on disk", () => {
   });
 });
 
+describe("a range takes many writes among its rows in their bytes", () => {
+  const evenRows = `CREATE TABLE t (id int PRIMARY KEY, v int);
+    INSERT INTO t SELECT g, 0 FROM generate_series(2, 12000, 2) g`;
+
+  test.each(["UPDATE t SET v = 1", "DELETE FROM t"])(
+    "also right behind a load: %s",
+    async (text) => {
+      const { query, store, isClean } = await open(13, {}, 1);
+      await query(`BEGIN; ${evenRows}; COMMIT`);
+      const checked = vi.spyOn(store.changes, "hasNewer");
+      expect(await query(text)).toMatch(/^(UPDATE|DELETE) 6000$/);
+      expect(checked.mock.calls.length, "keys that are checked by themselves").toBeLessThan(500);
+      expect(await query("SELECT count(*) FROM t WHERE v = 0")).toContain("\n0\n");
+      expect(await isClean()).toBe(true);
+    },
+  );
+
+  test.each([
+    [
+      "UPDATE t SET v = v + 1 WHERE id % 4 = 0",
+      "UPDATE t SET v = 7 WHERE id = 5000",
+      "6000 | 3007",
+    ],
+    [
+      "UPDATE t SET v = v + 1 WHERE id % 4 = 0",
+      "UPDATE t SET v = 7 WHERE id = 5002",
+      "6000 | 3007",
+    ],
+    [
+      "INSERT INTO t SELECT generate_series(1, 12000, 2), 1",
+      "INSERT INTO t VALUES (5001, 7)",
+      "6001 | 7",
+    ],
+  ])("unless one of them has changed: %s beside %s", async (text, beside, expected) => {
+    const { query, send, other, isClean } = await open(14);
+    await query(`${evenRows}; SET default_transaction_isolation = 'repeatable read'`);
+    await isClean();
+    const lay = vi.spyOn(WriteAhead.prototype, "lay");
+    lay.mockImplementationOnce(async function (this: WriteAhead, ...given) {
+      expect(await send(beside, other)).toMatch(/^(UPDATE|INSERT 0) 1$/);
+      return this.lay(...given);
+    });
+    await query(`${text}; SELECT`);
+    expect(await query("SELECT count(*), sum(v) FROM t")).toContain(expected);
+    expect(await isClean()).toBe(true);
+  });
+});
+
 describe("foreign keys of more rows than memory holds", () => {
   const family = `
     CREATE TABLE p (id int PRIMARY KEY);

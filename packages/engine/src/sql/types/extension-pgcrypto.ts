@@ -6,6 +6,7 @@ import type { Extension } from "./extensions.ts";
 import type { EvalContext } from "./function.ts";
 import { byteFunctions } from "./functions-bytes.ts";
 import { cipherFunctions } from "./pgcrypto/cipher-functions.ts";
+import { md5Salt } from "./pgcrypto/md5-crypt.ts";
 import { byExecutor } from "./waiting-function.ts";
 
 const randomBytesMax = 1_024;
@@ -37,10 +38,11 @@ const roundsDefault = 6;
 const roundsMin = 4;
 const roundsMax = 31;
 
-/** Of the kinds of salt only that of bcrypt: the others are too weak by now. Rounds are powers of two. */
+/** DES is left out: it reads eight characters of a password. The rounds of bcrypt are powers of two. */
 function genSalt(type: string, rounds: number, context: EvalContext): string {
   const kind = type.toLowerCase();
-  if (["des", "xdes", "md5"].includes(kind)) throw notSupported(`gen_salt('${kind}')`);
+  if (["des", "xdes"].includes(kind)) throw notSupported(`gen_salt('${kind}')`);
+  if (kind === "md5") return md5Salt(context.randomBytes(6));
   if (kind !== "bf") {
     throw new SqlError("invalid_parameter_value", "gen_salt: Unknown salt algorithm");
   }

@@ -1,10 +1,12 @@
 import { afterEach, describe, expect, test, vi } from "vitest";
+import { SqlError } from "#base/errors.ts";
 import { indexSpan, tableSpan } from "#base/keys.ts";
 import type { KnobValues } from "#base/knobs.ts";
 import { garbageSpan, stagingSpan } from "#catalog/record.ts";
 import { Staging } from "#catalog/staging.ts";
 import { Checkpoints } from "#sql/execute/unlocked/checkpoints.ts";
-import { sampled } from "#testing/sampled.ts";
+import { SimRandom } from "#runtime/sim/sim-random.ts";
+import { sampled, sampledCount } from "#testing/sampled.ts";
 import { openSplitTable, splitTableId } from "#testing/split-table.ts";
 import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
 import { entriesOf } from "#testing/stored-entries.ts";
@@ -76,7 +78,9 @@ async function open(knobs: Partial<KnobValues> = {}) {
     let earlier: Promise<unknown> = Promise.resolve();
     vi.spyOn(Staging.prototype, "fill").mockImplementation(async function (this: Staging, entries) {
       const number = ++count;
-      await (earlier = earlier.then(() => call(number)));
+      const calling = earlier.then(() => call(number));
+      earlier = calling.catch(() => {});
+      await calling;
       return fill.call(this, entries);
     });
   };
@@ -113,13 +117,13 @@ async function open(knobs: Partial<KnobValues> = {}) {
    * Node 3 runs the change. Before that write of staged keys others write, and its checkpoint is recorded. Two writes later it is
    * interrupted. Resolves when that has happened.
    */
-  const interrupt = async (change: string, fillNumber: number, end: () => Promise<void> | void) => {
+  const interrupt = async (change: string, fillNumber: number, end: () => void) => {
     let isOver = false;
     beforeFills(async (number) => {
       if (number === fillNumber) await Promise.all([write(1), sleep(1_500)]);
       if (number !== fillNumber + 2) return;
-      await end();
       isOver = true;
+      end();
     });
     const answer = (await connect(3))(change);
     expect(await time.runUntil(() => isOver, 120_000), "the change gets so far").toBe(true);
@@ -155,12 +159,53 @@ test.each(cases)("another node goes on with %s, from write %d", async (name, fil
   expect(await run("SELECT nextval('t_n_seq') > max(n) FROM t")).toContain("\nt\n");
 });
 
+const seeds = Array.from({ length: sampledCount(6) }, (_, at) => at);
+
+test.each(seeds)(
+  "no write is lost and no row converted twice, wherever it dies: seed %d",
+  async (seed) => {
+    const opened = await open();
+    const { cluster, time, run, connect, keepWriting } = opened;
+    const random = new SimRandom(seed);
+    const change = `ALTER TABLE t ALTER p TYPE bigint USING p + 1, ADD n serial UNIQUE, ADD UNIQUE (id, n) DEFERRABLE`;
+    await run("ALTER TABLE t ADD count int NOT NULL DEFAULT 0");
+    let fillCount = 0;
+    opened.beforeFills(() => {
+      fillCount++;
+      return opened.sleep(random.integer(400));
+    });
+    const writers = keepWriting([1], 150, (number) => {
+      return `UPDATE t SET count = count + 1 WHERE id = ${1 + ((number * 37) % rowCount)}`;
+    });
+    void (await connect(3))(change);
+    const lastFill = 4 + random.integer(30);
+    await time.runUntil(() => fillCount >= lastFill, 60_000);
+    await time.runFor(random.integer(300));
+    cluster.crash(3);
+    expect(await opened.untilJobEnds()).toMatch(/statement .* succeeded/);
+    const errors = await writers.stop();
+    const { counted = "", converted = "" } =
+      /(?<counted>\d+) \| (?<converted>\d+)/.exec(
+        await run("SELECT sum(count), count(DISTINCT n) FILTER (WHERE p = id % 20 + 1) FROM t"),
+      )?.groups ?? {};
+    expect(Number(converted)).toBe(rowCount);
+    // The crash may leave a writer without an answer.
+    expect(errors.filter((error) => !error.includes("40003"))).toEqual([]);
+    expect(writers.count() - Number(counted)).toBeGreaterThanOrEqual(0);
+    expect(writers.count() - Number(counted)).toBeLessThanOrEqual(errors.length);
+    await opened.checkClean();
+  },
+);
+
 describe("a checkpoint", () => {
   const [change, query] = changes["a column of a foreign key"];
 
   test("outlasts a node that stops", async () => {
     const opened = await open();
-    await opened.interrupt(change, 6, () => void opened.cluster.stop(3));
+    await opened.interrupt(change, 6, () => {
+      void opened.clients[2]?.close();
+      throw new SqlError("admin_shutdown", "the node stops");
+    });
     expect(await opened.untilJobEnds()).toMatch(/statement .* succeeded/);
     expect(Math.max(...(await opened.rowsSpared()))).toBeGreaterThan(0);
     await opened.checkAgainstTwin(change, query);

@@ -1,4 +1,5 @@
 import { createCipheriv, createDecipheriv, createHash, timingSafeEqual } from "node:crypto";
+import { inflateRawSync, inflateSync } from "node:zlib";
 import { notSupported, SqlError } from "#base/errors.ts";
 
 /*
@@ -21,6 +22,8 @@ const ciphers: Readonly<Record<string, number>> = { aes: 7, aes128: 7, aes192: 8
 const hashes: Readonly<Record<number, string>> = { 1: "md5", 2: "sha1", 8: "sha256", 10: "sha512" };
 const blockBytes = 16;
 const checkBytes = 20;
+/** A short message may hold a thousand times its size, and is inflated in one go. */
+const inflatedBytesMax = 16 * 2 ** 20;
 /** The password is hashed 65,536 bytes long, the least that pgcrypto chooses. */
 const countCode = 96;
 
@@ -157,11 +160,30 @@ export function decryptMessage(bytes: Uint8Array, password: string): Message {
   const plain = crypted("decipher", key, body.subarray(1));
   const check = createHash("sha1").update(plain.subarray(0, -checkBytes)).digest();
   if (!timingSafeEqual(check, plain.subarray(-checkBytes))) throw failure();
-  const inner = readPacket(plain.subarray(start, -checkBytes - 2));
-  if (inner.tag === tags.compressed) throw notSupported("a compressed PGP message");
+  const outer = readPacket(plain.subarray(start, -checkBytes - 2));
+  const inner = outer.tag === tags.compressed ? readPacket(inflated(outer.body)) : outer;
   const [format, nameBytes] = inner.body;
   if (inner.tag !== tags.literal || nameBytes === undefined) throw failure();
   return { data: inner.body.subarray(6 + nameBytes), isText: format !== 0x62 };
+}
+
+/** The first byte names the method (9.3). */
+function inflated(body: Buffer): Buffer {
+  const [method] = body;
+  const data = body.subarray(1);
+  if (method === 0) return data;
+  if (method !== 1 && method !== 2) throw failure("Unsupported compression algorithm");
+  try {
+    return (method === 1 ? inflateRawSync : inflateSync)(data, {
+      maxOutputLength: inflatedBytesMax,
+    });
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw failure();
+    throw new SqlError(
+      "program_limit_exceeded",
+      `a compressed PGP message may hold ${inflatedBytesMax} bytes`,
+    );
+  }
 }
 
 /** Of section 6.1. */

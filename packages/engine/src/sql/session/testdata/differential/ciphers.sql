@@ -13,5 +13,9 @@ SELECT pgp_sym_decrypt(pgp_sym_encrypt('é', 'k'), 'k'), pgp_sym_decrypt_bytea(p
 SELECT pgp_sym_decrypt(pgp_sym_encrypt('a', 'k'), 'other');
 SELECT pgp_sym_decrypt(pgp_sym_encrypt_bytea('a', 'k'), 'k');
 SELECT pgp_sym_decrypt('\xc30d04', 'k');
+SELECT pgp_sym_decrypt('\xc30d040703026d641165ae1d95ec7cd24601f1993758ecead8b4050f7490c43ab4e107dd14872f05d40ef4dd43df0d6bba86388b0071e3250127efd186e35a9fe5b056747daa6cce622c3feb7d3de9262ff1310e77d141', 'key');
+SELECT pgp_sym_decrypt('\xc30d040903027ee8ae7b4de3659e7cd24c01c699d2cbdf4b4d5ba1f11069510e2bfd09a2fb8fc64521c1140eb8f18fe47b9d9c822f640499217339bfe167011d784ecf88b38441622b5ae87ad224cf7a028057522022e43280b529e96a', 'key');
+SELECT crypt('secret', '$1$abcdefgh'), crypt('', '$1$'), crypt('äöü€', '$1$a$rest'), crypt(repeat('long', 50), '$1$abcdefghijk');
+SELECT crypt('x', crypt('x', salt)) = crypt('x', salt), length(salt), left(salt, 3) FROM gen_salt('md5') salt;
 DROP EXTENSION pgcrypto;
 select decode('a=bc', 'base64');
