@@ -131,7 +131,7 @@ export class QuietSpans {
 
   /** Call it when the keys are written at or below the timestamp. */
   written(writes: Keys, timestamp: Timestamp): void {
-    if (this.#given.length === 0) return;
+    if (this.#given.length === 0 || !this.#concern(writes)) return;
     for (const promise of this.#given) {
       if (!writes.some(({ key }) => containsKey(promise.span, key))) continue;
       promise.changedAt = laterTimestamp(promise.changedAt, timestamp);

@@ -179,7 +179,8 @@ export class ServingResolves {
       const end = keyAfter(writes.keyAt(writes.count - 1));
       if (single !== undefined && compareBytes(single, end) < 0) break;
       const isOwn = equalBytes(transaction.id, id);
-      if (found !== undefined && isOwn !== found.count > 0) break;
+      const wereOwn = found === undefined ? isOwn : found.count > 0;
+      if (isOwn !== wereOwn) break;
       const count = isOwn ? (found?.count ?? 0) + writes.count : 0;
       found = { end, label: transaction.label, count };
       bytes += writes.bytes;
