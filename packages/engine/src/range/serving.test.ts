@@ -358,14 +358,33 @@ describe("a promise", () => {
     assert(given.kind === "promised", given.kind);
     expect(given.changedAt).toEqual(timeOf(first));
     const writing = range.begin(write(range));
-    const renewal = range.begin(promise(range));
     await range.cluster.time.runFor(200);
-    expect([writing.isDone(), renewal.isDone()]).toEqual([false, false]);
+    expect((await range.send(promise(range))).kind).toBe("tooLate");
+    expect(writing.isDone()).toBe(false);
     const second = timeOf(await range.cluster.time.run(writing.answer));
     expect(isBefore(given.until, second)).toBe(true);
-    const renewed = await range.cluster.time.run(renewal.answer);
+    const renewed = await range.send(promise(range));
     expect(renewed).toMatchObject({ kind: "promised", changedAt: second });
     expect((await range.send(range.commit({ a: "beside it" }))).kind).toBe("committed");
+  });
+
+  test("is withheld until the next change, which then need not wait, or for some seconds", async () => {
+    const range = await RangeTransactions.start(64);
+    const { time } = range.cluster;
+    const given = await range.send(promise(range));
+    assert(given.kind === "promised", given.kind);
+    const withhold = { kind: "withhold", span: promise(range).span } as const;
+    expect((await range.send(withhold)).kind).toBe("withheld");
+    expect(isBefore(given.until, range.now())).toBe(true);
+    expect((await range.send(promise(range))).kind).toBe("tooLate");
+    const writing = range.begin(write(range));
+    await time.runFor(50);
+    expect(writing.isDone()).toBe(true);
+    expect((await range.send(promise(range))).kind).toBe("promised");
+
+    await range.send(withhold);
+    await time.runFor(3_000);
+    expect((await range.send(promise(range))).kind).toBe("promised");
   });
 
   test("reaches no further than allowed, and is not given over undecided writes", async () => {
