@@ -6,6 +6,12 @@ test("a report counts what is missing, and says it by its SQL name", () => {
   const results = [
     { suite: "first", passed: 94, failed: 6, failures: Array(6).fill(refused) },
     { suite: "second", passed: 1, failed: 1, failures: [{ reason: "rows differ" }] },
+    {
+      suite: "third",
+      passed: 1,
+      failed: 1,
+      failures: [{ reason: "0A000: EXCLUDE is not supported" }],
+    },
   ];
   expect(compatReport(results)).toEqual({
     suites: [
@@ -13,11 +19,14 @@ test("a report counts what is missing, and says it by its SQL name", () => {
       "| ------ | ---------- | ---------------- | ------ |",
       "| first  | 100        | 94               | 94.0 % |",
       "| second | 2          | 1                | 50.0 % |",
+      "| third  | 2          | 1                | 50.0 % |",
     ].join("\n"),
     missing: [
       "| Missing     | Statements that ask for it |",
       "| ----------- | -------------------------- |",
       "| CREATE RULE | 6                          |",
+      "",
+      "Fewer ask for these: `EXCLUDE`.",
     ].join("\n"),
   });
 });

@@ -11,18 +11,29 @@ export function compatReport(/** @type {readonly SuiteResult[]} */ results) {
     String(passed),
     `${((100 * passed) / Math.max(1, passed + failed)).toFixed(1)} %`,
   ]);
-  const missing = [...missingFeatures(results)]
+  const features = [...missingFeatures(results)];
+  const rare = features
+    .flatMap(([name, count]) =>
+      count < shownFrom && !ofOneStatement.test(name) ? `\`${name}\`` : [],
+    )
+    .sort((a, b) => a.localeCompare(b));
+  const missing = features
     .filter(([, count]) => count >= shownFrom)
     .sort(([a, countOfA], [b, countOfB]) => countOfB - countOfA || a.localeCompare(b))
     .map(([name, count]) => [name, String(count)]);
   return {
     suites: table(["Suite", "Statements", "As in PostgreSQL", "Share"], rows),
-    missing: table(["Missing", "Statements that ask for it"], missing),
+    missing:
+      table(["Missing", "Statements that ask for it"], missing) +
+      (rare.length === 0 ? "" : `\n\nFewer ask for these: ${rare.join(", ")}.`),
   };
 }
 
-/** A feature that fewer statements ask for is not worth a line. */
+/** A feature that fewer statements ask for is only named. */
 const shownFrom = 5;
+
+/** Refusals that mean nothing without their statement. */
+const ofOneStatement = /^(this|changing) /;
 
 /** Statements by what they were refused for (0A000). */
 function missingFeatures(results) {

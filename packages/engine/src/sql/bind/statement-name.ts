@@ -105,7 +105,10 @@ function inWords(name: string): string {
 
 /** What to call a statement in an error: `CREATE VIEW`. */
 export function statementName(node: Node): string {
-  if ("DefineStmt" in node) return `CREATE ${objectKindName(node.DefineStmt.kind)}`;
+  if ("DefineStmt" in node) {
+    const { kind } = node.DefineStmt;
+    return kind === "OBJECT_TYPE" ? "CREATE TYPE of a base type" : `CREATE ${objectKindName(kind)}`;
+  }
   if ("VacuumStmt" in node && node.VacuumStmt.is_vacuumcmd !== true) return "ANALYZE";
   if ("GrantStmt" in node) return node.GrantStmt.is_grant === true ? "GRANT" : "REVOKE";
   if ("GrantRoleStmt" in node) return node.GrantRoleStmt.is_grant === true ? "GRANT" : "REVOKE";
