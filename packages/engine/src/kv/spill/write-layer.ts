@@ -49,7 +49,7 @@ function placesIn(page: WritePage, { start, end }: Span): readonly [number, numb
 }
 
 /** The first place of [from, to) whose write is at or above the key; else `to`. Mostly the key lies on one side of them all. */
-export function placeFrom(page: WritePage, key: Uint8Array, from: number, to: number): number {
+function placeFrom(page: WritePage, key: Uint8Array, from: number, to: number): number {
   const isBelow = (index: number): boolean => compareBytes(page.at(index)?.key ?? key, key) < 0;
   if (from === to || !isBelow(from)) return from;
   if (isBelow(to - 1)) return to;

@@ -1,3 +1,5 @@
+import { createCipheriv, createHash } from "node:crypto";
+import { deflateRawSync } from "node:zlib";
 import { expect, test } from "vitest";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
@@ -32,6 +34,38 @@ test("what is missing of pgcrypto is named", async () => {
   expect(await run("SELECT pgp_pub_encrypt('secret', 'key')")).toContain("is not supported");
   expect(await run("SELECT gen_salt('des')")).toContain("gen_salt('des') is not supported");
   expect(await run("SELECT crypt('secret', 'ab')")).toContain("is not supported");
+});
+
+test("a password for a salt of MD5 has a limit", async () => {
+  const run = await connect();
+  await run("CREATE EXTENSION pgcrypto");
+  expect(await run("SELECT crypt(repeat('a', 100001), '$1$ab')")).toContain("54000");
+});
+
+/** A message under the password "key", whose content is a compressed packet with this body. */
+function compressedMessage(body: Uint8Array): string {
+  const packet = (tag: number, bytes: Uint8Array) => {
+    const head = Buffer.of(0xc0 | tag, 0xff, 0, 0, 0, 0);
+    head.writeUInt32BE(bytes.length, 2);
+    return Buffer.concat([head, bytes]);
+  };
+  const checked = Buffer.concat([Buffer.alloc(18), packet(8, body), Buffer.of(0xd3, 20)]);
+  const key = createHash("sha1").update("key").digest().subarray(0, 16);
+  const cipher = createCipheriv("aes-128-cfb", key, Buffer.alloc(16));
+  const plain = Buffer.concat([checked, createHash("sha1").update(checked).digest()]);
+  const encrypted = Buffer.concat([Buffer.of(1), cipher.update(plain)]);
+  return Buffer.concat([packet(3, Buffer.of(4, 7, 0, 2)), packet(18, encrypted)]).toString("hex");
+}
+
+test.each([
+  ["54000", () => Buffer.concat([Buffer.of(1), deflateRawSync(Buffer.alloc(17 * 2 ** 20))])],
+  ["39000 Wrong key or corrupt data", () => Buffer.of(1, 0xff, 0xff)],
+  ["39000 Unsupported compression algorithm", () => Buffer.of(3, 0)],
+])("a compressed message that cannot be inflated gets %s", async (answer, bodyOf) => {
+  const run = await connect();
+  await run("CREATE EXTENSION pgcrypto");
+  const message = compressedMessage(bodyOf());
+  expect(await run(`SELECT pgp_sym_decrypt('\\x${message}', 'key')`)).toContain(answer);
 });
 
 test("passwords are found again by their hashes", async () => {

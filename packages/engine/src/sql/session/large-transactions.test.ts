@@ -393,6 +393,17 @@ describe("a range takes many writes among its rows in their bytes", () => {
   });
 });
 
+test("one of many new rows among old ones has a key that was there all along", async () => {
+  const { query, session, time, isClean } = await open(15, {}, 1);
+  await query("CREATE TABLE t (id int PRIMARY KEY)");
+  await query("INSERT INTO t SELECT generate_series(100, 12000, 100); INSERT INTO t VALUES (5001)");
+  const odd = Array.from({ length: 6_000 }, (_, at) => String(2 * at + 1));
+  expect(await time.run(copy(session, "t", odd))).toContain("23505 Key (id)=(5001)");
+  expect(await query("INSERT INTO t SELECT generate_series(1, 12000, 2)")).toContain("23505");
+  expect(await query("SELECT count(*) FROM t")).toContain("\n121\n");
+  expect(await isClean()).toBe(true);
+});
+
 describe("foreign keys of more rows than memory holds", () => {
   const family = `
     CREATE TABLE p (id int PRIMARY KEY);

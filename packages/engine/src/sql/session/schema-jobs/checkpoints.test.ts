@@ -197,6 +197,24 @@ test.each(seeds)(
   },
 );
 
+test("such a statement waits for the job of an index, and writers for neither", async () => {
+  const opened = await open();
+  const { time, run, connect } = opened;
+  const [change, query] = changes["a column of a foreign key"];
+  const indexing = (await connect(2))("CREATE INDEX ON t (s)");
+  await opened.untilJobBegins();
+  await run("PAUSE JOB 1");
+  const changing = (await connect(3))(change);
+  expect(await Promise.race([changing, time.runFor(5_000)])).toBeUndefined();
+  await time.run(opened.write(1));
+  await run("RESUME JOB 1");
+  expect(await time.run(Promise.all([indexing, changing]))).toEqual([
+    "CREATE INDEX",
+    "ALTER TABLE",
+  ]);
+  await opened.checkAgainstTwin(change, query);
+});
+
 describe("a checkpoint", () => {
   const [change, query] = changes["a column of a foreign key"];
 
@@ -258,6 +276,16 @@ describe("a checkpoint", () => {
     expect(await opened.untilJobEnds()).toMatch(/statement .* succeeded/);
     expect(beginAnew).toHaveBeenCalledTimes(2);
     await opened.checkAgainstTwin(changed, "id, u, p, s FROM t");
+  });
+
+  test("is given up after three attempts, as when its rows are too old to be read", async () => {
+    const opened = await open();
+    await opened.interrupt(change, 6, () => opened.cluster.crash(3));
+    const takeOver = vi.spyOn(Staging, "takeOver");
+    takeOver.mockRejectedValue(new SqlError("snapshot_too_old", "snapshot too old"));
+    expect(await opened.untilJobEnds()).toMatch(/statement .* succeeded/);
+    expect(takeOver).toHaveBeenCalledTimes(3);
+    await opened.checkAgainstTwin(change, query);
   });
 
   test("hides no duplicate of a row from before it", async () => {
