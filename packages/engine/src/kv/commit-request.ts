@@ -12,8 +12,8 @@ import { isMoved, partsOfKeys } from "./over-ranges.ts";
 import { outcomeUnknown } from "./router.ts";
 import { lowerBound } from "./sorted-writes.ts";
 
-/** Conditions that only this node can check. */
-export type LocalChecks = Pick<CommitRequest, "mayCommitAt" | "dependencies">;
+/** What only a leaseholder on this node can be given. */
+export type LocalParts = Pick<CommitRequest, "mayCommitAt" | "dependencies" | "paged">;
 
 /**
  * Finds the outcome of an unanswered commit whose range has since been split. The repeated commit has a
@@ -59,7 +59,7 @@ export async function findEarlier(
   }
 }
 
-export function commitRequest(plan: CommitPlan, local?: LocalChecks): CommitRequest {
+export function commitRequest(plan: CommitPlan, local?: LocalParts): CommitRequest {
   return {
     kind: "commit",
     tag: plan.id.subarray(0, commitTagBytes),
@@ -74,6 +74,7 @@ export function commitRequest(plan: CommitPlan, local?: LocalChecks): CommitRequ
     notAfter: local === undefined ? plan.guard?.until : zeroTimestamp,
     mayCommitAt: local?.mayCommitAt,
     dependencies: local?.dependencies,
+    paged: local?.paged,
   };
 }
 
@@ -81,8 +82,12 @@ export function commitRequest(plan: CommitPlan, local?: LocalChecks): CommitRequ
  * Whether all intents in the way are on keys that the transaction only read. A single request cannot commit
  * below a running bulk insert; a commit across ranges can.
  */
-export function onlyReads({ writes }: CommitPlan, { intents }: IntentsResponse): boolean {
+export function onlyReads(
+  { writes, paged }: Pick<CommitRequest, "writes" | "paged">,
+  { intents }: IntentsResponse,
+): boolean {
   return !intents.some(({ key }) => {
+    if (paged !== undefined) return paged.has(key);
     const write = writes[lowerBound(writes, key)];
     return write !== undefined && compareBytes(write.key, key) === 0;
   });

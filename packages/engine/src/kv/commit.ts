@@ -3,6 +3,7 @@ import { compareBytes, keyAfter } from "#base/bytes.ts";
 import { isBefore } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { catalogSpan } from "#base/keys.ts";
+import type { PagedWrites } from "#range/paged-writes.ts";
 import type { CommitWrite, IntentsResponse } from "#range/range-requests.ts";
 import { containsKey, containsSpan } from "#range/range-descriptor.ts";
 import { labelOfWriter } from "#range/writer-labels.ts";
@@ -20,7 +21,7 @@ import {
   findEarlier,
   firstWrite,
   onlyReads,
-  type LocalChecks,
+  type LocalParts,
 } from "./commit-request.ts";
 import { NeighbourChecks } from "./neighbour-checks.ts";
 import { refreshBasis } from "./refresh.ts";
@@ -87,7 +88,7 @@ export async function commitDependent(
   plan: CommitPlan,
   dependencies: CommitDependencies,
 ): Promise<CommitResult> {
-  const { guard, writes } = plan;
+  const { writes } = plan;
   const location = node.router.find(firstWrite(writes).key);
   if (
     location !== undefined &&
@@ -103,20 +104,54 @@ export async function commitDependent(
     node.router.isHere(location) &&
     liesWithin(plan, location.descriptor.span)
   ) {
-    let isOver = false;
-    const result = await commitInOneRange(node, plan, {
-      dependencies: dependencies.commits,
-      // A request that still waits somewhere on this node must not commit beside the next one.
-      mayCommitAt: (timestamp) =>
-        !isOver && (guard === undefined || !isBefore(guard.until, timestamp)),
-    }).finally(() => (isOver = true));
-    if (result.kind === "committed") {
-      node.hlc.forward(result.timestamp);
-      return result;
-    }
+    const result = await commitHere(node, plan, { dependencies: dependencies.commits });
+    if (result.kind === "committed") return result;
   }
   await dependencies.settle();
   return commitTransaction(node, plan);
+}
+
+/**
+ * Commits writes that are in their bytes, if one range on this node holds them and all that is to be checked. The plan has their
+ * samples. Undefined: it has not taken place in this way, and will not.
+ */
+export async function commitPaged(
+  node: TransactionNode,
+  samplePlan: CommitPlan,
+  paged: PagedWrites,
+): Promise<CommitResult | undefined> {
+  const { router } = node;
+  let plan = samplePlan;
+  for (let renewals = 0; renewals <= renewalsMax; renewals++) {
+    const location = await router.locate(firstWrite(plan.writes).key, plan.signal);
+    const { span } = location.descriptor;
+    if (!router.isHere(location) || !liesWithin(plan, span, catalogSpan)) break;
+    if (renewals > 0 || !liesWithin(plan, span)) plan = { ...plan, ...(await plan.renewBasis()) };
+    if (!liesWithin(plan, span)) break;
+    const result = await commitHere(node, plan, { paged });
+    if (result.kind === "moved" || result.kind === "pushed") break;
+    if (result.kind !== "tooLate") return result;
+  }
+  return undefined;
+}
+
+/** One attempt with parts that do not travel. The leaseholder on any other node finds it too late. */
+async function commitHere(
+  node: TransactionNode,
+  plan: CommitPlan,
+  { dependencies, paged }: Omit<LocalParts, "mayCommitAt">,
+): Promise<OneRangeResult> {
+  const { guard } = plan;
+  let isOver = false;
+  const result = await commitInOneRange(node, plan, {
+    dependencies,
+    paged,
+    // A request that still waits somewhere on this node must not commit beside the next one.
+    mayCommitAt: (timestamp) =>
+      !isOver && (guard === undefined || !isBefore(guard.until, timestamp)),
+  }).finally(() => (isOver = true));
+  if (result.kind === "committed") node.hlc.forward(result.timestamp);
+  return result;
 }
 
 /** Undefined: it has not taken place in this way, and will not. */
@@ -161,7 +196,7 @@ type OneRangeResult =
 async function commitInOneRange(
   node: TransactionNode,
   plan: CommitPlan,
-  local?: LocalChecks,
+  local?: LocalParts,
 ): Promise<OneRangeResult> {
   const { router, resolver, hlc } = node;
   const { writes, signal, trace } = plan;
@@ -196,7 +231,7 @@ async function commitInOneRange(
         const onPushed = () => {
           isBy = true;
         };
-        const pushAbove = onlyReads(plan, answer) ? { above: hlc.now(), onPushed } : undefined;
+        const pushAbove = onlyReads(request, answer) ? { above: hlc.now(), onPushed } : undefined;
         const within = spanBehind(writes, answer, reach);
         reach *= 2;
         await resolver.resolveIntents(answer.intents, waiter, { signal, pushAbove, within });
@@ -204,7 +239,10 @@ async function commitInOneRange(
         break;
       }
       case "blocked":
-        await lockBlocked(plan, answer.keys);
+        await lockBlocked(
+          { ...plan, writes: local?.paged?.find(answer.keys) ?? writes },
+          answer.keys,
+        );
         break;
       default:
         assert(false, `a commit was answered with ${answer.kind}`);

@@ -135,8 +135,11 @@ export class Dispatcher {
     const { mayBeDone, untilSent, trace } = options;
     const { calls, runtime } = this.#options;
     const { budget, batchSize } = target;
-    const { writes } = request;
-    const size = { rows: writes.length, bytes: writesBytes(request) };
+    const paged = request.kind === "commit" ? request.paged : undefined;
+    const size = {
+      rows: (paged ?? request.writes).length,
+      bytes: paged?.bytes ?? writesBytes(request),
+    };
     const isEnd = request.kind === "commit" && request.decides !== undefined;
     if (isEnd || isOfSystem(request)) budget.enterAhead(size);
     else if (!budget.enter(size)) {
@@ -163,7 +166,7 @@ export class Dispatcher {
       budget.leave(size);
       if (isCarriedOut) {
         this.#applied.ops++;
-        this.#applied.rows += writes.length;
+        this.#applied.rows += size.rows;
         this.#applied.latencyMs += tookMs;
       } else target.figures.applyFailures++;
       batchSize.observed(size, hasFailed ? Infinity : tookMs);

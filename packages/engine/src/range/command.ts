@@ -4,12 +4,14 @@ import type { Timestamp } from "#base/hlc.ts";
 import type { Clock } from "#runtime/ports.ts";
 import {
   appendInSlices,
+  beginRunsAsBatch,
   beginWriteBatch,
   decodeRunBatch,
   decodeWriteBatch,
   type RunBatch,
   type WriteBatch,
 } from "#storage/write-batch.ts";
+import type { WriteRun } from "#storage/write-run.ts";
 import { decodeLease, encodeLease, type Lease } from "./lease.ts";
 import { readMergingCommand, type MergingCommand } from "./merge.ts";
 import { readSplit, writeSplit, type Split } from "./split.ts";
@@ -110,6 +112,8 @@ function writeCommandHead(writer: ByteWriter, place: CommandPlace): ByteWriter {
 
 /** Two bytes, and two varints. */
 const headBytesMax = 2 + 2 * 8;
+/** In one go. */
+const copiedBytesMax = 1024 * 1024;
 
 /**
  * As encodeWriteCommand of a batch that takes long, in slices that let other work run. Resolves to what makes the
@@ -121,7 +125,26 @@ export async function encodeLargeCommand(
 ): Promise<(place: CommandPlace) => Uint8Array> {
   const writer = beginWriteBatch(batch, headBytesMax);
   for (const _ of appendInSlices(writer, batch.writes)) await clock.yield();
-  const bytes = writer.view();
+  return withHead(writer.view());
+}
+
+/** The same for writes that are encoded already. */
+export async function encodeRunsCommand(
+  stamp: Omit<WriteBatch, "writes">,
+  runs: readonly WriteRun[],
+  clock: Pick<Clock, "yield">,
+): Promise<(place: CommandPlace) => Uint8Array> {
+  const writer = beginRunsAsBatch(stamp, runs, headBytesMax);
+  let sliceEnd = copiedBytesMax;
+  for (const run of runs) {
+    if (writer.raw(run.encoded).length < sliceEnd) continue;
+    await clock.yield();
+    sliceEnd = writer.length + copiedBytesMax;
+  }
+  return withHead(writer.view());
+}
+
+function withHead(bytes: Uint8Array): (place: CommandPlace) => Uint8Array {
   return (place) => {
     const head = writeCommandHead(new ByteWriter(headBytesMax), place).view();
     bytes.set(head, headBytesMax - head.length);

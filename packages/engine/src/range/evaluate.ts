@@ -21,6 +21,7 @@ import {
   type KnownOutcomes,
   type Unchanged,
 } from "./intent-checks.ts";
+import { listWrites, type PagedWrites, type WritesSince } from "./paged-writes.ts";
 
 /** Keys that are read in one slice, which takes a few milliseconds at most. */
 const keysPerSlice = 1_000;
@@ -175,7 +176,50 @@ export async function checkLargeCommit(
       await clock.yield();
     }
   }
-  return checkManyWrites(store, request, clock);
+  const { paged } = request;
+  return paged === undefined
+    ? checkManyWrites(store, request, clock)
+    : checkPagedWrites(store, request, paged, clock);
+}
+
+/** Only writes that may meet something become objects, and only for their slice. */
+async function checkPagedWrites(
+  store: Store,
+  writer: Writer,
+  { pages }: PagedWrites,
+  clock: Clock,
+): Promise<Verdict | undefined> {
+  let keysInTurn = 0;
+  for (const { writes: all, since } of pages) {
+    for (const writes of all.parts(keysPerSlice, Infinity)) {
+      const isFree = meetNothing(store, { writes, since: since ?? writer.readTimestamp });
+      const verdict = isFree
+        ? undefined
+        : checkWrites(store, writer, listWrites({ writes, since }));
+      if (verdict !== undefined) return verdict;
+      keysInTurn += writes.length;
+      if (keysInTurn < keysPerSlice) continue;
+      keysInTurn = 0;
+      await clock.yield();
+    }
+  }
+  return undefined;
+}
+
+/**
+ * True only if nothing is in the way of these writes: between the first and the last there is no intent, and either no version, or none
+ * after `since` and none of a key that must be absent. That is found out without a look at each key.
+ */
+export function meetNothing(store: Store, { writes, since }: WritesSince): boolean {
+  const { run, absences } = writes;
+  const { span } = run;
+  if (store.intentCount > 0 && store.intentsIn(span, 1).length > 0) return false;
+  if (!store.hasVersionsIn(span)) return true;
+  if (since === undefined) return false;
+  const newer = store.changes.findNewerLately(span, since);
+  if (newer === undefined || newer.change !== undefined) return false;
+  if (!absences.includes(1)) return true;
+  return store.mayHaveVersions(run).every((mark, at) => mark === 0 || absences[at] === 0);
 }
 
 /** Like checkWrites, but in slices that let other work run. */
@@ -193,6 +237,7 @@ export async function checkManyWrites(
 }
 
 export function isLargeCommit(request: CommitRequest): boolean {
+  if (request.paged !== undefined) return true;
   let count = request.writes.length + request.readSpans.length;
   for (const { spans } of request.expected) count += spans.length;
   if (count > keysPerSlice) return true;

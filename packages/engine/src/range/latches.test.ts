@@ -9,7 +9,7 @@ const span = (text: string): Span => ({ start: key(text.slice(0, 1)), end: key(t
 const at = (wallMs: number) => ({ wallMs, logical: 0 });
 
 /** Keys, or spans of the form `a-c`, that are written; then spans that are read. */
-function claim(writes: string, ...reads: string[]): Required<Omit<LatchSpans, "buildsOn">> {
+function claim(writes: string, ...reads: string[]): Required<Omit<LatchSpans, "buildsOn" | "paged">> {
   const isSpan = writes.includes("-");
   return {
     writeKeys: isSpan ? [] : [...writes].map(key),
@@ -134,7 +134,7 @@ describe("latches", () => {
     fc.assert(
       fc.property(claims, fc.infiniteStream(fc.nat()), (all, picks) => {
         const latches = new Latches();
-        const held: { latch: Latch; spans: Required<Omit<LatchSpans, "buildsOn">> }[] = [];
+        const held: { latch: Latch; spans: Required<Omit<LatchSpans, "buildsOn" | "paged">> }[] = [];
         for (const [written, reads] of all) {
           const spans = claim(written, ...reads);
           const latch = latches.acquire(spans);
@@ -156,8 +156,8 @@ describe("latches", () => {
 });
 
 function conflicts(
-  a: Required<Omit<LatchSpans, "buildsOn">>,
-  b: Required<Omit<LatchSpans, "buildsOn">>,
+  a: Required<Omit<LatchSpans, "buildsOn" | "paged">>,
+  b: Required<Omit<LatchSpans, "buildsOn" | "paged">>,
 ): boolean {
   const points = (keys: readonly Uint8Array[]) =>
     keys.map((each) => ({ start: each, end: keyAfter(each) }));
@@ -169,7 +169,7 @@ function conflicts(
           (one.end === undefined || compareBytes(other.start, one.end) < 0),
       ),
     );
-  const writesOf = (spans: Required<Omit<LatchSpans, "buildsOn">>) => [
+  const writesOf = (spans: Required<Omit<LatchSpans, "buildsOn" | "paged">>) => [
     ...points(spans.writeKeys),
     ...spans.writeSpans,
   ];

@@ -2,6 +2,7 @@ import { assert } from "#base/assert.ts";
 import { compareBytes, equalBytes } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
+import type { PagedWrites } from "./paged-writes.ts";
 import type { PendingCommit } from "./pending-commit.ts";
 import { containsKey, spansOverlap } from "./range-descriptor.ts";
 
@@ -22,6 +23,8 @@ interface Wait {
 export interface LatchSpans {
   /** In key order, without repetition. */
   readonly writeKeys?: readonly Uint8Array[];
+  /** More such keys. */
+  readonly paged?: PagedWrites | undefined;
   /** Latched as if every key in them were written. */
   readonly writeSpans?: readonly Span[];
   readonly readSpans?: readonly Span[];
@@ -40,6 +43,7 @@ export interface LatchSpans {
  */
 export class Latch {
   readonly writeKeys: readonly Uint8Array[];
+  readonly paged: PagedWrites | undefined;
   readonly writeSpans: readonly Span[];
   readonly stopsReaders: boolean;
   readonly keepsBounds: boolean;
@@ -57,6 +61,7 @@ export class Latch {
 
   constructor({
     writeKeys = none,
+    paged,
     writeSpans = none,
     readSpans = none,
     stopsReaders = false,
@@ -65,6 +70,7 @@ export class Latch {
     this.keepsBounds = keepsBounds;
     this.stopsReaders = stopsReaders;
     this.writeKeys = writeKeys;
+    this.paged = paged;
     this.writeSpans = writeSpans;
     this.#readSpans = readSpans;
   }
@@ -247,8 +253,15 @@ function isVisibleAt(latch: Latch, timestamp: Timestamp): boolean {
 
 function writesMeet(a: Latch, b: Latch): boolean {
   if (keysMeet(a.writeKeys, b.writeKeys)) return true;
-  if (a.writeSpans.length > 0 && readsMeetWrites(a.writeSpans, b)) return true;
-  return b.writeSpans.length > 0 && spansMeetKeys(b.writeSpans, a.writeKeys);
+  if (a.paged !== undefined && b.paged !== undefined && a.paged.meets(b.paged)) return true;
+  if (pagedMeetKeys(a.paged, b.writeKeys) || pagedMeetKeys(b.paged, a.writeKeys)) return true;
+  return readsMeetWrites(a.writeSpans, b) || readsMeetWrites(b.writeSpans, a);
+}
+
+function pagedMeetKeys(paged: PagedWrites | undefined, keys: readonly Uint8Array[]): boolean {
+  if (paged === undefined) return false;
+  for (const key of keys) if (paged.has(key)) return true;
+  return false;
 }
 
 function readsMeetWrites(spans: readonly Span[], writer: Latch): boolean {
@@ -256,14 +269,14 @@ function readsMeetWrites(spans: readonly Span[], writer: Latch): boolean {
   return false;
 }
 
-function spanMeetsWrites(span: Span, { writeKeys, writeSpans }: Latch): boolean {
-  if (spanMeetsKeys(span, writeKeys)) return true;
+function spanMeetsWrites(span: Span, { writeKeys, paged, writeSpans }: Latch): boolean {
+  if (spanMeetsKeys(span, writeKeys) || paged?.hasKeyIn(span) === true) return true;
   for (const written of writeSpans) if (spansOverlap(span, written)) return true;
   return false;
 }
 
-function writesKey({ writeKeys, writeSpans }: Latch, key: Uint8Array): boolean {
-  if (hasKey(writeKeys, key)) return true;
+function writesKey({ writeKeys, paged, writeSpans }: Latch, key: Uint8Array): boolean {
+  if (hasKey(writeKeys, key) || paged?.has(key) === true) return true;
   for (const span of writeSpans) if (containsKey(span, key)) return true;
   return false;
 }
@@ -280,11 +293,6 @@ function endsBefore(a: readonly Uint8Array[], b: readonly Uint8Array[]): boolean
   const last = a.at(-1);
   const [first] = b;
   return last === undefined || first === undefined || compareBytes(last, first) < 0;
-}
-
-function spansMeetKeys(spans: readonly Span[], keys: readonly Uint8Array[]): boolean {
-  for (const span of spans) if (spanMeetsKeys(span, keys)) return true;
-  return false;
 }
 
 function spanMeetsKeys(span: Span, keys: readonly Uint8Array[]): boolean {

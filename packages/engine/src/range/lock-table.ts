@@ -2,7 +2,7 @@ import { assert } from "#base/assert.ts";
 import { compareBytes, keyString } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { tableIdOf } from "#base/keys.ts";
-import { findWrite, type KeyWrite } from "#storage/write-batch.ts";
+import { findWrite, type KeyWrite, type OrderedWrites } from "#storage/write-batch.ts";
 import { ExpiringMap } from "./expiring-map.ts";
 import { isTableLock } from "./lock-owner.ts";
 import type { LockOwner, LockRecord, LockStrength } from "./lock-owner.ts";
@@ -252,11 +252,15 @@ export class LockTable {
 
   /**
    * Those keys of a commit that others have locked, in key order, or the key at which another transaction has
-   * locked their table.
+   * locked their table. `samples` have a key of each table that is written.
    */
-  blockedWrites(transactionId: Uint8Array, writes: readonly KeyWrite[]): readonly Uint8Array[] {
+  blockedWrites(
+    transactionId: Uint8Array,
+    samples: readonly KeyWrite[],
+    writes: OrderedWrites = samples,
+  ): readonly Uint8Array[] {
     if (!this.mayBlock(transactionId)) return [];
-    const tableKey = this.tableKey(transactionId, writes);
+    const tableKey = this.tableKey(transactionId, samples);
     if (tableKey !== undefined) return [tableKey];
     const by = tagName(transactionId);
     const blocked: Uint8Array[] = [];
@@ -266,11 +270,14 @@ export class LockTable {
       if (isBlocked(entry, by, strength)) blocked.push(key);
     };
     if (writes.length <= this.#keys.size) {
-      for (const write of writes) look(this.#keys.get(keyString(write.key)), write);
+      for (let at = 0, write = writes.at(0); write !== undefined; write = writes.at(++at)) {
+        look(this.#keys.get(keyString(write.key)), write);
+      }
       return blocked;
     }
     for (const entry of this.#keys.values()) {
-      const write = findWrite(writes, entry.key);
+      // Most locks are the transaction's own.
+      const write = isBlocked(entry, by, "update") ? findWrite(writes, entry.key) : undefined;
       if (write !== undefined) look(entry, write);
     }
     return blocked.sort(compareBytes);

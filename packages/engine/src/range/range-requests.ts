@@ -7,6 +7,7 @@ import type { WrittenPart } from "#storage/written-keys.ts";
 import type { LeasePosition } from "./closed-timestamp-frames.ts";
 import type { EncodedWrites } from "./encoded-writes.ts";
 import type { LockOwner, LockStrength } from "./lock-owner.ts";
+import type { PagedWrites } from "./paged-writes.ts";
 import type { PendingCommit } from "./pending-commit.ts";
 import type { RangeDescriptor } from "./range-descriptor.ts";
 
@@ -205,6 +206,8 @@ export interface CommitRequest {
   readonly mayCommitAt?: ((timestamp: Timestamp) => boolean) | undefined;
   /** It is `tooLate` unless these precede it. They do not travel either, so this goes with `mayCommitAt`. */
   readonly dependencies?: readonly PendingCommit[] | undefined;
+  /** All writes, of which `writes` has only their samples. These do not travel, and go with `mayCommitAt` as well. */
+  readonly paged?: PagedWrites | undefined;
   /** From cluster version 11 on. The first of the writes is the anchor key, and all intents are below `startTimestamp`. */
   readonly decides?: Decision | undefined;
 }

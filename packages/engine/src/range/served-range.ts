@@ -19,6 +19,7 @@ import { Latches } from "./latches.ts";
 import type { Lease } from "./lease.ts";
 import { LockTable } from "./lock-table.ts";
 import type { Proposals } from "./proposals.ts";
+import type { PagedWrites } from "./paged-writes.ts";
 import { propose } from "./propose.ts";
 import { containsKey, containsSpan, type RangeDescriptor } from "./range-descriptor.ts";
 import { RecentCommits } from "./recent-commits.ts";
@@ -209,9 +210,13 @@ export class ServedRange {
   }
 
   /** Returns an answer if others have locked keys of a writer; undefined if it may write. */
-  blocked(id: Uint8Array, writes: readonly CommitWrite[]): RangeResponse | undefined {
+  blocked(
+    id: Uint8Array,
+    writes: readonly CommitWrite[],
+    paged?: PagedWrites,
+  ): RangeResponse | undefined {
     if (this.locks.count === 0) return undefined;
-    const keys = this.locks.blockedWrites(id, writes);
+    const keys = this.locks.blockedWrites(id, writes, paged);
     return keys.length === 0 ? undefined : { kind: "blocked", keys, blockers: [] };
   }
 

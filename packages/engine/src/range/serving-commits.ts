@@ -11,7 +11,12 @@ import type {
   Expectation,
   RangeResponse,
 } from "./range-requests.ts";
-import { encodeLargeCommand, encodeWriteCommand, type CommandPlace } from "./command.ts";
+import {
+  encodeLargeCommand,
+  encodeRunsCommand,
+  encodeWriteCommand,
+  type CommandPlace,
+} from "./command.ts";
 import {
   checkCommit,
   checkLargeCommit,
@@ -50,14 +55,15 @@ export class ServingCommits {
     // The version must be later than the commit's start, even if the coordinator's clock is ahead. Repeated
     // requests find it by that.
     if (!range.node.hlc.receive(request.startTimestamp)) return { kind: "busy", reason: "clock" };
-    const { writes, readSpans, expected } = request;
+    const { writes, paged, readSpans, expected } = request;
     // A repeated commit looks for its first attempt, which must be over by then.
     const mayPass = request.dependencies !== undefined && !request.isRepeated;
     return underLatch(
       range,
       {
         keys: {
-          writeKeys: writes.map(({ key }) => key),
+          writeKeys: paged === undefined ? writes.map(({ key }) => key) : [],
+          paged,
           // Also check keys that the transaction had locked: a new leaseholder does not know the locks, and
           // others may have written.
           readSpans: expected.length === 0 ? readSpans : withExpected(readSpans, expected),
@@ -82,7 +88,10 @@ export class ServingCommits {
         : undefined);
     if (before !== undefined) return before;
     // Check for space only now: a repeated commit may have taken place before the disk was full.
-    store.ensureSpace(request.writes);
+    store.ensureSpace(
+      request.paged?.pages.map(({ writes }) => writes.firstValue() ?? writes.at(0)) ??
+        request.writes,
+    );
     if (request.decides === undefined && isLargeCommit(request)) {
       return this.#commitLarge(request, latch);
     }
@@ -125,10 +134,14 @@ export class ServingCommits {
     const verdict = await checkLargeCommit(store, request, range.finished, runtime.clock);
     const batch = this.#evaluate(request, verdict, latch);
     if ("kind" in batch) return batch;
-    const encode = await encodeLargeCommand(batch, runtime.clock);
+    const runs = request.paged?.pages.map(({ writes }) => writes.run);
+    const encode = await (runs === undefined
+      ? encodeLargeCommand(batch, runtime.clock)
+      : encodeRunsCommand(batch, runs, runtime.clock));
     // The checks are only valid under the lease of that time. Another leaseholder may have written since.
     if (range.replica.raft.term !== term) return range.notLeaseholder();
-    const failure = range.refusal(hlc.now()) ?? (await range.propose(encode, batch));
+    const decoded = runs === undefined ? batch : undefined;
+    const failure = range.refusal(hlc.now()) ?? (await range.propose(encode, decoded));
     return failure ?? this.#committed(batch, request);
   }
 
@@ -157,7 +170,7 @@ export class ServingCommits {
       mayCommitAt?.(timestamp) ?? (notAfter === undefined || !isBefore(notAfter, timestamp));
     const isInOrder = request.dependencies?.every((each) => each.precedes(this.#proposer)) ?? true;
     if (!isInTime || !isInOrder) return { kind: "tooLate", timestamp };
-    const blocked = range.blocked(request.tag, request.writes);
+    const blocked = range.blocked(request.tag, request.writes, request.paged);
     if (blocked !== undefined) return blocked;
     // Readers at or above the timestamp wait for the latch from here on.
     latch.evaluatedAt(timestamp);
@@ -176,10 +189,10 @@ export class ServingCommits {
     return isBefore(timestamp, decides.expiration);
   }
 
-  #committed(batch: WriteBatch, { label, decides }: CommitRequest): RangeResponse {
+  #committed(batch: WriteBatch, { label, decides, paged }: CommitRequest): RangeResponse {
     const range = this.#range;
     range.count("writes");
-    range.count("rowsWritten", batch.writes.length);
+    range.count("rowsWritten", (paged ?? batch.writes).length);
     const response = { kind: "committed", timestamp: batch.timestamp } as const;
     range.recent.remember(batch.tag, response, label);
     if (decides === undefined) {

@@ -6,7 +6,13 @@ import type { Cancellation } from "#runtime/calls.ts";
 import type { TransactionId, TransactionMeta } from "#storage/intent.ts";
 import type { CommandPlace } from "./command.ts";
 import { EncodedWrites } from "./encoded-writes.ts";
-import { checkManyWrites, checkWrites, hasIntentsAmong, ownIntent } from "./evaluate.ts";
+import {
+  checkManyWrites,
+  checkWrites,
+  hasIntentsAmong,
+  meetNothing,
+  ownIntent,
+} from "./evaluate.ts";
 import { answer } from "./intent-checks.ts";
 import type { Latch } from "./latches.ts";
 import type { QuietSpans } from "./quiet-spans.ts";
@@ -92,18 +98,12 @@ export class ServingPrewrites {
   /** Promises are about keys of the system, so those take the other way. */
   #goesAsRuns({ readTimestamp }: PrewriteRequest, writes: EncodedWrites): boolean {
     const { store, knobs } = this.#range.node;
-    const { run, absences } = writes;
+    const { run } = writes;
     if (run.count < store.runWritesMin || knobs.clusterVersion < 4) return false;
-    const { span } = run;
-    if (isSystemKey(span.start)) return false;
-    if (store.intentCount > 0 && store.intentsIn(span, 1).length > 0) return false;
-    if (!store.hasVersionsIn(span)) return true;
-    // The versions of a request that comes again are such changes, too.
-    if (readTimestamp === undefined || run.count < changedWritesMin) return false;
-    const newer = store.changes.findNewerLately(span, readTimestamp);
-    if (newer === undefined || newer.change !== undefined) return false;
-    if (!absences.includes(1)) return true;
-    return store.mayHaveVersions(run).every((mark, at) => mark === 0 || absences[at] === 0);
+    if (isSystemKey(run.keyAt(0))) return false;
+    // The versions of a request that comes again are changes since its snapshot, too.
+    const since = run.count < changedWritesMin ? undefined : readTimestamp;
+    return meetNothing(store, { writes, since });
   }
 
   #layRuns(

@@ -5,7 +5,7 @@ import type { HistoryPackChange } from "./history-level.ts";
 import type { Integrity } from "./integrity.ts";
 import type { NearbyReader } from "./nearby-reader.ts";
 import type { OverlayBatch, OverlayVersion } from "./overlay.ts";
-import { findReplacements } from "./pack-replacement.ts";
+import { findReplacements, type ReplacedPack } from "./pack-replacement.ts";
 import { packableCount, PackWriter, type StoredPack } from "./pack.ts";
 import type { PackedBatch, PackedStore } from "./packed-store.ts";
 import type { RangeStatistics } from "./store.ts";
@@ -121,10 +121,10 @@ export class FlushPlan {
   addRun(run: VersionRun): number {
     const { batch, writes } = run;
     let at = 0;
-    for (const { from, to, places } of findReplacements(this.#reader, run)) {
+    for (const { from, to, packs } of findReplacements(this.#reader, run)) {
       at += this.#addAmongStored(batch, writes.slice(at, from));
       if (at < from) return at;
-      for (const place of places) this.#retire(place, batch);
+      for (const pack of packs) this.#retire(pack, batch);
       this.#addInFreeSpan(run, from, to);
       at = to;
     }
@@ -132,18 +132,18 @@ export class FlushPlan {
   }
 
   /** Moves all rows of a pack to the history. */
-  #retire(place: Stretch, { rangeId, timestamp: replacedAt }: OverlayBatch): void {
+  #retire({ place, live }: ReplacedPack, { rangeId, timestamp: replacedAt }: OverlayBatch): void {
     const whole = this.#reader.retirement(place, replacedAt);
-    const pack = this.#reader.packAt(place);
-    assert(pack !== undefined, "a pack that was intact is not");
     this.#retired.push(place);
     if (whole !== undefined) {
       this.#historyPacks.push(whole);
-      const [change, live] = [this.#changeOf(rangeId), pack.countLive(0, pack.count)];
+      const change = this.#changeOf(rangeId);
       change.liveKeys -= live.keys;
       change.liveBytes -= live.bytes;
       return;
     }
+    const pack = this.#reader.packAt(place);
+    assert(pack !== undefined, "a pack that was intact is not");
     const timestamp = readTimestamp(pack.rowAt(0));
     for (let index = 0; index < pack.count; index++) {
       this.#moveToHistory(pack.keyAt(index), pack.rowAt(index), timestamp, rangeId);

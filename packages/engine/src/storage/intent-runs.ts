@@ -33,12 +33,15 @@ export interface RunChanges {
   setRun(change: RunChange): void;
 }
 
-/** A row is read to find one of its intents, and written again when one of them goes. */
-const rowBytesMax = 7_000;
+/**
+ * A row is read to find one of its intents, and written again when one of them goes. But to find, copy and remove a row takes as long as
+ * all that is done with a hundred intents. With its head it fills four pages.
+ */
+const rowBytesMax = 15_000;
 /** More than one command resolves. */
-const decodedMax = 128;
+const decodedMax = 64;
 /** To begin a scan of the table takes as long as to read a row. So a walk from run to run reads so many at a time. */
-const aheadRows = 8;
+const aheadRows = 4;
 
 export function intentOf({ writes, timestamp, transaction }: IntentRun, index: number): Intent {
   return { key: writes.keyAt(index), value: writes.valueAt(index), timestamp, transaction };

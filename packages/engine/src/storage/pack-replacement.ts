@@ -3,7 +3,7 @@ import { keyOf } from "./pack-directory.ts";
 import type { PackReader } from "./pack.ts";
 import type { PackedStore } from "./packed-store.ts";
 import type { Stretch } from "./stretches.ts";
-import { isNewestIntact, readTimestamp } from "./version-codec.ts";
+import { readTimestamp } from "./version-codec.ts";
 import type { VersionRun } from "./version-runs.ts";
 import type { WriteRun } from "./write-run.ts";
 
@@ -11,31 +11,59 @@ import type { WriteRun } from "./write-run.ts";
 export interface Replacement {
   readonly from: number;
   to: number;
-  /** All of that lies in these packs, which are intact and have nothing else. */
-  readonly places: Stretch[];
+  /** All of that lies in these packs, whose directories are intact, and which have nothing else. */
+  readonly packs: ReplacedPack[];
+}
+
+export interface ReplacedPack {
+  readonly place: Stretch;
+  readonly live: ReturnType<PackReader["countLive"]>;
 }
 
 /** Where a run changes all rows of packs, as an UPDATE or a DELETE of many rows does. In key order. */
 export function findReplacements(store: PackedStore, run: VersionRun): readonly Replacement[] {
   const { writes } = run;
   const found: Replacement[] = [];
+  const singles = new Singles(store);
+  /** The pack that was looked at last, if it is replaced. */
+  let before: Stretch | undefined;
   for (let at = 0; writes.count - at >= store.packRowsMin;) {
-    const place = store.packFrom(writes.keyAt(at));
+    const place = store.packFrom(before === undefined ? writes.keyAt(at) : keyOf(before.end));
     if (place === undefined) break;
     const [from, to] = [writes.from(place.start), writes.from(place.end)];
-    at = to;
-    if (to - from < store.packRowsMin) continue;
-    const pack = store.packAt(place);
-    if (pack === undefined || !isOverwritten(pack, run, from, to)) continue;
-    if (store.hasSinglesIn(place)) continue;
+    const pack = to - from < store.packRowsMin ? undefined : store.packAt(place);
+    const isFree = pack !== undefined && isOverwritten(pack, run, from, to);
     // Packed together, rows that have grown or shrunk fill their new packs.
+    const isNext =
+      isFree && from === at && before !== undefined && !singles.lieIn(before.end, place.start);
+    const isReplaced = isFree && !singles.lieIn(place.start, place.end);
+    before = isReplaced ? place : undefined;
+    at = to;
+    if (!isReplaced) continue;
+    const replaced = { place, live: pack.countLive(0, pack.count) };
     const last = found.at(-1);
-    if (last?.to === from && isNext(store, last.places.at(-1), place)) {
+    if (last !== undefined && isNext) {
       last.to = to;
-      last.places.push(place);
-    } else found.push({ from, to, places: [place] });
+      last.packs.push(replaced);
+    } else found.push({ from, to, packs: [replaced] });
   }
   return found;
+}
+
+/** Says of ascending stretches whether rows lie by themselves there. Mostly one look serves for all. */
+class Singles {
+  readonly #store: PackedStore;
+  /** The first one from the last look on. */
+  #next = "";
+
+  constructor(store: PackedStore) {
+    this.#store = store;
+  }
+
+  lieIn(start: string, end: string): boolean {
+    if (this.#next <= start) this.#next = this.#store.firstSingleFrom(start);
+    return this.#next < end;
+  }
 }
 
 /** At most so many writes from the first one on, and fewer if that keeps those of a pack's span together. */
@@ -45,24 +73,20 @@ export function countUpToPack(store: PackedStore, writes: WriteRun, count: numbe
   return before > 0 && before < count ? before : count;
 }
 
-/** A pack that is not older holds what a replayed entry wrote before, or later entries did. */
+/**
+ * A pack that is not older holds what a replayed entry wrote before, or later entries did. Its keys and its time are in its directory,
+ * which was verified. Its rows take their checksums along to the history, so damage to them shows when they are read.
+ */
 function isOverwritten(pack: PackReader, run: VersionRun, from: number, to: number): boolean {
   const { batch, writes } = run;
   if (pack.count > to - from) return false;
   if (compareTimestamps(readTimestamp(pack.rowAt(0)), batch.timestamp) >= 0) return false;
-  let at = from;
-  for (let index = 0; index < pack.count; index++) {
+  const same = pack.countSameKeys(0, pack.count, writes, from);
+  for (let [index, at] = [same, from + same]; index < pack.count; index++) {
     const key = pack.keyAt(index);
     let order = -1;
     while (order < 0 && at < to) order = writes.compareKey(at++, key, 0, key.length);
     if (order !== 0) return false;
-    if (!pack.hasIntactValue(index, key) && !isNewestIntact(key, pack.rowAt(index))) return false;
   }
   return true;
-}
-
-/** Whether nothing is stored between the two. */
-function isNext(store: PackedStore, before: Stretch | undefined, place: Stretch): boolean {
-  if (before === undefined || store.packFrom(keyOf(before.end))?.end !== place.end) return false;
-  return !store.hasSinglesIn({ start: before.end, end: place.start });
 }

@@ -35,6 +35,8 @@ const pieceBytes = 32 * 1024;
 const sumBytes = 4;
 const entryBytes = 4;
 const directoryHeadBytes = 4 + stampBytes;
+/** No more would fit, however short they are. */
+const packRowsMax = Math.ceil(packBytesMax / (entryBytes + rowEndBytes));
 
 /** Bytes of a pack without any row. */
 function emptyBytes(startLength: number): number {
@@ -43,13 +45,18 @@ function emptyBytes(startLength: number): number {
 
 /** How many of the writes from this one on fit into a pack. */
 export function packableCount(writes: WriteRun, from: number, to: number): number {
+  const end = Math.min(to, from + packRowsMax);
+  if (end === from) return 0;
   let bytes = emptyBytes(writes.keyLength(from));
-  let prefix = writes.keyLength(from);
+  // All of them have this much in common. Only the last few need more of a prefix to fit.
+  const leastPrefix = commonPrefix(writes, from, end - 1, writes.keyLength(from));
   let at = from;
-  for (; at < to; at++) {
-    prefix = commonPrefix(writes, from, at, prefix);
+  for (; at < end; at++) {
     bytes += entryBytes + writes.keyLength(at) + writes.valueLength(at) + rowEndBytes;
-    if (bytes - prefix * (at + 1 - from) > packBytesMax) break;
+    const count = at + 1 - from;
+    if (bytes - leastPrefix * count <= packBytesMax) continue;
+    const prefix = commonPrefix(writes, from, at, writes.keyLength(from));
+    if (bytes - prefix * count > packBytesMax) break;
   }
   return at - from;
 }
@@ -244,6 +251,30 @@ export class PackReader {
   /** Below zero if the row's key is below the other. */
   compare(index: number, key: Uint8Array): number {
     return this.#comparePrefix(key) || this.#compareRest(index, key);
+  }
+
+  /** How many of the rows [from, to) have, one by one, the keys of the writes from `at` on. It may find fewer than there are. */
+  countSameKeys(from: number, to: number, writes: WriteRun, at: number): number {
+    const countMax = Math.min(to - from, writes.count - at);
+    // The keys between two that have the prefix have it as well.
+    if (!this.#isPrefixOf(writes, at) || !this.#isPrefixOf(writes, at + countMax - 1)) return 0;
+    const [bytes, { source }, prefix] = [this.#bytes, writes, this.#prefix];
+    for (let count = 0, next = this.#keyStart(from); count < countMax; count++) {
+      const end = this.#keyEnd(from + count);
+      if (writes.keyLength(at + count) - prefix !== end - next) return count;
+      for (let other = writes.keyStart(at + count) + prefix; next < end; next++, other++) {
+        if (bytes[next] !== source[other]) return count;
+      }
+    }
+    return countMax;
+  }
+
+  #isPrefixOf(writes: WriteRun, index: number): boolean {
+    if (writes.keyLength(index) < this.#prefix) return false;
+    const [bytes, { source }, start] = [this.#bytes, writes, writes.keyStart(index)];
+    for (let at = 0; at < this.#prefix; at++)
+      if (bytes[2 + at] !== source[start + at]) return false;
+    return true;
   }
 
   /** The pack with these rows only, which are in order and at least one. Its span stays. */

@@ -83,9 +83,9 @@ export class PackedReader implements OrderedReader {
     this.#scanUp(span, { visit, visitPacked });
   }
 
-  /** Whether any row of `newest` lies by itself there. */
-  hasSinglesIn({ start, end }: Stretch): boolean {
-    return start < end && this.#firstSingle({ start: keyOf(start), end: keyOf(end) }) < end;
+  /** The first row of `newest` that lies by itself at or behind this name. One above all names if there is none. */
+  firstSingleFrom(name: string): string {
+    return this.#firstSingle({ start: keyOf(name), end: undefined });
   }
 
   /** False if the pack is damaged. */

@@ -135,9 +135,18 @@ class RunsOver implements BulkCollector {
     const last = pack.keyAt(to - 1);
     if (this.#liesBehind(last, 0, last.length)) return collector.copyPacked(pack, from, to);
     let at = from;
-    for (; at < to && !collector.isDone; at++) {
+    while (at < to && !collector.isDone) {
+      // After an UPDATE or a DELETE of many rows, the runs have just the keys of the packs.
+      const run = this.#run;
+      const hidden = run === undefined ? 0 : pack.countSameKeys(at, to, run, this.#at);
+      if (run !== undefined && hidden > 0) {
+        this.#give(run, this.#at + hidden);
+        at += hidden;
+        continue;
+      }
       const key = pack.keyAt(at);
       if (this.#makeWay(key, 0, key.length) && collector.copyPacked(pack, at, at + 1) === at) break;
+      at++;
     }
     return at;
   }

@@ -167,7 +167,7 @@ export class Store {
     this.runWritesMin = options.runWritesMin ?? runWritesMin;
     this.#intents = new Intents(backend, runtime.clock, {
       bytesMax: options.intentBytesMax ?? 8 * 2 ** 20,
-      runCountMax: 2 * this.runWritesMin,
+      runCountMax: 8 * this.runWritesMin,
     });
     this.blocks = new BlockScans(this.#reader, kept, this.#intents, this.changes);
   }

@@ -30,16 +30,21 @@ export interface RunBatch extends Omit<WriteBatch, "writes"> {
   readonly writes: WriteRun;
 }
 
-/** The writes are in key order. */
+/** Writes in key order. An array of them is one. */
+export interface OrderedWrites<Write extends KeyWrite = KeyWrite> {
+  readonly length: number;
+  at(index: number): Write | undefined;
+}
+
 export function findWrite<Write extends KeyWrite>(
-  writes: readonly Write[],
+  writes: OrderedWrites<Write>,
   key: Uint8Array,
 ): Write | undefined {
   let low = 0;
   let high = writes.length - 1;
   while (low <= high) {
     const middle = (low + high) >>> 1;
-    const write = writes[middle];
+    const write = writes.at(middle);
     if (write === undefined) return undefined;
     const order = compareBytes(write.key, key);
     if (order === 0) return write;
@@ -63,14 +68,23 @@ export function encodeWriteBatch(batch: WriteBatch): Uint8Array {
 
 /** The same for writes that are encoded already. The runs follow each other in key order. */
 export function encodeRunsAsBatch(
-  { timestamp, tag }: Omit<WriteBatch, "writes">,
+  stamp: Omit<WriteBatch, "writes">,
   runs: readonly WriteRun[],
 ): Uint8Array {
-  const writer = new ByteWriter(runs.reduce((sum, run) => sum + run.encodedBytes, 32));
-  writer.u8(formatVersion).timestamp(timestamp).raw(tag);
-  writer.varint(runs.reduce((sum, run) => sum + run.count, 0));
+  const writer = beginRunsAsBatch(stamp, runs);
   for (const run of runs) writer.raw(run.encoded);
   return writer.view();
+}
+
+/** What comes before the runs' own bytes. `roomBefore`: as for `beginWriteBatch`. */
+export function beginRunsAsBatch(
+  stamp: Omit<WriteBatch, "writes">,
+  runs: readonly WriteRun[],
+  roomBefore = 0,
+): ByteWriter {
+  const count = runs.reduce((sum, run) => sum + run.count, 0);
+  const bytes = runs.reduce((sum, run) => sum + run.encodedBytes, 0);
+  return beginBatch(stamp, { count, bytes }, roomBefore);
 }
 
 /**
@@ -78,15 +92,18 @@ export function encodeRunsAsBatch(
  * of bytes to leave free in front.
  */
 export function beginWriteBatch(batch: WriteBatch, roomBefore = 0): ByteWriter {
-  let bytes = 32 + roomBefore;
+  let bytes = 0;
   for (const { key, value } of batch.writes) bytes += key.length + (value?.length ?? 0) + 10;
-  const writer = new ByteWriter(bytes);
-  return writer
-    .raw(new Uint8Array(roomBefore))
-    .u8(formatVersion)
-    .timestamp(batch.timestamp)
-    .raw(batch.tag)
-    .varint(batch.writes.length);
+  return beginBatch(batch, { count: batch.writes.length, bytes }, roomBefore);
+}
+
+function beginBatch(
+  { timestamp, tag }: Omit<WriteBatch, "writes">,
+  { count, bytes }: { readonly count: number; readonly bytes: number },
+  roomBefore: number,
+): ByteWriter {
+  const writer = new ByteWriter(32 + roomBefore + bytes).raw(new Uint8Array(roomBefore));
+  return writer.u8(formatVersion).timestamp(timestamp).raw(tag).varint(count);
 }
 
 export function appendWrites(writer: ByteWriter, writes: readonly KeyWrite[]): void {

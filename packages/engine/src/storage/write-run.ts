@@ -169,14 +169,17 @@ export class WriteRun {
 
   /** Divides it into runs within these limits. The write that passes `bytesMax` is the last one of its part. */
   *parts(countMax: number, bytesMax: number): IterableIterator<WriteRun> {
-    let from = 0;
-    let start = this.#start;
-    for (let to = 1; to <= this.count; to++) {
-      const end = this.#places[to * placesEach - 1]!;
-      if (to < this.count && to - from < countMax && end - start < bytesMax) continue;
-      yield this.slice(from, to)!;
-      from = to;
-      start = end;
+    const places = this.#places;
+    for (let [from, start] = [0, this.#start]; from < this.count;) {
+      let [low, high] = [from + 1, Math.min(this.count, from + countMax)];
+      while (low < high) {
+        const middle = (low + high) >>> 1;
+        if (places[middle * placesEach - 1]! - start < bytesMax) low = middle + 1;
+        else high = middle;
+      }
+      yield this.slice(from, low)!;
+      from = low;
+      start = places[low * placesEach - 1]!;
     }
   }
 

@@ -187,7 +187,8 @@ export class SimWorkload {
         spill: (await this.#wait(node, files)).space,
         writeMemoryBytesMax: 1,
       };
-      transaction = kv.begin({ label: `transaction ${number}`, isolation, ...spill });
+      const options = { label: `transaction ${number}`, isolation, ...spill };
+      transaction = kv.begin(options);
       const isWide = wideShare > 0 && random.chance(wideShare);
       const firstKeys = new Set<KeyName>(isInBurst ? ["k00"] : []);
       for (let count = isWide ? 3 + random.integer(3) : 0; count > 0; count--)
@@ -246,6 +247,8 @@ export class SimWorkload {
       if (transaction.writeCount === 0)
         await this.#wait(node, Promise.resolve(transaction.settle()));
       isCommitting = true;
+      // Writes in files that fit into memory after all go as one request.
+      if (spills && number % 2 === 0) options.writeMemoryBytesMax = Infinity;
       const outcome = await this.#wait(node, transaction.commit());
       this.#finish(record, transaction, outcomeOf(outcome));
     } catch (error) {

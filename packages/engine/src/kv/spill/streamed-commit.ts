@@ -5,12 +5,15 @@ import type { GiveWay } from "#kv/api.ts";
 import { commitWrittenAhead } from "#kv/commit-across-ranges.ts";
 import { commitBytesMax, tooLarge } from "#kv/commit-errors.ts";
 import type { CommitPlan, CommitResult, TransactionNode } from "#kv/commit-plan.ts";
-import { commitTransaction } from "#kv/commit.ts";
+import { firstWrite } from "#kv/commit-request.ts";
+import { commitPaged, commitTransaction } from "#kv/commit.ts";
 import { chunkLengthBesideOthers, restMsAfterChunk } from "#kv/giving-way.ts";
 import type { Laid } from "#kv/intent-writer.ts";
 import { refreshBasis } from "#kv/refresh.ts";
 import { WriteAhead, type WriteAheadOptions } from "#kv/write-ahead.ts";
 import type { LockStrength } from "#range/lock-owner.ts";
+import { PagedWrites, type WritesSince } from "#range/paged-writes.ts";
+import { containsKey } from "#range/range-descriptor.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
 import { withNewAttempt } from "#range/transaction-id.ts";
 import type { EncodedPage, WritePage } from "./encoded-page.ts";
@@ -21,6 +24,13 @@ const chunkWritesMax = 4_096;
 const chunksUnderWayMax = 4;
 /** Each takes a request. Under READ COMMITTED, the rows that were locked together are one. */
 const stretchesMax = 8;
+/** In one request, each is only checked by itself. */
+const pagesPerChunkMax = 128;
+
+/** Beside longer writes on average, their objects do not matter. */
+const pagedWriteBytesMax = 4_096;
+/** So many writes to several ranges are streamed even if they would fit into one request. Fewer would gain less than they lose by giving way. */
+const streamedWritesMin = 16_384;
 
 const systemSpan: Span = { start: keyMin, end: tablesSpan.start };
 
@@ -39,8 +49,9 @@ export interface StreamedTransaction extends WriteAheadOptions, Pick<CommitPlan,
 }
 
 /**
- * Commits a transaction whose writes lie in layers, or are too many for one request. Unless they are few after all,
- * they go to their ranges in key order, as those of a bulk insert do, and readers ignore them meanwhile.
+ * Commits a transaction whose writes lie in layers, or are too many for one request. If they are few after all, that is a
+ * plain commit, in their bytes where a range on this node has them all. Otherwise they go to their ranges in key order, as those of a bulk insert
+ * do, and readers ignore them meanwhile.
  *
  * - The catalog's keys go last. Every statement of the cluster would meet an intent there.
  * - Where others hold a lock for long, it removes its intents, waits for the lock, and begins again. So nobody waits for
@@ -51,7 +62,16 @@ export async function commitStreamed(
   transaction: StreamedTransaction,
 ): Promise<CommitResult> {
   const { writes, signal, label } = transaction;
-  const isFew = fitsOneRequest(node, transaction);
+  let isFew = fitsOneRequest(node, transaction);
+  const place = isFew ? await placeOfPlain(node, transaction) : undefined;
+  if (place === "severalRanges") isFew = writes.count < streamedWritesMin;
+  const paged = place === "here" ? await gatherPages(node, transaction) : undefined;
+  if (paged !== undefined) {
+    const samples = paged.samples();
+    const plan = transaction.plan(samples, firstWrite(samples).key);
+    const result = await commitPaged(node, plan, paged);
+    if (result !== undefined) return result;
+  }
   const last = await gather(node, transaction, isFew ? wholeSpan : systemSpan);
   const firstKey = isFew ? undefined : writes.walkToCommit(tablesSpan).next()?.key;
   if (firstKey === undefined) {
@@ -92,6 +112,35 @@ function fitsOneRequest(node: TransactionNode, transaction: StreamedTransaction)
   const walk = writes.walkToCommit(wholeSpan);
   const first = walk.some(Math.min(chunkWritesMax, keptCountMax), node.knobs.bulkBatchBytesMax);
   return walk.isDone && bytesOf(first) <= commitBytesMax;
+}
+
+/** Where the writes go. Undefined unless they are short ones to tables, with nothing special about them. */
+async function placeOfPlain(
+  { router }: TransactionNode,
+  { writes, signal }: StreamedTransaction,
+): Promise<"here" | "otherNode" | "severalRanges" | undefined> {
+  const areShort = writes.totalBytes <= pagedWriteBytesMax * writes.count;
+  if (!areShort || writes.overrules || writes.hasWithin(systemSpan)) return undefined;
+  const [first, last] = [writes.walk(tablesSpan).next(), writes.walk(tablesSpan, true).next()];
+  if (first === undefined || last === undefined) return undefined;
+  const location = await router.locate(first.key, signal);
+  if (!containsKey(location.descriptor.span, last.key)) return "severalRanges";
+  return router.isHere(location) ? "here" : "otherNode";
+}
+
+/** Undefined if there are none, or if they have many times to check. */
+async function gatherPages(
+  { runtime, knobs }: TransactionNode,
+  { writes, sent }: StreamedTransaction,
+): Promise<PagedWrites | undefined> {
+  const pages: WritesSince[] = [];
+  for (const walk = writes.walkToCommit(tablesSpan); !walk.isDone; await runtime.clock.yield()) {
+    const page = walk.page(chunkWritesMax, knobs.bulkBatchBytesMax);
+    if (page.stretchCount > pagesPerChunkMax) return undefined;
+    sent(page);
+    pages.push(...page.stretches());
+  }
+  return pages.length === 0 ? undefined : new PagedWrites(pages);
 }
 
 function bytesOf(writes: readonly CommitWrite[]): number {
