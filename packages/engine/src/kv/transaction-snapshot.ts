@@ -328,7 +328,7 @@ export class TransactionSnapshot {
   #countChunk(chunk: ScanChunk): void {
     const { scans, clearing, runtime } = this.#node;
     scans.chunks++;
-    clearing.scanned(rowCountOf(chunk), runtime.clock.monotonicMs());
+    clearing.scanned(chunk, runtime.clock.monotonicMs());
   }
 
   /** The first chunk of the span, from the range where it begins, or ends when in reverse. */

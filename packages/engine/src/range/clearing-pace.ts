@@ -1,3 +1,7 @@
+import { rowCountOf, type ScanResponse } from "./range-requests.ts";
+
+type ScannedChunk = Pick<ScanResponse, "rows" | "block" | "outcome" | "rest">;
+
 /** A scan that finds fewer rows at a time is over before clearing could be in its way. */
 const rowsMin = 100;
 /** A scan that was seen this recently is assumed to be still running. */
@@ -19,9 +23,10 @@ export class ClearingPace {
   #scannedAtMs = -Infinity;
   #sharers = 0;
 
-  /** Call it for each chunk of a scan. */
-  scanned(rowCount: number, nowMs: number): void {
-    if (rowCount >= rowsMin) this.#scannedAtMs = nowMs;
+  /** Call it for each chunk of a scan. One of a whole table that goes on may have found nothing but deleted rows. */
+  scanned(chunk: ScannedChunk, nowMs: number): void {
+    const goesOn = chunk.block !== undefined && chunk.rest !== undefined;
+    if (goesOn || rowCountOf(chunk) >= rowsMin) this.#scannedAtMs = nowMs;
   }
 
   /** Runs a request to a leaseholder. All that run at the same time share what there is. */

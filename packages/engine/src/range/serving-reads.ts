@@ -4,7 +4,6 @@ import { addMs, isBefore, laterTimestamp, zeroTimestamp, type Timestamp } from "
 import type { Span } from "#base/ids.ts";
 import type { Cancellation } from "#runtime/calls.ts";
 import {
-  rowCountOf,
   type CloseRequest,
   type FinishedTransaction,
   type GetRequest,
@@ -291,7 +290,7 @@ export class ServingReads {
         : (blocks.scan(request, timestamp) ?? amongIntents.scan(request, timestamp));
     if (answer.kind !== "values" && answer.kind !== "rows") return answer;
     if (answer.kind === "rows") {
-      memory.clearing.scanned(rowCountOf(answer), runtime.clock.monotonicMs());
+      memory.clearing.scanned(answer, runtime.clock.monotonicMs());
     }
     return answer.isCertain && this.#range.hasIntents ? { ...answer, isCertain: false } : answer;
   }

@@ -18,7 +18,7 @@ async function firstFlushMs(nodeId: number, bytes: number): Promise<number> {
   for (let wallMs = 1; flushedAtMs === undefined; wallMs++) {
     const writes = [{ key: Uint8Array.of(1, wallMs), value: new Uint8Array(bytes) }];
     layer.add(1, { timestamp: { wallMs, logical: 0 }, tag: new Uint8Array(8), writes }, 0, 1);
-    schedule.grew(layer);
+    schedule.grew(layer, bytes);
     await clock.run(clock.sleep(100));
   }
   return flushedAtMs;
@@ -32,5 +32,39 @@ test.each([5_000, 100_000])(
     );
     expect(Math.min(second - third, first - second)).toBeGreaterThanOrEqual(500);
     expect(first).toBeLessThanOrEqual(10_000);
+  },
+);
+
+test.each([
+  { more: "nothing", flushedAtMs: 500 },
+  { more: "a small write", flushedAtMs: 100 },
+])(
+  "a commit that fills a layer is flushed later if $more follows",
+  async ({ more, flushedAtMs }) => {
+    const clock = new SimClock();
+    const flushes: number[] = [];
+    const flush = () => {
+      flushes.push(clock.monotonicMs());
+      schedule.began();
+      return Promise.resolve();
+    };
+    const runtime = simRuntime(1, { clock });
+    const schedule = new FlushSchedule(
+      runtime,
+      { overlayBytesMax: 1_000 },
+      { flush, isQueued: () => false },
+    );
+    const write = (bytes: number): void => {
+      const layer = new OverlayLayer();
+      const writes = [{ key: Uint8Array.of(1), value: new Uint8Array(bytes) }];
+      layer.add(1, { timestamp: { wallMs: 1, logical: 0 }, tag: new Uint8Array(8), writes }, 0, 1);
+      schedule.grew(layer, layer.bytes);
+    };
+    const startMs = clock.monotonicMs();
+    write(5_000);
+    await clock.run(clock.sleep(100));
+    if (more !== "nothing") write(1);
+    await clock.run(clock.sleep(2_000));
+    expect(flushes).toEqual([startMs + flushedAtMs]);
   },
 );

@@ -31,6 +31,8 @@ export class FlushSchedule {
   #timer: Cancel | undefined;
   /** The last flush found no room. */
   #isStuck = false;
+  /** A layer is full, and waits for calm all the same. */
+  #isPutOff = false;
   #isClosed = false;
 
   constructor(runtime: Runtime, options: StoreOptions, flushes: Flushes) {
@@ -42,15 +44,22 @@ export class FlushSchedule {
     this.#intervalsMax = Math.round(share * busyIntervalsMax);
   }
 
-  /** Something was applied to the layer. */
-  grew(layer: OverlayLayer): void {
+  /**
+   * So many bytes were applied to the layer. A large commit fills one by itself. Its memory is taken anyway, so unless more comes, its
+   * client's next statement goes before the flush.
+   */
+  grew(layer: OverlayLayer, bytes: number): void {
     if (this.#flushes.isQueued()) return;
-    if (layer.bytes >= this.#overlayBytesMax || layer.intentCount >= lockRowsMax) this.#flush();
+    const bytesMax = this.#overlayBytesMax;
+    const isFull = this.#isPutOff || (layer.bytes >= bytesMax && bytes < bytesMax);
+    this.#isPutOff = bytes >= bytesMax;
+    if (isFull || layer.intentCount >= lockRowsMax) this.#flush();
     else if (this.#timer === undefined) this.#flushWhenCalm(layer, this.#intervalsMax);
   }
 
   /** A flush has begun, whoever asked for it. */
   began(): void {
+    this.#isPutOff = false;
     this.#timer?.();
     this.#timer = undefined;
   }

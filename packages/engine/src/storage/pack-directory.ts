@@ -52,6 +52,17 @@ export class PackDirectory {
     return place.end === noEnd ? undefined : place;
   }
 
+  /** Visits the packs behind this one until that returns false, and remembers none. Their bytes are lent until the next read. */
+  walkBehind({ end: first }: Stretch, visit: (place: Stretch, stored: Buffer) => boolean): void {
+    let before = first;
+    this.#tables.scan("pack", { start: keyAfter(keyOf(first)), end: undefined }, (end, stored) => {
+      const start = startOfPack(end, stored);
+      const place = { start: start === undefined ? before : keyString(start), end: keyString(end) };
+      before = place.end;
+      return visit(place, stored);
+    });
+  }
+
   /** The last pack whose span starts below the key, or the last of all. */
   before(name: string | undefined): Stretch | undefined {
     const next = name === undefined ? undefined : this.from(name);

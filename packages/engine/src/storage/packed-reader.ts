@@ -21,6 +21,12 @@ interface Visitor {
   readonly visitPacked?: VisitPacked | undefined;
 }
 
+interface FoundPack {
+  readonly place: Stretch;
+  /** Its bytes, if they are at hand. They are lent until the next read. */
+  readonly stored?: Buffer | undefined;
+}
+
 /** After so many offers in a row of which nothing was taken, the rest of the rows is not offered. */
 const refusalsMax = 2;
 
@@ -103,26 +109,33 @@ export class PackedReader implements OrderedReader {
   #scanUp({ start: first, end }: OrderedRange, visitor: Visitor): void {
     const endName = end === undefined ? undefined : keyString(end);
     let start = first;
-    let place = this.directory.from(keyString(start));
+    let isOver = false;
     /** No row lies by itself from `start` up to this name. One look for it saves one for each pack. */
     let singlesFrom = "";
-    let packCount = 0;
-    while (place !== undefined && (endName === undefined || place.start < endName)) {
+    /** Scans up to the end of this pack. False if no further one is wanted. */
+    const scanTo = (place: Stretch, stored?: Buffer): boolean => {
+      if (endName !== undefined && place.start >= endName) return false;
       const isLast = endName !== undefined && endName <= place.end;
-      const partEnd = isLast && end !== undefined ? end : keyOf(place.end);
+      const part = { start, end: isLast && end !== undefined ? end : keyOf(place.end) };
       const hasSingles = singlesFrom < place.end;
       const singlesBefore = this.#singlesMet;
-      if (!this.#scanWith(place, { start, end: partEnd }, visitor, hasSingles) || isLast) return;
-      start = partEnd;
+      isOver = !this.#scanWith({ place, stored }, part, visitor, hasSingles) || isLast;
+      if (isOver) return false;
+      start = part.end;
       // Where this pack had such rows, the next is likely to, and the look would be in vain.
       if (hasSingles && this.#singlesMet === singlesBefore) {
         singlesFrom = this.#firstSingle({ start, end });
       }
-      // A scan of a large table would push out the places of all others.
-      const remembers = ++packCount < (visitor.visitPacked ? bulkScanPacksMax : shortScanPacksMax);
-      place = this.directory.from(place.end, { remembers });
+      return true;
+    };
+    // A scan of a large table would push out the places of all others, and one walk is quicker than to look for each.
+    let known = visitor.visitPacked === undefined ? shortScanPacksMax : bulkScanPacksMax;
+    let place = this.directory.from(keyString(start));
+    while (place !== undefined && scanTo(place)) {
+      if (--known === 0) this.directory.walkBehind(place, scanTo);
+      place = known === 0 ? undefined : this.directory.from(place.end);
     }
-    this.#tables.scan("newest", { start, end }, visitor.visit);
+    if (!isOver) this.#tables.scan("newest", { start, end }, visitor.visit);
   }
 
   /** Its name; one above all names if there is none. */
@@ -144,7 +157,10 @@ export class PackedReader implements OrderedReader {
       const place = this.directory.before(endName) ?? lowest;
       const isLast = place.start <= startName;
       const partStart = isLast ? start : keyOf(place.start);
-      if (!this.#scanWith(place, { start: partStart, end, reverse: true }, visitor, true) || isLast)
+      if (
+        !this.#scanWith({ place }, { start: partStart, end, reverse: true }, visitor, true) ||
+        isLast
+      )
         return;
       end = partStart;
       endName = place.start;
@@ -153,10 +169,17 @@ export class PackedReader implements OrderedReader {
   }
 
   /** Scans a range in which no other pack lies. False if the visitor has had enough. */
-  #scanWith(place: Stretch, range: OrderedRange, visitor: Visitor, hasSingles: boolean): boolean {
+  #scanWith(
+    { place, stored }: FoundPack,
+    range: OrderedRange,
+    visitor: Visitor,
+    hasSingles: boolean,
+  ): boolean {
     const pack = spareReaders.pop() ?? new PackReader();
     try {
-      return this.load(place, pack)
+      const isIntact =
+        stored === undefined ? this.load(place, pack) : pack.load(keyOf(place.end), stored);
+      return isIntact
         ? this.#merge(pack, range, visitor, hasSingles)
         : this.#scanLost(place, range, visitor.visit);
     } finally {

@@ -197,6 +197,7 @@ export class Store {
       this.#setLayers([new OverlayLayer(), ...this.#layers]);
     }
     const layer = this.#activeLayer();
+    const bytesBefore = layer.bytes;
     if (batch !== undefined) this.#applyBatch(layer, rangeId, batch);
     for (const each of batches ?? none) this.#applyBatch(layer, rangeId, each);
     for (const each of runBatches ?? none) {
@@ -210,7 +211,7 @@ export class Store {
     if (splitKey !== undefined) runs.divideAt(keyString(splitKey), layer);
     if (state !== undefined) this.#applyState(layer, rangeId, state);
     layer.setApplied(rangeId, appliedIndex);
-    this.#schedule.grew(layer);
+    this.#schedule.grew(layer, layer.bytes - bytesBefore);
   }
 
   /**
@@ -234,7 +235,7 @@ export class Store {
     if (state !== undefined) this.#applyState(layer, rangeId, state);
     layer.setApplied(rangeId, appliedIndex);
     this.#setLayers([new OverlayLayer(), layer, ...this.#layers.filter((l) => !l.isEmpty)]);
-    this.#schedule.grew(layer);
+    this.#schedule.grew(layer, layer.bytes);
   }
 
   /** 0 when nothing was applied. */

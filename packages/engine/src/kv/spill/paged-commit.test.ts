@@ -1,0 +1,153 @@
+import { afterEach, expect, test, vi } from "vitest";
+import { isSqlError } from "#base/errors.ts";
+import { indexPrefix, prefixSpan } from "#base/keys.ts";
+import type { Isolation, KvTransaction } from "#kv/api.ts";
+import { Router } from "#kv/router.ts";
+import { WriteAhead } from "#kv/write-ahead.ts";
+import { SimCluster } from "#testing/sim-cluster.ts";
+import { openSimSpill } from "#testing/sim-spill.ts";
+
+const prefix = indexPrefix(16_384, 1);
+const key = (number: number) => Buffer.concat([prefix, Buffer.of(number >> 8, number & 0xff)]);
+const count = 6_000;
+/** No page begins or ends with it. */
+const middle = 2_345;
+const asUpdate = { strength: "update", conflict: "wait", timeoutMs: 0 } as const;
+
+afterEach(() => void vi.restoreAllMocks());
+
+/** Three nodes, of which the first has all leases. */
+async function open(seed: number) {
+  const cluster = new SimCluster(seed);
+  await cluster.bootstrap(3);
+  const { time } = cluster;
+  const { space } = await time.run(openSimSpill(time));
+  const { stores } = cluster.node(1).running;
+  const execute = vi.spyOn(stores, "execute");
+  const pagedCount = () =>
+    execute.mock.calls.filter((call) => call.some((part) => isPaged(part))).length;
+
+  /** Reads, and then writes so many keys as a large statement does. */
+  const begin = async ({
+    nodeId = 1,
+    isolation = "repeatableRead" as Isolation,
+    writes = count,
+    how = "put" as "put" | "insert",
+  } = {}): Promise<KvTransaction> => {
+    const transaction = cluster.kv(nodeId).begin({ isolation, spill: space });
+    await time.run(transaction.get(key(0)));
+    const spool = transaction.openSpool()!;
+    for (let number = 0; number < writes; number++) spool[how](key(number), Buffer.from("large"));
+    await spool.publish(() => undefined);
+    return transaction;
+  };
+  const writeOne = (number: number) => {
+    const transaction = cluster.kv(1).begin();
+    transaction.put(key(number), Buffer.from("small"));
+    return time.run(transaction.commit());
+  };
+  /** How many keys the large transaction has the last word on. */
+  const written = async (): Promise<number> => {
+    const reader = cluster.kv(2).begin();
+    let found = 0;
+    for (let rest = prefixSpan(prefix); ;) {
+      const chunk = await time.run(reader.scan(rest));
+      found += chunk.rows.filter(({ value }) => Buffer.from(value).toString() === "large").length;
+      if (chunk.rest === undefined) return found;
+      ({ rest } = chunk);
+    }
+  };
+  const split = (at: Uint8Array) => time.run(cluster.node(1).running.cluster.splits.splitAt(at));
+  return { cluster, time, stores, pagedCount, begin, writeOne, written, split };
+}
+
+function isPaged(part: unknown): boolean {
+  return typeof part === "object" && part !== null && "paged" in part && part.paged !== undefined;
+}
+
+test.each([
+  { nodeId: 1, requests: 1 },
+  { nodeId: 3, requests: 0 },
+])("through node $nodeId, $requests requests have pages", async ({ nodeId, requests }) => {
+  const { time, begin, writeOne, written, pagedCount } = await open(1);
+  await writeOne(middle);
+  const transaction = await begin({ nodeId });
+  expect(await time.run(transaction.commit())).toMatchObject({ kind: "committed" });
+  expect(pagedCount()).toBe(requests);
+  expect(await written()).toBe(count);
+});
+
+test.each(["repeatableRead", "readCommitted"] as const)(
+  "under %s, a change of any of its keys ends it",
+  async (isolation) => {
+    const { time, begin, writeOne, written } = await open(2);
+    const transaction = await begin({ isolation });
+    await writeOne(middle);
+    await expect(time.run(transaction.commit())).rejects.toMatchObject({
+      condition: "serialization_failure",
+    });
+    expect(await written()).toBe(0);
+  },
+);
+
+test("a key that must be absent is named", async () => {
+  const { time, begin, writeOne, written } = await open(3);
+  await writeOne(middle);
+  const transaction = await begin({ how: "insert" });
+  expect(await time.run(transaction.commit())).toEqual({ kind: "keyExists", key: key(middle) });
+  expect(await written()).toBe(0);
+});
+
+test("it waits for the lock on any of its keys", async () => {
+  const { cluster, time, begin, written, pagedCount } = await open(4);
+  const holder = cluster.kv(2).begin();
+  await time.run(holder.lock([key(middle)], asUpdate));
+  const committing = (await begin()).commit();
+  await time.runFor(2_000);
+  expect(await written()).toBe(0);
+  holder.rollback();
+  expect(await time.run(committing)).toMatchObject({ kind: "committed" });
+  expect(pagedCount()).toBe(2);
+  expect(await written()).toBe(count);
+});
+
+test("the lease may move at any moment: all of it is there, or nothing", async () => {
+  for (const afterMs of [0, 0.05, 0.1, 0.2, 0.5, 1, 2]) {
+    const { cluster, time, stores, begin, written } = await open(5);
+    const committing = (await begin()).commit().then(
+      ({ kind }) => kind,
+      (error: unknown) => (isSqlError(error) ? error.condition : error),
+    );
+    await time.runFor(afterMs);
+    stores.replica(1)?.transferLease(2);
+    expect(await time.run(committing)).toBe("committed");
+    expect(await time.runUntil(() => cluster.leaseholder(1) === 2, 5_000)).toBe(true);
+    expect(await written()).toBe(count);
+  }
+});
+
+test("a coordinator that has not heard of the new leaseholder commits more than its samples", async () => {
+  const { cluster, time, stores, begin, written } = await open(6);
+  const transaction = await begin();
+  stores.replica(1)?.transferLease(2);
+  expect(await time.runUntil(() => cluster.leaseholder(1) === 2, 5_000)).toBe(true);
+  vi.spyOn(Router.prototype, "isHere").mockReturnValue(true);
+  const sent = vi.spyOn(Router.prototype, "execute");
+  expect(await time.run(transaction.commit())).toMatchObject({ kind: "committed" });
+  expect(sent.mock.calls.some(([, request]) => isPaged(request))).toBe(true);
+  expect(await written()).toBe(count);
+});
+
+test.each([
+  { writes: count, isStreamed: false },
+  { writes: 20_000, isStreamed: true },
+])("$writes writes to two ranges are streamed: $isStreamed", async ({ writes, isStreamed }) => {
+  const { time, begin, written, split, pagedCount } = await open(7);
+  await split(key(middle));
+  const lay = vi.spyOn(WriteAhead.prototype, "lay");
+  const transaction = await begin({ writes });
+  await time.run(transaction.get(key(60_000)));
+  expect(await time.run(transaction.commit())).toMatchObject({ kind: "committed" });
+  expect([pagedCount(), lay.mock.calls.length > 0]).toEqual([0, isStreamed]);
+  expect(await written()).toBe(writes);
+});
