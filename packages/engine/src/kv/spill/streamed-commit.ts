@@ -21,7 +21,7 @@ import type { WriteStack } from "./write-stack.ts";
 
 /** A chunk is put together in one go. */
 const chunkWritesMax = 4_096;
-const chunksUnderWayMax = 4;
+const chunksUnderWayMax = 8;
 /** Each takes a request. Under READ COMMITTED, the rows that were locked together are one. */
 const stretchesMax = 8;
 /** In one request, each is only checked by itself. */

@@ -6,7 +6,8 @@ import type { PlanCompiler } from "./compile-plan.ts";
 import { InsertOperator } from "./insert-operator.ts";
 import type { Batch, Operator, RowMaker } from "./operator.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
-import { changedColumnIds, hasKeyAmong, showsNothing } from "./row-change.ts";
+import { changedColumnIds, hasKeyAmong, hasReferenceAmong, showsNothing } from "./row-change.ts";
+import { SpoolWriter } from "./spool-writer.ts";
 import { KeyView, TableWriter } from "./table-writer.ts";
 import type { EncodedRow } from "./table-writer.ts";
 import type { LockRequest, StatementRun } from "./statement-run.ts";
@@ -35,6 +36,12 @@ interface Found {
 
 /** Changes rows that are locked if need be, and returns the rows of RETURNING. */
 type Change = (found: readonly Found[], frame: Frame) => Promise<readonly Row[]>;
+
+/** The same for rows of the source, by a SpoolWriter. Only for a statement that returns nothing. */
+interface SpooledChange {
+  readonly isPossible: (run: StatementRun) => boolean;
+  readonly change: (sources: Batch, writer: SpoolWriter, frame: Frame) => Promise<void>;
+}
 
 /**
  * Finds the rows that a statement changes and locks them before it computes anything from them: what
@@ -68,21 +75,33 @@ class TargetRows {
   }
 
   /** The operator that gives the found rows to `change`, and gives what that returns. */
-  operator(change: Change): Operator {
+  operator(change: Change, spooled: SpooledChange | undefined): Operator {
     const { runSingle } = this.#source;
     return {
-      run: (frame) => this.#run(frame, change),
+      run: (frame) => this.#run(frame, change, this.#mayRepeat ? undefined : spooled),
       runSingle:
         runSingle &&
         ((frame) => andThen(runSingle(frame), ([row]) => this.#changeSingle(row, frame, change))),
     };
   }
 
-  async *#run(frame: Frame, change: Change): AsyncGenerator<Batch> {
+  async *#run(frame: Frame, change: Change, spooled?: SpooledChange): AsyncGenerator<Batch> {
     const { run } = frame;
+    const { table, codec } = this.#writer;
+    let spoolWriter: SpoolWriter | undefined;
     for await (const batch of this.#source.run(frame)) {
       const spilling = run.makeRoom();
       if (spilling !== undefined) await spilling;
+      if (spooled !== undefined && SpoolWriter.serves(table, run) && spooled.isPossible(run)) {
+        if (this.#locks(run))
+          await run.lock(
+            batch.map((row) => codec.primaryKey(row)),
+            this.#lock,
+          );
+        await spooled.change(batch, (spoolWriter ??= new SpoolWriter(this.#writer)), frame);
+        await run.pacer.pace();
+        continue;
+      }
       const seen = this.#mayRepeat ? new Set<string>() : undefined;
       const found: Found[] = [];
       for (const source of batch) {
@@ -110,8 +129,7 @@ class TargetRows {
   }
 
   #found(source: Row, run: StatementRun): Eventual<Found> {
-    const width = this.#writer.table.columns.length;
-    const target = source.length === width ? source : source.slice(0, width);
+    const target = targetOf(source, this.#writer);
     return andThen(this.#writer.encodeKeys(target, run), (encoded) => ({
       target,
       source,
@@ -119,11 +137,19 @@ class TargetRows {
     }));
   }
 
+  #locks(run: StatementRun): boolean {
+    return run.locksWrites && !this.#isLocked;
+  }
+
   #locked(found: readonly Found[], run: StatementRun): Eventual<readonly Found[]> {
-    if (!run.locksWrites || this.#isLocked || found.length === 0) return found;
+    if (!this.#locks(run) || found.length === 0) return found;
     const keys = found.map(({ encoded }) => encoded.primary.key);
     return andThen(run.lock(keys, this.#lock), () => found);
   }
+}
+
+function targetOf(source: Row, { table: { columns } }: TableWriter): Row {
+  return source.length === columns.length ? source : source.slice(0, columns.length);
 }
 
 class RowUpdate {
@@ -140,7 +166,14 @@ class RowUpdate {
     this.#writer = new TableWriter(plan.table, plan.checks, compiler.expression, changed);
     const strength = hasKeyAmong(plan.table, changed) ? "update" : "noKeyUpdate";
     const targets = new TargetRows(plan, compiler, this.#writer, strength);
-    this.operator = targets.operator((found, frame) => this.#change(found, frame));
+    const spooled: SpooledChange = {
+      isPossible: () => this.#writer.changesValuesOnly && !hasReferenceAmong(plan.table, changed),
+      change: (sources, writer, frame) => this.#replace(sources, writer, frame),
+    };
+    this.operator = targets.operator(
+      (found, frame) => this.#change(found, frame),
+      plan.returning === undefined ? spooled : undefined,
+    );
     this.#slots = plan.assignments.map((assignment) =>
       plan.table.columns.findIndex((column) => column.id === assignment.columnId),
     );
@@ -183,6 +216,23 @@ class RowUpdate {
     return this.#returning.makeBatch(rows, frame);
   }
 
+  async #replace(sources: Batch, writer: SpoolWriter, frame: Frame): Promise<void> {
+    const { run } = frame;
+    for (const source of sources) {
+      const target = targetOf(source, this.#writer);
+      const making = this.#values.make(source, frame);
+      const row = this.#newRow(target, making instanceof Promise ? await making : making);
+      const completing = this.#writer.complete(row, run, target);
+      if (completing !== undefined) await completing;
+      const checking = this.#writer.check(row, frame);
+      if (checking !== undefined) await checking;
+      const writing = writer.replace(row, run);
+      if (writing !== undefined) await writing;
+    }
+    run.usage.table(this.#plan.table.id).updated += sources.length;
+    run.countAffected(this.#plan, sources.length);
+  }
+
   #newRow(target: Row, values: Row): Datum[] {
     const row = [...target];
     for (let at = 0; at < values.length; at++) {
@@ -209,8 +259,32 @@ class RowDeletion {
     this.#plan = plan;
     this.#writer = new TableWriter(plan.table, [], compiler.expression);
     const targets = new TargetRows(plan, compiler, this.#writer, "update");
-    this.operator = targets.operator((found, frame) => this.#remove(found, frame));
+    const { secondary } = this.#writer.codec;
+    const spooled: SpooledChange = {
+      // Entries of unique indexes are locked by their keys, and those of GIN indexes are made in steps.
+      isPossible: ({ locksWrites }) =>
+        secondary.every(
+          ({ terms, index }) => terms === undefined && !(locksWrites && index.unique),
+        ),
+      change: (sources, writer, frame) => this.#removeSpooled(sources, writer, frame),
+    };
+    this.operator = targets.operator(
+      (found, frame) => this.#remove(found, frame),
+      plan.returning === undefined ? spooled : undefined,
+    );
     this.#returning = plan.returning === undefined ? undefined : compiler.maker(plan.returning);
+  }
+
+  async #removeSpooled(sources: Batch, writer: SpoolWriter, { run }: Frame): Promise<void> {
+    const keyChanges = run.changesOf(this.#plan.table);
+    for (const source of sources) {
+      const target = targetOf(source, this.#writer);
+      const writing = writer.remove(target, run);
+      if (writing !== undefined) await writing;
+      keyChanges?.removed(target);
+    }
+    run.usage.table(this.#plan.table.id).deleted += sources.length;
+    run.countAffected(this.#plan, sources.length);
   }
 
   async #remove(seen: readonly Found[], frame: Frame): Promise<readonly Row[]> {
@@ -228,7 +302,7 @@ class RowDeletion {
     for (const { encoded } of found) {
       const writing = this.#writer.remove(encoded, run);
       if (writing !== undefined) await writing;
-      keyChanges?.removed(encoded);
+      keyChanges?.removed(encoded.row);
     }
     run.countAffected(this.#plan, found.length);
     const rows = found.map(({ source }) => source);

@@ -21,6 +21,13 @@ export function hasKeyAmong(table: TableDescriptor, columnIds: readonly number[]
   return unique.some((index) => index.columnIds.some((id) => columnIds.includes(id)));
 }
 
+/** Whether a foreign key of the table has any of the columns. */
+export function hasReferenceAmong(table: TableDescriptor, columnIds: readonly number[]): boolean {
+  return (table.foreignKeys ?? []).some((key) =>
+    key.columnIds.some((id) => columnIds.includes(id)),
+  );
+}
+
 /**
  * Whether all that comes of a row's old values is its new ones, or an error, so that they may be those of a pending commit.
  * Nothing is returned, no function has an effect, and no index, foreign key or job's copy gets them.
@@ -30,8 +37,7 @@ export function showsNothing(change: RowChange): boolean {
   if (returning !== undefined || table.successor !== undefined) return false;
   const changed = changedColumnIds(change);
   if (hasKeyAmong(table, changed) || indexesToKeep(table, changed).length > 0) return false;
-  const referring = table.foreignKeys?.flatMap(({ columnIds }) => columnIds) ?? [];
-  if (referring.some((id) => changed.includes(id))) return false;
+  if (hasReferenceAmong(table, changed)) return false;
   return (
     assignments.every(({ value }) => isOfRowAlone(value)) &&
     checks.every(({ condition }) => isOfRowAlone(condition))

@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import type { KvTransaction, WriteSpool } from "#kv/api.ts";
 import type { MemoryAccount } from "./memory-account.ts";
 import type { Pacer } from "./pacer.ts";
@@ -91,6 +92,17 @@ export class StatementWrites {
     this.#write(key, undefined, false);
   }
 
+  get isSpooled(): boolean {
+    return this.#spool !== undefined;
+  }
+
+  /** `put` or `remove` for bytes that are only lent. It needs a spool. */
+  spoolCopy(key: Uint8Array, value: Uint8Array | undefined): void {
+    assert(this.#spool !== undefined, "lent bytes would be kept");
+    this.#count(key, value, spooledOverheadBytes);
+    handOver(this.#spool, key, value, false);
+  }
+
   /** Those in memory have taken their share of it. */
   get isFull(): boolean {
     const memory = this.#memory;
@@ -175,12 +187,15 @@ export class StatementWrites {
     return this.#byName.get(name);
   }
 
-  #write({ key, name }: NamedKey, value: Uint8Array | undefined, isBlind: boolean): void {
-    const spool = this.#spool;
-    const overheadBytes = spool === undefined ? writeOverheadBytes : spooledOverheadBytes;
+  #count(key: Uint8Array, value: Uint8Array | undefined, overheadBytes: number): void {
     const bytes = key.length + (value?.length ?? 0) + overheadBytes;
     this.#bytes += bytes;
     this.#memory.grow(bytes);
+  }
+
+  #write({ key, name }: NamedKey, value: Uint8Array | undefined, isBlind: boolean): void {
+    const spool = this.#spool;
+    this.#count(key, value, spool === undefined ? writeOverheadBytes : spooledOverheadBytes);
     if (spool !== undefined) {
       handOver(spool, key, value, isBlind);
       return;

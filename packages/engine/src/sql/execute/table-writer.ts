@@ -230,6 +230,11 @@ export class TableWriter {
     }
   }
 
+  /** Whether its updates change nothing but the values of rows. */
+  get changesValuesOnly(): boolean {
+    return this.#keepsKeys && this.#indexes.plain.length === 0 && !this.#indexes.hasTerms;
+  }
+
   /** Whether all that is stored of the row is its value and at most one entry in each index, all made in one go. */
   isPlain(row: Row): boolean {
     return this.#copies === undefined && !this.#indexes.hasTerms && !this.codec.hasLongValues(row);

@@ -34,7 +34,7 @@ export async function deleteReferring(
   const changes = run.changesOf(child);
   for (const row of rows) {
     await writer.remove(row, run);
-    changes?.removed(row);
+    changes?.removed(row.row);
   }
   await run.writes.flush(run.transaction, run.pacer);
 }

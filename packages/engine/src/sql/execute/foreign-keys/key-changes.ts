@@ -235,7 +235,7 @@ export class TableChanges {
     }
   }
 
-  removed({ row }: EncodedRow): void {
+  removed(row: Row): void {
     for (const reference of this.#references.incoming) {
       this.#changes.parentLost(reference, row, undefined);
     }

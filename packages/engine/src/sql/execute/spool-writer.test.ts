@@ -1,0 +1,60 @@
+import { afterEach, expect, test, vi } from "vitest";
+import { SimCluster } from "#testing/sim-cluster.ts";
+import { openSimSpill } from "#testing/sim-spill.ts";
+import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
+import { SpoolWriter } from "./spool-writer.ts";
+
+afterEach(() => void vi.restoreAllMocks());
+
+/** One row near the end has a long text. */
+const rows = `INSERT INTO t (id, u, v, note, parent)
+  SELECT g, nullif(g, 4000), g % 50, repeat('n', CASE g WHEN 4500 THEN 300000 ELSE 3 END), 1
+  FROM generate_series(1, 5000) g`;
+
+const schemaWith = (key: string) => `
+  CREATE TABLE parent (id int PRIMARY KEY);
+  INSERT INTO parent VALUES (1);
+  CREATE TABLE t (
+    id int ${key}, u int, v int CHECK (v < 1000), note text, parent int REFERENCES parent,
+    twice int GENERATED ALWAYS AS (2 * v) STORED);
+  CREATE UNIQUE INDEX ON t (u);
+  CREATE INDEX ON t (length(note)) INCLUDE (u) WHERE id % 2 = 0;
+  CREATE TABLE child (u int REFERENCES t (u) ON DELETE SET NULL);
+  ${rows};
+  INSERT INTO child VALUES (4800)`;
+
+const reads = `
+  SELECT count(*), sum(id), sum(v), sum(twice), sum(length(note)) FROM t;
+  SELECT count(*), sum(u) FROM t WHERE u > 3900;
+  SELECT count(*), sum(u) FROM t WHERE length(note) IN (3, 300000) AND id % 2 = 0;
+  SELECT * FROM child`;
+
+test.each([
+  { text: "UPDATE t SET v = v + 1", isServed: true },
+  { text: "UPDATE t SET v = v + 1", key: "PRIMARY KEY USING HASH", isServed: true },
+  { text: "UPDATE t SET v = CASE id WHEN 4900 THEN 1000 ELSE 0 END", isServed: true },
+  { text: "BEGIN ISOLATION LEVEL READ COMMITTED; UPDATE t SET v = 7; COMMIT", isServed: true },
+  { text: "DELETE FROM t WHERE id % 7 > 0", isServed: true },
+  { text: "DELETE FROM t WHERE id % 7 > 0", key: "PRIMARY KEY USING HASH", isServed: true },
+  { text: "DELETE FROM t WHERE id % 7 > 0", key: "", isServed: true },
+  { text: "UPDATE t SET parent = CASE id WHEN 4900 THEN 2 ELSE 1 END", isServed: false },
+  { text: "UPDATE t SET u = -u WHERE u <> 4800", isServed: false },
+  { text: "WITH gone AS (DELETE FROM t WHERE id = 4900) UPDATE t SET v = 1", isServed: false },
+])("gives what objects give, %#: $text", async ({ text, key = "PRIMARY KEY", isServed }) => {
+  const cluster = new SimCluster(1);
+  await cluster.bootstrap(1);
+  const { time } = cluster;
+  const { space } = await time.run(openSimSpill(time));
+  const session = await (await SqlClient.onNode(cluster, 1, {}, space)).connect();
+  // Without temporary files there is no spool.
+  const twin = await (await SqlClient.inMemory()).connect();
+  const served = (["replace", "remove"] as const).map((name) =>
+    vi.spyOn(SpoolWriter.prototype, name),
+  );
+  for (const each of [schemaWith(key), text, reads]) {
+    const answer = showResult(await time.run(runText(session, each)));
+    expect(answer, each).toBe(showResult(await runText(twin, each)));
+    if (each !== text) expect(answer).not.toContain("ERROR");
+  }
+  expect(served.some(({ mock }) => mock.calls.length > 0)).toBe(isServed);
+});

@@ -1,0 +1,65 @@
+import type { Eventual } from "#base/and-then.ts";
+import { ByteWriter } from "#base/byte-writer.ts";
+import { KeyWriter } from "#base/key-encoding.ts";
+import type { TableDescriptor } from "#catalog/descriptor.ts";
+import { isLongText } from "#sql/types/call-size.ts";
+import type { Row } from "#sql/types/datum.ts";
+import type { EntryWriters } from "./row-codec.ts";
+import type { StatementRun } from "./statement-run.ts";
+import type { TableWriter } from "./table-writer.ts";
+import { rowTicks } from "./ticks.ts";
+
+/**
+ * Writes the changes of a large UPDATE or DELETE into its spool, without an object for any key or value.
+ * It serves only where neither a job's copy nor another part of the statement needs these.
+ */
+export class SpoolWriter {
+  readonly #writer: TableWriter;
+  readonly #row: EntryWriters = { key: new KeyWriter(), value: new ByteWriter(256) };
+  readonly #entry: EntryWriters = { key: new KeyWriter(), value: new ByteWriter(256) };
+
+  constructor(writer: TableWriter) {
+    this.#writer = writer;
+  }
+
+  static serves(table: TableDescriptor, { writes }: StatementRun): boolean {
+    return writes.isSpooled && !writes.hasSeveralWriters && table.successor === undefined;
+  }
+
+  /** For an update that changes no key and no index entry. Returns a promise only for a long row, or when it is the turn of others. */
+  replace(row: Row, run: StatementRun): Eventual<void> {
+    const { codec } = this.#writer;
+    if (codec.hasLongValues(row)) return this.#replaceLong(row, run);
+    const { key, value } = this.#row;
+    codec.writeRow(row, this.#row);
+    run.writes.spoolCopy(codec.primary.lend(key), value.lend());
+    return run.pacer.paceAfter(rowTicks);
+  }
+
+  async #replaceLong(row: Row, run: StatementRun): Promise<void> {
+    const { primary } = await this.#writer.encode(row, run);
+    run.writes.put(primary, primary.value);
+  }
+
+  /** For a table whose indexes have one entry for a row, or none. Returns a promise as `replace` does. */
+  remove(row: Row, run: StatementRun): Eventual<void> {
+    const { codec } = this.#writer;
+    if (row.some(isLongText)) return this.#removeLong(row, run);
+    const { primary } = codec;
+    primary.writeColumns(this.#row.key.reset(primary.start), row);
+    const primaryKey = primary.lend(this.#row.key);
+    run.writes.spoolCopy(primaryKey, undefined);
+    for (const index of codec.secondary) {
+      const values = index.valuesOf(row, run);
+      if (values === undefined) continue;
+      const { key } = codec.writeEntry(index, values, primaryKey, this.#entry);
+      run.writes.spoolCopy(index.lend(key), undefined);
+    }
+    return run.pacer.paceAfter(rowTicks);
+  }
+
+  async #removeLong(row: Row, run: StatementRun): Promise<void> {
+    const { primary, entries } = await this.#writer.encodeKeys(row, run);
+    for (const key of [primary, ...entries]) run.writes.remove(key);
+  }
+}
