@@ -148,16 +148,15 @@ async function measureCommit({ client }: Session, size: number): Promise<readonl
   return [median(tookMs)];
 }
 
-/** Each statement begins on calm nodes. The count behind it shows what it leaves to others. */
-async function measureChanges({ client, calm }: Session, size: number): Promise<readonly number[]> {
+async function measureChanges({ client }: Session, size: number): Promise<readonly number[]> {
   await makeRows(client, size);
-  const tookMs: number[] = [];
-  for (const change of ["UPDATE grown SET amount = amount + 1", "DELETE FROM grown"]) {
-    await calm();
-    tookMs.push(await timed(() => client.query(change)));
-    tookMs.push(await timed(() => client.query("SELECT count(*) FROM grown")));
-  }
-  return tookMs;
+  const count = (): Promise<number> => timed(() => client.query("SELECT count(*) FROM grown"));
+  return [
+    await timed(() => client.query("UPDATE grown SET amount = amount + 1")),
+    await count(),
+    await timed(() => client.query("DELETE FROM grown")),
+    await count(),
+  ];
 }
 
 /** `psql` sends files of 20,000 rows, one after the other. */

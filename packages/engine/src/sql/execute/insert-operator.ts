@@ -38,6 +38,8 @@ const longBatchBytes = 256 * 1024;
 
 /** A plain insert locks the keys of no more rows. Locks would take most of a load's time and memory. */
 const lockedRowsMax = 10_000;
+/** Fewer keys are as quickly looked for one by one as with a scan between the first and the last. */
+const scannedRowsMin = 100;
 
 interface CompiledUpdate {
   readonly slots: readonly number[];
@@ -209,8 +211,9 @@ export class InsertOperator implements Operator {
     place.number = first;
     place.isStored = true;
     const spans = frontier?.advance(encoded);
-    const isNew =
-      spans !== undefined && first >= lockedRowsMax && (await areVacant(spans, frame.run));
+    const mayScan =
+      first >= lockedRowsMax || (!frame.run.locksWrites && batch.length >= scannedRowsMin);
+    const isNew = spans !== undefined && mayScan && (await areVacant(spans, frame.run));
     if (isBlind || isNew) {
       const changes = frame.run.changesOf(this.#plan.table);
       for (const one of encoded) {
