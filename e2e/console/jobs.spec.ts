@@ -61,13 +61,18 @@ test.describe("jobs", () => {
     const finished = page.getByRole("region", { name: "Finished" });
     await expect(finished).toContainText("could not create unique index");
     const row = page.getByRole("row", { name: /^CREATE INDEX orders_by_day/ });
-    await expect(row).toContainText(/420.000 of 1.000.000 rows/);
+    await expect(row).toContainText(/52.140 rows\/s · 420.000 of 1.000.000 rows/);
     await survey(page, test.info(), "jobs");
     const size = page.viewportSize();
     await page.setViewportSize({ width: 390, height: 844 });
-    const reason = finished.getByText("could not create unique index").filter({ visible: true });
-    const { x = Infinity, width = 0 } = (await reason.boundingBox()) ?? {};
-    expect(x + width, "on a phone, the reason ends inside the screen").toBeLessThan(390);
+    for (const part of [
+      finished.getByText("could not create unique index"),
+      row.getByRole("progressbar"),
+      row.getByRole("button", { name: /Plan cancel/ }),
+    ]) {
+      const { x = Infinity, width = 0 } = (await part.boundingBox()) ?? {};
+      expect(x + width, "on a phone, it ends inside the screen").toBeLessThan(390);
+    }
     if (size !== null) await page.setViewportSize(size);
 
     for (const [control, state] of [

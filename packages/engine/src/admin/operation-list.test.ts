@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { adminScene } from "#testing/admin-fixtures.ts";
+import { adminScene, adminTopology } from "#testing/admin-fixtures.ts";
 import type { JobView } from "#jobs/job-view.ts";
 import { listOperations } from "./operation-list.ts";
 
@@ -60,4 +60,14 @@ test("a job is told with its progress and its client, and what can be done to it
     },
     { id: "job/11", state: "failed", problem: "no", controls: [] },
   ]);
+
+  const topology = adminTopology();
+  const nodes = topology.nodes.map((node) =>
+    node.nodeId === 2 ? { ...node, liveness: "dead" as const } : node,
+  );
+  expect(listOperations(adminScene({ topology: { ...topology, nodes } }), [], [job])).toMatchObject(
+    {
+      operations: [{ phase: "waiting for node 2, which does not answer", etaMs: undefined }],
+    },
+  );
 });

@@ -40,7 +40,7 @@ export function listOperations(
     ...snapshot.moves.map((move) => moveOperation(move, snapshot)),
     ...topology.nodes.flatMap((node) => nodeOperation(node, snapshot) ?? []),
     ...ingests.map(ingestOperation),
-    ...jobs.map(jobOperation),
+    ...jobs.map((job) => jobOperation(job, topology.nodes)),
   ];
   operations.sort(
     (a, b) =>
@@ -182,8 +182,12 @@ const jobStates: Readonly<Record<JobView["status"], OperationState>> = {
   cancelled: "cancelled",
 };
 
-function jobOperation(job: JobView): Operation {
+function jobOperation(job: JobView, nodes: readonly NodeSummary[]): Operation {
   const { id, status, rowsDone, rowsTotal, finishedAtMs } = job;
+  // Its record stays as it was until its lease has run out.
+  const isOrphaned =
+    status === "running" &&
+    nodes.some((node) => node.nodeId === job.nodeId && node.liveness !== "live");
   const control = (kind: JobControl): Action => ({ kind: "jobControl", jobId: id, control: kind });
   const isOver = finishedAtMs !== undefined;
   const holds = job.keepsWritersWaiting ? [] : [control(status === "paused" ? "resume" : "pause")];
@@ -192,14 +196,14 @@ function jobOperation(job: JobView): Operation {
     kind: "job",
     title: job.description,
     state: jobStates[status],
-    phase: phaseOf(job),
+    phase: isOrphaned ? `waiting for node ${job.nodeId}, which does not answer` : phaseOf(job),
     progress: status === "succeeded" ? 1 : rowsTotal && rowsDone / rowsTotal,
     doneUnits: rowsDone,
     totalUnits: rowsTotal ?? 0,
     unit: "rows",
     startedAtMs: job.startedAtMs,
     lastProgressAtMs: finishedAtMs ?? 0,
-    etaMs: job.leftMs,
+    etaMs: isOrphaned ? undefined : job.leftMs,
     problem: job.error,
     remedy: "",
     rangeIds: [],

@@ -1,7 +1,6 @@
 "use client";
 
 import type { OperationState } from "@holo-fusion/admin-api/operation";
-import { classNames } from "@holo-fusion/ui/class-names";
 import { Progress } from "@holo-fusion/ui/progress";
 import type { Tone } from "@holo-fusion/ui/shape";
 import type { Operation } from "../../cluster/operations.ts";
@@ -15,16 +14,10 @@ import {
 import { useLive } from "../live/live.tsx";
 
 /** How far an operation has come, when it last moved, and what holds it. */
-export function OperationProgress({
-  operation,
-  problemClassName,
-}: {
-  operation: Operation;
-  problemClassName?: string;
-}) {
+export function OperationProgress({ operation }: { operation: Operation }) {
   const { progress, totalUnits, doneUnits, unit } = operation;
   const parts = [
-    capitalise(operation.phase),
+    capitalise(operation.phase.replace(/\d+(?= rows\/s)/, (rate) => formatCount(Number(rate)))),
     totalUnits > 0
       ? `${formatCount(doneUnits)} of ${formatCount(totalUnits)} ${unit}`.trim()
       : doneUnits > 0 && `${formatCount(doneUnits)} ${unit}`,
@@ -48,15 +41,13 @@ export function OperationProgress({
         </span>
       )}
       <span className="text-small text-ink-2">{parts.join(" · ")}</span>
-      <span className={classNames("empty:hidden", problemClassName)}>
-        <OperationProblem operation={operation} />
-      </span>
+      <OperationProblem operation={operation} />
     </div>
   );
 }
 
 /** What holds an operation or has ended it, and what helps; nothing while all is well. */
-export function OperationProblem({ operation }: { operation: Operation }) {
+function OperationProblem({ operation }: { operation: Operation }) {
   const { nowMs } = useLive();
   if (operation.state !== "stuck" && operation.problem === "") return null;
   return (

@@ -7,7 +7,11 @@ import type { Operation } from "../../cluster/operations.ts";
 import { formatDuration, formatTime, type TimeFormat } from "../../format/format.ts";
 import { PlanButton } from "../plan/plan-provider.tsx";
 import { Link } from "../shell/link.tsx";
-import { OperationProblem, OperationProgress } from "./operation-progress.tsx";
+import { OperationProgress } from "./operation-progress.tsx";
+
+/** On a phone, the cells of a row stand below each other, so that its progress and its buttons need no scrolling. */
+const stacked =
+  "max-small:grid max-small:grid-cols-[auto_1fr] max-small:gap-x-3 max-small:gap-y-1 max-small:border-line max-small:px-4 max-small:py-3 max-small:not-last:border-b max-small:*:h-auto max-small:*:border-b-0 max-small:*:p-0!";
 
 /** Operations with their progress and what can be done to each; what is stuck comes first. */
 export function OperationsTable({
@@ -21,7 +25,7 @@ export function OperationsTable({
 }) {
   return (
     <Table caption={caption}>
-      <thead>
+      <thead className="max-small:sr-only">
         <tr>
           <HeaderCell>Operation</HeaderCell>
           <HeaderCell>State</HeaderCell>
@@ -35,22 +39,18 @@ export function OperationsTable({
       </thead>
       <tbody>
         {operations.map((operation) => (
-          <Row key={operation.id}>
-            <RowHeader className="min-w-48 py-2 wrap-anywhere whitespace-normal">
+          <Row key={operation.id} className={stacked}>
+            <RowHeader className="py-2 wrap-anywhere whitespace-normal max-small:col-span-2 small:min-w-48">
               {operation.title}
               <span className="block text-small font-normal">
                 <Objects operation={operation} />
               </span>
-              {/* On a phone, only this column is seen whole without scrolling. */}
-              <span className="small:hidden">
-                <OperationProblem operation={operation} />
-              </span>
             </RowHeader>
-            <Cell>
+            <Cell className="max-small:col-span-2">
               <Badge kind={stateShapes[operation.state]}>{operation.state}</Badge>
             </Cell>
-            <Cell className="min-w-60">
-              <OperationProgress operation={operation} problemClassName="max-small:hidden" />
+            <Cell className="max-small:col-span-2 small:min-w-60">
+              <OperationProgress operation={operation} />
             </Cell>
             <Cell className="whitespace-nowrap">
               {formatDuration(time.nowMs - operation.startedAtMs)} ago
@@ -58,9 +58,9 @@ export function OperationsTable({
                 {formatTime(operation.startedAtMs, time)}
               </span>
             </Cell>
-            <Cell>{operation.cause || "unknown"}</Cell>
-            <Cell>
-              <span className="flex justify-end gap-1.5">
+            <Cell className="max-small:text-right max-small:wrap-anywhere">{operation.cause || "unknown"}</Cell>
+            <Cell className="max-small:col-span-2">
+              <span className="flex gap-1.5 small:justify-end">
                 {operation.controls.map((control) => (
                   <PlanButton key={JSON.stringify(control)} size="small" action={control}>
                     {controlWord(control)}
