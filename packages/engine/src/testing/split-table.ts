@@ -10,6 +10,7 @@ import { CatalogStore } from "#catalog/store.ts";
 import { JobRunner } from "#jobs/job-runner.ts";
 import type { KeyValue, ScanChunk } from "#kv/api.ts";
 import { SimCluster } from "./sim-cluster.ts";
+import { openSimSpill } from "./sim-spill.ts";
 import { runText, showResult, SqlClient } from "./sql-client.ts";
 
 /** Of the first table that `statements` make. */
@@ -27,7 +28,10 @@ export async function openSplitTable({ seed, statements, knobs = {} }: SplitTabl
   const cluster = new SimCluster(seed);
   await cluster.bootstrap(3);
   const { time } = cluster;
-  const clients = await Promise.all([1, 2, 3].map((id) => SqlClient.onNode(cluster, id, knobs)));
+  const { space } = await time.run(openSimSpill(time));
+  const clients = await Promise.all(
+    [1, 2, 3].map((id) => SqlClient.onNode(cluster, id, knobs, space)),
+  );
   /** Runs texts in a session of its own on the node. */
   const connect = async (nodeId: number) => {
     const session = await clients[nodeId - 1]?.connect();

@@ -1,4 +1,4 @@
-import type { Eventual } from "#base/and-then.ts";
+import { andThen, type Eventual } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
 import { equalBytes } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
@@ -6,7 +6,6 @@ import { indexSpan } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
 import { readsColumn, type IndexDescriptor, type TableDescriptor } from "#catalog/descriptor.ts";
 import type { KvTransaction } from "#kv/api.ts";
-import { isLongText } from "#sql/types/call-size.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { keyText } from "./constraint-errors.ts";
 import { countKeys } from "./count-keys.ts";
@@ -81,12 +80,12 @@ export class IndexFiller {
     return { rows, rest };
   }
 
-  /** Returns a promise only for a row with many terms or a long text. */
+  /** Returns a promise only for a row with many terms or a long call. */
   #add({ key, value }: StoredRow, entries: SortedEntries): Promise<void> | undefined {
     const row = this.#decoder.decode(key, value);
-    const { computed } = this.#indexCodec;
-    if (computed === undefined || !row.some(isLongText)) return this.#addRow(row, key, entries);
-    return computed.prepare(row, this.#run).then(this.#addRow.bind(this, row, key, entries));
+    const preparing = this.#indexCodec.computed?.prepare(row, this.#run);
+    if (preparing === undefined) return this.#addRow(row, key, entries);
+    return preparing.then(this.#addRow.bind(this, row, key, entries));
   }
 
   #addRow(row: Datum[], key: Uint8Array, entries: SortedEntries): Promise<void> | undefined {
@@ -112,11 +111,9 @@ export class IndexFiller {
     return this.#indexCodec.valuesOf(row, this.#run);
   }
 
-  /** Returns a promise only for a row with a long text. */
+  /** Returns a promise only for a row with a long call. */
   #valuesInSteps(row: Datum[]): Eventual<Row | undefined> {
-    const { computed } = this.#indexCodec;
-    if (computed === undefined || !row.some(isLongText)) return this.#valuesOf(row);
-    return computed.prepare(row, this.#run).then(() => this.#valuesOf(row));
+    return andThen(this.#indexCodec.computed?.prepare(row, this.#run), () => this.#valuesOf(row));
   }
 
   /**

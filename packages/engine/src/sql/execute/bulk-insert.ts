@@ -118,7 +118,7 @@ export class BulkInsert {
     const { run, writer, chunk } = this.#stream;
     const bytesBefore = chunk.bytes;
     // The checks of foreign keys keep the keys of rows.
-    if (changes === undefined && writer.isPlain(row)) {
+    if (changes === undefined && writer.isPlain(row, run)) {
       chunk.addPlain(row);
       return this.#streamed(run, chunk.bytes - bytesBefore);
     }

@@ -86,7 +86,8 @@ export function compileExpression(
       if (expression.syntax === "relabel" && only !== undefined) return compile(only);
       const { domain } = expression.result;
       if (expression.syntax === "domain" && only !== undefined && domain !== undefined) {
-        if (isOfAnySize(only)) compiler.noteLongCall?.();
+        // Its conditions may make a long value of a short one.
+        compiler.noteLongCall?.();
         return compileDomain(counted(compile(only), callTicks), domain);
       }
       const waiting = waitingFunctions.get(expression.fn.name);

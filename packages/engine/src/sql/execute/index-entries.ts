@@ -1,5 +1,4 @@
 import { keyString } from "#base/bytes.ts";
-import { isLongText } from "#sql/types/call-size.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import type { Evaluation } from "./frame.ts";
@@ -53,11 +52,21 @@ export class IndexEntries {
 
   /** The same as a part of other steps. */
   prepareSteps(row: Row, run: Evaluation): Steps<void> | undefined {
-    return this.#computed.length > 0 && row.some(isLongText) ? this.#prepare(row, run) : undefined;
+    for (let at = 0; at < this.#computed.length; at++) {
+      const steps = this.#computed[at]?.prepareSteps(row, run);
+      if (steps !== undefined) return this.#prepareRest(steps, at + 1, row, run);
+    }
+    return undefined;
   }
 
-  *#prepare(row: Row, run: Evaluation): Steps<void> {
-    for (const values of this.#computed) yield* values.prepareSteps(row, run);
+  /** Whether `of` and `termsOf` need no `prepare`. */
+  areQuick(row: Row, run: Evaluation): boolean {
+    return this.prepareSteps(row, run) === undefined;
+  }
+
+  *#prepareRest(first: Steps<void>, from: number, row: Row, run: Evaluation): Steps<void> {
+    yield* first;
+    for (const values of this.#computed.slice(from)) yield* values.prepareSteps(row, run) ?? [];
   }
 
   /** Those in `plain`, in its order. Partial indexes may have none. */

@@ -7,10 +7,13 @@ import type { Steps } from "#sql/types/steps.ts";
 import { compileExpression } from "./compile-expression.ts";
 import { Frame } from "./frame.ts";
 import type { Evaluation, Evaluator } from "./frame.ts";
-import { evaluationSteps } from "./long-calls.ts";
+import { evaluationSteps, valueIfQuick, valueInOneGo } from "./long-calls.ts";
 import { inSteps } from "./pacer.ts";
 
 const noRow: Row = [];
+
+/** What `of` is to give or to throw; null stands for undefined. */
+type Prepared = Row | SqlError | null;
 
 /**
  * What a partial index, or one on expressions, keeps of a row.
@@ -22,8 +25,11 @@ const noRow: Row = [];
 export class IndexValues {
   readonly #expressions: readonly Evaluator[];
   readonly #predicate: Evaluator | undefined;
-  /** What `of` is to give or to throw. Undefined until a row has had a long text. */
-  #prepared: WeakMap<Row, Row | SqlError | null> | undefined;
+  /** Of the row that was prepared last, if that was quick. Mostly `of` follows at once. */
+  #lastRow: Row | undefined;
+  #last: Prepared = null;
+  /** Undefined until a row has come to a long call. */
+  #prepared: WeakMap<Row, Prepared> | undefined;
 
   constructor(table: TableDescriptor, index: IndexDescriptor) {
     const { expressions, predicate } = expressionsOf(table, index);
@@ -36,24 +42,59 @@ export class IndexValues {
    * is computed only for rows that the index has: for others it may fail.
    */
   of(row: Row, run: Evaluation): Row | undefined {
-    const prepared = this.#prepared?.get(row);
+    let prepared = this.#lastRow === row ? this.#takeLast() : this.#prepared?.get(row);
+    if (prepared === undefined) prepared = this.#attempt(row, run, valueInOneGo);
     if (prepared instanceof SqlError) throw prepared;
-    if (prepared !== undefined) return prepared ?? undefined;
-    const frame = new Frame(run, undefined, noRow, indexContext);
-    if (this.#predicate !== undefined && this.#predicate(row, frame) !== true) return undefined;
-    if (this.#expressions.length === 0) return row;
-    const values: Datum[] = [...row];
-    for (const expression of this.#expressions) values.push(expression(row, frame));
-    return values;
+    return prepared ?? undefined;
   }
 
-  /** For a row with a long text, which is not changed afterwards: does the work of `of` beforehand, with long calls in steps. */
-  prepare(row: Row, run: Evaluation): Promise<void> {
-    return inSteps(this.prepareSteps(row, run), run.pacer);
+  /**
+   * Does the work of `of` beforehand, with long calls in steps. The row is not changed afterwards. Undefined: there were none. No size of
+   * the row tells that, since a call may get its text from a document or from another call.
+   */
+  prepare(row: Row, run: Evaluation): Promise<void> | undefined {
+    const steps = this.prepareSteps(row, run);
+    return steps && inSteps(steps, run.pacer);
   }
 
   /** The same as a part of other steps. */
-  *prepareSteps(row: Row, run: Evaluation): Steps<void> {
+  prepareSteps(row: Row, run: Evaluation): Steps<void> | undefined {
+    if (this.#prepared?.has(row) === true) return undefined;
+    const quick = this.#attempt(row, run, valueIfQuick);
+    if (quick === undefined) return this.#prepareLong(row, run);
+    this.#lastRow = row;
+    this.#last = quick;
+    return undefined;
+  }
+
+  #takeLast(): Prepared {
+    const last = this.#last;
+    this.#lastRow = undefined;
+    this.#last = null;
+    return last;
+  }
+
+  /** Undefined: `evaluate` has given up. */
+  #attempt(row: Row, run: Evaluation, evaluate: typeof valueIfQuick): Prepared | undefined {
+    const frame = new Frame(run, undefined, noRow, indexContext);
+    try {
+      const isKept = this.#predicate === undefined || evaluate(this.#predicate, row, frame);
+      if (isKept !== true) return isKept === undefined ? undefined : null;
+      if (this.#expressions.length === 0) return row;
+      const values: Datum[] = [...row];
+      for (const expression of this.#expressions) {
+        const value = evaluate(expression, row, frame);
+        if (value === undefined) return undefined;
+        values.push(value);
+      }
+      return values;
+    } catch (error) {
+      if (error instanceof SqlError) return error;
+      throw error;
+    }
+  }
+
+  *#prepareLong(row: Row, run: Evaluation): Steps<void> {
     const prepared = (this.#prepared ??= new WeakMap());
     try {
       prepared.set(row, yield* this.#steps(row, new Frame(run, undefined, noRow, indexContext)));

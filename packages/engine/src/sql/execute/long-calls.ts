@@ -74,6 +74,9 @@ export function valueIfQuick(evaluator: Evaluator, row: Row, frame: Frame): Datu
   }
 }
 
+/** For whoever cannot wait. */
+export const valueInOneGo: typeof valueIfQuick = (evaluator, row, frame) => evaluator(row, frame);
+
 /** Like `compileCountedCall`, whose work it does for short values. `ticks` are those of the call itself. */
 export function compileLongCall(
   fn: ScalarFunction,

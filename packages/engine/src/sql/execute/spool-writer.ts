@@ -2,7 +2,6 @@ import type { Eventual } from "#base/and-then.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
 import { KeyWriter } from "#base/key-encoding.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
-import { isLongText } from "#sql/types/call-size.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { EntryWriters } from "./row-codec.ts";
 import type { StatementRun } from "./statement-run.ts";
@@ -44,7 +43,7 @@ export class SpoolWriter {
   /** For a table whose indexes have one entry for a row, or none. Returns a promise as `replace` does. */
   remove(row: Row, run: StatementRun): Eventual<void> {
     const { codec } = this.#writer;
-    if (row.some(isLongText)) return this.#removeLong(row, run);
+    if (!this.#writer.isPlain(row, run)) return this.#removeLong(row, run);
     const { primary } = codec;
     primary.writeColumns(this.#row.key.reset(primary.start), row);
     const primaryKey = primary.lend(this.#row.key);

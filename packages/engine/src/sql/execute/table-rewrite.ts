@@ -5,7 +5,6 @@ import { indexesOf } from "#catalog/descriptor.ts";
 import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import { hasOpenParts } from "#catalog/successor.ts";
 import type { Row } from "#sql/types/datum.ts";
-import { isLongText } from "#sql/types/call-size.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { termsPerStep } from "./index-entries.ts";
 import { rowBytes } from "./memory-account.ts";
@@ -279,18 +278,14 @@ function putEntries(
   stored: { readonly key: Uint8Array; readonly row: Row },
   indexCodecs: readonly IndexCodec[],
   place: Place,
-  /** The first of the indexes has its values for the row. */
-  isPrepared = false,
 ): Promise<void> | undefined {
   const { table, entries, run } = place;
   const { key, row } = stored;
   const codec = tableCodec(table);
   for (const [at, indexCodec] of indexCodecs.entries()) {
-    const { computed } = indexCodec;
-    if (computed !== undefined && !(isPrepared && at === 0) && row.some(isLongText)) {
-      return computed
-        .prepare(row, run)
-        .then(putEntries.bind(undefined, stored, indexCodecs.slice(at), place, true));
+    const preparing = indexCodec.computed?.prepare(row, run);
+    if (preparing !== undefined) {
+      return preparing.then(putEntries.bind(undefined, stored, indexCodecs.slice(at), place));
     }
     const values = indexCodec.valuesOf(row, run);
     if (values === undefined) continue;

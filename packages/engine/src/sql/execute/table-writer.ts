@@ -236,8 +236,9 @@ export class TableWriter {
   }
 
   /** Whether all that is stored of the row is its value and at most one entry in each index, all made in one go. */
-  isPlain(row: Row): boolean {
-    return this.#copies === undefined && !this.#indexes.hasTerms && !this.codec.hasLongValues(row);
+  isPlain(row: Row, run: StatementRun): boolean {
+    if (this.#copies !== undefined || this.#indexes.hasTerms) return false;
+    return !this.codec.hasLongValues(row) && this.#indexes.areQuick(row, run);
   }
 
   /**

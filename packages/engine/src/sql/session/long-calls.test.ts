@@ -185,6 +185,24 @@ test.each([
     "CREATE INDEX",
     `${withLongText("")}; CREATE INDEX ON u ((length(quote_literal(v)))); SELECT id FROM u WHERE length(quote_literal(v)) = 270002`,
   ],
+  [
+    "an index that makes a long value, in an INSERT",
+    `CREATE TABLE u (v text); CREATE INDEX ON u (lower(v)); CREATE INDEX ON u (v) WHERE ${holds()};
+      INSERT INTO u SELECT v FROM t; SELECT v FROM u WHERE v > '' AND lower(v) = 'ab '`,
+  ],
+  [
+    "an index on a text in a document",
+    `CREATE TABLE u (d jsonb); CREATE INDEX ON u ((length(quote_literal(d ->> 'v'))));
+      INSERT INTO u SELECT jsonb_build_object('v', ${long()}) FROM t RETURNING 1`,
+  ],
+  [
+    "a new index that makes a long value",
+    `CREATE INDEX ON t ((${holds()})); SELECT count(*) FROM t`,
+  ],
+  [
+    "a domain over a number whose condition makes a long value",
+    `CREATE DOMAIN d AS int CHECK (${holds("lpad(VALUE::text, 3)")}); SELECT id::d FROM t`,
+  ],
   ["EXPLAIN", `EXPLAIN SELECT id FROM t WHERE ${holds("'abcd'")}`],
   ["DECLARE", `DECLARE c CURSOR FOR SELECT ${holds("'ab '")}; FETCH c`],
   ["CREATE TABLE AS", `CREATE TABLE u AS SELECT ${holds("'ab '")} AS b; TABLE u`],

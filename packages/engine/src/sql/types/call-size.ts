@@ -77,11 +77,6 @@ function hasParts(typeOid: number): boolean {
   return type !== undefined && (type.category === "A" || typesWithParts.has(type.name));
 }
 
-/** For places that have to know beforehand whether to wait: on a shorter text, only an odd pattern makes a call long. */
-export function isLongText(value: Datum): value is string {
-  return typeof value === "string" && value.length >= longValueMin / 4;
-}
-
 /** No call on such values alone is long, which spares asking for its sizes. */
 export function isShort(value: Datum): boolean {
   if (typeof value === "string") return value.length < quickSizeMin;

@@ -84,9 +84,11 @@ export class CopyFiller {
   ): Promise<FilledPiece> {
     const references = this.#referenceChecks(transaction, snapshot);
     const seen = new Set<string>();
-    let rows = 0;
+    // A piece need not see what it has written: `seen` has its unique keys.
+    const spool = transaction.openSpool();
+    let [rows, bytes] = [0, 0];
     let rest: Span | undefined = span;
-    while (rest !== undefined && rows < rowsMax && transaction.writeBytes < pieceBytes) {
+    while (rest !== undefined && rows < rowsMax && bytes < pieceBytes) {
       const chunk = await transaction.scan(rest, { rowsMax: Math.min(batchRows, rowsMax - rows) });
       const entries: { readonly copy: Copy; readonly entry: IndexEntry }[] = [];
       const decoded = chunk.rows.map(({ key, value }) => ({
@@ -107,14 +109,17 @@ export class CopyFiller {
       for (const [at, { copy, entry }] of entries.entries()) {
         if (at % termsPerStep === 0) await this.#pace();
         const there = isAsked(entry) ? found.next().value : undefined;
-        if (there === undefined) transaction.put(entry.key, entry.value);
-        else if (entry.isUnique && !this.#isOwn(entry, there, copy)) {
+        if (there === undefined) {
+          (spool ?? transaction).put(entry.key, entry.value);
+          bytes += entry.key.length + entry.value.length;
+        } else if (entry.isUnique && !this.#isOwn(entry, there, copy)) {
           throw this.#duplicate(entry, copy);
         }
       }
       rows += chunk.rows.length;
       ({ rest } = chunk);
     }
+    await spool?.publish(() => this.#run.pacer.pace());
     return { rows, rest };
   }
 

@@ -12,7 +12,6 @@ import {
   openColumnIds,
 } from "#catalog/successor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
-import { isLongText } from "#sql/types/call-size.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import { allSteps, type Steps } from "#sql/types/steps.ts";
@@ -275,7 +274,7 @@ export class TableCopies {
 
   /** Only entries of new keys are unique: the others are kept apart by their rows. */
   encode(copy: Row, run: StatementRun): Eventual<EncodedCopy> {
-    const isLong = this.codec.hasLongValues(copy) || copy.some(isLongText);
+    const isLong = this.codec.hasLongValues(copy) || !this.#indexes.areQuick(copy, run);
     if (isLong) return inStepsIfLong(this.#encodeSteps(copy, run, this.#areStored), run.pacer);
     return this.#encoded(copy, this.#areStored ? this.codec.value(copy) : noValue, run);
   }

@@ -6,7 +6,7 @@ import { bindStoredCheck, hasRows } from "#sql/bind/domain-check.ts";
 import { compileExpression } from "#sql/execute/compile-expression.ts";
 import { Frame, type Evaluator } from "#sql/execute/frame.ts";
 import { neverWaits, unpaced } from "#sql/execute/index-values.ts";
-import { evaluationSteps, valueIfQuick } from "#sql/execute/long-calls.ts";
+import { evaluationSteps, valueIfQuick, valueInOneGo } from "#sql/execute/long-calls.ts";
 import { inSteps } from "#sql/execute/pacer.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { SqlArray, type Datum, type Row } from "#sql/types/datum.ts";
@@ -72,7 +72,7 @@ export function requireDomainOf(
   context: EvalContext,
 ): void {
   const rules = new DomainRules(snapshot, domainOid, context);
-  for (const value of rules.valuesIn(datum)) rules.require(value, inOneGo);
+  for (const value of rules.valuesIn(datum)) rules.require(value, valueInOneGo);
 }
 
 /** As `InputContext.domainSteps`. The steps begin anew: what was tried before them has taken milliseconds at most. */
@@ -94,8 +94,6 @@ export function domainStepsOf(
 
 /** Those of a text of 64 kB, or of a thousand short elements. Each call on them may be quick, but not all together. */
 const triedTicksMax = ticksOfSize(65_536);
-
-const inOneGo: typeof valueIfQuick = (condition, row, frame) => condition(row, frame);
 
 /** The rules of a domain, or of arrays of it, under one context. */
 class DomainRules {

@@ -159,7 +159,10 @@ class RowCopying {
     options: Omit<FillOptions, "snapshot">,
     onRead: (rest: Span | undefined) => void,
   ): Promise<FilledPiece | undefined> {
-    const { transaction, catalog } = this.#work.begin({ isolation: "repeatableRead" });
+    const { transaction, catalog } = this.#work.begin({
+      isolation: "repeatableRead",
+      spill: this.#work.engine.spill,
+    });
     try {
       const isPromised = catalog.presumes(tablePrefix(this.#tableId)) && catalog.confirm();
       const snapshot = isPromised ? catalog.snapshot : await catalog.reload();
