@@ -11,8 +11,9 @@ import { EarlyRows } from "./early-rows.ts";
 import type { TableChanges } from "./foreign-keys/key-changes.ts";
 import { HeldEntries, type HeldPart } from "./held-entries.ts";
 import type { IngestJob } from "./ingest-jobs.ts";
+import type { StoredRow } from "./row-codec.ts";
 import type { StatementRun } from "./statement-run.ts";
-import { storedBytes, type StoredKeys, type TableWriter } from "./table-writer.ts";
+import type { StoredKeys, TableWriter } from "./table-writer.ts";
 import { rowTicks } from "./ticks.ts";
 
 /** Chunks that wait for their ranges while the next one is made up. */
@@ -109,6 +110,13 @@ export class BulkInsert {
     this.#job?.made(rows.length, bytes);
   }
 
+  /** The same for one that `TableWriter.isPlain`, in lent bytes. `bytes`: of all its keys and values. */
+  addedPlain(row: StoredRow, bytes: number): void {
+    assert(this.#stream === undefined, "rows are kept after the first chunk");
+    this.#kept.addPlain(row, bytes);
+    this.#job?.made(1, bytes);
+  }
+
   /**
    * While it is streaming: gives a row that is complete and checked to the present chunk. Returns a promise only for a long row, or
    * when it is the turn of others.
@@ -175,8 +183,11 @@ export class BulkInsert {
     this.#kept = new EarlyRows();
     run.writes.clear();
     for (const row of kept.rows()) {
-      run.memory.grow(storedBytes(row));
-      stream.chunk.add(row);
+      const { chunk } = stream;
+      const bytesBefore = chunk.bytes;
+      if ("primary" in row) chunk.add(row);
+      else chunk.addPlain(writer.decode(row));
+      run.memory.grow(chunk.bytes - bytesBefore);
       const pause = this.hasFullChunk ? this.#send(stream) : run.pacer.paceAfter(rowTicks);
       if (pause !== undefined) await pause;
     }

@@ -11,6 +11,12 @@ import { storedBytes, type StoredKeys } from "./table-writer.ts";
 const packRows = 1_024;
 /** Beside rows of more bytes than this on average, their objects do not matter. */
 const rowBytesMax = 1_024;
+const plainBytesMax = 256 * 1024;
+
+/** Keys and values of rows whose index entries can be made again. */
+interface PlainRows {
+  readonly writer: ByteWriter;
+}
 
 /**
  * The rows of a bulk insert from before its first chunk, in their order. Most inserts end before that, and never ask for them
@@ -20,7 +26,7 @@ export class EarlyRows {
   count = 0;
   /** Of their keys and values. */
   bytes = 0;
-  readonly #packs: (Uint8Array | readonly StoredKeys[])[] = [];
+  readonly #packs: (Uint8Array | readonly StoredKeys[] | PlainRows)[] = [];
   /** Packed entries name their index by its place here. */
   readonly #codecs: IndexCodec[] = [];
   #latest: StoredKeys[] = [];
@@ -41,9 +47,25 @@ export class EarlyRows {
     return bytes;
   }
 
-  *rows(): Generator<StoredKeys, void> {
+  /** Copies the row. `bytes`: of all its keys and values. */
+  addPlain({ key, value }: StoredRow, bytes: number): void {
+    if (this.#latest.length > 0) this.#pack();
+    let last = this.#packs.at(-1);
+    if (last === undefined || !("writer" in last) || last.writer.length >= plainBytesMax) {
+      this.#packs.push((last = { writer: new ByteWriter(plainBytesMax + rowBytesMax) }));
+    }
+    last.writer.bytes(key).bytes(value);
+    this.count++;
+    this.bytes += bytes;
+  }
+
+  /** Those from `addPlain` come without their entries. */
+  *rows(): Generator<StoredKeys | StoredRow, void> {
     for (const pack of [...this.#packs, this.#latest]) {
-      yield* pack instanceof Uint8Array ? this.#unpack(new ByteReader(pack)) : pack;
+      if ("writer" in pack) {
+        const reader = new ByteReader(pack.writer.view());
+        while (!reader.isAtEnd) yield { key: reader.bytes(), value: reader.bytes() };
+      } else yield* pack instanceof Uint8Array ? this.#unpack(new ByteReader(pack)) : pack;
     }
   }
 

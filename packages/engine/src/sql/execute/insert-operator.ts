@@ -14,11 +14,13 @@ import type { Batch, Compiled, Operator, RowMaker, RunSingle } from "./operator.
 import type { PlanCompiler } from "./compile-plan.ts";
 import { areVacant, KeyFrontier } from "./key-frontier.ts";
 import { showsNothing } from "./row-change.ts";
+import { SpoolWriter } from "./spool-writer.ts";
 import type { StatementRun } from "./statement-run.ts";
 import type { NamedKey } from "./statement-writes.ts";
 import { KeyView, TableWriter } from "./table-writer.ts";
 import type { IndexEntry } from "./index-entries.ts";
 import type { EncodedRow } from "./table-writer.ts";
+import { rowTicks } from "./ticks.ts";
 
 /** Where the value of one column of a new row comes from. */
 type ColumnSource =
@@ -120,8 +122,9 @@ export class InsertOperator implements Operator {
     const isBlind = this.#isBlind(run);
     const { bulk } = run;
     const isPlain = this.#plan.onConflict === undefined && !run.writes.hasSeveralWriters;
-    const frontier = isPlain && !isBlind ? new KeyFrontier() : undefined;
+    const frontier = isPlain ? new KeyFrontier() : undefined;
     const place: RowPlace = { number: 0, isStored: false };
+    let spoolWriter: SpoolWriter | undefined;
     for await (const found of this.#source.run(frame)) {
       for (let from = 0; from < found.length;) {
         const spilling = run.makeRoom();
@@ -137,7 +140,13 @@ export class InsertOperator implements Operator {
           run.countAffected(this.#plan, count);
         } else {
           const before = place.number;
-          const inserting = this.#insert(batch, isBlind, frame, place, frontier);
+          const inserting =
+            frontier !== undefined && (isBlind || mayScan(batch, run, place)) && this.#maySpool(run)
+              ? this.#spool(batch, isBlind, frame, place, {
+                  frontier,
+                  writer: (spoolWriter ??= new SpoolWriter(this.#writer)),
+                })
+              : this.#insert(batch, isBlind, frame, place, frontier);
           const rows = await explained(inserting, run, place);
           from += batch.length;
           place.number = before + batch.length;
@@ -158,18 +167,12 @@ export class InsertOperator implements Operator {
   /** Gives rows to the present chunk of a bulk insert until that is full. Resolves to their number. */
   async #stream(batch: Batch, bulk: BulkInsert, frame: Frame, place: RowPlace): Promise<number> {
     const { run } = frame;
-    const writer = this.#writer;
     const changes = run.changesOf(this.#plan.table);
     const first = place.number;
     place.isStored = false;
     for (const source of batch) {
-      const row = this.#newRow(source, frame);
-      const made = row instanceof Promise ? await row : row;
-      const completing = writer.complete(made, run);
-      if (completing !== undefined) await completing;
-      const checking = writer.check(made, frame);
-      if (checking !== undefined) await checking;
-      const streaming = bulk.stream(made, changes);
+      const row = this.#checkedRow(source, frame);
+      const streaming = bulk.stream(row instanceof Promise ? await row : row, changes);
       if (streaming !== undefined) await streaming;
       place.number++;
       if (bulk.hasFullChunk) break;
@@ -179,26 +182,85 @@ export class InsertOperator implements Operator {
     return count;
   }
 
-  /** The rows that were inserted or, by ON CONFLICT, updated. */
+  /** Whether all that has to be known of new rows is that their primary keys are free. */
+  #maySpool(run: StatementRun): boolean {
+    const { table, returning } = this.#plan;
+    if (returning !== undefined || !SpoolWriter.serves(table, run)) return false;
+    const arePlain = this.#writer.codec.secondary.every(
+      ({ index, terms, computed }) =>
+        !index.unique && terms === undefined && computed === undefined,
+    );
+    return arePlain && run.changesOf(table)?.watchesInserts !== true;
+  }
+
+  /** As `#insert`. Rows whose keys ascend behind all earlier ones, blindly or into a vacant span, become bytes of the spool at once. */
+  async #spool(
+    batch: Batch,
+    isBlind: boolean,
+    frame: Frame,
+    place: RowPlace,
+    { frontier, writer }: { readonly frontier: KeyFrontier; readonly writer: SpoolWriter },
+  ): Promise<readonly Row[]> {
+    const { run } = frame;
+    const rows: Row[] = [];
+    const first = place.number;
+    place.isStored = false;
+    for (const source of batch) {
+      const making = this.#checkedRow(source, frame);
+      rows.push(making instanceof Promise ? await making : making);
+      place.number++;
+      const pause = run.pacer.paceAfter(rowTicks);
+      if (pause !== undefined) await pause;
+    }
+    place.number = first;
+    const span = writer.spanOf(rows);
+    const isNew =
+      span !== undefined &&
+      frontier.advanceOver(span) &&
+      (isBlind || (await areVacant([span], run)));
+    if (!isNew) return this.#insert(rows, isBlind, frame, place, frontier, true);
+    for (const row of rows) {
+      const writing = writer.insert(row, isBlind, run);
+      if (writing !== undefined) await writing;
+      place.number++;
+    }
+    run.usage.table(this.#plan.table.id).inserted += rows.length;
+    return rows;
+  }
+
+  /** A new row with its generated columns, which satisfies its domains and checks. */
+  #checkedRow(source: Row, frame: Frame): Eventual<Row> {
+    const row = this.#newRow(source, frame);
+    if (row instanceof Promise) return row.then((made) => this.#completed(made, frame));
+    return this.#completed(row, frame);
+  }
+
+  #completed(row: Datum[], frame: Frame): Eventual<Row> {
+    const completing = this.#writer.complete(row, frame.run);
+    if (completing !== undefined) return completing.then(() => this.#checked(row, frame));
+    return this.#checked(row, frame);
+  }
+
+  #checked(row: Datum[], frame: Frame): Eventual<Row> {
+    return this.#writer.check(row, frame, !this.#checksViewsLast)?.then(() => row) ?? row;
+  }
+
+  /** The rows that were inserted or, by ON CONFLICT, updated. `areChecked`: the batch has rows from `#checkedRow`. */
   async #insert(
     batch: Batch,
     isBlind: boolean,
     frame: Frame,
     place: RowPlace,
     frontier?: KeyFrontier,
+    areChecked = false,
   ): Promise<readonly Row[]> {
     const encoded: EncodedRow[] = [];
     const first = place.number;
     let bytes = 0;
     place.isStored = false;
     for (const source of batch) {
-      const row = this.#newRow(source, frame);
-      const made = row instanceof Promise ? await row : row;
-      const completing = this.#writer.complete(made, frame.run);
-      if (completing !== undefined) await completing;
-      const checking = this.#writer.check(made, frame, !this.#checksViewsLast);
-      if (checking !== undefined) await checking;
-      const encoding = this.#writer.encode(made, frame.run);
+      const row = areChecked ? source : this.#checkedRow(source, frame);
+      const encoding = this.#writer.encode(row instanceof Promise ? await row : row, frame.run);
       const one = encoding instanceof Promise ? await encoding : encoding;
       encoded.push(one);
       place.number++;
@@ -211,9 +273,11 @@ export class InsertOperator implements Operator {
     place.number = first;
     place.isStored = true;
     const spans = frontier?.advance(encoded);
-    const mayScan =
-      first >= lockedRowsMax || (!frame.run.locksWrites && batch.length >= scannedRowsMin);
-    const isNew = spans !== undefined && mayScan && (await areVacant(spans, frame.run));
+    const isNew =
+      !isBlind &&
+      spans !== undefined &&
+      mayScan(batch, frame.run, place) &&
+      (await areVacant(spans, frame.run));
     if (isBlind || isNew) {
       const changes = frame.run.changesOf(this.#plan.table);
       for (const one of encoded) {
@@ -385,6 +449,11 @@ export class InsertOperator implements Operator {
     run.changesOf(this.#plan.table)?.updated(before, after);
     return after;
   }
+}
+
+/** Whether a scan between the keys of the batch may take the place of their reads, or of their locks. */
+function mayScan(batch: Batch, run: StatementRun, { number }: RowPlace): boolean {
+  return number >= lockedRowsMax || (!run.locksWrites && batch.length >= scannedRowsMin);
 }
 
 /** Errors of a COPY name their line. */

@@ -1,4 +1,4 @@
-import { keyAfter } from "#base/bytes.ts";
+import { keyAfter, keyString } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import type { IndexCodec } from "./row-codec.ts";
 import type { StatementRun } from "./statement-run.ts";
@@ -12,6 +12,14 @@ import type { EncodedRow } from "./table-writer.ts";
 export class KeyFrontier {
   /** By index; undefined stands for the primary one. */
   readonly #greatest = new Map<IndexCodec | undefined, string>();
+
+  /** For a batch whose only unique keys are primary ones that ascend within the span. False if they do not lie behind all earlier ones. */
+  advanceOver({ start, end }: Span): boolean {
+    if (end === undefined || keyString(start) <= (this.#greatest.get(undefined) ?? ""))
+      return false;
+    this.#greatest.set(undefined, keyString(end));
+    return true;
+  }
 
   /** Call it for each batch. Returns the spans of its unique keys if they ascend behind all earlier ones. */
   advance(rows: readonly EncodedRow[]): readonly Span[] | undefined {

@@ -96,11 +96,11 @@ export class StatementWrites {
     return this.#spool !== undefined;
   }
 
-  /** `put` or `remove` for bytes that are only lent. It needs a spool. */
-  spoolCopy(key: Uint8Array, value: Uint8Array | undefined): void {
+  /** `put`, `remove` or `insertBlind` of a new key, for bytes that are only lent. It needs a spool. */
+  spoolCopy(key: Uint8Array, value: Uint8Array | undefined, isBlind = false): void {
     assert(this.#spool !== undefined, "lent bytes would be kept");
     this.#count(key, value, spooledOverheadBytes);
-    handOver(this.#spool, key, value, false);
+    handOver(this.#spool, key, value, isBlind);
   }
 
   /** Those in memory have taken their share of it. */

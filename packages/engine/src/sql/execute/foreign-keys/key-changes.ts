@@ -208,6 +208,11 @@ export class TableChanges {
     this.#references = references;
   }
 
+  /** Otherwise `inserted` does nothing. */
+  get watchesInserts(): boolean {
+    return this.#references.outgoing.length + this.#references.deferrableKeys.length > 0;
+  }
+
   /** `isSent`: the row has left for its range, so nothing can take it back but the end of the transaction. */
   inserted(row: EncodedRow, isSent = false): void {
     for (const reference of this.#references.outgoing) {
