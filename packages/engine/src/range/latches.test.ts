@@ -9,7 +9,10 @@ const span = (text: string): Span => ({ start: key(text.slice(0, 1)), end: key(t
 const at = (wallMs: number) => ({ wallMs, logical: 0 });
 
 /** Keys, or spans of the form `a-c`, that are written; then spans that are read. */
-function claim(writes: string, ...reads: string[]): Required<Omit<LatchSpans, "buildsOn" | "paged">> {
+function claim(
+  writes: string,
+  ...reads: string[]
+): Required<Omit<LatchSpans, "buildsOn" | "paged">> {
   const isSpan = writes.includes("-");
   return {
     writeKeys: isSpan ? [] : [...writes].map(key),
@@ -134,7 +137,8 @@ describe("latches", () => {
     fc.assert(
       fc.property(claims, fc.infiniteStream(fc.nat()), (all, picks) => {
         const latches = new Latches();
-        const held: { latch: Latch; spans: Required<Omit<LatchSpans, "buildsOn" | "paged">> }[] = [];
+        const held: { latch: Latch; spans: Required<Omit<LatchSpans, "buildsOn" | "paged">> }[] =
+          [];
         for (const [written, reads] of all) {
           const spans = claim(written, ...reads);
           const latch = latches.acquire(spans);

@@ -58,7 +58,9 @@ export function OperationsTable({
                 {formatTime(operation.startedAtMs, time)}
               </span>
             </Cell>
-            <Cell className="max-small:text-right max-small:wrap-anywhere">{operation.cause || "unknown"}</Cell>
+            <Cell className="max-small:text-right max-small:wrap-anywhere">
+              {operation.cause || "unknown"}
+            </Cell>
             <Cell className="max-small:col-span-2">
               <span className="flex gap-1.5 small:justify-end">
                 {operation.controls.map((control) => (

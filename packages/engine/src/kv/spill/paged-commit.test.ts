@@ -14,6 +14,13 @@ const count = 6_000;
 const middle = 2_345;
 const asUpdate = { strength: "update", conflict: "wait", timeoutMs: 0 } as const;
 
+interface Large {
+  readonly nodeId?: number;
+  readonly isolation?: Isolation;
+  readonly writes?: number;
+  readonly how?: "put" | "insert";
+}
+
 afterEach(() => void vi.restoreAllMocks());
 
 /** Three nodes, of which the first has all leases. */
@@ -30,10 +37,10 @@ async function open(seed: number) {
   /** Reads, and then writes so many keys as a large statement does. */
   const begin = async ({
     nodeId = 1,
-    isolation = "repeatableRead" as Isolation,
+    isolation = "repeatableRead",
     writes = count,
-    how = "put" as "put" | "insert",
-  } = {}): Promise<KvTransaction> => {
+    how = "put",
+  }: Large = {}): Promise<KvTransaction> => {
     const transaction = cluster.kv(nodeId).begin({ isolation, spill: space });
     await time.run(transaction.get(key(0)));
     const spool = transaction.openSpool()!;

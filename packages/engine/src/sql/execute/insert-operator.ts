@@ -231,18 +231,13 @@ export class InsertOperator implements Operator {
   /** A new row with its generated columns, which satisfies its domains and checks. */
   #checkedRow(source: Row, frame: Frame): Eventual<Row> {
     const row = this.#newRow(source, frame);
-    if (row instanceof Promise) return row.then((made) => this.#completed(made, frame));
-    return this.#completed(row, frame);
-  }
-
-  #completed(row: Datum[], frame: Frame): Eventual<Row> {
-    const completing = this.#writer.complete(row, frame.run);
-    if (completing !== undefined) return completing.then(() => this.#checked(row, frame));
+    if (row instanceof Promise) return row.then((made) => this.#checked(made, frame));
     return this.#checked(row, frame);
   }
 
   #checked(row: Datum[], frame: Frame): Eventual<Row> {
-    return this.#writer.check(row, frame, !this.#checksViewsLast)?.then(() => row) ?? row;
+    const checking = this.#writer.completeAndCheck(row, frame, undefined, !this.#checksViewsLast);
+    return checking?.then(() => row) ?? row;
   }
 
   /** The rows that were inserted or, by ON CONFLICT, updated. `areChecked`: the batch has rows from `#checkedRow`. */
@@ -436,9 +431,7 @@ export class InsertOperator implements Operator {
       const slot = update.slots[at];
       if (slot !== undefined) row[slot] = values[at] ?? null;
     }
-    const completing = this.#writer.complete(row, run, existing);
-    if (completing !== undefined) await completing;
-    await this.#writer.check(row, frame);
+    await this.#writer.completeAndCheck(row, frame, existing);
     const before = await this.#writer.encodeKeys(existing, run);
     const after = await this.#writer.encode(row, run);
     const uniqueKeys = this.#writer.changedUniqueKeys(before, after);

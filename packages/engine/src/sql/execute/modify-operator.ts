@@ -189,9 +189,7 @@ class RowUpdate {
     for (const { target, source, encoded } of found) {
       const making = this.#values.make(source, frame);
       const row = this.#newRow(target, making instanceof Promise ? await making : making);
-      const completing = this.#writer.complete(row, run, target);
-      if (completing !== undefined) await completing;
-      const checking = this.#writer.check(row, frame);
+      const checking = this.#writer.completeAndCheck(row, frame, target);
       if (checking !== undefined) await checking;
       const encoding = this.#writer.encode(row, run, encoded);
       const after = encoding instanceof Promise ? await encoding : encoding;
@@ -222,9 +220,7 @@ class RowUpdate {
       const target = targetOf(source, this.#writer);
       const making = this.#values.make(source, frame);
       const row = this.#newRow(target, making instanceof Promise ? await making : making);
-      const completing = this.#writer.complete(row, run, target);
-      if (completing !== undefined) await completing;
-      const checking = this.#writer.check(row, frame);
+      const checking = this.#writer.completeAndCheck(row, frame, target);
       if (checking !== undefined) await checking;
       const writing = writer.replace(row, run);
       if (writing !== undefined) await writing;

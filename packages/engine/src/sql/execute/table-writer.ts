@@ -180,6 +180,18 @@ export class TableWriter {
     return filling.then(this.#requireDomains.bind(this, row, run, before, 0));
   }
 
+  /** `complete`, and then `check`. */
+  completeAndCheck(
+    row: Datum[],
+    frame: Frame,
+    before?: Row,
+    withViews = true,
+  ): Promise<void> | undefined {
+    const completing = this.complete(row, frame.run, before);
+    if (completing === undefined) return this.check(row, frame, withViews);
+    return completing.then(this.check.bind(this, row, frame, withViews));
+  }
+
   #requireDomains(
     row: Row,
     run: StatementRun,
