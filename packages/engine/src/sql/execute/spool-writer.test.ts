@@ -24,8 +24,8 @@ async function openTwins(knobs: Partial<KnobValues> = {}) {
 
 /** One row near the end has a long text. */
 const rows = `INSERT INTO t (id, u, v, note, parent)
-  SELECT g, nullif(g, 4000), g % 50, repeat('n', CASE g WHEN 4500 THEN 300000 ELSE 3 END), 1
-  FROM generate_series(1, 5000) g`;
+  SELECT g, nullif(g, 3300), g % 50, repeat('n', CASE g WHEN 3400 THEN 300000 ELSE 3 END), 1
+  FROM generate_series(1, 3500) g`;
 
 const schemaWith = (key: string) => `
   CREATE TABLE parent (id int PRIMARY KEY);
@@ -37,25 +37,25 @@ const schemaWith = (key: string) => `
   CREATE INDEX ON t (length(note)) INCLUDE (u) WHERE id % 2 = 0;
   CREATE TABLE child (u int REFERENCES t (u) ON DELETE SET NULL);
   ${rows};
-  INSERT INTO child VALUES (4800)`;
+  INSERT INTO child VALUES (3450)`;
 
 const reads = `
   SELECT count(*), sum(id), sum(v), sum(twice), sum(length(note)) FROM t;
-  SELECT count(*), sum(u) FROM t WHERE u > 3900;
+  SELECT count(*), sum(u) FROM t WHERE u > 3200;
   SELECT count(*), sum(u) FROM t WHERE length(note) IN (3, 300000) AND id % 2 = 0;
   SELECT * FROM child`;
 
 test.each([
   { text: "UPDATE t SET v = v + 1", isServed: true },
   { text: "UPDATE t SET v = v + 1", key: "PRIMARY KEY USING HASH", isServed: true },
-  { text: "UPDATE t SET v = CASE id WHEN 4900 THEN 1000 ELSE 0 END", isServed: true },
+  { text: "UPDATE t SET v = CASE id WHEN 3480 THEN 1000 ELSE 0 END", isServed: true },
   { text: "BEGIN ISOLATION LEVEL READ COMMITTED; UPDATE t SET v = 7; COMMIT", isServed: true },
   { text: "DELETE FROM t WHERE id % 7 > 0", isServed: true },
   { text: "DELETE FROM t WHERE id % 7 > 0", key: "PRIMARY KEY USING HASH", isServed: true },
   { text: "DELETE FROM t WHERE id % 7 > 0", key: "", isServed: true },
-  { text: "UPDATE t SET parent = CASE id WHEN 4900 THEN 2 ELSE 1 END", isServed: false },
-  { text: "UPDATE t SET u = -u WHERE u <> 4800", isServed: false },
-  { text: "WITH gone AS (DELETE FROM t WHERE id = 4900) UPDATE t SET v = 1", isServed: false },
+  { text: "UPDATE t SET parent = CASE id WHEN 3480 THEN 2 ELSE 1 END", isServed: false },
+  { text: "UPDATE t SET u = -u WHERE u <> 3450", isServed: false },
+  { text: "WITH gone AS (DELETE FROM t WHERE id = 3480) UPDATE t SET v = 1", isServed: false },
 ])("gives what objects give, %#: $text", async ({ text, key = "PRIMARY KEY", isServed }) => {
   const both = await openTwins();
   const served = (["replace", "remove"] as const).map((name) =>

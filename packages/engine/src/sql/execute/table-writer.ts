@@ -171,25 +171,24 @@ export class TableWriter {
   }
 
   /**
-   * Gives the generated columns of a new or changed row their values, and refuses values that their domains do not have.
-   * `before`: the row that is changed, whose values were checked already. Comes before `check`.
+   * Gives the generated columns of a new or changed row their values, and refuses it if its domains or its constraints do.
+   * `before`: the row that is changed, whose values the domains have seen already.
    */
-  complete(row: Datum[], run: StatementRun, before?: Row): Promise<void> | undefined {
-    const filling = this.#generated?.fillInSteps(row, run);
-    if (filling === undefined) return this.#requireDomains(row, run, before, 0);
-    return filling.then(this.#requireDomains.bind(this, row, run, before, 0));
-  }
-
-  /** `complete`, and then `check`. */
   completeAndCheck(
     row: Datum[],
     frame: Frame,
     before?: Row,
     withViews = true,
   ): Promise<void> | undefined {
-    const completing = this.complete(row, frame.run, before);
-    if (completing === undefined) return this.check(row, frame, withViews);
-    return completing.then(this.check.bind(this, row, frame, withViews));
+    const completing = this.#complete(row, frame.run, before);
+    if (completing === undefined) return this.#check(row, frame, withViews);
+    return completing.then(this.#check.bind(this, row, frame, withViews));
+  }
+
+  #complete(row: Datum[], run: StatementRun, before: Row | undefined): Promise<void> | undefined {
+    const filling = this.#generated?.fillInSteps(row, run);
+    if (filling === undefined) return this.#requireDomains(row, run, before, 0);
+    return filling.then(this.#requireDomains.bind(this, row, run, before, 0));
   }
 
   #requireDomains(
@@ -210,7 +209,7 @@ export class TableWriter {
   }
 
   /** 23502, 23514, 44000. A check passes when it is true or null; that of a view, when it is true. Fills carriers, too. */
-  check(row: Datum[], frame: Frame, withViews = true): Promise<void> | undefined {
+  #check(row: Datum[], frame: Frame, withViews: boolean): Promise<void> | undefined {
     this.#checkNotNull(row, frame);
     const hasMore =
       this.#checks.length + this.#viewChecks.length > 0 || this.#copies?.needPreparation === true;

@@ -57,9 +57,7 @@ export async function updateReferring(
       action === "cascade"
         ? followParent(row, reference, event, run)
         : await clearKey(row, reference, event, given, frame);
-    const completing = writer.complete(after, run, row);
-    if (completing !== undefined) await completing;
-    await writer.check(after, frame);
+    await writer.completeAndCheck(after, frame, row);
     changed.push({
       before: await writer.encodeKeys(row, run),
       after: await writer.encode(after, run),
