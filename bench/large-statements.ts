@@ -189,6 +189,17 @@ export const largeStatements: readonly LargeStatement[] = [
     "on a thread: a call with 20,000 arguments",
     () => `SELECT coalesce(${list(20_000, (at) => `id + ${at}`)}) FROM points WHERE id < 1`,
   ),
+  text("on a thread: a domain that makes 15 MB of a field", () => "SELECT '(body)'::wrapped"),
+  text(
+    "on a thread: the same in records of JSON",
+    () =>
+      `SELECT * FROM json_populate_recordset(NULL::wrapped, '[{"body": "a"}, {"body": "body"}]')`,
+  ),
+  text(
+    "on a thread: a pattern in a search of the catalog",
+    () =>
+      `SELECT count(*) FROM points p JOIN pg_class c ON c.relname = regexp_replace(${longBody}, '(o|y)+ x', '') WHERE id < 2`,
+  ),
   text("1,024 tables behind nested views", () => "SELECT count(*) FROM doubled_10"),
   text(
     "EXPLAIN of 10,000 comparisons",
@@ -211,6 +222,8 @@ CREATE TABLE filled (id int, body text, at timestamptz);
 CREATE TABLE documents (id int, body jsonb);
 CREATE TABLE points (id int PRIMARY KEY, body text NOT NULL);
 INSERT INTO points SELECT g, 'body ' || g FROM generate_series(0, 999) g;
+CREATE DOMAIN swelling AS text CHECK (repeat(VALUE || ' ', 3000000) !~ '(o|y)+ x');
+CREATE TYPE wrapped AS (body swelling);
 CREATE VIEW doubled_0 AS SELECT id, body FROM filled;
 ${list(10, (at) => `CREATE VIEW doubled_${at + 1} AS TABLE doubled_${at} UNION ALL SELECT id + 1, body FROM doubled_${at};`, "\n")}
 `;

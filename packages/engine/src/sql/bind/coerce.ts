@@ -5,7 +5,9 @@ import { bindCast, findCast } from "#sql/types/cast.ts";
 import type { CastContext } from "#sql/types/cast.ts";
 import { typmodCoercion } from "#sql/types/typmod.ts";
 import type { ScalarFunction } from "#sql/types/function.ts";
-import { longInputMin, parseTextInSteps } from "#sql/types/long-input.ts";
+import type { Datum } from "#sql/types/datum.ts";
+import { longInputMin, mayBeLongInput, parseTextInSteps } from "#sql/types/long-input.ts";
+import { ifQuick } from "#sql/types/patience.ts";
 import { parseText } from "#sql/types/text-format.ts";
 import { formatType, getType, hasLabels, isArrayType, isCatalogName } from "#sql/types/type.ts";
 import { isComposite, typeReference } from "#sql/types/user-type.ts";
@@ -187,17 +189,29 @@ function readLiteral(
   try {
     // Only interval reads its modifier here (INTERVAL '1' HOUR); others are applied afterwards.
     const typmod = target.type.oid === oids.interval ? target.typmod : -1;
-    const { literals } = environment;
+    const { oid } = target.type;
     const datum =
-      value.length < longInputMin || position === undefined
-        ? parseText(target.type.oid, typmod, value, literals)
-        : environment.longWork.resultOf(`${position} as ${target.type.oid}`, () =>
-            parseTextInSteps(target.type.oid, value, literals),
-          );
+      position !== undefined && mayBeLongInput(oid, value.length)
+        ? readLongLiteral(environment, oid, value, position)
+        : parseText(oid, typmod, value, environment.literals);
     return { kind: "constant", value: datum, result, position };
   } catch (error) {
     throw error instanceof SqlError ? error.with({ position }) : error;
   }
+}
+
+function readLongLiteral(
+  { literals, longWork }: Environment,
+  oid: number,
+  text: string,
+  position: number,
+): Datum {
+  const isShort = text.length < longInputMin;
+  const datum = isShort ? ifQuick(() => parseText(oid, -1, text, literals)) : undefined;
+  if (datum !== undefined) return datum;
+  // The text of a view has positions of its own.
+  const name = `${position} as ${oid}: ${isShort ? text : text.length}`;
+  return longWork.resultOf(name, () => parseTextInSteps(oid, text, literals));
 }
 
 function applyModifier(

@@ -1,8 +1,7 @@
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { DomainDescriptor } from "#catalog/user-type.ts";
 import type { Node } from "#sql/parse/ast.ts";
-import { itemTypeOf } from "#sql/types/type.ts";
-import { isComposite } from "#sql/types/user-type.ts";
+import { hasFields } from "#sql/types/type.ts";
 import { clauses } from "./bind-context.ts";
 import { deparse, prettyStyle, storedStyle } from "./deparse.ts";
 import type { Environment } from "./environment.ts";
@@ -40,7 +39,7 @@ export function domainCheckText(condition: Expression): string {
 
 /** Whether the domain's values are rows, or arrays of rows, whose fields a check may read. */
 export function hasRows({ base }: Pick<DomainDescriptor, "base">): boolean {
-  return isComposite(itemTypeOf(base.oid) ?? base.oid);
+  return hasFields(base.oid);
 }
 
 /** The condition of a stored check. It is good for as long as the snapshot is, if the domain has rows, or else for ever. */

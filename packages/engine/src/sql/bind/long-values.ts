@@ -2,7 +2,7 @@ import { SqlError } from "#base/errors.ts";
 import type { Node } from "#sql/parse/ast.ts";
 import type { ListItem, LongList } from "#sql/parse/long-list.ts";
 import { oids } from "#sql/types/builtin-types.ts";
-import { callSizesOf, evaluateIfQuick, isShort, shareOf } from "#sql/types/call-size.ts";
+import { callSizesFor, evaluateIfQuick, shareOf } from "#sql/types/call-size.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import type { Environment } from "./environment.ts";
@@ -43,7 +43,7 @@ export function computedValue(expression: Expression, context: EvalContext): Dat
   }
   try {
     const { fn } = expression;
-    const sizes = values.every(isShort) ? undefined : callSizesOf(fn);
+    const sizes = callSizesFor(fn, values);
     return sizes === undefined
       ? fn.evaluate(values, context)
       : evaluateIfQuick(fn, values, shareOf(values, sizes), context);

@@ -57,7 +57,9 @@ export class LongWork {
         this.#results.set(name, { result: step.value });
         return step.value;
       }
-      if (step.value !== undefined) return endAttempt(this.#finish(name, steps, step.value));
+      // Without a limit of steps nobody takes the rest, so the work goes on without a thread.
+      if (step.value !== undefined && this.#stepsAtOnce !== Infinity)
+        return endAttempt(this.#finish(name, steps, step.value));
     }
     return endAttempt(this.#finish(name, steps));
   }

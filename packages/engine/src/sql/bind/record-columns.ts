@@ -1,6 +1,7 @@
 import { SqlError } from "#base/errors.ts";
 import type { Node } from "#sql/parse/ast.ts";
 import { SqlRecord } from "#sql/types/datum.ts";
+import { requireDomainOfPart } from "#sql/types/domain-parts.ts";
 import type { ResultColumn, SetReturningFunction } from "#sql/types/function.ts";
 import { formatType } from "#sql/types/type.ts";
 import { isComposite } from "#sql/types/user-type.ts";
@@ -131,9 +132,10 @@ function withRules(fn: SetReturningFunction, row: Expression | undefined): SetRe
   const names = fn.columns.map(({ name }) => name);
   return {
     ...fn,
+    checksDomains: true,
     *rows(args, context) {
       for (const fields of fn.rows(args, context)) {
-        context.requireDomain?.(domain, new SqlRecord(fields, typeOids, names, type?.oid));
+        requireDomainOfPart(domain, new SqlRecord(fields, typeOids, names, type?.oid), context);
         yield fields;
       }
     },

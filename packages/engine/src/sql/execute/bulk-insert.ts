@@ -14,6 +14,7 @@ import type { IngestJob } from "./ingest-jobs.ts";
 import type { StoredRow } from "./row-codec.ts";
 import type { StatementRun } from "./statement-run.ts";
 import type { StoredKeys, TableWriter } from "./table-writer.ts";
+import { TakenKey } from "./taken-key.ts";
 import { rowTicks } from "./ticks.ts";
 
 /** Chunks that wait for their ranges while the next one is made up. */
@@ -245,7 +246,10 @@ export class BulkInsert {
     const isReason = (error: unknown) =>
       !isSqlError(error) || error.condition !== "serialization_failure";
     if (!this.#failures.some(isReason)) await Promise.all(this.#underWay);
-    throw this.#failures.find(isReason) ?? this.#failures[0];
+    const reason = this.#failures.find(isReason) ?? this.#failures[0];
+    const stream = this.#stream;
+    if (!(reason instanceof TakenKey) || stream === undefined) throw reason;
+    throw await stream.writer.violationAt(reason, stream.run);
   }
 
   /** Waits until one more chunk may be under way, and begins to lay it. */

@@ -9,6 +9,7 @@ import type { HeldEntries } from "./held-entries.ts";
 import type { EntryWriters, IndexCodec, StoredRow } from "./row-codec.ts";
 import type { StatementRun } from "./statement-run.ts";
 import type { StoredKeys, TableWriter } from "./table-writer.ts";
+import { TakenKey } from "./taken-key.ts";
 
 /** So that a chunk like the one before needs no more memory on its way. */
 const spareBytes = 16 * 1024;
@@ -84,16 +85,16 @@ export class Chunk {
     this.rowCount++;
   }
 
-  /** Resolves to the number of keys when the ranges have them. Throws 23505 for one that exists. */
+  /** Resolves to the number of keys when the ranges have them. Throws TakenKey for one that exists. */
   async lay(): Promise<number> {
     const groups: EncodedWrites[] = [];
     for (const { writes } of this.#byIndex.values()) {
       const sorted = writes.sorted();
-      if ("duplicate" in sorted) throw this.#violation(sorted.duplicate);
+      if ("duplicate" in sorted) throw this.#taken(sorted.duplicate);
       groups.push(sorted);
     }
     const written = await this.#target.run.transaction.writeAhead(groups);
-    if (written.kind === "keyExists") throw this.#violation(written.key);
+    if (written.kind === "keyExists") throw this.#taken(written.key);
     return groups.reduce((sum, { length }) => sum + length, 0);
   }
 
@@ -118,15 +119,14 @@ export class Chunk {
   }
 
   /** For the last row that has the key. */
-  #violation(key: Uint8Array): unknown {
-    const { writer, run } = this.#target;
+  #taken(key: Uint8Array): TakenKey {
     for (const [codec, { writes, rowNumbers, owners }] of this.#byIndex) {
       const list = writes.list();
       const at = list.findLastIndex((write) => equalBytes(write.key, key));
       const [write, number] = [list[at], rowNumbers[at]];
       if (write === undefined || number === undefined) continue;
       assert(write.mustBeAbsent, "an entry that need not be unique is said to exist");
-      return writer.violationAt(codec, { row: owners.get(at) ?? write, number }, run);
+      return new TakenKey(codec, { row: owners.get(at) ?? write, number });
     }
     assert(false, "a key is said to exist that no row has");
   }

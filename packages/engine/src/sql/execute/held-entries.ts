@@ -12,7 +12,8 @@ import type { IndexCodec, StoredEntry, StoredRow } from "./row-codec.ts";
 import { isWantOfRoom, type SpillFile } from "#runtime/spill-space.ts";
 import { blocksOf, mergeEntries, spillEntries, type EntryBlocks } from "./spill/spilled-entries.ts";
 import type { StatementRun } from "./statement-run.ts";
-import type { NumberedRow, TableWriter } from "./table-writer.ts";
+import type { TableWriter } from "./table-writer.ts";
+import { TakenKey, type NumberedRow } from "./taken-key.ts";
 
 /** Of the statement's memory. */
 const shareMax = 0.25;
@@ -53,7 +54,7 @@ class HeldIndex {
 /** Writes in key order, and the error for one whose key is taken. */
 export interface HeldPart {
   readonly writes: EncodedWrites;
-  readonly violation: (key: Uint8Array) => unknown;
+  readonly violation: (key: Uint8Array) => TakenKey;
 }
 
 /**
@@ -150,7 +151,8 @@ export class HeldEntries {
     for await (const block of mergeEntries(runs)) {
       for (const entry of block) {
         if (last !== undefined && equalBytes(last.key, entry.key)) {
-          throw this.#violation(codec, unpack(last).number > unpack(entry).number ? last : entry);
+          const later = unpack(last).number > unpack(entry).number ? last : entry;
+          throw await this.#writer.violationAt(new TakenKey(codec, unpack(later)), this.#run);
         }
         last = entry;
         part.push(entry);
@@ -176,13 +178,9 @@ export class HeldEntries {
       violation: (taken) => {
         const entry = entries.find(({ key }) => equalBytes(key, taken));
         assert(entry !== undefined, "a key is said to exist that was not sent");
-        return this.#violation(codec, entry);
+        return new TakenKey(codec, unpack(entry));
       },
     };
-  }
-
-  #violation(codec: IndexCodec, entry: StoredEntry): unknown {
-    return this.#writer.violationAt(codec, unpack(entry), this.#run);
   }
 
   /** value ‖ the row's number ‖ the row's key and value, unless the entry is the row */

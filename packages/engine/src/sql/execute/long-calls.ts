@@ -9,6 +9,7 @@ import {
   type CallSizes,
 } from "#sql/types/call-size.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
+import { withDomainsInSteps } from "#sql/types/domain-parts.ts";
 import type { ScalarFunction, SetReturningFunction } from "#sql/types/function.ts";
 import { ifQuick } from "#sql/types/patience.ts";
 import type { Steps } from "#sql/types/steps.ts";
@@ -16,7 +17,7 @@ import { evaluateAll } from "./compile-call.ts";
 import { endAttempt, SuspendedSubquery } from "./frame.ts";
 import type { Evaluation, Evaluator, Frame } from "./frame.ts";
 import { KeptCalls } from "./kept-calls.ts";
-import { inSteps } from "./pacer.ts";
+import { inSteps, inStepsIfLong } from "./pacer.ts";
 import { ticksOf, ticksOfSize } from "./ticks.ts";
 
 /*
@@ -174,9 +175,25 @@ export function rowsOfCall(
   { context, pacer }: Evaluation,
 ): Eventual<Iterable<Row>> {
   const sizes = argTicks < ticksOfSize(quickSizeMin) ? undefined : callSizesOf(fn);
-  if (sizes === undefined) return fn.rows(values, context);
+  if (sizes === undefined && fn.checksDomains !== true) return fn.rows(values, context);
+  if (sizes === undefined)
+    return inStepsIfLong(
+      withDomainsInSteps(() => fn.rows(values, context), context),
+      pacer,
+    );
   const rows = shareOf(values, sizes) < 1 ? ifQuick(() => fn.rows(values, context)) : undefined;
   return rows ?? inSteps(rowsOnThread(fn, values, context), pacer);
+}
+
+/** The next row of a function that `checksDomains`. It makes each when it is asked for. */
+export function nextCheckedRow(
+  rows: Iterator<Row>,
+  { context, pacer }: Evaluation,
+): Eventual<IteratorResult<Row>> {
+  return inStepsIfLong(
+    withDomainsInSteps(() => rows.next(), context),
+    pacer,
+  );
 }
 
 /** To begin keeping results would add a tenth to a call with less. */

@@ -180,7 +180,8 @@ export function inStepsIfLong<Result>(
   return step.done === true ? step.value : inSteps(continued(step.value, steps), pacer);
 }
 
-function* continued<Result>(first: Errand | undefined, rest: Steps<Result>): Steps<Result> {
+/** Steps of which the first has been taken, with the errand that it has asked for. */
+export function* continued<Result>(first: Errand | undefined, rest: Steps<Result>): Steps<Result> {
   yield first;
   return yield* rest;
 }

@@ -7,7 +7,7 @@ import type { Datum, Row } from "#sql/types/datum.ts";
 import { SqlRecord } from "#sql/types/datum.ts";
 import type { SetReturningFunction } from "#sql/types/function.ts";
 import type { Frame } from "./frame.ts";
-import { rowsOfCall } from "./long-calls.ts";
+import { nextCheckedRow, rowsOfCall } from "./long-calls.ts";
 import { noteRowsRemoved } from "./measure.ts";
 import { rowBytes } from "./memory-account.ts";
 import { batchesOf, batchRowsMax, evaluateOne, filterBatch } from "./operator.ts";
@@ -111,12 +111,20 @@ export type SetItem =
   | { readonly kind: "scalar"; readonly expression: Compiled }
   | { readonly kind: "set"; readonly fn: SetReturningFunction; readonly args: RowMaker };
 
+/** An iterator that may have to wait for a row. */
+interface SetRows {
+  next(): Eventual<IteratorResult<Row>>;
+}
+
 /** The rows of a set function for one input row; none on a null argument of a strict one. */
-function setRows(fn: SetReturningFunction, args: Row, frame: Frame): Eventual<Iterator<Row>> {
+function setRows(fn: SetReturningFunction, args: Row, frame: Frame): Eventual<SetRows> {
   if (fn.strict && args.includes(null)) return [][Symbol.iterator]();
   const ticks = args.reduce<number>((sum, value) => sum + ticksOf(value), 0);
   frame.pacer.count(callTicks + ticks);
-  return andThen(rowsOfCall(fn, args, ticks, frame.run), (rows) => rows[Symbol.iterator]());
+  return andThen(rowsOfCall(fn, args, ticks, frame.run), (rows): SetRows => {
+    const each = rows[Symbol.iterator]();
+    return fn.checksDomains === true ? { next: () => nextCheckedRow(each, frame.run) } : each;
+  });
 }
 
 /** Set-returning functions in the select list: they run in step, shorter ones end in nulls. */
@@ -133,23 +141,24 @@ export class ProjectSetOperator implements Operator {
     const output = new BatchBuilder();
     for await (const batch of this.#input.run(frame)) {
       for (const row of batch) {
-        const scalars: (Datum | undefined)[] = [];
-        const sets: (Iterator<Row> | undefined)[] = [];
+        const scalars: Datum[] = [];
+        const sets: (SetRows | undefined)[] = [];
         for (const item of this.#items) {
           const isSet = item.kind === "set";
-          scalars.push(isSet ? undefined : await evaluateOne(item.expression, row, frame));
+          scalars.push(isSet ? null : await evaluateOne(item.expression, row, frame));
           const set = isSet ? setRows(item.fn, await item.args.make(row, frame), frame) : undefined;
           sets.push(set instanceof Promise ? await set : set);
         }
         for (;;) {
           let hasRow = false;
-          const made = sets.map((set, at): Datum => {
-            if (set === undefined) return scalars[at] ?? null;
-            const step = set.next();
-            if (step.done === true) return null;
+          const made = scalars.slice();
+          for (let at = 0; at < sets.length; at++) {
+            const next = sets[at]?.next();
+            const step = next instanceof Promise ? await next : next;
+            if (step === undefined || step.done === true) continue;
             hasRow = true;
-            return setValue(step.value, this.#items[at]);
-          });
+            made[at] = setValue(step.value, this.#items[at]);
+          }
           if (!hasRow) break;
           output.add(made);
           if (!output.isFull) continue;
@@ -192,7 +201,7 @@ export class FunctionScanOperator implements Operator {
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
-    const sets: Iterator<Row>[] = [];
+    const sets: SetRows[] = [];
     for (const { item, width } of this.#sources) sets.push(await this.#open(item, width, frame));
     const output = new BatchBuilder();
     const widths = this.#sources.map(({ width }) => width);
@@ -202,7 +211,8 @@ export class FunctionScanOperator implements Operator {
       let filled = 0;
       let hasRow = false;
       for (let at = 0; at < sets.length; at++) {
-        const step = sets[at]?.next();
+        const next = sets[at]?.next();
+        const step = next instanceof Promise ? await next : next;
         const row = step?.done === true ? undefined : step?.value;
         hasRow ||= row !== undefined;
         for (let slot = 0; slot < (widths[at] ?? 0); slot++) made[filled++] = row?.[slot] ?? null;
@@ -218,7 +228,7 @@ export class FunctionScanOperator implements Operator {
     if (!output.isEmpty) yield output.take();
   }
 
-  async #open(item: SetItem, width: number, frame: Frame): Promise<Iterator<Row>> {
+  async #open(item: SetItem, width: number, frame: Frame): Promise<SetRows> {
     if (item.kind === "set") return setRows(item.fn, await item.args.make(frame.row, frame), frame);
     const value = await evaluateOne(item.expression, frame.row, frame);
     const row = width > 1 && value instanceof SqlRecord ? value.fields : [value];

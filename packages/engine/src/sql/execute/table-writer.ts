@@ -22,6 +22,7 @@ import { inSteps } from "./pacer.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { IndexCodec, StoredRow, TableCodec } from "./row-codec.ts";
 import type { StatementRun } from "./statement-run.ts";
+import type { TakenKey } from "./taken-key.ts";
 import { requireDomain } from "./user-types/domain-rules.ts";
 import { writeOverheadBytes, type NamedKey } from "./statement-writes.ts";
 import { changedCopies, changedKeys, TableCopies } from "./rewrite/table-copies.ts";
@@ -42,12 +43,6 @@ export interface EncodedRow {
 
 /** What of a row is stored. */
 export type StoredKeys = Pick<EncodedRow, "primary" | "entries" | "terms">;
-
-export interface NumberedRow {
-  readonly row: StoredRow;
-  /** How many rows of its statement came before it. */
-  readonly number: number;
-}
 
 /** Bytes of its keys and values. */
 export function storedBytes({ primary, entries, terms }: StoredKeys): number {
@@ -467,9 +462,12 @@ export class TableWriter {
   }
 
   /** 23505 for a row of a bulk insert whose key in this index was there before it. */
-  violationAt(codec: IndexCodec, { row, number }: NumberedRow, run: StatementRun): unknown {
-    const error = this.#violation({ row: this.decode(row) }, { codec }, run);
-    return run.rowSource?.explain(error, number, true) ?? error;
+  async violationAt({ codec, owner }: TakenKey, run: StatementRun): Promise<unknown> {
+    const row = this.decode(owner.row);
+    const values = this.#copies?.has(codec) === true ? await this.#copies.keepCopy(row, run) : row;
+    await codec.computed?.prepare(values, run);
+    const error = this.#violation({ row }, { codec }, run);
+    return run.rowSource?.explain(error, owner.number, true) ?? error;
   }
 
   #violation(

@@ -1,12 +1,6 @@
 import { SqlError } from "#base/errors.ts";
 import type { Expression } from "#sql/bind/expression.ts";
-import {
-  callSizesOf,
-  evaluateIfQuick,
-  evaluateLong,
-  isShort,
-  shareOf,
-} from "#sql/types/call-size.ts";
+import { callSizesFor, evaluateIfQuick, evaluateLong, shareOf } from "#sql/types/call-size.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { EvalContext, ScalarFunction } from "#sql/types/function.ts";
 import type { Steps } from "#sql/types/steps.ts";
@@ -94,7 +88,7 @@ export class ConstantCalls {
     if (outcome instanceof SqlError) throw outcome;
     if (outcome !== undefined) return outcome;
     const context = this.#context;
-    const sizes = args.every(isShort) ? undefined : callSizesOf(fn);
+    const sizes = callSizesFor(fn, args);
     if (sizes === undefined) return fn.evaluate(args, context);
     const share = shareOf(args, sizes);
     this.#share += share;

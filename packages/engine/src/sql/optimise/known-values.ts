@@ -1,6 +1,6 @@
 import { isSqlError } from "#base/errors.ts";
 import type { Call, Expression } from "#sql/bind/expression.ts";
-import { callSizesOf, evaluateIfQuick, isShort, shareOf } from "#sql/types/call-size.ts";
+import { callSizesFor, evaluateIfQuick, shareOf } from "#sql/types/call-size.ts";
 import { SqlArray, type Datum, type Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 
@@ -34,7 +34,7 @@ export function knownValue(
   if (expression.fn.strict && args.includes(null)) return null;
   try {
     const { fn } = expression;
-    const sizes = args.every(isShort) ? undefined : callSizesOf(fn);
+    const sizes = callSizesFor(fn, args);
     // No estimate is worth a long call.
     return sizes === undefined
       ? fn.evaluate(args, run.evalContext)

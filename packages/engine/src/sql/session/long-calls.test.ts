@@ -36,6 +36,9 @@ async function open(runtime: Runtime): Promise<Session> {
     CREATE TYPE mood AS ENUM ('sad', 'glad');
     CREATE DOMAIN quoted AS text CHECK (length(quote_literal(VALUE)) = 270002);
     CREATE TYPE pair AS (v quoted, n int);
+    CREATE DOMAIN growing AS text CHECK (length(quote_literal(repeat(VALUE, 90000))) = 270002);
+    CREATE TYPE seed AS (v growing, n int);
+    CREATE DOMAIN sown AS pair CHECK (length(quote_literal(repeat((VALUE).n::text, 270000))) = 270002);
     CREATE EXTENSION citext; CREATE EXTENSION pg_trgm`,
   );
   expect(error).toBeUndefined();
@@ -257,25 +260,76 @@ test.each([
   expect(await outcomeOf(text(2))).toMatch(/^23514/);
 });
 
-test.each([0, 1] as const)(
-  "the domains in a parameter's row get a thread: format %i",
-  async (format) => {
-    const { results } = await runText(session, "SELECT 'quoted'::regtype::oid");
+const member = (field: string): string => `json_build_object('v', ${field}, 'n', 1)`;
+
+test.each([
+  ["a literal", (field: string) => `SELECT '("${field}",1)'::seed`],
+  ["the literal of an array", (field: string) => `SELECT '{"(${field},1)"}'::seed[]`],
+  ["a cast of a constant", (field: string) => `SELECT '("${field}",1)'::text::seed`],
+  [
+    "a cast of a column",
+    (field: string) => `SELECT ('("${field}",' || id || ')')::seed FROM t WHERE id < 2`,
+  ],
+  [
+    "a view",
+    (field: string) => `CREATE VIEW w AS SELECT '("${field}",1)'::text::seed AS s; TABLE w`,
+  ],
+  [
+    "a default",
+    (field: string) =>
+      `CREATE TABLE u (s seed DEFAULT '("${field}",1)'); INSERT INTO u DEFAULT VALUES RETURNING s`,
+  ],
+  [
+    "a record",
+    (field: string) => `SELECT json_populate_record(NULL::seed, ${member(`'${field}'`)})`,
+  ],
+  [
+    "defined columns",
+    (field: string) => `SELECT * FROM json_to_record(${member(`'${field}'`)}) AS r (v growing)`,
+  ],
+  [
+    "a set of records",
+    (field: string) =>
+      `SELECT * FROM json_populate_recordset(NULL::seed, json_build_array(${member("'ab '")}, ${member(`'${field}'`)}))`,
+  ],
+  [
+    "a domain over whole rows",
+    (field: string) =>
+      `SELECT jsonb_populate_record(NULL::sown, '{"n": ${field === "ab " ? 1 : 10}}')`,
+  ],
+])("a domain that makes a long value of a short field gets a thread: %s", async (_, text) => {
+  whileBusy = () => session.cancel(new SqlError("query_canceled", "canceled"));
+  expect(await outcomeOf(text("ab "))).toBe("57014 canceled");
+  whileBusy = undefined;
+  expect(await outcomeOf(text("ab "))).toBeInstanceOf(Array);
+  expect(await outcomeOf(text("ab "))).toEqual(await outcomeOf(text("ab "), threadless));
+  expect(await outcomeOf(text("abcd"))).toMatch(/^23514/);
+});
+
+test.each([
+  [0, "pair", "quoted", kept, refused],
+  [1, "pair", "quoted", kept, refused],
+  [0, "seed", "growing", "ab ", "abcd"],
+  [1, "seed", "growing", "ab ", "abcd"],
+] as const)(
+  "the domains in a parameter's row get a thread: format %i, %s",
+  async (...[format, type, domain, good, bad]) => {
+    const { results } = await runText(session, `SELECT '${domain}'::regtype::oid`);
     const int = (value: number) => Buffer.from(Int32Array.of(value).buffer).swap32();
     const oid = Number(results[0]?.rows[0]?.[0]);
     const bind = async (field: string): Promise<void> => {
       const binary = [int(2), int(oid), int(field.length), Buffer.from(field), int(23), int(-1)];
       const parameters = [format === 0 ? Buffer.from(`("${field}",)`) : Buffer.concat(binary)];
-      await session.parse("", "SELECT $1::pair", []);
+      await session.parse("", `SELECT $1::${type}`, []);
       try {
         await session.bind({ portal: "", statement: "", parameterFormats: [format], parameters });
       } finally {
         await session.sync();
       }
     };
-    await bind(kept);
+    await bind(good);
     expect(jobCount).toBe(1);
-    await expect(bind(refused)).rejects.toThrow("quoted_check");
+    await expect(bind(bad)).rejects.toThrow(`${domain}_check`);
   },
 );
 
@@ -367,6 +421,21 @@ test("the entries of a row with a long text come and go with it", async () => {
   expect(jobCount).toBeGreaterThanOrEqual(15);
 });
 
+test("the message for a duplicate key of a bulk insert makes its long calls on a thread", async () => {
+  await runText(
+    session,
+    `CREATE TABLE loaded (id int PRIMARY KEY, n int);
+    CREATE UNIQUE INDEX ON loaded ((id - length(quote_literal(repeat('a', n))))) WHERE n > 0`,
+  );
+  onTestFinished(async () => void (await runText(session, "DROP TABLE loaded")));
+  const { error } = await runText(
+    session,
+    `INSERT INTO loaded SELECT g, CASE WHEN g > 69998 THEN 200000 + g END FROM generate_series(1, 70000) g`,
+  );
+  expect(error?.fields.detail).toMatch(/=\(-200002\) already exists/);
+  expect(jobCount).toBe(3);
+});
+
 test("a long text that a column's domain does not have is refused", async () => {
   const table = `CREATE DOMAIN d AS text CHECK (length(quote_literal(VALUE)) = 270002); CREATE TABLE u (v d)`;
   const insert = (id: number) =>
@@ -418,6 +487,14 @@ test("texts of one shape get no shared plan that would make their long calls in 
     jobCount = 0;
     await runText(session, `SELECT ${holds("'ab '")} FROM t WHERE id = ${id}`);
     expect(jobCount).toBeGreaterThan(0);
+  }
+});
+
+test("texts of one shape each have a thread for the domain of a literal's field", async () => {
+  for (let id = 1; id <= 4; id++) {
+    jobCount = 0;
+    await runText(session, `SELECT num_nulls('("ab ",1)'::seed) FROM t WHERE id = ${id}`);
+    expect(jobCount).toBe(1);
   }
 });
 

@@ -1,6 +1,6 @@
 import { isSqlError, SqlError } from "#base/errors.ts";
 import { indexesOf, type TableDescriptor } from "#catalog/descriptor.ts";
-import { bindStatement } from "#sql/bind/bind-statement.ts";
+import { bindInSteps } from "#sql/bind/bind-statement.ts";
 import { inputsOf } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import { foldConstants } from "#sql/optimise/fold-constants.ts";
@@ -9,7 +9,7 @@ import { freeLiterals } from "#sql/parse/free-literals.ts";
 import type { ParsedStatement } from "#sql/parse/parser.ts";
 import type { TextLiterals } from "#sql/parse/text-literals.ts";
 import { oids } from "#sql/types/builtin-types.ts";
-import { allSteps } from "#sql/types/steps.ts";
+import { allSteps, type Steps } from "#sql/types/steps.ts";
 import { PlannedQuery } from "./planned-query.ts";
 import { isSamePlan, withValues } from "./same-plan.ts";
 import type { SessionState } from "./session-state.ts";
@@ -31,15 +31,14 @@ export function makeSharedPlan(
   const planning = {
     statistics: new PlanStatistics(state.engine.statistics, undefined),
     evalContext,
-    // This is done in one go. Such a statement gains nothing by a plan that it need not parse for.
-    onLongCall(): never {
-      throw new SqlError("program_limit_exceeded", "the constants take too long for a shared plan");
-    },
+    onLongCall,
   };
   const { version } = catalog.snapshot;
   try {
-    const own = bindStatement(parsed, catalog, []);
-    const freed = bindStatement({ ...parsed, node }, catalog, declaredTypes(literals, free));
+    const own = withoutThread(bindInSteps(parsed, catalog, []));
+    const freed = withoutThread(
+      bindInSteps({ ...parsed, node }, catalog, declaredTypes(literals, free)),
+    );
     if (own.statement.kind !== "query" || freed.statement.kind !== "query") return undefined;
     if (!own.isReusable || !freed.isReusable) return undefined;
     const query = allSteps(PlannedQuery.inSteps(freed, freed.statement, version, planning));
@@ -60,6 +59,19 @@ export function makeSharedPlan(
     // What parameters cannot express is planned by itself.
     if (isSqlError(error)) return undefined;
     throw error;
+  }
+}
+
+/** A shared plan is made in one go. A statement with a long call gains nothing by a plan that it need not parse for. */
+function onLongCall(): never {
+  throw new SqlError("program_limit_exceeded", "the constants take too long for a shared plan");
+}
+
+function withoutThread<Result>(steps: Steps<Result>): Result {
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+    if (step.value !== undefined) onLongCall();
   }
 }
 

@@ -5,7 +5,7 @@ import type { ClientEncoding } from "#sql/types/client-encoding.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
 import { withDomainsInSteps } from "#sql/types/domain-parts.ts";
-import { longInputMin, parseTextInSteps } from "#sql/types/long-input.ts";
+import { mayBeLongInput, parseTextInSteps } from "#sql/types/long-input.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { parseText } from "#sql/types/text-format.ts";
 import { getType, hasLabels, isCatalogName } from "#sql/types/type.ts";
@@ -24,10 +24,13 @@ export interface ParameterContext {
 }
 
 /** Whether reading the values takes long enough that others should have their turn meanwhile. */
-export function hasLongParameters({ parameters }: BindRequest): boolean {
+export function hasLongParameters(
+  { parameterTypeOids }: PreparedStatement,
+  { parameters }: BindRequest,
+): boolean {
   return (
     parameters.length > stepValues ||
-    parameters.some((bytes) => (bytes?.length ?? 0) >= longInputMin)
+    parameters.some((bytes, at) => mayBeLongInput(parameterTypeOids[at] ?? 0, bytes?.length ?? 0))
   );
 }
 
@@ -87,16 +90,16 @@ function* readParametersInSteps(
     if (bytes === null) values.push(null);
     else if (request.parameterFormats[at] === 1) {
       values.push(
-        bytes.length < longInputMin
-          ? readBinary(typeOid, bytes, context)
-          : yield* readLongBinary(typeOid, bytes, context),
+        mayBeLongInput(typeOid, bytes.length)
+          ? yield* readLongBinary(typeOid, bytes, context)
+          : readBinary(typeOid, bytes, context),
       );
     } else {
       const text = textOf(bytes, context);
       values.push(
-        text.length < longInputMin
-          ? parseText(typeOid, -1, text, inputContext)
-          : yield* parseTextInSteps(typeOid, text, inputContext),
+        mayBeLongInput(typeOid, text.length)
+          ? yield* parseTextInSteps(typeOid, text, inputContext)
+          : parseText(typeOid, -1, text, inputContext),
       );
     }
   }

@@ -2,7 +2,7 @@ import { isSqlError } from "#base/errors.ts";
 import { firstDatabase } from "#catalog/database.ts";
 import { bindInSteps, bindStatement } from "#sql/bind/bind-statement.ts";
 import type { BoundStatement } from "#sql/bind/statement.ts";
-import { inSteps } from "#sql/execute/pacer.ts";
+import { continued, inSteps } from "#sql/execute/pacer.ts";
 import { isLongText } from "#sql/parse/parser.ts";
 import type { ParsedStatement } from "#sql/parse/parser.ts";
 import { requireClusterVersion } from "./cluster-version-need.ts";
@@ -127,10 +127,12 @@ async function bindAndPlan(
   const bindMs = clock.monotonicMs();
   let pacer = isLongText(parsed.text) ? state.newPacer() : undefined;
   const steps = bindInSteps(parsed, bindCatalog, parameterTypeOids);
-  // A short text that takes more than one step has views with much behind them.
+  // A short text that takes more than one step has views with much behind them, or a literal whose domain takes long.
   const first = pacer === undefined ? steps.next() : undefined;
   const bound =
-    first?.done === true ? first.value : await inSteps(steps, (pacer ??= state.newPacer()));
+    first?.done === true
+      ? first.value
+      : await inSteps(continued(first?.value, steps), (pacer ??= state.newPacer()));
   state.trace.add("bind", bindMs);
   const need = bound.versionNeed;
   if (need !== undefined) requireClusterVersion(state.engine.knobs, need.version, need.what);

@@ -14,8 +14,7 @@ import { clientEncoding } from "#sql/types/client-encoding.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { withDomainsInSteps } from "#sql/types/domain-parts.ts";
 import { textFormatter } from "#sql/types/text-format.ts";
-import { itemTypeOf } from "#sql/types/type.ts";
-import { isComposite } from "#sql/types/user-type.ts";
+import { hasFields } from "#sql/types/type.ts";
 import { BinaryCopyInput, binaryCopyEnd, binaryCopyHeader, binaryCopyRow } from "./copy-binary.ts";
 import { placeCopyError } from "./copy-error.ts";
 import { TextCopyInput, type CopyInput } from "./copy-input.ts";
@@ -86,7 +85,7 @@ class ClientRows implements Operator, RowSource {
     const { run } = frame;
     const { columns, format, condition } = this.#statement;
     const filter = condition && compileScalar(condition);
-    const hasFields = columns.some(({ type }) => isComposite(itemTypeOf(type.oid) ?? type.oid));
+    const hasRows = columns.some(({ type }) => hasFields(type.oid));
     const { inputContext, settings, signal } = this.#state;
     const isBinary = format.kind === "binary";
     const encoding = format.encoding ?? settings.value("client_encoding");
@@ -108,7 +107,7 @@ class ClientRows implements Operator, RowSource {
         const turn = run.pacer.paceAfter(rowTicks);
         if (turn !== undefined) await turn;
         try {
-          const reading = hasFields ? this.#nextWithFields(rows, input, frame) : rows.next();
+          const reading = hasRows ? this.#nextWithFields(rows, input, frame) : rows.next();
           const step = reading instanceof Promise ? await reading : reading;
           if (step.done === true) break;
           if (filter !== undefined) {

@@ -266,7 +266,7 @@ export class SqlSession implements Session {
     if (request.portal !== "" && state.portals.has(request.portal)) {
       throw new SqlError("duplicate_cursor", `cursor "${request.portal}" already exists`);
     }
-    if (hasLongParameters(request)) return this.#bindSlowly(statement, request);
+    if (hasLongParameters(statement, request)) return this.#bindSlowly(statement, request);
     let parameters: Row;
     try {
       parameters = readParameters(statement, request, state);

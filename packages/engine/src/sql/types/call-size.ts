@@ -6,7 +6,7 @@ import { isLarge } from "./large-text.ts";
 import { ifQuick } from "./patience.ts";
 import type { Steps } from "./steps.ts";
 import { longValueMin } from "./text-steps.ts";
-import { findType } from "./type.ts";
+import { findType, hasFields } from "./type.ts";
 
 /* Which calls take too long for the event loop, and how they are made instead. */
 
@@ -40,7 +40,7 @@ const writingParts =
   names(`array_to_string array_to_json to_json to_jsonb jsonb_pretty jsonb_strip_nulls hstore_to_json
   hstore_to_json_loose hstore_to_jsonb_loose`);
 
-/** No function has a lower `quickMax`. */
+/** No function has a lower `quickMax`, unless it gives rows. */
 export const quickSizeMin = 1_024;
 
 const ordinary: CallSizes = { quickMax: 16_384, longMin: longValueMin, countsParts: false };
@@ -48,12 +48,15 @@ const ofSearch: CallSizes = { ...ordinary, longMin: 8 * longValueMin };
 const ofMatch: CallSizes = { ...ofSearch, quickMax: quickSizeMin };
 /** Only a walk through a document tells its size, so none passes for quick. */
 const ofParts: CallSizes = { ...ordinary, quickMax: quickSizeMin, countsParts: true };
+/** The domain of a field can make a long value of a short one. */
+const ofRows: CallSizes = { ...ordinary, quickMax: 0 };
 
 /** Undefined: its calls are always made in one go. */
 export function callSizesOf(fn: ScalarFunction | SetReturningFunction): CallSizes | undefined {
   const { name, argTypes } = fn;
   if (copying.has(name) || fn.volatility === "volatile" || fn.readsCatalog === true)
     return undefined;
+  if (readsRows(fn)) return ofRows;
   if (hasParts(argTypes[0] ?? 0)) {
     if (fn.kind === "scalar" && fn.fitsItems !== undefined) return ofParts;
     const isCast = fn.kind === "scalar" && fn.isPlainCast === true && mayBeLong(fn.returnType);
@@ -64,6 +67,15 @@ export function callSizesOf(fn: ScalarFunction | SetReturningFunction): CallSize
   if (!matching.test(name)) return ordinary;
   // The others of these names take a part by its place, or turn bits over.
   return argTypes.length > 1 && argTypes[1] !== oids.int4 ? ofMatch : undefined;
+}
+
+/** A cast from a text to a composite type. */
+function readsRows(fn: ScalarFunction | SetReturningFunction): boolean {
+  return (
+    fn.kind === "scalar" &&
+    hasFields(fn.returnType) &&
+    findType(fn.argTypes[0] ?? 0)?.category === "S"
+  );
 }
 
 function mayBeLong(typeOid: number): boolean {
@@ -77,7 +89,12 @@ function hasParts(typeOid: number): boolean {
   return type !== undefined && (type.category === "A" || typesWithParts.has(type.name));
 }
 
-/** No call on such values alone is long, which spares asking for its sizes. */
+/** Undefined: this call is made in one go. */
+export function callSizesFor(fn: ScalarFunction, args: Row): CallSizes | undefined {
+  return args.every(isShort) && !readsRows(fn) ? undefined : callSizesOf(fn);
+}
+
+/** No call on such values alone is long, unless it reads rows. */
 export function isShort(value: Datum): boolean {
   if (typeof value === "string") return value.length < quickSizeMin;
   return typeof value !== "object" || value === null;

@@ -1,10 +1,11 @@
 import type { Datum } from "./datum.ts";
 import type { InputContext } from "./format-settings.ts";
+import { losePatience } from "./patience.ts";
 import type { Steps } from "./steps.ts";
 
 /*
  * A row is read in one recursion, which cannot wait for the long calls in the rules of its fields' domains. So whoever can wait
- * has these rules put off, and looks at them before anybody gets the row.
+ * has these rules put off, and looks at them before anybody gets the row. Under `ifQuick`, such a rule ends the try.
  */
 
 interface Reading {
@@ -23,6 +24,10 @@ const valueSize = 64;
 /** As `context.requireDomain`, for a part of the value that is being read. */
 export function requireDomainOfPart(domain: number, value: Datum, context: InputContext): void {
   if (reading === undefined || context.domainSteps === undefined) {
+    if (context.domainSteps !== undefined) {
+      if (context.domainSteps(domain, value) === undefined) return;
+      losePatience();
+    }
     context.requireDomain?.(domain, value);
     return;
   }
@@ -48,6 +53,18 @@ export function* withDomainsInSteps<Result>(
   }
   yield* requirePutOff(own, context);
   return result;
+}
+
+/** The same for a value that is read in steps. */
+export function* withDomainsInEach<Result>(
+  steps: Steps<Result>,
+  context: InputContext,
+): Steps<Result> {
+  for (;;) {
+    const step = yield* withDomainsInSteps(() => steps.next(), context);
+    if (step.done === true) return step.value;
+    yield step.value;
+  }
 }
 
 function readUnder<Result>(own: Reading, read: () => Result): Result {

@@ -170,6 +170,8 @@ export interface SetReturningFunction extends FunctionSignature {
    * It is absent when the columns are always the same.
    */
   readonly forColumns?: (columns: readonly ResultColumn[]) => SetReturningFunction;
+  /** Its rows have to keep the rules of domains, which may make long calls. */
+  readonly checksDomains?: boolean;
 }
 
 /** The rows of a partition before the first one that a window function sees. */

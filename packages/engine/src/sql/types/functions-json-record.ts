@@ -5,6 +5,7 @@ import type { EvalContext, ResultColumn, SetReturningFunction } from "./function
 import { binaryForm, textualForm, type JsonForm } from "./json-form.ts";
 import { populateRow } from "./json-population.ts";
 import { isJsonArray, isJsonObject } from "./json-text.ts";
+import { hasFields } from "./type.ts";
 
 type Rows<T extends Datum> = (
   document: T | null,
@@ -23,6 +24,9 @@ function recordFunction<T extends Datum>(
   const hasBase = argTypes[0] === record;
   const forColumns = (columns: readonly ResultColumn[]): SetReturningFunction => ({
     ...setReturning(name, argTypes, record, () => [], { ...options, columns }),
+    checksDomains: columns.some(
+      ({ typeOid, domain }) => domain !== undefined || hasFields(typeOid),
+    ),
     rows: (args, context) => {
       const [base, document = null] = hasBase ? args : [null, ...args];
       return rows(

@@ -31,6 +31,11 @@ export function spendPatience(steps: number): void {
   if (stepsLeft !== Infinity && (stepsLeft -= steps) < 0) throw new OutOfPatience();
 }
 
+/** Leaves `ifQuick`. Anywhere else it does nothing. */
+export function losePatience(): void {
+  spendPatience(allowedSteps + 1);
+}
+
 /** For a loop that counts its steps itself, and spends them when it has taken more than these. */
 export function patienceLeft(): number {
   return Math.floor(stepsLeft);

@@ -9,7 +9,7 @@ import { splitQualifiedName } from "./object-names.ts";
 import type { SqlType, TypeDirectory } from "./sql-type.ts";
 import { typeList } from "./type-list.ts";
 import { intervalFullRange } from "./typmod-packing.ts";
-import { typeReference, userArrayOid, userTypeOf, userTypeOid } from "./user-type.ts";
+import { isComposite, typeReference, userArrayOid, userTypeOf, userTypeOid } from "./user-type.ts";
 
 export type { RecordField, SqlType } from "./sql-type.ts";
 
@@ -223,6 +223,11 @@ export function arrayTypeOf(elementOid: number): number {
 /** Types whose values are oids and whose text is the name of a table, a type or a schema; arrays of them too. */
 export function isCatalogName(oid: number): boolean {
   return findType(oid)?.text.dependsOn === "schema";
+}
+
+/** Composite types, and arrays of them. To read such a value is to look at the domains of its fields. */
+export function hasFields(oid: number): boolean {
+  return isComposite(itemTypeOf(oid) ?? oid);
 }
 
 /** Enums, composite types, and arrays of them. */

@@ -336,6 +336,13 @@ export class TableCopies {
     }
   }
 
+  /** Makes the copy in steps, and keeps it for `keyViolation`. */
+  async keepCopy(row: Row, run: StatementRun): Promise<Row> {
+    const copy = await inStepsIfLong(this.#copySteps(row, run), run.pacer);
+    this.#longCopies.set(row, copy);
+    return copy;
+  }
+
   /** 23505 for a new key that another row has. */
   keyViolation({ codec }: Pick<IndexEntry, "codec">, row: Row, run: StatementRun): SqlError {
     const copy = this.#longCopies.get(row) ?? allSteps(this.#copySteps(row, run));

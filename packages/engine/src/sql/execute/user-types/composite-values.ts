@@ -7,7 +7,7 @@ import type { SchemaChangeOptions } from "#sql/execute/schema-change.ts";
 import { withNewIndexIds } from "#sql/execute/table-descriptors.ts";
 import { rewriteTable } from "#sql/execute/table-rewrite.ts";
 import { SqlArray, SqlRecord, type Datum } from "#sql/types/datum.ts";
-import { itemTypeOf } from "#sql/types/type.ts";
+import { hasFields, itemTypeOf } from "#sql/types/type.ts";
 import { isComposite, rowTypeOid } from "#sql/types/user-type.ts";
 
 /* Values of a composite type that columns hold: by themselves, in arrays, or inside values of other such types. */
@@ -51,7 +51,7 @@ function hasComposites(relation: StoredRelation): readonly true[] {
 }
 
 export function hasCompositeColumns({ columns }: TableDescriptor): boolean {
-  return columns.some(({ type }) => isComposite(itemTypeOf(type.oid) ?? type.oid));
+  return columns.some(({ type }) => hasFields(type.oid));
 }
 
 /** Takes out of all values the fields that are not in `kept`, which has the places of the others. */
