@@ -133,10 +133,15 @@ export class Changes {
     const { layers, flushed } = this.#options;
     for (const layer of [...layers(), ...flushed.newestFirst]) {
       if (!isBefore(timestamp, layer.maxTimestamp)) continue;
-      for (const cursor = layer.from(start); cursor.next();) {
+      for (const cursor = layer.singles(start); cursor.next();) {
         if (end !== undefined && cursor.key >= end) break;
         const { key, batch }: OverlayVersion = cursor.value;
         if (isBefore(timestamp, batch.timestamp)) return { key, timestamp: batch.timestamp };
+      }
+      // A run has one time for all its keys.
+      for (const { batch, writes } of layer.runsWithin(start, end)) {
+        if (isBefore(timestamp, batch.timestamp))
+          return { key: writes.keyAt(0), timestamp: batch.timestamp };
       }
     }
     return undefined;

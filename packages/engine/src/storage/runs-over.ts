@@ -158,9 +158,19 @@ class RunsOver implements BulkCollector {
       collector.takeRun(writes, from, to);
       return;
     }
-    for (let at = from; at < to && !collector.isDone; at++) {
+    for (let at = from; at < to && !collector.isDone;) {
+      const run = this.#run;
+      const isSame =
+        run?.compareKey(this.#at, source, writes.keyStart(at), writes.keyLength(at)) === 0;
+      if (run !== undefined && isSame) {
+        const hidden = writes.countSameKeys(at, to, run, this.#at);
+        this.#give(run, this.#at + hidden);
+        at += hidden;
+        continue;
+      }
       const isShown = this.#makeWay(source, writes.keyStart(at), writes.keyLength(at));
       if (isShown) collector.takeRun(writes, at, at + 1);
+      at++;
     }
   }
 

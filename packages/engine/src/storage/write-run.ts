@@ -140,6 +140,20 @@ export class WriteRun {
     return length - otherLength;
   }
 
+  /** How many of the writes [from, to) have, one by one, the keys of the other run's from `at` on. */
+  countSameKeys(from: number, to: number, other: WriteRun, at: number): number {
+    const countMax = Math.min(to - from, other.count - at);
+    const [view, otherView] = [dataViewOf(this.#bytes), dataViewOf(other.#bytes)];
+    for (let count = 0; count < countMax; count++) {
+      const length = this.keyLength(from + count);
+      if (length !== other.keyLength(at + count)) return count;
+      const start = this.keyStart(from + count);
+      const otherStart = other.keyStart(at + count);
+      if (sharedLength(view, start, otherView, otherStart, length) < length) return count;
+    }
+    return countMax;
+  }
+
   /** The first write whose key is at or above this one; `count` if there is none. */
   from(name: string): number {
     let low = 0;
@@ -233,7 +247,25 @@ function findPlaces(bytes: Buffer, places: Uint32Array, lengthMax: number): bool
   return true;
 }
 
-/** Neighbours begin alike, so they are compared four bytes at a time. */
+function dataViewOf({ buffer, byteOffset, length }: Uint8Array): DataView<ArrayBufferLike> {
+  return new DataView(buffer, byteOffset, length);
+}
+
+/** How many bytes two keys begin with, up to a limit. Neighbours begin alike, so they are compared four bytes at a time. */
+function sharedLength(
+  view: DataView<ArrayBufferLike>,
+  start: number,
+  otherView: DataView<ArrayBufferLike>,
+  otherStart: number,
+  lengthMax: number,
+): number {
+  let at = 0;
+  while (at + 4 <= lengthMax && view.getInt32(start + at) === otherView.getInt32(otherStart + at))
+    at += 4;
+  while (at < lengthMax && view.getUint8(start + at) === otherView.getUint8(otherStart + at)) at++;
+  return at;
+}
+
 function areAscending(bytes: Buffer, places: Uint32Array): boolean {
   const view = viewOf(bytes.buffer);
   const { byteOffset } = bytes;
@@ -243,11 +275,7 @@ function areAscending(bytes: Buffer, places: Uint32Array): boolean {
     const startBefore = byteOffset + places[at - placesEach]!;
     const lengthBefore = places[at - placesEach + 1]! - places[at - placesEach]!;
     const shared = Math.min(length, lengthBefore);
-    let next = 0;
-    while (next + 4 <= shared && view.getInt32(start + next) === view.getInt32(startBefore + next))
-      next += 4;
-    while (next < shared && view.getUint8(start + next) === view.getUint8(startBefore + next))
-      next++;
+    const next = sharedLength(view, start, view, startBefore, shared);
     const isAbove =
       next < shared
         ? view.getUint8(start + next) > view.getUint8(startBefore + next)
