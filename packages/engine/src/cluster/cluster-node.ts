@@ -247,6 +247,11 @@ export class ClusterNode implements JoinServer {
     });
   }
 
+  /** False also while the node's record has not been read. */
+  isRemoved(nodeId: NodeId): boolean {
+    return this.#members.find(nodeId)?.membership === "removed";
+  }
+
   get load(): NodeLoad {
     const { stores } = this.#options;
     return {

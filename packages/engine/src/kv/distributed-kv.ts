@@ -1,6 +1,6 @@
 import type { Timestamp } from "#base/hlc.ts";
 import type { KnobValues } from "#base/knobs.ts";
-import type { Span } from "#base/ids.ts";
+import type { NodeId, Span } from "#base/ids.ts";
 import type { RangeDirectory } from "#cluster/range-directory.ts";
 import type { SystemRecord, SystemRecords } from "#cluster/system-records.ts";
 import type { HlcClock } from "#range/hlc-clock.ts";
@@ -46,6 +46,8 @@ export interface DistributedKvOptions {
   readonly liveness: HeartbeatFeed & Pick<Coordinator, "incarnation">;
   /** All known nodes of the cluster, including this one. */
   readonly members: () => readonly TargetAddress[];
+  /** Whether the node is known to have left the cluster for good. */
+  readonly isRemoved: (nodeId: NodeId) => boolean;
   readonly knobs: KnobValues;
 }
 

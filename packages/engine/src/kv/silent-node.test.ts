@@ -200,3 +200,21 @@ test("the statements of a transaction share one retry budget; the next transacti
   await expect(readAcrossCut(transaction)).rejects.toThrow("does not answer");
   expect(await readAcrossCut(cluster.kv(1).begin())).toBeGreaterThan(2_000);
 });
+
+test("a node that starts without a majority opens each breaker once, though it cannot read who the members are", async () => {
+  const opened: unknown[] = [];
+  const cluster = new SimCluster(10, {
+    onLog(_node, { message, fields }) {
+      if (message.startsWith("circuit breaker opened")) opened.push(fields["target"]);
+    },
+  });
+  await cluster.bootstrap(3);
+  for (const node of [1, 2, 3]) cluster.crash(node);
+  await cluster.start(1);
+  const clients = load(cluster, "a");
+  await cluster.time.runFor(outageMs);
+  clients.stop();
+  expect(cluster.node(1).running.cluster.view.isMembershipKnown).toBe(false);
+  expect(opened).toHaveLength(2);
+  expect(new Set(opened)).toEqual(new Set([2, 3]));
+});

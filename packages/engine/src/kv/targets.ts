@@ -20,6 +20,7 @@ export interface TargetsOptions extends TargetContext {
   readonly self: NodeId;
   readonly heartbeats: HeartbeatFeed;
   readonly members: () => readonly TargetAddress[];
+  readonly isRemoved: (nodeId: NodeId) => boolean;
 }
 
 const lookPeriodMs = 200;
@@ -99,11 +100,13 @@ export class Targets {
     return isBusy;
   }
 
-  /** Nobody probes a node that was removed: it never answers again. */
+  /**
+   * Nobody probes a node that was removed: it never answers again. To be missing among the members is not enough:
+   * a node that starts without a majority knows none of them, and would begin their breakers anew at every look.
+   */
   #forgetRemoved(): void {
-    const members = new Set(this.#options.members().map(({ nodeId }) => nodeId));
     for (const [nodeId, { budget }] of this.#targets) {
-      if (!members.has(nodeId) && budget.requests === 0) this.#targets.delete(nodeId);
+      if (this.#options.isRemoved(nodeId) && budget.requests === 0) this.#targets.delete(nodeId);
     }
   }
 }

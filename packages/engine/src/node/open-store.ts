@@ -125,6 +125,7 @@ export async function openStore(
     directory: cluster.directory,
     liveness,
     members: () => targetAddresses(cluster.view),
+    isRemoved: (peer) => cluster.isRemoved(peer),
     knobs: values,
   });
   closeStack.add("key-value client", () => {

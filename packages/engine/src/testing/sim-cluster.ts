@@ -390,6 +390,7 @@ export class SimCluster {
       directory: cluster.directory,
       liveness,
       members: () => targetAddresses(cluster.view),
+      isRemoved: (peer) => cluster.isRemoved(peer),
       knobs,
     });
     // A SQL engine on the node replaces this with its own.
