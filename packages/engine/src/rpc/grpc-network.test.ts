@@ -3,7 +3,7 @@ import { AddressInUse } from "#runtime/address-in-use.ts";
 import type { NetworkChannel } from "#runtime/ports.ts";
 import { PromMetrics } from "#runtime/real/prom-metrics.ts";
 import { realRuntime } from "#runtime/real/real-runtime.ts";
-import { SimLog } from "#runtime/sim/sim-log.ts";
+import { SimLog, type LogLine } from "#runtime/sim/sim-log.ts";
 import { GrpcNetwork } from "./grpc-network.ts";
 import { RpcServer } from "./rpc-server.ts";
 
@@ -13,6 +13,7 @@ interface Peer {
   readonly port: number;
   readonly received: { from: number; channel: NetworkChannel; bytes: Buffer }[];
   readonly states: string[];
+  readonly logged: LogLine[];
   close(): void;
 }
 
@@ -23,7 +24,9 @@ afterEach(() => {
 });
 
 async function startPeer(self: number, options: { port?: number; clusterId?: string } = {}) {
-  const runtime = realRuntime({ log: new SimLog(), metrics: new PromMetrics() });
+  const logged: LogLine[] = [];
+  const log = new SimLog((line) => logged.push(line));
+  const runtime = realRuntime({ log, metrics: new PromMetrics() });
   const network = new GrpcNetwork(runtime, {
     self,
     clusterId: () => options.clusterId ?? "c1",
@@ -53,6 +56,7 @@ async function startPeer(self: number, options: { port?: number; clusterId?: str
     port,
     received,
     states,
+    logged,
     close() {
       network.close();
       server.close();
@@ -151,6 +155,18 @@ test("a node that answers at a peer's address under another number is not taken 
   a.network.send(2, "raft", Buffer.from("for two"));
   await expect.poll(() => b.received.map((frame) => frame.bytes.toString())).toEqual(["for two"]);
   expect(a.states).not.toContain("9 connected");
+});
+
+test("another node at a peer's address is told of once, though the address is dialled again", async () => {
+  const [a, b] = [await startPeer(1), await startPeer(2)];
+  const attempts = () =>
+    a.logged.filter(({ fields }) => fields["reason"] === "another node answers there").length;
+  a.network.setAddress(9, `127.0.0.1:${b.port}`);
+  // Such an address is dialled once in five to ten seconds.
+  await expect.poll(attempts, { timeout: 30_000 }).toBeGreaterThan(1);
+  expect(a.logged.filter(({ level }) => level === "warn")).toMatchObject([
+    { message: "another node answers at a peer's address", fields: { peer: 9, found: "2" } },
+  ]);
 });
 
 test("a port in use is said to be so", async () => {
