@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -66,6 +66,12 @@ export class RealCluster {
   }
 
   static async start(basePort: number): Promise<RealCluster> {
+    const cluster = RealCluster.#inNewFolder(basePort);
+    await runScript(["bash", "scripts/start_cluster.sh"], cluster.#environment);
+    return cluster;
+  }
+
+  static #inNewFolder(basePort: number): RealCluster {
     const folder = mkdtempSync(join(tmpdir(), "holo-process-test-"));
     // Tests that kill nodes want them dead, and their ports for themselves.
     const environment: Record<string, string> = { CLUSTER_DIR: folder, HOLO_FUSION_AGENTS: "0" };
@@ -74,9 +80,16 @@ export class RealCluster {
       environment[`NODE${node}_HEALTH_PORT`] = String(basePort + 10 + node);
       environment[`NODE${node}_GRPC_PORT`] = String(basePort + 20 + node);
     }
-    const cluster = new RealCluster(folder, basePort, environment);
-    await runScript(["bash", "scripts/start_cluster.sh"], environment);
-    return cluster;
+    return new RealCluster(folder, basePort, environment);
+  }
+
+  /** Stops all nodes and copies their data, as a backup does. The copy has other ports, and starts with resume(). */
+  async stopAndCopy(basePort: number): Promise<RealCluster> {
+    await runScript(["bash", "scripts/stop_cluster.sh", "--keep"], this.#environment);
+    const copy = RealCluster.#inNewFolder(basePort);
+    const data = "holo_fusion/data";
+    cpSync(join(this.folder, data), join(copy.folder, data), { recursive: true });
+    return copy;
   }
 
   url(node: number): string {
