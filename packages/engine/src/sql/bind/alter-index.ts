@@ -4,6 +4,7 @@ import type { AlterTableCmd, AlterTableStmt } from "#sql/parse/ast.ts";
 import type { AlterTableStatement } from "./alter-table-statement.ts";
 import type { Environment } from "./environment.ts";
 import { findRelation, lookupRelation, shownName, withoutPosition } from "./lookup-relation.ts";
+import { bindRole } from "./role.ts";
 import { requireTablespace } from "./storage-clause.ts";
 import { checkStorageParameters } from "./storage-parameters.ts";
 
@@ -26,7 +27,7 @@ export function bindAlterIndex(
     throw new SqlError("wrong_object_type", `"${named.relname ?? ""}" is not an index`);
   }
   for (const command of cmds) {
-    if ("AlterTableCmd" in command) checkAction(relation, command.AlterTableCmd);
+    if ("AlterTableCmd" in command) checkAction(environment, relation, command.AlterTableCmd);
   }
   return { ...statement, table: relation.table, notices: [] };
 }
@@ -36,7 +37,11 @@ interface IndexOfTable {
   readonly index: IndexDescriptor;
 }
 
-function checkAction(relation: IndexOfTable, { subtype, name, num, def }: AlterTableCmd): void {
+function checkAction(
+  environment: Environment,
+  relation: IndexOfTable,
+  { subtype, name, num, def, newowner }: AlterTableCmd,
+): void {
   const { index } = relation;
   switch (subtype) {
     case "AT_SetRelOptions":
@@ -54,7 +59,8 @@ function checkAction(relation: IndexOfTable, { subtype, name, num, def }: AlterT
       requireExpression(relation, num ?? 0);
       return;
     case "AT_ChangeOwner":
-      // An index belongs to its table's owner; PostgreSQL answers with a warning.
+      // An index belongs to its table's owner; PostgreSQL answers with a warning, once it has found the role.
+      bindRole(environment, newowner);
       return;
     case "AT_AttachPartition":
       throw new SqlError(

@@ -16,6 +16,7 @@ alter index it_b alter column 1 set statistics 100;
 alter index it_b rename to it_b2;
 alter index it_b2 set schema moved_to;
 alter index it_b2 owner to current_user;
+alter index it_b2 owner to nobody_here;
 alter table indexed_rows cluster on it_b2;
 alter table indexed_rows set without cluster;
 create sequence sq;
