@@ -14,7 +14,7 @@ import { connect } from "node:net";
 import { join, resolve } from "node:path";
 import { find } from "../bin/launch.mjs";
 import { startUnderAgent, stopAgent } from "./agent.mjs";
-import { base, checkout, program, startCommand, stopCommand } from "./home.mjs";
+import { base, checkout, program, resumeCommand, startCommand, stopCommand } from "./home.mjs";
 
 const startUsage = `Usage: ${startCommand} [--resume] [--replace N]
 
@@ -201,9 +201,7 @@ function environmentOf(node, all, isFounder) {
       ? {}
       : { HOLO_FUSION_HOLOSTORE_REDIS_ADDR: `${host.redis}:${node.redisPort}` }),
     HOLO_FUSION_HOLOSTORE_DATA_DIR: node.data,
-    HOLO_FUSION_START_COMMAND:
-      env.HOLO_FUSION_START_COMMAND ??
-      `cd ${base} && ${env.CLUSTER_DIR === undefined ? "" : `CLUSTER_DIR=${env.CLUSTER_DIR} `}${startCommand} --resume`,
+    HOLO_FUSION_START_COMMAND: env.HOLO_FUSION_START_COMMAND ?? resumeCommand(env),
     ...(isFounder
       ? { HOLO_FUSION_BOOTSTRAP: "true" }
       : {

@@ -16,3 +16,18 @@ export const program = (name) => join(above, "bin", `${name}.mjs`);
 /** What starts and stops the nodes in the background. */
 export const startCommand = isRelease ? "npx holo-fusion demo start" : "scripts/start_cluster.sh";
 export const stopCommand = isRelease ? "npx holo-fusion demo stop" : "scripts/stop_cluster.sh";
+
+/** What says where the nodes are and what runs them. No other variable: the console shows the command, and they may be secrets. */
+const placing =
+  /^(?:CLUSTER_DIR|NODE[123]_(?:ID|[A-Z]+_PORT)|HOLO_FUSION_(?:(?:PG|HEALTH|HOLOSTORE_GRPC|HOLOSTORE_REDIS)_HOST|BIN|AGENTS))$/;
+
+const quoted = (word) => (/^[\w./:-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
+
+/** Starts the nodes that are down from any shell, at the addresses that they had in this environment. */
+export function resumeCommand(env) {
+  const variables = Object.keys(env)
+    .filter((name) => placing.test(name))
+    .toSorted()
+    .map((name) => `${name}=${quoted(env[name])} `);
+  return `cd ${quoted(base)} && ${variables.join("")}${startCommand} --resume`;
+}
