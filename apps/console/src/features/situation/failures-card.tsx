@@ -7,6 +7,9 @@ import { formatAmount, formatCount } from "../../format/format.ts";
 /** How many nodes may fail before data is unavailable, and for how much of it. */
 export function FailuresCard({ view }: { view: ClusterView }) {
   const groups = groupsOf(view);
+  // Replicas to spare are no comfort then: writes have stopped without any failure.
+  const isFull = view.problems.some((problem) => problem.kind === "writesRefused" && problem.isAll);
+  const shown = groups.filter(({ left }) => !isFull || left === undefined || left < 1);
   return (
     <Card title="Failures left before writes stop" flush>
       {groups.length === 0 ? (
@@ -21,7 +24,18 @@ export function FailuresCard({ view }: { view: ClusterView }) {
         </div>
       ) : (
         <ul className="divide-y divide-line">
-          {groups.map(({ left, count, isAtLeast }) => (
+          {isFull && (
+            <li className="grid gap-0.5 px-4 py-[9px]">
+              <span className="flex items-center justify-between gap-3">
+                <b className="font-semibold">Writes have stopped</b>
+                <Badge kind="crit">breach</Badge>
+              </span>
+              <span className="text-small text-ink-2">
+                the disk of every node that answers is below its reserve
+              </span>
+            </li>
+          )}
+          {shown.map(({ left, count, isAtLeast }) => (
             <li key={left ?? "unknown"} className="grid gap-0.5 px-4 py-[9px]">
               <span className="flex items-center justify-between gap-3">
                 <span>

@@ -62,6 +62,14 @@ describe("the Situation page", () => {
     );
   });
 
+  test("with all disks full does not call it normal that a node may fail", () => {
+    const checks = [{ name: "disk space", passed: false, detail: "", checkedAtMs: sampleNowMs }];
+    show(evidence({ nodes: [1, 2, 3].map((nodeId) => answering(nodeId, { checks })) }));
+    const card = screen.getByText("Failures left before writes stop").closest("section");
+    expect(card?.textContent).toContain("Writes have stopped");
+    expect(card?.textContent).not.toContain("normal");
+  });
+
   test("without any contact draws question marks, not zeros", () => {
     show(evidence({ nodes: [silent(1), silent(2), silent(3)] }));
     const figures = screen.getByRole("region", { name: "Service levels" });
