@@ -69,7 +69,8 @@ export function NodeMap({
 }
 
 function ZoneColumn({ zone, onOpenNode }: { zone: Zone; onOpenNode: (nodeId: number) => void }) {
-  const leases = zone.nodes.reduce((sum, node) => sum + node.leaseCount, 0);
+  // What a silent node held last has gone to others, and would count twice.
+  const leases = zone.nodes.filter(answers).reduce((sum, node) => sum + node.leaseCount, 0);
   const unwell = zone.nodes.filter((node) => node.condition !== "ready").length;
   return (
     <section aria-label={zone.title ?? "Nodes"}>
@@ -162,7 +163,7 @@ export function NodeCard({
         />
       </div>
       <dl className="flex justify-between gap-2 border-t border-line pt-[7px]">
-        <Fact name="Leases" value={formatCount(node.leaseCount)} />
+        <Fact name="Leases" value={figure(formatCount(node.leaseCount))} />
         <Fact name="Replicas" value={formatCount(node.replicaCount)} />
         <Fact name="Stmts /s" value={figure(formatFigure(node.statementsPerSecond))} />
         <Fact name="Memory" value={figure(formatBytes(node.residentBytes))} />

@@ -186,7 +186,7 @@ function NodeDetails({
             [
               "Leases",
               <Link key="leases" href={`/shards?node=${String(node.nodeId)}&leases=true`}>
-                {formatAmount(node.leaseCount, "shard")}
+                {now(formatAmount(node.leaseCount, "shard"))}
               </Link>,
             ],
             [

@@ -108,9 +108,13 @@ function NodeRow({
       <Cell numeric>{disk === undefined ? <Unknown /> : formatPercent(disk)}</Cell>
       <Cell numeric>{now(formatBytes(node.residentBytes))}</Cell>
       <Cell numeric>
-        <ShardsLink node={node} leasesOnly>
-          {formatCount(node.leaseCount)}
-        </ShardsLink>
+        {isHeld ? (
+          <Unknown />
+        ) : (
+          <ShardsLink node={node} leasesOnly>
+            {formatCount(node.leaseCount)}
+          </ShardsLink>
+        )}
       </Cell>
       <Cell numeric>
         <ShardsLink node={node}>{formatCount(node.replicaCount)}</ShardsLink>

@@ -54,6 +54,15 @@ describe("the Topology page", () => {
     expect(onOpenNode).toHaveBeenCalledWith(2);
   });
 
+  test("the leases that a silent node had last are not shown as its own", () => {
+    const nodes = topologyWithout(2).nodes.map((node) => ({ ...node, leaseCount: 9 }));
+    const topology = { ...topologyWithout(2), nodes };
+    show({ ...oneDown, topology: { topology, receivedAtMs: sampleNowMs - 300 } });
+    const zone = (name: string) => screen.getByRole("region", { name }).textContent;
+    expect(zone("Zone a")).toMatch(/9.leases.*Leases9/);
+    expect(zone("Zone b")).toMatch(/0.leases.*Leases\?/);
+  });
+
   test("the table is worst first and says unknown for what is held", () => {
     show(oneDown, { shape: "table" });
     const table = screen.getByRole("region", { name: "Nodes, worst first" });
