@@ -85,14 +85,18 @@ export function TimelineView(props: TimelineViewProps) {
   );
 }
 
-function sentenceOf({ timeline, time, isByPeople }: TimelineViewProps): string {
+function sentenceOf({ timeline, time, search, isByPeople }: TimelineViewProps): string {
   if (timeline === undefined) return "Asking what happened.";
+  const knobs = timeline.lacksKnobs ? " Changes of knobs are missing: no node answers." : "";
+  // What a search has left says nothing about who changed something last.
+  if (search.trim() !== "") {
+    return `${formatAmount(timeline.events.length, "event")} shown for “${search.trim()}”.${knobs}`;
+  }
   const byPeople = timeline.events.find(({ by }) => by === "person");
   const last =
     byPeople === undefined
       ? "Nobody has changed anything in the time shown."
       : `${byPeople.actor || "Somebody"} changed something last, ${formatDuration(time.nowMs - byPeople.atMs)} ago: ${byPeople.title}.`;
   const count = isByPeople ? "" : ` ${formatAmount(timeline.events.length, "event")} shown.`;
-  const knobs = timeline.lacksKnobs ? " Changes of knobs are missing: no node answers." : "";
   return `${last}${count}${knobs}`;
 }
