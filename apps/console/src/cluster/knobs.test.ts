@@ -58,10 +58,10 @@ test("what most nodes have is the value, whichever of them answers", () => {
 
 describe("values in words", () => {
   test.each([
-    ["integer", "ms", "2000", "2\u2009000 ms", undefined],
-    ["integer", "ms", "180000", "180\u2009000 ms", "3\u00a0min"],
-    ["integer", "bytes", "67108864", "67\u2009108\u2009864 bytes", "64\u00a0MiB"],
-    ["integer", "", "4096", "4\u2009096", undefined],
+    ["integer", "ms", "2000", "2\u202f000 ms", undefined],
+    ["integer", "ms", "180000", "180\u202f000 ms", "3\u00a0min"],
+    ["integer", "bytes", "67108864", "67\u202f108\u202f864 bytes", "64\u00a0MiB"],
+    ["integer", "", "4096", "4\u202f096", undefined],
     ["text", "", "", "not set", undefined],
     ["boolean", "", "false", "false", undefined],
   ])("a %s of %s: %s", (type, unit, value, words, human) => {

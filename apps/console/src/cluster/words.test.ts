@@ -23,7 +23,7 @@ const told = (given: ReturnType<typeof topology>, agoMs = 300) => ({
 });
 
 /** Thin and no-break spaces are for the eye. */
-const plain = (text: string) => text.replace(/[\u2009\u00a0]/g, " ");
+const plain = (text: string) => text.replace(/[\u202f\u00a0]/g, " ");
 
 describe("the verdict", () => {
   test.each([

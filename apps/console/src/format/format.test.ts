@@ -13,9 +13,13 @@ import {
   isTimeZone,
 } from "./format.ts";
 
-const plain = (text: string) => text.replace(/[\u2009\u00a0]/g, " ");
+const plain = (text: string) => text.replace(/[\u202f\u00a0]/g, " ");
 
 describe("figures", () => {
+  test("have no space at which a line could break", () => {
+    expect(formatCount(1_000_000)).toBe("1\u202f000\u202f000");
+  });
+
   test.each([
     [formatCount(0), "0"],
     [formatCount(999), "999"],

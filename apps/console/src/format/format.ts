@@ -3,7 +3,8 @@
  * printed on every time, unknown said in words.
  */
 
-const thinSpace = "\u2009";
+/** The kind at which no line breaks: half a number at the end of a line reads as another number. */
+const thinSpace = "\u202f";
 const noBreakSpace = "\u00a0";
 
 /** `8 420`, with thin spaces. */
