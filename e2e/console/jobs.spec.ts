@@ -2,7 +2,7 @@ import { expect, test } from "@playwright/test";
 import { startConsole, type RunningConsole } from "../console-process.ts";
 import { FakeCluster } from "../fake-admin.ts";
 import { jobControls } from "../fake-shards.ts";
-import { applyPlan, closePlan, createAdmin, survey, verdict } from "../operator.ts";
+import { admin, applyPlan, closePlan, createAdmin, survey, verdict } from "../operator.ts";
 
 test.describe("jobs", () => {
   const cluster = new FakeCluster({ firstPort: 26_251, nodes: 3, ranges: 8 });
@@ -88,5 +88,12 @@ test.describe("jobs", () => {
       await expect(row).toContainText(state);
     }
     await expect(verdict(page)).toContainText("Nothing is under way");
+
+    await page.setViewportSize({ width: 390, height: 844 });
+    const plans = page.getByRole("region", { name: "Plans applied in this console" });
+    for (const text of [admin.email, "checkout is slow"]) {
+      const { x = Infinity, width = 0 } = (await plans.getByText(text).first().boundingBox()) ?? {};
+      expect(x + width, "on a phone, who and why end inside the screen").toBeLessThan(390);
+    }
   });
 });

@@ -10,7 +10,7 @@ import { Link } from "../shell/link.tsx";
 import { OperationProgress } from "./operation-progress.tsx";
 
 /** On a phone, the cells of a row stand below each other, so that its progress and its buttons need no scrolling. */
-const stacked =
+export const stacked =
   "max-small:grid max-small:grid-cols-[auto_1fr] max-small:gap-x-3 max-small:gap-y-1 max-small:border-line max-small:px-4 max-small:py-3 max-small:not-last:border-b max-small:*:h-auto max-small:*:border-b-0 max-small:*:p-0!";
 
 /** Operations with their progress and what can be done to each; what is stuck comes first. */

@@ -14,7 +14,7 @@ import {
 import { MissingNotice } from "../live/missing-notice.tsx";
 import { AskedVerdict } from "../live/asked-verdict.tsx";
 import { PlanButton } from "../plan/plan-provider.tsx";
-import { OperationsTable } from "./operations-table.tsx";
+import { OperationsTable, stacked } from "./operations-table.tsx";
 
 export interface AppliedPlan {
   readonly id: number;
@@ -163,7 +163,7 @@ function verdictOf(
 function AppliedTable({ applied, time }: { applied: readonly AppliedPlan[]; time: TimeFormat }) {
   return (
     <Table caption="Plans applied in this console">
-      <thead>
+      <thead className="max-small:sr-only">
         <tr>
           <HeaderCell>Plan</HeaderCell>
           <HeaderCell>Outcome</HeaderCell>
@@ -174,8 +174,8 @@ function AppliedTable({ applied, time }: { applied: readonly AppliedPlan[]; time
       </thead>
       <tbody>
         {applied.map((plan) => (
-          <Row key={plan.id}>
-            <RowHeader className="min-w-52 py-2 whitespace-normal">
+          <Row key={plan.id} className={stacked}>
+            <RowHeader className="py-2 whitespace-normal max-small:col-span-2 max-small:wrap-anywhere small:min-w-52">
               {plan.title}
               {plan.result !== "" && (
                 <span className="block text-small font-normal text-ink-2">{plan.result}</span>
@@ -194,9 +194,11 @@ function AppliedTable({ applied, time }: { applied: readonly AppliedPlan[]; time
                 {plan.outcome}
               </Badge>
             </Cell>
-            <Cell>{plan.actor}</Cell>
-            <Cell className="min-w-40">{plan.reason || "none given"}</Cell>
-            <Cell className="whitespace-nowrap">
+            <Cell className="max-small:text-right max-small:wrap-anywhere">{plan.actor}</Cell>
+            <Cell className="max-small:col-span-2 max-small:wrap-anywhere small:min-w-40">
+              {plan.reason || "none given"}
+            </Cell>
+            <Cell className="whitespace-nowrap max-small:col-span-2">
               {formatDuration(time.nowMs - plan.atMs)} ago
               <span className="block text-small text-ink-2">{formatTime(plan.atMs, time)}</span>
             </Cell>
