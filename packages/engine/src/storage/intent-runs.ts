@@ -118,7 +118,7 @@ export class IntentRuns {
 
   /** False when the span surely has none. */
   mayHaveSome(span: Span): boolean {
-    return this.#hulls.placeIn(span, []) !== undefined;
+    return this.#hulls.mayHaveSome(span);
   }
 
   /** What the runs have of the span, in key order or against it. Nothing may change while they are walked. */
@@ -127,18 +127,16 @@ export class IntentRuns {
     passedOver: readonly TransactionId[] = [],
     reverse = false,
   ): Generator<IntentRun, undefined> {
-    const place = this.#hulls.placeIn(span, passedOver);
-    if (place?.end === undefined) return;
-    const start = keyString(place.start);
-    const end = keyString(place.end);
-    let run = reverse ? this.#before(end, start, passedOver) : this.#from(start, end, passedOver);
-    while (run !== undefined && run.writes.first < end && run.writes.last >= start) {
-      const { writes } = run;
-      const part = writes.slice(writes.from(start), writes.from(end));
-      if (part !== undefined) yield part === writes ? run : { ...run, writes: part };
-      run = reverse
-        ? this.#lastBelow(writes.first, start, passedOver)
-        : this.#from(nameAfter(writes.last), end, passedOver);
+    for (const { start, end } of this.#hulls.placesIn(span, passedOver, reverse)) {
+      let run = reverse ? this.#before(end, start, passedOver) : this.#from(start, end, passedOver);
+      while (run !== undefined && run.writes.first < end && run.writes.last >= start) {
+        const { writes } = run;
+        const part = writes.slice(writes.from(start), writes.from(end));
+        if (part !== undefined) yield part === writes ? run : { ...run, writes: part };
+        run = reverse
+          ? this.#lastBelow(writes.first, start, passedOver)
+          : this.#from(nameAfter(writes.last), end, passedOver);
+      }
     }
   }
 
@@ -147,8 +145,8 @@ export class IntentRuns {
     this.divideAt(run.writes.first, changes);
     for (const writes of run.writes.parts(this.#countMax, rowBytesMax)) {
       this.#put({ ...run, writes }, changes);
+      this.#hulls.enter(run.transaction.id, writes);
     }
-    this.#hulls.enter(run.transaction.id, run.writes);
   }
 
   /** Removes what the runs have from one key to another. */
@@ -199,7 +197,7 @@ export class IntentRuns {
   forget(row: Uint8Array, { start }: Span): void {
     const { transaction, writes } = decodeIntentRun(row);
     assert(writes.first >= keyString(start), "a run of intents lies in two ranges");
-    this.#hulls.leave(transaction.id, writes.count);
+    this.#hulls.leave(transaction.id, writes.first, writes.count);
   }
 
   /** Call it when rows have gone from the table. */
@@ -219,7 +217,7 @@ export class IntentRuns {
     if (before !== undefined) this.#put({ ...run, writes: before }, changes);
     if (behind !== undefined) this.#put({ ...run, writes: behind }, changes);
     else this.#change({ name: run.writes.last, run: undefined }, changes);
-    this.#hulls.leave(run.transaction.id, to - from);
+    this.#hulls.leave(run.transaction.id, run.writes.first, to - from);
   }
 
   #put(run: IntentRun, changes: RunChanges): void {

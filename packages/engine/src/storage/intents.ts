@@ -14,6 +14,7 @@ import { intentOf, IntentRuns, type IntentRun } from "./intent-runs.ts";
 import { MemoryWalk } from "./intent-walk.ts";
 import type { OrderedReader } from "./ordered-store.ts";
 import type { IntentChange } from "./overlay.ts";
+import { keyOf } from "./pack-directory.ts";
 import type { WriteRun } from "./write-run.ts";
 
 /** What an intent costs in memory beside its bytes. */
@@ -158,12 +159,13 @@ export class Intents {
       if (intent !== undefined && !isAmong(passedOver, intent.transaction.id)) found.push(intent);
       memory.next();
     };
-    const place = this.#stored.placeIn(span, passedOver);
-    if (place !== undefined) {
+    let bytes = 0;
+    // Nearly always the table has none, and then a generator would be most of the work.
+    const places = this.#stored.count === 0 ? [] : this.#stored.placesIn(span, passedOver, reverse);
+    for (const { start, end } of places) {
       const direction = reverse ? -1 : 1;
       const isRemoved = this.#removalsAlong();
-      let bytes = 0;
-      this.#reader.scan("lock", { ...place, reverse }, (key, row) => {
+      this.#reader.scan("lock", { start: keyOf(start), end: keyOf(end), reverse }, (key, row) => {
         let isInMemory = false;
         while (memory.intent !== undefined && found.length < max) {
           const order = compareBytes(memory.intent.key, key) * direction;
@@ -178,6 +180,7 @@ export class Intents {
         bytes += intent.value?.length ?? 0;
         return found.push(intent) < max && bytes < bytesMax;
       });
+      if (found.length >= max || bytes >= bytesMax) break;
     }
     while (memory.intent !== undefined && found.length < max) takeFromMemory(memory);
     return found;
@@ -185,7 +188,7 @@ export class Intents {
 
   /** False when the span surely has none. */
   mayHaveSome(span: Span): boolean {
-    if (this.runs.mayHaveSome(span) || this.#stored.placeIn(span, []) !== undefined) return true;
+    if (this.runs.mayHaveSome(span) || this.#stored.mayHaveSome(span)) return true;
     return this.singlesWithin(span, 1).length > 0;
   }
 
@@ -239,7 +242,7 @@ export class Intents {
   ): void {
     const known = intent === undefined ? this.#byKey.get(name) : this.#byKey.replace(name, intent);
     if (known !== undefined) this.#bytes -= bytesOf(known);
-    else if (before !== undefined) this.#stored.leave(before.transaction.id, 1);
+    else if (before !== undefined) this.#stored.leave(before.transaction.id, name, 1);
     if (intent !== undefined) {
       this.#bytes += bytesOf(intent);
       return;
@@ -290,7 +293,7 @@ export class Intents {
     await this.#walk("lock", span, (key, row) => {
       const name = keyString(key);
       const known = this.#byKey.get(name);
-      if (known === undefined) this.#stored.leave(transactionOfRow(row), 1);
+      if (known === undefined) this.#stored.leave(transactionOfRow(row), name, 1);
       else {
         this.#bytes -= bytesOf(known);
         this.#drop(name);
