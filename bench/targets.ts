@@ -88,8 +88,16 @@ export async function calm(cluster: HoloCluster): Promise<void> {
   for (const endAt = performance.now() + calmWaitMsMax; performance.now() < endAt;) {
     const before = used();
     await sleep(1_500);
-    if (used() - before <= calmShare * 1.5) return;
+    if (used() - before <= calmShare * 1.5 && !(await hasFlushAhead(cluster))) return;
   }
+}
+
+/** After large writes, idle nodes wait some seconds before they flush. */
+async function hasFlushAhead(cluster: HoloCluster): Promise<boolean> {
+  const { nodes } = (await cluster.holoctl(["admission"])) as {
+    nodes: { flushBacklogBytes?: number }[];
+  };
+  return nodes.some(({ flushBacklogBytes = 0 }) => flushBacklogBytes > 2 ** 20);
 }
 
 /**

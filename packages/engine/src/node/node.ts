@@ -147,7 +147,7 @@ async function open(context: StartContext, signal: AbortSignal): Promise<Node> {
     version: world.release.version,
     knobs: values,
     storagePressure: () => ({
-      unflushedBytes: opened.store.unflushedBytes,
+      unflushedBytes: opened.store.overdueBytes,
       syncAgeMs: opened.log.syncAgeMs,
     }),
     heapFraction: () => meter.heapFraction,

@@ -38,9 +38,11 @@ export function truncateLog(
   const isLeader = raft.role === "leader";
   const bytesKept = isLeader ? leaderBytesKept : followerBytesKept;
   if (rangeLog.bytes <= (raft.isQuiescent && options.areAllUp ? 0 : bytesKept)) return;
-  let index = Math.min(options.durableIndex, raft.appliedIndex);
-  if (isLeader && rangeLog.bytes <= bytesMax) {
-    for (const { match } of raft.peers()) index = Math.min(index, match);
-  }
-  if (index >= rangeLog.firstIndex) options.log.truncate(rangeId, index);
+  const cutAt = (index: number): void => {
+    if (index >= rangeLog.firstIndex) options.log.truncate(rangeId, index);
+  };
+  const durableIndex = Math.min(options.durableIndex, raft.appliedIndex);
+  // What all have goes first: a large flush must not make followers seem far behind.
+  if (isLeader) cutAt(Math.min(durableIndex, ...Array.from(raft.peers(), ({ match }) => match)));
+  if (!isLeader || rangeLog.bytes > bytesMax) cutAt(durableIndex);
 }

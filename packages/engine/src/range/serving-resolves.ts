@@ -21,11 +21,11 @@ const gatheredLookMax = 256;
 /** A command that resolves them takes about so many of their bytes. */
 const bytesPerCommand = 1024 * 1024;
 /** In runs they cost next to nothing, but a replica that got them by a snapshot has them one by one. */
-const intentsPerSpanCommand = 2 * intentsPerCommand;
+const intentsPerSpanCommand = 8 * intentsPerCommand;
 /** How long one request resolves intents. The caller asks again for the rest, at its own pace. */
 const resolveMsMax = 100;
 /** Runs become versions much faster than these are flushed. Above this, the next command waits for the flush. */
-const unflushedBytesMax = 8 * 2 ** 20;
+const overdueBytesMax = 8 * 2 ** 20;
 const flushWaitMs = 5;
 
 /** A request under way. */
@@ -250,7 +250,7 @@ export class ServingResolves {
   async #pause({ isAwaited }: Resolving, startMs: number, untilMs: number): Promise<void> {
     const { memory, runtime, store } = this.#range.node;
     const { clock } = runtime;
-    while (store.unflushedBytes > unflushedBytesMax && clock.monotonicMs() <= untilMs) {
+    while (store.overdueBytes > overdueBytesMax && clock.monotonicMs() <= untilMs) {
       await clock.sleep(flushWaitMs);
     }
     if (isAwaited === true) return;

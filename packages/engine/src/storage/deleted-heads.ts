@@ -4,6 +4,7 @@ import { OrderedMap } from "#base/ordered-map.ts";
 import type { Changes } from "./changes.ts";
 import { keyOf } from "./pack-directory.ts";
 import { RowCollector } from "./row-collector.ts";
+import { collectRows } from "./runs-over.ts";
 import type { ScanRequest, ScanResult, StoreReader } from "./store-reader.ts";
 import { overlapping, type Stretch } from "./stretches.ts";
 import type { KeyWrite } from "./write-batch.ts";
@@ -57,8 +58,7 @@ export class DeletedHeads {
     const collector = new RowCollector(request);
     const part =
       mark === undefined ? request : { ...request, span: { start: from, end: span.end } };
-    this.#reader.collect(part, collector);
-    const result = collector.finish();
+    const result = collector.finish(collectRows(this.#reader, part, collector));
     const end = result.rows[0]?.key ?? result.rest?.start ?? span.end;
     if (collector.headCount < passedMin || result.uncertain !== undefined || end === undefined)
       return result;

@@ -1,8 +1,11 @@
 import { expect, test } from "vitest";
 import { SimClock } from "#runtime/sim/sim-clock.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
-import { FlushSchedule } from "./flush-schedule.ts";
-import { OverlayLayer } from "./overlay.ts";
+import { FlushSchedule, type Growth } from "./flush-schedule.ts";
+
+const layer = { intentCount: 0 };
+const nothing: Growth = { singleBytes: 0, runBytes: 0, layerCount: 0 };
+const mebibyte = 2 ** 20;
 
 /** When the node first flushes, if so many bytes are written ten times a second. */
 async function firstFlushMs(nodeId: number, bytes: number): Promise<number> {
@@ -14,14 +17,11 @@ async function firstFlushMs(nodeId: number, bytes: number): Promise<number> {
   };
   const runtime = simRuntime(1, { clock });
   const schedule = new FlushSchedule(runtime, { nodeId }, { flush, isQueued: () => false });
-  const layer = new OverlayLayer();
-  for (let wallMs = 1; flushedAtMs === undefined; wallMs++) {
-    const writes = [{ key: Uint8Array.of(1, wallMs), value: new Uint8Array(bytes) }];
-    layer.add(1, { timestamp: { wallMs, logical: 0 }, tag: new Uint8Array(8), writes }, 0, 1);
-    schedule.grew(layer, bytes);
+  for (;;) {
+    schedule.grew(layer, { ...nothing, singleBytes: bytes });
     await clock.run(clock.sleep(100));
+    if (flushedAtMs !== undefined) return flushedAtMs;
   }
-  return flushedAtMs;
 }
 
 test.each([5_000, 100_000])(
@@ -35,36 +35,44 @@ test.each([5_000, 100_000])(
   },
 );
 
-test.each([
-  { more: "nothing", flushedAtMs: 500 },
-  { more: "a small write", flushedAtMs: 100 },
-])(
-  "a commit that fills a layer is flushed later if $more follows",
-  async ({ more, flushedAtMs }) => {
-    const clock = new SimClock();
-    const flushes: number[] = [];
-    const flush = () => {
-      flushes.push(clock.monotonicMs());
-      schedule.began();
-      return Promise.resolve();
-    };
-    const runtime = simRuntime(1, { clock });
-    const schedule = new FlushSchedule(
-      runtime,
-      { overlayBytesMax: 1_000 },
-      { flush, isQueued: () => false },
-    );
-    const write = (bytes: number): void => {
-      const layer = new OverlayLayer();
-      const writes = [{ key: Uint8Array.of(1), value: new Uint8Array(bytes) }];
-      layer.add(1, { timestamp: { wallMs: 1, logical: 0 }, tag: new Uint8Array(8), writes }, 0, 1);
-      schedule.grew(layer, layer.bytes);
-    };
-    const startMs = clock.monotonicMs();
-    write(5_000);
+/** When the node flushes, if these are applied 100 ms after each other. */
+async function flushesMs(growths: readonly Partial<Growth>[]): Promise<readonly number[]> {
+  const clock = new SimClock();
+  const startMs = clock.monotonicMs();
+  const flushes: number[] = [];
+  const flush = () => {
+    flushes.push(clock.monotonicMs() - startMs);
+    schedule.began();
+    return Promise.resolve();
+  };
+  const schedule = new FlushSchedule(
+    simRuntime(1, { clock }),
+    {},
+    { flush, isQueued: () => false },
+  );
+  for (const growth of growths) {
+    schedule.grew(layer, { ...nothing, ...growth });
     await clock.run(clock.sleep(100));
-    if (more !== "nothing") write(1);
-    await clock.run(clock.sleep(2_000));
-    expect(flushes).toEqual([startMs + flushedAtMs]);
-  },
-);
+  }
+  await clock.run(clock.sleep(20_000));
+  return flushes;
+}
+
+const times = (length: number, growth: Partial<Growth>) => Array.from({ length }, () => growth);
+
+test.each([
+  ["a commit that fills the overlay waits for calm", [{ singleBytes: 5 * mebibyte }], 500],
+  ["or for the next write", [{ singleBytes: 5 * mebibyte }, { singleBytes: 1 }], 100],
+  ["a small run waits as a single write does", [{ runBytes: mebibyte }], 500],
+  ["a larger one waits longer", [{ runBytes: 10 * mebibyte }], 1_500],
+  ["but not for more than three seconds", [{ runBytes: 60 * mebibyte }], 3_000],
+  ["runs fill the overlay at 64 MiB", times(8, { runBytes: 8 * mebibyte }), 700],
+  [
+    "together with single writes",
+    [{ runBytes: 32 * mebibyte }, { singleBytes: 2 * mebibyte }],
+    100,
+  ],
+  ["or with twelve layers", times(12, { runBytes: mebibyte, layerCount: 1 }), 1_100],
+])("%s", async (_, growths, flushedAtMs) => {
+  expect(await flushesMs(growths)).toEqual([flushedAtMs]);
+});

@@ -5,9 +5,16 @@ import type { StoreOptions } from "./store-options.ts";
 
 /** A flush starts after so many changes of intents, because one write must store all of them. */
 const lockRowsMax = 3_000;
-/** A layer that grows by so much in each interval waits for up to so many of them. */
+/** An overlay that grows by so much in each interval waits for up to so many of them. */
 const busyBytesMin = 16 * 1024;
 const busyIntervalsMax = 20;
+/** So many times as many bytes may wait in runs. */
+const runsPerSingle = 16;
+/** A read of one key looks into each. */
+const layersMax = 12;
+/** About what a statement writes in one interval. */
+const runBytesPerInterval = 4 * 2 ** 20;
+const calmIntervalsMax = 6;
 const flushRetryMs = 1_000;
 /**
  * Of those limits, by the node's number. Replicas get the same writes, and would else all flush at the same time. Then a commit
@@ -21,17 +28,34 @@ interface Flushes {
   readonly isQueued: () => boolean;
 }
 
-/** Starts the flushes that nobody asks for: when a layer is large, when writes have calmed down, and after a full disk. */
+/** What has been applied. */
+export interface Growth {
+  /** Of versions and intents that lie by themselves. */
+  readonly singleBytes: number;
+  readonly runBytes: number;
+  readonly layerCount: number;
+}
+
+/**
+ * Starts the flushes that nobody asks for: when the overlay is large, when writes have calmed down, and after a full disk.
+ *
+ * Runs may wait in much larger amounts than single writes, since the garbage collector has nothing to trace in them. Intents that become
+ * versions meanwhile are never written, and the next statements of their client need not share the processor with a flush.
+ */
 export class FlushSchedule {
+  /** So many bytes of runs may wait on purpose. */
+  readonly runBytesMax: number;
   readonly #runtime: Runtime;
   readonly #flushes: Flushes;
   readonly #intervalMs: number;
-  readonly #overlayBytesMax: number;
+  readonly #singleBytesMax: number;
   readonly #intervalsMax: number;
+  /** Since the last flush began. */
+  #waiting = { singleBytes: 0, runBytes: 0, layerCount: 0 };
   #timer: Cancel | undefined;
   /** The last flush found no room. */
   #isStuck = false;
-  /** A layer is full, and waits for calm all the same. */
+  /** The overlay is full, and waits for calm all the same. */
   #isPutOff = false;
   #isClosed = false;
 
@@ -40,25 +64,32 @@ export class FlushSchedule {
     this.#flushes = flushes;
     this.#intervalMs = options.flushIntervalMs ?? 500;
     const share = limitShares[(options.nodeId ?? 1) % limitShares.length] ?? 1;
-    this.#overlayBytesMax = share * (options.overlayBytesMax ?? 4 * 2 ** 20);
+    this.#singleBytesMax = share * (options.overlayBytesMax ?? 4 * 2 ** 20);
+    this.runBytesMax = runsPerSingle * this.#singleBytesMax;
     this.#intervalsMax = Math.round(share * busyIntervalsMax);
   }
 
   /**
-   * So many bytes were applied to the layer. A large commit fills one by itself. Its memory is taken anyway, so unless more comes, its
+   * `layer` is the one that has grown. A large commit fills the overlay by itself. Its memory is taken anyway, so unless more comes, its
    * client's next statement goes before the flush.
    */
-  grew(layer: OverlayLayer, bytes: number): void {
+  grew(layer: Pick<OverlayLayer, "intentCount">, growth: Growth): void {
     if (this.#flushes.isQueued()) return;
-    const bytesMax = this.#overlayBytesMax;
-    const isFull = this.#isPutOff || (layer.bytes >= bytesMax && bytes < bytesMax);
-    this.#isPutOff = bytes >= bytesMax;
-    if (isFull || layer.intentCount >= lockRowsMax) this.#flush();
-    else if (this.#timer === undefined) this.#flushWhenCalm(layer, this.#intervalsMax);
+    const waiting = this.#waiting;
+    waiting.singleBytes += growth.singleBytes;
+    waiting.runBytes += growth.runBytes;
+    waiting.layerCount += growth.layerCount;
+    const fillsIt = this.#fillOf(growth) >= 1;
+    const isFull = this.#isPutOff || (this.#fillOf(waiting) >= 1 && !fillsIt);
+    this.#isPutOff = fillsIt;
+    if (isFull || waiting.layerCount >= layersMax || layer.intentCount >= lockRowsMax)
+      this.#flush();
+    else if (this.#timer === undefined) this.#flushWhenCalm(this.#intervalsMax, 0);
   }
 
   /** A flush has begun, whoever asked for it. */
   began(): void {
+    this.#waiting = { singleBytes: 0, runBytes: 0, layerCount: 0 };
     this.#isPutOff = false;
     this.#timer?.();
     this.#timer = undefined;
@@ -69,13 +100,23 @@ export class FlushSchedule {
     this.#timer?.();
   }
 
-  /** Scattered writes share the store's pages only in large flushes, so a layer that grows fast may wait longer. */
-  #flushWhenCalm(layer: OverlayLayer, intervalsLeft: number): void {
-    const bytesBefore = layer.bytes;
+  #fillOf({ singleBytes, runBytes }: Growth): number {
+    return singleBytes / this.#singleBytesMax + runBytes / this.runBytesMax;
+  }
+
+  /**
+   * Scattered writes share the store's pages only in large flushes, so an overlay that grows fast may wait longer. A client that has written
+   * much may be working on as much again, and writes nothing meanwhile. So the calm has to last longer after that.
+   */
+  #flushWhenCalm(intervalsLeft: number, calmIntervals: number): void {
+    const waiting = this.#waiting;
+    const bytesBefore = waiting.singleBytes + waiting.runBytes;
     this.#timer = this.#runtime.clock.after(this.#intervalMs, () => {
-      const isBusy = layer.bytes - bytesBefore >= busyBytesMin;
-      if (isBusy && intervalsLeft > 1) this.#flushWhenCalm(layer, intervalsLeft - 1);
-      else this.#flush();
+      const isBusy = waiting.singleBytes + waiting.runBytes - bytesBefore >= busyBytesMin;
+      const calm = isBusy ? 0 : calmIntervals + 1;
+      const isCalm = calm > waiting.runBytes / runBytesPerInterval || calm >= calmIntervalsMax;
+      if (isCalm || intervalsLeft <= 1) this.#flush();
+      else this.#flushWhenCalm(intervalsLeft - 1, calm);
     });
   }
 

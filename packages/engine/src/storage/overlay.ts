@@ -52,11 +52,17 @@ export class OverlayLayer implements RunChanges {
   readonly #intents = new Map<string, IntentChange>();
   readonly #intentRuns = new Map<string, RunChange>();
   #bytes = 0;
+  #runBytes = 0;
   #maxTimestamp: Timestamp = zeroTimestamp;
 
   /** Keys and values of versions and intents, and their overhead. */
   get bytes(): number {
-    return this.#bytes;
+    return this.#bytes + this.#runBytes;
+  }
+
+  /** The part of them that lies in runs. */
+  get runBytes(): number {
+    return this.#runBytes;
   }
 
   get keyCount(): number {
@@ -142,20 +148,19 @@ export class OverlayLayer implements RunChanges {
     }
   }
 
-  /** Whether `addRun` would have to look at many writes one by one. */
-  isCrowded({ writes }: RunBatch, countMax: number): boolean {
-    if (writes.count <= countMax) return false;
-    if (this.#runs.overlaps(writes)) return true;
+  /** How many of the writes `addRun` would have to look at one by one, or of the versions between them. */
+  crowdOf({ writes }: RunBatch): number {
+    if (this.#runs.overlaps(writes)) return writes.count;
     const cursor = this.#versions.from(writes.first);
     let count = 0;
-    while (count <= countMax && cursor.next() && cursor.key <= writes.last) count++;
-    return count > countMax;
+    while (count < writes.count && cursor.next() && cursor.key <= writes.last) count++;
+    return count;
   }
 
   addRun(rangeId: RangeId, batch: RunBatch): void {
     const { writes } = batch;
     const shared = this.#begin(rangeId, batch);
-    if (this.#runs.overlaps(writes) || this.isCrowded(batch, writes.count - 1)) {
+    if (this.crowdOf(batch) === writes.count) {
       for (let at = 0; at < writes.count; at++) this.#addOne(shared, writes.at(at));
       return;
     }
@@ -172,7 +177,7 @@ export class OverlayLayer implements RunChanges {
       from = index + 1;
     }
     this.#runs.add(shared, writes.slice(from));
-    this.#bytes += writes.bytes;
+    this.#runBytes += writes.bytes;
   }
 
   #begin(rangeId: RangeId, { timestamp, tag }: WriteBatch | RunBatch): OverlayBatch {
@@ -216,8 +221,9 @@ export class OverlayLayer implements RunChanges {
   }
 
   setRun(change: RunChange): void {
+    const before = this.#intentRuns.get(change.name);
     this.#intentRuns.set(change.name, change);
-    this.#bytes += (change.run?.writes.bytes ?? 0) + versionOverheadBytes;
+    this.#runBytes += bytesOf(change) - (before === undefined ? 0 : bytesOf(before));
   }
 
   setApplied(rangeId: RangeId, appliedIndex: number): void {
@@ -232,6 +238,10 @@ export class OverlayLayer implements RunChanges {
     }
     for (const { name, value } of writes) state.set(name, value);
   }
+}
+
+function bytesOf({ run }: RunChange): number {
+  return (run?.writes.bytes ?? 0) + versionOverheadBytes;
 }
 
 /** The newest version at or below the timestamp, from this one on. */

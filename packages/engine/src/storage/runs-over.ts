@@ -53,8 +53,29 @@ export function scanOverRuns(
   intents: readonly WriteRun[],
 ): ScanResult {
   const collector = new RowCollector(request);
-  const rowsMax = Math.min(request.rowsMax ?? Infinity, scanKeysMax);
-  return collector.finish(collectOverRuns(reader, request, { intents, rowsMax }, collector));
+  return collector.finish(
+    collectOverRuns(reader, request, { intents, rowsMax: rowsOf(request) }, collector),
+  );
+}
+
+/** The same without intents, for any forward scan. Most meet no runs, and a few rows are found as quickly one by one. */
+export function collectRows(
+  reader: StoreReader,
+  request: ScanRequest,
+  collector: RowCollector,
+): Uint8Array | undefined {
+  const rowsMax = rowsOf(request);
+  if (rowsMax >= manyRowsMin && reader.layers.some(({ runBytes }) => runBytes > 0)) {
+    return collectOverRuns(reader, request, { intents: [], rowsMax }, collector);
+  }
+  reader.collect(request, collector);
+  return undefined;
+}
+
+const manyRowsMin = 128;
+
+function rowsOf({ rowsMax = Infinity }: ScanRequest): number {
+  return Math.min(rowsMax, scanKeysMax);
 }
 
 /**

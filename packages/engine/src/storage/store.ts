@@ -193,11 +193,11 @@ export class Store {
     const { batches, splitKey, state } = apply;
     this.#advance(rangeId, appliedIndex);
     // In a layer of its own, a long run meets nothing.
-    if (runBatches?.some((each) => this.#activeLayer().isCrowded(each, sliceWrites)) === true) {
-      this.#setLayers([new OverlayLayer(), ...this.#layers]);
-    }
+    let crowd = 0;
+    for (const each of runBatches ?? none) crowd += this.#activeLayer().crowdOf(each);
+    if (crowd > sliceWrites) this.#setLayers([new OverlayLayer(), ...this.#layers]);
     const layer = this.#activeLayer();
-    const bytesBefore = layer.bytes;
+    const { bytes: bytesBefore, runBytes: runBytesBefore } = layer;
     if (batch !== undefined) this.#applyBatch(layer, rangeId, batch);
     for (const each of batches ?? none) this.#applyBatch(layer, rangeId, each);
     for (const each of runBatches ?? none) {
@@ -211,7 +211,9 @@ export class Store {
     if (splitKey !== undefined) runs.divideAt(keyString(splitKey), layer);
     if (state !== undefined) this.#applyState(layer, rangeId, state);
     layer.setApplied(rangeId, appliedIndex);
-    this.#schedule.grew(layer, layer.bytes - bytesBefore);
+    const runBytes = layer.runBytes - runBytesBefore;
+    const singleBytes = layer.bytes - bytesBefore - runBytes;
+    this.#schedule.grew(layer, { singleBytes, runBytes, layerCount: crowd > sliceWrites ? 1 : 0 });
   }
 
   /**
@@ -235,7 +237,7 @@ export class Store {
     if (state !== undefined) this.#applyState(layer, rangeId, state);
     layer.setApplied(rangeId, appliedIndex);
     this.#setLayers([new OverlayLayer(), layer, ...this.#layers.filter((l) => !l.isEmpty)]);
-    this.#schedule.grew(layer, layer.bytes);
+    this.#schedule.grew(layer, { singleBytes: layer.bytes, runBytes: 0, layerCount: 1 });
   }
 
   /** 0 when nothing was applied. */
@@ -360,7 +362,14 @@ export class Store {
     if (record !== undefined) record.statistics = statistics;
   }
 
-  /** Bytes applied and not flushed yet: what back-pressure looks at. */
+  /** What back-pressure looks at: `unflushedBytes` without the runs that may wait. */
+  get overdueBytes(): number {
+    let runBytes = 0;
+    for (const layer of this.#layers) runBytes += layer.runBytes;
+    return this.unflushedBytes - Math.min(runBytes, this.#schedule.runBytesMax);
+  }
+
+  /** Bytes applied and not flushed yet. */
   get unflushedBytes(): number {
     let bytes = 0;
     for (const layer of this.#layers) bytes += layer.bytes;

@@ -1,0 +1,95 @@
+import { expect, test, vi } from "vitest";
+import { ByteWriter } from "#base/byte-writer.ts";
+import { tablePrefix, tableSpan } from "#base/keys.ts";
+import { SimClock } from "#runtime/sim/sim-clock.ts";
+import { SimDisk } from "#runtime/sim/sim-disk.ts";
+import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import type { TransactionMeta } from "./intent.ts";
+import { MemoryStore, MemoryTables } from "./memory-store.ts";
+import { Store, type Apply } from "./store.ts";
+import { appendWrites } from "./write-batch.ts";
+import { WriteRun } from "./write-run.ts";
+
+/* What the store does for transactions that lay their intents in runs, counted in rows of its backend. */
+
+const span = tableSpan(7);
+const at = (wallMs: number) => ({ wallMs, logical: 0 });
+
+function keyOf(number: number): Buffer {
+  return Buffer.concat([tablePrefix(7), Uint8Array.of(number >> 16, number >> 8, number)]);
+}
+
+function transactionOf(number: number): TransactionMeta {
+  const times = { startTimestamp: at(number), expiration: at(1e9) };
+  return { id: Buffer.alloc(16, number), anchorKey: keyOf(0), label: "", ...times };
+}
+
+async function open() {
+  const clock = new SimClock();
+  const runtime = simRuntime(1, { clock });
+  const backend = new MemoryStore(clock, new MemoryTables());
+  const disk = new SimDisk(clock.time, runtime.random).attach();
+  const store = await clock.run(Store.open(runtime, disk, backend, { packedTables: "both" }));
+  let appliedIndex = 0;
+  const apply = (changes: Partial<Apply>) =>
+    store.apply({ rangeId: 1, appliedIndex: ++appliedIndex, ...changes });
+  /** The transaction's number is also its time, and each byte of its values. */
+  const lay = (number: number, from: number, to: number): void => {
+    const value = Buffer.alloc(100, number);
+    for (let first = from; first < to; first += 1_000) {
+      const writer = new ByteWriter();
+      appendWrites(
+        writer,
+        Array.from({ length: 1_000 }, (_, offset) => ({ key: keyOf(first + offset), value })),
+      );
+      const writes = WriteRun.read(writer.finish(), 1_000) ?? expect.unreachable();
+      apply({ run: { writes, timestamp: at(number), transaction: transactionOf(number) } });
+    }
+  };
+  const resolve = (number: number, from: number, to: number): void => {
+    const runs = [...store.intentRunsIn({ start: keyOf(from), end: keyOf(to) })];
+    const removedRuns = runs.map(({ writes }) => writes);
+    const stamp = { timestamp: at(number), tag: Buffer.alloc(8, number) };
+    apply({ removedRuns, runBatches: removedRuns.map((writes) => ({ ...stamp, writes })) });
+  };
+  return { clock, backend, store, lay, resolve };
+}
+
+test("intents that soon become versions are never written, and those of an update stay in runs", async () => {
+  const { clock, backend, store, lay, resolve } = await open();
+  const written = vi.spyOn(backend, "write");
+  lay(1, 0, 100_000);
+  await clock.run(clock.sleep(1_200));
+  resolve(1, 0, 100_000);
+  lay(2, 0, 100_000);
+  resolve(2, 0, 100_000);
+  expect(written).not.toHaveBeenCalled();
+  expect(store.overdueBytes).toBe(0);
+  for (const number of [1, 2]) {
+    const { rows } = store.scan({ span, timestamp: at(number), rowsMax: 5_000 });
+    expect(rows.filter(({ value }) => value[0] === number)).toHaveLength(5_000);
+  }
+  await clock.run(clock.sleep(10_000));
+  expect(store.unflushedBytes).toBe(0);
+  expect(store.statistics(1).liveKeys).toBe(100_000);
+});
+
+test.each([false, true])(
+  "a reader that passes over an update does not walk through it to the load behind: reverse %s",
+  async (reverse) => {
+    const { clock, backend, store, lay, resolve } = await open();
+    lay(1, 0, 60_000);
+    resolve(1, 1_000, 59_000);
+    lay(2, 1_000, 59_000);
+    await clock.run(store.flush());
+    let rowsRead = 0;
+    const scan = backend.scan.bind(backend);
+    vi.spyOn(backend, "scan").mockImplementation((table, range, visit) =>
+      scan(table, range, (key, row) => ++rowsRead > 0 && visit(key, row)),
+    );
+    const intents = store.intentsIn(span, Infinity, [transactionOf(2).id], reverse);
+    expect(intents).toHaveLength(2_000);
+    // The update has some 460 runs.
+    expect(rowsRead).toBeLessThan(100);
+  },
+);
