@@ -6,6 +6,7 @@ import { SimDisk } from "#runtime/sim/sim-disk.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import type { TransactionMeta } from "./intent.ts";
 import { MemoryStore, MemoryTables } from "./memory-store.ts";
+import { findMiddleKey } from "./range-count.ts";
 import { Store, type Apply } from "./store.ts";
 import { appendWrites } from "./write-batch.ts";
 import { WriteRun } from "./write-run.ts";
@@ -93,3 +94,14 @@ test.each([false, true])(
     expect(rowsRead).toBeLessThan(100);
   },
 );
+
+test("the middle of packed rows is found to within a hundredth", async () => {
+  const { clock, store, lay, resolve } = await open();
+  lay(1, 0, 40_000);
+  resolve(1, 0, 40_000);
+  await clock.run(store.flush());
+  const middle = (await clock.run(findMiddleKey(store, span))) ?? expect.unreachable();
+  const number = Buffer.from(middle.key).readUIntBE(middle.key.length - 3, 3);
+  expect(Math.abs(number - 20_000)).toBeLessThan(400);
+  expect(middle.leftFraction).toBeCloseTo(number / 40_000, 6);
+});

@@ -223,6 +223,13 @@ export class PackReader {
     return { keys, bytes };
   }
 
+  /** Of the keys and rows [from, to), as `newest` would have them. */
+  bytesOf(from: number, to: number): number {
+    const keyBytes = this.#keyEnd(to - 1) - this.#keyStart(from);
+    const rowBytes = this.#rowEnd(to - 1) - this.#rowStart(from);
+    return keyBytes + rowBytes + (to - from) * (this.#prefix + stampBytes);
+  }
+
   /** By its flags, which may be damaged. */
   isTombstone(index: number): boolean {
     return (this.#bytes[this.#rowStart(index)]! & tombstoneFlag) !== 0;

@@ -77,24 +77,32 @@ export async function findMiddleKey(
   let bytes = 0;
   let nextSampleAt = 0;
   let rest: Span | undefined = span;
-  let isFirst = true;
   while (rest !== undefined) {
     const from: Span = rest;
     let last: Uint8Array | undefined;
     let rows = 0;
+    const pass = (key: Buffer, passedBytes: number): void => {
+      // The first key would leave nothing on the left.
+      if (bytes >= nextSampleAt && bytes > 0) {
+        samples.push({ key: Buffer.from(key), bytesBefore: bytes });
+        nextSampleAt = bytes + sampleBytes;
+      }
+      bytes += passedBytes;
+    };
+    const visit = (key: Buffer, row: Buffer): boolean => {
+      pass(key, key.length + row.length);
+      if (++rows >= rowsPerSlice) last = Buffer.from(key);
+      return last === undefined;
+    };
+    const visitPacked: VisitPacked = (pack, first, to) => {
+      if (bytes < exactBytesMax) return first;
+      pass(pack.keyAt(first), pack.bytesOf(first, to));
+      if ((rows += rowsPerPack) < rowsPerSlice) return to;
+      last = Buffer.from(pack.keyAt(to - 1));
+      return undefined;
+    };
     await store.exclusively((backend) => {
-      backend.scan("newest", from, (key, value) => {
-        // The first key would leave nothing on the left.
-        if (bytes >= nextSampleAt && !isFirst) {
-          samples.push({ key: Buffer.from(key), bytesBefore: bytes });
-          nextSampleAt = bytes + sampleBytes;
-        }
-        isFirst = false;
-        bytes += key.length + value.length;
-        if (++rows < rowsPerSlice) return true;
-        last = Buffer.from(key);
-        return false;
-      });
+      backend.scanInBulk(from, visit, visitPacked);
       return Promise.resolve();
     });
     if (samples.length > samplesMax) {
@@ -115,3 +123,5 @@ export async function findMiddleKey(
 }
 
 const samplesMax = 4_096;
+/** Behind so many bytes, the middle need not be found within a pack. */
+const exactBytesMax = 2 ** 20;
