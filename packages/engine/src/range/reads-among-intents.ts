@@ -26,6 +26,8 @@ const sliceDefault = 512;
 const sliceMax = 4_096;
 /** A scan ends after it has looked at so many; a small slice counts as one of the default size. */
 const lookedMax = 18_000;
+/** Deleted rows that are passed in one step, which counts as one slice. */
+const skippedMax = 8_192;
 
 /**
  * Reads where the store has intents.
@@ -86,18 +88,30 @@ export class ReadsAmongIntents {
     let bytes = 0;
     let rest: Span | undefined = span;
     let looked = 0;
+    /** More rows are read than are wanted, after slices in which intents have hidden them all. */
+    let spare = 0;
+    let maySkip = true;
     while (rest !== undefined && looked < lookedMax) {
       if (rows.length >= rowsMax || bytes >= bytesMax) break;
+      if (spare > 0 && maySkip) {
+        const deleted = this.#deletedAhead({ ...request, span: rest }, timestamp, sight);
+        maySkip = deleted !== undefined;
+        if (deleted !== undefined) {
+          rest = restOf(rest, deleted, undefined, request.reverse);
+          looked += sliceMax;
+          continue;
+        }
+      }
       const left = {
         span: rest,
         rowsMax: rowsMax === Infinity ? 0 : rowsMax - rows.length,
         bytesMax: bytesMax - bytes,
       };
       const room = looked === 0 ? firstSlice : roomFor(rows.length, bytes, bytesMax);
-      const size = Math.min(room, rowsMax - rows.length + 1);
+      const size = Math.min(room, rowsMax - rows.length + 1 + spare);
       looked += Math.max(size, sliceDefault);
       const part = { ...request, ...left };
-      const slice = this.#slice(part, { timestamp, sight, passedOver, size });
+      const slice = this.#slice(part, { timestamp, sight, passedOver, size, spare });
       if (slice.kind === "intents" && rows.length > 0) break;
       if (slice.kind !== "rows") return slice;
       for (const row of slice.rows) {
@@ -105,6 +119,7 @@ export class ReadsAmongIntents {
         bytes += row.key.length + row.value.length;
       }
       ({ rest } = slice);
+      spare = slice.rows.length === 0 ? Math.min(sliceDefault, 2 * spare + 1) : 0;
     }
     return { kind: "rows", rows, rest, timestamp, isCertain };
   }
@@ -129,7 +144,7 @@ export class ReadsAmongIntents {
       }
       runs.push(writes);
       looked += writes.count;
-      for (let at = 0; at < writes.count; at++) if (writes.valueStart(at) !== 0) rows++;
+      rows += writes.countValues();
       bytes += writes.encodedBytes;
     }
     const part = { start: span.start, end };
@@ -139,6 +154,28 @@ export class ReadsAmongIntents {
     return { ...found, rest: restOf(span, part, found.rest, false) };
   }
 
+  /** A part of the span that the scan comes to first, and whose rows a large committed DELETE has all removed. */
+  #deletedAhead(request: ScanRequest, timestamp: Timestamp, sight: Sight): Span | undefined {
+    const store = this.#store;
+    const { span, reverse } = request;
+    const runs: WriteRun[] = [];
+    let count = 0;
+    for (const run of store.intentRunsIn(span, reverse)) {
+      count += run.writes.count;
+      if (count > skippedMax || sight(run) !== "version" || run.writes.countValues() > 0) break;
+      runs.push(run.writes);
+    }
+    const furthest = runs.at(-1)?.span;
+    if (furthest === undefined) return undefined;
+    const part = reverse ? { ...span, start: furthest.start } : { ...span, end: furthest.end };
+    if (store.singleIntentsIn(part, 1).length > 0) return undefined;
+    // Only a forward scan takes runs as they are.
+    const forward = { ...request, span: part, reverse: false, rowsMax: 1 };
+    const found = evaluateScan(store, forward, timestamp, reverse ? runs.reverse() : runs);
+    const isEmpty = found.kind === "rows" && found.rows.length === 0 && found.rest === undefined;
+    return isEmpty ? part : undefined;
+  }
+
   /** Says of intents whether they count as versions for this reader. */
   versionsFor(request: SnapshotRead, timestamp: Timestamp): (laid: Laid) => boolean {
     const sight = this.#sightAt(request, timestamp);
@@ -146,11 +183,15 @@ export class ReadsAmongIntents {
   }
 
   /** The span up to the last of a few intents, or all of it when it has no more. */
-  #slice(request: ScanRequest, { timestamp, sight, passedOver, size }: Slice): RangeResponse {
+  #slice(
+    request: ScanRequest,
+    { timestamp, sight, passedOver, size, spare }: Slice,
+  ): RangeResponse {
     const { span, reverse, rowsMax } = request;
     const { intents: met, last } = this.#store.intentSlice(span, size, passedOver, reverse);
     const part = last === undefined ? span : upTo(last.key, span, reverse);
-    const found = evaluateScan(this.#store, { ...request, span: part }, timestamp);
+    const wanted = { ...request, span: part, rowsMax: rowsMax === 0 ? 0 : rowsMax + spare };
+    const found = evaluateScan(this.#store, wanted, timestamp);
     if (found.kind !== "rows") return found;
     const covered = coveredSpan(part, found.rest, reverse);
     const undecided: Intent[] = [];
@@ -221,6 +262,8 @@ interface Slice {
   readonly passedOver: TransactionId[];
   /** Intents looked at. */
   readonly size: number;
+  /** Rows that are read beyond those that are wanted. */
+  readonly spare: number;
 }
 
 /** How many more intents to look at, by the size of the rows so far. */

@@ -167,6 +167,50 @@ test("blocks and rows among intents show those of the transactions that have com
   expect([...ends].sort()).toEqual(["intents", "rows", "uncertain"]);
 });
 
+/** The first row in this direction, or the kind of the answer that has none; and how many requests that took. */
+function firstRow(among: ReadsAmongIntents, time: number, reverse: boolean) {
+  let span: Span | undefined = { start: Buffer.from("k"), end: Buffer.from("l") };
+  for (let requests = 1; ; requests++) {
+    const limits = { rowsMax: 1, bytesMax: Infinity, uncertaintyLimit: at(time) };
+    const request = { kind: "scan", span, reverse, timestamp: at(time), ...limits } as const;
+    const answer: RangeResponse = among.scan(request, at(time));
+    if (answer.kind !== "rows") return { found: answer.kind, requests };
+    const [row] = answer.rows;
+    if (row !== undefined || answer.rest === undefined)
+      return { found: row && keyString(row.key), requests };
+    span = answer.rest;
+  }
+}
+
+test("the first and the last row are found behind the intents of a large DELETE, and among them", async () => {
+  for (let seed = 0; seed < 40; seed++) {
+    const random = new SimRandom(seed);
+    const { store, among, flush } = await openWorld(100);
+    const names = Array.from({ length: 600 }, (_, number) => nameOf(number));
+    const rows = runOf(names.map((name) => [name, "old"]));
+    store.apply({
+      rangeId: 1,
+      appliedIndex: 1,
+      runBatches: [{ timestamp: at(1), tag, writes: rows }],
+    });
+    const left = new Set(Array.from({ length: random.integer(3) }, () => random.pick(names)));
+    const isUpdated = (name: string) => left.has(name) && seed % 2 === 0;
+    const laid = names.filter((name) => !left.has(name) || isUpdated(name));
+    const writes = runOf(laid.map((name) => [name, isUpdated(name) ? "new" : undefined]));
+    store.apply({ rangeId: 1, appliedIndex: 2, run: { ...laidBy(0), writes } });
+    if (random.chance(0.5)) await flush();
+    const sorted = [...left].sort();
+    expect([firstRow(among, 3, false), firstRow(among, 3, true)]).toEqual([
+      { found: sorted[0], requests: 1 },
+      { found: sorted.at(-1), requests: 1 },
+    ]);
+    expect([firstRow(among, 2, false).found, firstRow(among, 2, true).found]).toEqual([
+      names[0],
+      names.at(-1),
+    ]);
+  }
+});
+
 test("runs that are resolved and not flushed yet are passed once, and not for each block", async () => {
   const { store, backend, scan, flush } = await openWorld(4);
   const writes = runOf(Array.from({ length: 800 }, (_, number) => [nameOf(number), "new"]));

@@ -81,7 +81,7 @@ test("scans find what is there among runs of deleted keys, at any time and in bo
         for (let read = 0; read < 4; read++) {
           const readAt = Math.max(collected, ts - random.integer(random.chance(0.5) ? 2 : 20), 1);
           const start = random.chance(0.5) ? 0 : random.integer(800);
-          const end = random.chance(0.5) ? undefined : random.integer(900);
+          const end = random.chance(0.3) ? undefined : random.pick([900, random.integer(900)]);
           const reverse = random.chance(0.4);
           const found: [number, string][] = [];
           const span = { start: keyOf(start), end: end === undefined ? undefined : keyOf(end) };
@@ -163,4 +163,25 @@ test("jobs that are done and not flushed yet are passed once, and a job that com
   write(at(4), [450], "again");
   // A reader that cannot see the job must not conclude that there is none.
   expect([next(3).job, next(4).job, next(2).job]).toEqual([600, 450, 300]);
+});
+
+test("the last row below those that are deleted and not flushed yet is found at once, also one that comes in among them", async () => {
+  const { clock, backend, store, write } = await openWorld(3);
+  const rows = Array.from({ length: 1_000 }, (_, number) => number);
+  write(at(1), rows, "row");
+  await clock.run(store.flush());
+  const last = (readAt: number) => {
+    backend.visits = 0;
+    const span = { start: keyOf(0), end: keyOf(2_000) };
+    const [row] = store.scan({ span, timestamp: at(readAt), rowsMax: 1, reverse: true }).rows;
+    return { row: row && numberOf(row.key), visits: backend.visits };
+  };
+  write(at(2), rows.slice(300), undefined);
+  expect([last(2), last(2), last(1)]).toEqual([
+    { row: 299, visits: 701 },
+    { row: 299, visits: 1 },
+    { row: 999, visits: 1 },
+  ]);
+  write(at(3), [450], "again");
+  expect([last(2).row, last(3).row]).toEqual([299, 450]);
 });

@@ -1,5 +1,6 @@
 import { expect, test, vi } from "vitest";
 import { ByteWriter } from "#base/byte-writer.ts";
+import type { Span } from "#base/ids.ts";
 import { tablePrefix, tableSpan } from "#base/keys.ts";
 import { SimClock } from "#runtime/sim/sim-clock.ts";
 import { SimDisk } from "#runtime/sim/sim-disk.ts";
@@ -35,8 +36,8 @@ async function open() {
   const apply = (changes: Partial<Apply>) =>
     store.apply({ rangeId: 1, appliedIndex: ++appliedIndex, ...changes });
   /** The transaction's number is also its time, and each byte of its values. */
-  const lay = (number: number, from: number, to: number): void => {
-    const value = Buffer.alloc(100, number);
+  const lay = (number: number, from: number, to: number, removes = false): void => {
+    const value = removes ? undefined : Buffer.alloc(100, number);
     for (let first = from; first < to; first += 1_000) {
       const writer = new ByteWriter();
       appendWrites(
@@ -105,3 +106,26 @@ test("the middle of packed rows is found to within a hundredth", async () => {
   expect(Math.abs(number - 20_000)).toBeLessThan(400);
   expect(middle.leftFraction).toBeCloseTo(number / 40_000, 6);
 });
+
+test.each([false, true])(
+  "the rows of a large DELETE take several requests once, and then one: reverse %s",
+  async (reverse) => {
+    const { store, lay, resolve } = await open();
+    lay(1, 0, 60_000);
+    resolve(1, 0, 60_000);
+    lay(2, 1_000, 59_000, true);
+    resolve(2, 1_000, 59_000);
+    const within: Span = reverse
+      ? { ...span, end: keyOf(59_000) }
+      : { ...span, start: keyOf(1_000) };
+    const requestsForFirstRow = (): number => {
+      for (let [rest, count] = [within, 1]; ; count++) {
+        const found = store.scan({ span: rest, timestamp: at(2), rowsMax: 1, reverse });
+        const [row] = found.rows;
+        if (row === undefined) rest = found.rest ?? expect.unreachable();
+        else return Buffer.compare(row.key, keyOf(reverse ? 999 : 59_000)) === 0 ? count : NaN;
+      }
+    };
+    expect([requestsForFirstRow(), requestsForFirstRow()]).toEqual([4, 1]);
+  },
+);

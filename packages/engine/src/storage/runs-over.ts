@@ -58,14 +58,18 @@ export function scanOverRuns(
   );
 }
 
-/** The same without intents, for any forward scan. Most meet no runs, and a few rows are found as quickly one by one. */
+/** The same without intents, for any scan. Most meet no runs, and a few rows are found as quickly one by one. */
 export function collectRows(
   reader: StoreReader,
   request: ScanRequest,
   collector: RowCollector,
 ): Uint8Array | undefined {
   const rowsMax = rowsOf(request);
-  if (rowsMax >= manyRowsMin && reader.layers.some(({ runBytes }) => runBytes > 0)) {
+  if (
+    rowsMax >= manyRowsMin &&
+    request.reverse !== true &&
+    reader.layers.some(({ runBytes }) => runBytes > 0)
+  ) {
     return collectOverRuns(reader, request, { intents: [], rowsMax }, collector);
   }
   reader.collect(request, collector);

@@ -10,7 +10,7 @@ import { OverlayMerge, versionAt, type OverlayLayer, type OverlayVersion } from 
 import { keyOf } from "./pack-directory.ts";
 import type { VisitPacked } from "./packed-reader.ts";
 import type { PackedStore } from "./packed-store.ts";
-import { copyRow, RowCollector, type Collector } from "./row-collector.ts";
+import { copyRow, type Collector } from "./row-collector.ts";
 import { partOf, roomFor } from "./row-blocks.ts";
 import type { Stretch } from "./stretches.ts";
 import { runMayBeStored } from "./stored-keys.ts";
@@ -295,12 +295,6 @@ export class StoreReader {
       return true;
     });
     return newest;
-  }
-
-  scan(request: ScanRequest): ScanResult {
-    const collector = new RowCollector(request);
-    this.collect(request, collector);
-    return collector.finish();
   }
 
   /** Gives the collector the rows of the span until it is done. It may see to the newest layers itself, and name the others. */

@@ -312,9 +312,9 @@ export class Store {
     return this.#intents.runs.around(keyString(key));
   }
 
-  /** The intents of the span that are in runs, in key order. Nothing may be applied while they are walked. */
-  intentRunsIn(span: Span): Iterable<IntentRun> {
-    return this.#intents.runs.within(span);
+  /** The intents of the span that are in runs, in key order or against it. Nothing may be applied while they are walked. */
+  intentRunsIn(span: Span, reverse = false): Iterable<IntentRun> {
+    return this.#intents.runs.within(span, [], reverse);
   }
 
   /** The first of the other intents of the span. */
@@ -435,7 +435,7 @@ export class Store {
   /** `intents`, in a forward scan: as `collectOverRuns` takes them. */
   scan(request: ScanRequest, intents?: readonly WriteRun[]): ScanResult {
     if (intents !== undefined) return scanOverRuns(this.#reader, request, intents);
-    return request.reverse === true ? this.#reader.scan(request) : this.#heads.scan(request);
+    return this.#heads.scan(request);
   }
 
   /** Makes everything applied so far durable. Concurrent calls share one flush. */

@@ -74,6 +74,13 @@ export class WriteRun {
     return this.#places.at(-1)! - this.#start;
   }
 
+  /** Of the writes that are no removals. */
+  countValues(): number {
+    let count = 0;
+    for (let at = 0; at < this.count; at++) if (this.valueStart(at) !== 0) count++;
+    return count;
+  }
+
   /** What it takes in memory. */
   get bytes(): number {
     return this.encodedBytes + this.#places.byteLength;
