@@ -54,7 +54,7 @@ async function open() {
     const stamp = { timestamp: at(number), tag: Buffer.alloc(8, number) };
     apply({ removedRuns, runBatches: removedRuns.map((writes) => ({ ...stamp, writes })) });
   };
-  return { clock, backend, store, lay, resolve };
+  return { clock, backend, store, apply, lay, resolve };
 }
 
 test("intents that soon become versions are never written, and those of an update stay in runs", async () => {
@@ -129,3 +129,22 @@ test.each([false, true])(
     expect([requestsForFirstRow(), requestsForFirstRow()]).toEqual([4, 1]);
   },
 );
+
+test("a reader from before a large UPDATE finds its rows in packs, and those by themselves among them", async () => {
+  const { clock, backend, store, apply, lay, resolve } = await open();
+  const commit = async (number: number, from: number, to: number): Promise<void> => {
+    lay(number, from, to);
+    resolve(number, from, to);
+    await clock.run(store.flush());
+  };
+  await commit(1, 0, 3_000);
+  const writes = [500, 501, 2_000].map((number) => ({ key: keyOf(number), value: Buffer.of(2) }));
+  apply({ batch: { timestamp: at(2), tag: Buffer.alloc(8), writes } });
+  await commit(4, 0, 3_000);
+  const scans = vi.spyOn(backend, "scan");
+  const { rows } = store.scan({ span, timestamp: at(2), uncertaintyLimit: at(3) });
+  const changed = rows.flatMap(({ value }, number) => (value[0] === 1 ? [] : [[number, value[0]]]));
+  expect(rows).toHaveLength(3_000);
+  expect(changed).toEqual([500, 501, 2_000].map((number) => [number, 2]));
+  expect(scans.mock.calls.filter(([table]) => table === "history").length).toBeLessThan(300);
+});

@@ -6,6 +6,7 @@ import { DeletedRuns, isAbove, TombstoneWalk } from "./deleted-runs.ts";
 import type { Integrity } from "./integrity.ts";
 import { hasKeysIn, type KeptBlocks } from "./kept-blocks.ts";
 import type { NearbyReader } from "./nearby-reader.ts";
+import { intactVersion, OlderVersions } from "./older-versions.ts";
 import { OverlayMerge, versionAt, type OverlayLayer, type OverlayVersion } from "./overlay.ts";
 import { keyOf } from "./pack-directory.ts";
 import type { VisitPacked } from "./packed-reader.ts";
@@ -16,12 +17,8 @@ import type { Stretch } from "./stretches.ts";
 import { runMayBeStored } from "./stored-keys.ts";
 import {
   cutBound,
-  decodeHistory,
   decodeNewest,
-  historyEnd,
   historyKey,
-  historyTimestamp,
-  isHistoryIntact,
   isNewestIntact,
   isNewestTombstone,
   isRowAbove,
@@ -164,7 +161,7 @@ export class StoreReader {
       return copyValue(key, row) ?? this.#integrity.refuse(key);
     }
     if (!isNewestIntact(key, row)) this.#integrity.refuse(key);
-    return isLater ? this.#historic(key, timestamp)?.value : undefined;
+    return isLater ? this.#olderVersions().at(key, timestamp)?.value : undefined;
   }
 
   read(key: Uint8Array, timestamp: Timestamp, uncertaintyLimit: Timestamp): PointRead {
@@ -202,7 +199,7 @@ export class StoreReader {
     const span = { start: historyKey(key, newest.timestamp), end: historyKey(key, after) };
     let found: Timestamp | undefined;
     this.#backend.scan("history", span, (stored, value) => {
-      const version = this.#decodeHistory(key, historyTimestamp(stored), value);
+      const version = intactVersion(key, { stored, value }, this.#integrity);
       if (equalBytes(version.tag, tag)) found = version.timestamp;
       return found === undefined;
     });
@@ -331,6 +328,7 @@ export class StoreReader {
     };
 
     const walk = new TombstoneWalk(this.#deleted, { high, low }, reverse);
+    let older: OlderVersions | undefined;
     /** Where the scan goes on when it leaves out keys that were deleted. */
     let left: Span | undefined = cutSpan(span);
     const visit = (key: Buffer, row: Buffer): boolean => {
@@ -367,14 +365,13 @@ export class StoreReader {
       if (walk.isInRun) walk.end(reverse ? keyAfter(key) : key);
       if (!isNewestIntact(key, row)) this.#integrity.refuse(key);
       const kept = Buffer.from(key);
-      if (uncertaintyLimit !== undefined) {
-        const newer = this.#storedAt(kept, row, uncertaintyLimit);
-        if (newer !== undefined && isBefore(timestamp, newer.timestamp)) {
-          collector.uncertain = { key: kept, timestamp: newer.timestamp };
-          return false;
-        }
+      older ??= this.#olderVersions();
+      const version = storedAt(kept, row, uncertaintyLimit ?? timestamp, older);
+      if (version !== undefined && isBefore(timestamp, version.timestamp)) {
+        collector.uncertain = { key: kept, timestamp: version.timestamp };
+        return false;
       }
-      collector.take(kept, this.#historic(kept, timestamp)?.value);
+      collector.take(kept, version?.value);
       return !collector.isDone;
     };
     const visitPacked: VisitPacked = (pack, from, to) => {
@@ -400,7 +397,7 @@ export class StoreReader {
     const version = this.#overlayVersion(key, timestamp);
     if (version !== undefined) return asVersion(version);
     const row = this.#stored(key);
-    return row === undefined ? undefined : this.#storedAt(key, row, timestamp);
+    return row === undefined ? undefined : storedAt(key, row, timestamp, this.#olderVersions());
   }
 
   #overlayVersion(key: Uint8Array, timestamp: Timestamp): OverlayVersion | undefined {
@@ -428,30 +425,20 @@ export class StoreReader {
     return row;
   }
 
-  /** The stored version at or below the timestamp, given the key's row of `newest`. */
-  #storedAt(key: Uint8Array, row: Buffer, timestamp: Timestamp): StoredVersion | undefined {
-    return isRowAbove(row, timestampHigh(timestamp), timestampLow(timestamp))
-      ? this.#historic(key, timestamp)
-      : decodeNewest(row);
+  #olderVersions(): OlderVersions {
+    return new OlderVersions(this.#backend.history, this.#integrity);
   }
+}
 
-  #historic(key: Uint8Array, timestamp: Timestamp): StoredVersion | undefined {
-    const { history } = this.#backend;
-    const packed = history.packedRow(key, timestamp);
-    if (packed !== undefined && !isNewestIntact(key, packed)) this.#integrity.refuse(key);
-    let found = packed && decodeNewest(packed);
-    const end = found === undefined ? historyEnd(key) : historyKey(key, found.timestamp);
-    history.scanSingles({ start: historyKey(key, timestamp), end }, (stored, value) => {
-      found = this.#decodeHistory(key, historyTimestamp(stored), value);
-      return false;
-    });
-    return found;
-  }
-
-  #decodeHistory(key: Uint8Array, timestamp: Timestamp, value: Buffer): StoredVersion {
-    if (!isHistoryIntact(key, timestamp, value)) this.#integrity.refuse(key);
-    return decodeHistory(value, timestamp);
-  }
+/** The stored version at or below the timestamp, given the key's row of `newest`. */
+function storedAt(
+  key: Uint8Array,
+  row: Buffer,
+  timestamp: Timestamp,
+  older: OlderVersions,
+): StoredVersion | undefined {
+  const isLater = isRowAbove(row, timestampHigh(timestamp), timestampLow(timestamp));
+  return isLater ? older.at(key, timestamp) : decodeNewest(row);
 }
 
 function copyValue(key: Uint8Array, row: Buffer): Uint8Array | undefined {
