@@ -167,6 +167,11 @@ export const largeStatements: readonly LargeStatement[] = [
     () => `CREATE TABLE checked (body text CHECK (${costly("body")} <> ''));
       INSERT INTO checked SELECT body FROM points; CREATE INDEX ON checked (${costly("body")})`,
   ),
+  text(
+    "the first row behind 40,000 that the block has deleted",
+    () => `INSERT INTO filled SELECT generate_series(1, 40000); COMMIT;
+      BEGIN; DELETE FROM filled; SELECT id FROM filled LIMIT 1; ROLLBACK`,
+  ),
   text("500 costly constants", () => `VALUES ${list(500, (at) => `(${costly(`'body ${at}'`)})`)}`),
   text(
     "calls on a text of 15 MB",

@@ -9,6 +9,11 @@ import type { WriteStack } from "./spill/write-stack.ts";
 const extraWrites = 1_024;
 const extraBytes = 256 * 1024;
 
+/** How many rows to ask a range for, after so many chunks that had none left: the transaction may have removed thousands in a row. */
+export function rowsAmongOwnWrites(rowsMax: number, emptyChunks: number): number {
+  return rowsMax === 0 ? 0 : Math.max(rowsMax, Math.min(extraWrites, rowsMax * 2 ** emptyChunks));
+}
+
 /**
  * What a range has found in a part of a span, with the transaction's own writes laid over it. Where these are many more than the
  * rows, the chunk ends early.
@@ -19,9 +24,10 @@ export function withOwnWrites(
   writes: WriteStack,
   options: { readonly reverse: boolean; readonly rowsMax: number },
 ): ScanChunk {
-  const { reverse } = options;
+  const { reverse, rowsMax } = options;
   const covered = coveredSpan(part, found.rest, reverse);
-  if (!writes.hasWithin(covered)) return found;
+  const isTooLong = rowsMax > 0 && found.rows.length > rowsMax;
+  if (!isTooLong && !writes.hasWithin(covered)) return found;
   let bytes = 0;
   for (const { key, value } of found.rows) bytes += key.length + value.length;
   const walk = writes.walk(covered, reverse);

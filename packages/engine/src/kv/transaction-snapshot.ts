@@ -33,7 +33,7 @@ import { getFromRanges } from "./get-from-ranges.ts";
 import { IgnoredTransactions } from "./ignored-transactions.ts";
 import { leaseholderTimes } from "./leaseholder-times.ts";
 import { isEmptySpan, isFarFrom, isMoved, partsInOrder } from "./over-ranges.ts";
-import { withOwnWrites } from "./own-writes.ts";
+import { rowsAmongOwnWrites, withOwnWrites } from "./own-writes.ts";
 import { joinRest, withOwnRest } from "./scan-rest.ts";
 import type { Moved, RangeAnswer, Router } from "./router.ts";
 import type { SearchTime } from "./search-time.ts";
@@ -289,9 +289,11 @@ export class TransactionSnapshot {
   }
 
   async scan(span: Span, options: ScanOptions = {}): Promise<ScanChunk> {
-    let left: Span | undefined = span;
-    while (left !== undefined && !isEmptySpan(left)) {
-      const chunk: ScanChunk = await this.#scanChunk(left, options);
+    let left = span;
+    for (let emptyChunks = 0; !isEmptySpan(left); emptyChunks++) {
+      // A range on this node answers within the turn, and any number of deleted rows may lie ahead.
+      if (emptyChunks > 1) await this.#node.runtime.clock.yield();
+      const chunk: ScanChunk = await this.#scanChunk(left, options, emptyChunks);
       if (rowCountOf(chunk) > 0 || chunk.rest === undefined) return chunk;
       left = chunk.rest;
     }
@@ -332,7 +334,7 @@ export class TransactionSnapshot {
   }
 
   /** The first chunk of the span, from the range where it begins, or ends when in reverse. */
-  async #scanChunk(span: Span, options: ScanOptions): Promise<ScanChunk> {
+  async #scanChunk(span: Span, options: ScanOptions, emptyChunks: number): Promise<ScanChunk> {
     const { reverse = false, rowsMax = 0 } = options;
     const location = await this.#locateEnd(span, reverse);
     const part = clip(span, location.descriptor.span);
@@ -347,7 +349,7 @@ export class TransactionSnapshot {
       (snapshot) => ({
         kind: "scan",
         span: part,
-        rowsMax,
+        rowsMax: isUnwritten ? rowsMax : rowsAmongOwnWrites(rowsMax, emptyChunks),
         bytesMax: options.bytesMax ?? scanBytesDefault,
         reverse,
         extractor,
