@@ -91,6 +91,7 @@ export class ReadsAmongIntents {
     /** More rows are read than are wanted, after slices in which intents have hidden them all. */
     let spare = 0;
     let maySkip = true;
+    const onSpent = (): void => void (looked = lookedMax);
     while (rest !== undefined && looked < lookedMax) {
       if (rows.length >= rowsMax || bytes >= bytesMax) break;
       if (spare > 0 && maySkip) {
@@ -111,7 +112,7 @@ export class ReadsAmongIntents {
       const size = Math.min(room, rowsMax - rows.length + 1 + spare);
       looked += Math.max(size, sliceDefault);
       const part = { ...request, ...left };
-      const slice = this.#slice(part, { timestamp, sight, passedOver, size, spare });
+      const slice = this.#slice(part, { timestamp, sight, passedOver, size, spare, onSpent });
       if (slice.kind === "intents" && rows.length > 0) break;
       if (slice.kind !== "rows") return slice;
       for (const row of slice.rows) {
@@ -185,7 +186,7 @@ export class ReadsAmongIntents {
   /** The span up to the last of a few intents, or all of it when it has no more. */
   #slice(
     request: ScanRequest,
-    { timestamp, sight, passedOver, size, spare }: Slice,
+    { timestamp, sight, passedOver, size, spare, onSpent }: Slice,
   ): RangeResponse {
     const { span, reverse, rowsMax } = request;
     const { intents: met, last } = this.#store.intentSlice(span, size, passedOver, reverse);
@@ -193,6 +194,7 @@ export class ReadsAmongIntents {
     const wanted = { ...request, span: part, rowsMax: rowsMax === 0 ? 0 : rowsMax + spare };
     const found = evaluateScan(this.#store, wanted, timestamp);
     if (found.kind !== "rows") return found;
+    if (found.rows.length === 0 && found.rest !== undefined) onSpent();
     const covered = coveredSpan(part, found.rest, reverse);
     const undecided: Intent[] = [];
     const committed: Intent[] = [];
@@ -264,6 +266,8 @@ interface Slice {
   readonly size: number;
   /** Rows that are read beyond those that are wanted. */
   readonly spare: number;
+  /** The store has passed as many keys without a row as one request may. */
+  readonly onSpent: () => void;
 }
 
 /** How many more intents to look at, by the size of the rows so far. */

@@ -113,6 +113,10 @@ export class BlockCollector implements BulkCollector {
     return to;
   }
 
+  stopAt(key: Uint8Array): void {
+    this.lastKey ??= key;
+  }
+
   passOver(high: number, low: number): void {
     if (high < this.newestHigh || (high === this.newestHigh && low <= this.newestLow)) return;
     this.newestHigh = high;

@@ -138,13 +138,31 @@ test("a reader from before a large UPDATE finds its rows in packs, and those by 
     await clock.run(store.flush());
   };
   await commit(1, 0, 3_000);
-  const writes = [500, 501, 2_000].map((number) => ({ key: keyOf(number), value: Buffer.of(2) }));
+  const writes = [500, 501, 2_500].map((number) => ({ key: keyOf(number), value: Buffer.of(2) }));
   apply({ batch: { timestamp: at(2), tag: Buffer.alloc(8), writes } });
   await commit(4, 0, 3_000);
   const scans = vi.spyOn(backend, "scan");
-  const { rows } = store.scan({ span, timestamp: at(2), uncertaintyLimit: at(3) });
+  const first = store.scan({ span, timestamp: at(2), uncertaintyLimit: at(3) });
+  const rest = first.rest ?? expect.unreachable("one scan makes a few thousand searches at most");
+  const last = store.scan({ span: rest, timestamp: at(2), reverse: true });
+  const rows = [...first.rows, ...last.rows.toReversed()];
   const changed = rows.flatMap(({ value }, number) => (value[0] === 1 ? [] : [[number, value[0]]]));
   expect(rows).toHaveLength(3_000);
-  expect(changed).toEqual([500, 501, 2_000].map((number) => [number, 2]));
+  expect(changed).toEqual([500, 501, 2_500].map((number) => [number, 2]));
   expect(scans.mock.calls.filter(([table]) => table === "history").length).toBeLessThan(300);
 });
+
+test.each([false, true])(
+  "a scan from before a load passes its unflushed rows in several requests: reverse %s",
+  async (reverse) => {
+    const { store, lay, resolve } = await open();
+    lay(2, 0, 20_000);
+    resolve(2, 0, 20_000);
+    const { rows, rest = expect.unreachable() } = store.scan({ span, timestamp: at(1), reverse });
+    expect(rows).toEqual([]);
+    expect(store.scan({ span: rest, timestamp: at(1), reverse })).toMatchObject({
+      rows: [],
+      rest: undefined,
+    });
+  },
+);

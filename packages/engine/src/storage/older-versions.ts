@@ -1,5 +1,6 @@
 import { keyString } from "#base/bytes.ts";
 import type { Timestamp } from "#base/hlc.ts";
+import { keyMin } from "#base/keys.ts";
 import type { HistoryPacks } from "./history-packs.ts";
 import type { Integrity } from "./integrity.ts";
 import type { Stretch } from "./stretches.ts";
@@ -15,12 +16,13 @@ import {
   ungroupKey,
   type StoredVersion,
 } from "./version-codec.ts";
+import { nameAfter } from "./write-run.ts";
 
-/** After so many keys in a row without a version by itself, it pays to find out where the next one is. */
+/** After so many keys in a row without a version by itself, it pays to find out where the nearest ones are. */
 const missesMin = 16;
 
 /**
- * Finds versions in the history. Behind a large UPDATE they all lie in packs, so for keys that come in their order it remembers where
+ * Finds versions in the history. Behind a large UPDATE they all lie in packs, so for keys that lie close together it remembers where
  * none lies by itself. It is for one turn only.
  */
 export class OlderVersions {
@@ -47,7 +49,7 @@ export class OlderVersions {
       return false;
     });
     this.#misses = single === undefined ? this.#misses + 1 : 0;
-    if (this.#misses >= missesMin) this.#lookAhead(key);
+    if (this.#misses >= missesMin) this.#lookAround(key);
     return single ?? packed;
   }
 
@@ -58,13 +60,18 @@ export class OlderVersions {
     return name >= gap.start && name < gap.end;
   }
 
-  #lookAhead(key: Uint8Array): void {
-    let end = "\uffff";
-    this.#history.scanSingles({ start: groupKey(key), end: undefined }, (stored) => {
-      end = keyString(ungroupKey(stored));
+  #lookAround(key: Uint8Array): void {
+    const gap = { start: "", end: "\uffff" };
+    const grouped = groupKey(key);
+    this.#history.scanSingles({ start: keyMin, end: grouped, reverse: true }, (stored) => {
+      gap.start = nameAfter(keyString(ungroupKey(stored)));
       return false;
     });
-    this.#withoutSingles = { start: keyString(key), end };
+    this.#history.scanSingles({ start: grouped, end: undefined }, (stored) => {
+      gap.end = keyString(ungroupKey(stored));
+      return false;
+    });
+    this.#withoutSingles = gap;
     this.#misses = 0;
   }
 }

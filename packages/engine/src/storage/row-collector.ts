@@ -33,6 +33,8 @@ export interface Collector {
    * before a row that it leaves to `copy`.
    */
   copyPacked?(pack: PackReader, from: number, to: number): number;
+  /** It is done behind this key, which it has just been given. */
+  stopAt(key: Uint8Array): void;
   /** Tombstones up to this time are left out. */
   passOver(high: number, low: number): void;
 }
@@ -135,6 +137,10 @@ export class RowCollector implements BulkCollector {
         this.take(writes.keyAt(at), value);
       else this.#keysSeen++;
     }
+  }
+
+  stopAt(key: Uint8Array): void {
+    this.#lastKey ??= key;
   }
 
   passOver(): void {}

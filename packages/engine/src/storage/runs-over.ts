@@ -199,6 +199,10 @@ class RunsOver implements BulkCollector {
     }
   }
 
+  stopAt(key: Uint8Array): void {
+    this.#collector.stopAt(key);
+  }
+
   passOver(high: number, low: number): void {
     this.#collector.passOver(high, low);
   }

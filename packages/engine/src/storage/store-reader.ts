@@ -93,6 +93,8 @@ export type KeyReads = Pick<StoreReader, "get" | "read" | "newest">;
 const manyKeysMin = 32;
 /** To load a pack takes as long as to look at so many rows. */
 const looksPerPack = 8;
+/** A scan ends after it has searched the history for so many keys, which takes some milliseconds. */
+const olderVersionsMax = 2_048;
 
 /**
  * Reads from the layers and the backend. The layers have the newest versions of a key, the backend the
@@ -322,13 +324,15 @@ export class StoreReader {
     };
     const takeOverlayBefore = (key: string | undefined): void => {
       while (!collector.isDone && overlay.isBefore(key)) {
-        takeOverlay();
+        // A key that is too new counts toward the scan's limit: a layer may have a million of them.
+        if (!takeOverlay()) collector.take(keyOf(overlay.key ?? ""), undefined);
         overlay.next();
       }
     };
 
     const walk = new TombstoneWalk(this.#deleted, { high, low }, reverse);
     let older: OlderVersions | undefined;
+    let olderCount = 0;
     /** Where the scan goes on when it leaves out keys that were deleted. */
     let left: Span | undefined = cutSpan(span);
     const visit = (key: Buffer, row: Buffer): boolean => {
@@ -372,6 +376,7 @@ export class StoreReader {
         return false;
       }
       collector.take(kept, version?.value);
+      if (++olderCount >= olderVersionsMax) collector.stopAt(kept);
       return !collector.isDone;
     };
     const visitPacked: VisitPacked = (pack, from, to) => {
