@@ -21,7 +21,9 @@ const gatheredLookMax = 256;
 /** A command that resolves them takes about so many of their bytes. */
 const bytesPerCommand = 1024 * 1024;
 /** In runs they cost next to nothing, but a replica that got them by a snapshot has them one by one. */
-const intentsPerSpanCommand = 8 * intentsPerCommand;
+const intentsPerSpanCommand = 2 * intentsPerCommand;
+/** A writer waits for a round of consensus after each command. */
+const intentsPerAwaitedCommand = 8 * intentsPerCommand;
 /** How long one request resolves intents. The caller asks again for the rest, at its own pace. */
 const resolveMsMax = 100;
 /** Runs become versions much faster than these are flushed. Above this, the next command waits for the flush. */
@@ -154,7 +156,7 @@ export class ServingResolves {
       return this.#resolveKeys(resolving, left);
     }
     const [single, further] = store.singleIntentsIn(left, 2);
-    const runs = this.#findRuns(left, resolving.transactionId, single?.key);
+    const runs = this.#findRuns(left, resolving, single?.key);
     if (runs !== undefined && runs.count > 0) return this.#resolveRuns(resolving, left, runs);
     if (runs !== undefined) {
       await runtime.clock.yield();
@@ -172,7 +174,12 @@ export class ServingResolves {
    * The first runs of the span, as far as they end before the single intent, and either all or none of them are the transaction's. Undefined:
    * there are no such.
    */
-  #findRuns(left: Span, id: TransactionId, single: Uint8Array | undefined): FoundRuns | undefined {
+  #findRuns(
+    left: Span,
+    { transactionId: id, isAwaited }: Resolving,
+    single: Uint8Array | undefined,
+  ): FoundRuns | undefined {
+    const countMax = isAwaited === true ? intentsPerAwaitedCommand : intentsPerSpanCommand;
     let found: FoundRuns | undefined;
     let bytes = 0;
     for (const { transaction, writes } of this.#range.node.store.intentRunsIn(left)) {
@@ -184,7 +191,7 @@ export class ServingResolves {
       const count = isOwn ? (found?.count ?? 0) + writes.count : 0;
       found = { end, label: transaction.label, count };
       bytes += writes.bytes;
-      if (count >= intentsPerSpanCommand || bytes >= bytesPerCommand) break;
+      if (count >= countMax || bytes >= bytesPerCommand) break;
     }
     return found;
   }
