@@ -292,7 +292,10 @@ export class TransactionSnapshot {
     let left = span;
     for (let emptyChunks = 0; !isEmptySpan(left); emptyChunks++) {
       // A range on this node answers within the turn, and any number of deleted rows may lie ahead.
-      if (emptyChunks > 1) await this.#node.runtime.clock.yield();
+      if (emptyChunks > 1) {
+        await this.#node.runtime.clock.yield();
+        this.#options.signal?.throwIfAborted();
+      }
       const chunk: ScanChunk = await this.#scanChunk(left, options, emptyChunks);
       if (rowCountOf(chunk) > 0 || chunk.rest === undefined) return chunk;
       left = chunk.rest;
