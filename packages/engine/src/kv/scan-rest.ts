@@ -1,6 +1,28 @@
 import type { Span } from "#base/ids.ts";
-import type { ScanChunk } from "./api.ts";
+import { rowCountOf } from "#range/range-requests.ts";
+import type { Clock } from "#runtime/ports.ts";
+import type { BeginOptions, ScanChunk } from "./api.ts";
 import { isEmptySpan } from "./over-ranges.ts";
+
+/** Reads on through the rest of the span while chunks have no rows. `read` is told how many such it has given. */
+export async function firstChunkWithRows(
+  span: Span,
+  { clock, options }: { readonly clock: Clock; readonly options: Pick<BeginOptions, "signal"> },
+  read: (left: Span, emptyChunks: number) => Promise<ScanChunk>,
+): Promise<ScanChunk> {
+  let left = span;
+  for (let emptyChunks = 0; !isEmptySpan(left); emptyChunks++) {
+    // A range on this node answers within the turn, and any number of deleted rows may lie ahead.
+    if (emptyChunks > 1) {
+      await clock.yield();
+      options.signal?.throwIfAborted();
+    }
+    const chunk = await read(left, emptyChunks);
+    if (rowCountOf(chunk) > 0 || chunk.rest === undefined) return chunk;
+    left = chunk.rest;
+  }
+  return { rows: [], rest: undefined };
+}
 
 /** The key where a chunk ends is a view into its rows or its frame, and the transaction remembers it to the end. */
 export function withOwnRest(chunk: ScanChunk, part: Span, reverse: boolean): ScanChunk {

@@ -34,7 +34,7 @@ import { IgnoredTransactions } from "./ignored-transactions.ts";
 import { leaseholderTimes } from "./leaseholder-times.ts";
 import { isEmptySpan, isFarFrom, isMoved, partsInOrder } from "./over-ranges.ts";
 import { rowsAmongOwnWrites, withOwnWrites } from "./own-writes.ts";
-import { joinRest, withOwnRest } from "./scan-rest.ts";
+import { firstChunkWithRows, joinRest, withOwnRest } from "./scan-rest.ts";
 import type { Moved, RangeAnswer, Router } from "./router.ts";
 import type { SearchTime } from "./search-time.ts";
 import { SnapshotTime } from "./snapshot-time.ts";
@@ -288,19 +288,9 @@ export class TransactionSnapshot {
     return partsInOrder(this.#router, span, this.#node.coordinator.nodeId, this.#options.signal);
   }
 
-  async scan(span: Span, options: ScanOptions = {}): Promise<ScanChunk> {
-    let left = span;
-    for (let emptyChunks = 0; !isEmptySpan(left); emptyChunks++) {
-      // A range on this node answers within the turn, and any number of deleted rows may lie ahead.
-      if (emptyChunks > 1) {
-        await this.#node.runtime.clock.yield();
-        this.#options.signal?.throwIfAborted();
-      }
-      const chunk: ScanChunk = await this.#scanChunk(left, options, emptyChunks);
-      if (rowCountOf(chunk) > 0 || chunk.rest === undefined) return chunk;
-      left = chunk.rest;
-    }
-    return { rows: [], rest: undefined };
+  scan(span: Span, options: ScanOptions = {}): Promise<ScanChunk> {
+    const pacing = { clock: this.#node.runtime.clock, options: this.#options };
+    return firstChunkWithRows(span, pacing, (left, count) => this.#scanChunk(left, options, count));
   }
 
   /** The first chunk, if the span lies in one range, the transaction has not written there, and this node can read it at once. */
