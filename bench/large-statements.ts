@@ -201,7 +201,7 @@ export const largeStatements: readonly LargeStatement[] = [
       `SELECT * FROM json_populate_recordset(NULL::wrapped, '[{"body": "a"}, {"body": "body"}]')`,
   ),
   text(
-    "on a thread: a pattern in a search of the catalog",
+    "a hash join on a text of 15 MB",
     () =>
       `SELECT count(*) FROM points p JOIN pg_class c ON c.relname = regexp_replace(${longBody}, '(o|y)+ x', '') WHERE id < 2`,
   ),

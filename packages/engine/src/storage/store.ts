@@ -67,7 +67,7 @@ export interface Apply {
   readonly state?: readonly RangeStateWrite[] | undefined;
 }
 
-/** Counted over the flushed part of the store: up to one flush interval old. */
+/** Counted over the flushed part of the store: up to ten seconds old while writes go on. */
 export interface RangeStatistics {
   /** Keys whose newest version is not a tombstone. */
   readonly liveKeys: number;
