@@ -1,13 +1,21 @@
 import { equalBytes } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
-import type { KvClient } from "#kv/api.ts";
+import type { KvClient, ScanChunk, WriteSpool } from "#kv/api.ts";
 import type { Clock } from "#runtime/ports.ts";
+import type { SpillSpace } from "#runtime/spill-space.ts";
 import { garbageKey, garbageSpan, readGarbageKey, spanOfGarbage } from "./record.ts";
 import type { GarbageRecord } from "./record.ts";
 import { collectStagings, type StagedIds } from "./staging.ts";
 
-/** Keys removed by one transaction. */
-const keysPerTransaction = 1_000;
+/**
+ * Keys that one transaction removes. Replicas keep thousands of them as a run, which replaces whole packs. The packs at both of its ends
+ * are stored anew row by row, at ten times the cost, so steps are long where no client has to wait behind them.
+ */
+const stepKeys = { besideClients: 2_048, alone: 16_000 };
+/** A step ends early where rows are longer than this on average, since it reads them. */
+const rowBytesMax = 512;
+/** Rows that are read in one go. */
+const chunkRows = 2_048;
 
 /** Every replica takes part in the work, and this node does not see their clients. So it leaves them most of the time. */
 const restsMin = 2;
@@ -18,6 +26,15 @@ export interface GarbagePace {
   readonly clock: Clock;
   /** How long this node's clients want it to rest after so much work. */
   restMs(workedMs: number): number;
+}
+
+export interface GarbageWork {
+  readonly kv: KvClient;
+  readonly signal: AbortSignal;
+  readonly rest: DroppedRest;
+  readonly pace: GarbagePace;
+  /** Lets a transaction keep its removals as bytes. They are too few to go to a file. */
+  readonly spill?: SpillSpace | undefined;
 }
 
 /** What is kept about objects outside the catalog, such as zones and jobs. */
@@ -36,12 +53,8 @@ export interface DroppedRest {
  * unreachable and may go at leisure, in transactions of bounded size. Any node may do it, and
  * two at once only meet as conflicts. Resolves to the number of keys removed.
  */
-export async function collectGarbage(
-  kv: KvClient,
-  signal: AbortSignal,
-  rest: DroppedRest,
-  pace: GarbagePace,
-): Promise<number> {
+export async function collectGarbage(work: GarbageWork): Promise<number> {
+  const { kv, signal, rest, pace } = work;
   await collectStagings(kv, signal, rest.awaitedStagings);
   let removed = 0;
   for (;;) {
@@ -49,15 +62,17 @@ export async function collectGarbage(
     if (record === undefined) return removed;
     if (record.indexId === undefined) await rest.forgetTable(record.tableId);
     let left: Span | undefined = spanOfGarbage(record);
+    let keysMax = stepKeys.besideClients;
     while (left !== undefined) {
       const startMs = pace.clock.monotonicMs();
-      const step = await removeSome(kv, record, left, signal);
+      const step = await removeSome(work, record, left, keysMax);
       removed += step.keyCount;
       left = step.left;
       if (step.keyCount === 0) continue;
       const workedMs = pace.clock.monotonicMs() - startMs;
-      const restMs = Math.max(pace.restMs(workedMs), workedMs * restsMin);
-      await pace.clock.sleep(Math.min(restMs, restMsMax), signal);
+      const wantedMs = pace.restMs(workedMs);
+      keysMax = wantedMs > 0 ? stepKeys.besideClients : Math.min(stepKeys.alone, 2 * keysMax);
+      await pace.clock.sleep(Math.min(Math.max(wantedMs, workedMs * restsMin), restMsMax), signal);
     }
     rest.emptied(spanOfGarbage(record));
   }
@@ -76,18 +91,32 @@ async function firstRecord(kv: KvClient, signal: AbortSignal): Promise<GarbageRe
  * span shows that nothing is left; the record goes then, together with the last keys.
  */
 async function removeSome(
-  kv: KvClient,
+  { kv, signal, pace, spill }: GarbageWork,
   record: GarbageRecord,
   span: Span,
-  signal: AbortSignal,
+  keysMax: number,
 ): Promise<{ readonly keyCount: number; readonly left: Span | undefined }> {
   const { tableId, indexId } = record;
   const whole = spanOfGarbage(record);
-  const transaction = kv.begin({ label: "garbage", signal });
-  const { rows, rest } = await transaction.scan(span, { rowsMax: keysPerTransaction });
-  for (const { key } of rows) transaction.remove(key);
+  const transaction = kv.begin({ label: "garbage", signal, spill });
+  let spool: WriteSpool | undefined;
+  let rest: Span | undefined = span;
+  let keyCount = 0;
+  for (let bytes = 0; rest !== undefined && keyCount < keysMax && bytes < keysMax * rowBytesMax;) {
+    const rowsMax = Math.min(chunkRows, keysMax - keyCount);
+    const chunk: ScanChunk = await transaction.scan(rest, { rowsMax });
+    if (chunk.rows.length === chunkRows) spool ??= transaction.openSpool();
+    for (const { key, value } of chunk.rows) {
+      (spool ?? transaction).remove(key);
+      bytes += value.length;
+    }
+    keyCount += chunk.rows.length;
+    ({ rest } = chunk);
+    if (rest !== undefined) await pace.clock.yield();
+  }
+  await spool?.publish(() => pace.clock.yield());
   const isWhole = rest === undefined && equalBytes(span.start, whole.start);
   if (isWhole) transaction.remove(garbageKey(tableId, indexId ?? 0));
   await transaction.commit();
-  return { keyCount: rows.length, left: isWhole ? undefined : (rest ?? whole) };
+  return { keyCount, left: isWhole ? undefined : (rest ?? whole) };
 }

@@ -427,7 +427,7 @@ class SqlSessions implements SqlSessionFactory {
     this.#isAskedAgain = this.#isCollecting;
     if (this.#isCollecting || this.#closing.signal.aborted) return;
     this.#isCollecting = true;
-    const { kv, runtime, ranges, statistics, admission } = this.#engine;
+    const { kv, runtime, ranges, statistics, admission, spill } = this.#engine;
     const { signal } = this.#closing;
     const pace = { clock: runtime.clock, restMs: (workedMs: number) => admission.restMs(workedMs) };
     const rest: DroppedRest = {
@@ -438,7 +438,7 @@ class SqlSessions implements SqlSessionFactory {
       emptied: (span) => ranges?.mergeAway(span, signal),
       awaitedStagings: () => stagedByJobs(this.#engine.jobs),
     };
-    collectGarbage(kv, signal, rest, pace)
+    collectGarbage({ kv, signal, rest, pace, spill })
       .then((keys) => {
         if (keys > 0) runtime.log.info("removed rows of dropped objects", { keys });
       })
