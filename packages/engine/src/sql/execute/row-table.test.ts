@@ -34,3 +34,10 @@ test("so are many, and large integers that differ in their last bits", () => {
   const rows = Array.from({ length: 200_000 }, (_, at) => [2n ** 62n + BigInt(at % 150_000)]);
   expect(compareWithMap([oids.int8], rows)).toBe(150_000);
 });
+
+test("so are long texts that differ in one character", () => {
+  const rows = Array.from({ length: 2_000 }, (_, at) => [
+    `${"x".repeat(at % 500)}é${"x".repeat(499 - (at % 500))}`,
+  ]);
+  expect(compareWithMap([oids.text], rows)).toBe(500);
+});

@@ -1,3 +1,4 @@
+import { crc32 } from "node:zlib";
 import { hashKeyFor, type HashKey } from "#sql/types/compare.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { datumBytes } from "./memory-account.ts";
@@ -33,8 +34,12 @@ export function mix(bits: number): number {
   return mixed ^ (mixed >>> 16);
 }
 
+/** zlib goes through a longer text ten times as fast as a loop, which makes up for the way there. */
+const loopLengthMax = 256;
+
 function hashOfKey(key: ReturnType<HashKey>): number {
   if (typeof key === "string") {
+    if (key.length > loopLengthMax) return crc32(key) | 0;
     let hash = key.length;
     for (let at = 0; at < key.length; at++)
       hash = Math.imul(hash ^ key.charCodeAt(at), 0x0100_0193);
