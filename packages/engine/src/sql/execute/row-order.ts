@@ -1,7 +1,7 @@
 import type { SortKey } from "#sql/bind/expression.ts";
 import { comparatorFor } from "#sql/types/compare.ts";
-import { oids } from "#sql/types/builtin-types.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
+import { orderNumbersFor, type OrderNumbers } from "#sql/types/order-numbers.ts";
 
 /** A slot that rows are sorted by. */
 export interface SlotKey extends Omit<SortKey, "expression"> {
@@ -11,11 +11,8 @@ export interface SlotKey extends Omit<SortKey, "expression"> {
 
 export interface SlotOrder {
   readonly compare: (left: Row, right: Row) => number;
-  /**
-   * Of two rows, the one with the smaller number comes first, and equal numbers say nothing. Undefined where the first
-   * key's type has none.
-   */
-  readonly numberOf: ((row: Row) => number) | undefined;
+  /** Makes them for each sort. Undefined where the first key's type has none. */
+  readonly newNumbers: (() => OrderNumbers<Row>) | undefined;
 }
 
 export function slotKey({ expression, descending, nullsFirst }: SortKey, slot: number): SlotKey {
@@ -23,7 +20,7 @@ export function slotKey({ expression, descending, nullsFirst }: SortKey, slot: n
 }
 
 export function slotOrder(keys: readonly SlotKey[]): SlotOrder {
-  return { compare: comparatorOf(keys), numberOf: orderNumber(keys) };
+  return { compare: comparatorOf(keys), newNumbers: rowNumbersFor(keys) };
 }
 
 /** Orders rows of sort keys (one slot per key). */
@@ -53,30 +50,32 @@ function comparatorOf(keys: readonly SlotKey[]): SlotOrder["compare"] {
   };
 }
 
-/** Types whose values are numbers, whole or not, and stand in the order of these. */
-const numberTypes: ReadonlySet<number> = new Set([
-  oids.int2,
-  oids.int4,
-  oids.int8,
-  oids.float4,
-  oids.float8,
-  oids.date,
-  oids.timestamp,
-  oids.timestamptz,
-]);
+function rowNumbersFor([first]: readonly SlotKey[]): SlotOrder["newNumbers"] {
+  const newNumbers = first && orderNumbersFor(first.typeOid);
+  return first && newNumbers && (() => new RowNumbers(first, newNumbers()));
+}
 
-function orderNumber([first]: readonly SlotKey[]): SlotOrder["numberOf"] {
-  if (first === undefined || !numberTypes.has(first.typeOid)) return undefined;
-  const { slot } = first;
-  const sign = first.descending ? -1 : 1;
-  const ofNull = first.nullsFirst ? -Infinity : Infinity;
-  return (row) => {
+class RowNumbers implements OrderNumbers<Row> {
+  readonly #key: SlotKey;
+  readonly #numbers: OrderNumbers;
+
+  constructor(key: SlotKey, numbers: OrderNumbers) {
+    this.#key = key;
+    this.#numbers = numbers;
+  }
+
+  learn(row: Row): void {
+    const datum = row[this.#key.slot] ?? null;
+    if (datum !== null) this.#numbers.learn(datum);
+  }
+
+  numberOf(row: Row): number {
+    const { slot, descending, nullsFirst } = this.#key;
     const datum = row[slot] ?? null;
-    if (datum === null) return ofNull;
-    const number = Number(datum);
-    // NaN comes after all numbers.
-    return sign * (Number.isNaN(number) ? Infinity : number);
-  };
+    if (datum === null) return nullsFirst ? -Infinity : Infinity;
+    const number = this.#numbers.numberOf(datum);
+    return descending ? -number : number;
+  }
 }
 
 /** Orders the values of one key. */

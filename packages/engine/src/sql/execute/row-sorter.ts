@@ -1,12 +1,13 @@
 import { sortSteps, sortStepsByNumber } from "#base/sort-steps.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { Numeric } from "#sql/types/numeric.ts";
+import type { OrderNumbers } from "#sql/types/order-numbers.ts";
 import { KeptBytes } from "./kept-bytes.ts";
 import { rowBytes } from "./memory-account.ts";
 import { batchesOf, type Batch } from "./operator.ts";
 import { inSteps } from "./pacer.ts";
 import type { SlotOrder } from "./row-order.ts";
-import { mergeRuns } from "./spill/merge-runs.ts";
+import { mergeRuns, type MergeOrder } from "./spill/merge-runs.ts";
 import type { SpillFile, SpillSpace } from "#runtime/spill-space.ts";
 import { SpilledRows } from "./spill/spilled-rows.ts";
 import type { StatementRun } from "./statement-run.ts";
@@ -32,7 +33,8 @@ const mergedRunsMax = 512;
  * go to disk. With a limit it keeps no more than about twice as many rows.
  */
 export class RowSorter {
-  readonly #order: SlotOrder;
+  readonly #order: MergeOrder;
+  readonly #numbers: OrderNumbers<Row> | undefined;
   readonly #run: StatementRun;
   readonly #limit: number;
   readonly #memory: KeptBytes;
@@ -44,7 +46,9 @@ export class RowSorter {
 
   /** `limit`: only so many first rows are wanted; some more may come. */
   constructor(order: SlotOrder, run: StatementRun, limit = Infinity) {
-    this.#order = order;
+    const numbers = order.newNumbers?.();
+    this.#numbers = numbers;
+    this.#order = { compare: order.compare, numberOf: numbers?.numberOf.bind(numbers) };
     this.#run = run;
     this.#limit = limit;
     this.#memory = new KeptBytes(run, memoryShareMax);
@@ -59,6 +63,7 @@ export class RowSorter {
     for (const row of rows) {
       const bytes = rowBytes(row) + entryBytes;
       this.#rows.push(row);
+      this.#numbers?.learn(row);
       this.#rowsBytes += bytes;
       this.#memory.grow(bytes);
       const space = this.#memory.spillSpace();

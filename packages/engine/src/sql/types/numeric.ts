@@ -35,6 +35,9 @@ const pow10Cached: readonly bigint[] = Array.from(
   (_, power) => 10n ** BigInt(power),
 );
 
+/** All that a double has exactly. */
+const exactPowersOfTen = Array.from({ length: 23 }, (_, exponent) => Number(`1e${exponent}`));
+
 /** For each multiple of 80 up to the largest scale, once it was needed: one value may be compared with millions. */
 const largePowers = new Map<number, bigint>();
 
@@ -74,7 +77,8 @@ export function bigintAbs(value: bigint): bigint {
 
 /** How many decimal digits |value| has; 0 has none. */
 export function decimalDigits(value: bigint): number {
-  if (value === 0n) return 0;
+  const near = Math.abs(Number(value));
+  if (near <= Number.MAX_SAFE_INTEGER) return exactPowersOfTen.findIndex((power) => near < power);
   return value < 0n ? value.toString().length - 1 : value.toString().length;
 }
 
@@ -189,7 +193,7 @@ export function numericToNumber(value: Numeric): number {
   switch (value.kind) {
     case "finite":
       if (value.scale === 0) return Number(value.coefficient);
-      return Number(formatNumeric(value));
+      return exactQuotient(value) ?? Number(formatNumeric(value));
     case "infinity":
       return Infinity;
     case "-infinity":
@@ -197,6 +201,12 @@ export function numericToNumber(value: Numeric): number {
     case "nan":
       return NaN;
   }
+}
+
+/** The quotient of two exact doubles is rounded just as the text of the number would be. */
+function exactQuotient({ coefficient, scale }: Numeric): number | undefined {
+  const [dividend, divisor] = [Number(coefficient), exactPowersOfTen[scale]];
+  return divisor !== undefined && Number.isSafeInteger(dividend) ? dividend / divisor : undefined;
 }
 
 export function formatNumeric(value: Numeric): string {

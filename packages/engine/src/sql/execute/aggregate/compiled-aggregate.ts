@@ -22,6 +22,8 @@ export interface CompiledAggregate {
   readonly distinct: RowKey | undefined;
   /** Puts entries together by their groups, and those of a group in the order that the aggregate takes them in. */
   readonly order: SlotOrder;
+  /** The same for a run without groups, where the first key would tell no entries apart. */
+  readonly orderInGroup: SlotOrder;
   /** Its result depends on that order within a group. */
   readonly isOrdered: boolean;
 }
@@ -44,6 +46,10 @@ export function compileAggregate(
   // PostgreSQL finds distinct values by sorting them, and clients rely on the order. Only results that keep their
   // arguments show it.
   const isSortedByArguments = distinct && fn.keepsArguments;
+  const keys = [
+    ...orderBy.map((key, at) => slotKey(key, typeOids.length + at)),
+    ...(isSortedByArguments ? ascending.slice(0, -1) : []),
+  ];
   return {
     call,
     args: maker(args),
@@ -51,11 +57,8 @@ export function compileAggregate(
     filter: filter && compile(filter),
     orderKeys: maker(orderBy.map(({ expression }) => expression)),
     distinct: distinct ? new RowKey(typeOids) : undefined,
-    order: slotOrder([
-      ...ascending.slice(-1),
-      ...orderBy.map((key, at) => slotKey(key, typeOids.length + at)),
-      ...(isSortedByArguments ? ascending.slice(0, -1) : []),
-    ]),
+    order: slotOrder([...ascending.slice(-1), ...keys]),
+    orderInGroup: slotOrder(keys),
     isOrdered: orderBy.length > 0 || isSortedByArguments,
   };
 }

@@ -35,14 +35,14 @@ export class RunningAggregate {
 
   constructor(aggregate: CompiledAggregate, frame: Frame, hasGroups: boolean) {
     const { run } = frame;
-    const { call, distinct, isOrdered, order } = aggregate;
+    const { call, distinct, isOrdered, order, orderInGroup } = aggregate;
     this.#aggregate = aggregate;
     this.#frame = frame;
     this.#memory = new KeptBytes(run);
     this.#distinct = distinct && new DistinctRows(distinct, run);
     const isSorted =
       isOrdered || (call.fn.keepsArguments && hasGroups && run.spill?.isOpen === true);
-    if (isSorted) this.#sorter = new RowSorter(order, run);
+    if (isSorted) this.#sorter = new RowSorter(hasGroups ? order : orderInGroup, run);
     else this.#states = newGroupStates(call);
   }
 

@@ -1,9 +1,10 @@
 import { ByteWriter } from "#base/byte-writer.ts";
-import { sortSteps } from "#base/sort-steps.ts";
+import { sortSteps, sortStepsByNumber } from "#base/sort-steps.ts";
 import type { ColumnDescriptor } from "#catalog/descriptor.ts";
 import type { ColumnStatistics } from "#catalog/statistics.ts";
-import { comparatorFor, isOrderable, type Comparator } from "#sql/types/compare.ts";
+import { comparatorFor, isOrderable } from "#sql/types/compare.ts";
 import type { Datum } from "#sql/types/datum.ts";
+import { orderNumbersFor } from "#sql/types/order-numbers.ts";
 import { stepLength, type Steps } from "#sql/types/steps.ts";
 import { getType, type SqlType } from "#sql/types/type.ts";
 import { isComposite } from "#sql/types/user-type.ts";
@@ -46,7 +47,7 @@ export function* describeColumn(
   if (!isOrderable(typeOid) || isComposite(typeOid) || isComposite(type.elementOid)) {
     return { ...known, distinct: 0, commonValues: [], commonShares: [], bounds: [] };
   }
-  const runs = yield* runsOf(values, comparatorFor(typeOid));
+  const runs = yield* runsOf(values, typeOid);
   const distinct = estimateDistinct({
     seen: runs.length + longCount,
     once: runs.filter(({ count }) => count === 1).length + longCount,
@@ -90,10 +91,16 @@ function* valuesAt(slot: number, { rows }: Pick<RowSample, "rows">, type: SqlTyp
 }
 
 /** In ascending order. */
-function* runsOf(values: readonly Datum[], compare: Comparator): Steps<readonly Run[]> {
+function* runsOf(values: readonly Datum[], typeOid: number): Steps<readonly Run[]> {
+  const compare = comparatorFor(typeOid);
+  const numbers = orderNumbersFor(typeOid)?.();
+  for (const value of values) numbers?.learn(value);
+  const sorted = yield* numbers === undefined
+    ? sortSteps(values, compare)
+    : sortStepsByNumber(values, (value) => numbers.numberOf(value), compare);
   const runs: Run[] = [];
   let last: Run | undefined;
-  for (const [at, value] of (yield* sortSteps(values, compare)).entries()) {
+  for (const [at, value] of sorted.entries()) {
     if (at % stepLength === 0) yield;
     if (last !== undefined && compare(last.value, value) === 0) last.count++;
     else runs.push((last = { value, count: 1 }));

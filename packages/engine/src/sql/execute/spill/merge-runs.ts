@@ -6,6 +6,11 @@ import type { SlotOrder } from "#sql/execute/row-order.ts";
 import { readSpilledRow } from "#sql/types/spilled-datum.ts";
 import type { SpilledRows } from "./spilled-rows.ts";
 
+export interface MergeOrder extends Pick<SlotOrder, "compare"> {
+  /** Of `OrderNumbers` that have learnt all the rows. */
+  readonly numberOf: ((row: Row) => number) | undefined;
+}
+
 /** Of the rows of one batch as they are stored, so that a batch of long rows has few. */
 const batchBytesMax = 256 * 1024;
 
@@ -14,15 +19,15 @@ class Cursor {
   /** Of two equal rows, the one from the earlier run comes first. */
   readonly place: number;
   row: Row = [];
-  /** The row's `SlotOrder.numberOf`. */
+  /** The row's `MergeOrder.numberOf`. */
   number = 0.5;
   rowBytes = 0;
   readonly #run: SpilledRows;
-  readonly #numberOf: SlotOrder["numberOf"];
+  readonly #numberOf: MergeOrder["numberOf"];
   #reader: ByteReader | undefined;
   #nextBlock = 0;
 
-  constructor(run: SpilledRows, place: number, order: SlotOrder) {
+  constructor(run: SpilledRows, place: number, order: MergeOrder) {
     this.#run = run;
     this.place = place;
     this.#numberOf = order.numberOf;
@@ -49,7 +54,7 @@ class Cursor {
 /** The rows of sorted runs, in one order. */
 export async function* mergeRuns(
   runs: readonly SpilledRows[],
-  order: SlotOrder,
+  order: MergeOrder,
   pacer: Pick<Pacer, "pace">,
 ): AsyncGenerator<Batch> {
   const cursors: Cursor[] = [];
@@ -70,10 +75,10 @@ export async function* mergeRuns(
 /** A binary heap of runs by their next rows. */
 class CursorHeap {
   readonly #cursors: Cursor[];
-  readonly #compare: SlotOrder["compare"];
+  readonly #compare: MergeOrder["compare"];
   #batchBytes = 0;
 
-  constructor(cursors: readonly Cursor[], { compare }: SlotOrder) {
+  constructor(cursors: readonly Cursor[], { compare }: MergeOrder) {
     this.#compare = compare;
     this.#cursors = cursors.toSorted((left, right) => (this.#isBefore(left, right) ? -1 : 1));
   }
