@@ -459,6 +459,10 @@ export class PlanCompiler implements ExpressionCompiler {
       source = source.kind === "join" ? source.left : source.input;
     }
     if (source.kind === "scan") this.#drainedScans.add(source);
+    while (source.kind === "window" || source.kind === "projectSet" || source.kind === "project") {
+      source = source.input;
+    }
+    this.#preferColumns(source);
     return this.#wholeInput(plan);
   }
 

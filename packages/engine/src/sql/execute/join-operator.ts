@@ -1,3 +1,4 @@
+import type { Eventual } from "#base/and-then.ts";
 import type { JoinPlan } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { Frame } from "./frame.ts";
@@ -140,36 +141,82 @@ export class LateralJoinOperator implements Operator {
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
-    const { left, condition } = this.#parts;
+    const { left, right, condition } = this.#parts;
     const output = new JoinOutput(this.#parts);
     // Each left row costs a search, and the operator above may want few rows. So the first batches are small.
     let rowsMin = firstLateralRows;
     for await (const batch of left.run(frame)) {
       for (const leftRow of batch) {
-        let hasMatch = false;
-        const inner = this.#parts.right.run(new Frame(frame.run, frame, leftRow));
-        search: for await (const rightRows of inner) {
-          for (const rightRow of rightRows) {
-            const joined = joinedRow(leftRow, rightRow);
-            if (condition !== undefined && (await evaluateOne(condition, joined, frame)) !== true) {
-              continue;
-            }
-            hasMatch = true;
-            if (!output.match(leftRow, joined)) break search;
+        const inner = new Frame(frame.run, frame, leftRow);
+        const found = right.runShort?.(inner) ?? right.run(inner);
+        const search = { leftRow, condition, output, hasMatch: false };
+        if (Symbol.asyncIterator in found) {
+          for await (const rightRows of found) {
+            const goesOn = matchAll(search, rightRows, frame);
+            if (!(goesOn instanceof Promise ? await goesOn : goesOn)) break;
+            if (output.isFull) yield output.take();
           }
-          if (output.isFull) yield output.take();
+        } else {
+          const goesOn = matchAll(search, found, frame);
+          if (goesOn instanceof Promise) await goesOn;
         }
-        if (!hasMatch) output.unmatchedLeft(leftRow);
+        if (!search.hasMatch) output.unmatchedLeft(leftRow);
         if (output.rows.length >= rowsMin) {
           rowsMin = Math.min(2 * rowsMin, batchRowsMax);
           yield output.take();
         }
-        const pause = frame.run.pacer.pace();
+        const { pacer } = frame.run;
+        const pause =
+          Symbol.asyncIterator in found
+            ? pacer.pace()
+            : pacer.paceAfter(rowTicks * (1 + found.length));
         if (pause !== undefined) await pause;
       }
     }
     if (output.rows.length > 0) yield output.take();
   }
+}
+
+/** The way of one left row through its right rows. */
+interface Search extends Pick<JoinParts, "condition"> {
+  readonly leftRow: Row;
+  readonly output: JoinOutput;
+  hasMatch: boolean;
+}
+
+/** False when further right rows do not matter. */
+function matchAll(search: Search, rightRows: readonly Row[], frame: Frame): Eventual<boolean> {
+  const { leftRow, condition } = search;
+  for (let at = 0; at < rightRows.length; at++) {
+    const joined = joinedRow(leftRow, rightRows[at] ?? []);
+    const verdict = condition === undefined ? true : evaluateOne(condition, joined, frame);
+    if (verdict instanceof Promise) return matchLater(search, verdict, rightRows.slice(at), frame);
+    if (!judge(search, verdict, joined)) return false;
+  }
+  return true;
+}
+
+/** `first` is the condition's result for the first of the rows. */
+async function matchLater(
+  search: Search,
+  first: Promise<Datum>,
+  rightRows: readonly Row[],
+  frame: Frame,
+): Promise<boolean> {
+  const { leftRow, condition } = search;
+  for (const [at, rightRow] of rightRows.entries()) {
+    const joined = joinedRow(leftRow, rightRow);
+    const verdict =
+      at === 0 || condition === undefined ? first : evaluateOne(condition, joined, frame);
+    if (!judge(search, await verdict, joined)) return false;
+  }
+  return true;
+}
+
+function judge(search: Search, verdict: Datum, joined: Row): boolean {
+  if (verdict !== true) return true;
+  search.hasMatch = true;
+  return search.output.match(search.leftRow, joined);
 }
 
 /** Reads the right rows by key, with one request for each batch of left rows. */

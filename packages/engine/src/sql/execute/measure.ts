@@ -1,7 +1,7 @@
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import type { Clock } from "#runtime/ports.ts";
 import type { Frame } from "./frame.ts";
-import type { Batch, Operator, RunSingle } from "./operator.ts";
+import type { Batch, Operator, RunSingle, ShortRun } from "./operator.ts";
 import type { NodeMeasure, StatementRun } from "./statement-run.ts";
 
 /** An operator that counts its rows and time when the statement asks for it, and otherwise steps aside. */
@@ -18,6 +18,11 @@ export class MeasuredOperator implements Operator {
 
   run(frame: Frame): AsyncIterable<Batch> {
     return measureParts(this.#plan, frame.run, this.#inner.run(frame), (batch) => batch.length);
+  }
+
+  runShort(frame: Frame): ShortRun {
+    const isMeasured = frame.run.measures !== undefined;
+    return (isMeasured ? undefined : this.#inner.runShort?.(frame)) ?? this.run(frame);
   }
 }
 

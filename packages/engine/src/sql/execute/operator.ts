@@ -18,7 +18,11 @@ export interface Operator {
   run(frame: Frame): AsyncIterable<Batch>;
   /** Only where there is one row at most. It does what `run` does, without a generator, and is not measured. */
   readonly runSingle?: RunSingle | undefined;
+  /** For one that is run again and again: like `run`, but few rows that need no waiting come at once. */
+  runShort?(frame: Frame): ShortRun;
 }
+
+export type ShortRun = readonly Row[] | AsyncIterable<Batch>;
 
 /** Gives one row or none. */
 export type RunSingle = (frame: Frame) => Eventual<readonly Row[]>;

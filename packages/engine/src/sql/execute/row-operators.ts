@@ -1,4 +1,5 @@
 import { andThen, type Eventual } from "#base/and-then.ts";
+import { assert } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
 import { takesLocks } from "#sql/bind/expression-walk.ts";
 import type { SortKey } from "#sql/bind/expression.ts";
@@ -11,7 +12,7 @@ import { nextCheckedRow, rowsOfCall } from "./long-calls.ts";
 import { noteRowsRemoved } from "./measure.ts";
 import { rowBytes } from "./memory-account.ts";
 import { batchesOf, batchRowsMax, evaluateOne, filterBatch } from "./operator.ts";
-import type { Batch, Compiled, Operator, RowMaker, RunSingle } from "./operator.ts";
+import type { Batch, Compiled, Operator, RowMaker, RunSingle, ShortRun } from "./operator.ts";
 import { rowOrder } from "./row-order.ts";
 import { BatchBuilder } from "./set-operators.ts";
 import { callTicks, ticksOf } from "./ticks.ts";
@@ -127,6 +128,12 @@ function setRows(fn: SetReturningFunction, args: Row, frame: Frame): Eventual<Se
   });
 }
 
+function openSet(item: SetItem & { kind: "set" }, row: Row, frame: Frame): Eventual<SetRows> {
+  const args = item.args.make(row, frame);
+  if (args instanceof Promise) return args.then((made) => setRows(item.fn, made, frame));
+  return setRows(item.fn, args, frame);
+}
+
 /** Set-returning functions in the select list: they run in step, shorter ones end in nulls. */
 export class ProjectSetOperator implements Operator {
   readonly #input: Operator;
@@ -145,8 +152,9 @@ export class ProjectSetOperator implements Operator {
         const sets: (SetRows | undefined)[] = [];
         for (const item of this.#items) {
           const isSet = item.kind === "set";
-          scalars.push(isSet ? null : await evaluateOne(item.expression, row, frame));
-          const set = isSet ? setRows(item.fn, await item.args.make(row, frame), frame) : undefined;
+          const scalar = isSet ? null : evaluateOne(item.expression, row, frame);
+          scalars.push(scalar instanceof Promise ? await scalar : scalar);
+          const set = isSet ? openSet(item, row, frame) : undefined;
           sets.push(set instanceof Promise ? await set : set);
         }
         for (;;) {
@@ -194,20 +202,51 @@ export interface FunctionSource {
 export class FunctionScanOperator implements Operator {
   readonly #sources: readonly FunctionSource[];
   readonly #withOrdinality: boolean;
+  readonly #width: number;
 
   constructor(sources: readonly FunctionSource[], withOrdinality: boolean) {
     this.#sources = sources;
     this.#withOrdinality = withOrdinality;
+    this.#width = sources.reduce((sum, { width }) => sum + width, withOrdinality ? 1 : 0);
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
     const sets: SetRows[] = [];
-    for (const { item, width } of this.#sources) sets.push(await this.#open(item, width, frame));
+    for (const source of this.#sources) sets.push(await openSource(source, frame));
+    yield* this.#batches(sets, frame, []);
+  }
+
+  runShort(frame: Frame): ShortRun {
+    const [only] = this.#sources;
+    if (only?.item.kind !== "set" || this.#sources.length > 1) return this.run(frame);
+    if (only.item.fn.checksDomains === true) return this.run(frame);
+    const set = openSource(only, frame);
+    const rows: Datum[][] = [];
+    while (!(set instanceof Promise) && rows.length < shortRowsMax) {
+      const step = set.next();
+      assert(!(step instanceof Promise), "a function that checks no domains waits for a row");
+      if (step.done === true) return rows;
+      const made = new Array<Datum>(this.#width);
+      for (let slot = 0; slot < only.width; slot++) made[slot] = step.value[slot] ?? null;
+      if (this.#withOrdinality) made[only.width] = BigInt(rows.length + 1);
+      rows.push(made);
+    }
+    return this.#batches([set], frame, rows);
+  }
+
+  /** `first`: the rows that have been made of the sets so far. */
+  async *#batches(
+    opened: readonly Eventual<SetRows>[],
+    frame: Frame,
+    first: readonly Datum[][],
+  ): AsyncGenerator<Batch> {
+    const sets: SetRows[] = [];
+    for (const set of opened) sets.push(set instanceof Promise ? await set : set);
     const output = new BatchBuilder();
+    for (const row of first) output.add(row);
     const widths = this.#sources.map(({ width }) => width);
-    const rowWidth = widths.reduce((sum, width) => sum + width, this.#withOrdinality ? 1 : 0);
-    for (let number = 1; ; number++) {
-      const made = new Array<Datum>(rowWidth);
+    for (let number = first.length + 1; ; number++) {
+      const made = new Array<Datum>(this.#width);
       let filled = 0;
       let hasRow = false;
       for (let at = 0; at < sets.length; at++) {
@@ -227,13 +266,17 @@ export class FunctionScanOperator implements Operator {
     }
     if (!output.isEmpty) yield output.take();
   }
+}
 
-  async #open(item: SetItem, width: number, frame: Frame): Promise<SetRows> {
-    if (item.kind === "set") return setRows(item.fn, await item.args.make(frame.row, frame), frame);
-    const value = await evaluateOne(item.expression, frame.row, frame);
+/** Fewer than a batch has. */
+const shortRowsMax = 256;
+
+function openSource({ item, width }: FunctionSource, frame: Frame): Eventual<SetRows> {
+  if (item.kind === "set") return openSet(item, frame.row, frame);
+  return andThen(evaluateOne(item.expression, frame.row, frame), (value): SetRows => {
     const row = width > 1 && value instanceof SqlRecord ? value.fields : [value];
     return [row][Symbol.iterator]();
-  }
+  });
 }
 
 /** LIMIT and OFFSET; WITH TIES goes on while the sort keys stay the same. */
