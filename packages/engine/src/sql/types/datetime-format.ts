@@ -120,20 +120,33 @@ function putPair(codes: number[], at: number, value: number): void {
   codes[at + 1] = 48 + value - 10 * tens;
 }
 
-/** Timestamps in ISO style, for row after row of them: they often share their day and offset, which are kept for the next call. */
-export function isoTimestampFormatter(zone: TimeZone | undefined): (micros: bigint) => string {
+/**
+ * Timestamps in ISO style, for row after row of them: they often share their day and offset, which are kept for the next call.
+ * JSON has them as XML does, with a T before the time, and minutes in every offset.
+ */
+export function isoTimestampFormatter(
+  zone: TimeZone | undefined,
+  form: "sql" | "json" = "sql",
+): (micros: bigint) => string {
   const style: DateStyle = { format: "ISO", order: "MDY" };
+  const withMinutes = (text: string): string =>
+    form === "json" ? text.replace(/([+-]\d\d)( BC)?$/, "$1:00$2") : text;
+  const separator = form === "json" ? "T" : " ";
+  const slowly = (micros: bigint): string => {
+    const text = formatTimestamp(micros, style, zone).replace(" ", separator);
+    return zone === undefined ? text : withMinutes(text);
+  };
   let knownDay = 0;
   let civil = civilFromDay(knownDay);
   let offset = 0;
-  let offsetText = zone === undefined ? "" : formatOffset(offset);
+  let offsetText = zone === undefined ? "" : withMinutes(formatOffset(offset));
   return (micros) => {
     const utcMicros = Number(micros);
-    if (Math.abs(utcMicros) >= safeMicros) return formatTimestamp(micros, style, zone);
+    if (Math.abs(utcMicros) >= safeMicros) return slowly(micros);
     const offsetThen = zone === undefined ? 0 : zone.offsetAt(Math.floor(utcMicros / 1e6));
     if (offsetThen !== offset) {
       offset = offsetThen;
-      offsetText = formatOffset(offset);
+      offsetText = withMinutes(formatOffset(offset));
     }
     const local = utcMicros + offset * 1e6;
     const day = Math.floor(local / microsPerDay);
@@ -141,14 +154,14 @@ export function isoTimestampFormatter(zone: TimeZone | undefined): (micros: bigi
       knownDay = day;
       civil = civilFromDay(day);
     }
-    const text = isoText(civil, local - day * microsPerDay, offsetText);
-    return text ?? formatTimestamp(micros, style, zone);
+    return isoText(civil, separator, local - day * microsPerDay, offsetText) ?? slowly(micros);
   };
 }
 
 /** Undefined if it is longer than the pattern. */
 function isoText(
   { year, month, day }: CivilDate,
+  separator: string,
   microOfDay: number,
   offsetText: string,
 ): string | undefined {
@@ -162,6 +175,7 @@ function isoText(
   putPair(codes, 2, year % 100);
   putPair(codes, 5, month);
   putPair(codes, 8, day);
+  codes[10] = separator.charCodeAt(0);
   putPair(codes, 11, (seconds / 3_600) | 0);
   putPair(codes, 14, ((seconds / 60) | 0) % 60);
   putPair(codes, 17, seconds % 60);

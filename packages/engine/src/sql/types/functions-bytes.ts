@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { createHash, hash as hashOnce } from "node:crypto";
 import { keyString } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
 import { bytea, int4, int8, scalar, text, uuid } from "./define.ts";
@@ -74,10 +74,6 @@ function decode(source: string, format: string): Uint8Array {
     default:
       throw new SqlError("invalid_parameter_value", `unrecognized encoding: "${format}"`);
   }
-}
-
-function digest(algorithm: string, bytes: Uint8Array | string): Buffer {
-  return createHash(algorithm).update(bytes).digest();
 }
 
 /** Gives steps to a function that is named after its algorithm. */
@@ -158,10 +154,10 @@ export const byteFunctions: readonly ScalarFunction[] = [
   }),
   scalar("encode", [bytea, text], text, encode),
   scalar("decode", [text, text], bytea, decode),
-  hashing(scalar("md5", [text], text, (value) => digest("md5", value).toString("hex"))),
-  hashing(scalar("md5", [bytea], text, (value) => digest("md5", value).toString("hex"))),
+  hashing(scalar("md5", [text], text, (value) => hashOnce("md5", value))),
+  hashing(scalar("md5", [bytea], text, (value) => hashOnce("md5", value))),
   ...["sha224", "sha256", "sha384", "sha512"].map((algorithm) =>
-    hashing(scalar(algorithm, [bytea], bytea, (value) => digest(algorithm, value))),
+    hashing(scalar(algorithm, [bytea], bytea, (value) => hashOnce(algorithm, value, "buffer"))),
   ),
   scalar(
     "get_byte",

@@ -1,6 +1,7 @@
 import { SqlError } from "#base/errors.ts";
 import type { Numeric } from "./numeric.ts";
 import { bigintAbs, finiteNumeric, numericSign, pow10, roundToScale } from "./numeric.ts";
+import { PatternMemo } from "./pattern-memo.ts";
 
 /*
  * to_char and to_number: patterns of 9, 0, separators and signs. Covers 9 0 . D , G MI PL SG S PR
@@ -26,6 +27,8 @@ export function checkPatternLength(pattern: string): void {
   if (pattern.length <= patternLengthMax) return;
   throw new SqlError("program_limit_exceeded", "format is too long");
 }
+
+const numberPatterns = new PatternMemo(readNumberPattern);
 
 function readNumberPattern(pattern: string): NumberPattern {
   checkPatternLength(pattern);
@@ -127,7 +130,7 @@ function scientific(value: Numeric, pattern: NumberPattern): string {
 }
 
 export function showNumber(value: Numeric, patternText: string): string {
-  const pattern = readNumberPattern(patternText);
+  const pattern = numberPatterns.get(patternText);
   const { tokens, fill } = pattern;
   const romanToken = tokens.find((token) => token.toUpperCase() === "RN");
   if (romanToken !== undefined) {
@@ -317,7 +320,7 @@ function lastFractionZero(tokens: readonly string[]): number {
 
 /** to_number: takes the digits, the first point and the sign out of a text, as the pattern allows. */
 export function readNumber(text: string, patternText: string): Numeric {
-  const pattern = readNumberPattern(patternText);
+  const pattern = numberPatterns.get(patternText);
   let digits = "";
   let scale = 0;
   let inFraction = false;

@@ -3,10 +3,10 @@ const hexDigits = Array.from("0123456789abcdef", (digit) => digit.charCodeAt(0))
 const places = [0, 2, 4, 6, 9, 11, 14, 16, 19, 21, 24, 26, 28, 30, 32, 34];
 const codes = new Array<number>(36).fill("-".charCodeAt(0));
 
-/** The usual text of the uuid that these sixteen bytes are. */
-export function uuidOfBytes(bytes: Uint8Array): string {
+/** The usual text of the uuid that the sixteen bytes from `start` on are. */
+export function uuidOfBytes(bytes: Uint8Array, start = 0): string {
   for (let at = 0; at < 16; at++) {
-    const byte = bytes[at] ?? 0;
+    const byte = bytes[start + at] ?? 0;
     const place = places[at] ?? 0;
     codes[place] = hexDigits[byte >>> 4] ?? 0;
     codes[place + 1] = hexDigits[byte & 15] ?? 0;

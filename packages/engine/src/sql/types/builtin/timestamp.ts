@@ -3,7 +3,7 @@ import { formatTimestamp, isoTimestampFormatter } from "#sql/types/datetime-form
 import { parseTimestamp } from "#sql/types/datetime-parse.ts";
 import { defineType } from "#sql/types/sql-type.ts";
 import { bigintHash, bigintKey, bigintOrder, int64Codec } from "./bigint-forms.ts";
-import { isoStyle, precisionModifier, readsClock, timestampBinary } from "./timestamp-forms.ts";
+import { precisionModifier, readsClock, timestampBinary } from "./timestamp-forms.ts";
 
 export const timestamp = defineType<bigint>({
   oid: oids.timestamp,
@@ -33,6 +33,6 @@ export const timestamp = defineType<bigint>({
   modifier: precisionModifier("timestamp", "without time zone"),
   json: {
     isNumber: false,
-    toJson: (datum) => formatTimestamp(datum, isoStyle, undefined).replace(" ", "T"),
+    toJson: isoTimestampFormatter(undefined, "json"),
   },
 });

@@ -1,10 +1,13 @@
 import { oids } from "#sql/types/builtin-types.ts";
 import { formatTimestamp, isoTimestampFormatter } from "#sql/types/datetime-format.ts";
 import { parseTimestamptz } from "#sql/types/datetime-parse.ts";
+import { PatternMemo } from "#sql/types/pattern-memo.ts";
 import { defineType } from "#sql/types/sql-type.ts";
 import { getTimeZone } from "#sql/types/time-zone.ts";
 import { bigintHash, bigintKey, bigintOrder, int64Codec } from "./bigint-forms.ts";
-import { isoStyle, precisionModifier, readsClock, timestampBinary } from "./timestamp-forms.ts";
+import { precisionModifier, readsClock, timestampBinary } from "./timestamp-forms.ts";
+
+const jsonFormatters = new PatternMemo((zone) => isoTimestampFormatter(getTimeZone(zone), "json"));
 
 export const timestamptz = defineType<bigint>({
   oid: oids.timestamptz,
@@ -37,10 +40,6 @@ export const timestamptz = defineType<bigint>({
   modifier: precisionModifier("timestamp", "with time zone"),
   json: {
     isNumber: false,
-    toJson: (datum, { format }) => {
-      const text = formatTimestamp(datum, isoStyle, getTimeZone(format.timeZone));
-      // JSON's dates are XML's, whose offsets have minutes.
-      return text.replace(" ", "T").replace(/([+-]\d\d)( BC)?$/, "$1:00$2");
-    },
+    toJson: (datum, { format }) => jsonFormatters.get(format.timeZone)(datum),
   },
 });

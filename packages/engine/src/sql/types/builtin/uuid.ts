@@ -30,7 +30,10 @@ export const uuid = defineType<string>({
     write: (writer, datum) => {
       writer.raw(bytesOfUuid(datum, lent));
     },
-    read: (reader) => uuidOfBytes(reader.raw(16)),
+    read: (reader) => {
+      reader.skip(16);
+      return uuidOfBytes(reader.source, reader.offset - 16);
+    },
   },
   column: "nested",
 });
