@@ -124,6 +124,12 @@ export class ByteReader {
     return ascii ?? this.#buffer.toString("utf8", at, at + length);
   }
 
+  /** A copy of the next bytes, with a character for each. */
+  latin1(length: number): string {
+    const at = this.#take(length);
+    return this.#buffer.toString("latin1", at, at + length);
+  }
+
   skip(length: number): void {
     this.#take(length);
   }

@@ -3,6 +3,7 @@ import type { KnobValues } from "#base/knobs.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { Interval, Jsonb, SqlArray, SqlRecord } from "#sql/types/datum.ts";
 import { Numeric } from "#sql/types/numeric.ts";
+import { StoredJsonb } from "#sql/types/stored-jsonb.ts";
 
 /** When a process's heap is full, it ends with all its sessions. */
 const heapFractionMax = 0.9;
@@ -227,6 +228,8 @@ export function datumBytes(datum: Datum): number {
       if (datum instanceof SqlRecord) {
         return datum.fields.reduce<number>((sum, field) => sum + datumBytes(field), 64);
       }
+      // It may be decoded at any time, and has both forms then.
+      if (datum instanceof StoredJsonb) return 96 + 2 * datum.bytes.length + 72 * datum.partCount;
       return datum instanceof Jsonb ? jsonBytes(datum.value) : 64;
     default:
       return 8;

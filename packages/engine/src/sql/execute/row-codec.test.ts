@@ -110,6 +110,11 @@ function valueOf(typeOid: number): fc.Arbitrary<Datum> {
   return fc.option(generators.get(typeOid) ?? fc.constant(null), { freq: 5 });
 }
 
+/** A document that is read from a row stays in its bytes. */
+function decoded(datum: Datum): Datum {
+  return datum instanceof Jsonb ? new Jsonb(datum.value) : datum;
+}
+
 describe("rows", () => {
   const columns = typeOids.map((typeOid, at) => column(at + 1, typeOid));
   const rows = fc.tuple(...typeOids.map(valueOf));
@@ -134,7 +139,7 @@ describe("rows", () => {
           ),
         );
         const stored = codec.rowDecoder.decode(codec.primaryKey(filled), codec.value(filled));
-        expect(stored).toEqual(filled);
+        expect(stored.map(decoded)).toEqual(filled);
       }),
     );
   });
@@ -146,7 +151,7 @@ describe("rows", () => {
       fc.property(rows, some, (row, wanted) => {
         const filled = row.map((datum, slot) => datum ?? sample(columns[slot]?.type.oid ?? 0));
         const decoder = codec.decoder(wanted.map((one) => one.id));
-        expect(decoder.decode(codec.primaryKey(filled), codec.value(filled))).toEqual(
+        expect(decoder.decode(codec.primaryKey(filled), codec.value(filled)).map(decoded)).toEqual(
           wanted.map((one) => filled[one.id - 1]),
         );
       }),

@@ -1,12 +1,13 @@
-import { ByteReader, MalformedBytes } from "#base/byte-reader.ts";
+import { MalformedBytes, type ByteReader } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
 import { Jsonb, SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
-import { isLarge } from "#sql/types/large-text.ts";
+import { isLarge } from "#sql/types/json-text.ts";
 import type { ColumnLayout } from "#sql/types/sql-type.ts";
 import { stepLength, type Steps } from "#sql/types/steps.ts";
+import { StoredJsonb } from "#sql/types/stored-jsonb.ts";
 import { getType } from "#sql/types/type.ts";
-import { valueCodecFor } from "#sql/types/value-codec.ts";
+import { readValue, valueCodecFor } from "#sql/types/value-codec.ts";
 
 /**
  * How a column's value is stored in a row: a tag, then a payload whose length follows from the tag. So
@@ -48,6 +49,7 @@ export function isLongDatum(datum: Datum): boolean {
   if (typeof datum === "string" || datum instanceof Uint8Array) {
     return datum.length > stepCharacters;
   }
+  if (datum instanceof StoredJsonb) return datum.bytes.length > stepCharacters;
   if (datum instanceof Jsonb) return isLarge(datum.value);
   return datum instanceof SqlArray && datum.items.length > stepLength;
 }
@@ -178,7 +180,7 @@ function nested(typeOid: number): StoredDatum {
       codec.write(payload.reset(), datum);
       payload.copyTo(writer.varint(tag + wire.bytes).varint(payload.length));
     },
-    read: (reader) => codec.read(new ByteReader(reader.bytes())),
+    read: (reader) => readValue(codec, reader, reader.varint()),
   };
 }
 

@@ -2,9 +2,9 @@ import { oids } from "./builtin-types.ts";
 import { evaluateOnThread } from "./call-job.ts";
 import { Jsonb, SqlArray, type Datum, type Row } from "./datum.ts";
 import type { EvalContext, ScalarFunction, SetReturningFunction } from "./function.ts";
-import { isLarge } from "./large-text.ts";
 import { ifQuick } from "./patience.ts";
 import type { Steps } from "./steps.ts";
+import { isLargeDocument } from "./stored-jsonb.ts";
 import { longValueMin } from "./text-steps.ts";
 import { findType, hasFields } from "./type.ts";
 
@@ -112,7 +112,7 @@ export function shareOf(args: Row, { longMin, countsParts }: CallSizes): number 
     if (typeof value === "string" || value instanceof Uint8Array) size += value.length;
     else if (!countsParts) continue;
     else if (value instanceof SqlArray) size += itemSize * value.items.length;
-    else if (value instanceof Jsonb && isLarge(value.value, documentPartsMax)) return 1;
+    else if (value instanceof Jsonb && isLargeDocument(value, documentPartsMax)) return 1;
   }
   return size / longMin;
 }

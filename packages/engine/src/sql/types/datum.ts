@@ -70,10 +70,15 @@ export type JsonValue = null | boolean | string | Numeric | readonly JsonValue[]
 
 /** Wraps the document so that JSON null and SQL NULL stay two things. */
 export class Jsonb {
-  readonly value: JsonValue;
+  protected readonly given: JsonValue;
 
   constructor(value: JsonValue) {
-    this.value = value;
+    this.given = value;
+  }
+
+  /** A `StoredJsonb` decodes it when it is first asked for. */
+  get value(): JsonValue {
+    return this.given;
   }
 }
 

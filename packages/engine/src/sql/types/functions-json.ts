@@ -22,16 +22,13 @@ import type { ArgType } from "./define.ts";
 import type { EvalContext, ScalarFunction } from "./function.ts";
 import { jsonKeyOf, jsonTextOf, toJsonValue } from "./json-conversion.ts";
 import {
-  atPath,
   concatenateJson,
-  containsJson,
   deleteAtPath,
   deleteIndex,
   deleteKeys,
   insertAtPath,
   itemAt,
   jsonTypeName,
-  memberOf,
   setAtPath,
   stripNulls,
 } from "./json-operations.ts";
@@ -51,6 +48,12 @@ import {
   prettyJson,
   quoteJsonString,
 } from "./json-text.ts";
+import {
+  containsDocument,
+  documentAtPath,
+  isSearchable,
+  memberOfDocument,
+} from "./stored-jsonb.ts";
 
 const stable = { volatility: "stable" } as const;
 
@@ -87,13 +90,13 @@ interface JsonForm<T extends Datum> {
 const binaryForm: JsonForm<Jsonb> = {
   type: jsonb,
   prefix: "jsonb",
-  member: (document, key) => wrap(memberOf(document.value, key)),
+  member: memberOfDocument,
   item: (document, index) => {
     const { value } = document;
     const isContainer = isJsonArray(value) || isJsonObject(value);
     return wrap(itemAt(isContainer ? value : [value], index));
   },
-  atPath: (document, steps) => wrap(atPath(document.value, steps)),
+  atPath: documentAtPath,
   read: (document) => document.value,
   stripNulls: (document) => new Jsonb(stripNulls(document.value)),
 };
@@ -172,9 +175,11 @@ const textual = accessors(textualForm);
 export const jsonOperators: readonly ScalarFunction[] = [
   ...binary.operators,
   ...textual.operators,
-  scalar("@>", [jsonb, jsonb], bool, (a, b) => containsJson(a.value, b.value)),
-  scalar("<@", [jsonb, jsonb], bool, (a, b) => containsJson(b.value, a.value)),
-  scalar("?", [jsonb, text], bool, (document, key) => hasKey(document.value, key)),
+  scalar("@>", [jsonb, jsonb], bool, (a, b) => containsDocument(a, b.value)),
+  scalar("<@", [jsonb, jsonb], bool, (a, b) => containsDocument(b, a.value)),
+  scalar("?", [jsonb, text], bool, (document, key) =>
+    isSearchable(document) ? document.search(key) !== undefined : hasKey(document.value, key),
+  ),
   scalar("?|", [jsonb, textArray], bool, (document, keys) =>
     stringsOf(keys).some(keysOf(document.value)),
   ),

@@ -55,6 +55,21 @@ export function toJsonValue(typeOid: number, datum: Datum, context: InputContext
   return type.json?.toJson(datum, context) ?? type.text.formatter(context)(datum);
 }
 
+/** The rows of one column share their list of names. */
+const headsByNames = new WeakMap<readonly string[], readonly string[]>();
+
+/** What stands before the value of each field. */
+function memberHeads(names: readonly string[] | undefined, count: number): readonly string[] {
+  const known = names && headsByNames.get(names);
+  if (known?.length === count) return known;
+  const heads = Array.from(
+    { length: count },
+    (_, at) => `${quoteJsonString(fieldName(names, at))}:`,
+  );
+  if (names !== undefined) headsByNames.set(names, heads);
+  return heads;
+}
+
 /** The same as text of type json, where arrays and objects have no spaces. */
 export function jsonTextOf(typeOid: number, datum: Datum, context: InputContext): string {
   if (datum === null) return "null";
@@ -71,10 +86,11 @@ export function jsonTextOf(typeOid: number, datum: Datum, context: InputContext)
   }
   if (datum instanceof SqlRecord) {
     const { fields, fieldNames, fieldTypeOids } = completeRecord(datum, context);
-    const parts = fields.map((field, index) => {
-      const value = jsonTextOf(fieldTypeOids[index] ?? oids.text, field, context);
-      return `${quoteJsonString(fieldName(fieldNames, index))}:${value}`;
-    });
+    const heads = memberHeads(fieldNames, fields.length);
+    const parts = fields.map(
+      (field, index) =>
+        `${heads[index] ?? ""}${jsonTextOf(fieldTypeOids[index] ?? oids.text, field, context)}`,
+    );
     return `{${parts.join(",")}}`;
   }
   const type = getType(typeOid);

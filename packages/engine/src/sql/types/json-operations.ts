@@ -85,20 +85,21 @@ export function containsJson(left: JsonValue, right: JsonValue): boolean {
   if (isJsonArray(left) && !isContainer(right)) {
     return left.some((item) => equalScalars(item, right));
   }
-  return contains(left, right);
+  return containsPart(left, right);
 }
 
-function contains(left: JsonValue, right: JsonValue): boolean {
+/** The same below the top. */
+export function containsPart(left: JsonValue, right: JsonValue): boolean {
   if (isJsonObject(left) && isJsonObject(right)) {
     for (const [key, wanted] of right) {
       const have = left.get(key);
-      if (have === undefined || !contains(have, wanted)) return false;
+      if (have === undefined || !containsPart(have, wanted)) return false;
     }
     return true;
   }
   if (isJsonArray(left) && isJsonArray(right)) {
     const mayContain = right.length > searchesMax ? itemsByScalar(left) : () => left;
-    return right.every((wanted) => mayContain(wanted).some((item) => contains(item, wanted)));
+    return right.every((wanted) => mayContain(wanted).some((item) => containsPart(item, wanted)));
   }
   if (isContainer(left) || isContainer(right)) return false;
   return equalScalars(left, right);

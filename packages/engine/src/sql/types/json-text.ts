@@ -32,8 +32,8 @@ export function filterJsonObject(
   return inKeyOrder(new Map([...object].filter(([key, item]) => keeps(key, item))));
 }
 
-/** The type has no other way to be sure of the order. */
-function inKeyOrder(map: ReadonlyMap<string, JsonValue>): JsonObject {
+/** For whoever has made sure of the order, which the type cannot. */
+export function inKeyOrder(map: ReadonlyMap<string, JsonValue>): JsonObject {
   return map as JsonObject;
 }
 
@@ -425,6 +425,23 @@ export function isJsonArray(value: JsonValue): value is readonly JsonValue[] {
 
 export function isJsonObject(value: JsonValue): value is JsonObject {
   return value instanceof Map;
+}
+
+/** It has so many parts that it is worked on in steps. */
+export function isLarge(value: JsonValue, partsMax = stepLength): boolean {
+  return countParts(value, 0, partsMax) > partsMax;
+}
+
+/** Stops counting soon after it is clear that there are many. */
+function countParts(value: JsonValue, before: number, partsMax: number): number {
+  const isArray = isJsonArray(value);
+  if (!isArray && !isJsonObject(value)) return before;
+  let count = before + (isArray ? value.length : value.size);
+  for (const item of value.values()) {
+    if (count > partsMax) break;
+    if (typeof item === "object" && item !== null) count = countParts(item, count, partsMax);
+  }
+  return count;
 }
 
 /** jsonb_pretty's layout. */

@@ -1,8 +1,9 @@
 import { formatArray } from "./array-text.ts";
 import { Jsonb, SqlArray } from "./datum.ts";
 import type { Datum, JsonValue } from "./datum.ts";
-import { formatJson, isJsonArray, isJsonObject, quoteJsonString } from "./json-text.ts";
+import { formatJson, isJsonArray, isJsonObject, isLarge, quoteJsonString } from "./json-text.ts";
 import { stepLength, type Steps } from "./steps.ts";
+import { isLargeDocument, StoredJsonb } from "./stored-jsonb.ts";
 
 /** The texts of values with very many parts, which take seconds to make. */
 
@@ -11,28 +12,18 @@ export function largeTextSteps(
   datum: Datum,
   formatElement: (datum: Datum) => string,
 ): Steps<string> | undefined {
-  if (datum instanceof Jsonb) return isLarge(datum.value) ? jsonSteps(datum.value) : undefined;
+  if (datum instanceof Jsonb) {
+    return isLargeDocument(datum, stepLength) ? documentSteps(datum) : undefined;
+  }
   if (datum instanceof SqlArray && datum.items.length > stepLength) {
     return arraySteps(datum, formatElement);
   }
   return undefined;
 }
 
-/** It has so many parts that it is worked on in steps. */
-export function isLarge(value: JsonValue, partsMax = stepLength): boolean {
-  return countParts(value, 0, partsMax) > partsMax;
-}
-
-/** Stops counting soon after it is clear that there are many. */
-function countParts(value: JsonValue, before: number, partsMax: number): number {
-  const isArray = isJsonArray(value);
-  if (!isArray && !isJsonObject(value)) return before;
-  let count = before + (isArray ? value.length : value.size);
-  for (const item of value.values()) {
-    if (count > partsMax) break;
-    if (typeof item === "object" && item !== null) count = countParts(item, count, partsMax);
-  }
-  return count;
+function* documentSteps(document: Jsonb): Steps<string> {
+  const value = document instanceof StoredJsonb ? yield* document.valueInSteps() : document.value;
+  return yield* jsonSteps(value);
 }
 
 function* jsonSteps(value: JsonValue): Steps<string> {

@@ -160,6 +160,8 @@ export interface ValueCodec<T extends Datum = Datum> {
   /** The same in steps, for types whose values may have very many parts. */
   writeSteps?(writer: ByteWriter, datum: T): Steps<void>;
   read(reader: ByteReader): T;
+  /** The same for a caller that knows the value's length, as a row does. It may put off the decoding. */
+  readWhole?(reader: ByteReader, length: number): T;
 }
 
 /** How a column's value stands in a row; `nested`: its codec's bytes behind their length. */

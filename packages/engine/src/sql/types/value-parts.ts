@@ -1,6 +1,7 @@
 import { SqlError } from "#base/errors.ts";
 import { Jsonb, SqlArray, SqlRecord, type Datum, type JsonValue } from "./datum.ts";
 import { isJsonArray, isJsonObject } from "./json-text.ts";
+import { StoredJsonb } from "./stored-jsonb.ts";
 
 /** As many as an array may have items. */
 const partsMax = 2 ** 24;
@@ -14,9 +15,14 @@ const charactersEach = 64;
 export function checkParts(value: Datum, copies = 1): void {
   let left = partsMax / copies;
   const count = (part: Datum | JsonValue): void => {
-    const isText = typeof part === "string" || part instanceof Uint8Array;
-    left -= isText ? 1 + Math.floor(part.length / charactersEach) : 1;
+    if (part instanceof StoredJsonb) {
+      left -= 1 + part.partCount + Math.floor(part.bytes.length / charactersEach);
+    } else {
+      const isText = typeof part === "string" || part instanceof Uint8Array;
+      left -= isText ? 1 + Math.floor(part.length / charactersEach) : 1;
+    }
     if (left < 0) throw new SqlError("program_limit_exceeded", "a value is too large");
+    if (typeof part !== "object" || part instanceof StoredJsonb) return;
     for (const inner of partsOf(part)) count(inner);
   };
   count(value);

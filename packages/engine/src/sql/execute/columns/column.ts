@@ -41,7 +41,7 @@ export interface StoredValues extends BlockColumn {
   /** For each row, where its payload ends. */
   readonly ends: Uint32Array;
   readonly nulls: Uint8Array | undefined;
-  readonly read: (reader: ByteReader) => Datum;
+  readonly read: (reader: ByteReader, length: number) => Datum;
 }
 
 /** Numbers that no double has exactly. */
@@ -66,9 +66,8 @@ export function datumAt(column: Column, row: number): Datum {
     case "stored": {
       const { payloads, ends, nulls } = column;
       if (nulls?.[row] === 1) return null;
-      return column.read(
-        new ByteReader(payloads.subarray(row === 0 ? 0 : ends[row - 1], ends[row])),
-      );
+      const start = row === 0 ? 0 : (ends[row - 1] ?? 0);
+      return column.read(new ByteReader(payloads, start), (ends[row] ?? 0) - start);
     }
     case "datums":
       return column.datums[row] ?? null;

@@ -2,7 +2,7 @@ import { ByteWriter } from "#base/byte-writer.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { Numeric } from "#sql/types/numeric.ts";
-import { valueCodecFor, type ValueCodec } from "#sql/types/value-codec.ts";
+import { readValue, valueCodecFor, type ValueCodec } from "#sql/types/value-codec.ts";
 import {
   datumAt,
   NumberBuilder,
@@ -14,22 +14,32 @@ import {
 /** Values that are longer on average would push many other columns out of memory, and save little. */
 const keptBytesMax = 256;
 
-const rawBytes: Pick<ValueCodec, "read" | "write"> = {
+type ColumnCodec = Pick<ValueCodec, "write"> & Pick<StoredValues, "read">;
+
+const rawBytes: ColumnCodec = {
   write: (writer, datum) => void writer.raw(datum as Uint8Array),
-  read: (reader) => Uint8Array.from(reader.raw(reader.remaining)),
+  read: (reader, length) => Uint8Array.from(reader.raw(length)),
 };
+
+function nestedCodec(typeOid: number): ColumnCodec {
+  const codec = valueCodecFor(typeOid);
+  return {
+    write: (writer, datum) => codec.write(writer, datum),
+    read: (reader, length) => readValue(codec, reader, length),
+  };
+}
 
 /** For types that are stored in a form of their own, and for bytea. Values stay in that form until they are asked for. */
 export class StoredBuilder implements ColumnBuilder {
   readonly #typeOid: number;
-  readonly #codec: Pick<ValueCodec, "read" | "write">;
+  readonly #codec: ColumnCodec;
   readonly #writer = new ByteWriter(4_096);
   readonly #ends: number[] = [];
   readonly #nullRows: number[] = [];
 
   constructor(typeOid: number, layout: "bytes" | "nested") {
     this.#typeOid = typeOid;
-    this.#codec = layout === "bytes" ? rawBytes : valueCodecFor(typeOid);
+    this.#codec = layout === "bytes" ? rawBytes : nestedCodec(typeOid);
   }
 
   get count(): number {

@@ -1,26 +1,22 @@
-import { MalformedBytes } from "#base/byte-reader.ts";
-import type { ByteReader } from "#base/byte-reader.ts";
-import type { ByteWriter } from "#base/byte-writer.ts";
 import { SqlError } from "#base/errors.ts";
 import type { KeyWriter } from "#base/key-encoding.ts";
 import { oids } from "#sql/types/builtin-types.ts";
+import { readJson, storeJson, storeJsonSteps } from "#sql/types/json-bytes.ts";
 import { Jsonb } from "#sql/types/datum.ts";
 import type { JsonValue } from "#sql/types/datum.ts";
 import {
   formatJson,
   isJsonArray,
   isJsonObject,
-  jsonObject,
   parseJson,
   parseJsonInSteps,
 } from "#sql/types/json-text.ts";
 import { Numeric, compareNumeric } from "#sql/types/numeric.ts";
-import { isLarge } from "#sql/types/large-text.ts";
 import { defineType } from "#sql/types/sql-type.ts";
-import type { Steps } from "#sql/types/steps.ts";
+import { StoredJsonb } from "#sql/types/stored-jsonb.ts";
 import { compareText } from "#sql/types/text-order.ts";
 import { decodeText } from "#sql/types/utf8.ts";
-import { numericHashKey, readStoredNumeric, storeNumeric } from "./numeric.ts";
+import { numericHashKey } from "./numeric.ts";
 
 /** Object > Array > Boolean > Number > String > null; and an empty array below everything. */
 function jsonRank(value: JsonValue): number {
@@ -117,85 +113,6 @@ function writeJson(writer: KeyWriter, value: JsonValue): void {
   }
 }
 
-const jsonTags = { null: 0, false: 1, true: 2, number: 3, string: 4, array: 5, object: 6 } as const;
-
-/** Bytes of a document that are written in one step. */
-const stepBytes = 16 * 1024;
-
-/** Like storeJson, but in steps. */
-function* storeJsonSteps(writer: ByteWriter, value: JsonValue): Steps<void> {
-  const isArray = isJsonArray(value);
-  if ((!isArray && !isJsonObject(value)) || !isLarge(value)) {
-    storeJson(writer, value);
-    return;
-  }
-  writer.u8(isArray ? jsonTags.array : jsonTags.object).varint(isArray ? value.length : value.size);
-  let stepEnd = writer.length + stepBytes;
-  for (const [key, item] of value.entries()) {
-    if (typeof key === "string") writer.string(key);
-    yield* storeJsonSteps(writer, item);
-    if (writer.length < stepEnd) continue;
-    yield;
-    stepEnd = writer.length + stepBytes;
-  }
-}
-
-function storeJson(writer: ByteWriter, value: JsonValue): void {
-  if (value === null) {
-    writer.u8(jsonTags.null);
-  } else if (typeof value === "boolean") {
-    writer.u8(value ? jsonTags.true : jsonTags.false);
-  } else if (typeof value === "string") {
-    writer.u8(jsonTags.string).string(value);
-  } else if (value instanceof Numeric) {
-    writer.u8(jsonTags.number);
-    storeNumeric(writer, value);
-  } else if (isJsonArray(value)) {
-    writer.u8(jsonTags.array).varint(value.length);
-    for (const item of value) storeJson(writer, item);
-  } else if (isJsonObject(value)) {
-    writer.u8(jsonTags.object).varint(value.size);
-    for (const [key, item] of value) {
-      writer.string(key);
-      storeJson(writer, item);
-    }
-  }
-}
-
-function readStoredJson(reader: ByteReader): JsonValue {
-  const tag = reader.u8();
-  switch (tag) {
-    case jsonTags.null:
-      return null;
-    case jsonTags.false:
-      return false;
-    case jsonTags.true:
-      return true;
-    case jsonTags.string:
-      return reader.string();
-    case jsonTags.number:
-      return readStoredNumeric(reader);
-    case jsonTags.array: {
-      const length = reader.varint();
-      const items: JsonValue[] = [];
-      for (let index = 0; index < length; index++) items.push(readStoredJson(reader));
-      return items;
-    }
-    case jsonTags.object: {
-      const size = reader.varint();
-      const entries: [string, JsonValue][] = [];
-      for (let index = 0; index < size; index++) {
-        const key = reader.string();
-        entries.push([key, readStoredJson(reader)]);
-      }
-      // Rows from before the order was kept have what was made of a row in the order of its columns.
-      return jsonObject(entries);
-    }
-    default:
-      throw new MalformedBytes(`jsonb tag ${tag}`);
-  }
-}
-
 /** What the binary form begins with. */
 const binaryVersion = 1;
 
@@ -241,10 +158,15 @@ export const jsonb = defineType<Jsonb>({
   },
   value: {
     write: (writer, datum) => {
-      storeJson(writer, datum.value);
+      if (datum instanceof StoredJsonb) datum.copyTo(writer);
+      else storeJson(writer, datum.value);
     },
-    writeSteps: (writer, datum) => storeJsonSteps(writer, datum.value),
-    read: (reader) => new Jsonb(readStoredJson(reader)),
+    *writeSteps(writer, datum) {
+      if (datum instanceof StoredJsonb) datum.copyTo(writer);
+      else yield* storeJsonSteps(writer, datum.value);
+    },
+    read: (reader) => new Jsonb(readJson(reader)),
+    readWhole: (reader, length) => StoredJsonb.read(reader, length),
   },
   column: "nested",
 });

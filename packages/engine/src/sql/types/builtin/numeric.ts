@@ -155,6 +155,12 @@ export function readStoredNumeric(reader: ByteReader): Numeric {
   return finiteNumeric(negative ? -magnitude : magnitude, scale);
 }
 
+export function skipStoredNumeric(reader: ByteReader): void {
+  if (reader.varint() < specials.length || reader.varint() !== 0) return;
+  reader.skip(1);
+  reader.skip(reader.varint());
+}
+
 const precisionMax = 1000;
 
 const modifier: TypeModifier<Numeric> = {

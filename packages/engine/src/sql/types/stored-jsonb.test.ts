@@ -1,0 +1,135 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { ByteReader, MalformedBytes } from "#base/byte-reader.ts";
+import { ByteWriter } from "#base/byte-writer.ts";
+import { Jsonb, type JsonValue } from "./datum.ts";
+import { jsonTags, storeJson } from "./json-bytes.ts";
+import { formatJson, isLarge, jsonObject, parseJson } from "./json-text.ts";
+import { largeTextSteps } from "./large-text.ts";
+import {
+  containsDocument,
+  documentAtPath,
+  isLargeDocument,
+  memberOfDocument,
+  StoredJsonb,
+} from "./stored-jsonb.ts";
+
+/** Few, so that paths and contained documents often find something. */
+const keys = fc.constantFrom(
+  "",
+  "a",
+  "b",
+  "0",
+  "ab",
+  "é",
+  "Ã©",
+  "😀",
+  "k".repeat(127),
+  "k".repeat(128),
+);
+
+const scalars = fc
+  .constantFrom("null", "true", "false", "1", "1.0", "-2.5", "1e40", '""', '"a"', '"é\\n"')
+  .map(parseJson);
+
+const { document: documents } = fc.letrec<{ document: JsonValue }>((tie) => ({
+  document: fc.oneof(
+    { maxDepth: 3, depthSize: "large" },
+    scalars,
+    fc.array(tie("document"), { maxLength: 3 }),
+    {
+      weight: 4,
+      arbitrary: fc.array(fc.tuple(keys, tie("document")), { maxLength: 5 }).map(jsonObject),
+    },
+  ),
+}));
+
+function ofBytes(bytes: Uint8Array): StoredJsonb {
+  return StoredJsonb.read(new ByteReader(bytes), bytes.length);
+}
+
+function stored(value: JsonValue): StoredJsonb {
+  const writer = new ByteWriter();
+  storeJson(writer, value);
+  return ofBytes(writer.view());
+}
+
+const textOf = (document: Jsonb | undefined) => document && formatJson(document.value);
+
+test("a stored document has the members of a decoded one, however often it is asked", () => {
+  fc.assert(
+    fc.property(
+      documents,
+      fc.array(fc.array(keys, { maxLength: 3 }), { maxLength: 12 }),
+      (value, paths) => {
+        const [document, twin] = [stored(value), new Jsonb(value)];
+        for (const path of paths) {
+          const [key = "a"] = path;
+          expect(textOf(memberOfDocument(document, key))).toBe(textOf(memberOfDocument(twin, key)));
+          expect(textOf(documentAtPath(document, path))).toBe(textOf(documentAtPath(twin, path)));
+        }
+        expect(textOf(document)).toBe(textOf(twin));
+      },
+    ),
+    { numRuns: 500 },
+  );
+});
+
+test("it contains what a decoded one does", () => {
+  fc.assert(
+    fc.property(documents, documents, keys, (value, other, key) => {
+      const member = memberOfDocument(new Jsonb(value), key)?.value;
+      const itself = member === undefined ? value : jsonObject([[key, member]]);
+      expect(containsDocument(stored(value), itself)).toBe(true);
+      for (const wanted of [other, jsonObject([[key, other]])]) {
+        expect(containsDocument(stored(value), wanted)).toBe(
+          containsDocument(new Jsonb(value), wanted),
+        );
+      }
+    }),
+    { numRuns: 1_000 },
+  );
+});
+
+test("it is as large as a decoded one", () => {
+  fc.assert(
+    fc.property(documents, fc.nat(12), (value, partsMax) => {
+      expect(isLargeDocument(stored(value), partsMax)).toBe(isLarge(value, partsMax));
+    }),
+  );
+});
+
+test("it does not change with the bytes that it was read from, or when others are read", () => {
+  const writer = new ByteWriter();
+  storeJson(writer, parseJson('{"a": {"b": "one"}}'));
+  const document = ofBytes(writer.view());
+  writer.view().fill(0);
+  const member = memberOfDocument(document, "a");
+  expect(textOf(stored(parseJson('{"a": {"b": "two"}}')))).toBe('{"a": {"b": "two"}}');
+  expect([textOf(member), textOf(document)]).toEqual(['{"b": "one"}', '{"a": {"b": "one"}}']);
+});
+
+test("members that format 1 has out of order are found, and come in their order", () => {
+  const writer = new ByteWriter().u8(jsonTags.object).varint(3);
+  for (const key of ["bb", "c", "a"]) writer.string(key).u8(jsonTags.string).string(key);
+  expect(textOf(memberOfDocument(ofBytes(writer.view()), "a"))).toBe('"a"');
+  expect(textOf(ofBytes(writer.view()))).toBe('{"a": "a", "c": "c", "bb": "bb"}');
+  expect(() => memberOfDocument(ofBytes(writer.view().subarray(0, 12)), "a")).toThrow(
+    MalformedBytes,
+  );
+});
+
+test("a large one is decoded in steps when its text is asked for", () => {
+  const rows = Array.from({ length: 5_000 }, (_, at) => ({ at, tags: ["a", null] }));
+  const value = parseJson(JSON.stringify({ rows }));
+  const stepsOf = (document: Jsonb) => {
+    const steps = largeTextSteps(document, String);
+    for (let count = 0; ; count++) {
+      const step = steps?.next();
+      if (step?.done !== false) return { count, text: step?.value };
+    }
+  };
+  const [ofStored, ofDecoded] = [stepsOf(stored(value)), stepsOf(new Jsonb(value))];
+  expect(ofStored.text).toBe(formatJson(value));
+  expect(ofStored.count).toBeGreaterThan(ofDecoded.count + 10);
+});

@@ -1,0 +1,128 @@
+import { ByteReader } from "#base/byte-reader.ts";
+import type { ByteWriter } from "#base/byte-writer.ts";
+import { Jsonb, type JsonValue } from "./datum.ts";
+import { jsonTags, readJson, readJsonSteps, seekMember, skipJson } from "./json-bytes.ts";
+import { atPath, containsJson, containsPart, memberOf } from "./json-operations.ts";
+import { isJsonObject, isLarge } from "./json-text.ts";
+import type { Steps } from "./steps.ts";
+
+/** To decode a document takes about as long as so many searches in its bytes. */
+const searchesMax = 8;
+
+/** Short documents are read from here, where there is a view of every length. */
+const lent = Buffer.allocUnsafeSlow(2_048);
+const lentViews = Array.from<Buffer | undefined>({ length: lent.length + 1 });
+
+const beyondAscii = /[^\0-\x7f]/;
+
+/**
+ * The document of a stored row, left in its bytes until all of it is needed. Most statements want a few members of it, or store it again
+ * as it is. The bytes are a string, a character for each: a buffer of its own is slow to make, and a view would keep its neighbours in memory.
+ */
+export class StoredJsonb extends Jsonb {
+  readonly bytes: string;
+  #decoded: JsonValue | undefined;
+  #searches = 0;
+  #partCount: number | undefined;
+
+  private constructor(bytes: string) {
+    super(null);
+    this.bytes = bytes;
+  }
+
+  /** Copies the next bytes, which are one document. */
+  static read(reader: ByteReader, length: number): StoredJsonb {
+    return new StoredJsonb(reader.latin1(length));
+  }
+
+  override get value(): JsonValue {
+    if (this.#decoded === undefined) this.#decoded = readJson(this.#reader());
+    return this.#decoded;
+  }
+
+  *valueInSteps(): Steps<JsonValue> {
+    if (this.#decoded !== undefined) return this.#decoded;
+    const value = yield* readJsonSteps(new ByteReader(Buffer.from(this.bytes, "latin1")));
+    return (this.#decoded ??= value);
+  }
+
+  /** Of items and members, at all depths. */
+  get partCount(): number {
+    return (this.#partCount ??= skipJson(this.#reader()));
+  }
+
+  /** Whether it is an object whose members are still better searched for in its bytes. */
+  get isSearchable(): boolean {
+    const isObject = this.bytes.charCodeAt(0) === jsonTags.object;
+    return isObject && this.#decoded === undefined && this.#searches < searchesMax;
+  }
+
+  /** Only while it `isSearchable`. */
+  search(key: string): Jsonb | undefined {
+    this.#searches++;
+    const reader = this.#reader();
+    const name = beyondAscii.test(key) ? Buffer.from(key).toString("latin1") : key;
+    if (!seekMember(reader, name)) return undefined;
+    const { source, offset } = reader;
+    if (source[offset] !== jsonTags.object) return new Jsonb(readJson(reader));
+    skipJson(reader);
+    const member = StoredJsonb.read(new ByteReader(source, offset), reader.offset - offset);
+    // Or each step of a long path would copy most of the document.
+    member.#searches = this.#searches;
+    return member;
+  }
+
+  copyTo(writer: ByteWriter): void {
+    writer.raw(this.#reader().source);
+  }
+
+  /** Lent until the next one is asked for. */
+  #reader(): ByteReader {
+    const { bytes } = this;
+    if (bytes.length > lent.length) return new ByteReader(Buffer.from(bytes, "latin1"));
+    lent.write(bytes, "latin1");
+    return new ByteReader((lentViews[bytes.length] ??= lent.subarray(0, bytes.length)));
+  }
+}
+
+/** Undefined unless the document is an object with such a member. */
+export function memberOfDocument(document: Jsonb, key: string): Jsonb | undefined {
+  if (isSearchable(document)) return document.search(key);
+  const member = memberOf(document.value, key);
+  return member === undefined ? undefined : new Jsonb(member);
+}
+
+export function documentAtPath(document: Jsonb, steps: readonly string[]): Jsonb | undefined {
+  let part: Jsonb | undefined = document;
+  let at = 0;
+  while (part !== undefined && at < steps.length && isSearchable(part)) {
+    part = part.search(steps[at++] ?? "");
+  }
+  if (part === undefined || at === steps.length) return part;
+  const value = atPath(part.value, steps.slice(at));
+  return value === undefined ? undefined : new Jsonb(value);
+}
+
+/** document @> wanted */
+export function containsDocument(document: Jsonb, wanted: JsonValue): boolean {
+  if (!isSearchable(document) || !isJsonObject(wanted)) return containsJson(document.value, wanted);
+  for (const [key, item] of wanted) {
+    const member = memberOfDocument(document, key);
+    if (member === undefined) return false;
+    const isContained = isSearchable(member)
+      ? containsDocument(member, item)
+      : containsPart(member.value, item);
+    if (!isContained) return false;
+  }
+  return true;
+}
+
+export function isSearchable(document: Jsonb): document is StoredJsonb & { isSearchable: true } {
+  return document instanceof StoredJsonb && document.isSearchable;
+}
+
+/** As `isLarge`, without decoding it. */
+export function isLargeDocument(document: Jsonb, partsMax: number): boolean {
+  if (!(document instanceof StoredJsonb)) return isLarge(document.value, partsMax);
+  return document.bytes.length > partsMax && document.partCount > partsMax;
+}
