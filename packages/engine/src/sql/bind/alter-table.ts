@@ -165,6 +165,7 @@ function namedColumns(table: TableDescriptor): readonly Neighbour[] {
     name: column.name,
     type: declaredType(column),
     generated: column.generated,
+    hidden: column.hidden,
   }));
 }
 

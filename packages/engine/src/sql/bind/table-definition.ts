@@ -31,6 +31,8 @@ import { sameDeclaredType, typeRef } from "./type-ref.ts";
 export interface NamedColumn {
   readonly name: string;
   readonly type: TypeRef;
+  /** The row id of a table without a key. A stored expression that named it could not be bound again. */
+  readonly hidden?: boolean;
 }
 
 interface NamedUnique {
@@ -275,7 +277,7 @@ export function newTableScope(columns: readonly NamedColumn[], names: Constraint
     expression: { kind: "column", slot, name: column.name, result: column.type },
     tableId: 0,
     attributeNumber: 0,
-    hidden: false,
+    hidden: column.hidden === true,
   }));
   scope.relations = [
     { alias: names.table, schema: names.schema, columns: scope.columns, table: undefined },
