@@ -115,10 +115,14 @@ function uniqueIndexOn(table: TableDescriptor, columnIds: readonly number[]): nu
   return Math.min(...oids);
 }
 
-/** 23503 when a row refers to one that is not there. */
+/** Of the keys of parents that are remembered. */
+const known = { countMax: 100_000, keyBytesMax: 64 };
+
+/** 23503 when a row refers to one that is not there. Those in `parents` count as there, and it adds those that it finds. */
 export function referenceCheck(
   reference: Reference,
   run: Pick<StatementRun, "context" | "getMany">,
+  parents?: Set<string>,
 ): RowCheck {
   const { key } = reference;
   return async (rows) => {
@@ -132,6 +136,7 @@ export function referenceCheck(
       }
       const parentKey = reference.parentKey(values, run.context);
       if (parentKey === undefined) throw missingParent(reference, values, run.context);
+      if (parents?.has(parentKey.name) === true) continue;
       found.set(parentKey.name, { key: parentKey.key, values });
     }
     const wanted = [...found.values()];
@@ -139,5 +144,7 @@ export function referenceCheck(
     for (const [at, { values }] of wanted.entries()) {
       if (stored[at] === undefined) throw missingParent(reference, values, run.context);
     }
+    if (parents === undefined || parents.size >= known.countMax) return;
+    for (const name of found.keys()) if (name.length <= known.keyBytesMax) parents.add(name);
   };
 }

@@ -136,3 +136,26 @@ test("queries reckon with nulls for as long as a job looks for them", async () =
   expect(await run(queries)).toBe(before);
   expect(await time.run(altering)).toContain("23502");
 });
+
+test("a job reads the columns that a constraint needs, wherever they stand", async () => {
+  const { run } = await open(25);
+  await run("CREATE TABLE wide (gone int, a int, skipped text, b int)");
+  await run("INSERT INTO wide SELECT g, g, 'x', g + 1 FROM generate_series(1, 30) g");
+  await run("ALTER TABLE wide DROP gone, ADD later int DEFAULT 5");
+  const add = (condition: string) => run(`ALTER TABLE wide ADD CHECK (${condition})`);
+  expect(await add("b > a AND later = 5")).toBe("ALTER TABLE");
+  expect(await add("wide IS NOT NULL")).toBe("ALTER TABLE");
+  for (const broken of ["b < 31", "later > 5", "false"]) {
+    expect(await add(broken)).toContain("ERROR: 23514");
+  }
+});
+
+test("parents that a job has found say nothing of others", async () => {
+  const { run } = await open(26);
+  await run("INSERT INTO orders SELECT g, 1 + g % 20, g FROM generate_series(101, 2500) g");
+  await run("INSERT INTO orders VALUES (2501, 21, 0)");
+  const add = "ALTER TABLE orders ADD FOREIGN KEY (customer) REFERENCES customers";
+  expect(await run(add)).toContain("Key (customer)=(21) is not present");
+  await run("INSERT INTO customers VALUES (21)");
+  expect(await run(add)).toBe("ALTER TABLE");
+});

@@ -7,6 +7,8 @@ import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { JobKind } from "#jobs/job-runner.ts";
 import type { JobRun } from "#jobs/job-run.ts";
+import type { KeyValue } from "#kv/api.ts";
+import { slotsOf } from "#sql/execute/columns/column-filter.ts";
 import { conditionCheck, noNullsCheck, type RowCheck } from "#sql/execute/existing-rows.ts";
 import { referenceCheck } from "#sql/execute/foreign-keys/define-key.ts";
 import { Reference } from "#sql/execute/foreign-keys/reference.ts";
@@ -14,6 +16,7 @@ import { tableCodec } from "#sql/execute/row-codec.ts";
 import type { NewConstraint } from "#sql/execute/schema-change.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { SqlEngine } from "#sql/session/engine.ts";
+import type { Datum, Row } from "#sql/types/datum.ts";
 import { BackgroundWork, type SchemaTarget } from "./background-work.ts";
 import { outlastEarlierWriters } from "./earlier-writers.ts";
 import { estimateRows } from "./row-estimate.ts";
@@ -58,7 +61,8 @@ export class ConstraintJob implements JobKind {
       await outlastEarlierWriters(work, target.tableId);
       await estimateRows(work, job);
       await engine.runtime.clock.sleep(settledMs, job.signal);
-      while (await work.inTurn(() => checkPiece(work, job, target), { onlyReads: true })) {
+      const checking = { work, job, target, parents: new Set<string>() };
+      while (await work.inTurn(() => checkPiece(checking), { onlyReads: true })) {
         // Until all rows were looked at.
       }
       await work.changeCatalog(async (catalog, transaction) => {
@@ -87,16 +91,21 @@ export class ConstraintJob implements JobKind {
   }
 }
 
+interface Checking {
+  readonly work: BackgroundWork;
+  readonly job: JobRun;
+  readonly target: ConstraintTarget;
+  /** Of a foreign key: those that earlier pieces have found. A row that refers to one of them did so then, or its writer has checked it. */
+  readonly parents: Set<string>;
+}
+
 /** False: there are no more rows. */
-async function checkPiece(
-  work: BackgroundWork,
-  job: JobRun,
-  target: ConstraintTarget,
-): Promise<boolean> {
+async function checkPiece(checking: Checking): Promise<boolean> {
+  const { work, job, target } = checking;
   const run = await work.newRunAt(addMs(work.engine.kv.now(), -agoMs));
   const table = requireTable(run.catalog.snapshot, target);
-  const check = checkOf(table, target.constraint, work, run);
-  const decoder = tableCodec(table).rowDecoder;
+  const { check, slots } = checkOf(table, checking, run);
+  const decode = sparseDecoder(table, slots);
   const all = indexSpan(table.id, table.primaryIndex.id);
   const checkpoint = job.checkpoint as ConstraintCheckpoint | undefined;
   // Another schema change may have written all rows anew. Then all are looked at again.
@@ -107,7 +116,7 @@ async function checkPiece(
     : all;
   for (let left = pieceRows; span !== undefined && left > 0; left -= batchRows) {
     const chunk = await run.scan(span, { rowsMax: batchRows });
-    await check(chunk.rows.map(({ key, value }) => ({ row: decoder.decode(key, value) })));
+    await check(chunk.rows.map((stored) => ({ row: decode(stored) })));
     rows += chunk.rows.length;
     ({ rest: span } = chunk);
     const pause = run.pacer.pace();
@@ -118,29 +127,51 @@ async function checkPiece(
   return span !== undefined;
 }
 
+/** Gives rows of the table in which only these slots have their values. */
+function sparseDecoder(
+  table: TableDescriptor,
+  slots: readonly number[],
+): (stored: KeyValue) => Row {
+  const decoder = tableCodec(table).decoder(slots.map((slot) => table.columns[slot]?.id ?? 0));
+  return ({ key, value }) => {
+    const values = decoder.decode(key, value);
+    const row = new Array<Datum>(table.columns.length).fill(null);
+    for (let at = 0; at < slots.length; at++) row[slots[at] ?? 0] = values[at] ?? null;
+    return row;
+  };
+}
+
+/** The check, and the slots that it reads. */
 function checkOf(
   table: TableDescriptor,
-  constraint: NewConstraint,
-  work: BackgroundWork,
+  { work, target: { constraint }, parents }: Checking,
   run: StatementRun,
-): RowCheck {
+): { readonly check: RowCheck; readonly slots: readonly number[] } {
   switch (constraint.kind) {
     case "notNull": {
       const column = table.columns.find(({ id }) => id === constraint.columnId);
       if (column?.notNull !== true) throw dropped();
-      return noNullsCheck(table, column);
+      return { check: noNullsCheck(table, column), slots: [table.columns.indexOf(column)] };
     }
     case "check": {
       const name = table.checks.find(({ oid }) => oid === constraint.oid)?.name;
       const check = work.checksOf(table).find((one) => one.name === name);
       if (check === undefined) throw dropped();
-      return conditionCheck(table, check.name, check.condition, run);
+      const { condition } = check;
+      return {
+        check: conditionCheck(table, check.name, condition, run),
+        slots: slotsOf(condition),
+      };
     }
     case "foreignKey": {
       const key = table.foreignKeys?.find(({ oid }) => oid === constraint.oid);
       const parent = run.catalog.snapshot.findTableById(key?.parentId ?? 0);
       if (key === undefined || parent === undefined) throw dropped();
-      return referenceCheck(new Reference(key, table, parent), run);
+      const reference = new Reference(key, table, parent);
+      return {
+        check: referenceCheck(reference, run, parents),
+        slots: [...new Set(reference.childSlots)],
+      };
     }
   }
 }
