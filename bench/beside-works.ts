@@ -10,6 +10,7 @@ import {
   seedVisits,
 } from "./pgbench-workloads.ts";
 import { execute, root } from "./process.ts";
+import { queriesMs, queryNames, seedPurchases } from "./query-works.ts";
 import { relationNames, relationsMs, seedRelations } from "./relation-works.ts";
 import { median } from "./statistics.ts";
 import { serveFrom, type HoloCluster, type Target } from "./targets.ts";
@@ -185,6 +186,13 @@ export const works: readonly Work[] = [
         ...(await scansMs(client, "facts")),
         ...(await searchMs(client, "facts")),
       ]),
+  },
+  {
+    name: "queries",
+    lines: queryNames.map((name) => ({ name, unit: "ms" })),
+    beside: "single",
+    prepare: seedPurchases,
+    measure: queriesMs,
   },
   {
     name: "insert-select",
