@@ -309,6 +309,36 @@ describe("what is written ahead", () => {
     expect(values.map(text)).toEqual(["changed", "loaded"]);
   });
 
+  test("is resolved by the run also where a few keys have come between the others", async () => {
+    const cluster = await twoRanges(61);
+    const { time } = cluster;
+    // The other two make a run even of a single key.
+    cluster
+      .node(cluster.leaseholder(1) ?? 0)
+      .running.stores.replica(1)
+      ?.transferLease(2);
+    await time.runFor(500);
+    expect(cluster.leaseholder(1)).toBe(2);
+    const early = Array.from({ length: 2_000 }, (_, at) => `b${10_000 + at}`);
+    const late = early.filter((_, at) => at % 200 === 7).map((name) => `${name}x`);
+    const transaction = await writtenAhead(cluster, 2, early);
+    for (const name of late) transaction.insert(key(name), Buffer.from("late"));
+    expect(await time.run(transaction.writeAhead(all))).toEqual(laid);
+    const other = await writtenAhead(cluster, 2, ["b10500y", "b11500y"]);
+    const applied = vi.spyOn(cluster.node(2).running.store, "apply");
+    expect((await time.run(transaction.commit())).kind).toBe("committed");
+    await time.runFor(20_000);
+    const singles = applied.mock.calls.flatMap(([{ batch }]) => batch?.writes ?? []);
+    const ofLoad = singles
+      .map((write) => nameOf(write.key))
+      .filter((name) => /^b1\d{4}/.test(name));
+    expect(ofLoad).toEqual(expect.arrayContaining(late));
+    expect(ofLoad.length).toBeLessThan(3 * late.length);
+    expect(intents(cluster)).toBe(3 * 2);
+    other.rollback();
+    expect(await time.run(rows(cluster.kv(2).begin()))).toEqual([...early, ...late].sort());
+  });
+
   test("keeps readers waiting once for half a second, and then no more", async () => {
     const cluster = await twoRanges(62);
     const { time } = cluster;

@@ -24,6 +24,8 @@ const bytesPerCommand = 1024 * 1024;
 const intentsPerSpanCommand = 2 * intentsPerCommand;
 /** A writer waits for a round of consensus after each command. */
 const intentsPerAwaitedCommand = 8 * intentsPerCommand;
+/** Of the single intents in the span of a command for runs. */
+const singlesAlong = { countMax: 256, bytesMax: 256 * 1024 };
 /** How long one request resolves intents. The caller asks again for the rest, at its own pace. */
 const resolveMsMax = 100;
 /** Runs become versions much faster than these are flushed. Above this, the next command waits for the flush. */
@@ -47,6 +49,13 @@ interface FoundRuns {
   /** Of the transaction's own intents. */
   readonly count: number;
   readonly label: string;
+}
+
+interface SinglesAlong {
+  /** The first single intents of a span, whoever's they are. */
+  readonly intents: readonly Intent[];
+  /** The first key whose single intent is too much for the command. */
+  readonly bound: Uint8Array | undefined;
 }
 
 const resolved: RangeResponse = { kind: "resolved", rest: [] };
@@ -164,15 +173,15 @@ export class ServingResolves {
     }
     if (single === undefined) return { failure: undefined, rest: undefined };
     if (further !== undefined) return this.#resolveKeys(resolving, left);
-    // The anchor of a large transaction lies by itself before its runs.
+    // Runs may lie far behind it.
     const end = keyAfter(single.key);
     const { failure, rest } = await this.#resolveKeys(resolving, { start: left.start, end });
     return { failure, rest: rest === undefined ? behind(end, left) : { ...rest, end: left.end } };
   }
 
   /**
-   * The first runs of the span, as far as they end before the single intent, and either all or none of them are the transaction's. Undefined:
-   * there are no such.
+   * The first runs of the span, of which either all or none are the transaction's. Those of others end before the single intent. Its own
+   * take a few single ones along, such as keys that came late. Undefined: there are no such.
    */
   #findRuns(
     left: Span,
@@ -181,11 +190,13 @@ export class ServingResolves {
   ): FoundRuns | undefined {
     const countMax = isAwaited === true ? intentsPerAwaitedCommand : intentsPerSpanCommand;
     let found: FoundRuns | undefined;
+    let along: SinglesAlong = { intents: [], bound: single };
     let bytes = 0;
     for (const { transaction, writes } of this.#range.node.store.intentRunsIn(left)) {
       const end = keyAfter(writes.keyAt(writes.count - 1));
-      if (single !== undefined && compareBytes(single, end) < 0) break;
       const isOwn = equalBytes(transaction.id, id);
+      if (found === undefined && isOwn && single !== undefined) along = this.#singlesAlong(left);
+      if (along.bound !== undefined && compareBytes(along.bound, end) < 0) break;
       const wereOwn = found === undefined ? isOwn : found.count > 0;
       if (isOwn !== wereOwn) break;
       const count = isOwn ? (found?.count ?? 0) + writes.count : 0;
@@ -193,7 +204,22 @@ export class ServingResolves {
       bytes += writes.bytes;
       if (count >= countMax || bytes >= bytesPerCommand) break;
     }
-    return found;
+    if (found === undefined) return undefined;
+    const { end, count } = found;
+    const own = along.intents.filter(
+      ({ key, transaction }) => equalBytes(transaction.id, id) && compareBytes(key, end) < 0,
+    );
+    return { ...found, count: count + own.length };
+  }
+
+  #singlesAlong(left: Span): SinglesAlong {
+    const { countMax, bytesMax } = singlesAlong;
+    const intents = this.#range.node.store.singleIntentsIn(left, countMax + 1, bytesMax);
+    let bytes = 0;
+    const first = intents.find(
+      ({ value }, at) => at === countMax || (bytes += value?.length ?? 0) >= bytesMax,
+    );
+    return { intents, bound: first?.key };
   }
 
   async #resolveRuns(resolving: Resolving, left: Span, runs: FoundRuns): Promise<Step> {

@@ -317,9 +317,9 @@ export class Store {
     return this.#intents.runs.within(span, [], reverse);
   }
 
-  /** The first of the other intents of the span. */
-  singleIntentsIn(span: Span, max: number): readonly Intent[] {
-    return this.#intents.singlesWithin(span, max);
+  /** The first of the other intents of the span. Behind the value that passes `bytesMax`, some may be missing. */
+  singleIntentsIn(span: Span, max: number, bytesMax = Infinity): readonly Intent[] {
+    return this.#intents.singlesWithin(span, max, [], false, bytesMax);
   }
 
   /** False if the span certainly has no intents. */

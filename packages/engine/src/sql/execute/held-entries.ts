@@ -21,8 +21,11 @@ const shareMax = 0.25;
 const spillsMax = 64;
 /** A longer row costs more to copy than its unique keys cost as single intents. */
 const rowBytesMax = 2_048;
-/** An index counts as ascending while no more than this share of its keys comes too late. */
-const lateShareMax = 0.1;
+/**
+ * An index counts as ascending while no more than this share of its keys comes too late. Each of these cuts a run that has gone, and
+ * costs the replicas as much as it does to hold some hundred keys back.
+ */
+const lateShareMax = 0.002;
 
 /** The keys of one index. */
 class HeldIndex {
