@@ -129,6 +129,8 @@ export const largeStatements: readonly LargeStatement[] = [
     text: "INSERT INTO documents VALUES (2, $1)",
     values: [largeJson(8_000_000)],
   })),
+  text("a stored jsonb of 3 MB, by its key", () => "SELECT body FROM kept_documents WHERE id = 1"),
+  text("the same in COPY TO", () => "COPY kept_documents TO STDOUT"),
   {
     name: "COPY of 200 rows of 100 kB",
     run: (client) =>
@@ -225,6 +227,8 @@ export const largeStatements: readonly LargeStatement[] = [
 export const setUp = `
 CREATE TABLE filled (id int, body text, at timestamptz);
 CREATE TABLE documents (id int, body jsonb);
+CREATE TABLE kept_documents (id int PRIMARY KEY, body jsonb);
+INSERT INTO kept_documents SELECT 1, jsonb_agg(jsonb_build_object('at', g, 'name', 'row ' || g)) FROM generate_series(1, 100000) g;
 CREATE TABLE points (id int PRIMARY KEY, body text NOT NULL);
 INSERT INTO points SELECT g, 'body ' || g FROM generate_series(0, 999) g;
 CREATE DOMAIN swelling AS text CHECK (repeat(VALUE || ' ', 3000000) !~ '(o|y)+ x');

@@ -7,35 +7,38 @@ import { getType } from "#sql/types/type.ts";
 import { MessageWriter } from "./message-writer.ts";
 import { RowEncoder } from "./row-encoder.ts";
 
-test("a row whose texts take long is prepared in steps, and is the same as without", () => {
-  const columns = [oids.int4, oids.jsonb, oids.int4Array].map((oid) => ({
-    name: "c",
-    type: getType(oid),
-    typmod: -1,
-    tableId: 0,
-    attributeNumber: 0,
-  }));
-  const context = {
-    format: defaultFormatSettings,
-    transactionTimestamp: 0n,
-    catalog: emptyCatalogLookup,
-  };
-  const encoder = new RowEncoder(columns, undefined, context);
-  const rowOf = (length: number) => {
-    const numbers = Array.from({ length }, (_, at) => at);
-    return [length, new Jsonb(numbers.map(String)), arrayOf(oids.int4, numbers)];
-  };
-  const written = (row: ReturnType<typeof rowOf>): string => {
-    const writer = new MessageWriter();
-    encoder.write(writer, row);
-    return Buffer.from(writer.take()).toString("latin1");
-  };
-  expect(encoder.prepare(rowOf(1_000))).toBeUndefined();
+test.each([0, 1] as const)(
+  "a row whose texts take long is prepared in steps, and is the same as without, in format %i",
+  (format) => {
+    const columns = [oids.int4, oids.jsonb, oids.int4Array].map((oid) => ({
+      name: "c",
+      type: getType(oid),
+      typmod: -1,
+      tableId: 0,
+      attributeNumber: 0,
+    }));
+    const context = {
+      format: defaultFormatSettings,
+      transactionTimestamp: 0n,
+      catalog: emptyCatalogLookup,
+    };
+    const encoder = new RowEncoder(columns, [format, format, 0], context);
+    const rowOf = (length: number) => {
+      const numbers = Array.from({ length }, (_, at) => at);
+      return [length, new Jsonb(numbers.map(String)), arrayOf(oids.int4, numbers)];
+    };
+    const written = (row: ReturnType<typeof rowOf>): string => {
+      const writer = new MessageWriter();
+      encoder.write(writer, row);
+      return Buffer.from(writer.take()).toString("latin1");
+    };
+    expect(encoder.prepare(rowOf(1_000))).toBeUndefined();
 
-  const large = rowOf(50_000);
-  const plain = written(large);
-  const steps = encoder.prepare(large);
-  expect([...(steps ?? [])].length).toBeGreaterThan(90);
-  expect(written(large)).toBe(plain);
-  expect(written(rowOf(3))).toContain('["0", "1", "2"]');
-});
+    const large = rowOf(50_000);
+    const plain = written(large);
+    const steps = encoder.prepare(large);
+    expect([...(steps ?? [])].length).toBeGreaterThan(90);
+    expect(written(large)).toBe(plain);
+    expect(written(rowOf(3))).toContain('["0", "1", "2"]');
+  },
+);

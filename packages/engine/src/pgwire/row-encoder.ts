@@ -3,10 +3,9 @@ import type { OutputColumn } from "#sql/bind/query-plan.ts";
 import { timestampInfinity } from "#sql/types/datum.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
-import { largeTextSteps } from "#sql/types/large-text.ts";
+import { RowTexts } from "#sql/types/row-texts.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { writeBinary } from "#sql/types/type-parts.ts";
-import { getType } from "#sql/types/type.ts";
 import type { SqlType } from "#sql/types/type.ts";
 import { dataRowType } from "./backend-messages.ts";
 import type { MessageWriter } from "./message-writer.ts";
@@ -14,47 +13,30 @@ import type { MessageWriter } from "./message-writer.ts";
 /** Writes one value that is not null: its 4-byte length, then the value. */
 type ColumnWriter = (writer: MessageWriter, datum: Datum) => void;
 
-type Formatter = (datum: Datum) => string;
-
 /** Writes rows of one shape as DataRow messages; how each column is written is chosen once. */
 export class RowEncoder {
   readonly #columns: readonly ColumnWriter[];
-  /** Columns whose values may have very many parts, and how one of those is written. */
-  readonly #large: readonly { readonly index: number; readonly formatPart: Formatter }[];
-  /** Texts of such values, for the next row. */
-  readonly #texts = new Map<Datum, string>();
+  readonly #texts: RowTexts;
 
   constructor(
     columns: readonly OutputColumn[],
     formats: readonly (0 | 1)[] | undefined,
     context: InputContext,
   ) {
+    const withTexts = columns.map(({ type }, index) =>
+      formats?.[index] === 1 && type.binary?.ofText === undefined ? undefined : type,
+    );
+    this.#texts = new RowTexts(withTexts, context);
     this.#columns = columns.map((column, index) =>
       formats?.[index] === 1
         ? binaryWriter(column.type, context, this.#texts)
         : textWriter(column.type, context, this.#texts),
     );
-    this.#large = columns.flatMap(({ type }, index) => {
-      if (formats?.[index] === 1 || type.text.mayBeLarge !== true) return [];
-      const part = type.elementOid === 0 ? type : getType(type.elementOid);
-      return [{ index, formatPart: part.text.formatter(context) }];
-    });
   }
 
   /** Makes the texts that take long, for `write`. Undefined: there are none. */
   prepare(row: Row): Steps<void> | undefined {
-    for (const { index, formatPart } of this.#large) {
-      if (largeTextSteps(row[index] ?? null, formatPart) !== undefined) return this.#prepare(row);
-    }
-    return undefined;
-  }
-
-  *#prepare(row: Row): Steps<void> {
-    for (const { index, formatPart } of this.#large) {
-      const datum = row[index] ?? null;
-      const steps = largeTextSteps(datum, formatPart);
-      if (steps !== undefined) this.#texts.set(datum, yield* steps);
-    }
+    return this.#texts.prepare(row);
   }
 
   write(writer: MessageWriter, row: Row): void {
@@ -69,34 +51,29 @@ export class RowEncoder {
       else write(writer, datum);
     }
     writer.end();
-    if (this.#texts.size > 0) this.#texts.clear();
+    this.#texts.clear();
   }
 }
 
 function textWriter(
   { text: { direct, formatter } }: SqlType,
   context: InputContext,
-  texts: ReadonlyMap<Datum, string>,
+  texts: RowTexts,
 ): ColumnWriter {
   if (direct !== undefined) return directTexts[direct];
   const format = formatter(context);
-  return (writer, datum) => {
-    const text = texts.size === 0 ? undefined : texts.get(datum);
-    writer.textValue(text ?? format(datum));
-  };
+  return (writer, datum) => writer.textValue(texts.of(datum) ?? format(datum));
 }
 
-function binaryWriter(
-  type: SqlType,
-  context: InputContext,
-  texts: ReadonlyMap<Datum, string>,
-): ColumnWriter {
+function binaryWriter(type: SqlType, context: InputContext, texts: RowTexts): ColumnWriter {
   const { direct, isText } = type.binary ?? {};
   if (direct !== undefined) return directBinaries[direct];
   // Both formats are the same, in the client's encoding.
   if (isText === true) return textWriter(type, context, texts);
   return (writer, datum) => {
-    const bytes = writeBinary(type, datum, context);
+    const text = texts.of(datum);
+    const made = text === undefined ? undefined : type.binary?.ofText?.(text);
+    const bytes = made ?? writeBinary(type, datum, context);
     writer.int32(bytes.length);
     writer.bytes(bytes);
   };

@@ -12,6 +12,9 @@ import { valueIfQuick } from "./long-calls.ts";
 import type { RowDecoder, TableCodec } from "./row-codec.ts";
 import { tableCodec } from "./row-codec.ts";
 
+/** The text of a document or an array from a shorter row takes a few milliseconds at most. */
+const largeRowBytesMin = 64 * 1024;
+
 /**
  * Reads one row by its whole primary key, without operators. Writes of one row use operators, whose cost is
  * small compared with a commit.
@@ -28,6 +31,8 @@ export class PointProgram {
   readonly #hasLongKey: boolean;
   /** So has its filter or its select list. */
   readonly #hasLongCalls: boolean;
+  /** It gives documents or arrays, whose texts operators make in steps. */
+  readonly #mayGiveLarge: boolean;
   /** Operators begin anew after a long call, so no volatile call may have been made before one. */
   readonly mayBeLeft: boolean;
 
@@ -47,7 +52,9 @@ export class PointProgram {
     this.#filter = statement.filter === undefined ? undefined : compile(statement.filter);
     this.#projections = statement.projections.map(compile);
     this.#hasLongCalls = upToLongCall > this.#key.length;
-    this.mayBeLeft = !expressions.slice(0, upToLongCall).some(callsVolatile);
+    this.#mayGiveLarge = statement.projections.some(({ result }) => result.type.text.mayBeLarge);
+    const repeated = Math.max(upToLongCall, this.#mayGiveLarge ? this.#key.length : 0);
+    this.mayBeLeft = !expressions.slice(0, repeated).some(callsVolatile);
   }
 
   /** The row's key; undefined when a null makes sure that there is none. "long": as with `row`. */
@@ -69,6 +76,7 @@ export class PointProgram {
 
   /** The result row; undefined when the filter drops it. "long": it is left to operators, which make long calls in steps. */
   row(key: Uint8Array, value: Uint8Array, frame: Frame): Row | undefined | "long" {
+    if (this.#mayGiveLarge && value.length >= largeRowBytesMin) return "long";
     if (!this.#hasLongCalls) return this.#row(key, value, frame);
     // To decode such a row twice would take longer than the operators do.
     if (value.length >= longValueMin) return "long";

@@ -13,9 +13,6 @@ import type { ResultSink } from "./protocol.ts";
 
 const noRows: Batch = [];
 
-/** Less memory makes no value that takes long to write. */
-const largeBytesMin = 64 * 1024;
-
 /** Of its memory, for the rows that a statement which changes or locks some returns. */
 const heldShareMax = 1 / 8;
 
@@ -109,10 +106,8 @@ export class QueryExecution {
         const row = this.#held[this.#heldFrom++];
         if (row === undefined) break;
         this.#rowsSent++;
-        if (this.run.memory.peakBytes > largeBytesMin) {
-          const preparation = sink.prepareRow(row);
-          if (preparation !== undefined) await inSteps(preparation, this.run.pacer);
-        }
+        const preparation = sink.prepareRow(row);
+        if (preparation !== undefined) await inSteps(preparation, this.run.pacer);
         if (!sink.row(row)) await this.run.pacer.place.releaseWhile("client", sink.drained());
         // Whether there are more, the client asks, as it does of PostgreSQL.
         if (this.#rowsSent >= limit) return false;

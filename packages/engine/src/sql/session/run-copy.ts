@@ -12,6 +12,7 @@ import { inStepsIfLong } from "#sql/execute/pacer.ts";
 import type { RowSource } from "#sql/execute/statement-run.ts";
 import { clientEncoding } from "#sql/types/client-encoding.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
+import { RowTexts } from "#sql/types/row-texts.ts";
 import { withDomainsInSteps } from "#sql/types/domain-parts.ts";
 import { textFormatter } from "#sql/types/text-format.ts";
 import { hasFields } from "#sql/types/type.ts";
@@ -200,7 +201,8 @@ export async function runCopyTo(
   const execution = await startQuery(state, planned, invocation.parameters, undefined);
   try {
     const isBinary = format.kind === "binary";
-    const line = isBinary ? binaryLine(columns, state) : textLine(state, columns, format);
+    const texts = new RowTexts(isBinary ? [] : columns.map(({ type }) => type), state.inputContext);
+    const line = isBinary ? binaryLine(columns, state) : textLine(state, columns, format, texts);
     let count = 0;
     sink.copyOut(columns.length, isBinary);
     if (isBinary) sink.copyData(binaryCopyHeader());
@@ -213,7 +215,7 @@ export async function runCopyTo(
         count++;
         return sink.copyData(line(row));
       },
-      prepareRow: () => undefined,
+      prepareRow: (row) => texts.prepare(row),
       drained: () => sink.drained(),
     });
     if (isBinary) sink.copyData(binaryCopyEnd());
@@ -236,13 +238,15 @@ function textLine(
   state: SessionState,
   columns: readonly OutputColumn[],
   format: CopyFormat,
+  texts: RowTexts,
 ): (row: Row) => string | Uint8Array {
   const formatters = columns.map(({ type }) => textFormatter(type.oid, state.inputContext));
   return (row) => {
     const fields = formatters.map((formatter, place) => {
       const datum = row[place] ?? null;
-      return datum === null ? null : formatter(datum);
+      return datum === null ? null : (texts.of(datum) ?? formatter(datum));
     });
+    texts.clear();
     return encoded(state, copyLine(fields, format), format);
   };
 }

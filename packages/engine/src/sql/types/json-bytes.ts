@@ -141,8 +141,8 @@ class Members {
   }
 }
 
-/** Passes over a value. Returns how many items and members it has, at all depths. */
-export function skipJson(reader: ByteReader): number {
+/** Passes over a value. Returns how many items and members it has, at all depths. Above `partsMax` it stops. */
+export function skipJson(reader: ByteReader, partsMax = 2 ** 30): number {
   const tag = reader.u8();
   if (tag === jsonTags.string) reader.skip(reader.varint());
   else if (tag === jsonTags.number) skipStoredNumeric(reader);
@@ -150,9 +150,9 @@ export function skipJson(reader: ByteReader): number {
   if (tag !== jsonTags.array && tag !== jsonTags.object) return 0;
   const count = reader.varint();
   let parts = count;
-  for (let left = count; left > 0; left--) {
+  for (let left = count; left > 0 && parts <= partsMax; left--) {
     if (tag === jsonTags.object) reader.skip(reader.varint());
-    parts += skipJson(reader);
+    parts += skipJson(reader, partsMax - parts);
   }
   return parts;
 }

@@ -119,6 +119,8 @@ export interface BinaryForm<T extends Datum> {
   read(reader: BinaryReader, context: InputContext): T;
   /** Its send function. */
   write(datum: T, context: InputContext): Uint8Array;
+  /** The same from the value's text, where that takes most of the time. */
+  ofText?(text: string): Uint8Array;
   /** Whether the bytes are text in the client's encoding. */
   readonly isText?: boolean;
   /** A form that goes to the client without a buffer being made of it. */

@@ -13,6 +13,9 @@ const searchesMax = 8;
 const lent = Buffer.allocUnsafeSlow(2_048);
 const lentViews = Array.from<Buffer | undefined>({ length: lent.length + 1 });
 
+/** A loop copies so many bytes in less time than a call of the runtime takes. */
+const loopLengthMax = 48;
+
 const beyondAscii = /[^\0-\x7f]/;
 
 /**
@@ -51,6 +54,11 @@ export class StoredJsonb extends Jsonb {
     return (this.#partCount ??= skipJson(this.#reader()));
   }
 
+  hasMorePartsThan(partsMax: number): boolean {
+    if (this.bytes.length <= partsMax) return false;
+    return (this.#partCount ?? skipJson(this.#reader(), partsMax)) > partsMax;
+  }
+
   /** Whether it is an object whose members are still better searched for in its bytes. */
   get isSearchable(): boolean {
     const isObject = this.bytes.charCodeAt(0) === jsonTags.object;
@@ -64,7 +72,9 @@ export class StoredJsonb extends Jsonb {
     const name = beyondAscii.test(key) ? Buffer.from(key).toString("latin1") : key;
     if (!seekMember(reader, name)) return undefined;
     const { source, offset } = reader;
-    if (source[offset] !== jsonTags.object) return new Jsonb(readJson(reader));
+    // Nothing searches an array. But a long one may be decoded in steps, or not at all.
+    const isLongArray = source[offset] === jsonTags.array && reader.remaining > lent.length;
+    if (source[offset] !== jsonTags.object && !isLongArray) return new Jsonb(readJson(reader));
     skipJson(reader);
     const member = StoredJsonb.read(new ByteReader(source, offset), reader.offset - offset);
     // Or each step of a long path would copy most of the document.
@@ -80,7 +90,8 @@ export class StoredJsonb extends Jsonb {
   #reader(): ByteReader {
     const { bytes } = this;
     if (bytes.length > lent.length) return new ByteReader(Buffer.from(bytes, "latin1"));
-    lent.write(bytes, "latin1");
+    if (bytes.length > loopLengthMax) lent.write(bytes, "latin1");
+    else for (let at = 0; at < bytes.length; at++) lent[at] = bytes.charCodeAt(at);
     return new ByteReader((lentViews[bytes.length] ??= lent.subarray(0, bytes.length)));
   }
 }
@@ -123,6 +134,6 @@ export function isSearchable(document: Jsonb): document is StoredJsonb & { isSea
 
 /** As `isLarge`, without decoding it. */
 export function isLargeDocument(document: Jsonb, partsMax: number): boolean {
-  if (!(document instanceof StoredJsonb)) return isLarge(document.value, partsMax);
-  return document.bytes.length > partsMax && document.partCount > partsMax;
+  if (document instanceof StoredJsonb) return document.hasMorePartsThan(partsMax);
+  return isLarge(document.value, partsMax);
 }

@@ -116,6 +116,10 @@ function writeJson(writer: KeyWriter, value: JsonValue): void {
 /** What the binary form begins with. */
 const binaryVersion = 1;
 
+function binaryOfText(text: string): Uint8Array {
+  return Buffer.concat([Uint8Array.of(binaryVersion), Buffer.from(text, "utf8")]);
+}
+
 export const jsonb = defineType<Jsonb>({
   oid: oids.jsonb,
   arrayOid: oids.jsonbArray,
@@ -142,8 +146,8 @@ export const jsonb = defineType<Jsonb>({
       }
       return new Jsonb(parseJson(decodeText(reader.rest())));
     },
-    write: (datum) =>
-      Buffer.concat([Uint8Array.of(binaryVersion), Buffer.from(formatJson(datum.value), "utf8")]),
+    write: (datum) => binaryOfText(formatJson(datum.value)),
+    ofText: binaryOfText,
   },
   order: {
     compare: (left, right) => compareJson(left.value, right.value),

@@ -1,0 +1,50 @@
+import type { Datum, Row } from "./datum.ts";
+import type { InputContext } from "./format-settings.ts";
+import { largeTextSteps } from "./large-text.ts";
+import type { Steps } from "./steps.ts";
+import { getType, type SqlType } from "./type.ts";
+
+/** The texts of those values of a result's next row that take long. They are made in steps, so that writing the row need not pause. */
+export class RowTexts {
+  /** Columns whose values may have very many parts, and how one of those is written. */
+  readonly #large: readonly {
+    readonly index: number;
+    readonly formatPart: (part: Datum) => string;
+  }[];
+  readonly #texts = new Map<Datum, string>();
+
+  /** Undefined stands for a column that needs no text. */
+  constructor(types: readonly (SqlType | undefined)[], context: InputContext) {
+    this.#large = types.flatMap((type, index) => {
+      if (type?.text.mayBeLarge !== true) return [];
+      const part = type.elementOid === 0 ? type : getType(type.elementOid);
+      return [{ index, formatPart: part.text.formatter(context) }];
+    });
+  }
+
+  /** Undefined: the row has no such values. */
+  prepare(row: Row): Steps<void> | undefined {
+    for (const { index, formatPart } of this.#large) {
+      if (largeTextSteps(row[index] ?? null, formatPart) !== undefined) return this.#prepare(row);
+    }
+    return undefined;
+  }
+
+  *#prepare(row: Row): Steps<void> {
+    for (const { index, formatPart } of this.#large) {
+      const datum = row[index] ?? null;
+      const steps = largeTextSteps(datum, formatPart);
+      if (steps !== undefined) this.#texts.set(datum, yield* steps);
+    }
+  }
+
+  /** Undefined: none was made of it. */
+  of(datum: Datum): string | undefined {
+    return this.#texts.size === 0 ? undefined : this.#texts.get(datum);
+  }
+
+  /** Call it when the row is written. */
+  clear(): void {
+    if (this.#texts.size > 0) this.#texts.clear();
+  }
+}
