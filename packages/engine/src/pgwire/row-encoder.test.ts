@@ -39,6 +39,8 @@ test.each([0, 1] as const)(
     const steps = encoder.prepare(large);
     expect([...(steps ?? [])].length).toBeGreaterThan(90);
     expect(written(large)).toBe(plain);
+    // A row that was prepared and never written says nothing of the next.
+    Array.from(encoder.prepare(large) ?? []);
     expect(written(rowOf(3))).toContain('["0", "1", "2"]');
   },
 );

@@ -13,6 +13,9 @@ import type { MessageWriter } from "./message-writer.ts";
 /** Writes one value that is not null: its 4-byte length, then the value. */
 type ColumnWriter = (writer: MessageWriter, datum: Datum) => void;
 
+/** The text of a column's value, if it was made beforehand. */
+type PreparedText = (datum: Datum) => string | undefined;
+
 /** Writes rows of one shape as DataRow messages; how each column is written is chosen once. */
 export class RowEncoder {
   readonly #columns: readonly ColumnWriter[];
@@ -27,11 +30,10 @@ export class RowEncoder {
       formats?.[index] === 1 && type.binary?.ofText === undefined ? undefined : type,
     );
     this.#texts = new RowTexts(withTexts, context);
-    this.#columns = columns.map((column, index) =>
-      formats?.[index] === 1
-        ? binaryWriter(column.type, context, this.#texts)
-        : textWriter(column.type, context, this.#texts),
-    );
+    this.#columns = columns.map(({ type }, index) => {
+      const prepared = (datum: Datum) => this.#texts.of(index, datum);
+      return (formats?.[index] === 1 ? binaryWriter : textWriter)(type, context, prepared);
+    });
   }
 
   /** Makes the texts that take long, for `write`. Undefined: there are none. */
@@ -58,20 +60,20 @@ export class RowEncoder {
 function textWriter(
   { text: { direct, formatter } }: SqlType,
   context: InputContext,
-  texts: RowTexts,
+  prepared: PreparedText,
 ): ColumnWriter {
   if (direct !== undefined) return directTexts[direct];
   const format = formatter(context);
-  return (writer, datum) => writer.textValue(texts.of(datum) ?? format(datum));
+  return (writer, datum) => writer.textValue(prepared(datum) ?? format(datum));
 }
 
-function binaryWriter(type: SqlType, context: InputContext, texts: RowTexts): ColumnWriter {
+function binaryWriter(type: SqlType, context: InputContext, prepared: PreparedText): ColumnWriter {
   const { direct, isText } = type.binary ?? {};
   if (direct !== undefined) return directBinaries[direct];
   // Both formats are the same, in the client's encoding.
-  if (isText === true) return textWriter(type, context, texts);
+  if (isText === true) return textWriter(type, context, prepared);
   return (writer, datum) => {
-    const text = texts.of(datum);
+    const text = prepared(datum);
     const made = text === undefined ? undefined : type.binary?.ofText?.(text);
     const bytes = made ?? writeBinary(type, datum, context);
     writer.int32(bytes.length);

@@ -228,8 +228,8 @@ export function datumBytes(datum: Datum): number {
       if (datum instanceof SqlRecord) {
         return datum.fields.reduce<number>((sum, field) => sum + datumBytes(field), 64);
       }
-      // It may be decoded at any time, and has both forms then.
-      if (datum instanceof StoredJsonb) return 96 + 2 * datum.bytes.length + 72 * datum.partCount;
+      // About what it takes when it is decoded, as it may be at any time.
+      if (datum instanceof StoredJsonb) return 96 + datum.bytes.length + 72 * datum.partCount;
       return datum instanceof Jsonb ? jsonBytes(datum.value) : 64;
     default:
       return 8;

@@ -244,7 +244,7 @@ function textLine(
   return (row) => {
     const fields = formatters.map((formatter, place) => {
       const datum = row[place] ?? null;
-      return datum === null ? null : (texts.of(datum) ?? formatter(datum));
+      return datum === null ? null : (texts.of(place, datum) ?? formatter(datum));
     });
     texts.clear();
     return encoded(state, copyLine(fields, format), format);

@@ -11,7 +11,8 @@ export class RowTexts {
     readonly index: number;
     readonly formatPart: (part: Datum) => string;
   }[];
-  readonly #texts = new Map<Datum, string>();
+  /** By their columns: one datum may stand in two, and have another text in each. */
+  readonly #texts = new Map<number, { readonly datum: Datum; readonly text: string }>();
 
   /** Undefined stands for a column that needs no text. */
   constructor(types: readonly (SqlType | undefined)[], context: InputContext) {
@@ -34,13 +35,14 @@ export class RowTexts {
     for (const { index, formatPart } of this.#large) {
       const datum = row[index] ?? null;
       const steps = largeTextSteps(datum, formatPart);
-      if (steps !== undefined) this.#texts.set(datum, yield* steps);
+      if (steps !== undefined) this.#texts.set(index, { datum, text: yield* steps });
     }
   }
 
-  /** Undefined: none was made of it. */
-  of(datum: Datum): string | undefined {
-    return this.#texts.size === 0 ? undefined : this.#texts.get(datum);
+  /** Undefined: none was made of it. A row that has failed may have left others. */
+  of(index: number, datum: Datum): string | undefined {
+    const made = this.#texts.size === 0 ? undefined : this.#texts.get(index);
+    return made?.datum === datum ? made.text : undefined;
   }
 
   /** Call it when the row is written. */
