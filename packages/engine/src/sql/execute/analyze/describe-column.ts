@@ -94,7 +94,10 @@ function* valuesAt(slot: number, { rows }: Pick<RowSample, "rows">, type: SqlTyp
 function* runsOf(values: readonly Datum[], typeOid: number): Steps<readonly Run[]> {
   const compare = comparatorFor(typeOid);
   const numbers = orderNumbersFor(typeOid)?.();
-  for (const value of values) numbers?.learn(value);
+  for (const [at, value] of values.entries()) {
+    if (at % stepLength === 0) yield;
+    numbers?.learn(value);
+  }
   const sorted = yield* numbers === undefined
     ? sortSteps(values, compare)
     : sortStepsByNumber(values, (value) => numbers.numberOf(value), compare);
