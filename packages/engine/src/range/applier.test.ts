@@ -11,6 +11,7 @@ import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryStore, MemoryTables } from "#storage/memory-store.ts";
 import { Store } from "#storage/store.ts";
 import { encodeWriteBatch } from "#storage/write-batch.ts";
+import { readStepWrites } from "#storage/write-run.ts";
 import { MemoryLogStorage } from "#testing/memory-log-storage.ts";
 import { Applier, type Applied } from "./applier.ts";
 import { encodeLeaseCommand, encodeWriteCommand } from "./command.ts";
@@ -30,6 +31,7 @@ const descriptor: RangeDescriptor = {
   nextReplicaId: 2,
 };
 
+let clock: SimClock;
 let store: Store;
 let state: ReplicaState;
 let applied: Applied[];
@@ -38,7 +40,7 @@ let applier: Applier;
 let lastIndex: number;
 
 beforeEach(async () => {
-  const clock = new SimClock();
+  clock = new SimClock();
   const runtime = simRuntime(1, { clock });
   const disk = new SimDisk(clock.time, new SimRandom(1)).attach();
   store = await clock.run(
@@ -71,6 +73,7 @@ beforeEach(async () => {
   applier = new Applier({
     rangeId: 1,
     store,
+    clock,
     raft,
     proposals,
     state: () => state,
@@ -197,5 +200,48 @@ describe("applying an entry", () => {
     apply(write({ sequence: 5, index: 1 }, "late"));
     expect(stored()).toBeUndefined();
     expect(store.appliedIndex(1)).toBe(1);
+  });
+});
+
+describe("an entry with more writes than are found in one go", () => {
+  const count = 2 * readStepWrites + 1;
+  const keyOf = (number: number) => Buffer.from(`k${String(number).padStart(6, "0")}`);
+  const valueOf = (number: number) =>
+    Buffer.from(store.get(keyOf(number), at(10_000)) ?? []).toString();
+
+  function many(numbers: readonly number[]): Uint8Array {
+    const writes = numbers.map((number) => ({
+      key: keyOf(number),
+      value: Buffer.from(`${number}`),
+    }));
+    const batch = encodeWriteBatch({ timestamp: at(100), tag: new Uint8Array(8), writes });
+    return encodeWriteCommand({ leaseSequence: 5, leaseAppliedIndex: 1 }, batch);
+  }
+
+  const ascending = Array.from({ length: count }, (_, number) => number);
+  const swappedAtStep = ascending
+    .with(readStepWrites - 1, readStepWrites)
+    .with(readStepWrites, readStepWrites - 1);
+
+  test.each([
+    ["in key order", ascending],
+    ["out of order only where two steps meet", swappedAtStep],
+  ])("%s is applied over several turns, and the next entry waits", async (_, numbers) => {
+    apply(lease(5));
+    apply(many(numbers));
+    apply(write({ sequence: 5, index: 2 }, "next"));
+    expect([valueOf(0), stored(), store.appliedIndex(1)]).toEqual(["", undefined, 1]);
+    await clock.run(applier.idle());
+    const tried = [0, readStepWrites - 1, readStepWrites, count - 1];
+    expect(tried.map(valueOf)).toEqual(tried.map(String));
+    expect([stored(), store.appliedIndex(1)]).toEqual(["next", 3]);
+  });
+
+  test("is not applied if the replica stops meanwhile", async () => {
+    apply(lease(5));
+    apply(many(ascending));
+    applier.stop();
+    await clock.run(applier.idle());
+    expect([valueOf(0), store.appliedIndex(1)]).toEqual(["", 1]);
   });
 });

@@ -5,10 +5,13 @@ import { equalConfigurations } from "#raft/configuration.ts";
 import { decodeConfigurationChange } from "#raft/message-codec.ts";
 import type { Entry } from "#raft/message.ts";
 import type { RaftNode } from "#raft/raft-node.ts";
+import type { Clock } from "#runtime/ports.ts";
 import type { Apply, RangeStateWrite, Store } from "#storage/store.ts";
 import type { WriteBatch } from "#storage/write-batch.ts";
 import {
   decodeCommand,
+  decodeLargeCommand,
+  type Command,
   type CommandPlace,
   type LeaseCommand,
   type SplitCommand,
@@ -53,6 +56,7 @@ export type Applied =
 export interface ApplierOptions {
   readonly rangeId: RangeId;
   readonly store: Store;
+  readonly clock: Pick<Clock, "yield">;
   readonly raft: RaftNode;
   readonly proposals: Proposals;
   readonly state: () => ReplicaState | undefined;
@@ -175,7 +179,20 @@ export class Applier {
       return undefined;
     }
     const batch = this.#options.proposals.batchOf(entry);
-    const command = decodeCommand(entry.command, batch, this.#options.store.runWritesMin);
+    const { store, clock, raft } = this.#options;
+    const decoding = decodeLargeCommand(entry.command, batch, store.runWritesMin, clock);
+    if (decoding === undefined) {
+      return this.#applyCommand(entry, decodeCommand(entry.command, batch, store.runWritesMin));
+    }
+    return decoding.then((command) => {
+      if (this.#isStopped) return undefined;
+      const slices = this.#applyCommand(entry, command);
+      if (slices === undefined) raft.applied(entry.index);
+      return slices;
+    });
+  }
+
+  #applyCommand(entry: Entry, command: Command): Promise<void> | undefined {
     if (command.kind === "lease") {
       this.#applyLease(entry, command);
       return undefined;

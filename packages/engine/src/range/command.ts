@@ -7,11 +7,13 @@ import {
   beginRunsAsBatch,
   beginWriteBatch,
   decodeRunBatch,
+  decodeRunBatchInSteps,
+  writesOf,
   decodeWriteBatch,
   type RunBatch,
   type WriteBatch,
 } from "#storage/write-batch.ts";
-import type { WriteRun } from "#storage/write-run.ts";
+import { readStepWrites, type WriteRun } from "#storage/write-run.ts";
 import { decodeLease, encodeLease, type Lease } from "./lease.ts";
 import { readMergingCommand, type MergingCommand } from "./merge.ts";
 import { readSplit, writeSplit, type Split } from "./split.ts";
@@ -178,6 +180,32 @@ function encodeTimed(kind: number, place: CommandPlace, timestamp: Timestamp): U
     .varint(place.leaseAppliedIndex)
     .timestamp(timestamp)
     .finish();
+}
+
+/**
+ * As `decodeCommand`, for a command with so many writes that others should run in between. Undefined for any other, which is to
+ * be decoded at once.
+ */
+export function decodeLargeCommand(
+  bytes: Uint8Array,
+  knownBatch: WriteBatch | undefined,
+  runWritesMin: number,
+  clock: Pick<Clock, "yield">,
+): Promise<Command> | undefined {
+  if (bytes.length <= readStepWrites) return undefined;
+  const reader = new ByteReader(bytes);
+  if (reader.u8() !== formatVersion || reader.u8() !== 1) return undefined;
+  const place = { leaseSequence: reader.varint(), leaseAppliedIndex: reader.varint() };
+  const encoded = reader.raw(reader.remaining);
+  if (writesOf(encoded).count <= Math.max(readStepWrites, runWritesMin)) return undefined;
+  const decode = async (): Promise<Command> => {
+    const steps = decodeRunBatchInSteps(encoded);
+    let step = steps.next();
+    for (; step.done !== true; step = steps.next()) await clock.yield();
+    if (step.value === undefined) return decodeCommand(bytes, knownBatch);
+    return { kind: "writeRun", ...place, batch: step.value };
+  };
+  return decode();
 }
 
 /**

@@ -57,6 +57,7 @@ beforeEach(async () => {
   applier = new Applier({
     rangeId: 1,
     store,
+    clock,
     raft,
     proposals: new Proposals(),
     state: () => state,

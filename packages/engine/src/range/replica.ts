@@ -120,6 +120,7 @@ export class Replica implements ServedReplica {
     this.#applier = new Applier({
       rangeId,
       store: host.store,
+      clock: host.runtime.clock,
       raft: this.#raft,
       proposals: this.proposals,
       state: () => this.#state,

@@ -140,9 +140,28 @@ export function* appendInSlices(
 
 /** Undefined if the batch has fewer writes, or they make no run. Throws MalformedBytes. */
 export function decodeRunBatch(bytes: Uint8Array, writesMin: number): RunBatch | undefined {
+  const { count, encoded } = writesOf(bytes);
+  return runBatchOf(bytes, count < writesMin ? undefined : WriteRun.read(encoded, count));
+}
+
+/** As `decodeRunBatch`, for a batch of any number of writes. */
+export function* decodeRunBatchInSteps(
+  bytes: Uint8Array,
+): Generator<undefined, RunBatch | undefined> {
+  const { count, encoded } = writesOf(bytes);
+  return runBatchOf(bytes, yield* WriteRun.readInSteps(encoded, count));
+}
+
+/** The writes of an encoded batch. Throws MalformedBytes. */
+export function writesOf(bytes: Uint8Array): {
+  readonly count: number;
+  readonly encoded: Uint8Array;
+} {
   const reader = new ByteReader(bytes, 1 + 8 + transactionTagBytes);
-  const count = reader.varint();
-  const writes = count < writesMin ? undefined : WriteRun.read(reader.raw(reader.remaining), count);
+  return { count: reader.varint(), encoded: reader.raw(reader.remaining) };
+}
+
+function runBatchOf(bytes: Uint8Array, writes: WriteRun | undefined): RunBatch | undefined {
   if (writes === undefined) return undefined;
   const head = new ByteReader(bytes, 1);
   return { timestamp: head.timestamp(), tag: head.raw(transactionTagBytes), writes };

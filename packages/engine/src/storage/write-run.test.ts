@@ -57,6 +57,19 @@ test("a slice is a run, also when it is stored and read again", () => {
   );
 });
 
+test("two runs count the keys that they have alike, one by one", () => {
+  fc.assert(
+    fc.property(sortedWrites, fc.infiniteStream(fc.nat(9)), fc.nat(), (writes, dice, place) => {
+      const [others, from] = [writes.filter(() => dice.next().value !== 0), place % writes.length];
+      const at = Math.max(0, others.indexOf(writes[from]!));
+      const same = writes.slice(from).findIndex((write, step) => write !== others[at + step]);
+      const other = runOf(others);
+      const counted = other && runOf(writes)!.countSameKeys(from, writes.length, other, at);
+      expect(counted ?? 0).toBe(same === -1 ? writes.length - from : same);
+    }),
+  );
+});
+
 test("its parts keep their limits, and lose nothing", () => {
   const limit = (max: number) => fc.integer({ min: 1, max });
   fc.assert(

@@ -9,6 +9,9 @@ import type { KeyWrite } from "./write-batch.ts";
 /** Numbers kept of each write: where its key begins and ends, and where its value begins (0 for a removal) and ends. */
 const placesEach = 4;
 
+/** So many writes are found in a few milliseconds. */
+export const readStepWrites = 32_768;
+
 /** Longer values gain nothing from a run, and have to be worked on in slices. */
 const valueBytesMax = 32 * 1024;
 
@@ -46,8 +49,34 @@ export class WriteRun {
     if (count === 0 || count > bytes.length) return undefined;
     const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
     const places = newPlaces(count);
-    if (!findPlaces(buffer, places, lengthMax) || !areAscending(buffer, places)) return undefined;
-    return new WriteRun(buffer, places, 0);
+    if (!findPlaces(buffer, places, 0, lengthMax) || !areAscending(buffer, places))
+      return undefined;
+    return WriteRun.#whole(buffer, places);
+  }
+
+  /** As `read`, for more writes than should be found in one go. */
+  static *readInSteps(
+    bytes: Uint8Array,
+    count: number,
+  ): Generator<undefined, WriteRun | undefined> {
+    if (count === 0 || count > bytes.length) return undefined;
+    const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+    const places = newPlaces(count);
+    for (let from = 0; from < places.length; from += readStepWrites * placesEach) {
+      const to = from + readStepWrites * placesEach;
+      const start = from === 0 ? 0 : places[from - 1]!;
+      if (!findPlaces(buffer, places.subarray(from, to), start, valueBytesMax)) return undefined;
+      // The first key of a step has to lie above the last one of the step before.
+      const compared = places.subarray(Math.max(0, from - placesEach), to);
+      if (!areAscending(buffer, compared)) return undefined;
+      yield;
+    }
+    return WriteRun.#whole(buffer, places);
+  }
+
+  static #whole(bytes: Buffer, places: Uint32Array): WriteRun {
+    if (places.at(-1) !== bytes.length) throw new MalformedBytes("bytes follow the last write");
+    return new WriteRun(bytes, places, 0);
   }
 
   /** A copy of runs that follow each other in key order. */
@@ -74,10 +103,13 @@ export class WriteRun {
     return this.#places.at(-1)! - this.#start;
   }
 
-  /** Of the writes that are no removals. */
-  countValues(): number {
+  /** Of the writes [from, to) that are no removals. */
+  countValues(from = 0, to = this.count): number {
+    const places = this.#places;
     let count = 0;
-    for (let at = 0; at < this.count; at++) if (this.valueStart(at) !== 0) count++;
+    for (let at = from * placesEach + 2; at < to * placesEach; at += placesEach) {
+      if (places[at] !== 0) count++;
+    }
     return count;
   }
 
@@ -150,19 +182,41 @@ export class WriteRun {
   /** How many of the writes [from, to) have, one by one, the keys of the other run's from `at` on. */
   countSameKeys(from: number, to: number, other: WriteRun, at: number): number {
     const countMax = Math.min(to - from, other.count - at);
-    const [view, otherView] = [dataViewOf(this.#bytes), dataViewOf(other.#bytes)];
+    if (countMax === 0) return 0;
+    // The keys between two that begin alike begin so as well.
+    const prefix = Math.min(
+      this.#sharedLength(from, this, from + countMax - 1),
+      this.#sharedLength(from, other, at),
+      this.#sharedLength(from, other, at + countMax - 1),
+    );
+    const [bytes, places] = [this.#bytes, this.#places];
+    const [otherBytes, otherPlaces] = [other.#bytes, other.#places];
     for (let count = 0; count < countMax; count++) {
-      const length = this.keyLength(from + count);
-      if (length !== other.keyLength(at + count)) return count;
-      const start = this.keyStart(from + count);
-      const otherStart = other.keyStart(at + count);
-      if (sharedLength(view, start, otherView, otherStart, length) < length) return count;
+      const [place, otherPlace] = [(from + count) * placesEach, (at + count) * placesEach];
+      const end = places[place + 1]!;
+      const shift = otherPlaces[otherPlace]! - places[place]!;
+      if (otherPlaces[otherPlace + 1] !== end + shift) return count;
+      for (let next = places[place]! + prefix; next < end; next++) {
+        if (bytes[next] !== otherBytes[next + shift]) return count;
+      }
     }
     return countMax;
   }
 
+  /** How many bytes the keys of two writes begin with. */
+  #sharedLength(index: number, other: WriteRun, otherIndex: number): number {
+    const [start, otherStart] = [this.keyStart(index), other.keyStart(otherIndex)];
+    const lengthMax = Math.min(this.keyLength(index), other.keyLength(otherIndex));
+    let length = 0;
+    while (length < lengthMax && this.#bytes[start + length] === other.#bytes[otherStart + length])
+      length++;
+    return length;
+  }
+
   /** The first write whose key is at or above this one; `count` if there is none. */
   from(name: string): number {
+    if (name <= this.first) return 0;
+    if (name > this.last) return this.count;
     let low = 0;
     let high = this.count;
     while (low < high) {
@@ -234,9 +288,9 @@ function newPlaces(count: number): Uint32Array {
   return new Uint32Array(buffer, byteOffset, count * placesEach);
 }
 
-/** False if a key or a value has no place in a run. */
-function findPlaces(bytes: Buffer, places: Uint32Array, lengthMax: number): boolean {
-  let next = 0;
+/** Of the writes that begin at `start`. False if a key or a value has no place in a run. */
+function findPlaces(bytes: Buffer, places: Uint32Array, start: number, lengthMax: number): boolean {
+  let next = start;
   for (let at = 0; at < places.length; at += 2) {
     let length = bytes[next++] ?? 0x80;
     if (length >= 0x80) {
@@ -250,26 +304,21 @@ function findPlaces(bytes: Buffer, places: Uint32Array, lengthMax: number): bool
     next += isKey || length === 0 ? length : length - 1;
     places[at + 1] = next;
   }
-  if (next !== bytes.length) throw new MalformedBytes("writes do not end with their bytes");
+  if (next > bytes.length) throw new MalformedBytes("writes are longer than their bytes");
   return true;
-}
-
-function dataViewOf({ buffer, byteOffset, length }: Uint8Array): DataView<ArrayBufferLike> {
-  return new DataView(buffer, byteOffset, length);
 }
 
 /** How many bytes two keys begin with, up to a limit. Neighbours begin alike, so they are compared four bytes at a time. */
 function sharedLength(
   view: DataView<ArrayBufferLike>,
   start: number,
-  otherView: DataView<ArrayBufferLike>,
   otherStart: number,
   lengthMax: number,
 ): number {
   let at = 0;
-  while (at + 4 <= lengthMax && view.getInt32(start + at) === otherView.getInt32(otherStart + at))
+  while (at + 4 <= lengthMax && view.getInt32(start + at) === view.getInt32(otherStart + at))
     at += 4;
-  while (at < lengthMax && view.getUint8(start + at) === otherView.getUint8(otherStart + at)) at++;
+  while (at < lengthMax && view.getUint8(start + at) === view.getUint8(otherStart + at)) at++;
   return at;
 }
 
@@ -282,7 +331,7 @@ function areAscending(bytes: Buffer, places: Uint32Array): boolean {
     const startBefore = byteOffset + places[at - placesEach]!;
     const lengthBefore = places[at - placesEach + 1]! - places[at - placesEach]!;
     const shared = Math.min(length, lengthBefore);
-    const next = sharedLength(view, start, view, startBefore, shared);
+    const next = sharedLength(view, start, startBefore, shared);
     const isAbove =
       next < shared
         ? view.getUint8(start + next) > view.getUint8(startBefore + next)

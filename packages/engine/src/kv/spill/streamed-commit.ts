@@ -63,8 +63,10 @@ export async function commitStreamed(
 ): Promise<CommitResult> {
   const { writes, signal, label } = transaction;
   let isFew = fitsOneRequest(node, transaction);
-  const place = isFew ? await placeOfPlain(node, transaction) : undefined;
-  if (place === "severalRanges") isFew = writes.count < streamedWritesMin;
+  const mayBePaged =
+    isFew || (writes.count <= pagedWritesMax(transaction) && writes.totalBytes <= commitBytesMax);
+  const place = mayBePaged ? await placeOfPlain(node, transaction) : undefined;
+  if (place === "severalRanges") isFew &&= writes.count < streamedWritesMin;
   const paged = place === "here" ? await gatherPages(node, transaction) : undefined;
   if (paged !== undefined) {
     const samples = paged.samples();
@@ -103,6 +105,11 @@ export async function commitStreamed(
         return laid;
     }
   }
+}
+
+/** Without an object for each, more writes fit into memory. Readers wait for all of a plain commit, so it is no more than twice as many. */
+function pagedWritesMax({ keptCountMax }: StreamedTransaction): number {
+  return 2 * keptCountMax;
 }
 
 function fitsOneRequest(node: TransactionNode, transaction: StreamedTransaction): boolean {
