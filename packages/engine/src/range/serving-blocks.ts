@@ -70,7 +70,7 @@ export class ServingBlocks {
       runs.push(writes);
       if (!isAmong(intentsOf, transaction.id)) intentsOf.push(Buffer.from(transaction.id));
       count += writes.count;
-      if (count < store.blocks.rowsMax) continue;
+      if (count < store.blocks.runWritesMax(extractor)) continue;
       ({ end } = writes.span);
       break;
     }

@@ -15,6 +15,9 @@ import type { WriteRun } from "./write-run.ts";
 /** The row that passes it is the last one of its block. */
 export const blockBytesMax = 1024 * 1024;
 
+/** A block of runs that are only counted may have so many times the rows of another. It has no columns that would grow with them. */
+export const countedBlocksMax = 8;
+
 /** A collector that also takes rows by the hundred, without an object for each. */
 export interface BulkCollector extends Collector {
   copyPacked(pack: PackReader, from: number, to: number): number;
@@ -77,11 +80,12 @@ export class BlockCollector implements BulkCollector {
   takeRun(writes: WriteRun, from: number, to: number): void {
     this.isAsStored = false;
     const builder = this.#builder;
+    if (builder === undefined) return this.#countRun(writes, from, to);
     for (let at = from; at < to; at++) {
       const start = writes.valueStart(at);
       if (start !== 0) {
         const length = writes.valueLength(at);
-        builder?.add(lentKey(writes, at), writes.source, start, start + length);
+        builder.add(lentKey(writes, at), writes.source, start, start + length);
         this.rowCount++;
         this.#bytes += length;
       }
@@ -121,6 +125,14 @@ export class BlockCollector implements BulkCollector {
     if (high < this.newestHigh || (high === this.newestHigh && low <= this.newestLow)) return;
     this.newestHigh = high;
     this.newestLow = low;
+  }
+
+  #countRun(writes: WriteRun, from: number, to: number): void {
+    const keysMax = Math.min(this.#keysMax, countedBlocksMax * this.#rowsMax);
+    const end = Math.min(to, from + Math.max(1, keysMax - this.#keysSeen));
+    this.rowCount += writes.countValues(from, end);
+    this.#keysSeen += end - from;
+    if (this.#keysSeen >= keysMax) this.lastKey = Buffer.from(writes.keyAt(end - 1));
   }
 
   #add(key: Uint8Array, bytes: Uint8Array, start: number, end: number): void {

@@ -138,7 +138,7 @@ class Twins {
       ({ rest } = part);
     }
     expect(isUncertain).toBe(false);
-    expect(largest).toBeLessThanOrEqual(store.blocks.rowsMax);
+    expect(largest).toBeLessThanOrEqual(store.blocks.runWritesMax(wanted.extractor));
     const rows = [...this.rowsAt(time, intents)]
       .filter((row) => isInside(row) && row[1] !== undefined)
       .map(([name, value]) => `${name}=${value}`)

@@ -2,7 +2,7 @@ import { assert } from "#base/assert.ts";
 import { keyAfter, keyString } from "#base/bytes.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
-import { BlockCollector } from "./block-collector.ts";
+import { BlockCollector, countedBlocksMax } from "./block-collector.ts";
 import type { BlockColumn, RowBlock, RowExtractor } from "./block-columns.ts";
 import type { Changes } from "./changes.ts";
 import { isAbove, type TimestampHalves } from "./deleted-runs.ts";
@@ -45,9 +45,9 @@ export class BlockScans {
     return this.#kept.bytes;
   }
 
-  /** Rows of a new block. */
-  get rowsMax(): number {
-    return this.#kept.rowsMax;
+  /** So many writes of runs are enough for a new block. */
+  runWritesMax({ names }: RowExtractor): number {
+    return this.#kept.rowsMax * (names.length === 0 ? countedBlocksMax : 1);
   }
 
   /** The block at the start of the span, if it is kept and readers at the timestamp see no other rows there. */
@@ -78,7 +78,7 @@ export class BlockScans {
     const next = this.nextStart(span);
     const collector = new BlockCollector(extractor, [...names.keys()], this.#kept.rowsMax);
     const part = { start: span.start, end: next ?? span.end };
-    const over = { intents, rowsMax: this.#kept.rowsMax };
+    const over = { intents, rowsMax: this.runWritesMax(extractor) };
     const early = collectOverRuns(this.#reader, { ...request, span: part }, over, collector);
     const { uncertain, lastKey, rowCount } = collector;
     const columns = collector.finish();

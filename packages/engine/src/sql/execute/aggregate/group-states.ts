@@ -119,7 +119,9 @@ class Counts implements GroupStates {
   }
 
   addNumbers({ rows, count, groupOf }: NumberRows): void {
-    for (let at = 0; at < count; at++) this.#addNumber(groupOf[rows[at] ?? 0] ?? 0);
+    const counts = this.#counts;
+    if (counts.length === 1) counts[0] = (counts[0] ?? 0) + count;
+    else for (let at = 0; at < count; at++) this.#addNumber(groupOf[rows[at] ?? 0] ?? 0);
   }
 
   result(group: number): Datum {

@@ -124,7 +124,9 @@ export class ColumnGroups {
       values.find(column, selection, pairs === undefined ? groupOf : this.#next);
       if (pairs !== undefined) this.#join(selection, pairs);
     }
-    for (let at = 0; at < count; at++) {
+    // Without columns, all rows are in the group of the first.
+    const tried = this.#slots.length === 0 ? Math.min(count, 1) : count;
+    for (let at = 0; at < tried; at++) {
       const row = rows[at] ?? 0;
       if ((groupOf[row] ?? 0) < this.#count) continue;
       this.#count++;
