@@ -114,6 +114,7 @@ function refuseAggregateHere(clause: Clause | undefined, position: number | unde
 
 /** Set-returning functions cannot feed an aggregate or a window function. */
 export function refuseSets(context: BindContext, args: readonly Expression[], place: string): void {
+  if (!context.scope.hasPending("set")) return;
   const isSet = (one: Expression): boolean =>
     one.kind === "column" && context.scope.pendingOf(one.slot)?.kind === "set";
   for (const arg of args) {
@@ -131,24 +132,24 @@ export function refuseSets(context: BindContext, args: readonly Expression[], pl
 
 /** How far out the innermost row lies that the arguments read: an aggregate belongs to the query of that row. */
 function levelsOut(args: readonly Expression[]): number {
-  let readsOwnRow = false;
+  if (args.some((arg) => someExpression(arg, readsOwnRow))) return 0;
   let least = Infinity;
   for (const arg of args) {
-    someExpression(arg, (one) => {
-      if (one.kind === "column") readsOwnRow = true;
-      if (one.kind === "subquery") {
-        // The row just outside a subquery is the aggregate's own.
-        visitOuterColumns(one.plan, (depth) => {
-          if (depth === 1) readsOwnRow = true;
-        });
-      }
-      return false;
-    });
     visitOuterOfExpression(arg, (depth) => {
       least = Math.min(least, depth);
     });
   }
-  return readsOwnRow || least === Infinity ? 0 : least;
+  return least === Infinity ? 0 : least;
+}
+
+function readsOwnRow(expression: Expression): boolean {
+  if (expression.kind !== "subquery") return expression.kind === "column";
+  let reads = false;
+  // The row just outside a subquery is the aggregate's own.
+  visitOuterColumns(expression.plan, (depth) => {
+    reads ||= depth === 1;
+  });
+  return reads;
 }
 
 /** An aggregate over rows of an enclosing query: computed there, an outer column here. */
@@ -216,6 +217,7 @@ function refuseNested(
   args: readonly Expression[],
   position: number | undefined,
 ): void {
+  if (!context.scope.hasPending("aggregate")) return;
   for (const arg of args) {
     const isAggregate = (expression: Expression): boolean =>
       expression.kind === "column" &&

@@ -103,6 +103,7 @@ export function bindCase(context: BindContext, node: CaseExpr): Expression {
 
 /** A set cannot be part of what may not be evaluated at all. */
 function refuseSetsIn(context: BindContext, parts: readonly Expression[], construct: string): void {
+  if (!context.scope.hasPending("set")) return;
   const isSet = (one: Expression): boolean =>
     one.kind === "column" && context.scope.pendingOf(one.slot)?.kind === "set";
   const found = parts.find((part) => someExpression(part, isSet));

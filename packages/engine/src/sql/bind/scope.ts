@@ -92,6 +92,11 @@ export class Scope {
     return { kind: "column", slot: -index - 1, name, result };
   }
 
+  /** Without one, no expression needs to be searched for its column. */
+  hasPending(kind: Pending["kind"]): boolean {
+    return this.pending.some((each) => each.kind === kind);
+  }
+
   pendingOf(slot: number): Pending | undefined {
     return slot < 0 ? this.pending[-slot - 1] : undefined;
   }

@@ -53,7 +53,8 @@ export function keyComparison(condition: Expression, parts: KeyParts): KeyCompar
     return columnId === undefined ? undefined : arrayElements(condition, parts, columnId);
   }
   const found = whereItIs(true, condition, parts);
-  return found && { ...found, condition };
+  if (found === undefined) return undefined;
+  return { columnId: found.columnId, operator: found.operator, values: found.values, condition };
 }
 
 const negated: Readonly<Record<string, string>> = {
@@ -214,7 +215,7 @@ export function keyValue(
   if (!isInteger(from) || !isInteger(to)) return undefined;
   if (value.kind === "constant") {
     const exact = integerConstant(value.value, to);
-    if (exact !== undefined) return { ...value, value: exact, result: typeRef(to) };
+    if (exact !== undefined) return { kind: "constant", value: exact, result: typeRef(to) };
   }
   if (integerBytes(from) > integerBytes(to)) {
     return isEquality ? exactInteger(value, to) : undefined;

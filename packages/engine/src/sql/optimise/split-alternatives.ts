@@ -20,11 +20,15 @@ export function splitAlternatives(
   findsFew: (scan: ScanPlan) => boolean,
 ): QueryPlan | undefined {
   const conditions = conjunctsOf(scan.filter);
+  const choices = conditions.filter(
+    (condition): condition is Or =>
+      condition.kind === "or" && condition.args.length <= alternativesMax,
+  );
+  if (choices.length === 0) return undefined;
   if (conditions.some((condition) => isVolatile(condition) || hasSubquery(condition))) {
     return undefined;
   }
-  for (const condition of conditions) {
-    if (condition.kind !== "or" || condition.args.length > alternativesMax) continue;
+  for (const condition of choices) {
     const others = conditions.filter((one) => one !== condition);
     const scans = scansOf(scan, condition, others, takesRanges, findsFew);
     if (scans !== undefined) return scans.reduce(append);

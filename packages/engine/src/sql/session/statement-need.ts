@@ -40,7 +40,7 @@ const known = new WeakMap<ParsedStatement, StatementNeed>();
 export function needOf(parsed: ParsedStatement): StatementNeed {
   let need = known.get(parsed);
   if (need === undefined) {
-    need = parsed.rangeStatement === undefined ? needOfNode(parsed.node) : readAhead;
+    need = parsed.rangeStatement === undefined ? needOfNode(parsed.node, parsed.text) : readAhead;
     known.set(parsed, need);
   }
   return need;
@@ -48,15 +48,22 @@ export function needOf(parsed: ParsedStatement): StatementNeed {
 
 type Node = ParsedStatement["node"];
 
-function needOfNode(node: Node): StatementNeed {
-  if ("SelectStmt" in node) return needOfSelect(node);
+function needOfNode(node: Node, text: string): StatementNeed {
+  if ("SelectStmt" in node) {
+    // Most are told by their FROM, without a pass over their expressions.
+    const { fromClause = [] } = node.SelectStmt;
+    const hasTable = fromClause.some(
+      (item) => "RangeVar" in item && !isCatalogTable(item.RangeVar),
+    );
+    return hasTable && !changingWords.test(text) ? read : needOfSelect(node);
+  }
   if ("TransactionStmt" in node) {
     const { kind } = node.TransactionStmt;
     return kind === "TRANS_STMT_COMMIT" || kind === "TRANS_STMT_ROLLBACK" ? writeAhead : nothing;
   }
   if ("ExplainStmt" in node) {
     const { query } = node.ExplainStmt;
-    return query === undefined ? read : needOfNode(query);
+    return query === undefined ? read : needOfNode(query, text);
   }
   if ("ExecuteStmt" in node) return { ...read, kind: "execute", name: node.ExecuteStmt.name ?? "" };
   if ("CopyStmt" in node) return node.CopyStmt.is_from === true ? write : read;
@@ -115,6 +122,9 @@ function needOfSelect(select: object): StatementNeed {
 }
 
 const leaves: ReadonlySet<string> = new Set(["A_Const", "ColumnRef", "name"]);
+
+/** A SELECT without any of these has none of the nodes below. */
+const changingWords = /(?:insert|update|delete|share|into)\b/i;
 
 const changing: ReadonlySet<string> = new Set([
   "InsertStmt",
