@@ -1,6 +1,6 @@
 // oxlint-disable typescript/no-non-null-assertion -- every index is in bounds, and these loops see each row of a load
 import { keyAfter } from "#base/bytes.ts";
-import { keyBytesMax } from "#base/keys.ts";
+import { haveSameIndex, keyBytesMax, tableIdOf } from "#base/keys.ts";
 import { seedOf, xxh32 } from "#base/xxh32.ts";
 import {
   RowEnds,
@@ -43,10 +43,26 @@ function emptyBytes(startLength: number): number {
   return 2 + startLength + sumBytes + directoryHeadBytes + sumBytes;
 }
 
+/**
+ * Where the writes from this one on leave its index. No pack reaches across that: all rows that are added to the index
+ * later would lie in its span, as would those of new indexes, and none of them could be packed.
+ */
+function endOfIndex(writes: WriteRun, from: number, to: number): number {
+  const first = writes.keyAt(from);
+  if (tableIdOf(first) === undefined || haveSameIndex(first, writes.keyAt(to - 1))) return to;
+  let [low, high] = [from + 1, to - 1];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (haveSameIndex(first, writes.keyAt(middle))) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
 /** How many of the writes from this one on fit into a pack. */
 export function packableCount(writes: WriteRun, from: number, to: number): number {
-  const end = Math.min(to, from + packRowsMax);
-  if (end === from) return 0;
+  if (to === from) return 0;
+  const end = endOfIndex(writes, from, Math.min(to, from + packRowsMax));
   let bytes = emptyBytes(writes.keyLength(from));
   // All of them have this much in common. Only the last few need more of a prefix to fit.
   const leastPrefix = commonPrefix(writes, from, end - 1, writes.keyLength(from));
@@ -122,6 +138,8 @@ export function startOfPack(end: Uint8Array, value: Buffer): Buffer | undefined 
   return isIntact ? value.subarray(2, sumAt) : undefined;
 }
 
+export const copySlackBytes = 3;
+
 const keySlot = 4_096;
 const rowSlot = keySlot + 2_048;
 
@@ -194,6 +212,16 @@ export class PackReader {
   hasIntactValue(index: number, key: Uint8Array): boolean {
     this.#ends ??= new RowEnds(stampOf(this.#slot(this.#rowViews, rowSlot, stampBytes)));
     return this.#ends.hasIntactValue(key, this.#view, this.#rowStart(index), this.#rowEnd(index));
+  }
+
+  /** Copies the row's key, and its value behind that. It may write `copySlackBytes` beyond them. */
+  copyTo(index: number, target: DataView<ArrayBufferLike>, at: number): void {
+    const view = this.#view;
+    const [start, end] = [this.#keyStart(index), this.#keyEnd(index)];
+    const rest = at + this.#prefix;
+    copyWords(view, 2, 2 + this.#prefix, at, target);
+    copyWords(view, start, end, rest, target);
+    copyWords(view, this.valueStart(index), this.valueEnd(index), rest + end - start, target);
   }
 
   /** The bytes that the places of values are in. Lent until the next pack is loaded. */
@@ -358,9 +386,15 @@ function putSpan(bytes: Buffer, at: number, start: Uint8Array, end: Uint8Array):
 }
 
 /** Copies up to three bytes too many, which is quicker than to leave them out. */
-function copyWords(view: DataView<ArrayBufferLike>, start: number, end: number, to: number): void {
+function copyWords(
+  view: DataView<ArrayBufferLike>,
+  start: number,
+  end: number,
+  to: number,
+  target = view,
+): void {
   for (let at = start; at < end; at += 4) {
-    view.setInt32(to + at - start, view.getInt32(at, true), true);
+    target.setInt32(to + at - start, view.getInt32(at, true), true);
   }
 }
 

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { keyString } from "#base/bytes.ts";
+import { indexPrefix } from "#base/keys.ts";
 import { FileDisk } from "#runtime/real/file-disk.ts";
 import { SimClock } from "#runtime/sim/sim-clock.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
@@ -12,7 +13,7 @@ import { LmdbStore } from "./lmdb-store.ts";
 import { MemoryStore, MemoryTables } from "./memory-store.ts";
 import type { OrderedRange, OrderedReader } from "./ordered-store.ts";
 import { keyOf } from "./pack-directory.ts";
-import { packableCount, PackWriter, type StoredPack } from "./pack.ts";
+import { packableCount, PackWriter, startOfPack, type StoredPack } from "./pack.ts";
 import { PackedStore } from "./packed-store.ts";
 import { RowPacker } from "./row-packer.ts";
 import { encodeNewest, isNewestIntact, lostRows } from "./version-codec.ts";
@@ -172,6 +173,23 @@ function storeOfLetters(change: (pack: Buffer) => void = () => {}) {
   }
   return { clock, tables, store };
 }
+
+test("no pack reaches from one index into another, where later rows could not be packed", () => {
+  const prefixes = [indexPrefix(16_384, 1), indexPrefix(16_384, 2), indexPrefix(16_385, 1)];
+  const writes = prefixes.flatMap((prefix) =>
+    Array.from({ length: 20 }, (_, number) => ({
+      key: Buffer.concat([prefix, Buffer.of(number)]),
+      value: Buffer.from("value"),
+    })),
+  );
+  const spans = packsOf(writes).map(({ end, value }) => [
+    startOfPack(end, Buffer.from(value)),
+    Buffer.from(end),
+  ]);
+  expect(spans).toEqual(
+    prefixes.map((prefix) => [Buffer.from([...prefix, 0]), Buffer.from([...prefix, 19, 0])]),
+  );
+});
 
 test("no changed bit of a pack gives a wrong row, or hides one", () => {
   const length = packsOf(letters)[0]?.value.length ?? 0;

@@ -1,7 +1,7 @@
 import { keyAfter } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import type { BulkCollector } from "./block-collector.ts";
-import type { PackReader } from "./pack.ts";
+import { copySlackBytes, type PackReader } from "./pack.ts";
 import { partOf, roomFor, type Block } from "./row-blocks.ts";
 import type { ScanRequest, ScanResult, ScanRow } from "./store-reader.ts";
 import {
@@ -117,14 +117,12 @@ export class RowCollector implements BulkCollector {
     for (let at = from; at < to; at++) {
       const key = pack.keyAt(at);
       if (!pack.hasIntactValue(at, key)) return at;
-      const [valueStart, valueEnd] = [pack.valueStart(at), pack.valueEnd(at)];
-      const room = roomFor(key.length + valueEnd - valueStart);
-      const { bytes, start } = room;
-      const { source } = pack;
-      let end = start;
-      for (let next = 0; next < key.length; next++) bytes[end++] = key[next] ?? 0;
-      for (let next = valueStart; next < valueEnd; next++) bytes[end++] = source[next] ?? 0;
-      this.take(partOf(room, start, start + key.length), partOf(room, start + key.length, end));
+      const length = key.length + pack.valueEnd(at) - pack.valueStart(at);
+      const room = roomFor(length + copySlackBytes);
+      const { start } = room;
+      const keyEnd = start + key.length;
+      pack.copyTo(at, room.view, start);
+      this.take(partOf(room, start, keyEnd), partOf(room, keyEnd, start + length));
       if (this.isDone) return at + 1;
     }
     return to;
