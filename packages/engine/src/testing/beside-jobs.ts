@@ -19,7 +19,7 @@ const burstMs = 6;
  * Sessions that write all the time, and without any pause whenever a job takes a step: when it takes a snapshot, when it reads
  * or writes a piece, and when a change of the catalog takes effect. Returns what stops them, with the errors that they saw.
  *
- * In simulated time these steps take a few milliseconds, and the job waits for seconds in between. Writers at an even pace would
+ * In simulated time these steps take a few milliseconds, and the job is slowed down in between. Writers at an even pace would
  * spend nearly all of a test's time where nothing can go wrong, and hardly ever meet a step.
  */
 export function writeBesideJobs(
@@ -32,7 +32,7 @@ export function writeBesideJobs(
   let steps = 0;
   /** How long before a step the writers begin. It differs, so that steps meet statements at each of their stages. */
   const leadMs = () => (++steps * 1.3) % burstMs;
-  const { inTurn, readSettled } = methodsOf(BackgroundWork.prototype);
+  const { inTurn, readPresent } = methodsOf(BackgroundWork.prototype);
   const { clearance } = methodsOf(QuietSpans.prototype);
   const { sleep } = methodsOf(SimClock.prototype);
   const amidWriters = (work: BackgroundWork): Promise<void> => {
@@ -49,12 +49,12 @@ export function writeBesideJobs(
       await amidWriters(this);
       return inTurn.apply(this, given);
     }),
-    vi.spyOn(BackgroundWork.prototype, "readSettled").mockImplementation(async function (
+    vi.spyOn(BackgroundWork.prototype, "readPresent").mockImplementation(async function (
       this: BackgroundWork,
       read,
     ) {
       await amidWriters(this);
-      return readSettled.call(this, read);
+      return readPresent.call(this, read);
     }),
     vi.spyOn(QuietSpans.prototype, "clearance").mockImplementation(function (
       this: QuietSpans,

@@ -11,6 +11,7 @@ import { JobRunner } from "#jobs/job-runner.ts";
 import type { KeyValue, ScanChunk } from "#kv/api.ts";
 import { SimCluster } from "./sim-cluster.ts";
 import { openSimSpill } from "./sim-spill.ts";
+import { slowJobsDown } from "./slow-jobs.ts";
 import { runText, showResult, SqlClient } from "./sql-client.ts";
 
 /** Of the first table that `statements` make. */
@@ -25,6 +26,7 @@ export interface SplitTableOptions {
 
 /** Three simulated nodes, and a table whose rows lie in two ranges, apart from the catalog. */
 export async function openSplitTable({ seed, statements, knobs = {} }: SplitTableOptions) {
+  slowJobsDown();
   const cluster = new SimCluster(seed);
   await cluster.bootstrap(3);
   const { time } = cluster;

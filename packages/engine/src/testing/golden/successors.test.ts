@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { decodeTable, tableKey } from "#catalog/record.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
+import { slowJobsDown } from "#testing/slow-jobs.ts";
 import { keyText } from "#testing/sorted-strings.ts";
 import { runText, SqlClient } from "#testing/sql-client.ts";
 
@@ -35,6 +36,8 @@ const changesOfVersion6 = [
 
 /** The records of the table while jobs write its rows anew, as this code writes them. */
 async function writeRecords(texts: readonly string[]): Promise<readonly string[]> {
+  // Records have the time of their statement, and the files have those of jobs that took so long.
+  slowJobsDown();
   const kv = new MemoryKv();
   const runtime = simRuntime(1);
   const client = await SqlClient.open(kv, runtime, 1, { schemaChangeJobRows: 0 });

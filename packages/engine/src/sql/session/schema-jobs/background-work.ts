@@ -18,8 +18,6 @@ import { SessionState } from "#sql/session/session-state.ts";
 
 /** Shorter rests are saved up: no timer keeps them. */
 const restMsMin = 5;
-/** Longer than clocks differ: nothing more is written at or below a time that is so long ago. */
-const settledMs = 500;
 
 /** What all jobs of schema changes have in their records. */
 export interface SchemaTarget {
@@ -156,13 +154,11 @@ export class BackgroundWork implements StatementPlace {
     return { transaction, catalog: new TransactionCatalog(this.#catalogs, transaction, kv) };
   }
 
-  /** Reads what is there now, once nobody can write at that time any more. */
-  async readSettled<Result>(
-    read: (settled: WorkTransaction & { readonly asOf: Timestamp }) => Promise<Result>,
+  /** Reads what is there now, however long that takes. Whatever is committed after a read of its range gets a later time. */
+  async readPresent<Result>(
+    read: (present: WorkTransaction & { readonly asOf: Timestamp }) => Promise<Result>,
   ): Promise<Result> {
     const asOf = this.engine.kv.now();
-    // Otherwise the pacer would take the wait for work, and have the job rest as long again.
-    await this.pacer.sleep(settledMs);
     const begun = this.begin({ asOf, readOnly: true });
     try {
       return await read({ ...begun, asOf });

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { SimCluster } from "#testing/sim-cluster.ts";
+import { slowJobsDown } from "#testing/slow-jobs.ts";
 import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
 
 /** Two nodes whose tables of more than ten rows are large, and one with some orders. */
@@ -124,6 +125,7 @@ test("a foreign key changes no rows until its job has found it valid", async () 
 });
 
 test("queries reckon with nulls for as long as a job looks for them", async () => {
+  slowJobsDown();
   const { time, run, connect } = await open(29);
   await run("INSERT INTO orders VALUES (0, 1, NULL); CREATE INDEX ON orders (n)");
   const queries = `SELECT count(*) FROM orders WHERE n IS NOT NULL; SELECT max(n) FROM orders;
@@ -159,3 +161,14 @@ test("parents that a job has found say nothing of others", async () => {
   await run("INSERT INTO customers VALUES (21)");
   expect(await run(add)).toBe("ALTER TABLE");
 });
+
+test.each(["ALTER TABLE orders ADD CHECK (n > 0)", "CREATE UNIQUE INDEX ON orders (n)"])(
+  "%s waits for nothing but its commits",
+  async (text) => {
+    const { time, run } = await open(27);
+    const startMs = time.nowMs;
+    expect(await run(text)).not.toContain("ERROR");
+    expect(await run("SHOW JOBS")).toContain("succeeded");
+    expect(time.nowMs - startMs).toBeLessThan(1_000);
+  },
+);

@@ -1,5 +1,5 @@
 import { SqlError } from "#base/errors.ts";
-import { addMs } from "#base/hlc.ts";
+import { addMs, laterTimestamp, type Timestamp } from "#base/hlc.ts";
 import { indexSpan } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
 import { changeColumn } from "#catalog/changed-table.ts";
@@ -34,16 +34,14 @@ interface ConstraintCheckpoint {
 /** Rows that are looked at as they were at one time. */
 const pieceRows = 20_000;
 const batchRows = 1_000;
-/** Rows are read as they were so long ago: longer than clocks differ, so nothing more is written at or below that time. */
+/** Rows are read as they were so long ago, once that is after the fence. Longer than clocks differ, so the reads meet no writers. */
 const agoMs = 500;
-/** By then, that time is after the job's fence. */
-const settledMs = 2 * agoMs;
 
 /**
  * Looks at the rows from before a constraint, which everybody who changes rows heeds already.
  *
  * - So a row that satisfies it at any time after the fence was set does so from then on. Each piece may be read at a
- *   time of its own, and reads of the past meet no writers.
+ *   time of its own.
  * - A constraint that some row does not satisfy goes in one transaction with the job's end.
  */
 export class ConstraintJob implements JobKind {
@@ -59,9 +57,9 @@ export class ConstraintJob implements JobKind {
     const work = new BackgroundWork(engine, job);
     try {
       await outlastEarlierWriters(work, target.tableId);
+      const fencedAt = engine.kv.now();
       await estimateRows(work, job);
-      await engine.runtime.clock.sleep(settledMs, job.signal);
-      const checking = { work, job, target, parents: new Set<string>() };
+      const checking = { work, job, target, fencedAt, parents: new Set<string>() };
       while (await work.inTurn(() => checkPiece(checking), { onlyReads: true })) {
         // Until all rows were looked at.
       }
@@ -95,14 +93,16 @@ interface Checking {
   readonly work: BackgroundWork;
   readonly job: JobRun;
   readonly target: ConstraintTarget;
+  /** Every later commit heeds the constraint. */
+  readonly fencedAt: Timestamp;
   /** Of a foreign key: those that earlier pieces have found. A row that refers to one of them did so then, or its writer has checked it. */
   readonly parents: Set<string>;
 }
 
 /** False: there are no more rows. */
 async function checkPiece(checking: Checking): Promise<boolean> {
-  const { work, job, target } = checking;
-  const run = await work.newRunAt(addMs(work.engine.kv.now(), -agoMs));
+  const { work, job, target, fencedAt } = checking;
+  const run = await work.newRunAt(laterTimestamp(fencedAt, addMs(work.engine.kv.now(), -agoMs)));
   const table = requireTable(run.catalog.snapshot, target);
   const { check, slots } = checkOf(table, checking, run);
   const decode = sparseDecoder(table, slots);

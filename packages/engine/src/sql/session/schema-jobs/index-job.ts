@@ -142,7 +142,7 @@ class IndexBuild {
 
   /** A piece from the beginning of the span. */
   #read(span: Span, entries: SortedEntries, report: (rows: number) => void): Promise<Piece> {
-    return this.#work.readSettled(async ({ transaction, catalog, asOf }) => {
+    return this.#work.readPresent(async ({ transaction, catalog, asOf }) => {
       const filler = this.#fillerIn(await catalog.reload());
       this.#progress.requireRowsOf(filler.table);
       const read = await filler.read(transaction, span, entries, (rows) =>
@@ -248,7 +248,7 @@ class IndexBuild {
   async #isComplete(): Promise<boolean> {
     const filler = this.#filler;
     if (filler?.index.unique !== true) return true;
-    return this.#work.readSettled(({ transaction }) =>
+    return this.#work.readPresent(({ transaction }) =>
       this.#work.inTurn(() => filler.isComplete(transaction), { onlyReads: true }),
     );
   }
@@ -260,7 +260,7 @@ class IndexBuild {
   async #requireDistinct(): Promise<void> {
     const filler = this.#filler;
     if (filler?.index.deferrable === undefined) return;
-    await this.#work.readSettled(({ transaction }) =>
+    await this.#work.readPresent(({ transaction }) =>
       this.#work.inTurn(() => filler.requireDistinct(transaction), { onlyReads: true }),
     );
   }

@@ -194,7 +194,7 @@ class RowCopying {
   async #isComplete(): Promise<boolean> {
     const filler = this.#filler;
     if (filler?.mayLoseEntries !== true) return true;
-    return this.#work.readSettled(({ transaction }) =>
+    return this.#work.readPresent(({ transaction }) =>
       this.#work.inTurn(() => filler.isComplete(transaction), { onlyReads: true }),
     );
   }
