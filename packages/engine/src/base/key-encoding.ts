@@ -1,3 +1,4 @@
+import { shortText } from "./bytes.ts";
 import { assert } from "./assert.ts";
 import { MalformedBytes } from "./byte-reader.ts";
 import { copyStart, pooledCopy } from "./bytes.ts";
@@ -222,8 +223,11 @@ export class KeyWriter {
     this.#reserve(value.length * 3 + 3);
     const buffer = this.#buffer;
     buffer[this.#length] = presentMarker;
-    const end = start + buffer.write(value, start, "utf8");
-    if (value.includes("\0")) return this.bytes(Uint8Array.from(buffer.subarray(start, end)));
+    const isPlain = value.length <= plainTextMax && writePlainText(value, buffer, start);
+    const end = start + (isPlain ? value.length : buffer.write(value, start, "utf8"));
+    if (!isPlain && value.includes("\0")) {
+      return this.bytes(Uint8Array.from(buffer.subarray(start, end)));
+    }
     buffer[end] = 0x00;
     buffer[end + 1] = 0x01;
     this.#length = end + 2;
@@ -307,7 +311,8 @@ export class KeyWriter {
 
   /** The key as keyString makes it. */
   viewString(): string {
-    return this.#buffer.toString("latin1", 0, this.#length);
+    const [buffer, length] = [this.#buffer, this.#length];
+    return shortText(buffer, 0, length, 0xff) ?? buffer.toString("latin1", 0, length);
   }
 
   #unsigned(value: number, bytes: number): void {
@@ -465,7 +470,9 @@ export class KeyReader {
     const end = buffer.indexOf(0, this.#offset);
     if (end < 0) throw new MalformedBytes("key text does not end");
     if (buffer[end + 1] === 0x01) {
-      const value = buffer.toString("utf8", this.#offset, end);
+      const start = this.#offset;
+      const value =
+        shortText(buffer, start, end - start, 0x7f) ?? buffer.toString("utf8", start, end);
       this.#offset = end + 2;
       return value;
     }
@@ -554,4 +561,17 @@ function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes)
     ? bytes
     : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+}
+
+/** Up to this length, a loop beats the call out of JavaScript. */
+const plainTextMax = 32;
+
+/** False if the text has other characters than ASCII, or a zero. */
+function writePlainText(text: string, buffer: Uint8Array, start: number): boolean {
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    if (code === 0 || code >= 0x80) return false;
+    buffer[start + at] = code;
+  }
+  return true;
 }

@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { compareBytes, hex } from "#base/bytes.ts";
+import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { sortedAtOnce } from "#testing/sorted-at-once.ts";
 import type { FilledEntry } from "./api.ts";
 import { EntrySorter } from "./entry-sorter.ts";
@@ -22,6 +23,40 @@ test("entries come in the order of their keys, as they were", () => {
     }),
   );
 });
+
+test.each<[string, (random: SimRandom, number: number) => readonly number[]]>([
+  [
+    "a few values, each with its rows in order",
+    (random, number) => [...padded(random.integer(3), 8), number >> 8, number & 255],
+  ],
+  ["groups within groups", (random) => [0, 1, 2].flatMap(() => padded(random.integer(2), 9))],
+  [
+    "more levels than are sorted by their digits",
+    (random) => Array.from({ length: 9 }, () => padded(random.chance(0.97) ? 1 : 2, 7)).flat(),
+  ],
+  [
+    "zeros of any length",
+    (random) => [...padded(0, random.integer(20)), ...(random.chance(0.1) ? [1] : [])],
+  ],
+])("thousands of keys that begin alike are sorted stably: %s", (_, keyOf) => {
+  const random = new SimRandom(1);
+  const entries = Array.from({ length: 10_000 }, (_, number) => ({
+    key: Uint8Array.from(keyOf(random, number)),
+    value: Buffer.from(String(number)),
+    isUnique: false,
+  }));
+  const sorter = new EntrySorter();
+  for (const each of entries) sorter.add(each);
+  const sorted = [...sorter.inOrder(sortedAtOnce(sorter.sort()))];
+  const expected = entries.toSorted((one, other) => compareBytes(one.key, other.key));
+  expect(sorted.map(({ value }) => hex(value)).join()).toBe(
+    expected.map(({ value }) => hex(value)).join(),
+  );
+});
+
+function padded(byte: number, length: number): readonly number[] {
+  return Array.from({ length }, () => byte);
+}
 
 test("entries of any length lie behind each other", () => {
   const sorter = new EntrySorter();

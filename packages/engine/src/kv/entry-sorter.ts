@@ -22,6 +22,8 @@ const prefixBytes = 6;
 const digitValues = 4_096;
 /** Entries that one step of such a pass moves. */
 const digitStepLength = 50_000;
+/** So often, entries with one prefix are sorted by the next one. Then they are compared. */
+const prefixDepthMax = 6;
 /** Entries that are looked up in one go. */
 export const fetchLength = 256;
 
@@ -154,33 +156,72 @@ export class EntrySorter {
     const { count } = this;
     const places = this.#places.slice(0, count);
     if (this.#ascendingCount === count) return places;
-    const prefixes = new Float64Array(count);
+    return yield* this.#sortBehind(places, this.#common?.length ?? 0, 1);
+  }
+
+  /** For entries whose keys have their first `offset` bytes in common. It may use up `places`. */
+  *#sortBehind(places: Uint32Array, offset: number, depth: number): SortSteps<Uint32Array> {
+    const count = places.length;
+    let sorted: Prefixed = { prefixes: new Float64Array(count), places };
     for (let from = 0; from < count; from += 4 * sortStepLength) {
-      this.#findPrefixes({ prefixes, places }, from, Math.min(count, from + 4 * sortStepLength));
+      this.#findPrefixes(sorted, offset, from, Math.min(count, from + 4 * sortStepLength));
       yield;
     }
-    let sorted: Prefixed = { prefixes, places };
     let spare: Prefixed = { prefixes: new Float64Array(count), places: new Uint32Array(count) };
     for (let scale = 1; scale < 256 ** prefixBytes; scale *= digitValues) {
       yield* sortByDigit(sorted, spare, scale);
       [sorted, spare] = [spare, sorted];
     }
-    yield* this.#sortTies(sorted);
+    yield* this.#sortTies(sorted, offset, depth);
     return sorted.places;
   }
 
-  *#sortTies({ prefixes, places }: Prefixed): SortSteps<void> {
+  *#sortTies({ prefixes, places }: Prefixed, offset: number, depth: number): SortSteps<void> {
     const compare = (one: number, other: number) => this.compareKeys(one, other);
     let stepEnd = sortStepLength;
     for (let from = 0, to = 1; from < places.length; from = to++) {
       while (prefixes[to] === prefixes[from]) to++;
       if (to - from > sortStepLength) {
-        places.set(yield* sortSteps([...places.subarray(from, to)], compare), from);
+        const tied = places.subarray(from, to);
+        const shared = yield* this.#sharedUnlessOrdered(tied, offset);
+        if (shared !== undefined) {
+          tied.set(
+            depth < prefixDepthMax
+              ? yield* this.#sortBehind(tied, shared, depth + 1)
+              : yield* sortSteps([...tied], compare),
+          );
+        }
       } else if (to - from > 1) places.subarray(from, to).sort(compare);
       if (to < stepEnd) continue;
       stepEnd = to + sortStepLength;
       yield;
     }
+  }
+
+  /**
+   * How many bytes all these keys begin with, which is `offset` at least. Undefined if they are in order, as the entries of one value
+   * of an index are when they come in the order of their rows.
+   */
+  *#sharedUnlessOrdered(places: Uint32Array, offset: number): SortSteps<number | undefined> {
+    let [shared, isOrdered] = [Infinity, true];
+    for (let at = 1; at < places.length; at++) {
+      const [before, place] = [places[at - 1] ?? 0, places[at] ?? 0];
+      const length = this.#sharedLength(before, place, offset);
+      shared = Math.min(shared, length);
+      isOrdered &&= this.compareKeys(before, place, length) <= 0;
+      if (at % (8 * sortStepLength) === 0) yield;
+    }
+    return isOrdered ? undefined : shared;
+  }
+
+  #sharedLength(one: number, other: number, offset: number): number {
+    const [block, otherBlock] = [this.#blockAt(one), this.#blockAt(other)];
+    const [start, otherStart] = [offsetOf(one) + headBytes, offsetOf(other) + headBytes];
+    const lengthMax = Math.min(this.#keyLengthAt(one), this.#keyLengthAt(other));
+    let length = offset;
+    while (length < lengthMax && block[start + length] === otherBlock[otherStart + length])
+      length++;
+    return length;
   }
 
   /** Views of the entries at these places. */
@@ -270,8 +311,12 @@ export class EntrySorter {
   }
 
   /** A prefix is what follows the bytes that all keys begin with, as a number of the same order. */
-  #findPrefixes({ prefixes, places }: Prefixed, from: number, to: number): void {
-    const commonLength = this.#common?.length ?? 0;
+  #findPrefixes(
+    { prefixes, places }: Prefixed,
+    commonLength: number,
+    from: number,
+    to: number,
+  ): void {
     for (let entry = from; entry < to; entry++) {
       const place = places[entry] ?? 0;
       const block = this.#blockAt(place);
@@ -285,14 +330,15 @@ export class EntrySorter {
     }
   }
 
-  compareKeys(one: number, other: number): number {
+  /** `offset`: so many bytes are known to be equal. */
+  compareKeys(one: number, other: number, offset = this.#common?.length ?? 0): number {
     const block = this.#blockAt(one);
     const otherBlock = this.#blockAt(other);
     const start = offsetOf(one) + headBytes;
     const otherStart = offsetOf(other) + headBytes;
     const length = this.#keyLengthAt(one);
     const otherLength = this.#keyLengthAt(other);
-    for (let at = this.#common?.length ?? 0; at < length && at < otherLength; at++) {
+    for (let at = offset; at < length && at < otherLength; at++) {
       const difference = (block[start + at] ?? 0) - (otherBlock[otherStart + at] ?? 0);
       if (difference !== 0) return difference;
     }

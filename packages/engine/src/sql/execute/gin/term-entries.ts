@@ -68,6 +68,7 @@ export class TermEntries {
 export function termPlace(column: number, term: string): Uint8Array {
   const place = Buffer.allocUnsafe(1 + term.length);
   place[0] = column;
-  place.write(term, 1, "latin1");
+  // Terms are short, and a loop beats the call out of JavaScript.
+  for (let at = 0; at < term.length; at++) place[1 + at] = term.charCodeAt(at);
   return place;
 }
