@@ -6,6 +6,7 @@ import type { Clock } from "#runtime/ports.ts";
 import type { Store } from "#storage/store.ts";
 import type { Intent, TransactionId, TransactionMeta } from "#storage/intent.ts";
 import type { WriteRun } from "#storage/write-run.ts";
+import { NewestVersions } from "./newest-versions.ts";
 import type {
   CommitRequest,
   CommitWrite,
@@ -314,7 +315,8 @@ export function checkWrites(
   if (!hasIntents && writes.length >= manyWritesMin && !store.hasVersionsIn(spanOf(writes))) {
     return undefined;
   }
-  for (const { key, mustBeAbsent, since = readTimestamp } of writes) {
+  const versions = new NewestVersions(store, writes);
+  for (const [at, { key, mustBeAbsent, since = readTimestamp }] of writes.entries()) {
     const own =
       hasIntents && transaction !== undefined ? ownIntent(store, key, transaction.id) : undefined;
     if (own !== undefined && transaction !== undefined) {
@@ -325,7 +327,7 @@ export function checkWrites(
     const looksBack = transaction !== undefined && writer.isRepeated;
     if (!mustBeAbsent && since === undefined && !looksBack) continue;
     if (mustBeAbsent || looksBack) {
-      const newest = store.newest(key);
+      const newest = versions.of(key, at);
       if (newest === undefined) continue;
       if (transaction !== undefined && isTagOf(newest.tag, transaction.id)) return finished;
       if (mustBeAbsent) {

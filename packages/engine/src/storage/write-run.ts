@@ -217,20 +217,46 @@ export class WriteRun {
   from(name: string): number {
     if (name <= this.first) return 0;
     if (name > this.last) return this.count;
-    let low = 0;
-    let high = this.count;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#compare(middle, name) < 0) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    const found = this.#search(name);
+    return found < 0 ? ~found : found;
   }
 
   /** -1 if the key is none of the run's. */
   indexOf(name: string): number {
-    const index = this.from(name);
-    return index < this.count && this.#compare(index, name) === 0 ? index : -1;
+    return Math.max(-1, this.#search(name));
+  }
+
+  /**
+   * The index of the key, or the complement of that of the next one. Keys begin alike for most of their length, so it does not
+   * compare again what the name has in common with both bounds.
+   */
+  #search(name: string): number {
+    const [bytes, places] = [this.#bytes, this.#places];
+    let low = 0;
+    let high = this.count;
+    let lowShared = 0;
+    let highShared = 0;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      const start = places[middle * placesEach]!;
+      const length = places[middle * placesEach + 1]! - start;
+      const sharedMax = Math.min(length, name.length);
+      let shared = Math.min(lowShared, highShared);
+      while (shared < sharedMax && bytes[start + shared] === name.charCodeAt(shared)) shared++;
+      const order =
+        shared < sharedMax
+          ? bytes[start + shared]! - name.charCodeAt(shared)
+          : length - name.length;
+      if (order === 0) return middle;
+      if (order < 0) {
+        low = middle + 1;
+        lowShared = shared;
+      } else {
+        high = middle;
+        highShared = shared;
+      }
+    }
+    return ~low;
   }
 
   /** The writes [from, to), which share the bytes; undefined if there are none. */
@@ -260,18 +286,6 @@ export class WriteRun {
 
   #view(start: number, end: number): Uint8Array {
     return this.#bytes.subarray(start, end);
-  }
-
-  #compare(index: number, name: string): number {
-    const bytes = this.#bytes;
-    const start = this.#places[index * placesEach]!;
-    const length = this.#places[index * placesEach + 1]! - start;
-    const shared = Math.min(length, name.length);
-    for (let at = 0; at < shared; at++) {
-      const difference = bytes[start + at]! - name.charCodeAt(at);
-      if (difference !== 0) return difference;
-    }
-    return length - name.length;
   }
 }
 
