@@ -83,7 +83,7 @@ export class ServingBlocks {
     const { rowCount, columns } = found.block;
     if (intentsOf.length <= transactionsMax) {
       const block = { start: span.start, endKey, intentsOf, rowCount, timestamp };
-      store.blocks.keep(block, extractor.names, columns);
+      store.blocks.keep(block, extractor, columns);
     }
     const isWhole = span.end !== undefined && compareBytes(endKey, span.end) >= 0;
     return { ...found, rest: isWhole ? undefined : { start: endKey, end: span.end } };
@@ -114,7 +114,7 @@ export class ServingBlocks {
     const endKey = found.rest === undefined ? part.end : found.rest.start;
     if (isSettled && endKey !== undefined && intentsOf.length <= transactionsMax) {
       const block = { start: span.start, endKey, intentsOf, rowCount: rows.length, timestamp };
-      this.#store.blocks.keep(block, names, columns);
+      this.#store.blocks.keep(block, extractor, columns);
     }
     const isWhole = found.rest === undefined && next === undefined;
     const rest = isWhole || endKey === undefined ? undefined : { start: endKey, end: span.end };

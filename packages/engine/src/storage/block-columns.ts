@@ -17,6 +17,11 @@ export interface RowBlock {
 export interface RowExtractor {
   /** Of unchanged rows, a column of the same name is the same, whoever extracts it. */
   readonly names: readonly string[];
+  /**
+   * The scan begins and ends wherever its statement says. Its blocks are kept only if they are full and take no other's place: otherwise such
+   * scans would cut a table into ever smaller ones.
+   */
+  readonly isPartial?: boolean;
   /** Begins a block with the columns at these places of `names`. */
   begin(places: readonly number[]): BlockBuilder;
 }

@@ -110,7 +110,7 @@ class Twins {
     const wanted = {
       timestamp: at(time),
       uncertaintyLimit: limit > time ? at(limit) : undefined,
-      extractor: textExtractor(names),
+      extractor: { ...textExtractor(names), isPartial: random.chance(0.3) },
       isCut: false,
     };
     const isUncertain = batches.slice(time, limit).flat().some(isInside);
@@ -193,6 +193,27 @@ test("blocks and reads of many keys have what was written, in whatever runs, lay
   }
   expect(packCount).toBeGreaterThan(100);
 }, 60_000);
+
+test("scans of parts keep only full blocks, and cut none that is kept", async () => {
+  const twins = await Twins.open(1, new MemoryTables(), { blockRowsMax: 10, runWritesMin: 8 });
+  const { blocks } = twins.store;
+  twins.apply(rewritten(0, 100, "value"), true);
+  await twins.clock.run(twins.store.flush());
+  const requestOf = (from: number, to: number) => ({
+    span: { start: keyOf(nameOf(from)), end: keyOf(nameOf(to)) },
+    timestamp: at(1),
+    extractor: { ...textExtractor(["values"]), isPartial: true },
+    isCut: false,
+  });
+  const keptFrom = (from: number) => blocks.find(requestOf(from, 100))?.block.rowCount;
+  blocks.scan(requestOf(20, 25));
+  expect(keptFrom(20)).toBeUndefined();
+  blocks.scan(requestOf(20, 90));
+  expect(keptFrom(20)).toBe(10);
+  blocks.scan(requestOf(25, 90));
+  blocks.scan(requestOf(15, 90));
+  expect([15, 20, 25].map(keptFrom)).toEqual([undefined, 10, undefined]);
+});
 
 test("a count notices each changed bit of a pack", async () => {
   const tables = new MemoryTables();

@@ -85,9 +85,14 @@ export class BlockScans {
     if (uncertain !== undefined) return { block: { rowCount: 0, columns }, rest: span, uncertain };
     const stop = lastKey === undefined ? (early ?? next) : keyAfter(lastKey);
     const endKey = stop ?? span.end;
-    if (collector.isAsStored && endKey !== undefined && !(isCut && lastKey === undefined)) {
+    const isShort = lastKey === undefined && (isCut || extractor.isPartial === true);
+    if (collector.isAsStored && endKey !== undefined && !isShort) {
       const newest = { high: collector.newestHigh, low: collector.newestLow };
-      this.#keep({ start: span.start, endKey, newest, intentsOf: [], rowCount }, names, columns);
+      this.#keep(
+        { start: span.start, endKey, newest, intentsOf: [], rowCount },
+        extractor,
+        columns,
+      );
     }
     const rest = stop === undefined ? undefined : { start: stop, end: span.end };
     return { block: { rowCount, columns }, rest, uncertain };
@@ -103,24 +108,26 @@ export class BlockScans {
   /** For a block of versions and intents: what readers from `timestamp` on see as long as nobody writes there. */
   keep(
     block: Omit<NewBlock, "newest"> & { readonly timestamp: Timestamp },
-    names: readonly string[],
+    extractor: RowExtractor,
     columns: readonly BlockColumn[],
   ): void {
+    if (extractor.isPartial === true && block.rowCount < this.#kept.rowsMax) return;
     const { timestamp, start, endKey: end } = block;
     const newer = this.#changes.findNewerLately({ start, end }, timestamp);
     if (newer === undefined || newer.change !== undefined) return;
-    this.#keep({ ...block, newest: halvesOf(timestamp) }, names, columns);
+    this.#keep({ ...block, newest: halvesOf(timestamp) }, extractor, columns);
   }
 
   /** Keeps the block if no layer has a version in it. */
   #keep(
     { start: startKey, ...block }: NewBlock,
-    names: readonly string[],
+    { names, isPartial = false }: RowExtractor,
     columns: readonly BlockColumn[],
   ): void {
     const start = keyString(startKey);
     const end = keyString(block.endKey);
     if (start >= end || this.#reader.layers.some((layer) => hasKeysIn(layer, start, end))) return;
+    if (isPartial && this.#kept.overlaps({ start, end })) return;
     const byName = new Map(names.map((name, at) => [name, columnAt(columns, at)]));
     this.#kept.add({ ...block, start, end, columns: byName });
   }

@@ -76,6 +76,10 @@ export class KeptBlocks {
     return undefined;
   }
 
+  overlaps(stretch: Pick<KeptBlock, "start" | "end">): boolean {
+    return [...overlapping(this.#blocks, stretch)].length > 0;
+  }
+
   /** Keeps the block if there is room, or can be made. */
   add(block: Omit<KeptBlock, "usedAtMs">): void {
     let bytes = overheadBytes + block.endKey.length;

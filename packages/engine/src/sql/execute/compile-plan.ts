@@ -466,12 +466,14 @@ export class PlanCompiler implements ExpressionCompiler {
     return this.#wholeInput(plan);
   }
 
-  /** Where the rows are those of a whole table, they need not be made. */
+  /** Where the rows are those of a table, or of one span of it, they need not be made. */
   #columnAggregate(plan: AggregatePlan): Operator | undefined {
     const { input } = plan;
     if (input.kind !== "scan") return undefined;
     const reading = { isUnchecked: this.#uncheckedScans.has(input) };
-    const scan = ColumnScan.of(input, this.expression, reading);
+    const scan =
+      ColumnScan.of(input, this.expression, reading) ??
+      ColumnScan.ofSpan(input, this.expression, reading);
     return columnAggregate(plan, scan, this.expression, () => this.#rowAggregate(plan));
   }
 

@@ -86,6 +86,8 @@ export class ScanOperator implements Operator {
   readonly #entries: EntryDecoder | undefined;
   /** For a whole table: only the rows that pass the filter are made. */
   readonly #columns: ColumnScan | undefined;
+  /** The same for one span of the primary key, all of whose rows are taken. */
+  readonly #spanColumns: ColumnScan | undefined;
   /** The filter, where it is one that `#columns` cannot apply. */
   readonly #waitingFilter: WaitingFilter | undefined;
   /** These two serve a filter that turns out to drop most rows, and are made only then. */
@@ -124,6 +126,8 @@ export class ScanOperator implements Operator {
     this.#columns = isWorthColumns
       ? (filtering ?? ColumnScan.of({ ...plan, filter: undefined }, compile, reading))
       : undefined;
+    const takesAll = prefersColumns && isDrained;
+    this.#spanColumns = takesAll ? ColumnScan.ofSpan(plan, compile, reading) : undefined;
     const isFilterLeft = this.#columns !== undefined && filtering === undefined;
     if (isFilterLeft && plan.filter !== undefined && this.#filter !== undefined) {
       this.#waitingFilter = new WaitingFilter(plan.filter, this.#filter);
@@ -139,8 +143,10 @@ export class ScanOperator implements Operator {
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
-    if (this.#columns !== undefined) {
-      yield* this.#rowsOfBlocks(this.#columns.run(frame, this.#isDrained), frame);
+    const columns =
+      this.#spanColumns?.leavesRunToRows() === false ? this.#spanColumns : this.#columns;
+    if (columns !== undefined) {
+      yield* this.#rowsOfBlocks(columns.run(frame, this.#isDrained), frame);
       return;
     }
     if (this.#found !== undefined) {

@@ -11,7 +11,7 @@ import { compileColumnAggregate, type ColumnAggregate } from "./column-aggregate
 import { isGroupedByColumns } from "./column-groups.ts";
 import type { ColumnScan } from "./column-scan.ts";
 
-/** Undefined: the plan needs whole rows. `byRows` does the same work where memory does not hold all groups. */
+/** Undefined: the plan needs whole rows. `byRows` does the same work where memory does not hold all groups, and for few rows. */
 export function columnAggregate(
   plan: AggregatePlan,
   scan: ColumnScan | undefined,
@@ -29,11 +29,16 @@ export function columnAggregate(
     aggregates.push(aggregate);
   }
   const slots = groups.map(({ slot }) => slot);
-  const spilling = slots.length === 0 ? undefined : byRows();
-  return new ColumnAggregateOperator(scan, slots, aggregates, spilling);
+  const isAlwaysEnough = slots.length === 0 && !scan.columns.isPartial;
+  return new ColumnAggregateOperator(
+    scan,
+    slots,
+    aggregates,
+    isAlwaysEnough ? undefined : byRows(),
+  );
 }
 
-/** Groups and aggregates a whole table a column at a time. The result is that of AggregateOperator. */
+/** Groups and aggregates the rows of a scan a column at a time. The result is that of AggregateOperator. */
 class ColumnAggregateOperator implements Operator {
   readonly #scan: ColumnScan;
   readonly #slots: readonly number[];
@@ -57,7 +62,12 @@ class ColumnAggregateOperator implements Operator {
     this.#aggregates = aggregates;
   }
 
-  async *run(frame: Frame): AsyncGenerator<Batch> {
+  run(frame: Frame): ReturnType<Operator["run"]> {
+    const byRows = this.#scan.leavesRunToRows() ? this.#byRows : undefined;
+    return byRows === undefined ? this.#run(frame) : byRows.run(frame);
+  }
+
+  async *#run(frame: Frame): AsyncGenerator<Batch> {
     const memory = new KeptBytes(frame.run);
     try {
       const grouped = await this.#group(frame, memory);
@@ -72,7 +82,7 @@ class ColumnAggregateOperator implements Operator {
   async #group(frame: Frame, memory: KeptBytes): Promise<BlockGrouping | undefined> {
     const { run } = frame;
     const grouping = new BlockGrouping(this.#scan.columns, this.#slots, this.#aggregates);
-    const maySpill = this.#byRows !== undefined && run.spill?.isOpen === true;
+    const maySpill = this.#slots.length > 0 && run.spill?.isOpen === true;
     for await (const part of this.#scan.measured(frame, this.#tasks)) {
       const blockBytes =
         "block" in part ? await grouping.add(part, frame) : grouping.addPartial(part.rows);

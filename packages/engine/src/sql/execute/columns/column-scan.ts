@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import type { Span } from "#base/ids.ts";
 import { prefixSpan } from "#base/keys.ts";
 import { rowCountOf, type ReadOptions } from "#kv/api.ts";
@@ -8,29 +9,44 @@ import { measureParts, noteRowsRemoved } from "#sql/execute/measure.ts";
 import type { Compiled } from "#sql/execute/operator.ts";
 import { readAhead, readInTurn } from "#sql/execute/read-ahead.ts";
 import { tableCodec } from "#sql/execute/row-codec.ts";
+import { RangeMaker } from "#sql/execute/scan-range.ts";
 import { decodeOutcome, type Outcome } from "#sql/execute/tasks/task-codec.ts";
 import { TaskMaker, type MadeTask } from "#sql/execute/tasks/task-maker.ts";
 import { compileColumnFilter, type ColumnFilter } from "./column-filter.ts";
 import { Selection } from "./selection.ts";
 import { TableColumns, type SelectedRows } from "./table-columns.ts";
 
+/** Fewer rows of a span are read sooner one by one. */
+const spanRowsMin = 256;
+/** After a run with so few, this many go by rows before one tries columns again. */
+const rowRunsMax = 32;
+
 /**
- * Reads a whole table in columns. The node keeps those of its own ranges as long as nobody writes there. Other nodes filter
- * the rows of theirs where they can, and may group them.
+ * Reads a table in columns: all of it, or one span of its primary key. The node keeps those of its own ranges as long as nobody writes
+ * there. For a whole table, other nodes filter the rows of theirs where they can, and may group them.
  */
 export class ColumnScan {
   readonly plan: ScanPlan;
-  readonly #span: Span;
+  readonly #whole: Span;
+  /** Undefined: it reads all of the table. */
+  readonly #ranges: RangeMaker | undefined;
   readonly columns: TableColumns;
   readonly #tasks: TaskMaker;
   readonly #filter: ColumnFilter | undefined;
   readonly #reading: ReadOptions;
+  #rowRunsLeft = 0;
 
-  private constructor(plan: ScanPlan, filter: ColumnFilter | undefined, reading: ReadOptions) {
+  private constructor(
+    plan: ScanPlan,
+    filter: ColumnFilter | undefined,
+    reading: ReadOptions,
+    ranges?: RangeMaker,
+  ) {
     const codec = tableCodec(plan.table);
     this.plan = plan;
-    this.#span = prefixSpan(codec.primary.prefix);
-    this.columns = new TableColumns(codec, plan.columnIds);
+    this.#whole = prefixSpan(codec.primary.prefix);
+    this.#ranges = ranges;
+    this.columns = new TableColumns(codec, plan.columnIds, ranges !== undefined);
     this.#tasks = new TaskMaker(plan);
     this.#filter = filter;
     this.#reading = reading;
@@ -52,6 +68,36 @@ export class ColumnScan {
     if (plan.filter === undefined) return new ColumnScan(plan, undefined, reading);
     const filter = compileColumnFilter(plan.filter, compile);
     return filter === undefined ? undefined : new ColumnScan(plan, filter, reading);
+  }
+
+  /** The same for a scan of one span of the primary key. */
+  static ofSpan(
+    plan: ScanPlan,
+    compile: (expression: Expression) => Compiled,
+    reading: ReadOptions,
+  ): ColumnScan | undefined {
+    const { primary } = tableCodec(plan.table);
+    const { constraint } = plan;
+    const isOneSpan =
+      plan.indexId === primary.index.id &&
+      primary.buckets === 0 &&
+      constraint !== undefined &&
+      constraint.points === undefined &&
+      constraint.anyOf === undefined &&
+      constraint.equalities.length < primary.columns.length &&
+      plan.limitHint === undefined &&
+      !plan.reverse;
+    if (!isOneSpan) return undefined;
+    const filter = plan.filter && compileColumnFilter(plan.filter, compile);
+    if (plan.filter !== undefined && filter === undefined) return undefined;
+    return new ColumnScan(plan, filter, reading, new RangeMaker(primary, plan, compile));
+  }
+
+  /** To be asked once for each run. True if it had better go by rows: no plan tells how many a span has, but the runs before it do. */
+  leavesRunToRows(): boolean {
+    if (this.#rowRunsLeft === 0) return false;
+    this.#rowRunsLeft--;
+    return true;
   }
 
   /** For an aggregate that stands in for the scan's own operator, whose measures it keeps. Outcomes are groups. */
@@ -81,22 +127,24 @@ export class ColumnScan {
     const { run } = frame;
     const { pacer, transaction } = run;
     const { plan, columns } = this;
-    const reads = run.usage.table(plan.table.id).whole;
+    const isWhole = this.#ranges === undefined;
+    const { table, indexId } = plan;
+    const reads = isWhole ? run.usage.table(table.id).whole : run.usage.index(table.id, indexId);
     if (rest === undefined) reads.scans++;
-    if (transaction.readTimestamp === undefined) await transaction.expectScans([this.#span]);
+    const span = this.#ranges === undefined ? this.#whole : await spanOf(this.#ranges, frame);
+    if (span === undefined) return;
+    if (transaction.readTimestamp === undefined) await transaction.expectScans([span]);
     const selection = new Selection();
+    let rowsRead = 0;
     const lazy = new LazyTask(tasks, frame);
     // Background work rests for the statements of its own node, and cannot for those of others.
-    const task = pacer.place.isBackground ? undefined : lazy.bytesFor;
+    const task = pacer.place.isBackground || !isWhole ? undefined : lazy.bytesFor;
     const options = { ...this.#reading, rowsMax: pacer.readRows, extractor: columns, task };
-    for await (const chunk of (isDrained ? readAhead : readInTurn)(
-      run,
-      rest ?? this.#span,
-      options,
-    )) {
+    for await (const chunk of (isDrained ? readAhead : readInTurn)(run, rest ?? span, options)) {
       const rowCount = rowCountOf(chunk);
       const outcome = chunk.outcome && decodeOutcome(chunk.outcome.bytes);
       reads.rows += rowCount;
+      rowsRead += rowCount;
       if (outcome !== undefined && lazy.isGrouping) {
         noteRowsRemoved(run, plan, rowCount - outcome.passedCount);
         if (outcome.passedCount > 0) yield outcome;
@@ -111,7 +159,15 @@ export class ColumnScan {
       const pause = pacer.pace();
       if (pause !== undefined) await pause;
     }
+    if (!isWhole && rowsRead < spanRowsMin) this.#rowRunsLeft = rowRunsMax;
   }
+}
+
+/** Undefined if its bounds leave no key. */
+async function spanOf(ranges: RangeMaker, frame: Frame): Promise<Span | undefined> {
+  const range = await ranges.make(frame);
+  assert(range.kind === "spans" && range.spans.length <= 1, "a scan in columns has one span");
+  return range.spans[0];
 }
 
 /** The task of one run, made when the scan first gets to a range of another node. */

@@ -23,6 +23,8 @@ const tables = [
   "ALTER TABLE c ADD fee numeric DEFAULT 1.50, ADD tag bytea DEFAULT ''",
   "CREATE INDEX ON c (tz)",
   "INSERT INTO c (id, later) VALUES (-1, 8), (-2, NULL)",
+  "CREATE TABLE series (device int, at int, v int, PRIMARY KEY (device, at))",
+  "INSERT INTO series SELECT g % 4, g, nullif(g % 10, 0) FROM generate_series(1, 2000) g",
   "CREATE TABLE nothing (id int PRIMARY KEY, x int)",
 ];
 
@@ -81,6 +83,28 @@ const queries = [
   "SELECT i2, b, t, count(*) FROM c GROUP BY i2, b, t HAVING count(*) > 2",
 ];
 
+const spanQueries = [
+  ...[
+    "id > 0",
+    "id BETWEEN 7 AND 900",
+    "id < 600 AND i2 = 1",
+    "id >= 1300",
+    "id > 5 AND id < 5",
+  ].flatMap((where) => [
+    `SELECT count(*), count(t), sum(i8), avg(m), min(d), max(t) FROM c WHERE ${where}`,
+    `SELECT t, b, count(*), sum(later) FROM c WHERE ${where} GROUP BY t, b`,
+  ]),
+  "SELECT id, t, j, a FROM c WHERE id BETWEEN 100 AND 900 AND i2 = 1 ORDER BY i4 DESC, id LIMIT 7",
+  "SELECT at / 100, sum(v * 2) FROM series WHERE device = 3 AND at > 50 GROUP BY 1",
+  "SELECT count(*) FROM c WHERE id > (SELECT min(x) FROM nothing)",
+  "SELECT count(*), sum(v) FROM series WHERE device = 2",
+  "SELECT v, count(*) FROM series WHERE device = 1 AND at > 1500 GROUP BY v",
+  "SELECT device, sum(at) FROM series WHERE (device, at) > (1, 1000) GROUP BY device",
+  "SELECT count(*) FROM series WHERE device IS NULL",
+  // Runs with few rows make later ones go by rows, and then by columns again.
+  "SELECT g, (SELECT sum(i4) + g FROM c WHERE id BETWEEN g AND g + (g % 40 / 30) * 900) FROM generate_series(1, 150) g",
+];
+
 let comparison: PostgresComparison;
 
 beforeAll(async () => {
@@ -96,4 +120,8 @@ afterAll(async () => {
 
 test.skipIf(oracleUrl === undefined)("whole tables are aggregated as PostgreSQL does", async () => {
   expect(await comparison.runAll(queries)).toEqual([]);
+});
+
+test.skipIf(oracleUrl === undefined)("so are spans of their primary keys", async () => {
+  expect(await comparison.runAll(spanQueries)).toEqual([]);
 });

@@ -9,6 +9,11 @@ const comparison = `SELECT a = b, a FROM
   (SELECT ROW(count(*), sum(v), sum(id), max(w), count(w))::text a FROM t) x,
   (SELECT ROW(count(*), sum(v), sum(id), max(w), count(w))::text b FROM (SELECT * FROM t OFFSET 0) r) y`;
 
+const spanComparison = (from: number) => `SELECT a = b FROM
+  (SELECT ROW(count(*), sum(v), max(w))::text a FROM t WHERE id BETWEEN ${from} AND ${from + 2_200}) x,
+  (SELECT ROW(count(*), sum(v), max(w))::text b
+    FROM (SELECT * FROM t WHERE id BETWEEN ${from} AND ${from + 2_200} OFFSET 0) r) y`;
+
 test("columns that are kept say what the rows do, whoever writes and wherever the ranges are", async () => {
   const { time, run, connect, cluster, read, keepWriting } = await openSplitTable({
     seed: 11,
@@ -18,8 +23,10 @@ test("columns that are kept say what the rows do, whoever writes and wherever th
     ],
   });
   const readers = await Promise.all([1, 2, 3].map(connect));
+  let from = 0;
   const compare = async () => {
     for (const reader of readers) {
+      expect(await time.run(reader(spanComparison((from += 37))))).toContain("\nt\n");
       const answer = await time.run(reader(comparison));
       expect(answer).toContain("\nt | ");
       // Each writer takes from one row what it gives to another.

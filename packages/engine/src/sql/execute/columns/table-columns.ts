@@ -30,11 +30,13 @@ export interface SelectedRows {
 /** Reads the wanted columns of a table, without a row in between. */
 export class TableColumns implements RowExtractor {
   readonly names: readonly string[];
+  readonly isPartial: boolean;
   readonly #columns: readonly StoredColumn[];
   readonly #keyColumns: readonly ReadableColumn[];
   readonly #keyOffset: number;
 
-  constructor(codec: TableCodec, columnIds: readonly number[]) {
+  constructor(codec: TableCodec, columnIds: readonly number[], isPartial = false) {
+    this.isPartial = isPartial;
     this.#columns = columnIds.map((id) => codec.storedColumn(id));
     this.#keyColumns = codec.primary.readableColumns;
     this.#keyOffset = codec.primary.start.length;
