@@ -11,7 +11,7 @@ import type {
 } from "#sql/bind/query-plan.ts";
 import { openPatterns } from "./choose-index.ts";
 import { chooseJoin } from "./choose-join.ts";
-import { chooseScan, fullDemand, type Demand } from "./choose-scan.ts";
+import { chooseScan, costOfScans, fullDemand, type Demand } from "./choose-scan.ts";
 import { provideOrder } from "./elide-sorts.ts";
 import { isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
@@ -21,7 +21,7 @@ import { openIndexes, type OpenIndex } from "./open-indexes.ts";
 import { orderJoins } from "./order-joins.ts";
 import { filterInOrder, firstScan, presort, presortWindow } from "./presort.ts";
 import { pushFilters } from "./push-filters.ts";
-import { manyRowsMin } from "./read-cost.ts";
+import { cost, manyRowsMin } from "./read-cost.ts";
 import type { PatternTest } from "./text-prefixes.ts";
 import { chooseWideStep } from "./wide-steps.ts";
 
@@ -91,7 +91,7 @@ class PathChooser {
       case "window": {
         const choose = (input: QueryPlan): QueryPlan => this.choose(input, demand);
         const early = demand.share && presortWindow(plan, this.#estimator, choose);
-        return early ?? below({ share: undefined });
+        return early && this.#pays(early, demand) ? early : below({ share: undefined });
       }
       case "recursive":
         return this.#recursive(plan, demand);
@@ -138,7 +138,9 @@ class PathChooser {
   #sort(plan: SortPlan, demand: Demand): QueryPlan {
     const { share } = demand;
     const early = share && presort(plan, this.#estimator, (input) => this.choose(input, demand));
-    if (early !== undefined) return early;
+    if (early !== undefined && (early.presortedCount === undefined || this.#pays(early, demand))) {
+      return early;
+    }
     const whole = this.choose(plan.input, { ...demand, share: undefined });
     const ordered = share && filterInOrder(plan, whole, this.#estimator, share());
     if (ordered === undefined) return { ...plan, input: whole };
@@ -146,6 +148,13 @@ class PathChooser {
     const input = this.choose(ordered, demand);
     // A join may have turned its sides round, and lost the order.
     return { ...plan, input: provideOrder(input, plan.keys, true) === undefined ? whole : input };
+  }
+
+  /** False if the limit would take so much of a plan that gives rows early that to read and sort all costs less. */
+  #pays(early: QueryPlan, { share, takesMany = false }: Demand): boolean {
+    const reading = takesMany ? costOfScans(early, this.#estimator) : undefined;
+    if (reading === undefined || share === undefined) return true;
+    return reading.cost * share() <= reading.rows * (cost.wholeRow + cost.kept);
   }
 
   /** How much of their input these read does not depend on the nodes above. */
@@ -165,7 +174,9 @@ class PathChooser {
     const estimator = this.#estimator;
     const share = (): number =>
       Math.min(1, (estimator.wantedRows(plan) ?? Infinity) / estimator.rows(plan.input));
-    return { ...plan, input: this.choose(plan.input, { ...demand, share: plan.limit && share }) };
+    const takesMany = !demand.isWriting && (estimator.count(plan.limit) ?? 0) >= manyRowsMin;
+    const below = { ...demand, share: plan.limit && share, takesMany };
+    return { ...plan, input: this.choose(plan.input, below) };
   }
 
   #aggregate(plan: AggregatePlan, demand: Demand): QueryPlan {

@@ -14,6 +14,8 @@ export interface Demand {
   readonly isWriting: boolean;
   /** The share of the rows after which they stop reading; undefined: they read all. */
   readonly share: (() => number) | undefined;
+  /** The limit that gives the share is known to take many rows, as those of export tools do. */
+  readonly takesMany?: boolean;
 }
 
 export const fullDemand: Demand = { skipsLocked: false, isWriting: false, share: undefined };
