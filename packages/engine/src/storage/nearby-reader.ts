@@ -1,6 +1,6 @@
 import { compareBytes, keyString } from "#base/bytes.ts";
 import type { OrderedReader } from "./ordered-store.ts";
-import { keyOf, type PackDirectory } from "./pack-directory.ts";
+import type { PackDirectory } from "./pack-directory.ts";
 import type { PackReader } from "./pack.ts";
 import type { Stretch } from "./stretches.ts";
 import { lostRows } from "./version-codec.ts";
@@ -37,8 +37,8 @@ export class NearbyReader {
   #missesMax = missesMin;
   /** Looks that `#withoutSingles` has saved. */
   #saved = missesMin;
-  /** These keys lie in the span of this pack, or of none. */
-  #around: (Gap & { readonly place: Stretch | undefined }) | undefined;
+  /** The keys from this name up to the end of that pack lie in its span, or before it in none. Without a pack, none lies behind them. */
+  #around: { readonly name: string; readonly next: Stretch | undefined } | undefined;
 
   constructor(parts: NearbyParts) {
     this.#parts = parts;
@@ -79,12 +79,12 @@ export class NearbyReader {
   }
 
   #placeOf(key: Uint8Array): Stretch | undefined {
-    if (liesIn(key, this.#around)) return this.#around?.place;
     const name = keyString(key);
-    const next = this.#parts.directory.from(name);
-    const place = next !== undefined && next.start <= name ? next : undefined;
-    const end = place?.end ?? next?.start;
-    this.#around = { start: keyOf(name), end: end === undefined ? undefined : keyOf(end), place };
-    return place;
+    let around = this.#around;
+    if (around === undefined || name < around.name || (around.next && name >= around.next.end)) {
+      around = this.#around = { name, next: this.#parts.directory.from(name) };
+    }
+    const { next } = around;
+    return next !== undefined && next.start <= name ? next : undefined;
   }
 }

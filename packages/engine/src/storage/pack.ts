@@ -1,7 +1,7 @@
 // oxlint-disable typescript/no-non-null-assertion -- every index is in bounds, and these loops see each row of a load
 import { keyAfter } from "#base/bytes.ts";
 import { haveSameIndex, keyBytesMax, tableIdOf } from "#base/keys.ts";
-import { seedOf, xxh32 } from "#base/xxh32.ts";
+import { seedOf, xxh32, xxh32InView } from "#base/xxh32.ts";
 import {
   RowEnds,
   rowEndBytes,
@@ -166,19 +166,21 @@ export class PackReader {
   /** False if it is damaged. */
   load(end: Uint8Array, value: Buffer): boolean {
     this.count = 0;
-    const start = value.length > packBytesMax ? undefined : startOfPack(end, value);
-    if (start === undefined || start.length > keyBytesMax) return false;
-    const directory = 2 + start.length + sumBytes;
-    if (value.length < emptyBytes(start.length)) return false;
-    const [bytes, view] = [this.#bytes, this.#view];
-    bytes.set(value);
+    if (value.length < 2 || value.length > packBytesMax) return false;
+    const view = this.#view;
+    this.#bytes.set(value);
+    const startLength = view.getUint16(0, true);
+    if (startLength > keyBytesMax || value.length < emptyBytes(startLength)) return false;
+    const seed = seedOf(end, 0);
+    const directory = 2 + startLength + sumBytes;
+    const spanSumAt = directory - sumBytes;
+    if (view.getUint32(spanSumAt, true) !== xxh32InView(view, 0, spanSumAt, seed)) return false;
     const count = view.getUint16(directory, true);
     const entries = directory + directoryHeadBytes;
     if (count === 0 || entries + count * entryBytes > value.length) return false;
     const sumAt = view.getUint16(entries + (count - 1) * entryBytes, true);
     if (sumAt < entries || sumAt + sumBytes > value.length) return false;
-    if (view.getUint32(sumAt, true) !== xxh32(bytes, directory, sumAt, seedOf(end, 0)))
-      return false;
+    if (view.getUint32(sumAt, true) !== xxh32InView(view, directory, sumAt, seed)) return false;
     this.count = count;
     this.#directory = directory;
     this.#entries = entries;
