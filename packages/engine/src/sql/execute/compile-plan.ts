@@ -24,7 +24,7 @@ import type {
 import type { SetReturningFunction } from "#sql/types/function.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { AggregateOperator } from "./aggregate/aggregate-operator.ts";
-import { columnAggregate } from "./columns/column-aggregate-operator.ts";
+import { columnAggregate, onlyCounts } from "./columns/column-aggregate-operator.ts";
 import { ColumnScan } from "./columns/column-scan.ts";
 import { overScanOf, type FirstRows } from "./columns/first-rows.ts";
 import { compileExpression } from "./compile-expression.ts";
@@ -473,7 +473,7 @@ export class PlanCompiler implements ExpressionCompiler {
     const reading = { isUnchecked: this.#uncheckedScans.has(input) };
     const scan =
       ColumnScan.of(input, this.expression, reading) ??
-      ColumnScan.ofSpan(input, this.expression, reading);
+      ColumnScan.ofSpan(input, this.expression, reading, onlyCounts(plan));
     return columnAggregate(plan, scan, this.expression, () => this.#rowAggregate(plan));
   }
 

@@ -38,6 +38,16 @@ export function columnAggregate(
   );
 }
 
+/** Whether it looks at nothing of its rows, as `count(*)` does. */
+export function onlyCounts({ groups, aggregates }: AggregatePlan): boolean {
+  return (
+    groups.length === 0 &&
+    aggregates.every(
+      ({ args, filter, orderBy }) => args.length + orderBy.length === 0 && filter === undefined,
+    )
+  );
+}
+
 /** Groups and aggregates the rows of a scan a column at a time. The result is that of AggregateOperator. */
 class ColumnAggregateOperator implements Operator {
   readonly #scan: ColumnScan;

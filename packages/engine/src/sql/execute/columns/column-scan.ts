@@ -22,7 +22,7 @@ const spanRowsMin = 256;
 const rowRunsMax = 32;
 
 /**
- * Reads a table in columns: all of it, or one span of its primary key. The node keeps those of its own ranges as long as nobody writes
+ * Reads a table in columns: all of it, or one span of an index. The node keeps those of its own ranges as long as nobody writes
  * there. For a whole table, other nodes filter the rows of theirs where they can, and may group them.
  */
 export class ColumnScan {
@@ -40,13 +40,13 @@ export class ColumnScan {
     plan: ScanPlan,
     filter: ColumnFilter | undefined,
     reading: ReadOptions,
-    ranges?: RangeMaker,
+    span?: { readonly ranges: RangeMaker; readonly columnIds: readonly number[] },
   ) {
     const codec = tableCodec(plan.table);
     this.plan = plan;
     this.#whole = prefixSpan(codec.primary.prefix);
-    this.#ranges = ranges;
-    this.columns = new TableColumns(codec, plan.columnIds, ranges !== undefined);
+    this.#ranges = span?.ranges;
+    this.columns = new TableColumns(codec, (span ?? plan).columnIds, span !== undefined);
     this.#tasks = new TaskMaker(plan);
     this.#filter = filter;
     this.#reading = reading;
@@ -70,27 +70,32 @@ export class ColumnScan {
     return filter === undefined ? undefined : new ColumnScan(plan, filter, reading);
   }
 
-  /** The same for a scan of one span of the primary key. */
+  /** The same for a scan of one span of the primary key, or of another index whose entries are only counted. */
   static ofSpan(
     plan: ScanPlan,
     compile: (expression: Expression) => Compiled,
     reading: ReadOptions,
+    isOnlyCounted = false,
   ): ColumnScan | undefined {
-    const { primary } = tableCodec(plan.table);
-    const { constraint } = plan;
+    const { constraint, table, indexId } = plan;
+    // The plan still has the columns of the conditions that its index answers.
+    const columnIds = isOnlyCounted && plan.filter === undefined ? [] : plan.columnIds;
+    const codec = tableCodec(table).indexCodec(indexId);
     const isOneSpan =
-      plan.indexId === primary.index.id &&
-      primary.buckets === 0 &&
+      (indexId === table.primaryIndex.id || (isOnlyCounted && plan.filter === undefined)) &&
+      codec.buckets === 0 &&
       constraint !== undefined &&
-      constraint.points === undefined &&
-      constraint.anyOf === undefined &&
-      constraint.equalities.length < primary.columns.length &&
+      (constraint.points ?? constraint.anyOf ?? constraint.terms) === undefined &&
+      (!codec.index.unique || constraint.equalities.length < codec.columns.length) &&
       plan.limitHint === undefined &&
       !plan.reverse;
     if (!isOneSpan) return undefined;
     const filter = plan.filter && compileColumnFilter(plan.filter, compile);
     if (plan.filter !== undefined && filter === undefined) return undefined;
-    return new ColumnScan(plan, filter, reading, new RangeMaker(primary, plan, compile));
+    return new ColumnScan(plan, filter, reading, {
+      ranges: new RangeMaker(codec, plan, compile),
+      columnIds,
+    });
   }
 
   /** To be asked once for each run. True if it had better go by rows: no plan tells how many a span has, but the runs before it do. */

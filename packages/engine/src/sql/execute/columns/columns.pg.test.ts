@@ -24,6 +24,7 @@ const tables = [
   "CREATE INDEX ON c (tz)",
   "INSERT INTO c (id, later) VALUES (-1, 8), (-2, NULL)",
   "CREATE TABLE series (device int, at int, v int, PRIMARY KEY (device, at))",
+  "CREATE INDEX ON series (v DESC, at)",
   "INSERT INTO series SELECT g % 4, g, nullif(g % 10, 0) FROM generate_series(1, 2000) g",
   "CREATE TABLE nothing (id int PRIMARY KEY, x int)",
 ];
@@ -101,6 +102,11 @@ const spanQueries = [
   "SELECT v, count(*) FROM series WHERE device = 1 AND at > 1500 GROUP BY v",
   "SELECT device, sum(at) FROM series WHERE (device, at) > (1, 1000) GROUP BY device",
   "SELECT count(*) FROM series WHERE device IS NULL",
+  ...["v = 3", "v > 2", "v IS NULL", "v = 3 AND at > 1000", "v = NULL", "v = 1 AND device = 1"].map(
+    (where) => `SELECT count(*) FROM series WHERE ${where}`,
+  ),
+  "SELECT count(*), count(*) FILTER (WHERE v = 4) FROM series WHERE v > 2",
+  "SELECT count(*) FROM c WHERE tz < '2020-02-01'",
   // Runs with few rows make later ones go by rows, and then by columns again.
   "SELECT g, (SELECT sum(i4) + g FROM c WHERE id BETWEEN g AND g + (g % 40 / 30) * 900) FROM generate_series(1, 150) g",
 ];
@@ -122,6 +128,6 @@ test.skipIf(oracleUrl === undefined)("whole tables are aggregated as PostgreSQL 
   expect(await comparison.runAll(queries)).toEqual([]);
 });
 
-test.skipIf(oracleUrl === undefined)("so are spans of their primary keys", async () => {
+test.skipIf(oracleUrl === undefined)("so are spans of their indexes", async () => {
   expect(await comparison.runAll(spanQueries)).toEqual([]);
 });
