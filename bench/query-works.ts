@@ -6,7 +6,7 @@ import type { Target } from "./targets.ts";
 const buyers = 20_000;
 const purchases = 200_000;
 
-/** Work on all purchases that no column does by itself. The last is a page of 200 buyers, as PostgREST or Drizzle ask for it. */
+/** Work on many purchases that is more than a filter or an aggregate over all of a column. The last is a page of 200 buyers, as PostgREST or Drizzle ask for it. */
 const queries = {
   "a member of a jsonb in a filter": "SELECT count(*) FROM purchases WHERE doc ->> 'size' = 'v3'",
   "a jsonb that contains another": `SELECT count(*) FROM purchases WHERE doc @> '{"k": 5}'`,
@@ -17,6 +17,10 @@ const queries = {
   "a running sum": "SELECT max(s) FROM (SELECT sum(amount) OVER (ORDER BY id) s FROM purchases) p",
   "md5 of each row": "SELECT max(md5(note)) FROM purchases",
   "a join on a uuid": "SELECT count(*) FROM purchases a JOIN purchases b USING (token)",
+  "a sum over 20,000 primary keys":
+    "SELECT sum(amount) FROM purchases WHERE id BETWEEN 90001 AND 110000",
+  "a count of 50,000 index entries":
+    "SELECT count(*) FROM purchases WHERE buyer BETWEEN 1001 AND 6000",
   "the latest purchase of 2,000 buyers": `SELECT count(p.id) FROM buyers b, LATERAL (
       SELECT id FROM purchases WHERE buyer = b.id ORDER BY at DESC LIMIT 1
     ) p WHERE b.id <= 2000`,

@@ -2,6 +2,7 @@ import { afterEach, expect, test, vi } from "vitest";
 import { isSqlError } from "#base/errors.ts";
 import { indexPrefix, prefixSpan } from "#base/keys.ts";
 import type { Isolation, KvTransaction } from "#kv/api.ts";
+import { writeOverheadBytes } from "#kv/write-buffer.ts";
 import { Router } from "#kv/router.ts";
 import { WriteAhead } from "#kv/write-ahead.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
@@ -19,6 +20,7 @@ interface Large {
   readonly isolation?: Isolation;
   readonly writes?: number;
   readonly how?: "put" | "insert";
+  readonly writeMemoryBytesMax?: number;
 }
 
 afterEach(() => void vi.restoreAllMocks());
@@ -40,8 +42,9 @@ async function open(seed: number) {
     isolation = "repeatableRead",
     writes = count,
     how = "put",
+    ...limits
   }: Large = {}): Promise<KvTransaction> => {
-    const transaction = cluster.kv(nodeId).begin({ isolation, spill: space });
+    const transaction = cluster.kv(nodeId).begin({ isolation, spill: space, ...limits });
     await time.run(transaction.get(key(0)));
     const spool = transaction.openSpool()!;
     for (let number = 0; number < writes; number++) spool[how](key(number), Buffer.from("large"));
@@ -94,6 +97,23 @@ test.each(["repeatableRead", "readCommitted"] as const)(
       condition: "serialization_failure",
     });
     expect(await written()).toBe(0);
+  },
+);
+
+test.each([
+  { nodeId: 1, keptCount: count / 2, requests: 1 },
+  { nodeId: 1, keptCount: count / 2 - 1, requests: 0 },
+  { nodeId: 3, keptCount: count / 2, requests: 0 },
+])(
+  "with memory for $keptCount objects on node $nodeId, $requests requests have pages",
+  async ({ nodeId, keptCount, requests }) => {
+    const { time, begin, written, pagedCount } = await open(5);
+    const transaction = await begin({
+      nodeId,
+      writeMemoryBytesMax: keptCount * writeOverheadBytes,
+    });
+    expect(await time.run(transaction.commit())).toMatchObject({ kind: "committed" });
+    expect([pagedCount(), await written()]).toEqual([requests, count]);
   },
 );
 
