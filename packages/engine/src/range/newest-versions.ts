@@ -29,18 +29,20 @@ export class NewestVersions {
   /** `at`: the key's place among the writes. */
   of(key: Uint8Array, at: number): ReturnType<Store["newest"]> {
     if (at >= this.#end) {
-      const keys = [key];
-      for (
-        let next = this.#writes[at + 1];
-        next !== undefined;
-        next = this.#writes[at + keys.length]
-      ) {
-        if (!haveSameIndex(key, next.key)) break;
-        keys.push(next.key);
-      }
+      const keys = this.#keysOfIndex(key, at);
       this.#reads = this.#store.forKeys(keys);
       this.#end = at + keys.length;
     }
     return this.#reads.newest(key);
+  }
+
+  /** The key, and those of its index that follow. */
+  #keysOfIndex(key: Uint8Array, at: number): readonly Uint8Array[] {
+    const keys = [key];
+    for (;;) {
+      const next = this.#writes[at + keys.length]?.key;
+      if (next === undefined || !haveSameIndex(key, next)) return keys;
+      keys.push(next);
+    }
   }
 }
