@@ -55,7 +55,8 @@ function needOfNode(node: Node, text: string): StatementNeed {
     const hasTable = fromClause.some(
       (item) => "RangeVar" in item && !isCatalogTable(item.RangeVar),
     );
-    return hasTable && !changingWords.test(text) ? read : needOfSelect(node);
+    const onlyReads = hasTable && text.length <= searchedLengthMax && !changingWords.test(text);
+    return onlyReads ? read : needOfSelect(node);
   }
   if ("TransactionStmt" in node) {
     const { kind } = node.TransactionStmt;
@@ -125,6 +126,8 @@ const leaves: ReadonlySet<string> = new Set(["A_Const", "ColumnRef", "name"]);
 
 /** A SELECT without any of these has none of the nodes below. */
 const changingWords = /(?:insert|update|delete|share|into)\b/i;
+/** Longer texts are mostly a few long values, which the search has to go through and a pass over the tree has not. */
+const searchedLengthMax = 1024 * 1024;
 
 const changing: ReadonlySet<string> = new Set([
   "InsertStmt",
