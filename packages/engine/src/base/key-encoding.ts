@@ -1,7 +1,6 @@
-import { shortText } from "./bytes.ts";
 import { assert } from "./assert.ts";
 import { MalformedBytes } from "./byte-reader.ts";
-import { copyStart, pooledCopy } from "./bytes.ts";
+import { copyStart, pooledCopy, shortText } from "./bytes.ts";
 import { StartViews } from "./start-views.ts";
 
 /**

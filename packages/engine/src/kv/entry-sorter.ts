@@ -22,7 +22,7 @@ const prefixBytes = 6;
 const digitValues = 4_096;
 /** Entries that one step of such a pass moves. */
 const digitStepLength = 50_000;
-/** So often, entries with one prefix are sorted by the next one. Then they are compared. */
+/** Entries with equal prefixes are sorted by further ones, up to this many in all, and then by comparisons. */
 const prefixDepthMax = 6;
 /** Entries that are looked up in one go. */
 export const fetchLength = 256;

@@ -65,13 +65,13 @@ export function packableCount(writes: WriteRun, from: number, to: number): numbe
   const end = endOfIndex(writes, from, Math.min(to, from + packRowsMax));
   let bytes = emptyBytes(writes.keyLength(from));
   // All of them have this much in common. Only the last few need more of a prefix to fit.
-  const leastPrefix = commonPrefix(writes, from, end - 1, writes.keyLength(from));
+  const leastPrefix = writes.commonPrefix(from, writes, end - 1);
   let at = from;
   for (; at < end; at++) {
     bytes += entryBytes + writes.keyLength(at) + writes.valueLength(at) + rowEndBytes;
     const count = at + 1 - from;
     if (bytes - leastPrefix * count <= packBytesMax) continue;
-    const prefix = commonPrefix(writes, from, at, writes.keyLength(from));
+    const prefix = writes.commonPrefix(from, writes, at);
     if (bytes - prefix * count > packBytesMax) break;
   }
   return at - from;
@@ -89,7 +89,7 @@ export class PackWriter {
     const { source } = writes;
     const [bytes, view, begin] = [this.#bytes, this.#view, this.#end];
     const end = keyAfter(writes.keyAt(to - 1));
-    const prefix = commonPrefix(writes, from, to - 1, writes.keyLength(from));
+    const prefix = writes.commonPrefix(from, writes, to - 1);
     const directory = putSpan(bytes, begin, writes.keyAt(from), end);
     view.setUint16(directory, to - from, true);
     view.setUint16(directory + 2, prefix, true);
@@ -398,15 +398,4 @@ function copyWords(
   for (let at = start; at < end; at += 4) {
     target.setInt32(to + at - start, view.getInt32(at, true), true);
   }
-}
-
-/** How many bytes the keys of two writes begin with, up to a limit. */
-function commonPrefix(writes: WriteRun, one: number, other: number, lengthMax: number): number {
-  const { source } = writes;
-  const start = writes.keyStart(one);
-  const otherStart = writes.keyStart(other);
-  const shared = Math.min(lengthMax, writes.keyLength(other));
-  let length = 0;
-  while (length < shared && source[start + length] === source[otherStart + length]) length++;
-  return length;
 }

@@ -185,9 +185,9 @@ export class WriteRun {
     if (countMax === 0) return 0;
     // The keys between two that begin alike begin so as well.
     const prefix = Math.min(
-      this.#sharedLength(from, this, from + countMax - 1),
-      this.#sharedLength(from, other, at),
-      this.#sharedLength(from, other, at + countMax - 1),
+      this.commonPrefix(from, this, from + countMax - 1),
+      this.commonPrefix(from, other, at),
+      this.commonPrefix(from, other, at + countMax - 1),
     );
     const [bytes, places] = [this.#bytes, this.#places];
     const [otherBytes, otherPlaces] = [other.#bytes, other.#places];
@@ -204,7 +204,7 @@ export class WriteRun {
   }
 
   /** How many bytes the keys of two writes begin with. */
-  #sharedLength(index: number, other: WriteRun, otherIndex: number): number {
+  commonPrefix(index: number, other: WriteRun, otherIndex: number): number {
     const [start, otherStart] = [this.keyStart(index), other.keyStart(otherIndex)];
     const lengthMax = Math.min(this.keyLength(index), other.keyLength(otherIndex));
     let length = 0;
