@@ -38,6 +38,8 @@ let applied: Applied[];
 let proposals: Proposals;
 let applier: Applier;
 let lastIndex: number;
+/** The indexes that Raft was told of. */
+let reported: number[];
 
 beforeEach(async () => {
   clock = new SimClock();
@@ -58,7 +60,8 @@ beforeEach(async () => {
     randomInteger: () => 0,
   });
   // Only what it is told of is of interest here: the log itself stays empty.
-  vi.spyOn(raft, "applied").mockImplementation(() => {});
+  reported = [];
+  vi.spyOn(raft, "applied").mockImplementation((index) => void reported.push(index));
   state = {
     descriptor,
     configuration,
@@ -235,6 +238,7 @@ describe("an entry with more writes than are found in one go", () => {
     const tried = [0, readStepWrites - 1, readStepWrites, count - 1];
     expect(tried.map(valueOf)).toEqual(tried.map(String));
     expect([stored(), store.appliedIndex(1)]).toEqual(["next", 3]);
+    expect(reported).toEqual([1, 2, 3]);
   });
 
   test("is not applied if the replica stops meanwhile", async () => {
