@@ -53,7 +53,8 @@ export async function startOracle() {
     "-E",
     "UTF8",
   ]);
-  const settings = `-p ${port} -c listen_addresses=127.0.0.1 -c unix_socket_directories=${folder} -c fsync=off`;
+  // Autovacuum would change plans and the order of the catalog's rows, and with them answers, at moments of its own.
+  const settings = `-p ${port} -c listen_addresses=127.0.0.1 -c unix_socket_directories=${folder} -c fsync=off -c jit=off -c autovacuum=off`;
   runAsPostgres(join(bin, "pg_ctl"), [
     "-w",
     "-D",

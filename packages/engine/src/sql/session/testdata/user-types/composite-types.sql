@@ -41,7 +41,10 @@ ALTER TYPE mood ADD ATTRIBUTE x int;
 ALTER TYPE held ADD ATTRIBUTE x int;
 ALTER TABLE pair ADD COLUMN x int;
 ALTER TABLE pair RENAME TO other;
-CREATE TABLE rows_of (h held, hs held[]);
+-- Of several such columns PostgreSQL names any, so there is one at a time.
+CREATE TABLE rows_of (hs held[]);
+ALTER TABLE held ALTER id TYPE bigint;
+ALTER TABLE rows_of DROP hs, ADD h held;
 ALTER TABLE held ADD COLUMN h held;
 ALTER TABLE held ADD COLUMN r rows_of[];
 ALTER TABLE held ADD COLUMN n int DEFAULT 5;
