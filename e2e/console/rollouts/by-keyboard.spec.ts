@@ -6,7 +6,7 @@ test.describe.configure({ mode: "serial" });
 
 const gib = 1024 ** 3;
 
-test.describe("a rolling upgrade by keyboard alone", () => {
+test.describe("a rolling upgrade by keyboard alone", { tag: "@thorough" }, () => {
   const upgradable = new UpgradableCluster(27_251);
   let page: Page;
 
@@ -83,17 +83,5 @@ test.describe("a rolling upgrade by keyboard alone", () => {
     await write(field(/^Type/), "holo-fusion");
     await press(inDialog("Finalise 1.5.0"));
     await expect(verdict(page)).toContainText("The cluster runs 1.5.0.", { timeout: 20_000 });
-  });
-
-  test("a release that does not start is taken back by itself, and the cause stands first", async () => {
-    upgradable.agents.break("1.6.0");
-    await page.goto(`${upgradable.url}/upgrades/to/1.6.0`);
-    await press(button("Check, then upgrade"));
-    await expect(verdict(page)).toContainText(
-      /Rolled back\. Node \d crashed with exit code 134: fatal: no such table/,
-      { timeout: 60_000 },
-    );
-    expect(upgradable.agents.versions).toEqual(["1.5.0", "1.5.0"]);
-    await survey(page, test.info(), "rolled-back");
   });
 });

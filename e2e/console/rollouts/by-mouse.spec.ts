@@ -105,4 +105,16 @@ test.describe("a rolling upgrade by mouse", () => {
     expect(text).toContain("nobody uses this cluster yet");
     expect(text).toContain(admin.email);
   });
+
+  test("a release that does not start is taken back by itself, and the cause stands first", async () => {
+    upgradable.agents.break("1.6.0");
+    await page.goto(`${upgradable.url}/upgrades/to/1.6.0`);
+    await press("Check, then upgrade");
+    await expect(verdict(page)).toContainText(
+      /Rolled back\. Node \d crashed with exit code 134: fatal: no such table/,
+      { timeout: 60_000 },
+    );
+    expect(upgradable.agents.versions).toEqual(["1.5.0", "1.5.0"]);
+    await survey(page, test.info(), "rolled-back");
+  });
 });

@@ -3,6 +3,7 @@ import { expect, test, vi } from "vitest";
 import type { Timestamp } from "#base/hlc.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
+import { sampledCount } from "#testing/sampled.ts";
 import { runText, SqlClient } from "#testing/sql-client.ts";
 import { changedKeysMax, journalPlaces } from "./journal.ts";
 import { LoadedCatalog } from "./loaded-catalog.ts";
@@ -66,7 +67,7 @@ test("a node that follows the journal has the catalog that is read whole, at any
         }
       }
     }),
-    { numRuns: 30 },
+    { numRuns: sampledCount(30) },
   );
 });
 

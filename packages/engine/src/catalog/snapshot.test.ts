@@ -2,6 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
+import { sampledCount } from "#testing/sampled.ts";
 import { runText, SqlClient } from "#testing/sql-client.ts";
 import type { CatalogSource } from "./catalog-source.ts";
 import { changesBetween, withChanges } from "./object-change.ts";
@@ -108,6 +109,6 @@ test("a catalog that was changed step by step is the one that is read as a whole
         }
       }
     }),
-    { numRuns: 20 },
+    { numRuns: sampledCount(20) },
   );
 });

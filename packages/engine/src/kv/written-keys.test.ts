@@ -4,6 +4,7 @@ import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { indexPrefix, indexSpan, wholeSpan } from "#base/keys.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
+import { sampled } from "#testing/sampled.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import type { WrittenPart } from "./api.ts";
 
@@ -42,7 +43,7 @@ async function open(seed: number) {
 
 const series = (from: number, count: number) => Array.from({ length: count }, (_, at) => from + at);
 
-test.each([1, 2])(
+test.each(sampled([1, 2]))(
   "lists each key that was written since, wherever it lies: seed %i",
   async (seed) => {
     const { cluster, time, kv, write, listed } = await open(seed);

@@ -6,6 +6,7 @@ import { SimClock } from "#runtime/sim/sim-clock.ts";
 import { SimDisk } from "#runtime/sim/sim-disk.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import { sampledCount } from "#testing/sampled.ts";
 import { textExtractor, textsOf } from "#testing/text-extractor.ts";
 import type { BlockResult } from "./block-scan.ts";
 import { MemoryStore, MemoryTables } from "./memory-store.ts";
@@ -170,7 +171,7 @@ class Twins {
 
 test("blocks and reads of many keys have what was written, in whatever runs, layers and packs it lies", async () => {
   let packCount = 0;
-  for (let seed = 0; seed < 24; seed++) {
+  for (let seed = 0; seed < sampledCount(24); seed++) {
     const tables = new MemoryTables();
     const options = {
       blockRowsMax: [11, 33, 500][seed % 3] ?? 1,
@@ -191,7 +192,7 @@ test("blocks and reads of many keys have what was written, in whatever runs, lay
     }
     packCount += tables.tables.pack.size;
   }
-  expect(packCount).toBeGreaterThan(100);
+  expect(packCount).toBeGreaterThan(sampledCount(100));
 }, 60_000);
 
 test("scans of parts keep only full blocks, and cut none that is kept", async () => {

@@ -1,4 +1,5 @@
-const isSampling = process.env["HOLO_TEST_SAMPLE"] === "1";
+/** Under `npm test`. A slow test that others mostly cover skips itself then. */
+export const isSampling = process.env["HOLO_TEST_SAMPLE"] === "1";
 
 /**
  * For slow cases that vary one test: every other one under `npm test`, which has 25 minutes on two cores. `--thorough`, and

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { clusterVersionNewest } from "#base/cluster-version.ts";
 import type { NodeId } from "#base/ids.ts";
 import { JoinRefused } from "#cluster/join.ts";
+import { sampled } from "#testing/sampled.ts";
 import { SimCluster, type SimClusterOptions } from "#testing/sim-cluster.ts";
 
 const key = Uint8Array.of(0x02, 0x80, 1);
@@ -396,22 +397,25 @@ test("a decommission that would leave a range stuck names it", async () => {
   });
 });
 
-test.each([5, 8, 9])("ranges are spread without going back and forth (seed %i)", async (seed) => {
-  const cluster = new SimCluster(seed);
-  await cluster.bootstrap(5);
-  const { splits, replicaOperations } = operations(cluster, 1);
-  for (let at = 2; at <= 6; at++) {
-    await cluster.time.run(splits.splitAt(Uint8Array.of(0x02, 0x80, at)));
-  }
-  await cluster.time.runFor(20_000);
-  const counts = cluster.upNodes.map(({ running }) => running.stores.replicaCount);
-  expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(1);
-  for (let rangeId = 1; rangeId <= 6; rangeId++) {
-    const history = await cluster.time.run(replicaOperations.placementHistory(rangeId));
-    const moves = history.filter(({ kind }) => kind === "moveStarted");
-    expect(moves.length, `moves of range ${rangeId}`).toBeLessThanOrEqual(3);
-  }
-});
+test.each(sampled([5, 8, 9], 1))(
+  "ranges are spread without going back and forth (seed %i)",
+  async (seed) => {
+    const cluster = new SimCluster(seed);
+    await cluster.bootstrap(5);
+    const { splits, replicaOperations } = operations(cluster, 1);
+    for (let at = 2; at <= 6; at++) {
+      await cluster.time.run(splits.splitAt(Uint8Array.of(0x02, 0x80, at)));
+    }
+    await cluster.time.runFor(20_000);
+    const counts = cluster.upNodes.map(({ running }) => running.stores.replicaCount);
+    expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(1);
+    for (let rangeId = 1; rangeId <= 6; rangeId++) {
+      const history = await cluster.time.run(replicaOperations.placementHistory(rangeId));
+      const moves = history.filter(({ kind }) => kind === "moveStarted");
+      expect(moves.length, `moves of range ${rangeId}`).toBeLessThanOrEqual(3);
+    }
+  },
+);
 
 test("a lease follows the clients that use its range, and stays while two nodes have some", async () => {
   const cluster = new SimCluster(4712);

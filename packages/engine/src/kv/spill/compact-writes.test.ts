@@ -5,6 +5,7 @@ import { indexPrefix, wholeSpan } from "#base/keys.ts";
 import { WriteBuffer } from "#kv/write-buffer.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
+import { sampled } from "#testing/sampled.ts";
 import { sortedAtOnce } from "#testing/sorted-at-once.ts";
 import { CompactWrites } from "./compact-writes.ts";
 import { MergedWrites, type WriteLayer } from "./write-layer.ts";
@@ -19,7 +20,7 @@ function walked(layer: WriteLayer, span: Span, reverse: boolean): string {
 
 const prefixes = [indexPrefix(7, 1), indexPrefix(7, 2), indexPrefix(7, 300), indexPrefix(900, 1)];
 
-test.each([1, 2, 3, 4, 5, 6])("has what a buffer of objects has: seed %i", (seed) => {
+test.each(sampled([1, 2, 3, 4, 5, 6]))("has what a buffer of objects has: seed %i", (seed) => {
   const random = new SimRandom(seed);
   const [compact, plain] = [new CompactWrites(), new WriteBuffer()];
   // Long equal beginnings leave the order to the comparison of whole keys.

@@ -4,6 +4,7 @@ import type { CommitWrite } from "#range/range-requests.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { SimTime } from "#runtime/sim/sim-time.ts";
 import { SpillFile } from "#runtime/spill-space.ts";
+import { sampled } from "#testing/sampled.ts";
 import { openSimSpill } from "#testing/sim-spill.ts";
 import { hashKey, KeyFilter } from "./key-filter.ts";
 import { WriteStack } from "./write-stack.ts";
@@ -31,84 +32,89 @@ function fill(stack: WriteStack, from: number, count: number): void {
   }
 }
 
-test.each([1, 2])("has what a plain map has, wherever its writes lie: seed %i", async (seed) => {
-  const { spill, bytesOnDisk } = await open();
-  const random = new SimRandom(seed);
-  const pickName = () => String(1_000 + random.integer(3_000));
-  const stack = new WriteStack();
-  let naive = new Map<string, CommitWrite>();
-  const savepoints: { readonly mark: number; readonly naive: Map<string, CommitWrite> }[] = [];
-  const write = (target: WriteStack, step: number): void => {
-    for (let left = random.pick([1, 1, 20, 600]); left > 0; left--) {
-      const name = pickName();
-      const key = Buffer.from(name);
-      const length = random.chance(0.002) ? 70_000 : random.integer(80);
-      const value = random.chance(0.2) ? undefined : Buffer.from(String(step).padEnd(length));
-      const mustBeAbsent = random.chance(0.1);
-      const since = random.chance(0.8) ? { wallMs: step, logical: 0 } : undefined;
-      target.set(key, value, mustBeAbsent, since);
-      const first = naive.get(name) ?? { mustBeAbsent, since };
-      naive.set(name, { ...first, key, value, mustBeAbsent: mustBeAbsent || first.mustBeAbsent });
-    }
-  };
-  for (let step = 1; step <= 150; step++) {
-    if (random.chance(0.15)) {
-      const statement = new WriteStack();
-      for (let pieces = random.integer(4); pieces > 0; pieces--) {
-        write(statement, step);
-        await spill(statement);
+test.each(sampled([1, 2]))(
+  "has what a plain map has, wherever its writes lie: seed %i",
+  async (seed) => {
+    const { spill, bytesOnDisk } = await open();
+    const random = new SimRandom(seed);
+    const pickName = () => String(1_000 + random.integer(3_000));
+    const stack = new WriteStack();
+    let naive = new Map<string, CommitWrite>();
+    const savepoints: { readonly mark: number; readonly naive: Map<string, CommitWrite> }[] = [];
+    const write = (target: WriteStack, step: number): void => {
+      for (let left = random.pick([1, 1, 20, 600]); left > 0; left--) {
+        const name = pickName();
+        const key = Buffer.from(name);
+        const length = random.chance(0.002) ? 70_000 : random.integer(80);
+        const value = random.chance(0.2) ? undefined : Buffer.from(String(step).padEnd(length));
+        const mustBeAbsent = random.chance(0.1);
+        const since = random.chance(0.8) ? { wallMs: step, logical: 0 } : undefined;
+        target.set(key, value, mustBeAbsent, since);
+        const first = naive.get(name) ?? { mustBeAbsent, since };
+        naive.set(name, { ...first, key, value, mustBeAbsent: mustBeAbsent || first.mustBeAbsent });
       }
-      write(statement, step);
-      stack.absorb(statement);
-    } else write(stack, step);
-    if (random.chance(0.3)) await spill(stack);
-    if (random.chance(0.2)) savepoints.push({ mark: stack.savepoint(), naive: new Map(naive) });
-    if (random.chance(0.2)) {
-      savepoints.length = random.integer(savepoints.length + 1);
-      stack.releaseAfter(savepoints.at(-1)?.mark);
+    };
+    for (let step = 1; step <= 150; step++) {
+      if (random.chance(0.15)) {
+        const statement = new WriteStack();
+        for (let pieces = random.integer(4); pieces > 0; pieces--) {
+          write(statement, step);
+          await spill(statement);
+        }
+        write(statement, step);
+        stack.absorb(statement);
+      } else write(stack, step);
+      if (random.chance(0.3)) await spill(stack);
+      if (random.chance(0.2)) savepoints.push({ mark: stack.savepoint(), naive: new Map(naive) });
+      if (random.chance(0.2)) {
+        savepoints.length = random.integer(savepoints.length + 1);
+        stack.releaseAfter(savepoints.at(-1)?.mark);
+      }
+      const back = random.chance(0.1)
+        ? savepoints[random.integer(savepoints.length + 1)]
+        : undefined;
+      if (back !== undefined) {
+        savepoints.length = savepoints.indexOf(back) + 1;
+        stack.rollbackTo(back.mark);
+        naive = new Map(back.naive);
+      }
+      const [start = "", end = ""] = [pickName(), pickName()].sort();
+      const span = { start: Buffer.from(start), end: Buffer.from(end) };
+      const expected = [...naive].filter(([name]) => name >= start && name < end);
+      const reverse = random.chance(0.5);
+      const found = stack.walk(span, reverse).some(Infinity, Infinity).map(show);
+      expect((reverse ? found.reverse() : found).join(" ")).toBe(
+        expected
+          .map(([, each]) => show(each))
+          .sort()
+          .join(" "),
+      );
+      for (const name of [start, end, pickName()]) {
+        const key = Buffer.from(name);
+        expect(stack.hasWithin({ start: key, end: Buffer.from(`${name}0`) })).toBe(naive.has(name));
+        const value = stack.find(key)?.value;
+        expect(value && Buffer.from(value).toString()).toBe(naive.get(name)?.value?.toString());
+      }
     }
-    const back = random.chance(0.1) ? savepoints[random.integer(savepoints.length + 1)] : undefined;
-    if (back !== undefined) {
-      savepoints.length = savepoints.indexOf(back) + 1;
-      stack.rollbackTo(back.mark);
-      naive = new Map(back.naive);
-    }
-    const [start = "", end = ""] = [pickName(), pickName()].sort();
-    const span = { start: Buffer.from(start), end: Buffer.from(end) };
-    const expected = [...naive].filter(([name]) => name >= start && name < end);
-    const reverse = random.chance(0.5);
-    const found = stack.walk(span, reverse).some(Infinity, Infinity).map(show);
-    expect((reverse ? found.reverse() : found).join(" ")).toBe(
-      expected
-        .map(([, each]) => show(each))
-        .sort()
-        .join(" "),
+    const leftOut = Array.from({ length: 4 }, () => [pickName(), pickName()].sort());
+    stack.leaveOut(
+      leftOut.map(([a = "", b = ""]) => ({ start: Buffer.from(a), end: Buffer.from(b) })),
     );
-    for (const name of [start, end, pickName()]) {
-      const key = Buffer.from(name);
-      expect(stack.hasWithin({ start: key, end: Buffer.from(`${name}0`) })).toBe(naive.has(name));
-      const value = stack.find(key)?.value;
-      expect(value && Buffer.from(value).toString()).toBe(naive.get(name)?.value?.toString());
+    const committed = [...naive].filter(
+      ([name]) => !leftOut.some(([a = "", b = ""]) => name >= a && name < b),
+    );
+    const expected = committed.map(([, each]) => show(each)).sort();
+    expect(stack.walkToCommit(wholeSpan).some(Infinity, Infinity).map(show)).toEqual(expected);
+    const inBytes: CommitWrite[] = [];
+    for (const walk = stack.walkToCommit(wholeSpan); !walk.isDone;) {
+      inBytes.push(...walk.page(random.pick([1, 7, 500]), random.pick([100, 10_000])).list());
     }
-  }
-  const leftOut = Array.from({ length: 4 }, () => [pickName(), pickName()].sort());
-  stack.leaveOut(
-    leftOut.map(([a = "", b = ""]) => ({ start: Buffer.from(a), end: Buffer.from(b) })),
-  );
-  const committed = [...naive].filter(
-    ([name]) => !leftOut.some(([a = "", b = ""]) => name >= a && name < b),
-  );
-  const expected = committed.map(([, each]) => show(each)).sort();
-  expect(stack.walkToCommit(wholeSpan).some(Infinity, Infinity).map(show)).toEqual(expected);
-  const inBytes: CommitWrite[] = [];
-  for (const walk = stack.walkToCommit(wholeSpan); !walk.isDone;) {
-    inBytes.push(...walk.page(random.pick([1, 7, 500]), random.pick([100, 10_000])).list());
-  }
-  expect(inBytes.map(show)).toEqual(expected);
-  expect(await bytesOnDisk()).toBeGreaterThan(0);
-  stack.close();
-  expect([await bytesOnDisk(), stack.bytes]).toEqual([0, 0]);
-});
+    expect(inBytes.map(show)).toEqual(expected);
+    expect(await bytesOnDisk()).toBeGreaterThan(0);
+    stack.close();
+    expect([await bytesOnDisk(), stack.bytes]).toEqual([0, 0]);
+  },
+);
 
 test("few files are open, and a write is copied a few times at most", async () => {
   const { spill, space, disk, bytesOnDisk } = await open();

@@ -3,6 +3,7 @@ import { keyLayouts } from "#testing/hash-keys.ts";
 import { PostgresComparison } from "#testing/postgres-comparison.ts";
 import { oracleUrl } from "#testing/postgres-oracle.ts";
 import { RandomQueries, randomQueryTables } from "#testing/random-queries.ts";
+import { sampled } from "#testing/sampled.ts";
 
 const queryCount = 150;
 const timeoutMs = 60_000;
@@ -21,7 +22,7 @@ describe.for(keyLayouts)("random queries beside PostgreSQL, keys %s", (keyLayout
     if (oracleUrl !== undefined) await comparison.close();
   });
 
-  test.skipIf(oracleUrl === undefined).for([1, 2])(
+  test.skipIf(oracleUrl === undefined).for(sampled([1, 2], keyLayouts.indexOf(keyLayout) + 1))(
     "give the same rows (seed %i)",
     { timeout: timeoutMs },
     async (seed) => {

@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { beforeAll, expect, test, vi } from "vitest";
 import { allSteps } from "#sql/types/steps.ts";
+import { sampledCount } from "#testing/sampled.ts";
 import { findStretches } from "./chain-stretches.ts";
 import { loadGrammar, parseTree } from "./grammar.ts";
 import { treeInParts } from "./tree-in-parts.ts";
@@ -80,7 +81,7 @@ function statement(random: Choices): string {
 test("gives the tree that the grammar makes of the whole text, with all places", () => {
   const random = choices(1);
   const links = new Set<string>();
-  for (let round = 0; round < 200; round++) {
+  for (let round = 0; round < sampledCount(200); round++) {
     const text = statement(random);
     const whole = parseTree(text);
     expect(whole.error, text).toBeUndefined();
@@ -116,7 +117,7 @@ test("gives the grammar's error, at its place", () => {
     " FROM ",
     "'",
   ].concat([" UNION ", " LIMIT 1 ", ";", " WITH ", " SELECT ", " VALUES "]);
-  for (let round = 0; round < 600; round++) {
+  for (let round = 0; round < sampledCount(600); round++) {
     const words = statement(random).split(" ");
     words.splice(random.integer(words.length), random.integer(2), random.pick(strays));
     const text = words.join(" ");

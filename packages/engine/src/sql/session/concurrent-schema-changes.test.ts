@@ -1,4 +1,4 @@
-import { sampledCount } from "#testing/sampled.ts";
+import { sampled, sampledCount } from "#testing/sampled.ts";
 import { describe, expect, test } from "vitest";
 import { versionKey } from "#catalog/record.ts";
 import { openSplitTable } from "#testing/split-table.ts";
@@ -25,78 +25,86 @@ async function open(level: string, clusterVersion?: number) {
   return { ...opened, first, second, a, b };
 }
 
-describe.each(["read committed", "repeatable read", "serializable"])("under %s", (level) => {
-  test("blocks that build and swap tables of their own all commit, each with its rows", async () => {
-    const { a, b } = await open(level, level === "repeatable read" ? 9 : undefined);
-    await a("BEGIN; CREATE TABLE new_t AS SELECT 'a' AS of");
-    await b("BEGIN; CREATE TABLE new_u AS SELECT 'b' AS of");
-    await b("ALTER TABLE u RENAME TO old_u; ALTER TABLE new_u RENAME TO u; COMMIT");
-    await a("ALTER TABLE t RENAME TO old_t; ALTER TABLE new_t RENAME TO t");
-    expect(await a("TABLE u")).toBe("of\nb\nSELECT 1");
-    await a("COMMIT");
-    expect(await b("TABLE t UNION ALL TABLE u")).toBe("of\na\nb\nSELECT 2");
-  });
+describe.each(sampled(["read committed", "repeatable read", "serializable"]))(
+  "under %s",
+  (level) => {
+    test("blocks that build and swap tables of their own all commit, each with its rows", async () => {
+      const { a, b } = await open(level, level === "repeatable read" ? 9 : undefined);
+      await a("BEGIN; CREATE TABLE new_t AS SELECT 'a' AS of");
+      await b("BEGIN; CREATE TABLE new_u AS SELECT 'b' AS of");
+      await b("ALTER TABLE u RENAME TO old_u; ALTER TABLE new_u RENAME TO u; COMMIT");
+      await a("ALTER TABLE t RENAME TO old_t; ALTER TABLE new_t RENAME TO t");
+      expect(await a("TABLE u")).toBe("of\nb\nSELECT 1");
+      await a("COMMIT");
+      expect(await b("TABLE t UNION ALL TABLE u")).toBe("of\na\nb\nSELECT 2");
+    });
 
-  test("many such blocks at once meet no conflict", async () => {
-    const { time, keepWriting } = await open(level);
-    const builders = keepWriting(
-      [1, 1, 2, 2, 3, 3],
-      1,
-      (_, at) => `BEGIN ISOLATION LEVEL ${level};
+    test("many such blocks at once meet no conflict", async () => {
+      const { time, keepWriting } = await open(level);
+      const builders = keepWriting(
+        [1, 1, 2, 2, 3, 3],
+        1,
+        (_, at) => `BEGIN ISOLATION LEVEL ${level};
       CREATE TABLE IF NOT EXISTS model_${at} (a int); CREATE TABLE new_${at} AS TABLE t;
       DROP TABLE model_${at}; ALTER TABLE new_${at} RENAME TO model_${at}; CREATE INDEX ON model_${at} (n); COMMIT`,
-    );
-    await time.runUntil(() => builders.count() > sampledCount(60), 60_000);
-    expect(await builders.stop()).toEqual([]);
-  });
+      );
+      await time.runUntil(() => builders.count() > sampledCount(60), 60_000);
+      expect(await builders.stop()).toEqual([]);
+    });
 
-  test("a migration that stages an index neither fails for temporary tables of others nor makes them wait", async () => {
-    const { a, b, checkIndexes } = await open(level);
-    const steps = ["BEGIN; TABLE u", "ALTER TABLE t ADD m int", "CREATE INDEX ON t (n)", "COMMIT"];
-    for (const [at, text] of steps.entries()) {
-      await a(text);
-      await b(`CREATE TEMP TABLE own_${at} (a int)`);
-    }
-    expect((await checkIndexes()).table.secondaryIndexes).toHaveLength(1);
-  });
+    test("a migration that stages an index neither fails for temporary tables of others nor makes them wait", async () => {
+      const { a, b, checkIndexes } = await open(level);
+      const steps = [
+        "BEGIN; TABLE u",
+        "ALTER TABLE t ADD m int",
+        "CREATE INDEX ON t (n)",
+        "COMMIT",
+      ];
+      for (const [at, text] of steps.entries()) {
+        await a(text);
+        await b(`CREATE TEMP TABLE own_${at} (a int)`);
+      }
+      expect((await checkIndexes()).table.secondaryIndexes).toHaveLength(1);
+    });
 
-  test("a change of the same table waits, and goes on with what the other has made of it", async () => {
-    const { time, a, second } = await open(level);
-    const pairs = [
-      ["ALTER TABLE t ADD x int", "ALTER TABLE t ADD y int DEFAULT 7"],
-      ["TRUNCATE t; INSERT INTO t VALUES (1)", "TRUNCATE t; INSERT INTO t VALUES (2, 2, 2)"],
-      ["CREATE TABLE c (a int REFERENCES t)", "CREATE TABLE d (a int REFERENCES t)"],
-    ];
-    for (const [early, late] of pairs.slice(0, level === "repeatable read" ? 2 : 3)) {
-      await a(`BEGIN; ${early}`);
-      const waiting = second(`BEGIN; ${late}; COMMIT`);
+    test("a change of the same table waits, and goes on with what the other has made of it", async () => {
+      const { time, a, second } = await open(level);
+      const pairs = [
+        ["ALTER TABLE t ADD x int", "ALTER TABLE t ADD y int DEFAULT 7"],
+        ["TRUNCATE t; INSERT INTO t VALUES (1)", "TRUNCATE t; INSERT INTO t VALUES (2, 2, 2)"],
+        ["CREATE TABLE c (a int REFERENCES t)", "CREATE TABLE d (a int REFERENCES t)"],
+      ];
+      for (const [early, late] of pairs.slice(0, level === "repeatable read" ? 2 : 3)) {
+        await a(`BEGIN; ${early}`);
+        const waiting = second(`BEGIN; ${late}; COMMIT`);
+        await time.runFor(300);
+        await a("COMMIT");
+        expect(await time.run(waiting), late).toMatch(/COMMIT$/);
+      }
+      expect(await a("TABLE t")).toBe("id | n | x | y\n2 | 2 | 2 | 7\nSELECT 1");
+    });
+
+    test("a statement that has waited reads no table by a description that was replaced meanwhile", async () => {
+      const { time, a, b, first } = await open(level);
+      await a("BEGIN; CREATE TABLE own (a int)");
+      await b("BEGIN; UPDATE t SET n = 0 WHERE id = 1; TRUNCATE u; INSERT INTO u VALUES (5)");
+      const waiting = first(
+        "UPDATE t SET n = n + (SELECT id FROM u WHERE id > n) WHERE id = 1 RETURNING n",
+      );
       await time.runFor(300);
-      await a("COMMIT");
-      expect(await time.run(waiting), late).toMatch(/COMMIT$/);
-    }
-    expect(await a("TABLE t")).toBe("id | n | x | y\n2 | 2 | 2 | 7\nSELECT 1");
-  });
+      await b("COMMIT");
+      expect(await time.run(waiting)).toContain(level === "read committed" ? "n\n5\n" : "40001");
+    });
 
-  test("a statement that has waited reads no table by a description that was replaced meanwhile", async () => {
-    const { time, a, b, first } = await open(level);
-    await a("BEGIN; CREATE TABLE own (a int)");
-    await b("BEGIN; UPDATE t SET n = 0 WHERE id = 1; TRUNCATE u; INSERT INTO u VALUES (5)");
-    const waiting = first(
-      "UPDATE t SET n = n + (SELECT id FROM u WHERE id > n) WHERE id = 1 RETURNING n",
-    );
-    await time.runFor(300);
-    await b("COMMIT");
-    expect(await time.run(waiting)).toContain(level === "read committed" ? "n\n5\n" : "40001");
-  });
-
-  test("a rollback to a savepoint brings back no name that another has taken", async () => {
-    const { time, a, b, first } = await open(level);
-    await a("BEGIN; CREATE TABLE x (a int); SAVEPOINT s; DROP TABLE x");
-    await b("CREATE TABLE x (b int)");
-    await a("ALTER TABLE t ADD m int; TABLE x; ROLLBACK TO s");
-    expect(await time.run(first("COMMIT"))).toContain('The definition of table "x"');
-  });
-});
+    test("a rollback to a savepoint brings back no name that another has taken", async () => {
+      const { time, a, b, first } = await open(level);
+      await a("BEGIN; CREATE TABLE x (a int); SAVEPOINT s; DROP TABLE x");
+      await b("CREATE TABLE x (b int)");
+      await a("ALTER TABLE t ADD m int; TABLE x; ROLLBACK TO s");
+      expect(await time.run(first("COMMIT"))).toContain('The definition of table "x"');
+    });
+  },
+);
 
 test("a temporary table that is dropped at the commit leaves the catalog its version", async () => {
   const { cluster, time, a } = await open("serializable");

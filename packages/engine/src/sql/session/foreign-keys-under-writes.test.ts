@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { assert } from "#base/assert.ts";
 import { tablePrefix } from "#base/keys.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
+import { sampled } from "#testing/sampled.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import { runText, SqlClient } from "#testing/sql-client.ts";
 
@@ -39,7 +40,7 @@ function nextStatement(random: SimRandom): string {
   }
 }
 
-test.for([1, 2])(
+test.for(sampled([1, 2]))(
   "no row is left that refers to nothing, at any isolation level (seed %i)",
   async (seed) => {
     const cluster = new SimCluster(seed);

@@ -7,6 +7,7 @@ import type { BeginOptions, KvTransaction } from "#kv/api.ts";
 import { SimClock } from "#runtime/sim/sim-clock.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
+import { sampledCount } from "#testing/sampled.ts";
 import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
 
 async function open(knobs = {}, kv = new MemoryKv()) {
@@ -125,9 +126,9 @@ test("queries find the same rows with and without a GIN index", { timeout: 120_0
         expect(await countEntries(kv, "t")).toBe(0);
       },
     ),
-    { numRuns: 30 },
+    { numRuns: sampledCount(30) },
   );
-  expect(found).toBeGreaterThan(100);
+  expect(found).toBeGreaterThan(sampledCount(100));
 });
 
 test("a value that asks for nothing in particular finds every row", async () => {

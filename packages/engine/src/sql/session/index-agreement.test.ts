@@ -8,6 +8,7 @@ import { VirtualTables } from "#catalog/snapshot.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { tableCodec } from "#sql/execute/row-codec.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
+import { sampledCount } from "#testing/sampled.ts";
 import { runText, SqlClient } from "#testing/sql-client.ts";
 
 /** A row of the twin, which knows no indexes: it looks at all rows each time. */
@@ -173,6 +174,6 @@ test("indexes hold what a look at all rows says, whatever fails", { timeout: 60_
         .map(({ n, s, id }) => JSON.stringify([String(n), s, String(id)]));
       expect(read?.toSorted()).toEqual(expected.sort());
     }),
-    { numRuns: 40 },
+    { numRuns: sampledCount(40) },
   );
 });

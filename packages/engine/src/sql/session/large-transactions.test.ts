@@ -8,6 +8,7 @@ import { WriteStack } from "#kv/spill/write-stack.ts";
 import { WriteAhead } from "#kv/write-ahead.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { Pacer } from "#sql/execute/pacer.ts";
+import { sampled } from "#testing/sampled.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import { openSimSpill } from "#testing/sim-spill.ts";
 import { CollectingSink, runText, showResult, SqlClient } from "#testing/sql-client.ts";
@@ -104,11 +105,13 @@ const reads = [
   "SELECT count(*), sum(parent) FROM child WHERE parent > 0",
 ].join("; ");
 
-test.each([
-  ["serializable", {}],
-  ["repeatable read", { rowLocksMax: 500 }],
-  ["read committed", { rowLocksMax: 500 }],
-])("writes on disk give what writes in memory give: %s", async (level, knobs) => {
+test.each(
+  sampled([
+    ["serializable", {}],
+    ["repeatable read", { rowLocksMax: 500 }],
+    ["read committed", { rowLocksMax: 500 }],
+  ]),
+)("writes on disk give what writes in memory give: %s", async (level, knobs) => {
   const { query, files, isClean } = await open(level.length, knobs, 1);
   const twin = await (await SqlClient.inMemory()).connect();
   const random = new SimRandom(level.length);
@@ -259,7 +262,7 @@ describe("a transaction whose writes are on disk", () => {
     },
   );
 
-  test.each(["serializable", "repeatable read", "read committed"])(
+  test.each(sampled(["serializable", "repeatable read", "read committed"]))(
     "does not overwrite a key that another has inserted meanwhile: %s",
     async (level) => {
       const { query, other, isClean } = await open(4, {}, 1);

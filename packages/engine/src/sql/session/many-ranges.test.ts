@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { assert } from "#base/assert.ts";
 import { tablePrefix } from "#base/keys.ts";
 import { journalPlaces } from "#catalog/journal.ts";
+import { sampled } from "#testing/sampled.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
 import type { Session } from "./protocol.ts";
@@ -224,7 +225,7 @@ test.each([0, 1_000])(
   },
 );
 
-test.each(["serializable", "repeatable read", "read committed"])(
+test.each(sampled(["serializable", "repeatable read", "read committed"]))(
   "a schema change under %s commits after the journal has gone round",
   async (isolation) => {
     const { run } = await open();

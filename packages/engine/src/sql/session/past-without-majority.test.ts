@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { assert } from "#base/assert.ts";
 import { tablePrefix } from "#base/keys.ts";
 import { firstUserOid } from "#catalog/builtin-objects.ts";
+import { sampled } from "#testing/sampled.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import { runText, SqlClient } from "#testing/sql-client.ts";
 import type { Session } from "./protocol.ts";
@@ -93,7 +94,7 @@ test("with one node down, follower reads keep their time", async () => {
   });
 });
 
-test.each([1, 2, 3, 4, 5, 6])(
+test.each(sampled([1, 2, 3, 4, 5, 6], 1))(
   "the last node shows whole transactions across ranges, at any time after the loss (seed %i)",
   async (seed) => {
     const { time, connect, run, leave } = await open(seed);

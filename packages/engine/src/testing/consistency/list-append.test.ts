@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
+import { sampledCount } from "#testing/sampled.ts";
 import type { Anomaly } from "./history.ts";
 import { checkListAppend, type ListOperation, type ListTransaction } from "./list-append.ts";
 import { randomLists, type Isolation } from "./random-lists.ts";
@@ -136,7 +137,7 @@ function randomHistory(seed: number, isolation: Isolation): ListTransaction[] {
   return randomLists(random, { isolation, transactions: 120, processes: 6, keys: 4 });
 }
 
-const seeds = Array.from({ length: 80 }, (_, at) => at + 1);
+const seeds = Array.from({ length: sampledCount(80) }, (_, at) => at + 1);
 
 test("random serial histories are clean", () => {
   for (const seed of seeds) {

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
+import { isSampling } from "#testing/sampled.ts";
 import { RealCluster, sleep } from "./real-cluster.ts";
 import { WriteLoad } from "./write-load.ts";
 
@@ -51,7 +52,7 @@ test("the leaseholder's node dies under load", async () => {
   await expectNoContradiction(load);
 });
 
-test("a follower's node dies under load", async () => {
+test.skipIf(isSampling)("a follower's node dies under load", async () => {
   const leaseholder = await running.leaseholder(1);
   const victim = [1, 2, 3].find((node) => node !== leaseholder) ?? 0;
   const load = new WriteLoad(running);

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 import { oracleUrl } from "#testing/postgres-oracle.ts";
+import { sampled } from "#testing/sampled.ts";
 import { runText, SqlClient } from "#testing/sql-client.ts";
 import { StatementOracle, type OracleAnswer } from "#testing/statement-oracle.ts";
 
@@ -31,7 +32,9 @@ const inBlock = (text: string) =>
     ? `${text}\n; UNLISTEN *`
     : text;
 
-const cases = files.flatMap((file) => [[file, "jobs"] as const, [file, "blocks"] as const]);
+const cases = files.flatMap((file, at) =>
+  sampled(["jobs", "blocks"], at).map((way) => [file, way] as const),
+);
 
 test.skipIf(oracleUrl === undefined).for(cases)(
   "%s gives what PostgreSQL gives when %s take every table with rows for a large one",
