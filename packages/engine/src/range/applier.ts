@@ -180,7 +180,7 @@ export class Applier {
     }
     const batch = this.#options.proposals.batchOf(entry);
     const { store, clock, raft } = this.#options;
-    const decoding = decodeLargeCommand(entry.command, batch, store.runWritesMin, clock);
+    const decoding = decodeLargeCommand(entry.command, batch, store, clock);
     if (decoding === undefined) {
       return this.#applyCommand(entry, decodeCommand(entry.command, batch, store.runWritesMin));
     }

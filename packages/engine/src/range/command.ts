@@ -2,6 +2,7 @@ import { ByteReader, MalformedBytes } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { Clock } from "#runtime/ports.ts";
+import type { Store } from "#storage/store.ts";
 import {
   appendInSlices,
   beginRunsAsBatch,
@@ -13,7 +14,7 @@ import {
   type RunBatch,
   type WriteBatch,
 } from "#storage/write-batch.ts";
-import { readStepWrites, type WriteRun } from "#storage/write-run.ts";
+import type { WriteRun } from "#storage/write-run.ts";
 import { decodeLease, encodeLease, type Lease } from "./lease.ts";
 import { readMergingCommand, type MergingCommand } from "./merge.ts";
 import { readSplit, writeSplit, type Split } from "./split.ts";
@@ -182,6 +183,12 @@ function encodeTimed(kind: number, place: CommandPlace, timestamp: Timestamp): U
     .finish();
 }
 
+function readKind(reader: ByteReader): number {
+  const format = reader.u8();
+  if (format !== formatVersion) throw new MalformedBytes(`command format ${format}`);
+  return reader.u8();
+}
+
 /**
  * As `decodeCommand`, for a command with so many writes that others should run in between. Undefined for any other, which is to
  * be decoded at once.
@@ -189,17 +196,17 @@ function encodeTimed(kind: number, place: CommandPlace, timestamp: Timestamp): U
 export function decodeLargeCommand(
   bytes: Uint8Array,
   knownBatch: WriteBatch | undefined,
-  runWritesMin: number,
+  { runWritesMin, readStepWrites }: Pick<Store, "runWritesMin" | "readStepWrites">,
   clock: Pick<Clock, "yield">,
 ): Promise<Command> | undefined {
   if (bytes.length <= readStepWrites) return undefined;
   const reader = new ByteReader(bytes);
-  if (reader.u8() !== formatVersion || reader.u8() !== 1) return undefined;
+  if (readKind(reader) !== 1) return undefined;
   const place = { leaseSequence: reader.varint(), leaseAppliedIndex: reader.varint() };
   const encoded = reader.raw(reader.remaining);
   if (writesOf(encoded).count <= Math.max(readStepWrites, runWritesMin)) return undefined;
   const decode = async (): Promise<Command> => {
-    const steps = decodeRunBatchInSteps(encoded);
+    const steps = decodeRunBatchInSteps(encoded, readStepWrites);
     let step = steps.next();
     for (; step.done !== true; step = steps.next()) await clock.yield();
     if (step.value === undefined) return decodeCommand(bytes, knownBatch);
@@ -218,9 +225,7 @@ export function decodeCommand(
   runWritesMin = Infinity,
 ): Command {
   const reader = new ByteReader(bytes);
-  const format = reader.u8();
-  if (format !== formatVersion) throw new MalformedBytes(`command format ${format}`);
-  const kind = reader.u8();
+  const kind = readKind(reader);
   if (kind === 0) return { kind: "lease", lease: decodeLease(reader.raw(reader.remaining)) };
   const leaseSequence = reader.varint();
   const leaseAppliedIndex = reader.varint();

@@ -18,6 +18,8 @@ export interface StoreOptions {
   readonly intentBytesMax?: number;
   /** So many writes in key order are kept together, see WriteRun. Default 64; tests use few. */
   readonly runWritesMin?: number;
+  /** A log entry with more writes is read in steps of so many. Default 32,768; simulations use few. */
+  readonly readStepWrites?: number;
   /** Absent: the defaults. */
   readonly knobs?: Pick<KnobValues, "diskReserveBytes"> &
     Partial<Pick<KnobValues, "columnBytesMax">>;

@@ -38,7 +38,7 @@ import {
 import type { StoreOptions } from "./store-options.ts";
 import { FlushSchedule } from "./flush-schedule.ts";
 import type { RunBatch, TransactionTag, WriteBatch } from "./write-batch.ts";
-import type { WriteRun } from "./write-run.ts";
+import { readStepWrites, type WriteRun } from "./write-run.ts";
 
 /** A change of one record of a range's own state; undefined deletes it. */
 export interface RangeStateWrite {
@@ -102,6 +102,7 @@ export class Store {
 
   /** Of fewer writes, it is not worth it to make a run. */
   readonly runWritesMin: number;
+  readonly readStepWrites: number;
 
   readonly #ranges: Map<RangeId, RangeRecord>;
   readonly #intents: Intents;
@@ -165,6 +166,7 @@ export class Store {
     });
     this.#heads = new DeletedHeads(this.#reader, this.changes);
     this.runWritesMin = options.runWritesMin ?? runWritesMin;
+    this.readStepWrites = options.readStepWrites ?? readStepWrites;
     this.#intents = new Intents(backend, runtime.clock, {
       bytesMax: options.intentBytesMax ?? 8 * 2 ** 20,
       runCountMax: 8 * this.runWritesMin,

@@ -147,9 +147,10 @@ export function decodeRunBatch(bytes: Uint8Array, writesMin: number): RunBatch |
 /** As `decodeRunBatch`, for a batch of any number of writes. */
 export function* decodeRunBatchInSteps(
   bytes: Uint8Array,
+  stepWrites: number,
 ): Generator<undefined, RunBatch | undefined> {
   const { count, encoded } = writesOf(bytes);
-  return runBatchOf(bytes, yield* WriteRun.readInSteps(encoded, count));
+  return runBatchOf(bytes, yield* WriteRun.readInSteps(encoded, count, stepWrites));
 }
 
 /** The writes of an encoded batch. Throws MalformedBytes. */

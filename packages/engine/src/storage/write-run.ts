@@ -58,12 +58,13 @@ export class WriteRun {
   static *readInSteps(
     bytes: Uint8Array,
     count: number,
+    stepWrites: number,
   ): Generator<undefined, WriteRun | undefined> {
     if (count === 0 || count > bytes.length) return undefined;
     const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
     const places = newPlaces(count);
-    for (let from = 0; from < places.length; from += readStepWrites * placesEach) {
-      const to = from + readStepWrites * placesEach;
+    for (let from = 0; from < places.length; from += stepWrites * placesEach) {
+      const to = from + stepWrites * placesEach;
       const start = from === 0 ? 0 : places[from - 1]!;
       if (!findPlaces(buffer, places.subarray(from, to), start, valueBytesMax)) return undefined;
       // The first key of a step has to lie above the last one of the step before.

@@ -33,6 +33,7 @@ import { withPatience } from "#storage/room.ts";
 import { SharedLog } from "#storage/shared-log.ts";
 import { StoreLives } from "#storage/store-lives.ts";
 import { Store } from "#storage/store.ts";
+import { readStepWrites } from "#storage/write-run.ts";
 import { openWholeRowsTask } from "./text-extractor.ts";
 
 export interface SimClusterOptions {
@@ -45,6 +46,8 @@ export interface SimClusterOptions {
   readonly servedBy?: (node: NodeId) => ServedVersions;
   /** Size of a segment of the shared log. Small, so that tests see rotation. */
   readonly segmentBytes?: number;
+  /** As the store's option. With few, ordinary commits take several turns to be applied, as the largest do. */
+  readonly readStepWrites?: (node: NodeId) => number;
   /** A node stopped itself. By default the run fails. */
   readonly onFatal?: (node: NodeId, reason: string, cause: unknown) => void;
 }
@@ -336,6 +339,7 @@ export class SimCluster {
       intentBytesMax: 1_000,
       // Small transactions make runs, too, and replicas differ in how they keep the same intents.
       runWritesMin: [64, 1, 2, 1][nodeId % 4] ?? 64,
+      readStepWrites: this.#options.readStepWrites?.(nodeId) ?? readStepWrites,
     });
     const hlc = await HlcClock.open(runtime, state);
     const calls = new Calls(runtime, endpoint);

@@ -90,6 +90,7 @@ class SimRun {
     this.#cluster = new SimCluster(seed, {
       // What a deployment may choose is chosen by the seed.
       segmentBytes: random.pick([16, 64, 1024]) * 1024,
+      readStepWrites: (node) => new SimRandom(seed, `steps of ${node}`).pick([1, 1, 1_000]),
       knobs: {
         ...this.#loadControl.knobs,
         replicationFactor: nodes >= 5 && random.chance(0.5) ? 5 : 3,
