@@ -63,14 +63,7 @@ const nestingMax = 2000;
 /** Read in one go: a millisecond or less. */
 const stepCharacters = 16_384;
 
-function itemExpectation(itemsBefore: number): string {
-  return itemsBefore === 0 ? 'Expected array element or "]"' : "Expected JSON value";
-}
-
-/**
- * A reader of JSON text with PostgreSQL's complaints. With `keepAll` unset it only checks, as the
- * type json needs, and returns nothing of use.
- */
+/** A reader of JSON text with PostgreSQL's complaints. */
 class JsonReader {
   readonly #text: string;
   readonly #readNumber: (word: string) => Numeric | undefined;
@@ -84,7 +77,7 @@ class JsonReader {
   }
 
   readDocument(): JsonValue {
-    const value = this.#readValue("Expected JSON value");
+    const value = this.#readValue();
     this.#skipSpace();
     if (this.#at < this.#text.length) throw this.#unexpected("Expected end of input");
     return value;
@@ -97,7 +90,7 @@ class JsonReader {
     }
   }
 
-  #readValue(expectation: string): JsonValue {
+  #readValue(): JsonValue {
     this.#skipSpace();
     const char = this.#text[this.#at];
     switch (char) {
@@ -112,7 +105,7 @@ class JsonReader {
       case "]":
       case ",":
       case ":":
-        throw this.#unexpected(expectation);
+        throw this.#unexpected("Expected JSON value");
       default:
         return this.#readScalar();
     }
@@ -123,7 +116,7 @@ class JsonReader {
     if (this.#opens("}")) {
       do {
         const key = this.#readKey(entries.length === 0);
-        entries.push([key, this.#readValue("Expected JSON value")]);
+        entries.push([key, this.#readValue()]);
       } while (this.#goesOn("}"));
     }
     return jsonObject(entries);
@@ -132,7 +125,7 @@ class JsonReader {
   #readArray(): JsonValue {
     const items: JsonValue[] = [];
     if (this.#opens("]")) {
-      do items.push(this.#readValue(itemExpectation(items.length)));
+      do items.push(this.#readValue());
       while (this.#goesOn("]"));
     }
     return items;
@@ -140,13 +133,13 @@ class JsonReader {
 
   /** As readDocument, for documents of megabytes. */
   *documentSteps(): Steps<JsonValue> {
-    const value = yield* this.#valueSteps("Expected JSON value");
+    const value = yield* this.#valueSteps();
     this.#skipSpace();
     if (this.#at < this.#text.length) throw this.#unexpected("Expected end of input");
     return value;
   }
 
-  *#valueSteps(expectation: string): Steps<JsonValue> {
+  *#valueSteps(): Steps<JsonValue> {
     if (this.#at >= this.#pauseAt) {
       this.#pauseAt = this.#at + stepCharacters;
       yield;
@@ -156,17 +149,17 @@ class JsonReader {
     if (char === "[") {
       const items: JsonValue[] = [];
       if (this.#opens("]")) {
-        do items.push(yield* this.#valueSteps(itemExpectation(items.length)));
+        do items.push(yield* this.#valueSteps());
         while (this.#goesOn("]"));
       }
       return items;
     }
-    if (char !== "{") return this.#readValue(expectation);
+    if (char !== "{") return this.#readValue();
     const entries: [string, JsonValue][] = [];
     if (this.#opens("}")) {
       do {
         const key = this.#readKey(entries.length === 0);
-        entries.push([key, yield* this.#valueSteps("Expected JSON value")]);
+        entries.push([key, yield* this.#valueSteps()]);
       } while (this.#goesOn("}"));
     }
     return entries.length < stepLength ? jsonObject(entries) : yield* jsonObjectSteps(entries);
@@ -229,7 +222,7 @@ class JsonReader {
     for (;;) {
       const char = this.#text[this.#at];
       if (char === undefined) {
-        throw this.#fail(`Token "${this.#text.slice(start - 1)}" is invalid.`);
+        throw this.#unterminated(start);
       }
       if (char === '"') {
         this.#at++;
@@ -267,27 +260,30 @@ class JsonReader {
           result += "\t";
           break;
         case "u":
-          result += this.#readUnicodeEscape();
+          result += this.#readUnicodeEscape(start);
           break;
         case undefined:
-          throw this.#fail(`Token "${this.#text.slice(start - 1)}" is invalid.`);
+          throw this.#unterminated(start);
         default:
           throw this.#fail(`Escape sequence "\\${escape}" is invalid.`);
       }
     }
   }
 
-  #readHex4(): number {
+  /** `start`: of the string. */
+  #readHex4(start: number): number {
     const digits = this.#text.slice(this.#at, this.#at + 4);
     if (!/^[0-9a-fA-F]{4}$/.test(digits)) {
-      throw this.#fail('"\\u" must be followed by four hexadecimal digits.');
+      const goodCount = digits.search(/[^0-9a-fA-F]/);
+      if (goodCount === -1) throw this.#unterminated(start);
+      throw this.#fail('"\\u" must be followed by four hexadecimal digits.', goodCount + 1);
     }
     this.#at += 4;
     return Number.parseInt(digits, 16);
   }
 
-  #readUnicodeEscape(): string {
-    const first = this.#readHex4();
+  #readUnicodeEscape(start: number): string {
+    const first = this.#readHex4(start);
     // In a document that is only checked, a zero or half a character is as good as any other.
     if (this.#readNumber === anyNumber) return "";
     if (first === 0) {
@@ -301,10 +297,13 @@ class JsonReader {
     }
     if (first < 0xd800 || first > 0xdbff) return String.fromCharCode(first);
     if (!this.#text.startsWith("\\u", this.#at)) {
-      throw this.#fail("Unicode low surrogate must follow a high surrogate.");
+      throw this.#fail("Unicode low surrogate must follow a high surrogate.", 1);
     }
     this.#at += 2;
-    const second = this.#readHex4();
+    const second = this.#readHex4(start);
+    if (second >= 0xd800 && second <= 0xdbff) {
+      throw this.#fail("Unicode high surrogate must not follow a high surrogate.");
+    }
     if (second < 0xdc00 || second > 0xdfff) {
       throw this.#fail("Unicode low surrogate must follow a high surrogate.");
     }
@@ -325,7 +324,7 @@ class JsonReader {
         return null;
       default: {
         if (!/^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/.test(word)) {
-          throw this.#fail(`Token "${word}" is invalid.`);
+          throw this.#fail(`Token "${word}" is invalid.`, word.length);
         }
         this.#at += word.length;
         const number = this.#readNumber(word);
@@ -337,9 +336,8 @@ class JsonReader {
 
   /** The run of characters that PostgreSQL would name as one token. */
   #word(): string {
-    const pattern = /[A-Za-z0-9_+\-.\u0080-\uffff]+|[^\s]/y;
-    pattern.lastIndex = this.#at;
-    return pattern.exec(this.#text)?.[0] ?? "";
+    wordPattern.lastIndex = this.#at;
+    return wordPattern.exec(this.#text)?.[0] ?? "";
   }
 
   #unexpected(expectation: string): SqlError {
@@ -358,6 +356,11 @@ class JsonReader {
       : this.#fail(`Token "${word}" is invalid.`, word.length);
   }
 
+  #unterminated(start: number): SqlError {
+    const rest = this.#text.slice(start - 1);
+    return this.#fail(`Token "${rest}" is invalid.`, rest.length);
+  }
+
   #fail(detail: string, tokenLength = 0): SqlError {
     return new SqlError("invalid_text_representation", "invalid input syntax for type json", {
       detail,
@@ -370,12 +373,23 @@ class JsonReader {
     const before = this.#text.slice(0, this.#at);
     const line = before.split("\n").length;
     const lineStart = before.lastIndexOf("\n") + 1;
-    const start = Math.max(lineStart, end - 50);
-    const lineEnd = this.#text.indexOf("\n", end);
-    const hasMore = end < (lineEnd === -1 ? this.#text.length : lineEnd);
+    let start = Math.max(lineStart, end - excerptBytes);
+    const isInCharacter = () => /[\udc00-\udfff]/.test(this.#text[start] ?? "");
+    while (Buffer.byteLength(this.#text.slice(start, end)) >= excerptBytes || isInCharacter())
+      start++;
+    // Dots would be no shorter.
+    if (start - lineStart <= 3) start = lineStart;
+    const hasMore = /[^\r\n]/.test(this.#text[end] ?? "");
     return `JSON data, line ${line}: ${start > lineStart ? "..." : ""}${this.#text.slice(start, end)}${hasMore ? "..." : ""}`;
   }
 }
+
+/** What begins as a number, with the letters that stick to it; a word; or any other character. */
+const wordPattern =
+  /(?=[-\d])-?(?:0|[1-9]\d*)?(?:\.\d*)?(?:[eE][+-]?\d*)?[\w\u0080-\uffff]*|[\w\u0080-\uffff]+|[^]/y;
+
+/** An error shows fewer bytes than this of its line. */
+const excerptBytes = 50;
 
 /** Only whether it is a document: its numbers may be of any size. */
 export function checkJson(text: string): void {
