@@ -194,6 +194,13 @@ export class SqlError extends Error {
   with(fields: SqlErrorFields): SqlError {
     return new SqlError(this.condition, this.message, { ...fields, ...this.fields });
   }
+
+  /** Returns the same error with one more line of context, for what was going on around it. */
+  within(line: string): SqlError {
+    const { where } = this.fields;
+    const fields = { ...this.fields, where: where === undefined ? line : `${where}\n${line}` };
+    return new SqlError(this.condition, this.message, fields);
+  }
 }
 
 export function isSqlError(error: unknown): error is SqlError {

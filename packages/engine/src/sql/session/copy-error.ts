@@ -1,4 +1,4 @@
-import { SqlError, isSqlError } from "#base/errors.ts";
+import { isSqlError, type SqlError } from "#base/errors.ts";
 import { wholeUtf8Length } from "#sql/types/utf8.ts";
 
 /** What an error of COPY is about, beside its line: the line's text, or one column of it. */
@@ -18,11 +18,7 @@ export function placeCopyError<Other>(
   if (lineNumber !== undefined) where += `, line ${lineNumber}`;
   if (typeof subject === "string") where += `: "${shortened(subject)}"`;
   else if (subject !== undefined) where += `, column ${subject.column}${subject.value}`;
-  const within = error.fields.where;
-  const placed = new SqlError(error.condition, error.message, {
-    ...error.fields,
-    where: within === undefined ? where : `${within}\n${where}`,
-  });
+  const placed = error.within(where);
   placedErrors.add(placed);
   return placed;
 }

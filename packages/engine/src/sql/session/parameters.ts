@@ -45,9 +45,13 @@ export function readParameters(
   return statement.parameterTypeOids.map((typeOid, at) => {
     const bytes = parameters[at] ?? null;
     if (bytes === null) return null;
-    return parameterFormats[at] === 1
-      ? readBinary(typeOid, bytes, context)
-      : parseText(typeOid, -1, textOf(bytes, context), context.inputContext);
+    try {
+      return parameterFormats[at] === 1
+        ? readBinary(typeOid, bytes, context)
+        : parseText(typeOid, -1, textOf(bytes, context), context.inputContext);
+    } catch (error) {
+      throw inParameter(error, request, at);
+    }
   });
 }
 
@@ -82,36 +86,50 @@ function* readParametersInSteps(
   context: ParameterContext,
 ): Steps<Row> {
   requireCount(statement, request);
-  const { inputContext } = context;
   const values: Datum[] = [];
   for (const [at, typeOid] of statement.parameterTypeOids.entries()) {
     if (at % stepValues === stepValues - 1) yield;
     const bytes = request.parameters[at] ?? null;
-    if (bytes === null) values.push(null);
-    else if (request.parameterFormats[at] === 1) {
-      values.push(
-        mayBeLongInput(typeOid, bytes.length)
-          ? yield* readLongBinary(typeOid, bytes, context)
-          : readBinary(typeOid, bytes, context),
-      );
-    } else {
-      const text = textOf(bytes, context);
-      values.push(
-        mayBeLongInput(typeOid, text.length)
-          ? yield* parseTextInSteps(typeOid, text, inputContext)
-          : parseText(typeOid, -1, text, inputContext),
-      );
+    const read = request.parameterFormats[at] === 1 ? readBinaryInSteps : readTextInSteps;
+    try {
+      values.push(bytes === null ? null : yield* read(typeOid, bytes, context));
+    } catch (error) {
+      throw inParameter(error, request, at);
     }
   }
   return values;
 }
 
-function readLongBinary(
+function* readTextInSteps(
   typeOid: number,
   bytes: Uint8Array,
   context: ParameterContext,
 ): Steps<Datum> {
-  return withDomainsInSteps(() => readBinary(typeOid, bytes, context), context.inputContext);
+  const text = textOf(bytes, context);
+  return mayBeLongInput(typeOid, text.length)
+    ? yield* parseTextInSteps(typeOid, text, context.inputContext)
+    : parseText(typeOid, -1, text, context.inputContext);
+}
+
+function* readBinaryInSteps(
+  typeOid: number,
+  bytes: Uint8Array,
+  context: ParameterContext,
+): Steps<Datum> {
+  const read = () => readBinary(typeOid, bytes, context);
+  return mayBeLongInput(typeOid, bytes.length)
+    ? yield* withDomainsInSteps(read, context.inputContext)
+    : read();
+}
+
+/** Says in the error's context which parameter it was. As in PostgreSQL, dots stand for a text, which may be a secret. */
+function inParameter(error: unknown, request: BindRequest, at: number): unknown {
+  if (!isSqlError(error)) return error;
+  const portal = request.portal === "" ? "unnamed portal" : `portal "${request.portal}"`;
+  const isText =
+    request.parameterFormats[at] !== 1 && error.condition !== "character_not_in_repertoire";
+  const dots = request.parameters[at]?.length === 0 ? "" : "...";
+  return error.within(`${portal} parameter $${at + 1}${isText ? ` = '${dots}'` : ""}`);
 }
 
 function readBinary(typeOid: number, bytes: Uint8Array, context: ParameterContext): Datum {
