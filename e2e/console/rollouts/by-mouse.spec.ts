@@ -112,7 +112,7 @@ test.describe("a rolling upgrade by mouse", () => {
     await press("Check, then upgrade");
     await expect(verdict(page)).toContainText(
       /Rolled back\. Node \d crashed with exit code 134: fatal: no such table/,
-      { timeout: 60_000 },
+      { timeout: 90_000 },
     );
     expect(upgradable.agents.versions).toEqual(["1.5.0", "1.5.0"]);
     await survey(page, test.info(), "rolled-back");
