@@ -33,7 +33,9 @@ test.for([
 test("a scan whose spans have few rows mostly goes by rows, and by columns again once they have more", async () => {
   const blocksRead = await open();
   const runs = (rows: string) =>
-    blocksRead(`SELECT (SELECT sum(v) FROM t WHERE id BETWEEN g AND g + ${rows}) FROM generate_series(1, 100) g`);
+    blocksRead(
+      `SELECT (SELECT sum(v) FROM t WHERE id BETWEEN g AND g + ${rows}) FROM generate_series(1, 100) g`,
+    );
   expect(await runs("300")).toBe(100);
   expect(await runs("9")).toBeLessThan(10);
   expect(await runs("CASE WHEN g <= 10 THEN 9 ELSE 300 END")).toBeGreaterThan(60);
