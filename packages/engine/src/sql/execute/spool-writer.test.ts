@@ -1,6 +1,5 @@
 import { afterEach, expect, test, vi } from "vitest";
 import type { KnobValues } from "#base/knobs.ts";
-import { sampled } from "#testing/sampled.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import { openSimSpill } from "#testing/sim-spill.ts";
 import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
@@ -86,7 +85,7 @@ test.each([
   // The first rows of a bulk insert wait for its first chunk, which these limits bring about.
   const both = await openTwins({ bulkChunkRowsMax: 1_024, bulkChunkRowsInitial: 1_024 });
   const served = vi.spyOn(SpoolWriter.prototype, "insert");
-  for (const [before, after] of sampled([[], ["BEGIN", "COMMIT"]], text.length)) {
+  for (const [before, after] of [[], ["BEGIN", "COMMIT"]]) {
     await both(`DROP TABLE IF EXISTS t; CREATE TABLE t (id int PRIMARY KEY, v int CHECK (v < 1000), note text);
       CREATE INDEX ON t (v) INCLUDE (id); INSERT INTO t VALUES (20000, 7)`);
     served.mockClear();

@@ -1,7 +1,6 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
-import { isSampling } from "#testing/sampled.ts";
 import { RealCluster } from "./real-cluster.ts";
 
 // start_cluster.sh --resume, and so npm start, on a cluster that an operator has changed.
@@ -55,27 +54,21 @@ test("a first node that has lost its folder comes back as a new member, not as a
   }
 });
 
-test.skipIf(isSampling)(
-  "a copy of all folders starts on other addresses, and takes writes there",
-  async () => {
-    const original = await RealCluster.start(28_300);
-    cluster = original;
-    const before = await original.connect(1);
-    await before.query("CREATE TABLE t (id int PRIMARY KEY)");
-    await before.query("INSERT INTO t VALUES (1)");
-    await before.end();
-    const copy = await original.stopAndCopy(28_340);
-    cluster = copy;
-    await original.stop();
+test("a copy of all folders starts on other addresses, and takes writes there", async () => {
+  const original = await RealCluster.start(28_300);
+  cluster = original;
+  const before = await original.connect(1);
+  await before.query("CREATE TABLE t (id int PRIMARY KEY)");
+  await before.query("INSERT INTO t VALUES (1)");
+  await before.end();
+  const copy = await original.stopAndCopy(28_340);
+  cluster = copy;
+  await original.stop();
 
-    await copy.resume();
-    const client = await copy.connect(3);
-    await client.query("INSERT INTO t VALUES (2)");
-    expect((await client.query("SELECT id FROM t ORDER BY id")).rows).toEqual([
-      { id: 1 },
-      { id: 2 },
-    ]);
-    await client.end();
-    await copy.converged(20_000);
-  },
-);
+  await copy.resume();
+  const client = await copy.connect(3);
+  await client.query("INSERT INTO t VALUES (2)");
+  expect((await client.query("SELECT id FROM t ORDER BY id")).rows).toEqual([{ id: 1 }, { id: 2 }]);
+  await client.end();
+  await copy.converged(20_000);
+});
