@@ -10,7 +10,7 @@ export default defineConfig({
   fullyParallel: false,
   // Much of the time a test waits for something to be noticed, and leaves the machine to another one.
   workers: 2,
-  timeout: 240_000,
+  timeout: 120_000,
   // Beside real nodes under load, a console's first page of a kind may take over ten seconds. Tests of a promised time name it.
   expect: { timeout: 30_000 },
   reporter: "list",
