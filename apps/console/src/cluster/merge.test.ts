@@ -72,6 +72,25 @@ describe("the condition of a node", () => {
     expect(nodes[1]?.condition).toBe("down");
   });
 
+  test("a node that has just died is never one that only the console has lost", () => {
+    const lost = { ...silent(2), failures: 2, failingSinceMs: sampleNowMs - 1_000 };
+    const conditionIf = (heardAgoMs: number, laterMs = 0) => {
+      const heard = sampleNode(2, { lastHeardMs: sampleNowMs - heardAgoMs });
+      const peers = topology({
+        answeredAtMs: sampleNowMs,
+        nodes: [sampleNode(1), heard, sampleNode(3)],
+      });
+      const seen = evidence({
+        nodes: [answering(1), lost, answering(3)],
+        topology: told(peers, 0),
+      });
+      return merge(seen, sampleNowMs + laterMs).nodes[1]?.condition;
+    };
+    expect(conditionIf(1_200)).toBe("ready");
+    expect(conditionIf(1_200, 400)).toBe("down");
+    expect(conditionIf(400)).toBe("unreachable");
+  });
+
   test("a judgement that is itself old is no evidence", () => {
     const { nodes } = merge(
       evidence({

@@ -103,7 +103,6 @@ function mergeNode(
   nowMs: number,
 ): NodeView {
   const nodeId = summary?.nodeId ?? 0;
-  const isSilent = asked.failures >= silentAfterFailures;
   const peer = current?.nodes.find((node) => node.nodeId === nodeId);
   const isWitness = current?.answeredBy === nodeId;
   const peerLiveness = isWitness || peer === undefined ? undefined : peer.liveness;
@@ -113,6 +112,14 @@ function mergeNode(
       : current.answeredAtMs - peer.lastHeardMs + (nowMs - receivedAtMs);
   const peersHear =
     peerLiveness === "live" && (heardAgoMs === undefined || heardAgoMs <= heardWithinMs);
+  // That peers heard it before the console lost it does not tell a dead node from a broken path. The verdict waits until they
+  // hear it again or miss it, which takes `heardWithinMs` at most.
+  const isUndecided =
+    peersHear &&
+    heardAgoMs !== undefined &&
+    asked.failingSinceMs !== undefined &&
+    nowMs - heardAgoMs <= asked.failingSinceMs;
+  const isSilent = asked.failures >= silentAfterFailures && !isUndecided;
 
   const health = asked.answer?.node.health ?? summary?.health;
   const condition = conditionOf({
