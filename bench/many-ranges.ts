@@ -7,13 +7,13 @@ import { startHoloFusion, type HoloCluster } from "./targets.ts";
 
 const usage = `Usage: npm run bench -- many-ranges [options]
 
-Splits a table into many ranges on three nodes. Point reads and writes before and after, through all three
-nodes in turn, so that two thirds of them go to another node in either case; what a scrape of /metrics and the
-idle cluster cost then, and how long a stopped one takes from start to ready. Linux only.
+Splits a table into many ranges on three nodes. Point reads and writes take turns with those of a second cluster, where the
+table has one range. They go through all nodes in turn, so that two thirds of them go to another node in either case. Then: what
+a scrape of /metrics and the idle cluster cost, and how long a stopped one takes from start to ready. Linux only.
 
   --ranges N    ranges of the table; a split takes some ms, and longer the more there are (default 5000)
   --rows N      its rows (default 50000)
-  --ops N       statements of each kind, before and after (default 4000)
+  --ops N       statements of each kind on each cluster, after as many to warm up (default 4000)
   --settle N    seconds without load after the splits (default 30)
   --calm N      seconds without load before the idle cluster is observed: V8 takes a minute and a half to give
                 back the room that a load took (default 120)
@@ -27,45 +27,95 @@ interface Cost {
   readonly writeMs: number;
 }
 
-/** The middle of the time that one statement takes, one after the other, each through the next node. */
-async function measure(clients: readonly pg.Client[], rows: number, ops: number): Promise<Cost> {
-  const reads: number[] = [];
-  const writes: number[] = [];
-  // The first tenth warms up, and finds the ranges.
-  for (let op = -ops / 10; op < ops; op++) {
-    const id = 1 + Math.floor(Math.random() * rows);
-    const client = clients[(op + ops) % clients.length];
-    if (client === undefined) throw new Error("no node to ask");
-    const startedAt = performance.now();
-    await client.query({
-      name: "read",
-      text: "SELECT v FROM many_ranges WHERE id = $1",
-      values: [id],
-    });
-    const readAt = performance.now();
-    await client.query({
-      name: "write",
-      text: "UPDATE many_ranges SET v = v + 1 WHERE id = $1",
-      values: [id],
-    });
-    if (op < 0) continue;
-    reads.push(readAt - startedAt);
-    writes.push(performance.now() - readAt);
+/** Statements of each kind before the other cluster has its turn: the machine's speed changes little in that time. */
+const opsPerTurn = 60;
+
+/** A table on a cluster, with a client on each node. */
+class Table {
+  readonly #clients: readonly pg.Client[];
+  readonly #rows: number;
+  readonly #readsMs: number[] = [];
+  readonly #writesMs: number[] = [];
+
+  private constructor(clients: readonly pg.Client[], rows: number) {
+    this.#clients = clients;
+    this.#rows = rows;
   }
-  return { readMs: median(reads), writeMs: median(writes) };
+
+  static async create(cluster: HoloCluster, rows: number): Promise<Table> {
+    const clients = cluster.urls.map((connectionString) => new pg.Client({ connectionString }));
+    for (const client of clients) {
+      // The cluster is stopped under it when something goes wrong.
+      client.on("error", () => {});
+      await client.connect();
+    }
+    const made = new Table(clients, rows);
+    await made.#client(0)
+      .query(`CREATE TABLE many_ranges (id bigint PRIMARY KEY, v bigint NOT NULL);
+      INSERT INTO many_ranges SELECT id, 0 FROM generate_series(1, ${rows}) id`);
+    return made;
+  }
+
+  /** Resolves to the number of ranges that it has then. */
+  async splitInto(ranges: number): Promise<number> {
+    const keys = Array.from(
+      { length: ranges - 1 },
+      (_, at) => `(${Math.floor(((at + 1) * this.#rows) / ranges) + 1})`,
+    );
+    await this.#client(0).query(`ALTER TABLE many_ranges SPLIT AT VALUES ${keys.join(", ")}`);
+    const shown = await this.#client(0).query("SHOW RANGES FROM TABLE many_ranges");
+    return shown.rows.length;
+  }
+
+  /** Times statements one after the other, each through the next node. */
+  async takeTurn(): Promise<void> {
+    for (let op = 0; op < opsPerTurn; op++) {
+      const client = this.#client(op);
+      const values = [1 + Math.floor(Math.random() * this.#rows)];
+      const startedAt = performance.now();
+      await client.query({ name: "read", text: "SELECT v FROM many_ranges WHERE id = $1", values });
+      const readAt = performance.now();
+      const text = "UPDATE many_ranges SET v = v + 1 WHERE id = $1";
+      await client.query({ name: "write", text, values });
+      this.#readsMs.push(readAt - startedAt);
+      this.#writesMs.push(performance.now() - readAt);
+    }
+  }
+
+  /** The medians of the later half of the turns: the earlier one has warmed the nodes up. */
+  cost(): Cost {
+    const late = (times: readonly number[]) => median(times.slice(times.length / 2));
+    return { readMs: late(this.#readsMs), writeMs: late(this.#writesMs) };
+  }
+
+  async disconnect(): Promise<void> {
+    await Promise.all(this.#clients.map((client) => client.end()));
+  }
+
+  #client(turn: number): pg.Client {
+    const client = this.#clients[turn % this.#clients.length];
+    if (client === undefined) throw new Error("a cluster without nodes");
+    return client;
+  }
 }
 
-/** Resolves to the number of ranges that the table has then. */
-async function splitInto(client: pg.Client, ranges: number, rows: number): Promise<number> {
-  const keys = Array.from(
-    { length: ranges - 1 },
-    (_, at) => Math.floor(((at + 1) * rows) / ranges) + 1,
-  );
-  await client.query(
-    `ALTER TABLE many_ranges SPLIT AT VALUES ${keys.map((key) => `(${key})`).join(", ")}`,
-  );
-  const shown = await client.query("SHOW RANGES FROM TABLE many_ranges");
-  return shown.rows.length;
+/** What statements cost on the split table, and on a twin with one range that exists for that time. */
+async function besideOneRange(
+  split: Table,
+  { rows, ops }: { readonly rows: number; readonly ops: number },
+): Promise<{ readonly one: Cost; readonly many: Cost }> {
+  const twin = await startHoloFusion(26_600);
+  try {
+    const whole = await Table.create(twin, rows);
+    for (let done = 0; done < 2 * ops; done += opsPerTurn) {
+      await whole.takeTurn();
+      await split.takeTurn();
+    }
+    await whole.disconnect();
+    return { one: whole.cost(), many: split.cost() };
+  } finally {
+    await twin.stop();
+  }
 }
 
 interface ScrapeCost {
@@ -126,26 +176,14 @@ export async function manyRanges(args: readonly string[]): Promise<number> {
   const settleMs = Number(values.settle) * 1_000;
   const cluster = await startHoloFusion(26_300, { HOLO_FUSION_READY_TIMEOUT_SEC: "180" });
   try {
-    const clients = cluster.urls.map((connectionString) => new pg.Client({ connectionString }));
-    for (const client of clients) {
-      // The cluster is stopped under it when something goes wrong.
-      client.on("error", () => {});
-      await client.connect();
-    }
-    const [client] = clients;
-    if (client === undefined) throw new Error("a cluster without nodes");
-    await client.query("CREATE TABLE many_ranges (id bigint PRIMARY KEY, v bigint NOT NULL)");
-    await client.query("INSERT INTO many_ranges SELECT id, 0 FROM generate_series(1, $1) id", [
-      rows,
-    ]);
-    const one = await measure(clients, rows, ops);
+    const split = await Table.create(cluster, rows);
     const splitAt = performance.now();
-    const made = await splitInto(client, ranges, rows);
+    const made = await split.splitInto(ranges);
     console.log(`${made} ranges after ${((performance.now() - splitAt) / 1_000).toFixed(1)} s`);
     // Until leases are even again, as they were before.
     await sleep(settleMs);
-    const many = await measure(clients, rows, ops);
-    await Promise.all(clients.map((each) => each.end()));
+    const { one, many } = await besideOneRange(split, { rows, ops });
+    await split.disconnect();
     console.log(
       table([
         ["statement", "p50 ms, 1 range", `p50 ms, ${made}`, "ratio"],
