@@ -1,19 +1,12 @@
-import { oids } from "#sql/types/builtin-types.ts";
-import { defaultFormatSettings, emptyCatalogLookup } from "#sql/types/format-settings.ts";
-import { formatText } from "#sql/types/text-format.ts";
 import { nodeList } from "./actions/wording.ts";
 import type { Provenance } from "@holo-fusion/admin-api/topology";
 
-/** 2000-01-01 in Unix milliseconds. */
-const postgresEpochMs = 946_684_800_000;
-
-/** UTC, as SQL shows it. */
+/** UTC, as SQL shows it. The SQL types are not asked: they would be most of what holoctl loads. */
 export function timeWords(atMs: number): string {
-  return formatText(oids.timestamptz, BigInt(atMs - postgresEpochMs) * 1_000n, {
-    format: defaultFormatSettings,
-    transactionTimestamp: 0n,
-    catalog: emptyCatalogLookup,
-  });
+  return new Date(atMs)
+    .toISOString()
+    .replace("T", " ")
+    .replace(/\.?0*Z$/, "+00");
 }
 
 export function missing({ missingNodes }: Pick<Provenance, "missingNodes">): string {
