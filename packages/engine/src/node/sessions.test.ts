@@ -79,6 +79,13 @@ test("EXPLAIN ANALYZE names its execution, which holoctl knows, and says where t
   expect(shown.out).toContain("SELECT name FROM t");
 });
 
+test("a client can ask where it has reached the node, and what it has sent", async () => {
+  const text =
+    "SELECT host(inet_server_addr()) AS host, inet_server_port() AS port, current_query() AS text, $1::int AS n";
+  const { rows } = await client.query(text, [1]);
+  expect(rows).toEqual([{ host: "127.0.0.1", port: client.port, text, n: 1 }]);
+});
+
 test("a session is ended", async () => {
   const { ended, name } = await occupy("leaver");
   expect((await node.holoctl(["end-session", "--session", name, "--yes"])).code).toBe(0);

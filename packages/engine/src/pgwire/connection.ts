@@ -287,6 +287,7 @@ export class PgConnection {
       parameters: packet.parameters,
       remoteAddress: this.#connection.remoteAddress,
       remotePort: this.#connection.remotePort,
+      reachedAt: this.#connection.local,
       processId: this.processId,
       terminate: (reason) => {
         this.stopNow(reason);

@@ -112,6 +112,8 @@ export type NetworkChannel = "raft" | "bulk" | "call" | "liveness" | "closed" | 
 export interface Connection {
   readonly remoteAddress: string;
   readonly remotePort: number;
+  /** This side of it. Absent: it is no socket. */
+  readonly local?: { readonly address: string; readonly port: number };
   /** Returns false if the receiver is behind. Then wait for onDrain before you write more. */
   write(bytes: Uint8Array): boolean;
   /** Sends what was written, then closes. */

@@ -82,6 +82,7 @@ class SocketConnection implements Connection {
   readonly isEncrypted: boolean;
   readonly remoteAddress: string;
   readonly remotePort: number;
+  readonly local: { readonly address: string; readonly port: number };
   readonly #socket: net.Socket;
   #handler: ConnectionHandler | undefined;
   #error: Error | undefined;
@@ -92,6 +93,7 @@ class SocketConnection implements Connection {
     this.isEncrypted = isEncrypted;
     this.remoteAddress = socket.remoteAddress ?? "";
     this.remotePort = socket.remotePort ?? 0;
+    this.local = { address: socket.localAddress ?? "", port: socket.localPort ?? 0 };
     socket.on("error", this.#onError);
     socket.on("close", this.#onClose);
   }

@@ -100,6 +100,8 @@ export interface StatementContextOptions {
   readonly snapshot: CatalogSnapshot;
   readonly transactionTimestamp: bigint;
   readonly statementTimestamp: bigint;
+  /** As the client has sent it. */
+  readonly statementText: string;
   /** A number for the transaction, as txid_current() gives. */
   readonly transactionNumber: () => bigint;
   readonly session: SessionFacts;
@@ -134,6 +136,7 @@ export class StatementContext implements EvalContext {
   readonly snapshot: CatalogSnapshot;
   readonly transactionTimestamp: bigint;
   readonly statementTimestamp: bigint;
+  readonly statementText: string;
   readonly transactionNumber: () => bigint;
   readonly session: SessionFacts;
   readonly settings: SettingsView;
@@ -151,6 +154,7 @@ export class StatementContext implements EvalContext {
     this.snapshot = options.snapshot;
     this.transactionTimestamp = options.transactionTimestamp;
     this.statementTimestamp = options.statementTimestamp;
+    this.statementText = options.statementText;
     this.transactionNumber = options.transactionNumber;
     this.session = options.session;
     this.settings = options.settings;

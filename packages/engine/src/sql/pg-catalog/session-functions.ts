@@ -70,7 +70,7 @@ export const sessionFunctions: readonly SqlFunction[] = [
   scalar("session_user", [], name, (context) => context.session.sessionUser, stable),
   scalar("current_role", [], name, (context) => context.session.currentUser, stable),
   scalar("user", [], name, (context) => context.session.currentUser, stable),
-  scalar("current_query", [], text, () => null, volatile),
+  scalar("current_query", [], text, (context) => statementContext(context).statementText, volatile),
   scalar("pg_backend_pid", [], int4, (context) => context.session.backendPid, stable),
   scalar(
     "pg_postmaster_start_time",
@@ -112,9 +112,27 @@ export const sessionFunctions: readonly SqlFunction[] = [
     (context) => statementContext(context).transactionNumber(),
     stable,
   ),
-  nullableScalar("inet_server_port", [], int4, () => null, stable),
-  nullableScalar("inet_server_addr", [], inet, () => null, stable),
-  nullableScalar("inet_client_addr", [], inet, clientAddress, stable),
+  nullableScalar(
+    "inet_server_port",
+    [],
+    int4,
+    ({ session }) => session.reachedAt?.port ?? null,
+    stable,
+  ),
+  nullableScalar(
+    "inet_server_addr",
+    [],
+    inet,
+    (context) => asInet(context.session.reachedAt?.address, context),
+    stable,
+  ),
+  nullableScalar(
+    "inet_client_addr",
+    [],
+    inet,
+    (context) => asInet(context.session.client?.address, context),
+    stable,
+  ),
   nullableScalar(
     "inet_client_port",
     [],
@@ -174,8 +192,8 @@ function currentSetting(setting: string, missingOk: boolean, context: EvalContex
   throw new SqlError("undefined_object", `unrecognized configuration parameter "${setting}"`);
 }
 
-function clientAddress(context: EvalContext): Datum {
+function asInet(socketAddress: string | undefined, context: EvalContext): Datum {
   // The zone of a link-local address is no part of an inet.
-  const [address] = context.session.client?.address.split("%") ?? [];
+  const [address] = socketAddress?.split("%") ?? [];
   return address === undefined ? null : parseText(inetOid, -1, address, context);
 }

@@ -138,6 +138,8 @@ export interface SessionOptions {
   readonly parameters: ReadonlyMap<string, string>;
   readonly remoteAddress: string;
   readonly remotePort: number;
+  /** The node's side of the connection. */
+  readonly reachedAt?: { readonly address: string; readonly port: number } | undefined;
   /** BackendKeyData's process number, shown in pg_stat_activity. */
   readonly processId: number;
   /** Ends the connection from within with this as its last, FATAL, error (timeouts, pg_terminate_backend). */

@@ -74,6 +74,7 @@ export class SessionScope {
       snapshot: this.snapshot,
       transactionTimestamp: this.inputContext.transactionTimestamp,
       statementTimestamp: state.statementTimestamp,
+      statementText: state.statementText,
       transactionNumber: this.#transactionNumber,
       session: this.#sessionFacts(),
       settings: this.#settingsView,
@@ -154,6 +155,7 @@ export class SessionScope {
           options.remoteAddress === ""
             ? undefined
             : { address: options.remoteAddress, port: options.remotePort },
+        reachedAt: options.reachedAt,
         applicationName: current.value("application_name"),
       };
       this.#facts = { names, settings, facts };

@@ -43,6 +43,8 @@ export interface SessionFacts {
   readonly backendPid: number;
   /** Absent: the session has none, as that of a job. */
   readonly client?: { readonly address: string; readonly port: number } | undefined;
+  /** Where the client has reached this node. */
+  readonly reachedAt?: { readonly address: string; readonly port: number } | undefined;
   readonly applicationName: string;
 }
 

@@ -58,3 +58,6 @@ SELECT count(*) FROM pg_cast WHERE oid > 16383;
 -- The row types of the catalogs have PostgreSQL's oids.
 select c.relname, c.reltype, t.typarray, t.typarray::regtype from pg_class c join pg_type t on t.oid = c.reltype where c.oid < 13000 order by 1;
 select 'pg_class'::regtype::oid, 83::regtype, pg_typeof(array[c])::oid, (c).relname, inet_client_addr() is not null, inet_client_port() > 0 from pg_class c where oid = 1259;
+select current_query(), 1;
+select current_query(), 2;
+select current_query(), 3 from pg_class where oid = 1259;
