@@ -187,6 +187,9 @@ const [chromium] = await Promise.all([
   isWanted("browser") ? findChromium() : undefined,
   installPackages(),
 ]);
+// Node.js reads these certificates at every start, which triples the time of a bare one. Tests start hundreds of processes, and
+// only the step "package" leaves the machine.
+if (!isWanted("package")) delete process.env.NODE_EXTRA_CA_CERTS;
 mkdirSync(reports, { recursive: true });
 const startedAtMs = Date.now();
 for (const lanes of stages) {
