@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import type { NodeId } from "#base/ids.ts";
+import { calmLink } from "#runtime/sim/sim-network.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 
 const key = Uint8Array.of(0x02, 0x80, 1);
@@ -86,6 +87,29 @@ test("an older copy heeds no leader that counts on what it lacks, and says what 
   await cluster.time.runFor(5_000);
   expect(world.stopped.get(copied)).toContain("older copy");
 });
+
+test.each([0, 3_000])(
+  "an older copy stops its node though all peers that it knows are gone, and a newer one hears it after %i ms",
+  async (unheardMs) => {
+    const world = new World(5);
+    const { cluster } = world;
+    await cluster.bootstrap(3);
+    await cluster.stop(2);
+    const copy = cluster.node(2).copyFolder();
+    await cluster.start(2);
+    await cluster.start(4);
+    await cluster.time.runFor(3_000);
+    for (const node of [1, 2, 3]) cluster.crash(node);
+    cluster.node(2).putBack(copy);
+    cluster.network.setLinkFaults(4, 2, { ...calmLink, dropProbability: 1 });
+    await cluster.start(2);
+    await cluster.time.runFor(unheardMs);
+    cluster.network.setLinkFaults(4, 2, calmLink);
+    await cluster.time.runFor(5_000);
+    expect([...world.stopped.keys()]).toEqual([2]);
+    expect(world.stopped.get(2)).toContain("older copy");
+  },
+);
 
 test("copies of one time are put back on all nodes, and crashes forget no life", async () => {
   const world = new World(2);

@@ -63,6 +63,8 @@ interface Held {
  * - Folders restored from copies of the same time know each other's lives.
  * - Raft frames from a peer are held back too. A leader relies on what this folder acknowledged, and an older copy may
  *   lack it.
+ * - A peer that comes back is reminded of this node. Its folder may be from before this node joined, and without an address it
+ *   could never ask whether it is an older copy.
  * - Calls are not held back: they do not depend on the folder, and they carry the introduction itself.
  */
 export class Introductions implements Network {
@@ -70,6 +72,8 @@ export class Introductions implements Network {
   readonly #options: IntroductionsOptions;
   #life: StoreLife | undefined;
   readonly #introduced = new Set<NodeId>();
+  /** Those of them that have come back since. The next heartbeat takes a reminder along. */
+  readonly #toRemind = new Set<NodeId>();
   /** Frames that wait until the peer has been told. */
   readonly #held = new Map<NodeId, Held>();
   readonly #abort = new AbortController();
@@ -86,6 +90,9 @@ export class Introductions implements Network {
       const answer = this.#lastAnswer.then(() => this.#answer(from, payload));
       this.#lastAnswer = answer.catch(() => {});
       return answer;
+    });
+    options.network.onPeerState((peer, state) => {
+      if (state === "connected" && this.#introduced.has(peer)) this.#toRemind.add(peer);
     });
   }
 
@@ -104,6 +111,7 @@ export class Introductions implements Network {
     const { network } = this.#options;
     if (channel === "call" || to === this.self || this.#introduced.has(to)) {
       network.send(to, channel, frame);
+      if (channel === "liveness" && this.#toRemind.delete(to)) void this.#remind(to);
       return;
     }
     this.#hold(to, frame, (copy) => {
@@ -184,20 +192,39 @@ export class Introductions implements Network {
     for (const deliver of deliveries) deliver();
   }
 
+  /**
+   * The answer is no verdict on this folder. Heartbeats have gone ahead, so a peer that did not know this life takes it for one
+   * without a mark.
+   */
+  async #remind(to: NodeId): Promise<void> {
+    await this.#ask(to, noLife).catch((error: unknown) => {
+      const failure = error instanceof CallFailed ? error.reason : undefined;
+      // One that is away is reminded when it comes back.
+      if (failure !== "disconnected" && failure !== "unknownMethod") this.#toRemind.add(to);
+    });
+  }
+
+  /** Tells the peer this life and this address. Returns the latest life that it knows then. */
+  async #ask(to: NodeId, thought: StoreLife): Promise<StoreLife> {
+    const { calls, address } = this.#options;
+    const request = writeLife(writeLife(new ByteWriter(), this.#ownLife), thought)
+      .string(address)
+      .finish();
+    const answer = await calls.call(to, method, request, { timeoutMs, signal: this.#abort.signal });
+    return readLife(new ByteReader(answer));
+  }
+
+  get #ownLife(): StoreLife {
+    assert(this.#life !== undefined, "a life begins before anybody hears of it");
+    return this.#life;
+  }
+
   async #tell(to: NodeId): Promise<boolean> {
-    const { calls, lives, runtime } = this.#options;
-    const life = this.#life;
-    assert(life !== undefined, "a life begins before anybody hears of it");
+    const { lives, runtime } = this.#options;
+    const life = this.#ownLife;
     let thought = noLife;
     for (;;) {
-      const request = writeLife(writeLife(new ByteWriter(), life), thought)
-        .string(this.#options.address)
-        .finish();
-      const answer = await calls.call(to, method, request, {
-        timeoutMs,
-        signal: this.#abort.signal,
-      });
-      const known = readLife(new ByteReader(answer));
+      const known = await this.#ask(to, thought);
       if (isSame(known, life)) return true;
       const isOurs =
         known.mark === "" ? known.incarnation < life.incarnation : lives.hasLived(known);
