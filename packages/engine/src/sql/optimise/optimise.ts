@@ -40,7 +40,7 @@ export function* optimiseInSteps(plan: QueryPlan, context: OptimiserContext): St
   const estimator = new RowEstimator(context);
   const folded = yield* foldInSteps(plan, context.evalContext, context.onLongCall);
   yield;
-  return yield* optimiseLevel(inlineCtes(folded), estimator, new Map(), context);
+  return yield* optimiseLevel(yield* inlineCtes(folded), estimator, new Map(), context);
 }
 
 /** One query level; the plans of its subqueries are levels of their own. */

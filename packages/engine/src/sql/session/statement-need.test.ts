@@ -19,6 +19,8 @@ const selects = [
   ["SELECT v FROM t FOR UPDATE", "write"],
   ["select v from t for/**/key share", "write"],
   ["SELECT v FROM t WHERE id IN (SELECT id FROM u FOR NO KEY UPDATE)", "write"],
+  ["WITH one AS (SELECT v FROM t) TABLE one UNION ALL TABLE one", "read"],
+  ["SELECT (SELECT v FROM u FOR UPDATE), (SELECT v FROM t)", "write"],
   ["SELECT 1 INTO u FROM t", "write"],
   ["WITH gone AS (DELETE FROM u) SELECT v FROM t", "write"],
   ["WITH made AS (INSERT INTO u DEFAULT VALUES) SELECT v FROM t", "write"],

@@ -50,13 +50,13 @@ type Node = ParsedStatement["node"];
 
 function needOfNode(node: Node, text: string): StatementNeed {
   if ("SelectStmt" in node) {
+    const mayWrite = text.length > searchedLengthMax || changingWords.test(text);
     // Most are told by their FROM, without a pass over their expressions.
     const { fromClause = [] } = node.SelectStmt;
     const hasTable = fromClause.some(
       (item) => "RangeVar" in item && !isCatalogTable(item.RangeVar),
     );
-    const onlyReads = hasTable && text.length <= searchedLengthMax && !changingWords.test(text);
-    return onlyReads ? read : needOfSelect(node);
+    return hasTable && !mayWrite ? read : needOfSelect(node, mayWrite);
   }
   if ("TransactionStmt" in node) {
     const { kind } = node.TransactionStmt;
@@ -96,8 +96,7 @@ const catalogTables: ReadonlySet<string> = new Set(
  * A SELECT that changes or locks rows is a write. One that reads only the catalogs, or nothing, goes ahead:
  * pg_stat_activity and pg_cancel_backend() are what gets a node out of its overload.
  */
-function needOfSelect(select: object): StatementNeed {
-  let writes = false;
+function needOfSelect(select: object, mayWrite: boolean): StatementNeed {
   let readsData = false;
   // Long chains of operators nest too deep for a recursion.
   const ahead = [select];
@@ -112,13 +111,13 @@ function needOfSelect(select: object): StatementNeed {
     for (const tag in value) {
       const inner = (value as Readonly<Record<string, unknown>>)[tag];
       if (typeof inner !== "object" || inner === null || leaves.has(tag)) continue;
-      if (changing.has(tag)) writes = true;
-      else if (tag === "RangeVar") readsData ||= !isCatalogTable(inner);
+      if (changing.has(tag)) return write;
+      if (tag === "RangeVar") readsData ||= !isCatalogTable(inner);
       else if (tag === "RangeFunction") readsData = true;
+      if (readsData && !mayWrite) return read;
       ahead.push(inner);
     }
   }
-  if (writes) return write;
   return readsData ? read : readAhead;
 }
 
