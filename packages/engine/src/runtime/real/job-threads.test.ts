@@ -13,20 +13,28 @@ const program = `
     if (word === "fault") throw new Error(word);
     parentPort.postMessage(word.toUpperCase());
   });`;
+const programUrl = new URL(`data:text/javascript,${encodeURIComponent(program)}`);
 
 const { signal } = new AbortController();
 
 test("a job that never ends keeps no other waiting, and a cancel ends it", async () => {
-  const onThread = jobThreads(
-    new URL(`data:text/javascript,${encodeURIComponent(program)}`),
-    new SimLog(),
-  );
+  const onThread = jobThreads(programUrl, new SimLog());
   const statement = new AbortController();
   const endless = onThread(job, "for ever", statement.signal);
   const others = ["a", "fault", "b"].map((word) => onThread(job, word, signal));
   expect(await Promise.all(others)).toEqual(["A", undefined, "B"]);
   statement.abort("cancelled");
   await expect(endless).rejects.toBe("cancelled");
+});
+
+test("others have a turn between an answer and the work on it", async () => {
+  const onThread = jobThreads(programUrl, new SimLog());
+  const order: (string | undefined)[] = [];
+  process.once("worker", (worker) => {
+    worker.once("message", () => setImmediate(() => setImmediate(() => order.push("others"))));
+  });
+  order.push(await onThread(job, "a", signal));
+  expect(order).toEqual(["others", "A"]);
 });
 
 test("without its program, the caller is left to do the job, and the log says so", async () => {

@@ -1,4 +1,5 @@
 import { availableParallelism } from "node:os";
+import { setImmediate as endOfTurn } from "node:timers/promises";
 import { parentPort, Worker } from "node:worker_threads";
 import { assert } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
@@ -24,7 +25,11 @@ export function jobThreads(program: URL, log: Log): Runtime["onThread"] {
     signal: AbortSignal,
   ) => {
     try {
-      return (await pool.ask([name, request] satisfies JobMessage, signal)) as Answer;
+      const answer = await pool.ask([name, request] satisfies JobMessage, signal);
+      // To take in a long answer has held the event loop. What has arrived meanwhile is read in its next turn.
+      await endOfTurn();
+      await endOfTurn();
+      return answer as Answer;
     } catch (error) {
       signal.throwIfAborted();
       // On the event loop, the same job would end the node.

@@ -2,8 +2,7 @@ import { expect, test } from "vitest";
 import type { GiveWay } from "#kv/api.ts";
 import { SimClock } from "#runtime/sim/sim-clock.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
-import { onThread, type Steps } from "#sql/types/steps.ts";
-import { inSteps, Pacer, type StatementPlace } from "./pacer.ts";
+import { Pacer, type StatementPlace } from "./pacer.ts";
 
 const place: StatementPlace = {
   isBackground: false,
@@ -24,18 +23,4 @@ test.each<[GiveWay, number, number]>([
   await clock.time.runFor(workedMs);
   await clock.run(Promise.resolve(pacer.pace()));
   expect(Math.floor(clock.nowMs())).toBe(workedMs + restMs);
-});
-
-test("others have a turn between a thread's answer and the work on it", async () => {
-  const clock = new SimClock();
-  const { signal } = new AbortController();
-  const pacer = new Pacer(simRuntime(1, { clock }), () => signal, place);
-  const order: string[] = [];
-  const job = { name: "echo", run: (request: string) => request };
-  function* steps(): Steps<void> {
-    clock.soon(() => order.push("others"));
-    order.push((yield* onThread(job, "answer")) ?? "none");
-  }
-  await clock.run(inSteps(steps(), pacer));
-  expect(order).toEqual(["others", "answer"]);
 });

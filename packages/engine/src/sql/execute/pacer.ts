@@ -137,8 +137,6 @@ export class Pacer {
     errand.answer = await this.waitFor((signal) =>
       this.#onThread(errand.job, errand.request, signal),
     );
-    // To take in a long answer has been a slice of its own, which no look at the clock has seen.
-    await this.#continueAfter(this.#clock.yield());
   }
 
   /** A timer of a millisecond may be due at once: the event loop counts from the beginning of its turn. */
