@@ -1,147 +1,119 @@
 import { SqlError } from "#base/errors.ts";
-import { roleName } from "#catalog/builtin-objects.ts";
+import { builtinOids } from "#catalog/builtin-objects.ts";
+import { namesOf } from "#catalog/relations.ts";
 import { statementContext } from "#sql/execute/statement-context.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { bool, int2, name, oid, scalar, text, typeOf } from "#sql/types/define.ts";
 import type { ArgType } from "#sql/types/define.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { EvalContext, SqlFunction } from "#sql/types/function.ts";
-import { splitQualifiedName } from "#sql/types/object-names.ts";
+import { columns, objectKinds, oidOf, type ObjectKind } from "./privileged-objects.ts";
+import { attributesOf } from "./relation-rows.ts";
+
+/*
+ * has_…_privilege and pg_has_role. There is one role, and it may do everything. Nothing can be granted, so anybody else may
+ * do what PostgreSQL leaves to PUBLIC. A name that means nothing is an error, and such an oid gives null.
+ */
+
+/** `user` is the name or the oid of a role. */
+type Question = (user: Datum, args: readonly Datum[], context: EvalContext) => boolean | null;
 
 const stable = { volatility: "stable" } as const;
 
-/**
- * has_…_privilege. There is one role and it may do everything, so the answer is true for what
- * exists; unknown names are errors, unknown oids give null, as in PostgreSQL.
- */
-function family(
+/** The function for the session's role, and those that are given a role first. */
+function overloads(
   functionName: string,
-  byName: (objectName: string, context: EvalContext) => void,
+  argTypes: readonly ArgType<Datum>[],
+  question: Question,
 ): SqlFunction[] {
-  const check = (object: Datum, context: EvalContext): boolean => {
-    if (typeof object === "string") byName(object, context);
-    return true;
-  };
-  const objects: readonly ArgType<Datum>[] = [text, oid];
-  return objects.flatMap((object) => [
+  return [[], [name], [oid]].map((role: readonly ArgType<Datum>[]) =>
     scalar(
       functionName,
-      [object, text],
+      [...role, ...argTypes],
       bool,
-      (target, _privilege, context) => check(target, context),
-      stable,
-    ),
-    scalar(
-      functionName,
-      [name, object, text],
-      bool,
-      (user, target, _privilege, context) => {
-        requireRole(user);
-        return check(target, context);
+      (...all) => {
+        const context = all.at(-1) as EvalContext;
+        const args = all.slice(0, -1) as Datum[];
+        const user = role.length === 0 ? builtinOids.role : (args[0] ?? null);
+        return question(user, args.slice(role.length), context);
       },
       stable,
     ),
-    scalar(
-      functionName,
-      [oid, object, text],
-      bool,
-      (_user, target, _privilege, context) => check(target, context),
-      stable,
-    ),
+  );
+}
+
+function roleOid(role: Datum, { catalog }: EvalContext): number {
+  if (typeof role !== "string") return Number(role);
+  const found = catalog.findRole(role);
+  if (found === undefined) throw new SqlError("undefined_object", `role "${role}" does not exist`);
+  return found;
+}
+
+/** The items of a list such as `select, UPDATE with grant option`, in capitals. */
+function privilegesIn(
+  list: Datum,
+  known: readonly string[],
+  options: readonly string[] = ["GRANT"],
+): readonly string[] {
+  const allowed = known.flatMap((word) => [
+    word,
+    ...options.map((option) => `${word} WITH ${option} OPTION`),
   ]);
+  return (list as string).split(",").map((item) => {
+    const privilege = item.trim().toUpperCase();
+    if (allowed.includes(privilege)) return privilege;
+    throw new SqlError("invalid_parameter_value", `unrecognized privilege type: "${item.trim()}"`);
+  });
 }
 
-function requireRole(role: string): void {
-  if (role !== roleName) throw new SqlError("undefined_object", `role "${role}" does not exist`);
-}
-
-function requireRelation(relationName: string, context: EvalContext): void {
-  if (context.catalog.findRelation(splitQualifiedName(relationName)) === undefined) {
-    throw new SqlError("undefined_table", `relation "${relationName}" does not exist`);
-  }
-}
-
-function requireSchema(schemaName: string, context: EvalContext): void {
-  if (statementContext(context).snapshot.findSchema(schemaName) === undefined) {
-    throw new SqlError("invalid_schema_name", `schema "${schemaName}" does not exist`);
-  }
-}
-
-function requireDatabase(database: string, context: EvalContext): void {
-  const { databases } = statementContext(context).snapshot;
-  if (!databases.some(({ name }) => name === database)) {
-    throw new SqlError("invalid_catalog_name", `database "${database}" does not exist`);
-  }
-}
-
-/** Of a column, by name or number, of a table, by name or oid; with a role before them or without. */
-function columnPrivilege(column: ArgType<Datum>): readonly SqlFunction[] {
-  const functionName = "has_column_privilege";
-  const check = (table: Datum, context: EvalContext): boolean => {
-    if (typeof table === "string") requireRelation(table, context);
-    return true;
+function objectQuestion(kind: ObjectKind): Question {
+  return (user, [object = null, list = null], context) => {
+    const isOwner = user !== "public" && roleOid(user, context) === builtinOids.role;
+    const id = oidOf(kind, object, context);
+    const asked = privilegesIn(list, kind.privileges);
+    if (id === undefined) return false;
+    if (!kind.exists(id, context)) return null;
+    return isOwner || kind.ofPublic(id, context).some((privilege) => asked.includes(privilege));
   };
-  return [text, oid].flatMap((table: ArgType<Datum>) => [
-    scalar(
-      functionName,
-      [table, column, text],
-      bool,
-      (target, _column, _privilege, context) => check(target, context),
-      stable,
-    ),
-    ...[name, oid].map((role: ArgType<Datum>) =>
-      scalar(
-        functionName,
-        [role, table, column, text],
-        bool,
-        (user, target, _column, _privilege, context) => {
-          if (typeof user === "string") requireRole(user);
-          return check(target, context);
-        },
-        stable,
-      ),
-    ),
-  ]);
 }
 
-const anything = (): void => undefined;
+const columnQuestion: Question = (user, [table = null, column, list = null], context) => {
+  const answer = objectQuestion(columns)(user, [table, list], context);
+  const relation = statementContext(context).snapshot.findRelationById(
+    oidOf(columns, table, context) ?? 0,
+  );
+  if (relation === undefined) return null;
+  if (attributesOf(relation).some((one) => one.name === column || one.id === column)) return answer;
+  if (typeof column !== "string") return null;
+  throw new SqlError(
+    "undefined_column",
+    `column "${column}" of relation "${namesOf(relation).name}" does not exist`,
+  );
+};
+
+const roleQuestion: Question = (user, [role = null, list = null], context) => {
+  const isOwner = roleOid(user, context) === builtinOids.role;
+  roleOid(role, context);
+  privilegesIn(list, ["USAGE", "MEMBER"], ["GRANT", "ADMIN"]);
+  return isOwner;
+};
+
+const nameOrOid: readonly ArgType<Datum>[] = [text, oid];
 
 export const privilegeFunctions: readonly SqlFunction[] = [
-  ...family("has_table_privilege", requireRelation),
-  ...family("has_any_column_privilege", requireRelation),
-  ...family("has_sequence_privilege", requireRelation),
-  ...family("has_schema_privilege", requireSchema),
-  ...family("has_database_privilege", requireDatabase),
-  ...family("has_function_privilege", anything),
-  ...family("has_language_privilege", anything),
-  ...family("has_tablespace_privilege", anything),
-  ...family("has_type_privilege", anything),
-  ...family("has_server_privilege", anything),
-  ...family("has_foreign_data_wrapper_privilege", anything),
-  ...[text, int2].flatMap((column: ArgType<Datum>) => columnPrivilege(column)),
-  scalar(
-    "pg_has_role",
-    [name, text],
-    bool,
-    (role) => {
-      requireRole(role);
-      return true;
-    },
-    stable,
+  ...Object.entries(objectKinds).flatMap(([word, kind]) =>
+    nameOrOid.flatMap((object) =>
+      overloads(`has_${word}_privilege`, [object, text], objectQuestion(kind)),
+    ),
   ),
-  scalar("pg_has_role", [oid, text], bool, () => true, stable),
-  scalar(
-    "pg_has_role",
-    [name, name, text],
-    bool,
-    (user, role) => {
-      requireRole(user);
-      requireRole(role);
-      return true;
-    },
-    stable,
+  ...nameOrOid.flatMap((table) =>
+    [text, int2].flatMap((column: ArgType<Datum>) =>
+      overloads("has_column_privilege", [table, column, text], columnQuestion),
+    ),
   ),
-  scalar("pg_has_role", [name, oid, text], bool, () => true, stable),
+  ...[name, oid].flatMap((role: ArgType<Datum>) =>
+    overloads("pg_has_role", [role, text], roleQuestion),
+  ),
   scalar("row_security_active", [oid], bool, () => false, stable),
   scalar("row_security_active", [typeOf(oids.regclass)], bool, () => false, stable),
 ];

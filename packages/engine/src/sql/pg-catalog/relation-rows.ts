@@ -6,6 +6,7 @@ import type {
   TableDescriptor,
 } from "#catalog/descriptor.ts";
 import { rowTypeOid } from "#sql/types/user-type.ts";
+import type { Relation } from "#catalog/relations.ts";
 import { sequenceRelation } from "#catalog/sequence.ts";
 import {
   expressionAt,
@@ -187,6 +188,25 @@ function* systemAttributesOf(relationOid: number): Generator<NamedRow> {
   for (const { name, id, oid } of systemAttributes) {
     yield attribute(relationOid, id, { name, type: { oid, typmod: -1 }, notNull: true });
   }
+}
+
+/** The names and numbers that a relation has in pg_attribute, without those of dropped columns. */
+export function attributesOf(
+  relation: Relation,
+): readonly { readonly id: number; readonly name: string }[] {
+  if (relation.kind === "table") return [...systemAttributes, ...visibleColumns(relation.table)];
+  if (relation.kind === "view") return relation.view.columns;
+  if (relation.kind === "composite") return relation.type.attributes;
+  if (relation.kind === "index") {
+    const { index, table } = relation;
+    return attributeIds(index).flatMap((id, at) => {
+      const column = expressionAt(index, id) ?? table.columns.find((one) => one.id === id);
+      return column === undefined ? [] : [{ id: at + 1, name: column.name }];
+    });
+  }
+  const table = relation.kind === "virtual" ? relation.table : sequenceRelation(relation.sequence);
+  const own = table.columns.map(({ name }, at) => ({ id: at + 1, name }));
+  return table.isView ? own : [...systemAttributes, ...own];
 }
 
 /** Ids behind it may have been those of hidden columns, which nobody has dropped. */

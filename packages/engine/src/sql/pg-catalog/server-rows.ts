@@ -71,10 +71,13 @@ function* userRows(): Generator<NamedRow> {
   };
 }
 
+export const tablespaceOids: ReadonlyMap<string, number> = new Map([
+  ["pg_default", builtinOids.tablespaceDefault],
+  ["pg_global", builtinOids.tablespaceGlobal],
+]);
+
 function* tablespaceRows(): Generator<NamedRow> {
-  const common = { spcowner: builtinOids.role };
-  yield { ...common, oid: builtinOids.tablespaceDefault, spcname: "pg_default" };
-  yield { ...common, oid: builtinOids.tablespaceGlobal, spcname: "pg_global" };
+  for (const [spcname, oid] of tablespaceOids) yield { oid, spcname, spcowner: builtinOids.role };
 }
 
 function* settingRows(source: RowSource): Generator<NamedRow> {

@@ -26,6 +26,13 @@ const internalLanguage = 12;
 const cLanguage = 13;
 const sqlLanguage = 14;
 
+export const languageOids: ReadonlyMap<string, number> = new Map([
+  ["internal", internalLanguage],
+  ["c", cLanguage],
+  ["sql", sqlLanguage],
+  ["plpgsql", plpgsqlLanguage],
+]);
+
 /** The functions that PostgreSQL has written in SQL, by oid. */
 const writtenInSql: ReadonlySet<number> = new Set([
   879, 880, 1176, 1215, 1216, 1285, 1290, 1296, 1298, 1305, 1306, 1307, 1309, 1310, 1311, 1348,

@@ -209,7 +209,8 @@ pg_get_functiondef 2098(26) pg_get_indexdef 1643(26) 2507(26,23,16) pg_get_keywo
 pg_get_partition_constraintdef 3408(26) pg_get_partkeydef 3352(26) pg_get_ruledef 1573(26) 2504(26,16)
 pg_get_serial_sequence 1665(25,25) pg_get_statisticsobjdef 3415(26) pg_get_statisticsobjdef_columns 6174(26)
 pg_get_triggerdef 1662(26) 2730(26,16) pg_get_userbyid 1642(26) pg_get_viewdef 1640(25) 1641(26) 2505(25,16)
-2506(26,16) 3159(26,23) pg_has_role 2705(19,19,25) 2706(19,26,25) 2709(19,25) 2710(26,25) pg_index_column_has_property
+2506(26,16) 3159(26,23) pg_has_role 2705(19,19,25) 2706(19,26,25) 2707(26,19,25) 2708(26,26,25)
+2709(19,25) 2710(26,25) pg_index_column_has_property
 638(2205,23,25) pg_index_has_property 637(2205,25) pg_indexam_has_property 636(26,25) pg_indexes_size 2998(2205)
 pg_is_in_recovery 3810() pg_is_other_temp_schema 2855(26) pg_is_wal_replay_paused 3073() pg_listening_channels 3035()
 pg_lsn_eq 3233(3220,3220) pg_lsn_ge 3234(3220,3220) pg_lsn_gt 3235(3220,3220) pg_lsn_in 3229(2275) pg_lsn_le
