@@ -112,7 +112,12 @@ export const privilegeFunctions: readonly SqlFunction[] = [
     ),
   ),
   ...[name, oid].flatMap((role: ArgType<Datum>) =>
-    overloads("pg_has_role", [role, text], roleQuestion),
+    overloads("pg_has_role", [role, text], roleQuestion).map((fn) =>
+      // Earlier releases take the user only by name, and could not read a view that gives an oid.
+      fn.argTypes.length === 3 && fn.argTypes[0] === oids.oid
+        ? { ...fn, sinceClusterVersion: 14 }
+        : fn,
+    ),
   ),
   scalar("row_security_active", [oid], bool, () => false, stable),
   scalar("row_security_active", [typeOf(oids.regclass)], bool, () => false, stable),
