@@ -7,6 +7,7 @@ import { answerOf, comparable } from "#testing/statement-comparison.ts";
 import { StatementOracle } from "#testing/statement-oracle.ts";
 import { oracleUrl } from "#testing/postgres-oracle.ts";
 import { RandomComparisons } from "#testing/random-comparisons.ts";
+import { RandomPatterns } from "#testing/random-patterns.ts";
 import { RandomStatements } from "#testing/random-statements.ts";
 import { runDescribedText, runText, SqlClient } from "#testing/sql-client.ts";
 import { sampled } from "#testing/sampled.ts";
@@ -73,15 +74,20 @@ test.skipIf(oracleUrl === undefined).for(eachWay([1, 2]))(
   },
 );
 
-test.skipIf(oracleUrl === undefined).for([1, 2])(
-  "random comparisons across types of seed %i give what PostgreSQL gives",
+test.skipIf(oracleUrl === undefined).for([
+  ["comparisons", 1, RandomComparisons],
+  ["comparisons", 2, RandomComparisons],
+  ["patterns", 1, RandomPatterns],
+  ["patterns", 2, RandomPatterns],
+] as const)(
+  "random %s of seed %i give what PostgreSQL gives",
   { timeout: 60_000 },
-  async (seed) => {
-    const pair = await openPair(`comparisons_${seed}`, "in one order");
-    const comparisons = new RandomComparisons(seed);
+  async ([name, seed, Queries]) => {
+    const pair = await openPair(`${name}_${seed}`, "in one order");
+    const queries = new Queries(seed);
     try {
-      for (const text of comparisons.setup()) await compare(pair, text);
-      for (let count = 0; count < 250; count++) await compare(pair, comparisons.next());
+      for (const text of queries.setup()) await compare(pair, text);
+      for (let count = 0; count < 250; count++) await compare(pair, queries.next());
     } finally {
       await pair.close();
     }

@@ -1,381 +1,283 @@
 import { SqlError } from "#base/errors.ts";
-import {
-  dateDayMax,
-  dateDayMin,
-  dayFromCivil,
-  dayFromIsoWeek,
-  daysInMonth,
-  julianOfEpoch,
-  monthNames,
-  dayNames,
-} from "./calendar.ts";
-import { readPattern, romanMonths } from "./datetime-pattern.ts";
-import type { PatternPart } from "./datetime-pattern.ts";
+import { dayNames, monthNames } from "./calendar.ts";
+import { readPattern, romanMonths, type PatternPart } from "./datetime-pattern.ts";
+import { outOfRange, readingOf } from "./pattern-reading.ts";
+import type { Calendar, PatternField, PatternReading, PatternValues } from "./pattern-reading.ts";
 
-/** What to_date and to_timestamp read out of a text. */
-export interface PatternReading {
-  readonly day: number;
-  readonly microOfDay: number;
-  /** Seconds east of UTC, when the pattern has a zone. */
-  readonly offset: number | undefined;
-}
+/**
+ * How a text must follow what a pattern has between its fields. `loose`: blanks around fields do not count, and a separator
+ * may be missing. `fixed`, from FX on: a character for each character. `exact`: the same character.
+ */
+type Strictness = "loose" | "fixed" | "exact";
 
-const digitWidths: ReadonlyMap<string, number> = new Map([
-  ["YYYY", 4],
-  ["YYY", 3],
-  ["YY", 2],
-  ["Y", 1],
-  ["IYYY", 4],
-  ["IYY", 3],
-  ["IY", 2],
-  ["I", 1],
-  ["MM", 2],
-  ["DD", 2],
-  ["DDD", 3],
-  ["IDDD", 3],
-  ["HH", 2],
-  ["HH12", 2],
-  ["HH24", 2],
-  ["MI", 2],
-  ["SS", 2],
-  ["SSSS", 5],
-  ["SSSSS", 5],
-  ["MS", 3],
-  ["US", 6],
-  ["FF1", 1],
-  ["FF2", 2],
-  ["FF3", 3],
-  ["FF4", 4],
-  ["FF5", 5],
-  ["FF6", 6],
-  ["CC", 2],
-  ["Q", 1],
-  ["WW", 2],
-  ["IW", 2],
-  ["W", 1],
-  ["D", 1],
-  ["ID", 1],
-  ["TZM", 2],
+/** The field that a keyword for a number gives, and its digits where the next field follows at once. */
+const numberFields = new Map<string, readonly [PatternField, number]>([
+  ...["Y", "YY", "YYY", "YYYY", "I", "IY", "IYY", "IYYY"].map(
+    (keyword) => [keyword, ["year", keyword.length]] as const,
+  ),
+  ...[1, 2, 3, 4, 5, 6].map((digits) => [`FF${digits}`, ["micros", digits]] as const),
+  ["CC", ["century", 2]],
+  ["Q", ["quarter", 1]],
+  ["MM", ["month", 2]],
+  ["WW", ["week", 2]],
+  ["IW", ["week", 2]],
+  ["W", ["weekOfMonth", 1]],
+  ["DDD", ["dayOfYear", 3]],
+  ["IDDD", ["dayOfYear", 3]],
+  ["DD", ["day", 2]],
+  ["D", ["weekday", 1]],
+  ["ID", ["weekday", 1]],
+  ["J", ["julianDay", 1]],
+  ["HH", ["hour", 2]],
+  ["HH12", ["hour", 2]],
+  ["HH24", ["hour", 2]],
+  ["MI", ["minute", 2]],
+  ["SS", ["second", 2]],
+  ["SSSS", ["secondOfDay", 4]],
+  ["SSSSS", ["secondOfDay", 5]],
+  ["MS", ["millis", 3]],
+  ["US", ["micros", 6]],
+  ["TZM", ["zoneMinutes", 2]],
 ]);
 
-/** What the fields of a pattern say, as far as the text goes. */
-export interface PatternValues {
-  readonly numbers: Map<string, number>;
-  beforeChrist: boolean;
-  meridian: "am" | "pm" | undefined;
-  isTwelveHourClock: boolean;
-  month: number | undefined;
-  offsetSign: 1 | -1;
-  zoneHours: number | undefined;
-  /** Digits after the point beyond those that the field can have. */
-  hasExcessDigits: boolean;
+const abbreviated = (names: readonly string[]) => names.map((name) => name.slice(0, 3));
+
+/** The field that a keyword for a word gives, and the words. */
+const wordFields = new Map<string, readonly [PatternField, readonly string[]]>([
+  ["MONTH", ["month", monthNames]],
+  ["MON", ["month", abbreviated(monthNames)]],
+  ["RM", ["month", romanMonths]],
+  ["DAY", ["weekday", dayNames]],
+  ["DY", ["weekday", abbreviated(dayNames)]],
+  ...["AM", "PM"].map((word) => [word, ["halfOfDay", ["AM", "PM"]]] as const),
+  ...["A.M.", "P.M."].map((word) => [word, ["halfOfDay", ["A.M.", "P.M."]]] as const),
+  ...["AD", "BC"].map((word) => [word, ["era", ["AD", "BC"]]] as const),
+  ...["A.D.", "B.C."].map((word) => [word, ["era", ["A.D.", "B.C."]]] as const),
+]);
+
+const gregorianField = /^(?:Y|W|MM|MON|RM|D+$)/i;
+
+const isBlank = (char = ""): boolean => char !== "" && " \t\n\r\f\v".includes(char);
+const isDigit = (char = ""): boolean => char >= "0" && char <= "9";
+const isSeparator = (char = ""): boolean => isBlank(char) || /^[!-/:-@[-`{-~]$/.test(char);
+
+export function mismatch(message: string, detail?: string): SqlError {
+  return new SqlError("invalid_datetime_format", message, detail === undefined ? {} : { detail });
 }
 
-/** Goes over what a pattern has between its fields; gives the place behind it. */
-export type TextSkipper = (
-  text: string,
-  at: number,
-  part: PatternPart,
-  next: PatternPart | undefined,
-) => number;
-
-function invalidValue(value: string, keyword: string, detail?: string): SqlError {
-  return new SqlError(
-    "invalid_datetime_format",
-    `invalid value "${value}" for "${keyword}"`,
-    detail === undefined ? {} : { detail },
-  );
-}
-
-function noSuchName(text: string, at: number, keyword: string): SqlError {
-  const word = /^\S*/.exec(text.slice(at))?.[0] ?? "";
-  const detail = "The given value did not match any of the allowed values for this field.";
-  return invalidValue(word, keyword, detail);
-}
-
-export function outOfRange(text: string): SqlError {
-  return new SqlError("datetime_field_overflow", `date/time field value out of range: "${text}"`);
+function invalidValue(value: string, keyword: string, detail: string): SqlError {
+  return mismatch(`invalid value "${value}" for "${keyword}"`, detail);
 }
 
 /** Years of up to three digits mean the one nearest to 2020. */
-function adjustYear(year: number): number {
+function nearestYear(year: number): number {
   if (year < 70) return year + 2000;
   if (year < 100) return year + 1900;
   if (year < 520) return year + 2000;
   return year < 1000 ? year + 1000 : year;
 }
 
-function isDigitKeyword(part: PatternPart | undefined): boolean {
-  return part?.keyword !== undefined && (digitWidths.has(part.keyword) || part.keyword === "J");
+function beginsWithDigit({ keyword, text }: PatternPart): boolean {
+  if (keyword === undefined) return isDigit(text[0]);
+  return numberFields.has(keyword) || keyword === "Y,YYY";
 }
 
-function findName(
-  text: string,
-  at: number,
-  names: readonly string[],
-  short: boolean,
-): { readonly index: number; readonly length: number } | undefined {
-  const rest = text.slice(at).toLowerCase();
-  for (const [index, name] of names.entries()) {
-    const wanted = (short ? name.slice(0, 3) : name).toLowerCase();
-    if (rest.startsWith(wanted)) return { index, length: wanted.length };
+/** Goes through a text along a pattern, and notes what its fields say. */
+class FieldReader {
+  readonly values: PatternValues = { fields: {}, isTwelveHourClock: false, hasCentury: false };
+  readonly #text: string;
+  #strictness: Strictness;
+  #at = 0;
+  /** Characters that were passed since the last field, less those that the pattern has had since. */
+  #ahead = 0;
+
+  constructor(text: string, strictness: Strictness) {
+    this.#text = text;
+    this.#strictness = strictness;
   }
-  return undefined;
-}
 
-/** A separator of the pattern matches any run of separators, or nothing. */
-const skipLeniently: TextSkipper = (text, at, part, next) => {
-  if (!/^[^\p{L}\p{Nd}"]+$/u.test(part.text)) return at + part.text.length;
-  let end = at;
-  if (/[^\p{L}\p{Nd}]/u.test(text[at] ?? "a") && !/[+-]/.test(text[at] ?? "")) end++;
-  else if (/[+-]/.test(text[at] ?? "") && next?.keyword !== "TZH") end++;
-  while (/\s/.test(text[end] ?? "a")) end++;
-  return end;
-};
+  get isAtEnd(): boolean {
+    return this.#at >= this.#text.length;
+  }
 
-type Calendar = "ISO" | "Gregorian";
-
-const gregorianField = /^(?:Y|W|MM|MON|RM|D+$)/i;
-
-/** Fields of both calendars add up to no date. */
-function calendarWith(keyword: string, before: Calendar | undefined): Calendar | undefined {
-  const calendar = keyword.startsWith("I")
-    ? "ISO"
-    : gregorianField.test(keyword)
-      ? "Gregorian"
-      : before;
-  if (before === undefined || calendar === before) return calendar;
-  throw new SqlError("invalid_datetime_format", "invalid combination of date conventions", {
-    hint: "Do not mix Gregorian and ISO week date conventions in a formatting template.",
-  });
-}
-
-export function readValues(
-  text: string,
-  parts: readonly PatternPart[],
-  skipText: TextSkipper,
-): { readonly values: PatternValues; readonly end: number; readonly partsRead: number } {
-  const values: PatternValues = {
-    numbers: new Map(),
-    beforeChrist: false,
-    meridian: undefined,
-    isTwelveHourClock: false,
-    month: undefined,
-    offsetSign: 1,
-    zoneHours: undefined,
-    hasExcessDigits: false,
-  };
-  let at = 0;
-  let calendar: Calendar | undefined;
-  for (const [index, part] of parts.entries()) {
-    if (at >= text.length) return { values, end: at, partsRead: index };
-    const { keyword } = part;
-    if (keyword === undefined) {
-      at = skipText(text, at, part, parts[index + 1]);
-      continue;
-    }
-    while (/\s/.test(text[at] ?? "a")) at++;
-    calendar = calendarWith(keyword, calendar);
-    const width = digitWidths.get(keyword);
-    if (keyword === "J" || width !== undefined) {
-      const next = parts[index + 1];
-      // Digits run on unless the next field begins right after this one.
-      const limit =
-        keyword === "J" || part.fill || !isDigitKeyword(next) ? Infinity : (width ?? Infinity);
-      const found = /^[+-]?\d+/
-        .exec(text.slice(at))?.[0]
-        .slice(0, limit === Infinity ? undefined : limit);
-      if (found === undefined) {
-        throw invalidValue(text.slice(at, at + (width ?? 4)), keyword, "Value must be an integer.");
+  /** False if the text ends before the pattern does. */
+  read(parts: readonly PatternPart[]): boolean {
+    for (const [index, part] of parts.entries()) {
+      if (this.isAtEnd) return false;
+      const { keyword } = part;
+      if (keyword === "FX") {
+        if (this.#strictness === "loose") this.#strictness = "fixed";
+        continue;
       }
-      at += found.length;
-      recordNumber(values, keyword, found);
-      if (part.ordinal !== undefined) at += 2;
-      continue;
+      const isLoose = this.#strictness === "loose";
+      if (isLoose && (keyword !== undefined || index === 0)) this.#ahead += this.skipBlanks();
+      if (keyword === undefined) {
+        for (const char of part.text) {
+          if (this.isAtEnd) return false;
+          this.#pass(char, part.kind === "text" && isSeparator(char));
+        }
+        continue;
+      }
+      this.#field(keyword, part, parts[index + 1]);
+      if (isLoose) this.#ahead = this.skipBlanks();
     }
-    at += readWord(text, at, keyword, values);
+    return true;
   }
-  return { values, end: at, partsRead: parts.length };
-}
 
-function recordNumber(values: PatternValues, keyword: string, digits: string): void {
-  const value = Number(digits);
-  const { numbers } = values;
-  const fraction = /^(?:MS|US|FF([1-6]))$/.exec(keyword);
-  if (fraction !== null) {
-    // The digits are those after the point: `.5` read by MS is 500.
-    numbers.set("micros", Math.round(Number(`0.${digits}`) * 1e6));
-    values.hasExcessDigits = digits.length > (keyword === "MS" ? 3 : 6);
-    return;
+  skipBlanks(): number {
+    const start = this.#at;
+    while (isBlank(this.#text[this.#at])) this.#at++;
+    return this.#at - start;
   }
-  const isPartialYear = /^I?Y{1,3}$|^I$/.test(keyword) && digits.length < 4;
-  const field = fieldOf(keyword);
-  const previous = numbers.get(field) ?? 0;
-  if (previous !== 0 && previous !== value) {
-    throw new SqlError(
-      "invalid_datetime_format",
-      `conflicting values for "${keyword}" field in formatting string`,
-      { detail: "This value contradicts a previous setting for the same field type." },
-    );
-  }
-  numbers.set(field, isPartialYear ? adjustYear(value) : value);
-  if (field === "hour" && keyword !== "HH24") values.isTwelveHourClock = true;
-}
 
-function fieldOf(keyword: string): string {
-  if (/^Y{1,4}$/.test(keyword)) return "year";
-  if (/^IY{0,3}$/.test(keyword)) return "isoYear";
-  if (keyword.startsWith("HH")) return "hour";
-  return keyword === "SSSSS" ? "SSSS" : keyword;
-}
+  #pass(char: string, separates: boolean): void {
+    if (this.#strictness === "exact" && !this.#text.startsWith(char, this.#at)) {
+      throw mismatch(`unmatched format ${separates ? "separator" : "character"} "${char}"`);
+    }
+    const isLoose = this.#strictness === "loose";
+    // Where a blank has been passed in the place of this character, the next one may belong to a field.
+    if (isLoose && (separates ? !isSeparator(this.#text[this.#at]) : this.#ahead > 0))
+      this.#ahead--;
+    else this.#skipCharacter();
+  }
 
-/** Reads a keyword that is not a number; returns how many characters it took. */
-function readWord(text: string, at: number, keyword: string, values: PatternValues): number {
-  switch (keyword.toUpperCase()) {
-    case "MONTH":
-    case "MON": {
-      const long = keyword.length > 3;
-      const found =
-        (long ? findName(text, at, monthNames, false) : undefined) ??
-        (long ? undefined : findName(text, at, monthNames, true));
-      if (found === undefined) throw noSuchName(text, at, keyword);
-      values.month = found.index + 1;
-      return found.length;
-    }
-    case "RM": {
-      const roman = /^[ivx]*/i.exec(text.slice(at))?.[0] ?? "";
-      const month = romanMonths.indexOf(roman.toUpperCase()) + 1;
-      if (month === 0) throw noSuchName(text, at, keyword);
-      values.month = month;
-      return roman.length;
-    }
-    case "DAY":
-    case "DY": {
-      const found = findName(text, at, dayNames, keyword.length === 2);
-      return found?.length ?? 0;
-    }
-    case "AM":
-    case "PM":
-    case "A.M.":
-    case "P.M.": {
-      const found = /^([ap])\.?m\.?/i.exec(text.slice(at));
-      if (found === null) return 0;
-      values.meridian = found[1]?.toLowerCase() === "p" ? "pm" : "am";
-      values.isTwelveHourClock = true;
-      return found[0].length;
-    }
-    case "BC":
-    case "AD":
-    case "B.C.":
-    case "A.D.": {
-      const found = /^([ab])\.?[dc]\.?/i.exec(text.slice(at));
-      if (found === null) return 0;
-      values.beforeChrist = found[1]?.toLowerCase() === "b";
-      return found[0].length;
-    }
-    case "Y,YYY": {
-      const found = /^(\d+),(\d{3})/.exec(text.slice(at));
-      if (found === null) throw invalidValue(text.slice(at, at + 5), keyword);
-      values.numbers.set("year", Number(`${found[1]}${found[2]}`));
-      return found[0].length;
-    }
-    case "TZH": {
-      const found = /^([+-]?)(\d{1,2})/.exec(text.slice(at));
-      if (found === null) throw invalidValue(text.slice(at, at + 2), keyword);
-      values.offsetSign = found[1] === "-" ? -1 : 1;
-      values.zoneHours = Number(found[2]);
-      return found[0].length;
-    }
-    default:
-      throw new SqlError(
-        "feature_not_supported",
-        `formatting field "${keyword}" is only supported in to_char`,
-      );
+  #skipCharacter(): void {
+    if (!this.isAtEnd) this.#at += (this.#text.codePointAt(this.#at) ?? 0) > 0xffff ? 2 : 1;
   }
-}
 
-function readDay(text: string, values: PatternValues): number {
-  const { numbers } = values;
-  const julian = numbers.get("J");
-  if (julian !== undefined) return julian - julianOfEpoch;
-  const isoYear = numbers.get("isoYear");
-  if (isoYear !== undefined) {
-    const week = numbers.get("IW") ?? 1;
-    const weekday = numbers.get("ID") ?? 1;
-    const dayOfIsoYear = numbers.get("IDDD");
-    const first = dayFromIsoWeek(isoYear, dayOfIsoYear === undefined ? week : 1);
-    return first + (dayOfIsoYear ?? weekday) - 1;
+  #field(keyword: string, part: PatternPart, next: PatternPart | undefined): void {
+    this.#noteCalendar(keyword);
+    const runsOn =
+      part.fill || part.ordinal !== undefined || next === undefined || !beginsWithDigit(next);
+    const number = numberFields.get(keyword);
+    const word = wordFields.get(keyword.toUpperCase());
+    if (word !== undefined) return this.#word(keyword, ...word);
+    if (number !== undefined) this.#number(keyword, ...number, runsOn);
+    else if (keyword === "TZH") this.#zoneHours(runsOn);
+    else if (keyword === "Y,YYY") this.#yearWithComma();
+    else {
+      const message = `formatting field "${keyword}" is only supported in to_char`;
+      throw new SqlError("feature_not_supported", message);
+    }
+    if (part.ordinal === undefined) return;
+    this.#skipCharacter();
+    this.#skipCharacter();
   }
-  let year = numbers.get("year");
-  const century = numbers.get("CC");
-  if (century !== undefined) {
-    year = year === undefined ? (century - 1) * 100 + 1 : (year % 100) + (century - 1) * 100;
-  }
-  const signedYear = values.beforeChrist ? -(year ?? 0) : (year ?? 0);
-  // There is no year 0: the one before 1 is 1 BC.
-  const astronomical = signedYear < 0 ? signedYear + 1 : signedYear;
-  const dayOfYear = numbers.get("DDD");
-  if (dayOfYear !== undefined) {
-    const days = dayFromCivil(astronomical + 1, 1, 1) - dayFromCivil(astronomical, 1, 1);
-    if (dayOfYear < 1 || dayOfYear > days) throw outOfRange(text);
-    return dayFromCivil(astronomical, 1, 1) + dayOfYear - 1;
-  }
-  const weekOfYear = numbers.get("WW");
-  if (weekOfYear !== undefined) return dayFromCivil(astronomical, 1, 1) + (weekOfYear - 1) * 7;
-  const month = values.month ?? numbers.get("MM") ?? 1;
-  const weekOfMonth = numbers.get("W");
-  const day = numbers.get("DD") ?? (weekOfMonth === undefined ? 1 : (weekOfMonth - 1) * 7 + 1);
-  const isValid = month >= 1 && month <= 12 && day >= 1 && day <= daysInMonth(astronomical, month);
-  if (!isValid) throw outOfRange(text);
-  return dayFromCivil(astronomical, month, day);
-}
 
-function readClock(text: string, values: PatternValues): number {
-  const { numbers } = values;
-  let hour = numbers.get("hour") ?? 0;
-  if (values.isTwelveHourClock) {
-    if (hour < 1 || hour > 12) {
-      throw new SqlError(
-        "invalid_datetime_format",
-        `hour "${hour}" is invalid for the 12-hour clock`,
-        { hint: "Use the 24-hour clock, or give an hour between 1 and 12." },
+  /** Fields of both calendars add up to no date. */
+  #noteCalendar(keyword: string): void {
+    const isIso = keyword.startsWith("I");
+    if (!isIso && !gregorianField.test(keyword)) return;
+    const calendar: Calendar = isIso ? "ISO" : "Gregorian";
+    if ((this.values.calendar ??= calendar) === calendar) return;
+    throw new SqlError("invalid_datetime_format", "invalid combination of date conventions", {
+      hint: "Do not mix Gregorian and ISO week date conventions in a formatting template.",
+    });
+  }
+
+  #set(field: PatternField, value: number, keyword: string): void {
+    const previous = this.values.fields[field] ?? 0;
+    if (previous !== 0 && previous !== value && field !== "quarter") {
+      throw mismatch(
+        `conflicting values for "${keyword}" field in formatting string`,
+        "This value contradicts a previous setting for the same field type.",
       );
     }
-    if (values.meridian === "pm" && hour !== 12) hour += 12;
-    if (values.meridian !== "pm" && hour === 12) hour = 0;
+    this.values.fields[field] = value;
   }
-  const minute = numbers.get("MI") ?? 0;
-  const second = numbers.get("SS") ?? 0;
-  const micros = numbers.get("micros") ?? 0;
-  const ofDay = numbers.get("SSSS");
-  // A fraction with a sign is NaN.
-  if (!(Math.min(hour, minute, second, micros, ofDay ?? 0) >= 0) || (ofDay ?? 0) >= 86_400)
-    throw outOfRange(text);
-  if (ofDay !== undefined) return ofDay * 1e6 + micros;
-  if (hour > 23 || minute > 59 || second > 59) throw outOfRange(text);
-  return (hour * 3600 + minute * 60 + second) * 1e6 + micros;
-}
 
-function readOffset(values: PatternValues): number | undefined {
-  if (values.zoneHours === undefined) return undefined;
-  return values.offsetSign * (values.zoneHours * 3600 + (values.numbers.get("TZM") ?? 0) * 60);
-}
-
-/** The moment that the fields add up to; `text` is for complaints. */
-export function readingOf(text: string, values: PatternValues): PatternReading {
-  if (values.hasExcessDigits) throw outOfRange(text);
-  const day = readDay(text, values);
-  if (!(day >= dateDayMin && day <= dateDayMax)) {
-    throw new SqlError("datetime_field_overflow", `date out of range: "${text}"`);
+  #word(keyword: string, field: PatternField, words: readonly string[]): void {
+    const here = this.#text.slice(this.#at, this.#at + 64);
+    const fitting = words.filter((word) => here.toUpperCase().startsWith(word.toUpperCase()));
+    const [longest] = fitting.toSorted((left, right) => right.length - left.length);
+    if (longest === undefined) {
+      const detail = "The given value did not match any of the allowed values for this field.";
+      throw invalidValue(here.split(/\s/)[0] ?? "", keyword, detail);
+    }
+    this.#at += longest.length;
+    this.#set(field, words.indexOf(longest) + 1, keyword);
+    if (field === "halfOfDay") this.values.isTwelveHourClock = true;
   }
-  return {
-    day,
-    microOfDay: readClock(text, values),
-    offset: readOffset(values),
-  };
+
+  #number(keyword: string, field: PatternField, width: number, runsOn: boolean): void {
+    const { values } = this;
+    const start = this.#at;
+    let value = this.#integer(keyword, width, runsOn);
+    const length = this.#at - start;
+    if (field === "millis" || field === "micros") {
+      // The digits are those after the point: `.5` read by MS is 500.
+      value *= 10 ** Math.max(0, (field === "millis" ? 3 : 6) - length);
+      if (keyword.startsWith("FF")) values.precision = width;
+    } else if (field === "year") {
+      if (width < 4 && length < 4) value = nearestYear(value);
+      values.hasCentury = width > 2;
+    } else if (keyword === "ID") value = value >= 7 ? 1 : value + 1;
+    else if (keyword === "HH" || keyword === "HH12") values.isTwelveHourClock = true;
+    this.#set(field, value, keyword);
+  }
+
+  /** It has as many characters as the field is wide, unless it `runsOn` to the last digit. */
+  #integer(keyword: string, width: number, runsOn: boolean): number {
+    const text = this.#text;
+    this.skipBlanks();
+    const start = this.#at;
+    const inField = text.slice(start, start + width);
+    if (!runsOn && inField.length < width) {
+      throw mismatch(
+        `source string too short for "${keyword}" formatting field`,
+        `Field requires ${width} characters, but only ${inField.length} remain.`,
+      );
+    }
+    const firstDigit = text[start] === "+" || text[start] === "-" ? start + 1 : start;
+    let end = firstDigit;
+    while (isDigit(text[end]) && (runsOn || end < start + width)) end++;
+    if (end === firstDigit) throw invalidValue(inField, keyword, "Value must be an integer.");
+    if (!runsOn && end < start + width) {
+      const detail = `Field requires ${width} characters, but only ${end - start} could be parsed.`;
+      throw invalidValue(inField, keyword, detail);
+    }
+    const value = Number(text.slice(start, end));
+    if (Math.abs(value) >= 2 ** 31) {
+      const message = `value for "${keyword}" in source string is out of range`;
+      throw new SqlError("datetime_field_overflow", message);
+    }
+    this.#at = end;
+    return value;
+  }
+
+  #zoneHours(runsOn: boolean): void {
+    const sign = this.#text[this.#at] ?? "";
+    const hasSign = sign === "+" || sign === "-" || sign === " ";
+    // A minus sign may have been taken for a separator, if the text has more of those than the pattern.
+    const isWest = hasSign ? sign === "-" : this.#ahead > 0 && this.#text[this.#at - 1] === "-";
+    if (hasSign) this.#at++;
+    this.values.isWest = isWest;
+    this.#set("zoneHours", this.#integer("TZH", 2, runsOn), "TZH");
+  }
+
+  #yearWithComma(): void {
+    const found = /^([+-]?\d+),(\d{1,3})/.exec(this.#text.slice(this.#at, this.#at + 64));
+    if (found === null) throw mismatch('invalid input string for "Y,YYY"');
+    const year = Number(found[1]) * 1_000 + Number(found[2]);
+    if (Math.abs(year) >= 2 ** 31) throw outOfRange(this.#text);
+    this.#at += found[0].length;
+    this.#set("year", year, "Y,YYY");
+    this.values.hasCentury = true;
+  }
 }
 
+/** For to_date and to_timestamp. Either the text or the pattern may end early. */
 export function readWithPattern(text: string, pattern: string): PatternReading {
-  const trimmed = text.trimStart();
-  return readingOf(trimmed, readValues(trimmed, readPattern(pattern), skipLeniently).values);
+  const reader = new FieldReader(text, "loose");
+  reader.read(readPattern(pattern));
+  return readingOf(text, reader.values);
+}
+
+/** The text must have exactly what stands between the fields, and nothing else. */
+export function readExactly(text: string, parts: readonly PatternPart[]): PatternValues {
+  const reader = new FieldReader(text, "exact");
+  if (!reader.read(parts)) throw mismatch("input string is too short for datetime format");
+  reader.skipBlanks();
+  if (parts.length === 0 || reader.isAtEnd) return reader.values;
+  throw mismatch("trailing characters remain in input string after datetime format");
 }

@@ -66,6 +66,7 @@ const keywords = [
   "DY",
   "Dy",
   "dy",
+  "FX",
   "HH",
   "ID",
   "IW",
@@ -142,7 +143,7 @@ function partsOf(pattern: string): readonly PatternPart[] {
       continue;
     }
     const two = pattern.slice(at, at + 2).toUpperCase();
-    if (two === "FM" || two === "TM" || two === "FX") {
+    if (two === "FM" || two === "TM") {
       // Names in the language of the session are not padded either.
       fill ||= two === "FM" || (two === "TM" && /^(?:month|day)/i.test(pattern.slice(at + 2)));
       at += 2;
@@ -244,6 +245,12 @@ function needCalendar(epochDay: number | undefined): number {
   return epochDay;
 }
 
+/** Of an interval: all its days, with 30 for a month. */
+function dayOfYear({ year, month, day, epochDay }: Fields): number {
+  if (epochDay === undefined) return (year * 12 + month) * 30 + day;
+  return epochDay - dayFromCivil(year, 1, 1) + 1;
+}
+
 function showKeyword(keyword: Keyword, fields: Fields, fill: boolean): string {
   const { hour, minute, second, micros, month, day } = fields;
   const isInterval = fields.epochDay === undefined;
@@ -252,6 +259,8 @@ function showKeyword(keyword: Keyword, fields: Fields, fill: boolean): string {
   const iso = (): { readonly year: number; readonly week: number } =>
     isoWeek(needCalendar(fields.epochDay));
   switch (keyword) {
+    case "FX":
+      return "";
     case "HH24":
       return digits(hour, 2);
     case "HH":
@@ -355,10 +364,7 @@ function showKeyword(keyword: Keyword, fields: Fields, fill: boolean): string {
         0,
       );
     case "DDD":
-      return digits(
-        isInterval ? day : needCalendar(fields.epochDay) - dayFromCivil(fields.year, 1, 1) + 1,
-        3,
-      );
+      return digits(dayOfYear(fields), 3);
     case "IDDD": {
       const { week } = iso();
       const weekday = dayOfWeek(needCalendar(fields.epochDay));
@@ -375,10 +381,7 @@ function showKeyword(keyword: Keyword, fields: Fields, fill: boolean): string {
     case "W":
       return String(Math.floor((day - 1) / 7) + 1);
     case "WW":
-      return digits(
-        Math.floor((needCalendar(fields.epochDay) - dayFromCivil(fields.year, 1, 1)) / 7) + 1,
-        2,
-      );
+      return digits(Math.trunc((dayOfYear(fields) - 1) / 7) + 1, 2);
     case "IW":
       return digits(iso().week, 2);
     case "CC": {

@@ -1,9 +1,4 @@
-import {
-  isTimestampInRange,
-  joinTimestamp,
-  microsPerSecondBig,
-  roundHalfEven,
-} from "./calendar.ts";
+import { isTimestampInRange, joinTimestamp, microsPerSecondBig } from "./calendar.ts";
 import { isInfiniteTimestamp } from "./cast-table.ts";
 import { timestampOutOfRange } from "./datetime-parse.ts";
 import { showInterval, showTimestamp } from "./datetime-pattern.ts";
@@ -22,23 +17,12 @@ import {
   timestamptz,
 } from "./define.ts";
 import type { ScalarFunction } from "./function.ts";
-import { readNumber, showNumber } from "./number-pattern.ts";
-import {
-  numericFromBigint,
-  numericFromFloat,
-  numericFromInteger,
-  type Numeric,
-} from "./numeric.ts";
+import { readNumber } from "./number-pattern-parse.ts";
+import { showFloat, showNumber } from "./number-pattern.ts";
+import { numericFromBigint, numericFromInteger } from "./numeric.ts";
 import { formatOffset, getTimeZone, secondsOfMicros, toUtc } from "./time-zone.ts";
 
 const stable = { volatility: "stable" } as const;
-
-/** Unlike a cast to numeric, to_char keeps all digits before the point. */
-function shownFloat(value: number, digits: number): Numeric {
-  return Number.isFinite(value) && Math.abs(value) >= 10 ** digits
-    ? numericFromInteger(roundHalfEven(value))
-    : numericFromFloat(value, digits);
-}
 
 /** to_char and its inverses. */
 export const formatFunctions: readonly ScalarFunction[] = [
@@ -91,16 +75,10 @@ export const formatFunctions: readonly ScalarFunction[] = [
     "to_char",
     [float8, text],
     text,
-    (value, pattern) => showNumber(shownFloat(value, 15), pattern),
+    (value, pattern) => showFloat(value, 15, pattern),
     stable,
   ),
-  scalar(
-    "to_char",
-    [float4, text],
-    text,
-    (value, pattern) => showNumber(shownFloat(value, 6), pattern),
-    stable,
-  ),
+  scalar("to_char", [float4, text], text, (value, pattern) => showFloat(value, 6, pattern), stable),
   scalar("to_number", [text, text], numeric, readNumber, stable),
   scalar(
     "to_date",

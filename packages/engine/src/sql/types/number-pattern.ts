@@ -1,14 +1,21 @@
 import { SqlError } from "#base/errors.ts";
 import type { Numeric } from "./numeric.ts";
-import { bigintAbs, finiteNumeric, numericSign, pow10, roundToScale } from "./numeric.ts";
+import {
+  bigintAbs,
+  finiteNumeric,
+  numericFromFloat,
+  numericSign,
+  pow10,
+  roundToScale,
+} from "./numeric.ts";
 import { PatternMemo } from "./pattern-memo.ts";
 
 /*
- * to_char and to_number: patterns of 9, 0, separators and signs. Covers 9 0 . D , G MI PL SG S PR
+ * Patterns for numbers, and to_char with them. They cover 9 0 . D , G MI PL SG S PR
  * $ L V TH FM B RN EEEE and quoted text.
  */
 
-interface NumberPattern {
+export interface NumberPattern {
   readonly tokens: readonly string[];
   readonly fill: boolean;
   readonly integerDigits: number;
@@ -28,7 +35,7 @@ export function checkPatternLength(pattern: string): void {
   throw new SqlError("program_limit_exceeded", "format is too long");
 }
 
-const numberPatterns = new PatternMemo(readNumberPattern);
+export const numberPatterns = new PatternMemo(readNumberPattern);
 
 function readNumberPattern(pattern: string): NumberPattern {
   checkPatternLength(pattern);
@@ -106,7 +113,7 @@ function ordinalSuffix(digits: string): string {
   }
 }
 
-function scientific(value: Numeric, pattern: NumberPattern): string {
+function scientific(value: Numeric, pattern: NumberPattern, isNegative: boolean): string {
   if (value.kind !== "finite")
     return "#".repeat(pattern.integerDigits + pattern.fractionDigits + 6);
   const digits = bigintAbs(value.coefficient).toString();
@@ -124,13 +131,56 @@ function scientific(value: Numeric, pattern: NumberPattern): string {
     .padStart(pattern.fractionDigits + 1, "0");
   const point = mantissa.length - pattern.fractionDigits;
   const fraction = pattern.fractionDigits > 0 ? `.${mantissa.slice(point)}` : "";
-  const sign = numericSign(value) < 0 ? "-" : pattern.fill ? "" : " ";
+  const sign = isNegative ? "-" : pattern.fill ? "" : " ";
   const magnitude = Math.abs(exponent);
   return `${sign}${mantissa.slice(0, point)}${fraction}e${exponent < 0 ? "-" : "+"}${magnitude < 10 ? "0" : ""}${magnitude}`;
 }
 
 export function showNumber(value: Numeric, patternText: string): string {
+  return show(value, numberPatterns.get(patternText), false);
+}
+
+/**
+ * A float is rounded as it is in binary, and a tie goes to the even digit. Behind the point it shows no more digits than make
+ * up the `precision` of its type. It stays negative where it is rounded to zero.
+ */
+export function showFloat(value: number, precision: number, patternText: string): string {
   const pattern = numberPatterns.get(patternText);
+  const shifted = value * 10 ** pattern.shift;
+  if (!Number.isFinite(shifted)) return show(numericFromFloat(shifted, precision), pattern, false);
+  const isNegative = value < 0 || Object.is(value, -0);
+  if (pattern.tokens.includes("EEEE")) {
+    const scale = pattern.fractionDigits - Number(value.toExponential().split("e")[1]);
+    return scientific(finiteNumeric(roundFloat(value, scale), scale), pattern, isNegative);
+  }
+  const integerDigits = bigintAbs(roundFloat(shifted, 0)).toString().length;
+  const fractionDigits = Math.max(0, Math.min(pattern.fractionDigits, precision - integerDigits));
+  let excess = pattern.fractionDigits - fractionDigits;
+  const tokens = pattern.tokens
+    .toReversed()
+    .filter((token) => (token !== "9" && token !== "0") || excess-- <= 0)
+    .toReversed();
+  const rounded = finiteNumeric(
+    roundFloat(shifted, fractionDigits),
+    fractionDigits + pattern.shift,
+  );
+  return show(rounded, { ...pattern, tokens, fractionDigits }, isNegative);
+}
+
+/** The value times ten to the `scale`, as the nearest integer. */
+function roundFloat(value: number, scale: number): bigint {
+  let numerator = Math.abs(value);
+  let bits = 0n;
+  for (; !Number.isInteger(numerator); bits++) numerator *= 2;
+  const dividend = BigInt(numerator) * pow10(Math.max(0, scale));
+  const divisor = (1n << bits) * pow10(Math.max(0, -scale));
+  const whole = dividend / divisor;
+  const overHalf = 2n * (dividend % divisor) - divisor;
+  const nearest = overHalf > 0n || (overHalf === 0n && whole % 2n === 1n) ? whole + 1n : whole;
+  return value < 0 ? -nearest : nearest;
+}
+
+function show(value: Numeric, pattern: NumberPattern, keepsMinus: boolean): string {
   const { tokens, fill } = pattern;
   const romanToken = tokens.find((token) => token.toUpperCase() === "RN");
   if (romanToken !== undefined) {
@@ -138,13 +188,13 @@ export function showNumber(value: Numeric, patternText: string): string {
     const cased = romanToken === "rn" ? text.toLowerCase() : text;
     return fill ? cased : cased.padStart(15);
   }
-  if (tokens.includes("EEEE")) return scientific(value, pattern);
+  if (tokens.includes("EEEE")) return scientific(value, pattern, numericSign(value) < 0);
   const shifted =
     pattern.shift > 0 && value.kind === "finite"
       ? finiteNumeric(value.coefficient * pow10(pattern.shift), value.scale)
       : value;
   const rounded = roundToScale(shifted, pattern.fractionDigits);
-  const negative = rounded.kind === "-infinity" || numericSign(rounded) < 0;
+  const negative = keepsMinus || rounded.kind === "-infinity" || numericSign(rounded) < 0;
   const integerPlaces = pattern.integerDigits + pattern.shift;
   const word = rounded.kind === "nan" ? "NaN" : "Infinity";
   if (rounded.kind !== "finite" && word.length <= integerPlaces) {
@@ -249,7 +299,7 @@ function lay(tokens: readonly string[], layout: Layout): string {
         putS();
         putPr();
         inFraction = true;
-        if (pattern.fractionDigits > 0) out += ".";
+        if (pattern.fractionDigits > 0 || integer.startsWith("#")) out += ".";
         break;
       case ",":
       case "G":
@@ -282,11 +332,16 @@ function lay(tokens: readonly string[], layout: Layout): string {
       case "B":
         break;
       default:
-        out += token.startsWith('"') ? token.slice(1, -1).replace(/\\(.)/g, "$1") : token;
+        out += literalOf(token);
     }
   }
   if (!signDone && !fill && firstDigitIndex(tokens) !== -1) out = sign + out;
   return out;
+}
+
+/** The text of a token that is no keyword. */
+export function literalOf(token: string): string {
+  return token.startsWith('"') ? token.slice(1, -1).replace(/\\(.)/g, "$1") : token;
 }
 
 function firstDigitIndex(tokens: readonly string[]): number {
@@ -316,36 +371,4 @@ function lastFractionZero(tokens: readonly string[]): number {
     }
   }
   return last;
-}
-
-/** to_number: takes the digits, the first point and the sign out of a text, as the pattern allows. */
-export function readNumber(text: string, patternText: string): Numeric {
-  const pattern = numberPatterns.get(patternText);
-  let digits = "";
-  let scale = 0;
-  let inFraction = false;
-  let negative = false;
-  for (const char of text) {
-    if (char >= "0" && char <= "9") {
-      const room = inFraction
-        ? scale < pattern.fractionDigits
-        : digits.length < pattern.integerDigits + pattern.shift;
-      if (!room) {
-        if (inFraction) continue;
-        break;
-      }
-      digits += char;
-      if (inFraction) scale++;
-    } else if (char === "." && pattern.fractionDigits > 0) {
-      inFraction = true;
-    } else if (char === "-" || char === "<") {
-      negative = true;
-    }
-  }
-  if (digits === "") {
-    throw new SqlError("invalid_text_representation", 'invalid input syntax for type numeric: " "');
-  }
-  const coefficient = BigInt(digits);
-  const value = finiteNumeric(negative ? -coefficient : coefficient, scale);
-  return pattern.shift > 0 ? finiteNumeric(value.coefficient, value.scale + pattern.shift) : value;
 }
