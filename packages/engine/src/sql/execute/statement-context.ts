@@ -53,7 +53,12 @@ export interface SettingRow {
 export interface SettingsView {
   /** As SHOW gives it; undefined when there is no such setting. */
   show(name: string): string | undefined;
-  set(name: string, value: string | undefined, isLocal: boolean): void;
+  /** Gives what depends on the settings, as it is now. */
+  set(
+    name: string,
+    value: string | undefined,
+    isLocal: boolean,
+  ): Pick<StatementContextOptions, "format" | "catalog" | "session">;
   rows(): Iterable<SettingRow>;
 }
 
@@ -131,14 +136,15 @@ export interface World {
 
 /** The world of one statement's expressions; the functions of pg-catalog see all of it. */
 export class StatementContext implements EvalContext {
-  readonly format: FormatSettings;
-  readonly catalog: CatalogLookup;
+  /** These three change only by `setConfig`. */
+  format: FormatSettings;
+  catalog: CatalogLookup;
+  session: SessionFacts;
   readonly snapshot: CatalogSnapshot;
   readonly transactionTimestamp: bigint;
   readonly statementTimestamp: bigint;
   readonly statementText: string;
   readonly transactionNumber: () => bigint;
-  readonly session: SessionFacts;
   readonly settings: SettingsView;
   readonly prepared: PreparedView;
   readonly notifications: NotificationView;
@@ -165,6 +171,14 @@ export class StatementContext implements EvalContext {
     this.#world = options.world;
     this.#requireDomain = options.requireDomain;
     this.#domainSteps = options.domainSteps;
+  }
+
+  /** The rest of the statement goes by the new value. */
+  setConfig(name: string, value: string | undefined, isLocal: boolean): void {
+    const { format, catalog, session } = this.settings.set(name, value, isLocal);
+    this.format = format;
+    this.catalog = catalog;
+    this.session = session;
   }
 
   requireDomain(domainOid: number, datum: Datum): void {

@@ -164,9 +164,9 @@ export const sessionFunctions: readonly SqlFunction[] = [
     (setting, value, isLocal, context) => {
       if (setting === null)
         throw new SqlError("null_value_not_allowed", "SET requires parameter name");
-      const { settings } = statementContext(context);
-      settings.set(setting, value ?? undefined, isLocal === true);
-      return settings.show(setting) ?? "";
+      const statement = statementContext(context);
+      statement.setConfig(setting, value ?? undefined, isLocal === true);
+      return statement.settings.show(setting) ?? "";
     },
     volatile,
   ),

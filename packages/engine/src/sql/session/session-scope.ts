@@ -116,6 +116,11 @@ export class SessionScope {
     show: (name) => showSetting(this.#state, name),
     set: (name, value, isLocal) => {
       setSetting(this.#state, name, value, isLocal);
+      return {
+        format: this.#state.settings.format,
+        catalog: this.names,
+        session: this.#sessionFacts(),
+      };
     },
     rows: () => this.#state.settings.rows(),
   };
