@@ -1,7 +1,16 @@
 import { SqlError } from "#base/errors.ts";
+import { statementContext } from "#sql/execute/statement-context.ts";
 import { int8, name, numeric, oid, regclass, scalar, text } from "#sql/types/define.ts";
-import type { SqlFunction } from "#sql/types/function.ts";
-import { bigintAbs, formatNumeric, numericFromBigint, pow10 } from "#sql/types/numeric.ts";
+import type { EvalContext, SqlFunction } from "#sql/types/function.ts";
+import { multiplyNumeric } from "#sql/types/numeric-arithmetic.ts";
+import {
+  bigintAbs,
+  formatNumeric,
+  numericFromBigint,
+  parseNumeric,
+  pow10,
+  roundToScale,
+} from "#sql/types/numeric.ts";
 import type { Numeric } from "#sql/types/numeric.ts";
 import { byExecutor } from "#sql/types/waiting-function.ts";
 
@@ -28,14 +37,23 @@ const byteUnits = ["bytes", "kb", "mb", "gb", "tb", "pb"];
 function sizeInBytes(size: string): bigint {
   const [, number = "", unit = ""] = /^\s*([-+\d.]*(?:e[-+]?\d+)?)(.*)$/is.exec(size) ?? [];
   const power = unit.trim() === "" ? 0 : byteUnits.indexOf(unit.trim().toLowerCase());
-  if (number === "" || Number.isNaN(Number(number)) || power === -1) {
+  const amount = parseNumeric(number);
+  if (amount === undefined || power === -1) {
     throw new SqlError("invalid_parameter_value", `invalid size: "${size}"`);
   }
-  const bytes = Number(number) * 1_024 ** power;
-  if (Math.abs(bytes) >= 2 ** 63) {
-    throw new SqlError("numeric_value_out_of_range", "bigint out of range");
-  }
-  return BigInt(Math.sign(bytes) * Math.round(Math.abs(bytes)));
+  const unitBytes = numericFromBigint(1_024n ** BigInt(power));
+  const bytes = roundToScale(multiplyNumeric(amount, unitBytes), 0).coefficient;
+  if (BigInt.asIntN(64, bytes) === bytes) return bytes;
+  throw new SqlError("numeric_value_out_of_range", "bigint out of range");
+}
+
+/** Only what holds rows has a file. */
+function fileNode(id: number, context: EvalContext): number | null {
+  const relation = statementContext(context).snapshot.findRelationById(id);
+  if (relation?.kind === "virtual") return relation.table.isView ? null : id;
+  return relation === undefined || relation.kind === "view" || relation.kind === "composite"
+    ? null
+    : id;
 }
 
 /** How much is stored, and sizes as text. */
@@ -52,5 +70,5 @@ export const sizeFunctions: readonly SqlFunction[] = [
   scalar("pg_size_pretty", [numeric], text, prettySize),
   scalar("pg_size_bytes", [text], int8, sizeInBytes),
   scalar("pg_tablespace_location", [oid], text, () => "", { volatility: "stable" }),
-  scalar("pg_relation_filenode", [regclass], oid, (id) => id, { volatility: "stable" }),
+  scalar("pg_relation_filenode", [regclass], oid, fileNode, { volatility: "stable" }),
 ];

@@ -88,9 +88,12 @@ const tokenPatterns: readonly (readonly [Token["kind"], RegExp])[] = [
   ["time", /\d{1,}:\d+(?::\d+(?:\.\d*)?)?(?:\.\d*)?/y],
   ["date", /\d+([-/.])(?:\d+|[A-Za-z]+)\1\d+/y],
   ["date", /\d+[-/][A-Za-z]+(?![A-Za-z])/y],
+  // A time without colons before an offset, as in `20240131T103000-0500`.
+  ["number", /(?:\d{6}|(?<=T)\d{4})(?=-\d)/iy],
   ["date", /\d+[-/]\d+/y],
   ["number", /\d+(?:\.\d*)?|\.\d+/y],
   ["date", /[A-Za-z]{3,9}[-/.]\d+[-/.]\d+/y],
+  ["zone", /[A-Z]ST\d[A-Z]DT/iy],
   ["zone", /[A-Za-z]+(?:[_/][A-Za-z_/+\-0-9]+|[+-]\d+(?::\d+)*)/y],
   ["word", /[A-Za-z]+/y],
   ["offset", /[+-]\s*\d+(?::\d+)*/y],
@@ -269,12 +272,12 @@ class DateTimeReader {
   #hasDate = false;
   #beforeChrist = false;
   #meridian: "am" | "pm" | undefined;
-  /** After the T of ISO 8601, or from the start for type time: a plain number is a clock time. */
+  /** After the T of ISO 8601, or from the start for the types of times: a plain number is a clock time. */
   #timeFollows = false;
 
   constructor(text: string, type: TypeWord, context: InputContext) {
     this.#context = context;
-    this.#timeFollows = type === "time";
+    this.#timeFollows = type === "time" || type === "time with time zone";
     this.#tokens = tokenise(text);
   }
 

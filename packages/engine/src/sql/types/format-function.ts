@@ -1,6 +1,7 @@
 import { SqlError } from "#base/errors.ts";
 import type { Datum } from "./datum.ts";
 import { quoteIdentifier, quoteLiteral } from "./object-names.ts";
+import { parseInteger } from "./scalar-text.ts";
 import { characterCount } from "./characters.ts";
 
 const specifier = /%(?:(\d+)\$)?(-?)(?:(\d+)|\*(?:(\d+)\$)?)?(.)?/gsu;
@@ -48,7 +49,9 @@ export function formatMessage(
       let isLeft = minus === "-";
       if (whole.includes("*")) {
         const index = take(widthArgument);
-        width = Number(values[index] ?? 0);
+        const given = values[index] ?? null;
+        width =
+          given === null ? 0 : parseInteger(show(index, given), "integer", -(2 ** 31), 2 ** 31 - 1);
         if (width < 0) {
           isLeft = true;
           width = -width;

@@ -21,6 +21,7 @@ import {
   eachMatch,
   findMatch,
   groupBounds,
+  isWholeMatch,
   groupsOf,
   isGlobal,
   matchesPattern,
@@ -145,7 +146,7 @@ function regexpSubstr(
     flags,
     functionName: "regexp_substr()",
   });
-  return match?.[group] ?? null;
+  return match?.[isWholeMatch(match, group) ? 0 : group] ?? null;
 }
 
 function regexpInstr(

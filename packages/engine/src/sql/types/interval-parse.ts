@@ -397,7 +397,7 @@ class Iso8601Reader {
     while (this.#at < this.#body.length) {
       if (this.#body[this.#at] === "T") {
         this.#at++;
-        if (inTime || this.#at >= this.#body.length) throw syntaxError(this.#text);
+        if (inTime) throw syntaxError(this.#text);
         inTime = true;
         isFirst = true;
         continue;

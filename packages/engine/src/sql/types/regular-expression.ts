@@ -120,6 +120,11 @@ export function* eachMatch(
   }
 }
 
+/** A pattern without groups is its own first one. */
+export function isWholeMatch(match: Match, group: number): boolean {
+  return group === 0 || (group === 1 && match.length === 1);
+}
+
 /** Where a group of a match begins and ends; undefined when it took no part. */
 export function groupBounds(
   source: string,
@@ -128,7 +133,7 @@ export function groupBounds(
   flags: string,
   group: number,
 ): readonly [number, number] | undefined {
-  if (group === 0) return [match.index, match.index + match[0].length];
+  if (isWholeMatch(match, group)) return [match.index, match.index + match[0].length];
   if (match[group] === undefined) return undefined;
   return regexFor(pattern, flags).boundsOf(source, match, group);
 }

@@ -1,5 +1,6 @@
 import { SqlError } from "#base/errors.ts";
 import { dayFromCivil, microsPerSecondBig, secondsPerDay } from "./calendar.ts";
+import { placeAbbreviation } from "./place-abbreviations.ts";
 import { zoneAbbreviations } from "./zone-abbreviations.ts";
 
 /** A set of rules that says how far local time is ahead of UTC. Offsets are seconds, east positive. */
@@ -12,7 +13,7 @@ export interface TimeZone {
    * offset before it; one that occurs twice, with the offset after.
    */
   offsetAtLocal(localSeconds: number): number;
-  /** Abbreviation in force, such as `CET`; undefined when the zone has none but its offset. */
+  /** Abbreviation in force, such as `CET` or `+0545`; undefined for a zone that is only an offset. */
   abbreviationAt(utcSeconds: number): string | undefined;
 }
 
@@ -47,7 +48,7 @@ interface Week {
   /** First second of `after`; only meaningful when the two differ. */
   readonly transition: number;
   /** By offset, once they were asked for. */
-  abbreviations?: Map<number, string | undefined>;
+  abbreviations?: Map<number, string>;
 }
 
 const weekSeconds = 7 * secondsPerDay;
@@ -97,26 +98,30 @@ export class IanaZone implements TimeZone {
 
   abbreviationAt(utcSeconds: number): string | undefined {
     const week = this.#week(Math.floor(utcSeconds / weekSeconds));
-    const known = (week.abbreviations ??= new Map<number, string | undefined>());
+    const known = (week.abbreviations ??= new Map<number, string>());
     const offset = this.offsetAt(utcSeconds);
-    if (!known.has(offset)) known.set(offset, this.#askAbbreviation(utcSeconds));
+    if (!known.has(offset)) known.set(offset, this.#askAbbreviation(utcSeconds, offset));
     return known.get(offset);
   }
 
-  #askAbbreviation(utcSeconds: number): string | undefined {
+  #askAbbreviation(utcSeconds: number, offset: number): string {
+    const { timeZone } = this.#format.resolvedOptions();
+    // Intl has one zone for these and UTC.
+    if (/^(?:etc\/)?(?:gmt|greenwich)/i.test(this.name) && offset === 0) return "GMT";
+    // Local mean time is what a place had before its first zone.
+    if (offset % 900 !== 0 && offset === this.offsetAt(-cycleSeconds)) return "LMT";
+    const known = placeAbbreviation(timeZone, offset);
+    if (known !== undefined) return known;
     for (const locale of ["en-US", "en-GB", "en-AU", "en-IN"]) {
       const format =
         this.#nameFormats.get(locale) ??
-        new Intl.DateTimeFormat(locale, {
-          timeZone: this.#format.resolvedOptions().timeZone,
-          timeZoneName: "short",
-        });
+        new Intl.DateTimeFormat(locale, { timeZone, timeZoneName: "short" });
       this.#nameFormats.set(locale, format);
       const parts = format.formatToParts(intlMs(utcSeconds));
       const name = parts.find((part) => part.type === "timeZoneName")?.value;
       if (name !== undefined && /^[A-Z]{3,5}$/.test(name)) return name;
     }
-    return undefined;
+    return formatOffset(offset).replaceAll(":", "");
   }
 
   #week(index: number): Week {
