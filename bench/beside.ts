@@ -102,6 +102,18 @@ function wanted({ ratioMin, figureMin, unit }: Line): string {
   return figureMin === undefined ? "" : `${grouped(figureMin)} ${unit}`;
 }
 
+function cellsOf(result: Result): string[] {
+  const { line, ours, theirs, ratio } = result;
+  return [
+    line.name,
+    figure(ours, line),
+    figure(theirs, line),
+    ratio.toFixed(2),
+    wanted(line),
+    isReached(result) ? "" : "missed",
+  ];
+}
+
 /** Measures all of it; resolves to the exit code. */
 export async function beside(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
@@ -128,7 +140,10 @@ export async function beside(args: readonly string[]): Promise<number> {
       const options = { rounds: Number(values.rounds), seconds: Number(values.seconds) };
       // What was measured until then is worth seeing.
       try {
-        results.push(...(await compare(work, servers, options)));
+        for (const result of await compare(work, servers, options)) {
+          results.push(result);
+          process.stderr.write(`${cellsOf(result).join(" | ")}\n`);
+        }
       } catch (error) {
         hasFailed = true;
         process.stderr.write(
@@ -140,20 +155,7 @@ export async function beside(args: readonly string[]): Promise<number> {
     await servers.stop();
   }
   console.log(
-    table([
-      ["work", "HoloFusion", "beside it", "ratio", "wanted", ""],
-      ...results.map((result) => {
-        const { line, ours, theirs, ratio } = result;
-        return [
-          line.name,
-          figure(ours, line),
-          figure(theirs, line),
-          ratio.toFixed(2),
-          wanted(line),
-          isReached(result) ? "" : "missed",
-        ];
-      }),
-    ]),
+    table([["work", "HoloFusion", "beside it", "ratio", "wanted", ""], ...results.map(cellsOf)]),
   );
   return hasFailed || (values.enforce && !results.every(isReached)) ? 1 : 0;
 }
