@@ -4,6 +4,7 @@ import { SqlError } from "#base/errors.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { indexSpan, prefixSpan, tableSpan } from "#base/keys.ts";
+import { layoutKeeper } from "#base/layout-keeper.ts";
 import type { KvClient, KvTransaction, QuietSpan } from "#kv/api.ts";
 import { virtualSchemas } from "./builtin-objects.ts";
 import { builtinRecords, requireOwnDatabase } from "./builtin-records.ts";
@@ -55,6 +56,8 @@ export interface CatalogMark {
 
 type CatalogKv = Pick<KvClient, "promiseOn" | "begin">;
 
+const keepLayout = layoutKeeper();
+
 /**
  * The catalog as one transaction sees it: a snapshot, then its own schema changes over it.
  *
@@ -103,6 +106,7 @@ export class TransactionCatalog {
     this.#transaction = transaction;
     this.#snapshot = store.latest;
     this.#base = store.latest;
+    keepLayout(this);
   }
 
   get snapshot(): CatalogSnapshot {

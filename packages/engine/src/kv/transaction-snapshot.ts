@@ -3,6 +3,7 @@ import { hex, keyAfter } from "#base/bytes.ts";
 import { isSqlError, type SqlError } from "#base/errors.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
+import { layoutKeeper } from "#base/layout-keeper.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
 import {
   rowCountOf,
@@ -51,6 +52,8 @@ interface ReadPlace {
   readonly key: Uint8Array;
   readonly options: ReadOptions | undefined;
 }
+
+const keepLayout = layoutKeeper();
 
 /**
  * Reads for a transaction, or for its present statement, at one snapshot.
@@ -116,6 +119,7 @@ export class TransactionSnapshot {
       owesFrom: options.firstAttempt?.statementTimestamp ?? present,
       asOf: options.asOf,
     });
+    keepLayout(this);
   }
 
   /** Undefined until the first read. */

@@ -4,6 +4,7 @@ import { isSqlError, SqlError } from "#base/errors.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { tableSpan } from "#base/keys.ts";
+import { layoutKeeper } from "#base/layout-keeper.ts";
 import type { EncodedWrites } from "#range/encoded-writes.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
 import { newTransactionId } from "#range/transaction-id.ts";
@@ -50,6 +51,8 @@ const labelLengthMax = 200;
 /** Nobody would see the deadlock if the holder of a lock waited for the intents that were written ahead. */
 const aheadWaitMsMax = 5_000;
 
+const keepLayout = layoutKeeper();
+
 /** The coordinator of one transaction, at the node where its client is. See KvTransaction. */
 export class Transaction implements KvTransaction {
   readonly startTimestamp: Timestamp;
@@ -80,6 +83,7 @@ export class Transaction implements KvTransaction {
       ownIntents: () => (this.#ahead === undefined ? undefined : this.#idBytes),
       label: () => this.#label(),
     });
+    keepLayout(this);
   }
 
   get id(): string {

@@ -1,4 +1,5 @@
 import { assert } from "#base/assert.ts";
+import { layoutKeeper } from "#base/layout-keeper.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import type { Datum } from "#sql/types/datum.ts";
@@ -134,6 +135,8 @@ export interface World {
   randomBytes(length: number): Uint8Array;
 }
 
+const keepLayout = layoutKeeper();
+
 /** The world of one statement's expressions; the functions of pg-catalog see all of it. */
 export class StatementContext implements EvalContext {
   /** These three change only by `setConfig`. */
@@ -171,6 +174,7 @@ export class StatementContext implements EvalContext {
     this.#world = options.world;
     this.#requireDomain = options.requireDomain;
     this.#domainSteps = options.domainSteps;
+    keepLayout(this);
   }
 
   /** The rest of the statement goes by the new value. */

@@ -1,6 +1,7 @@
 import { andThen, type Eventual } from "#base/and-then.ts";
 import { SqlError, isSqlError } from "#base/errors.ts";
 import type { NodeId, Span } from "#base/ids.ts";
+import { layoutKeeper } from "#base/layout-keeper.ts";
 import { versionKey } from "#catalog/record.ts";
 import type { RangeSizes } from "./relation-size.ts";
 import type { TransactionCatalog } from "#catalog/transaction-catalog.ts";
@@ -168,6 +169,8 @@ const passedKeysMax = 1_000;
 /** More keys gain nothing from a read without a promise, and would be read once more if it fails. */
 const keysNowMax = 64;
 
+const keepLayout = layoutKeeper();
+
 /**
  * One execution of one statement: everything that operators and expressions share.
  *
@@ -256,6 +259,7 @@ export class StatementRun {
     this.unlocked = options.unlocked;
     this.progress = options.progress;
     this.lockTimeoutMs = options.lockTimeoutMs;
+    keepLayout(this);
   }
 
   /** Undefined as long as the statement has changed nothing that foreign keys speak of. */

@@ -1,3 +1,4 @@
+import { layoutKeeper } from "#base/layout-keeper.ts";
 import type { OutputColumn } from "#sql/bind/query-plan.ts";
 import type { CursorKey } from "#sql/bind/cursor-keys.ts";
 import type { FetchStatement } from "#sql/bind/statement.ts";
@@ -6,6 +7,8 @@ import type { PreparedStatement } from "./prepared-statement.ts";
 import type { QueryExecution, RowSink } from "./query-execution.ts";
 import type { PassedRows, ScrolledRows } from "./scrolled-rows.ts";
 import { SilentSink } from "./temporary/silent-sink.ts";
+
+const keepLayout = layoutKeeper();
 
 /**
  * A statement with its parameters, ready to run or half-way through its rows. Ends with the
@@ -47,6 +50,7 @@ export class Portal {
     this.parameters = parameters;
     this.createdAt = createdAt;
     this.columns = columns;
+    keepLayout(this);
   }
 
   get isScrollable(): boolean {

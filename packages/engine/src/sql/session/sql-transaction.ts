@@ -2,6 +2,7 @@ import { assert } from "#base/assert.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import { timestampToBigint } from "#base/hlc.ts";
 import type { KnobValues } from "#base/knobs.ts";
+import { layoutKeeper } from "#base/layout-keeper.ts";
 import type { CatalogSource } from "#catalog/catalog-source.ts";
 import { TransactionCatalog, type CatalogMark } from "#catalog/transaction-catalog.ts";
 import type { Admission } from "#kv/admission/admission.ts";
@@ -81,6 +82,8 @@ const kvIsolation: Readonly<Record<IsolationLevel, Isolation>> = {
   serializable: "serializable",
 };
 
+const keepLayout = layoutKeeper();
+
 /**
  * A SQL transaction: the kv transaction under it and what SQL adds.
  *
@@ -154,6 +157,7 @@ export class SqlTransaction implements Company {
     this.isReadOnly = options.isReadOnly || options.asOf !== undefined;
     this.isDeferrable = options.isDeferrable;
     this.protection = options.protection;
+    keepLayout(this);
   }
 
   get isolation(): IsolationLevel {
