@@ -1,6 +1,7 @@
 import { SqlError } from "#base/errors.ts";
 import { isBefore, showTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { NodeId, RangeId } from "#base/ids.ts";
+import { onAbort } from "#base/quick-signal.ts";
 import type { RangeDirectory } from "#cluster/range-directory.ts";
 import type { RangeLocation, RangeQuery } from "#cluster/range-locations.ts";
 import type {
@@ -15,7 +16,6 @@ import type {
   UnlockRequest,
 } from "#range/range-requests.ts";
 import { containsKey, type RangeDescriptor } from "#range/range-descriptor.ts";
-import { onAbandoned } from "#runtime/calls.ts";
 import type { Cancel, Runtime } from "#runtime/ports.ts";
 import type { StatementTrace } from "./api.ts";
 import { isFailure, type Dispatcher } from "./dispatcher.ts";
@@ -329,7 +329,7 @@ export class Router {
           resolve(undefined);
         });
       };
-      const forget = onAbandoned(statement, giveUpSoon);
+      const forget = onAbort(statement, giveUpSoon);
       if (statement.aborted) giveUpSoon();
       const release = () => {
         forget();

@@ -103,6 +103,7 @@ async function withinJoinTimeout<Result>(
     giveUp.abort(new JoinTimeout(problem));
   });
   try {
+    // oxlint-disable-next-line no-restricted-properties -- no session is there yet, and so no QuickSignal
     return await act(AbortSignal.any([signal, giveUp.signal]));
   } finally {
     cancelTimer();

@@ -2,6 +2,7 @@ import { InvariantViolation } from "#base/assert.ts";
 import { MalformedBytes } from "#base/byte-reader.ts";
 import { SqlError, isSqlError } from "#base/errors.ts";
 import { joined, piecesLength, type Pieces } from "#base/pieces.ts";
+import { onAbort, QuickSignal } from "#base/quick-signal.ts";
 import { decodeCallFrame, encodeCallFrame, type CallFrame } from "./call-frames.ts";
 import { frameBytesMax } from "./frame-limit.ts";
 import type { Cancel, Network, Runtime } from "./ports.ts";
@@ -20,13 +21,9 @@ export interface RunningCall extends Cancellation {
 
 /** Calls back when the result of work that is still needed now is no longer needed. */
 export function onAbandoned(work: Cancellation | undefined, run: () => void): Cancel {
-  if (work === undefined) return () => {};
-  const signal = "signal" in work && work.signal instanceof AbortSignal ? work.signal : work;
-  if (!(signal instanceof AbortSignal)) return () => {};
-  signal.addEventListener("abort", run, { once: true });
-  return () => {
-    signal.removeEventListener("abort", run);
-  };
+  const signal = work !== undefined && "signal" in work ? work.signal : work;
+  const isSignal = signal instanceof QuickSignal || signal instanceof AbortSignal;
+  return isSignal ? onAbort(signal, run) : () => {};
 }
 
 /**
@@ -447,10 +444,10 @@ class Caller {
   }
 }
 
-/** An AbortController costs as much as all the rest of a call, and most calls need none. */
+/** Most calls need no signal. */
 class Running implements RunningCall {
   readonly execution: string;
-  #controller: AbortController | undefined;
+  #signal: QuickSignal | undefined;
   #isAborted = false;
 
   constructor(execution: string) {
@@ -462,16 +459,16 @@ class Running implements RunningCall {
   }
 
   get signal(): AbortSignal {
-    if (this.#controller === undefined) {
-      this.#controller = new AbortController();
-      if (this.#isAborted) this.#controller.abort(abandoned());
+    if (this.#signal === undefined) {
+      this.#signal = new QuickSignal();
+      if (this.#isAborted) this.#signal.abort(abandoned());
     }
-    return this.#controller.signal;
+    return this.#signal;
   }
 
   abort(): void {
     this.#isAborted = true;
-    this.#controller?.abort(abandoned());
+    this.#signal?.abort(abandoned());
   }
 }
 

@@ -1,6 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { isSqlError, SqlError } from "#base/errors.ts";
 import { compareTimestamps, type Timestamp } from "#base/hlc.ts";
+import { QuickSignal } from "#base/quick-signal.ts";
 import type { CatalogSource } from "#catalog/catalog-source.ts";
 import { versionKey } from "#catalog/record.ts";
 import { firstDatabase } from "#catalog/database.ts";
@@ -75,7 +76,7 @@ export class SessionState {
   readonly slot = new AdmissionSlot(this);
   #stateChangedAt: bigint;
   /** Ends what runs now; renewed between messages, never within one. */
-  #controller = new AbortController();
+  #signal = new QuickSignal();
   #idleTimeout: Cancel | undefined;
   #keepAliveMs: number | undefined;
 
@@ -138,11 +139,11 @@ export class SessionState {
   // Time and cancellation
 
   get signal(): AbortSignal {
-    return this.#controller.signal;
+    return this.#signal;
   }
 
   cancel(reason: SqlError): void {
-    if (this.isRunning) this.#controller.abort(reason);
+    if (this.isRunning) this.#signal.abort(reason);
   }
 
   /** A long text is parsed in steps, between which others have their turn. */
@@ -173,7 +174,7 @@ export class SessionState {
   }
 
   #forgetAbort(): void {
-    if (this.signal.aborted) this.#controller = new AbortController();
+    if (this.signal.aborted) this.#signal = new QuickSignal();
   }
 
   /** In milliseconds; 0 for none. */
@@ -278,7 +279,7 @@ export class SessionState {
     if (this.engine.kv.newestWithoutMajority(versionKey) !== undefined) return undefined;
     const { processId, user } = this.options;
     const owner = `session ${processId} of ${user} on node ${this.engine.server.nodeId}`;
-    const protection = this.engine.protectPast(asOf, owner, this.#controller.signal);
+    const protection = this.engine.protectPast(asOf, owner, this.#signal);
     // A failure is reported by the first read. If nothing is read, it does not matter.
     protection?.catch(() => {});
     return protection;

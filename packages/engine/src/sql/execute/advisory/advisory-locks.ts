@@ -1,6 +1,7 @@
 import { advisoryLockKey, type AdvisoryLockId } from "#base/keys.ts";
 import { keyString } from "#base/bytes.ts";
 import { isSqlError, SqlError } from "#base/errors.ts";
+import { onAbort, QuickSignal } from "#base/quick-signal.ts";
 import type { BeginOptions, KvClient, KvTransaction, LockStrength } from "#kv/api.ts";
 import type { Clock } from "#runtime/ports.ts";
 import type { LockView } from "#sql/execute/lock-view.ts";
@@ -174,26 +175,32 @@ export class AdvisoryLocks {
   ): Promise<void> {
     const conflict = waitMsMax === undefined ? "fail" : "wait";
     const ended = new AbortController();
-    const deadlock = new AbortController();
-    this.#waitSignal = AbortSignal.any([this.#options.signal(), deadlock.signal]);
-    if (conflict === "wait") void this.#watch(deadlock, ended.signal);
+    const statement = this.#options.signal();
+    statement.throwIfAborted();
+    const wait = new QuickSignal();
+    const stopFollowing = onAbort(statement, () => {
+      wait.abort(statement.reason);
+    });
+    this.#waitSignal = wait;
+    if (conflict === "wait") void this.#watch(wait, ended.signal);
     try {
       await transaction.lock([key], { strength, conflict, timeoutMs: waitMsMax ?? 0 });
     } finally {
       ended.abort();
+      stopFollowing();
       this.#waitSignal = undefined;
     }
   }
 
   /** Ends the wait with 40P01 when it can have no other end. */
-  async #watch(deadlock: AbortController, ended: AbortSignal): Promise<void> {
+  async #watch(wait: QuickSignal, ended: AbortSignal): Promise<void> {
     const { clock, locks, processId } = this.#options;
     for (;;) {
       await clock.sleep(lookMs, ended).catch(() => undefined);
       if (ended.aborted) return;
       const { waits } = await locks.read().catch(() => ({ waits: [] }));
       if (closesDeadlock(waits, processId)) {
-        deadlock.abort(new SqlError("deadlock_detected", "deadlock detected"));
+        wait.abort(new SqlError("deadlock_detected", "deadlock detected"));
         return;
       }
     }
