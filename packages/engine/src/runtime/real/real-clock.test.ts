@@ -53,3 +53,31 @@ test("what is stopped runs no more, and others go on", () => {
   expect(counts[0]).toBe(stopped);
   expect(counts[1]).toBeGreaterThan(18);
 });
+
+test("timeouts of any length run at their time, unless they were ended before", () => {
+  const clock = new RealClock();
+  const lateMs: number[] = [];
+  for (const delayMs of [5, 1_999, 2_000, 2_001, 4_000, 60_000]) {
+    vi.advanceTimersByTime(137);
+    const dueMs = performance.now() + delayMs;
+    clock.after(delayMs, () => lateMs.push(performance.now() - dueMs));
+    for (const endMs of [0, delayMs / 2, delayMs - 1]) {
+      setTimeout(
+        clock.after(delayMs, () => lateMs.push(NaN)),
+        endMs,
+      );
+    }
+  }
+  vi.advanceTimersByTime(61_000);
+  expect(lateMs).toEqual([0, 0, 0, 0, 0, 0]);
+  expect(vi.getTimerCount()).toBe(0);
+});
+
+test("long timeouts that end soon share one timer, which then goes, too", () => {
+  const clock = new RealClock();
+  const cancels = Array.from({ length: 100 }, (_, at) => clock.after(4_000 + at, () => {}));
+  expect(vi.getTimerCount()).toBe(1);
+  for (const cancel of cancels) cancel();
+  vi.advanceTimersByTime(1_000);
+  expect(vi.getTimerCount()).toBe(0);
+});

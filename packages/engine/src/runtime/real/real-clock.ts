@@ -1,3 +1,4 @@
+import { Chain } from "#base/chain.ts";
 import type { Cancel, Clock } from "#runtime/ports.ts";
 
 /** The longest delay that setTimeout takes; longer ones would fire at once. */
@@ -7,6 +8,19 @@ const beatMs = 100;
 
 /** Rhythms of a second or longer meet once a second. */
 const beatsPerMeeting = 10;
+
+/**
+ * Timeouts from this length on get a timer only if they are still there at the next look. Each statement sets several and ends
+ * them within a millisecond, and Node.js would make and remove a list of timers for each.
+ */
+const distantMsMin = 2_000;
+const distantLookMs = 500;
+
+interface DistantTimeout {
+  readonly dueMs: number;
+  readonly run: () => void;
+  timer: NodeJS.Timeout | undefined;
+}
 
 interface Rhythm {
   readonly beats: number;
@@ -26,6 +40,9 @@ export class RealClock implements Clock {
   /** Wakes for the next beat at which something is due. */
   #timer: NodeJS.Timeout | undefined;
   #timerBeat = Infinity;
+  /** Those without a timer. */
+  readonly #distant = new Chain<DistantTimeout>();
+  #stopLooking: Cancel | undefined;
 
   wallMs(): number {
     return Date.now();
@@ -46,10 +63,33 @@ export class RealClock implements Clock {
   }
 
   after(delayMs: number, run: () => void): Cancel {
-    const timer = setTimeout(run, Math.min(delayMs, delayMsMax));
+    if (delayMs >= distantMsMin) return this.#afterLong(delayMs, run);
+    const timer = setTimeout(run, delayMs);
     return () => {
       clearTimeout(timer);
     };
+  }
+
+  #afterLong(delayMs: number, run: () => void): Cancel {
+    const timeout: DistantTimeout = { dueMs: performance.now() + delayMs, run, timer: undefined };
+    const place = this.#distant.add(timeout);
+    this.#stopLooking ??= this.every(distantLookMs, () => {
+      this.#setDistantTimers();
+    });
+    return () => {
+      place.leave();
+      if (timeout.timer !== undefined) clearTimeout(timeout.timer);
+    };
+  }
+
+  #setDistantTimers(): void {
+    this.#stopLooking?.();
+    this.#stopLooking = undefined;
+    const nowMs = performance.now();
+    for (let each = this.#distant.shift(); each !== undefined; each = this.#distant.shift()) {
+      const leftMs = Math.max(1, Math.ceil(each.dueMs - nowMs));
+      each.timer = setTimeout(each.run, Math.min(leftMs, delayMsMax));
+    }
   }
 
   every(periodMs: number, run: () => void): Cancel {
