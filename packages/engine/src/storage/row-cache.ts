@@ -3,6 +3,8 @@ import { copyStart } from "#base/bytes.ts";
 import { seedOf } from "#base/xxh32.ts";
 
 const bytesMin = 16 * 1024;
+/** Each step loses all rows, and pages that no row has reached take no memory. */
+const growth = 32;
 /** Longer rows take more time to copy and verify than to find. */
 const rowBytesMax = 1024;
 const bytesPerSlot = 32;
@@ -15,7 +17,7 @@ const probesMax = 8;
  *
  *   entry   key length (2) ‖ row length (2; 0 once it is forgotten) ‖ key ‖ row
  *
- * - Entries are only appended. A full cache begins anew, twice as large until it has reached its limit.
+ * - Entries are only appended. A full cache begins anew, larger until it has reached its limit.
  * - A key has at most one slot. A slot that is in use stays so, even when its row is forgotten.
  */
 export class RowCache {
@@ -73,7 +75,8 @@ export class RowCache {
   #beginAnew(): void {
     this.clear();
     if (this.#bytes.length >= this.#bytesMax) return;
-    this.#bytes = Buffer.allocUnsafeSlow(Math.max(bytesMin, 2 * this.#bytes.length));
+    const grown = Math.min(this.#bytesMax, growth * this.#bytes.length);
+    this.#bytes = Buffer.allocUnsafeSlow(Math.max(bytesMin, grown));
     this.#slots = new Int32Array(this.#bytes.length / bytesPerSlot);
   }
 
