@@ -39,15 +39,17 @@ async function findAnyChange(
   { from, to }: Move,
   { own, label, signal }: Reader,
 ): ReturnType<typeof refreshSpans> {
-  const check = { to, holds: undefined, label, signal };
+  const holds = undefined;
   if (from !== undefined) {
-    const changed = await refreshSpans(node, { ...check, spans: reads.spansToMove(), from, own });
+    const spans = reads.spansToMove();
+    const changed = await refreshSpans(node, { spans, from, to, holds, own, label, signal });
     if (changed !== undefined) return changed;
   }
   // What a promise covers must be unchanged between its end and the new snapshot.
   const beyond = reads.watched.beyondPromise(to);
   if (beyond === undefined) return undefined;
-  const changed = await refreshSpans(node, { ...check, spans: [beyond.span], from: beyond.from });
+  const check = { spans: [beyond.span], from: beyond.from, to, holds, label, signal };
+  const changed = await refreshSpans(node, check);
   if (changed === undefined) reads.watched.checkedUpTo(to);
   return changed;
 }

@@ -117,13 +117,13 @@ export async function overRanges<Item, Answer extends object>(
   send: (part: RangePart<Item>) => Promise<Answer | Moved>,
 ): Promise<readonly Answer[]> {
   const parts = await divide(items);
-  const answers = await Promise.all(
-    parts.map(async (part) => {
-      const answer = await send(part);
-      return isMoved(answer) ? overRanges(part.items, divide, send) : [answer];
-    }),
-  );
-  return answers.flat();
+  const answersOf = async (part: RangePart<Item>): Promise<readonly Answer[]> => {
+    const answer = await send(part);
+    return isMoved(answer) ? overRanges(part.items, divide, send) : [answer];
+  };
+  const only = parts.length === 1 ? parts[0] : undefined;
+  if (only !== undefined) return await answersOf(only);
+  return (await Promise.all(parts.map(answersOf))).flat();
 }
 
 export function isMoved(answer: object): answer is Moved {

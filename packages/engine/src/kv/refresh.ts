@@ -106,9 +106,9 @@ export async function refreshBasis(
   { readTimestamp, readSpans, expected, guard }: CommitBasis,
   options: Pick<RefreshOptions, "to" | "holds" | "own" | "label" | "signal">,
 ): Promise<Conflict | undefined> {
-  const { to } = options;
+  const { to, holds, own, label, signal } = options;
   const refresh = (spans: readonly Span[], from: Timestamp, onlyRemovals = false) =>
-    refreshSpans(node, { ...options, spans, from, onlyRemovals });
+    refreshSpans(node, { spans, from, to, holds, own, label, signal, onlyRemovals });
   const check = ({ spans, since, onlyRemovals }: Expectation) =>
     refresh(spans, since, onlyRemovals);
   const isGuarded = guard === undefined || !isBefore(guard.until, to);

@@ -56,11 +56,16 @@ export function withoutCoordinator(id: TransactionId): TransactionId {
 }
 
 export function coordinatorOf(id: TransactionId): Coordinator {
-  const view = new DataView(id.buffer, id.byteOffset, id.length);
   return {
-    nodeId: view.getUint16(nodeAt, true),
-    incarnation: view.getUint32(incarnationAt, true),
+    nodeId: littleEndianAt(id, nodeAt),
+    incarnation:
+      littleEndianAt(id, incarnationAt) + littleEndianAt(id, incarnationAt + 2) * 2 ** 16,
   };
+}
+
+/** Reads two bytes. Each wait for a lock asks for them, and to make a DataView takes a call into native code. */
+function littleEndianAt(bytes: Uint8Array, at: number): number {
+  return (bytes[at] ?? 0) | ((bytes[at + 1] ?? 0) << 8);
 }
 
 /** Names a transaction in a map, by its id or its tag. Two bytes a character cost a quarter of a call into native code. */
