@@ -25,11 +25,13 @@ printf '%s\\n' "$?" >"$0/node.exit.new" && mv "$0/node.exit.new" "$0/node.exit"
 `;
 
 const pollMs = 100;
+/** The system tells this agent when a shell of its own ends. To look ten times a second takes half of what an idle node does. */
+const ownShellPollMs = 1_000;
 /** For the shell to write down what it has started. */
 const recordMsMax = 5_000;
 const logBytesMax = 64 * 1024 * 1024;
 const logEndBytes = 4_096;
-const pollsPerLogCheck = 600;
+const logCheckMs = 60_000;
 
 export class ShellLauncher implements Launcher {
   readonly #folder: string;
@@ -64,12 +66,16 @@ export class ShellLauncher implements Launcher {
       shell.on("error", (error) => {
         failure = error;
       });
+      const shellEnd = new AbortController();
+      shell.on("exit", () => {
+        shellEnd.abort();
+      });
       shell.unref();
       for (let waitedMs = 0; waitedMs < recordMsMax && failure === undefined; waitedMs += 10) {
         const record = await this.#record();
         if (record?.start === start) {
           if (this.#pidFile !== undefined) await writeFile(this.#pidFile, String(record.pid));
-          return this.#follow(record);
+          return this.#follow(record, shellEnd.signal);
         }
         await sleep(10);
       }
@@ -115,10 +121,11 @@ export class ShellLauncher implements Launcher {
     return start === "" ? undefined : { pid: Number(pid), shellPid: Number(shellPid), start };
   }
 
-  #follow(record: StartRecord): NodeProcess {
+  /** Without `shellEnd`, an earlier agent has started the shell. */
+  #follow(record: StartRecord, shellEnd?: AbortSignal): NodeProcess {
     return {
       pid: record.pid,
-      exit: this.#waitForExit(record),
+      exit: this.#waitForExit(record, shellEnd),
       signal(name) {
         try {
           process.kill(record.pid, name);
@@ -129,12 +136,16 @@ export class ShellLauncher implements Launcher {
     };
   }
 
-  async #waitForExit(record: StartRecord): Promise<number | undefined> {
-    for (let polls = 1; ; polls++) {
+  async #waitForExit(record: StartRecord, shellEnd?: AbortSignal): Promise<number | undefined> {
+    for (let logCheckAtMs = performance.now() + logCheckMs; ;) {
       const end = await this.#end(record);
       if (end !== undefined) return end.code;
-      if (polls % pollsPerLogCheck === 0) await this.#boundLog().catch(() => {});
-      await sleep(pollMs);
+      if (performance.now() >= logCheckAtMs) {
+        logCheckAtMs = performance.now() + logCheckMs;
+        await this.#boundLog().catch(() => {});
+      }
+      if (shellEnd === undefined || shellEnd.aborted) await sleep(pollMs);
+      else await sleep(ownShellPollMs, undefined, { signal: shellEnd }).catch(() => {});
     }
   }
 
