@@ -3,7 +3,7 @@ const settlingInstances = 7;
 
 /**
  * Makes a function for the constructor of a class to call with each instance. It is for classes with many fields whose
- * instances are made for each statement.
+ * instances come and go with statements or sessions.
  *
  * V8 gives instances as much room as the earlier ones have used. If a full collection has just taken all of those, it gives
  * none, for the life of the process. Instances with more than fifteen fields then become hash tables, which take microseconds to

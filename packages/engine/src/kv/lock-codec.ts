@@ -26,8 +26,17 @@ export function readLockRequest(reader: ByteReader): LockRequest {
   const waitMs = reader.varint();
   const { ids: ended, shortening } = readReaderIds(reader);
   const keys = readKeys(reader);
-  const request = { kind: "lock", owner, strength, savepoints, conflict, waitMs, ended } as const;
-  return { ...request, keys, ...shortening };
+  return {
+    kind: "lock",
+    owner,
+    strength,
+    savepoints,
+    conflict,
+    waitMs,
+    ended,
+    keys,
+    ...shortening,
+  };
 }
 
 export function writeLocked(writer: ByteWriter, response: LockedResponse): void {

@@ -1,5 +1,6 @@
 import { InvariantViolation } from "#base/assert.ts";
 import { SqlError, notSupported } from "#base/errors.ts";
+import { layoutKeeper } from "#base/layout-keeper.ts";
 import type { Cancel, Connection, Runtime, TlsServerOptions } from "#runtime/ports.ts";
 import type { Session, SessionFactory } from "#sql/session/protocol.ts";
 import { tooManyClients } from "#sql/session/refusals.ts";
@@ -58,6 +59,8 @@ const lingerMs = 2_000;
 const knownTypes = new Set<number>(Object.values(frontend));
 const copyTypes = new Set<number>([frontend.copyData, frontend.copyDone, frontend.copyFail]);
 const connectionLost = new SqlError("connection_failure", "connection to client lost");
+
+const keepLayout = layoutKeeper();
 
 /**
  * One client's connection, from its first byte to its last.
@@ -122,6 +125,7 @@ export class PgConnection {
     this.#cancelStartupTimeout = runtime.clock.after(options.startupTimeoutMs, () => {
       this.#end(undefined);
     });
+    keepLayout(this);
   }
 
   /** Reads from now on. */

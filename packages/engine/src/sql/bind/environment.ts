@@ -1,3 +1,4 @@
+import { layoutKeeper } from "#base/layout-keeper.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { Node, SelectStmt } from "#sql/parse/ast.ts";
 import type { SourceText } from "#sql/parse/source-text.ts";
@@ -66,6 +67,8 @@ export interface Binders {
   ) => Modification;
 }
 
+const keepLayout = layoutKeeper();
+
 /** What is shared by everything bound for one statement. */
 export class Environment {
   readonly catalog: BindCatalog;
@@ -128,6 +131,7 @@ export class Environment {
       this.tables = options.reader.environment.tables;
       this.expansion.noteView(options.reader.viewId, length);
     }
+    keepLayout(this);
   }
 
   /** For a stored expression under the same catalog. */

@@ -1,6 +1,7 @@
 import { andThen, type Eventual } from "#base/and-then.ts";
 import type { Span } from "#base/ids.ts";
 import { prefixSpan } from "#base/keys.ts";
+import { layoutKeeper } from "#base/layout-keeper.ts";
 import type { KeyValue, ReadOptions, ScanChunk, ScanOptions } from "#kv/api.ts";
 import { DistinctKeys } from "#kv/distinct-keys.ts";
 import type { ScanPlan } from "#sql/bind/query-plan.ts";
@@ -69,6 +70,8 @@ interface ScanUse {
 
 /** One for each key; undefined where there is none. */
 type FetchedRows = readonly (Datum[] | undefined)[];
+
+const keepLayout = layoutKeeper();
 
 /** Reads a table through one of its indexes. */
 export class ScanOperator implements Operator {
@@ -140,6 +143,7 @@ export class ScanOperator implements Operator {
     }
     this.#skipped = skipped;
     this.#first = first;
+    keepLayout(this);
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {

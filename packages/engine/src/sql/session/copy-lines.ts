@@ -1,4 +1,5 @@
 import { SqlError } from "#base/errors.ts";
+import { layoutKeeper } from "#base/layout-keeper.ts";
 import type { CopyFormat } from "#sql/bind/copy-format.ts";
 import { notPlain, type PlainLines } from "./copy-plain-lines.ts";
 
@@ -24,6 +25,8 @@ const more = undefined;
 export function malformed(message: string, hint?: string): SqlError {
   return new SqlError("bad_copy_file_format", message, { hint });
 }
+
+const keepLayout = layoutKeeper();
 
 /**
  * Cuts text that comes in pieces into lines, by PostgreSQL's rules:
@@ -59,6 +62,7 @@ export class CopyLines {
 
   constructor(format: CopyFormat) {
     this.#format = format;
+    keepLayout(this);
   }
 
   /** The lines that a piece completes; with the last one, also what is left. */

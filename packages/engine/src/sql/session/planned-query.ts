@@ -1,4 +1,5 @@
 import { isSqlError } from "#base/errors.ts";
+import { layoutKeeper } from "#base/layout-keeper.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import { someExpression } from "#sql/bind/expression-walk.ts";
 import type { Expression } from "#sql/bind/expression.ts";
@@ -51,6 +52,8 @@ interface Guessed {
   readonly bound: BoundStatement;
   readonly query: QueryStatement;
 }
+
+const keepLayout = layoutKeeper();
 
 /**
  * A query that is ready to run: bound, optimised and compiled. Immutable and without state of any
@@ -107,6 +110,7 @@ export class PlannedQuery {
     this.isReusable = bound.isReusable;
     this.modify = topModify(this.plan);
     this.point = pointProgramOf(this.plan);
+    keepLayout(this);
   }
 
   static *inSteps(

@@ -1,6 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { isSqlError, SqlError } from "#base/errors.ts";
 import { compareTimestamps, type Timestamp } from "#base/hlc.ts";
+import { layoutKeeper } from "#base/layout-keeper.ts";
 import { QuickSignal } from "#base/quick-signal.ts";
 import type { CatalogSource } from "#catalog/catalog-source.ts";
 import { versionKey } from "#catalog/record.ts";
@@ -39,6 +40,8 @@ const labels = new WeakMap<
   object,
   { readonly application: string; readonly shape: string; readonly text: string }
 >();
+
+const keepLayout = layoutKeeper();
 
 /**
  * Everything one session knows between messages, and the life of its transactions. What runs
@@ -118,6 +121,7 @@ export class SessionState {
       application: this.settings.value("application_name"),
       processId: options.processId,
     }));
+    keepLayout(this);
   }
 
   /** For parsing and printing values. */

@@ -1,4 +1,5 @@
 import { SqlError } from "#base/errors.ts";
+import { layoutKeeper } from "#base/layout-keeper.ts";
 import type { IsolationLevel } from "#sql/bind/session-statements.ts";
 import type { SettingRow } from "#sql/execute/statement-context.ts";
 import { clientEncoding, type ClientEncoding } from "#sql/types/client-encoding.ts";
@@ -60,6 +61,8 @@ const aliases: ReadonlyMap<string, string> = new Map([
 
 const noValues: ReadonlyMap<string, string> = new Map();
 
+const keepLayout = layoutKeeper();
+
 /**
  * The settings of one session.
  *
@@ -91,6 +94,7 @@ export class SessionSettings {
   constructor(catalog: SettingCatalog, userName: string) {
     this.#catalog = catalog;
     this.#userName = userName;
+    keepLayout(this);
   }
 
   /** A setting of the start-up packet. */
