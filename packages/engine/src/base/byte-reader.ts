@@ -96,7 +96,7 @@ export class ByteReader {
 
   signedVarint(): number {
     const zigzag = this.varint();
-    return zigzag % 2 === 0 ? zigzag / 2 : -(zigzag + 1) / 2;
+    return (zigzag & 1) === 0 ? zigzag / 2 : -(zigzag + 1) / 2;
   }
 
   timestamp(): Timestamp {

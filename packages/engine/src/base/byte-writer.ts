@@ -128,7 +128,7 @@ export class ByteWriter {
       value,
     );
     while (value > 0x7fffffff) {
-      buffer[length++] = (value % 0x80) | 0x80;
+      buffer[length++] = (value & 0x7f) | 0x80;
       value = Math.floor(value / 0x80);
     }
     while (value >= 0x80) {

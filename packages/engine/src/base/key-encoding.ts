@@ -1,6 +1,7 @@
 import { assert } from "./assert.ts";
 import { MalformedBytes } from "./byte-reader.ts";
 import { copyStart, pooledCopy, shortText } from "./bytes.ts";
+import { bigintOf, numberOf } from "./int64.ts";
 import { StartViews } from "./start-views.ts";
 
 /**
@@ -149,7 +150,7 @@ export class KeyWriter {
 
   /** int8, timestamps and times of day: any integer in [-2^63, 2^63). */
   int64(value: bigint): this {
-    const near = Number(value);
+    const near = numberOf(value);
     if (Number.isSafeInteger(near)) return this.integer(near);
     this.#reserve(9);
     if (value > 0n) {
@@ -316,7 +317,7 @@ export class KeyWriter {
 
   #unsigned(value: number, bytes: number): void {
     for (let i = bytes - 1; i >= 0; i--) {
-      this.#buffer[this.#length + i] = value % 256;
+      this.#buffer[this.#length + i] = value & 0xff;
       value = Math.floor(value / 256);
     }
     this.#length += bytes;
@@ -409,7 +410,7 @@ export class KeyReader {
         : first >= integerInlineFirst
           ? 0
           : integerInlineFirst - first;
-    if (bytes < 7) return BigInt(this.integer());
+    if (bytes < 7) return bigintOf(this.integer());
     if (bytes > 8) throw new MalformedBytes(`key integer of ${bytes} bytes`);
     this.#offset++;
     const isNegative = first < integerInlineFirst;

@@ -1,4 +1,5 @@
 import { assert } from "#base/assert.ts";
+import { numberOf } from "#base/int64.ts";
 import type { OutputColumn } from "#sql/bind/query-plan.ts";
 import { timestampInfinity } from "#sql/types/datum.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
@@ -90,7 +91,7 @@ const smallMax = 2 ** 31;
 
 function writeBigintText(writer: MessageWriter, datum: Datum): void {
   assert(typeof datum === "bigint", "the value is held as a bigint");
-  const near = Number(datum);
+  const near = numberOf(datum);
   if (near < smallMax && near > -smallMax) writer.integerValue(near);
   else writer.textValue(datum.toString());
 }

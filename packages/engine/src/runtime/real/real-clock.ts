@@ -1,4 +1,5 @@
 import { Chain } from "#base/chain.ts";
+import { bigintOf } from "#base/int64.ts";
 import type { Cancel, Clock } from "#runtime/ports.ts";
 
 /** The longest delay that setTimeout takes; longer ones would fire at once. */
@@ -55,7 +56,7 @@ export class RealClock implements Clock {
     if (Math.abs(this.#originMs + monotonicMs - coarseMs) > 2) {
       this.#originMs = coarseMs - monotonicMs;
     }
-    return BigInt(Math.floor((this.#originMs + monotonicMs) * 1_000));
+    return bigintOf(Math.floor((this.#originMs + monotonicMs) * 1_000));
   }
 
   monotonicMs(): number {

@@ -1,5 +1,6 @@
 import { MalformedBytes, type ByteReader } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
+import { bigintOf, numberOf } from "#base/int64.ts";
 import { Jsonb, SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { isLarge } from "#sql/types/json-text.ts";
@@ -99,7 +100,7 @@ const varintMagnitudeMax = 2 ** 51;
 
 const bigInteger: StoredDatum = {
   write(writer, tag, datum) {
-    const near = Number(datum);
+    const near = typeof datum === "bigint" ? numberOf(datum) : Number(datum);
     if (near > -varintMagnitudeMax && near < varintMagnitudeMax) {
       writer.varint(tag + wire.integer).signedVarint(near);
     } else {
@@ -107,7 +108,7 @@ const bigInteger: StoredDatum = {
     }
   },
   read: (reader, wireType) =>
-    wireType === wire.integer ? BigInt(reader.signedVarint()) : reader.i64(),
+    wireType === wire.integer ? bigintOf(reader.signedVarint()) : reader.i64(),
 };
 
 const fixedBigInteger: StoredDatum = {

@@ -1,3 +1,5 @@
+import { bigintOf, numberOf } from "#base/int64.ts";
+
 /*
  * Days and clock times as PostgreSQL counts them: proleptic Gregorian calendar, day 0 is
  * 2000-01-01, microseconds from midnight of that day. Years are astronomical (0 is 1 BC).
@@ -112,7 +114,7 @@ const safeMicros = 2n ** 53n;
 export function splitTimestamp(micros: bigint): SplitTimestamp {
   if (micros < safeMicros && micros > -safeMicros) {
     // Nearly every timestamp met is within 285 years of 2000 and fits a double exactly.
-    const value = Number(micros);
+    const value = numberOf(micros);
     const day = Math.floor(value / microsPerDay);
     return { day, microOfDay: value - day * microsPerDay };
   }
@@ -129,7 +131,7 @@ export function splitTimestamp(micros: bigint): SplitTimestamp {
 const safeDays = 104_000;
 
 export function joinTimestamp(day: number, microOfDay: number): bigint {
-  if (day < safeDays && day > -safeDays) return BigInt(day * microsPerDay + microOfDay);
+  if (day < safeDays && day > -safeDays) return bigintOf(day * microsPerDay + microOfDay);
   return BigInt(day) * microsPerDayBig + BigInt(microOfDay);
 }
 

@@ -1,5 +1,6 @@
 import { SqlError } from "#base/errors.ts";
 import { hex, uuidFromHex } from "#base/bytes.ts";
+import { bigintOf } from "#base/int64.ts";
 import { hasTooManyDigits, integerOfDigits } from "./digits.ts";
 
 /** Input and output of the types whose text forms stand alone: numbers, bool, bytea, uuid. */
@@ -66,7 +67,7 @@ export function parseInt8(text: string): bigint {
       if (!(digit >= 0 && digit <= 9)) break;
       value = value * 10 + digit;
     }
-    if (at === length) return BigInt(negative ? -value : value);
+    if (at === length) return bigintOf(negative ? -value : value);
   }
   if (hasTooManyDigits(text)) throw valueOutOfRange("bigint", text);
   const match = integerPattern.exec(text);

@@ -1,5 +1,6 @@
 import { type ByteReader, MalformedBytes } from "#base/byte-reader.ts";
 import type { ByteWriter } from "#base/byte-writer.ts";
+import { bigintOf, numberOf } from "#base/int64.ts";
 import { oids } from "./builtin-types.ts";
 import { Interval, Jsonb, SqlArray, SqlRange, SqlRecord } from "./datum.ts";
 import type { Datum, Row } from "./datum.ts";
@@ -65,7 +66,7 @@ function writeDatum(writer: ByteWriter, datum: Datum): void {
       }
       return;
     case "bigint": {
-      const near = Number(datum);
+      const near = numberOf(datum);
       if (Math.abs(near) < shortMax) writer.u8(form.shortBigint).signedVarint(near);
       else writer.u8(form.bigint).i64(datum);
       return;
@@ -122,7 +123,7 @@ function readDatum(reader: ByteReader): Datum {
     case form.float:
       return reader.f64();
     case form.shortBigint:
-      return BigInt(reader.signedVarint());
+      return bigintOf(reader.signedVarint());
     case form.bigint:
       return reader.i64();
     case form.string:

@@ -1,4 +1,5 @@
 import { ByteReader } from "#base/byte-reader.ts";
+import { bigintOf } from "#base/int64.ts";
 import type { BlockColumn } from "#kv/api.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { finiteNumeric } from "#sql/types/numeric.ts";
@@ -75,7 +76,7 @@ export function datumAt(column: Column, row: number): Datum {
 }
 
 export function datumOf(value: number, form: NumberForm): Datum {
-  return form === "number" ? value : form === "bigint" ? BigInt(value) : value !== 0;
+  return form === "number" ? value : form === "bigint" ? bigintOf(value) : value !== 0;
 }
 
 /** Takes the values of one column, in the order of the rows. */

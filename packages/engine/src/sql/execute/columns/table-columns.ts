@@ -210,7 +210,7 @@ class TableBlockBuilder implements BlockBuilder {
           target?.bytes(bytes, at, at + value);
           at += value;
         } else if (target !== undefined) {
-          target.integer(value % 2 === 0 ? value / 2 : -(value + 1) / 2);
+          target.integer((value & 1) === 0 ? value / 2 : -(value + 1) / 2);
         }
       } else if (wireType === wire.fixed) {
         target?.fixed(bytes, at);

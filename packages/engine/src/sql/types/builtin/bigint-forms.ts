@@ -1,5 +1,6 @@
 import type { ByteReader } from "#base/byte-reader.ts";
 import type { ByteWriter } from "#base/byte-writer.ts";
+import { bigintOf, numberOf } from "#base/int64.ts";
 import type { BinaryForm, KeyForm, TypeHash, TypeOrder, ValueCodec } from "#sql/types/sql-type.ts";
 
 /* What types share whose values are bigints of 64 bits: int8, time, timestamp, xid8 … */
@@ -41,7 +42,7 @@ export function isSmall(value: bigint | number): boolean {
 
 /** Zigzag plus one as a varint; 0 announces eight bytes. */
 export function writeBigint(writer: ByteWriter, value: bigint): void {
-  const number = Number(value);
+  const number = numberOf(value);
   if (isSmall(number)) {
     writer.varint(number >= 0 ? number * 2 + 1 : -number * 2);
   } else {
@@ -56,7 +57,7 @@ export function readBigint(reader: ByteReader): bigint {
 }
 
 export function smallBigint(zigzag: number): bigint {
-  return BigInt(zigzag % 2 === 1 ? (zigzag - 1) / 2 : -zigzag / 2);
+  return bigintOf((zigzag & 1) === 1 ? (zigzag - 1) / 2 : -zigzag / 2);
 }
 
 export const bigintCodec: ValueCodec<bigint> = { write: writeBigint, read: readBigint };
