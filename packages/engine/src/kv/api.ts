@@ -57,6 +57,8 @@ export interface KvClient {
   writtenKeys(span: Span, options: WrittenKeysOptions): Promise<WrittenPart>;
   /** From now on, this node does the tasks that come with scans of other nodes. */
   takeScanTasks(open: OpenScanTask): void;
+  /** From now on, commits wait for each other only while this holds; see GroupCommit. It answers for the time since its last call. */
+  groupCommitsWhile(wasMostlyWriting: () => boolean): void;
 }
 
 /**

@@ -3,6 +3,7 @@ import type { KnobValues } from "#base/knobs.ts";
 import type { NodeId, Span } from "#base/ids.ts";
 import type { RangeDirectory } from "#cluster/range-directory.ts";
 import type { SystemRecord, SystemRecords } from "#cluster/system-records.ts";
+import type { GroupCommit } from "#range/group-commit.ts";
 import type { HlcClock } from "#range/hlc-clock.ts";
 import type { NodeReplicas } from "#range/node-replicas.ts";
 import type { Coordinator } from "#range/transaction-id.ts";
@@ -65,6 +66,7 @@ export class DistributedKv implements KvClient {
   readonly #resolver: IntentResolver;
   readonly #promises: QuietSpans;
   readonly #tasks: ScanTasks;
+  readonly #groupCommit: GroupCommit;
   readonly #scans = { chunks: 0, duplicateRows: 0 };
   #tooLargeCount = 0;
   readonly #node: TransactionNode;
@@ -74,6 +76,7 @@ export class DistributedKv implements KvClient {
     const { runtime, hlc, calls, stores, directory, knobs } = options;
     const self = stores.nodeId;
     this.#hlc = hlc;
+    this.#groupCommit = stores.groupCommit;
     this.targets = new Targets({ ...options, self, heartbeats: options.liveness });
     this.retries = new RetryGovernor(runtime, knobs);
     this.served = new RemoteRequestLog(runtime, knobs);
@@ -183,6 +186,10 @@ export class DistributedKv implements KvClient {
 
   writtenKeys(span: Span, options: WrittenKeysOptions): Promise<WrittenPart> {
     return writtenKeys(this.#node, span, options);
+  }
+
+  groupCommitsWhile(wasMostlyWriting: () => boolean): void {
+    this.#groupCommit.wasMostlyWriting = wasMostlyWriting;
   }
 
   takeScanTasks(open: OpenScanTask): void {

@@ -181,6 +181,10 @@ export class RaftLog {
     return this.#writtenIndex < this.lastIndex || !this.#isSnapshotWritten;
   }
 
+  get unwrittenCount(): number {
+    return this.lastIndex - this.#writtenIndex;
+  }
+
   /** Returns what is new since the last call, to be written under this sequence. */
   takeUnwritten(sequence: number): {
     readonly snapshot: SnapshotMetadata | undefined;

@@ -208,16 +208,32 @@ export class RaftNode {
   ready(): Ready {
     const state = this.#state;
     const append = this.#takeAppend();
-    const committed = state.log.takeCommitted(state.limits.committedBytesMax);
-    if (state.isLeader) {
-      this.#releaseUncommitted(committed);
-      if (state.isSendDue) sendDueAppends(state);
-    } else {
-      state.isSendDue = false;
-    }
+    const committed = this.takeCommitted();
+    if (state.isLeader && state.isSendDue) sendDueAppends(state);
+    state.isSendDue = false;
     const messages = state.outbox;
     state.outbox = [];
     return { append, committed, messages };
+  }
+
+  /** The `committed` of the next Ready, ahead of its other parts. These entries are durable here, so they depend on none of those. */
+  takeCommitted(): Ready["committed"] {
+    const state = this.#state;
+    const committed = state.log.takeCommitted(state.limits.committedBytesMax);
+    if (state.isLeader) this.#releaseUncommitted(committed);
+    return committed;
+  }
+
+  /** Of a leader's entries that are not handed out to be applied yet. */
+  get uncommittedBytes(): number {
+    return this.#state.uncommittedBytes;
+  }
+
+  /** How many proposals the next Ready has; 0 if it also has other messages or a new term. */
+  get newProposalCount(): number {
+    const { isLeader, outbox, held, log } = this.#state;
+    const isAll = isLeader && outbox.length === 0 && held.length === 0 && !this.#hasNewHardState;
+    return isAll ? log.unwrittenCount : 0;
   }
 
   /** The append of this sequence, and all before it, are durable. */

@@ -9,6 +9,7 @@ import type { Store } from "#storage/store.ts";
 import type { KeyWrite } from "#storage/write-batch.ts";
 import { AbandonedTransactions } from "./abandoned-transactions.ts";
 import type { Applied } from "./applier.ts";
+import { GroupCommit } from "./group-commit.ts";
 import type { RangeRequest, RangeResponse } from "./range-requests.ts";
 import type { ClearingPace } from "./clearing-pace.ts";
 import type { FinishedTransactions } from "./finished-transactions.ts";
@@ -90,6 +91,7 @@ export class NodeReplicas {
   readonly abandoned: AbandonedTransactions;
   readonly #changeHandlers = new Set<(replica: Replica) => void>();
   readonly #stops: Cancel[] = [];
+  readonly groupCommit: GroupCommit;
   readonly #turns: ReplicaTurns;
   readonly #index = new ReplicaIndex();
   readonly #quiescence: Quiescence;
@@ -141,8 +143,10 @@ export class NodeReplicas {
         this.#deliver(from, rangeId, message);
       },
     });
+    this.groupCommit = new GroupCommit(runtime.clock, this.#memory.figures);
     this.#turns = new ReplicaTurns({
       clock: runtime.clock,
+      group: this.groupCommit,
       process: (replica) => {
         replica.process();
         this.#index.note(replica);

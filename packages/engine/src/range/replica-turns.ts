@@ -1,4 +1,5 @@
 import type { Clock } from "#runtime/ports.ts";
+import type { GroupCommit } from "./group-commit.ts";
 import type { Replica } from "./replica.ts";
 
 /** Replicas processed per turn of the event loop. Heartbeats must not wait for thousands of replicas. */
@@ -6,6 +7,7 @@ const replicasPerTurn = 256;
 
 export interface ReplicaTurnsOptions {
   readonly clock: Pick<Clock, "soon">;
+  readonly group: GroupCommit;
   readonly process: (replica: Replica) => void;
   /** Called once per turn, after its replicas: sends what they have to say, in one frame per peer. */
   readonly flush: () => void;
@@ -46,15 +48,29 @@ export class ReplicaTurns {
   #turn(): void {
     this.#isTurnDue = false;
     if (this.#isClosed) return;
+    const proposing: Replica[] = [];
     let left = replicasPerTurn;
     for (const replica of this.#dirty) {
       if (left-- === 0) {
         this.#takeTurnSoon();
         break;
       }
-      this.#dirty.delete(replica);
-      this.#options.process(replica);
+      if (replica.raft.newProposalCount > 0) proposing.push(replica);
+      else this.#process(replica);
+    }
+    const waits = this.#options.group.waits(proposing);
+    if (waits) this.#takeTurnSoon();
+    for (const replica of proposing) {
+      // A merge in this turn may have removed it.
+      if (!this.#dirty.has(replica)) continue;
+      if (waits) replica.applyCommitted();
+      else this.#process(replica);
     }
     this.#options.flush();
+  }
+
+  #process(replica: Replica): void {
+    this.#dirty.delete(replica);
+    this.#options.process(replica);
   }
 }

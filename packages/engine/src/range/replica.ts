@@ -393,6 +393,12 @@ export class Replica implements ServedReplica {
     this.#outages.look();
   }
 
+  /** The part of `process` that does not wait for a GroupCommit. */
+  applyCommitted(): void {
+    const committed = this.#isClosed ? [] : this.#raft.takeCommitted();
+    if (committed.length > 0) this.#applier.apply(committed);
+  }
+
   /**
    * Proposes a change of members: their ids, and a descriptor that lists them. Returns undefined if it was
    * proposed, otherwise the reason.

@@ -60,6 +60,8 @@ export class MemoryKv implements KvClient, SharedMemory {
   /** There is no other node. */
   takeScanTasks(): void {}
 
+  groupCommitsWhile(): void {}
+
   now(): Timestamp {
     return { wallMs: this.sequence, logical: 0 };
   }

@@ -13,6 +13,7 @@ import { BackgroundThrottle, restMsBesideOthers } from "./background-throttle.ts
 import { JobThrottle } from "./job-throttle.ts";
 import { RetryPause } from "./retry-pause.ts";
 import { SlotControl, slotsMin, type NodePressure, type Shortage } from "./slot-control.ts";
+import { StatementMix } from "./statement-mix.ts";
 import { TrafficGauge } from "./traffic-gauge.ts";
 
 export interface AdmissionOptions {
@@ -116,6 +117,7 @@ export class Admission {
   readonly #traffic = new TrafficGauge();
   /** For the jobs of this node, which feels how they disturb its clients. */
   readonly jobs = new JobThrottle();
+  readonly mix = new StatementMix();
   #isWanted = false;
   #stopControl: Cancel | undefined;
   #controlledAtMs = 0;
@@ -147,6 +149,7 @@ export class Admission {
   /** Counts a read that finishes before other work can run. It takes no slot. */
   countRead(): void {
     this.#counts.read.admitted++;
+    this.mix.others++;
   }
 
   /**

@@ -26,6 +26,8 @@ export interface StatementPlace {
   restMs(workedMs: number): number;
   /** For background work that knows how long a turn of it may take. */
   readonly sliceMs?: number;
+  /** The statement has used up a slice, and is not done. */
+  countSlice?(): void;
   /** Waits for something that is no work of this node; others may use the statement's slot meanwhile. */
   releaseWhile<Result>(reason: AsideReason, wait: Promise<Result>): Promise<Result>;
 }
@@ -86,6 +88,7 @@ export class Pacer {
     if (workedMs < (this.place.sliceMs ?? this.#sliceMs)) return undefined;
     this.#ticksLeft = this.#lookTicks = lookTicksMin;
     this.#workedMs += workedMs;
+    this.place.countSlice?.();
     if (this.#workedMs >= longMs) this.#sliceMs = politeSliceMs;
     if (this.place.isBackground) {
       const restMs = this.place.restMs(workedMs);

@@ -46,6 +46,10 @@ export class AdmissionSlot implements StatementPlace {
     return this.#holds ? 0 : this.#state.engine.admission.restMs(workedMs);
   }
 
+  countSlice(): void {
+    this.#state.engine.admission.mix.others++;
+  }
+
   /** Undefined: it runs at once. Rejects with 53300, or with what ended the statement while it waited. */
   take(asked: StatementNeed): Promise<void> | undefined {
     assert(this.#class === undefined, "a session has one slot at a time");
@@ -56,6 +60,8 @@ export class AdmissionSlot implements StatementPlace {
     this.#startMs = engine.runtime.clock.monotonicMs();
     this.#hasPaused = false;
     this.#isWrite = kind === "write";
+    if (this.#isWrite) engine.admission.mix.writes++;
+    else engine.admission.mix.others++;
     const of = settings.isBackground ? "background" : this.#foreground();
     const holds = transaction !== undefined && (transaction.isHolding || transaction.hasWritten);
     this.#holds = holds;

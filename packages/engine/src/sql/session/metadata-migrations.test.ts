@@ -71,6 +71,7 @@ function mortal(kv: MemoryKv, commits: number): KvClient {
     newestWithoutMajority: () => undefined,
     writtenKeys: (span, options) => kv.writtenKeys(span, options),
     takeScanTasks: () => undefined,
+    groupCommitsWhile: () => undefined,
     now: () => kv.now(),
     fill: (entries, options) => kv.fill(entries, options),
   };

@@ -164,6 +164,7 @@ class SqlSessions implements SqlSessionFactory {
         memoryFraction: this.memory.bytes / this.memory.bytesMax,
       }),
     });
+    kv.groupCommitsWhile(() => this.admission.mix.wasMostlyWriting());
     const functions = builtinFunctionRegistry([catalogFunctions]);
     kv.takeScanTasks(scanTaskOpener(runtime, functions));
     const { locks = noLockView, nodeId, peers } = options;
