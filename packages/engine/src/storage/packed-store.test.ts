@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, expect, test } from "vitest";
+import { afterAll, expect, test, vi } from "vitest";
 import { keyString } from "#base/bytes.ts";
 import { indexPrefix } from "#base/keys.ts";
 import { FileDisk } from "#runtime/real/file-disk.ts";
@@ -242,6 +242,51 @@ test.each<[string, (store: PackedStore) => Promise<void>]>([
   expect(store.cachedRow(keyOf("kc"))).toBeDefined();
   await clock.run(removed);
   expect(store.cachedRow(keyOf("kc"))).toBeUndefined();
+});
+
+test("a cached row stays cached when it is changed, and is not changed by a write that fails", async () => {
+  const { clock, store } = storeOfLetters();
+  const key = keyOf("kc");
+  store.cachedRow(key);
+  await clock.run(store.write((batch) => batch.put("newest", key, keyOf("newer"))));
+  const get = vi.spyOn(store, "get");
+  expect(store.cachedRow(key)?.toString()).toBe("newer");
+  expect(get).not.toHaveBeenCalled();
+  const failing = store.write((batch) => {
+    batch.put("newest", key, keyOf("lost"));
+    throw new Error("no room");
+  });
+  await expect(clock.run(failing)).rejects.toThrow("no room");
+  expect(store.cachedRow(key)?.toString()).toBe("newer");
+});
+
+/** Reads a hundred ascending keys that are not there. */
+function missAll(store: PackedStore, prefix: string): void {
+  for (let number = 100; number < 200; number++) {
+    expect(store.cachedRow(keyOf(`${prefix}${number}`))).toBeUndefined();
+  }
+}
+
+test.each(["ka", "kc", "kz"])(
+  "the span behind %s is known to be vacant up to the next row and the next write",
+  async (prefix) => {
+    const { clock, store } = storeOfLetters();
+    const get = vi.spyOn(store, "get");
+    missAll(store, prefix);
+    expect(get.mock.calls.length).toBeLessThan(50);
+    for (const { key } of letters) expect(store.cachedRow(key)).toBeDefined();
+    const key = keyOf(`${prefix}500`);
+    const written = store.write((batch) => batch.put("newest", key, keyOf("new")));
+    missAll(store, prefix);
+    await clock.run(written);
+    expect(store.cachedRow(key)?.toString()).toBe("new");
+  },
+);
+
+test("the keys of a damaged pack are not taken for vacant", () => {
+  const { store } = storeOfLetters((pack) => pack.fill(0xee, 12, 13));
+  missAll(store, "ka");
+  for (const { key } of letters) expect(store.cachedRow(key)).toBe(lostRows);
 });
 
 test("a span is cut out of a pack, and the pack goes with its last row", async () => {

@@ -11,6 +11,7 @@ import { PackReader, type StoredPack } from "./pack.ts";
 import { PackedReader } from "./packed-reader.ts";
 import { RowCache } from "./row-cache.ts";
 import type { Stretch } from "./stretches.ts";
+import { VacantSpans } from "./vacant-spans.ts";
 import { lostRows } from "./version-codec.ts";
 
 export interface PackedBatch extends OrderedBatch {
@@ -31,14 +32,15 @@ const removedPacksMax = 200;
  * An OrderedStore whose `newest` may have rows in packs: a hundred rows then cost about as much to store as three by themselves.
  * Whoever reads, puts and removes rows notices nothing of that. Writes to `newest` come one at a time.
  *
- * Invariant: a cached row is the stored one both before and after any write under way. So a write forgets the rows that it
- * changes, and none is cached until it has ended.
+ * Invariant: a cached row is the stored one both before and after any write under way. So a write forgets or stages the rows
+ * that it changes, and none is cached until it has ended. The same goes for spans that are known to be vacant.
  */
 export class PackedStore extends PackedReader implements OrderedStore {
   readonly #tables: OrderedStore;
   readonly #pack = new PackReader();
   readonly #rowsMin: number;
   readonly #cache = new RowCache();
+  readonly #vacant = new VacantSpans(this);
   #writesUnderWay = 0;
   #packed: PackedTables = "none";
 
@@ -73,16 +75,18 @@ export class PackedStore extends PackedReader implements OrderedStore {
   /** Like `get` of `newest`, for rows that may be asked for again. */
   cachedRow(key: Uint8Array): Buffer | undefined {
     const cached = this.#cache.find(key);
-    if (cached !== undefined) return cached;
+    if (cached !== undefined || this.#vacant.has(key)) return cached;
     const row = this.get("newest", key);
-    if (row !== undefined && row !== lostRows && this.#writesUnderWay === 0)
-      this.#cache.keep(key, row);
+    if (this.#writesUnderWay > 0) return row;
+    if (row === undefined) this.#vacant.missed(key);
+    else if (row !== lostRows) this.#cache.keep(key, row);
     return row;
   }
 
   async write(fill: (batch: PackedBatch) => void): Promise<void> {
     let changes: PackChanges | undefined;
     let settleHistory: (() => void) | undefined;
+    this.#vacant.clear();
     this.#writesUnderWay++;
     try {
       await this.#tables.write((batch) => {
@@ -94,7 +98,7 @@ export class PackedStore extends PackedReader implements OrderedStore {
         fill({
           put: (table, key, value) => {
             batch.put(table, key, value);
-            if (table === "newest") this.#cache.forget(key);
+            if (table === "newest") this.#cache.stage(key, value);
           },
           remove: (table, key) => {
             batch.remove(table, key);
@@ -118,8 +122,11 @@ export class PackedStore extends PackedReader implements OrderedStore {
         }
         putChanges(batch, changes);
       });
+    } catch (error) {
+      this.#cache.clear();
+      throw error;
     } finally {
-      this.#writesUnderWay--;
+      if (--this.#writesUnderWay === 0) this.#cache.settle();
       settleHistory?.();
       if (changes !== undefined && changes.size > 0) this.directory.settled();
     }
@@ -177,6 +184,7 @@ export class PackedStore extends PackedReader implements OrderedStore {
 
   close(): Promise<void> {
     this.#cache.clear();
+    this.#vacant.clear();
     return this.#tables.close();
   }
 

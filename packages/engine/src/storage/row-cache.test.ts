@@ -39,3 +39,29 @@ test("a cache grows until it has nearly all rows that are read, but not beyond i
   expect(foundInLastRound(new RowCache())).toBeGreaterThan(4_950);
   expect(foundInLastRound(new RowCache(64 * 1024))).toBeLessThan((64 * 1024) / 100);
 });
+
+test("a staged row of any length is found once it is settled, unless it was forgotten", () => {
+  const random = new SimRandom(2);
+  const cache = new RowCache(16 * 1024);
+  const anyRow = () => Buffer.from(random.bytes(random.pick([8, 9, 40, 1_030])));
+  const rows = Array.from({ length: 50 }, anyRow);
+  let foundCount = 0;
+  for (let write = 0; write < 1_000; write++) {
+    const numbers = Array.from({ length: 10 }, () => random.integer(rows.length));
+    for (const number of numbers) {
+      const row = (rows[number] = anyRow());
+      if (random.chance(0.2)) cache.forget(keyOf(number));
+      else cache.stage(keyOf(number), row);
+    }
+    expect(numbers.filter((number) => cache.find(keyOf(number)) !== undefined)).toEqual([]);
+    cache.settle();
+    foundCount += numbers.filter((number) => cache.find(keyOf(number)) !== undefined).length;
+    const wrong = rows.filter((row, number) => {
+      const found = cache.find(keyOf(number));
+      if (found === undefined) cache.keep(keyOf(number), row);
+      return found?.equals(row) === false;
+    });
+    expect(wrong).toEqual([]);
+  }
+  expect(foundCount).toBeGreaterThan(4_000);
+});
