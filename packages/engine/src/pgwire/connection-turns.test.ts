@@ -19,3 +19,25 @@ test("a turn's first connection is served at once, and the others together at it
     expect(due).toEqual([]);
   }
 });
+
+test("a client gets its answers before the turn's end only while it is alone", () => {
+  const due: (() => void)[] = [];
+  const turns = new ConnectionTurns({ soon: (run) => void due.push(run) });
+  let sentCount = 0;
+  const connect = () => {
+    const handler = (): void => {
+      turns.send(() => sentCount++);
+      turns.handled(handler);
+    };
+    return handler;
+  };
+  const [one, other] = [connect(), connect()];
+  const wereEarly = [one, one, one, other, one].map((handler, turn) => {
+    turns.handle(handler);
+    const isEarly = sentCount > turn;
+    due.pop()?.();
+    return isEarly;
+  });
+  expect(wereEarly).toEqual([false, true, true, false, false]);
+  expect(sentCount).toBe(5);
+});

@@ -5,7 +5,7 @@ import type { Clock } from "#runtime/ports.ts";
  * answers are written. Statements that follow each other without a system call in between find the processor's caches and branch
  * predictions warm.
  *
- * The first connection of a turn is handled at once, so a client that is alone waits for nothing.
+ * The first connection of a turn is handled at once. A client that is alone also gets its answers at once, and so waits for nothing.
  */
 export class ConnectionTurns {
   readonly #clock: Pick<Clock, "soon">;
@@ -13,6 +13,9 @@ export class ConnectionTurns {
   #senders: (() => void)[] = [];
   #hasHandled = false;
   #isEndDue = false;
+  #lastHandler: (() => void) | undefined;
+  /** The last two calls of `handle` were for one connection. */
+  #isAlone = false;
 
   constructor(clock: Pick<Clock, "soon">) {
     this.#clock = clock;
@@ -21,6 +24,8 @@ export class ConnectionTurns {
   /** Has a connection's messages handled, now or at the end of this turn. */
   handle(handler: () => void): void {
     this.#endSoon();
+    this.#isAlone = handler === this.#lastHandler;
+    this.#lastHandler = handler;
     if (this.#hasHandled) {
       this.#handlers.push(handler);
       return;
@@ -33,6 +38,11 @@ export class ConnectionTurns {
   send(sender: () => void): void {
     this.#endSoon();
     this.#senders.push(sender);
+  }
+
+  /** A connection has nothing more to handle. */
+  handled(handler: () => void): void {
+    if (this.#isAlone && handler === this.#lastHandler) this.#sendAll();
   }
 
   #endSoon(): void {

@@ -189,7 +189,7 @@ export class PgConnection {
       }
       while (!this.#isClosed) {
         const outcome = this.#input.next();
-        if (outcome === "none") return;
+        if (outcome === "none") return this.#owner.turns.handled(this.#pump);
         const step = outcome === "tooLong" ? this.#refuseTooLong() : this.#handle();
         if (step !== undefined) await step;
         if (this.#output.isBehind) await this.#output.drained();
