@@ -38,6 +38,8 @@ const costly = (value: string): string => `md5(repeat(${value}, 100000))`;
 
 /** Some 15 MB for the first row of `points`. */
 const longBody = "repeat(body || ' ', 2200000)";
+/** These differ only at their ends. */
+const longKey = "repeat('x', 200000) || g * 7919 % 1009";
 
 /** Statements in a transaction that is rolled back. */
 function undone(name: string, make: () => string): LargeStatement {
@@ -207,6 +209,11 @@ export const largeStatements: readonly LargeStatement[] = [
     () =>
       `SELECT count(*) FROM points p JOIN pg_class c ON c.relname = regexp_replace(${longBody}, '(o|y)+ x', '') WHERE id < 2`,
   ),
+  text(
+    "GROUP BY 1,000 texts of 200 kB",
+    () => `SELECT count(*) FROM generate_series(1, 1000) g GROUP BY ${longKey}`,
+  ),
+  text("ORDER BY the same", () => `SELECT g FROM generate_series(1, 1000) g ORDER BY ${longKey}`),
   text("1,024 tables behind nested views", () => "SELECT count(*) FROM doubled_10"),
   text(
     "EXPLAIN of 10,000 comparisons",

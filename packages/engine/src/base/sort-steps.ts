@@ -4,20 +4,21 @@ export type SortSteps<Result> = Generator<undefined, Result, undefined>;
 /** Items that are sorted or merged in one step. */
 export const sortStepLength = 1_024;
 
-/** Sorts stably, as Array.prototype.sort does. */
+/** Sorts stably, as Array.prototype.sort does. `stepLength` is for items that take long to compare. */
 export function* sortSteps<Item>(
   items: readonly Item[],
   compare: (left: Item, right: Item) => number,
+  stepLength = sortStepLength,
 ): SortSteps<readonly Item[]> {
   let runs: (readonly Item[])[] = [];
-  for (let at = 0; at < items.length; at += sortStepLength) {
-    runs.push(items.slice(at, at + sortStepLength).sort(compare));
+  for (let at = 0; at < items.length; at += stepLength) {
+    runs.push(items.slice(at, at + stepLength).sort(compare));
     yield;
   }
   while (runs.length > 1) {
     const merged: (readonly Item[])[] = [];
     for (let at = 0; at < runs.length; at += 2) {
-      merged.push(yield* mergeSteps(runs[at] ?? [], runs[at + 1] ?? [], compare));
+      merged.push(yield* mergeSteps(runs[at] ?? [], runs[at + 1] ?? [], compare, stepLength));
     }
     runs = merged;
   }
@@ -28,6 +29,7 @@ function* mergeSteps<Item>(
   left: readonly Item[],
   right: readonly Item[],
   compare: (left: Item, right: Item) => number,
+  stepLength: number,
 ): SortSteps<readonly Item[]> {
   const merged: Item[] = [];
   let [leftAt, rightAt] = [0, 0];
@@ -37,7 +39,7 @@ function* mergeSteps<Item>(
       leftAt === left.length ||
       (rightAt < right.length && compare(left[leftAt] as Item, right[rightAt] as Item) > 0);
     merged.push((takesRight ? right[rightAt++] : left[leftAt++]) as Item);
-    if (merged.length % sortStepLength === 0) yield;
+    if (merged.length % stepLength === 0) yield;
   }
   return merged;
 }
@@ -50,9 +52,10 @@ export function* sortStepsByNumber<Item>(
   items: readonly Item[],
   numberOf: (item: Item) => number,
   compare: (left: Item, right: Item) => number,
+  stepLength = sortStepLength,
 ): SortSteps<readonly Item[]> {
   const { length } = items;
-  if (length < numberedItemsMin) return items.toSorted(compare);
+  if (length < Math.min(numberedItemsMin, stepLength)) return items.toSorted(compare);
   const newList = () => ({ numbers: new Float64Array(length), places: new Uint32Array(length) });
   let [list, merged] = [newList(), newList()];
   for (let place = 0; place < length; place++) {
@@ -75,13 +78,13 @@ export function* sortStepsByNumber<Item>(
   for (let at = 0; at < length; at++) {
     const item = items[places[at] as number] as Item;
     sorted.push(item);
-    if (at % (2 * sortStepLength) === 0) yield;
+    if (at % (2 * stepLength) === 0) yield;
     if (at > tiesFrom) areTiesSorted &&= compare(sorted[at - 1] as Item, item) <= 0;
     if (at + 1 < length && numbers[at + 1] === numbers[at]) continue;
     if (!areTiesSorted) {
       const ties = sorted.slice(tiesFrom);
       const ordered =
-        ties.length < sortStepLength ? ties.sort(compare) : yield* sortSteps(ties, compare);
+        ties.length < stepLength ? ties.sort(compare) : yield* sortSteps(ties, compare, stepLength);
       for (const tie of ordered) sorted[tiesFrom++] = tie;
     }
     tiesFrom = at + 1;

@@ -370,7 +370,7 @@ export class PlanCompiler implements ExpressionCompiler {
             step: this.operator(plan.step),
             wide: plan.wide && { rowsMin: plan.wide.rowsMin, step: this.operator(plan.wide.step) },
           },
-          plan.distinct ? rowHasher(typesOf(plan)) : undefined,
+          plan.distinct ? new RowKey(typesOf(plan)) : undefined,
         );
       case "modify":
         return compileModify(plan.modify, this);

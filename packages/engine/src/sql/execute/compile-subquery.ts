@@ -15,7 +15,7 @@ import type { Compiled, Operator } from "./operator.ts";
 import { RowTable } from "./row-table.ts";
 import type { SubqueryKeys } from "./subquery-keys.ts";
 import { SubqueryResult } from "./subquery-results.ts";
-import { rowTicks } from "./ticks.ts";
+import { rowTicks, ticksOfRow } from "./ticks.ts";
 
 /** Of ANY and ALL, over the operands followed by a row of the subquery. */
 export interface CompiledTest {
@@ -184,6 +184,7 @@ function compileQuantified(
       const key = evaluateAll(keys.ofColumns, joinedRow(noOperands, row), frame);
       if (key.includes(null)) rowsWithNulls.push(row);
       else table.numberOf(key);
+      frame.run.pacer.count(ticksOfRow(key));
     });
     return { rows, bytes, table, rowsWithNulls };
   };

@@ -4,6 +4,7 @@ import type { Batch } from "./operator.ts";
 import { RowTable, type RowKey } from "./row-table.ts";
 import { Partitions } from "./spill/partitions.ts";
 import type { StatementRun } from "./statement-run.ts";
+import { ticksOfRow } from "./ticks.ts";
 
 /**
  * Lets the first row with each key through. Once memory is short, rows whose key is not known yet wait on disk, in parts
@@ -31,6 +32,8 @@ export class DistinctRows {
     const seen = this.#seen;
     const fresh: Row[] = [];
     for (const row of rows) {
+      const turn = this.#run.pacer.paceAfter(ticksOfRow(row));
+      if (turn !== undefined) await turn;
       const hash = this.#key.hashOf(row);
       if (seen.find(row, hash) >= 0) continue;
       if (this.#waiting !== undefined) {

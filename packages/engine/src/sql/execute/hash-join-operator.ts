@@ -11,6 +11,7 @@ import { RowSorter } from "./row-sorter.ts";
 import { RowTable, type RowKey } from "./row-table.ts";
 import { Partitions, type KeyedBatch, type Partition } from "./spill/partitions.ts";
 import type { SpillSpace } from "#runtime/spill-space.ts";
+import { ticksOfRow } from "./ticks.ts";
 
 export interface HashKeys {
   readonly left: RowMaker;
@@ -119,6 +120,8 @@ export class HashJoinOperator implements Operator {
       for await (const { rows, keys: keyRows } of right) {
         for (let at = 0; at < rows.length; at++) {
           const keys = keyRows[at] ?? [];
+          const turn = frame.run.pacer.paceAfter(ticksOfRow(keys));
+          if (turn !== undefined) await turn;
           if (!keepsNulls && keys.includes(null)) continue;
           if (divided !== undefined) {
             const written = divided.right.add(key.hashOf(keys), keys, rows[at] ?? []);
@@ -168,6 +171,8 @@ export class HashJoinOperator implements Operator {
       for await (const { rows, keys: keyRows } of leftRows) {
         for (let at = 0; at < rows.length; at++) {
           const keys = keyRows[at] ?? [];
+          const turn = frame.run.pacer.paceAfter(ticksOfRow(keys));
+          if (turn !== undefined) await turn;
           const written = left.add(this.#keys.key.hashOf(keys), keys, rows[at] ?? []);
           if (written !== undefined) await written;
         }
@@ -196,6 +201,8 @@ export class HashJoinOperator implements Operator {
       for await (const { rows, keys: keyRows } of right.batches()) {
         for (let at = 0; at < rows.length; at++) {
           const keys = keyRows[at] ?? [];
+          const turn = frame.run.pacer.paceAfter(ticksOfRow(keys));
+          if (turn !== undefined) await turn;
           piece.add(keys, key.hashOf(keys), rows[at] ?? []);
           if (piece.memory.spillSpace() === undefined) continue;
           yield* this.#probe(left.batches(), piece, frame, { bits, isLast: false });
@@ -230,6 +237,8 @@ export class HashJoinOperator implements Operator {
       for (let at = 0; at < rows.length; at++, leftCount++) {
         const leftRow = rows[at] ?? [];
         const keys = keyRows[at] ?? [];
+        const turn = pacer.paceAfter(ticksOfRow(keys));
+        if (turn !== undefined) await turn;
         output.leftNumber = keys.length > key.columns.length ? keys.at(-1) : undefined;
         let hasMatch = earlier !== undefined && hasBit(earlier.bits, leftCount);
         const isOver = (hasMatch && needsOneMatch) || keys.includes(null);

@@ -1,4 +1,4 @@
-import { sortSteps, sortStepsByNumber } from "#base/sort-steps.ts";
+import { sortStepLength, sortSteps, sortStepsByNumber } from "#base/sort-steps.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { Numeric } from "#sql/types/numeric.ts";
 import type { OrderNumbers } from "#sql/types/order-numbers.ts";
@@ -11,6 +11,7 @@ import { mergeRuns, type MergeOrder } from "./spill/merge-runs.ts";
 import type { SpillFile, SpillSpace } from "#runtime/spill-space.ts";
 import { SpilledRows } from "./spill/spilled-rows.ts";
 import type { StatementRun } from "./statement-run.ts";
+import { longRowBytes } from "./ticks.ts";
 
 /** For each row beside its values: its places in the lists, and its number, while it is sorted. */
 const entryBytes = 40;
@@ -24,6 +25,9 @@ const memoryShareMax = 0.25;
  */
 const runRows = 16_384;
 const shortRowBytesMax = 512;
+
+/** Of long rows that are sorted in one step. They may differ only at their ends. */
+const stepBytes = 2 * 2 ** 20;
 
 /** Runs that are merged in one go, each with a block in memory. More of them are first merged into fewer. */
 const mergedRunsMax = 512;
@@ -40,6 +44,7 @@ export class RowSorter {
   readonly #memory: KeptBytes;
   #rows: Row[] = [];
   #rowsBytes = 0;
+  #longestBytes = 0;
   #runs: SpilledRows[] = [];
   /** Once there is one, all runs are in it. */
   #file: SpillFile | undefined;
@@ -68,6 +73,9 @@ export class RowSorter {
       this.#memory.grow(bytes);
       const space = this.#memory.spillSpace();
       if (space !== undefined) await this.#spill(space);
+      if (bytes < longRowBytes) continue;
+      this.#longestBytes = Math.max(this.#longestBytes, bytes);
+      await this.#run.pacer.pace();
     }
     const { length } = this.#rows;
     if (length > 2 * this.#limit + 1_024) await this.#cut();
@@ -99,10 +107,11 @@ export class RowSorter {
     const { compare, numberOf } = this.#order;
     const rows = this.#rows;
     this.#rows = [];
+    const stepLength = Math.min(sortStepLength, Math.ceil(stepBytes / this.#longestBytes));
     const steps =
       numberOf === undefined
-        ? sortSteps(rows, compare)
-        : sortStepsByNumber(rows, numberOf, compare);
+        ? sortSteps(rows, compare, stepLength)
+        : sortStepsByNumber(rows, numberOf, compare, stepLength);
     const sorted = await inSteps(steps, this.#run.pacer);
     return sorted.length > this.#limit ? sorted.slice(0, this.#limit) : sorted;
   }

@@ -3,12 +3,12 @@ import type { Datum, Row } from "#sql/types/datum.ts";
 import { distinctRows } from "./distinct-rows.ts";
 import type { Frame } from "./frame.ts";
 import { KeptBytes } from "./kept-bytes.ts";
-import { rowBytes } from "./memory-account.ts";
 import { batchRowsMax } from "./operator.ts";
 import type { Batch, Operator, RowMaker } from "./operator.ts";
 import type { RowHash } from "./row-hash.ts";
 import { RowKey, RowTable } from "./row-table.ts";
 import { Partitions } from "./spill/partitions.ts";
+import { ticksOfRow } from "./ticks.ts";
 
 type Hasher = (row: Row) => RowHash;
 
@@ -45,7 +45,10 @@ export class DistinctOnOperator implements Operator {
       const keyRows = await this.#keys.makeBatch(batch, frame);
       const fresh: Row[] = [];
       for (let at = 0; at < batch.length; at++) {
-        const hash = this.#hash(keyRows[at] ?? []);
+        const keys = keyRows[at] ?? [];
+        const turn = frame.run.pacer.paceAfter(ticksOfRow(keys));
+        if (turn !== undefined) await turn;
+        const hash = this.#hash(keys);
         if (hash === previous) continue;
         previous = hash;
         fresh.push(batch[at] ?? []);
@@ -103,6 +106,8 @@ export class SetOperator implements Operator {
     try {
       for await (const batch of right) {
         for (const row of batch) {
+          const turn = frame.run.pacer.paceAfter(ticksOfRow(row));
+          if (turn !== undefined) await turn;
           const hash = key.hashOf(row);
           const found = table.find(row, hash);
           if (found >= 0) counts[found] = (counts[found] ?? 0) + 1;
@@ -122,6 +127,8 @@ export class SetOperator implements Operator {
       for await (const batch of left) {
         const kept: Row[] = [];
         for (const row of batch) {
+          const turn = frame.run.pacer.paceAfter(ticksOfRow(row));
+          if (turn !== undefined) await turn;
           const hash = key.hashOf(row);
           const found = table.find(row, hash);
           const count = found < 0 ? 0 : (counts[found] ?? 0);
@@ -151,31 +158,33 @@ export class SetOperator implements Operator {
 
 /** A set of rows that knows what it costs. */
 export class SeenRows {
-  readonly #hash: Hasher;
+  readonly #seen: RowTable;
+  readonly #memory: KeptBytes;
   readonly #frame: Frame;
-  readonly #seen = new Set<RowHash>();
-  #bytes = 0;
 
-  constructor(hash: Hasher, frame: Frame) {
-    this.#hash = hash;
+  constructor(key: RowKey, frame: Frame) {
+    this.#seen = new RowTable(key);
+    this.#memory = new KeptBytes(frame.run);
     this.#frame = frame;
   }
 
-  /** Returns false if an equal row was there already. */
-  add(row: Row): boolean {
-    const hash = this.#hash(row);
-    if (this.#seen.has(hash)) return false;
-    this.#seen.add(hash);
-    const cost = rowBytes(row);
-    this.#bytes += cost;
-    this.#frame.run.memory.grow(cost);
-    return true;
+  /** Those of the rows that are new. */
+  async take(rows: Batch): Promise<Batch> {
+    const seen = this.#seen;
+    const fresh: Row[] = [];
+    for (const row of rows) {
+      const turn = this.#frame.run.pacer.paceAfter(ticksOfRow(row));
+      if (turn !== undefined) await turn;
+      const { size } = seen;
+      if (seen.numberOf(row) < size) continue;
+      this.#memory.grow(seen.bytesOf(row));
+      fresh.push(row);
+    }
+    return fresh;
   }
 
   release(): void {
-    this.#seen.clear();
-    this.#frame.run.memory.shrink(this.#bytes);
-    this.#bytes = 0;
+    this.#memory.release();
   }
 }
 

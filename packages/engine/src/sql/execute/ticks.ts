@@ -1,5 +1,5 @@
 import type { Call, Expression } from "#sql/bind/expression.ts";
-import { Jsonb, SqlArray, type Datum } from "#sql/types/datum.ts";
+import { Jsonb, SqlArray, type Datum, type Row } from "#sql/types/datum.ts";
 import { Numeric } from "#sql/types/numeric.ts";
 
 /*
@@ -13,6 +13,9 @@ export const lookTicksMax = 4_096;
 
 /** For a row that is read, stored or added up. */
 export const rowTicks = 16;
+
+/** To compare a whole batch of such rows may take longer than a slice. */
+export const longRowBytes = 4_096;
 
 /** For a call that may take long even on short values, as a regular expression does. */
 export const callTicks = lookTicksMax / 16;
@@ -34,6 +37,18 @@ export function ticksOfCall({ fn, syntax }: Call): number {
 export function ticksOf(value: Datum): number {
   if (typeof value === "string") return value.length >> 2;
   return typeof value === "object" && value !== null ? ticksOfObject(value) : 0;
+}
+
+/** For hashing or comparing all values of a row. */
+export function ticksOfRow(row: Row): number {
+  let ticks = 0;
+  for (let slot = 0; slot < row.length; slot++) ticks += ticksOf(row[slot] ?? null);
+  return ticks;
+}
+
+/** Whether work in steps should end one for these values alone. */
+export function areLong(values: Row | undefined): boolean {
+  return values !== undefined && ticksOfRow(values) >= ticksOfSize(longRowBytes);
 }
 
 /** Those of a text of so many characters. */

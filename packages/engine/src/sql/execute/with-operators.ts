@@ -6,7 +6,7 @@ import { KeptBytes } from "./kept-bytes.ts";
 import { rowBytes } from "./memory-account.ts";
 import { batchesOf } from "./operator.ts";
 import type { Batch, Operator } from "./operator.ts";
-import type { RowHash } from "./row-hash.ts";
+import type { RowKey } from "./row-table.ts";
 import { SeenRows } from "./set-operators.ts";
 import { KeptBatches } from "./spill/kept-batches.ts";
 
@@ -137,16 +137,16 @@ export class RecursiveOperator implements Operator {
   readonly #cteId: number;
   readonly #parts: RecursionParts;
   /** Undefined for UNION ALL. */
-  readonly #hash: ((row: Row) => RowHash) | undefined;
+  readonly #key: RowKey | undefined;
 
-  constructor(cteId: number, parts: RecursionParts, hash: ((row: Row) => RowHash) | undefined) {
+  constructor(cteId: number, parts: RecursionParts, key: RowKey | undefined) {
     this.#cteId = cteId;
     this.#parts = parts;
-    this.#hash = hash;
+    this.#key = key;
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
-    const seen = this.#hash === undefined ? undefined : new SeenRows(this.#hash, frame);
+    const seen = this.#key === undefined ? undefined : new SeenRows(this.#key, frame);
     const { start, step, wide } = this.#parts;
     const memory = new KeptBytes(frame.run);
     let source = start;
@@ -156,7 +156,7 @@ export class RecursiveOperator implements Operator {
         const next: Row[] = [];
         const workingBytes = memory.bytes;
         for await (const batch of source.run(roundFrame)) {
-          const fresh = seen === undefined ? batch : batch.filter((row) => seen.add(row));
+          const fresh = seen === undefined ? batch : await seen.take(batch);
           if (fresh.length === 0) continue;
           for (const row of fresh) {
             memory.grow(rowBytes(row));

@@ -1,3 +1,4 @@
+import { ticksOfRow } from "#sql/execute/ticks.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { Frame } from "#sql/execute/frame.ts";
 import { KeptBytes } from "#sql/execute/kept-bytes.ts";
@@ -63,6 +64,8 @@ export class Grouping {
     for (let at = 0; at < rows.length; at++) {
       const all = keyRows[at] ?? [];
       const keys = isWhole ? all : all.map((one, slot) => (columns[slot] === true ? one : null));
+      const turn = this.#frame.run.pacer.paceAfter(ticksOfRow(keys));
+      if (turn !== undefined) await turn;
       const hash = key.hashOf(keys);
       let group = table.find(keys, hash);
       if (group < 0 && this.#waiting !== undefined) {

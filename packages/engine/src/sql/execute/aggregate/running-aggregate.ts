@@ -9,7 +9,7 @@ import { rowOrder } from "#sql/execute/row-order.ts";
 import { RowSorter } from "#sql/execute/row-sorter.ts";
 import type { CompiledAggregate } from "./compiled-aggregate.ts";
 import { newGroupStates, resultOf, type GroupStates } from "./group-states.ts";
-import { rowTicks } from "#sql/execute/ticks.ts";
+import { rowTicks, ticksOfRow } from "#sql/execute/ticks.ts";
 
 /**
  * One aggregate in all groups of a run.
@@ -128,9 +128,11 @@ export class RunningAggregate {
     const states = this.#states;
     const { width } = this.#aggregate.args;
     if (states === undefined) return this.#sorter?.add(entries);
-    for (const entry of entries) {
+    const { pacer } = this.#frame;
+    return eachPaced(entries, pacer, (entry) => {
+      pacer.count(ticksOfRow(entry));
       this.#accumulate(states, Number(entry[width]), entry.slice(0, width));
-    }
+    });
   }
 
   async #sortedResult(group: number, groupRow: Row): Promise<Datum> {

@@ -3,6 +3,7 @@ import type { WindowCall } from "#sql/bind/expression.ts";
 import { newGroupStates } from "#sql/execute/aggregate/group-states.ts";
 import type { GroupStates, PartialState } from "#sql/execute/aggregate/group-states.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
+import { areLong } from "#sql/execute/ticks.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { AggregateFunction } from "#sql/types/function.ts";
 import { stepLength, type Steps } from "#sql/types/steps.ts";
@@ -37,16 +38,18 @@ export class SlidingFrame {
       this.#tail = this.#newState();
       this.#heads = [partOf(this.#tail)];
       for (let row = end - 1; row >= start; row--) {
-        if (row % stepLength === 0) yield;
+        const args = argsAt(row);
+        if (row % stepLength === 0 || areLong(args)) yield;
         const state = this.#newState();
-        this.#add(state, argsAt(row));
+        this.#add(state, args);
         addPart(state, this.#heads.at(-1));
         this.#heads.push(partOf(state));
       }
     }
     for (; this.#end < end; this.#end++) {
-      if (this.#end % stepLength === 0) yield;
-      this.#add(this.#tail, argsAt(this.#end));
+      const args = argsAt(this.#end);
+      if (this.#end % stepLength === 0 || areLong(args)) yield;
+      this.#add(this.#tail, args);
     }
     const whole = this.#newState();
     addPart(whole, this.#heads[this.#pivot - start]);

@@ -7,6 +7,7 @@ import { datumBytes } from "#sql/execute/memory-account.ts";
 import { evaluateOne, type Compiled } from "#sql/execute/operator.ts";
 import type { SlotKey } from "#sql/execute/row-order.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
+import { areLong } from "#sql/execute/ticks.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { Accumulator, AggregateFunction } from "#sql/types/function.ts";
 import { stepLength, type Steps } from "#sql/types/steps.ts";
@@ -162,8 +163,8 @@ export class CallRun {
         running = this.#running = { partition, accumulator, start, end: start, result: undefined };
       }
       for (; running.end < end; running.end++) {
-        if (++this.#addedCount % stepLength === 0) yield;
         const values = argsAt(running.end);
+        if (++this.#addedCount % stepLength === 0 || areLong(values)) yield;
         if (values === undefined || isExcluded(frame, row, running.end - dropped, partition))
           continue;
         running.accumulator.add(values, context);

@@ -4,6 +4,7 @@ import { KeptBytes } from "#sql/execute/kept-bytes.ts";
 import { rowBytes } from "#sql/execute/memory-account.ts";
 import { batchRowsMax, type Batch, type Operator } from "#sql/execute/operator.ts";
 import type { SlotKey, SlotOrder } from "#sql/execute/row-order.ts";
+import { longRowBytes } from "#sql/execute/ticks.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { Errand } from "#sql/types/steps.ts";
 import { HeldPartition } from "./held-partition.ts";
@@ -86,7 +87,9 @@ class WindowRun {
         last = undefined;
       }
       this.#partition.add(row, last !== undefined && comparePeers(last, row) === 0);
-      this.#memory.grow(heldBytes(row));
+      const bytes = heldBytes(row);
+      this.#memory.grow(bytes);
+      if (bytes >= longRowBytes) yield;
     }
     yield* this.#computeWhatIsKnown();
     yield this.#takeFinished();

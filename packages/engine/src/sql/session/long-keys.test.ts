@@ -1,0 +1,91 @@
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { sortSteps, sortStepsByNumber } from "#base/sort-steps.ts";
+import { SimClock } from "#runtime/sim/sim-clock.ts";
+import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import { RowTable } from "#sql/execute/row-table.ts";
+import { MemoryKv } from "#testing/memory-kv.ts";
+import { SqlClient, runText } from "#testing/sql-client.ts";
+import type { Session } from "./protocol.ts";
+
+/** Only the search for a long key in a hash table takes time: 5 ms. */
+class SearchClock extends SimClock {
+  searches = 0;
+  searchesInTurnMax = 0;
+  #searchesInTurn = 0;
+
+  search(): void {
+    this.searches++;
+    this.searchesInTurnMax = Math.max(this.searchesInTurnMax, ++this.#searchesInTurn);
+  }
+
+  override monotonicMs(): number {
+    return 5 * this.searches;
+  }
+
+  override yield(): Promise<void> {
+    this.#searchesInTurn = 0;
+    return Promise.resolve();
+  }
+}
+
+const clock = new SearchClock();
+let session: Session;
+
+beforeAll(async () => {
+  const find = Reflect.get(RowTable.prototype, "find");
+  vi.spyOn(RowTable.prototype, "find").mockImplementation(function (this: RowTable, row, hash) {
+    if (typeof row[0] === "string" && row[0].length > 20_000) clock.search();
+    return find.call(this, row, hash);
+  });
+  session = await (await SqlClient.open(new MemoryKv(), simRuntime(1, { clock }), 1)).connect();
+  await runText(
+    session,
+    "CREATE VIEW v AS SELECT repeat('x', 20000) || g % 20 AS k FROM generate_series(1, 40) g",
+  );
+});
+afterAll(() => void vi.restoreAllMocks());
+
+test.each([
+  ["SELECT k FROM v GROUP BY k", 20],
+  ["SELECT DISTINCT k FROM v", 20],
+  ["SELECT 1 FROM v HAVING count(DISTINCT k) = 20", 1],
+  ["SELECT 1 FROM v a JOIN v b USING (k)", 80],
+  ["TABLE v INTERSECT ALL TABLE v", 40],
+  ["SELECT 1 FROM generate_series(1, 3) g WHERE g::text NOT IN (TABLE v)", 3],
+  ["WITH RECURSIVE r AS (TABLE v UNION TABLE r) TABLE r", 20],
+])("others have their turn between the long keys of %s", async (query, rowCount) => {
+  await clock.yield();
+  clock.searchesInTurnMax = 0;
+  const { error, results } = await runText(session, `SELECT count(*) FROM (${query}) q`);
+  expect(error).toBeUndefined();
+  expect(results[0]?.rows).toEqual([[String(rowCount)]]);
+  expect(clock.searchesInTurnMax).toBeGreaterThan(0);
+  expect(clock.searchesInTurnMax).toBeLessThanOrEqual(2);
+});
+
+test.each([1, 2, 7])(
+  "a sort in steps of %i items compares few in each, and is stable",
+  (stepLength) => {
+    for (const length of [20, 300]) {
+      const items = Array.from({ length }, (_, at) => ({ at, key: (at * 37) % 50 }));
+      let comparisons = 0;
+      const compare = (a: { key: number }, b: { key: number }): number => {
+        comparisons++;
+        return a.key - b.key;
+      };
+      const expected = items.toSorted(compare);
+      for (const steps of [
+        sortSteps(items, compare, stepLength),
+        sortStepsByNumber(items, ({ key }) => key >> 5, compare, stepLength),
+      ]) {
+        let step: ReturnType<typeof steps.next>;
+        do {
+          comparisons = 0;
+          step = steps.next();
+          expect(comparisons).toBeLessThanOrEqual(6 * stepLength);
+        } while (step.done !== true);
+        expect(step.value).toEqual(expected);
+      }
+    }
+  },
+);
