@@ -1,5 +1,5 @@
 import { assert } from "./assert.ts";
-import { copyStart, pooledBytesMax, pooledCopy } from "./bytes.ts";
+import { copyStart, pooledBytesMax, pooledCopy, setUint32At } from "./bytes.ts";
 import type { Timestamp } from "./hlc.ts";
 import { pieceBytesMin, type Pieces } from "./pieces.ts";
 import { StartViews } from "./start-views.ts";
@@ -88,7 +88,9 @@ export class ByteWriter {
 
   u32(value: number): this {
     this.#reserve(4);
-    this.#length = this.#buffer.writeUInt32BE(value, this.#length);
+    assert(value >= 0 && value <= 0xffff_ffff, "% does not fit 32 bits", value);
+    setUint32At(this.#buffer, this.#length, value);
+    this.#length += 4;
     return this;
   }
 
@@ -96,7 +98,8 @@ export class ByteWriter {
     this.#reserve(8);
     assert(BigInt.asIntN(64, value) === value, "an integer does not fit 64 bits");
     wide[0] = value;
-    const [buffer, end] = [this.#buffer, (this.#length += 8)];
+    const buffer = this.#buffer;
+    const end = (this.#length += 8);
     for (let at = 0; at < 8; at++) buffer[end - 1 - at] = wideBytes[at ^ wideOrder] ?? 0;
     return this;
   }
@@ -145,13 +148,10 @@ export class ByteWriter {
   }
 
   timestamp(value: Timestamp): this {
-    this.#reserve(8);
     const { wallMs, logical } = value;
     const high = Math.floor(wallMs / wallMsLowBits);
     const low = (wallMs - high * wallMsLowBits) * logicalRange + logical;
-    this.#buffer.writeUInt32BE(high, this.#length);
-    this.#length = this.#buffer.writeUInt32BE(low, this.#length + 4);
-    return this;
+    return this.u32(high).u32(low);
   }
 
   raw(bytes: Uint8Array): this {
@@ -261,7 +261,7 @@ export class ByteWriter {
       return this.#buffer.subarray(0, this.#length);
     }
     const copy = Buffer.allocUnsafeSlow(this.#length);
-    this.#buffer.copy(copy, 0, 0, this.#length);
+    copyStart(this.#buffer, this.#length, copy, 0);
     return copy;
   }
 

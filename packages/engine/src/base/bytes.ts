@@ -39,8 +39,15 @@ export function prefixEnd(prefix: Uint8Array): Uint8Array | undefined {
 /** The smallest key greater than this one. */
 export function keyAfter(key: Uint8Array): Uint8Array {
   const after = new Uint8Array(key.length + 1);
-  after.set(key);
+  copyStart(key, key.length, after, 0);
   return after;
+}
+
+/** Whether `after` is what `keyAfter` gives for the key. */
+export function isKeyAfter(after: Uint8Array, key: Uint8Array): boolean {
+  if (after.length !== key.length + 1 || after[key.length] !== 0) return false;
+  for (let at = key.length - 1; at >= 0; at--) if (after[at] !== key[at]) return false;
+  return true;
 }
 
 /** A list of every short length, for `String.fromCharCode`. */
@@ -76,6 +83,14 @@ export function keyString(key: Uint8Array): string {
 export function uint32At(bytes: Uint8Array, at: number): number {
   const high = ((bytes[at] ?? 0) << 24) | ((bytes[at + 1] ?? 0) << 16);
   return (high | ((bytes[at + 2] ?? 0) << 8) | (bytes[at + 3] ?? 0)) >>> 0;
+}
+
+/** The counterpart of `uint32At`. */
+export function setUint32At(bytes: Uint8Array, at: number, value: number): void {
+  bytes[at] = value >>> 24;
+  bytes[at + 1] = value >>> 16;
+  bytes[at + 2] = value >>> 8;
+  bytes[at + 3] = value;
 }
 
 export function hex(bytes: Uint8Array): string {

@@ -31,7 +31,8 @@ export function commitBasis(
   return {
     readTimestamp: checkedSince(seen),
     readSpans: reads?.readSpans ?? [],
-    expected: [...expected, ...(locks?.expectations(isCheckedAsWrite) ?? [])],
+    expected:
+      locks === undefined ? expected : expected.concat(locks.expectations(isCheckedAsWrite)),
     guard,
   };
 }

@@ -94,7 +94,7 @@ export function onlyReads(
 }
 
 export function firstWrite(writes: readonly CommitWrite[]): CommitWrite {
-  const [first] = writes;
+  const first = writes[0];
   assert(first !== undefined, "a commit without writes");
   return first;
 }

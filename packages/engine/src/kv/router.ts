@@ -331,12 +331,18 @@ export class Router {
       };
       const forget = onAbort(statement, giveUpSoon);
       if (statement.aborted) giveUpSoon();
-      const release = () => {
-        forget();
-        cancelTimer?.();
-      };
-      sent.then(resolve, reject);
-      sent.then(release, release);
+      sent.then(
+        (response) => {
+          forget();
+          cancelTimer?.();
+          resolve(response);
+        },
+        (error: unknown) => {
+          forget();
+          cancelTimer?.();
+          reject(error);
+        },
+      );
     });
   }
 

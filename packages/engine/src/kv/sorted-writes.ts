@@ -58,7 +58,8 @@ export class SortedWrites {
   }
 
   all(): CommitWrite[] {
-    return this.#from(0, 0, undefined);
+    const only = this.#pages.length === 1 ? this.#pages[0] : undefined;
+    return only?.slice() ?? this.#from(0, 0, undefined);
   }
 
   within({ start, end }: Span): CommitWrite[] {

@@ -1,4 +1,4 @@
-import { compareBytes, keyAfter } from "#base/bytes.ts";
+import { compareBytes, equalBytes, keyAfter } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { haveSameIndex, tableIdOf } from "#base/keys.ts";
 import { sortedBy } from "#base/sorted-by.ts";
@@ -44,7 +44,12 @@ export class SpanSet {
 
   add(span: Span): void {
     const last = this.#spans.at(-1);
-    if (last?.end !== undefined && compareBytes(last.end, span.start) === 0) {
+    if (last === undefined) {
+      // Most sets get no second one, and a push would make room for sixteen.
+      this.#spans = [span];
+      return;
+    }
+    if (last.end !== undefined && equalBytes(last.end, span.start)) {
       // This is the next chunk of the same scan.
       this.#spans[this.#spans.length - 1] = { start: last.start, end: span.end };
       return;

@@ -168,7 +168,7 @@ export class TransactionReads {
     );
     const reads = this.#checked.condensed();
     const { spans, guard } = this.watched.forCommit(firstWritten, snapshot);
-    const readSpans = spans.length === 0 ? reads : sortedSpans([...reads, ...spans]);
+    const readSpans = spans.length === 0 ? reads : sortedSpans(reads.concat(spans));
     return { readTimestamp: snapshot, readSpans, expected: [], guard };
   }
 

@@ -127,13 +127,14 @@ export function expandFormats(
 function readFormats(reader: MessageReader): readonly (0 | 1)[] {
   const count = reader.uint16();
   if (count === 0) return allText;
+  if (count === 1) return [readFormat(reader)];
   const formats: (0 | 1)[] = [];
-  for (let i = 0; i < count; i++) {
-    const format = reader.uint16();
-    if (format !== 0 && format !== 1) {
-      throw new SqlError("invalid_parameter_value", `unsupported format code: ${format}`);
-    }
-    formats.push(format);
-  }
+  for (let i = 0; i < count; i++) formats.push(readFormat(reader));
   return formats;
+}
+
+function readFormat(reader: MessageReader): 0 | 1 {
+  const format = reader.uint16();
+  if (format === 0 || format === 1) return format;
+  throw new SqlError("invalid_parameter_value", `unsupported format code: ${format}`);
 }

@@ -1,3 +1,4 @@
+import { uint32At } from "#base/bytes.ts";
 import type { ClientEncoding } from "#sql/types/client-encoding.ts";
 import { decodeText, shortAscii } from "#sql/types/utf8.ts";
 
@@ -93,7 +94,7 @@ export class MessageReader {
   #roomFor(bytes: number): number {
     const doubled = Math.max(2 * bytes, 1024);
     if (this.#end - this.#at < wholeMessageBytesMin) return doubled;
-    const messageBytes = this.#buffer.readUInt32BE(this.#at + 1) + 1;
+    const messageBytes = uint32At(this.#buffer, this.#at + 1) + 1;
     const isLong = messageBytes > bytes && messageBytes <= this.#messageBytesMax;
     // The next message may begin in the chunk that ends this one.
     return isLong ? messageBytes + wholeMessageBytesMin * 2 : doubled;
@@ -102,7 +103,7 @@ export class MessageReader {
   /** True when `next` would return something other than "none". */
   get hasMessage(): boolean {
     const available = this.#end - this.#at;
-    return available >= 5 && available > this.#buffer.readUInt32BE(this.#at + 1);
+    return available >= 5 && available > uint32At(this.#buffer, this.#at + 1);
   }
 
   /** The type of the first message after the present one that is of none of these types; 0 if its first byte is not here. */
@@ -119,7 +120,7 @@ export class MessageReader {
   next(): "message" | "tooLong" | "none" {
     const available = this.#end - this.#at;
     if (available < 5) return "none";
-    const length = this.#buffer.readUInt32BE(this.#at + 1);
+    const length = uint32At(this.#buffer, this.#at + 1);
     const type = this.#buffer[this.#at] ?? 0;
     if (length < 4 || length > lengthMax) throw new MalformedMessage("invalid message length");
     if (length - 4 > smallMessageBytesMax && !largeTypes.has(type)) {
@@ -144,7 +145,7 @@ export class MessageReader {
   nextStartup(): "message" | "none" {
     const available = this.#end - this.#at;
     if (available < 4) return "none";
-    const length = this.#buffer.readUInt32BE(this.#at);
+    const length = uint32At(this.#buffer, this.#at);
     if (length < 8 || length > startupBytesMax) {
       throw new MalformedMessage("invalid length of startup packet");
     }
@@ -166,14 +167,14 @@ export class MessageReader {
 
   uint16(): number {
     this.#require(2);
-    const value = this.#buffer.readUInt16BE(this.#cursor);
+    const value = ((this.#buffer[this.#cursor] ?? 0) << 8) | (this.#buffer[this.#cursor + 1] ?? 0);
     this.#cursor += 2;
     return value;
   }
 
   int32(): number {
     this.#require(4);
-    const value = this.#buffer.readInt32BE(this.#cursor);
+    const value = uint32At(this.#buffer, this.#cursor) | 0;
     this.#cursor += 4;
     return value;
   }
@@ -195,7 +196,7 @@ export class MessageReader {
     const buffer = this.#buffer;
     let [end, total] = [this.#at, first.length];
     while (end + 5 <= this.#end && buffer[end] === this.#messageType) {
-      const length = buffer.readUInt32BE(end + 1) - 4;
+      const length = uint32At(buffer, end + 1) - 4;
       const isWhole = length >= 0 && end + 5 + length <= this.#end;
       if (!isWhole || length > this.#messageBytesMax || total + length > bytesMax) break;
       end += 5 + length;
@@ -205,7 +206,7 @@ export class MessageReader {
     const joined = Buffer.allocUnsafe(total);
     joined.set(first);
     for (let filled = first.length; this.#at < end;) {
-      const next = this.#at + 1 + buffer.readUInt32BE(this.#at + 1);
+      const next = this.#at + 1 + uint32At(buffer, this.#at + 1);
       filled += buffer.copy(joined, filled, this.#at + 5, next);
       this.#at = next;
     }

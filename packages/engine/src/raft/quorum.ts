@@ -1,3 +1,4 @@
+import { sortedBy } from "#base/sorted-by.ts";
 import { isJoint, type Configuration } from "./configuration.ts";
 import type { PeerId } from "./message.ts";
 
@@ -71,7 +72,6 @@ function majorityValue<Value>(
   valueOf: (peer: PeerId) => Value,
   compare: (a: Value, b: Value) => number,
 ): Value | undefined {
-  const values = voters.map(valueOf);
-  values.sort((a, b) => compare(b, a));
-  return values[majority(voters.length) - 1];
+  const values = sortedBy(voters.map(valueOf), compare);
+  return values[voters.length - majority(voters.length)];
 }

@@ -147,11 +147,13 @@ export class Applier {
   #drain(): void {
     const queue = this.#isHeld ? [] : this.#queue;
     if (!this.#isHeld) this.#queue = [];
-    for (const [at, entry] of queue.entries()) {
+    let count = 0;
+    for (const entry of queue) {
       if (this.#isStopped) return;
+      count++;
       const slices = this.#applyEntry(entry);
       if (slices === undefined) continue;
-      this.#queue = queue.slice(at + 1);
+      this.#queue = queue.slice(count);
       this.#isBusy = true;
       void slices.then(() => {
         this.#isBusy = false;

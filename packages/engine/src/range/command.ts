@@ -5,12 +5,14 @@ import type { Clock } from "#runtime/ports.ts";
 import type { Store } from "#storage/store.ts";
 import {
   appendInSlices,
+  batchBytesMax,
   beginRunsAsBatch,
   beginWriteBatch,
   decodeRunBatch,
   decodeRunBatchInSteps,
-  writesOf,
   decodeWriteBatch,
+  writesOf,
+  writeWriteBatch,
   type RunBatch,
   type WriteBatch,
 } from "#storage/write-batch.ts";
@@ -107,6 +109,12 @@ export function encodeWriteCommand(place: CommandPlace, batch: Uint8Array): Uint
   return writeCommandHead(new ByteWriter(batch.length + 16), place)
     .raw(batch)
     .view();
+}
+
+/** The same for a batch that is not encoded yet. */
+export function encodeBatchCommand(place: CommandPlace, batch: WriteBatch): Uint8Array {
+  const writer = new ByteWriter(headBytesMax + batchBytesMax(batch));
+  return writeWriteBatch(writeCommandHead(writer, place), batch).view();
 }
 
 function writeCommandHead(writer: ByteWriter, place: CommandPlace): ByteWriter {

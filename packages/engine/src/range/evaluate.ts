@@ -46,10 +46,10 @@ export function evaluateGet(
   const bytesMax = request.mayShorten === true ? answerBytesMax : Infinity;
   const reads = store.forKeys(request.keys);
   let bytes = 0;
-  for (const [at, key] of request.keys.entries()) {
+  for (const key of request.keys) {
     if (bytes >= bytesMax) break;
     let value: Uint8Array | undefined;
-    const intent = committed?.get(at);
+    const intent = committed?.get(values.length);
     if (intent !== undefined) ({ value } = intent);
     else if (seesAll) value = reads.get(key, timestamp);
     else {

@@ -119,7 +119,7 @@ export class Latch {
   evaluatedAt(timestamp: Timestamp): void {
     assert(this.isGranted && !this.#isReleased, "evaluation needs a granted latch");
     this.#timestamp = timestamp;
-    this.#readSpans = [];
+    this.#readSpans = none;
     const waiters = this.#readWaiters;
     this.#readWaiters = [];
     for (const waiter of waiters) waiter.#unblock();
@@ -157,11 +157,11 @@ export class Latch {
  * - A request that is never `evaluatedAt` a timestamp changes nothing visible, and blocks no readers.
  */
 export class Latches {
-  /** In the order of arrival. */
-  readonly #latches = new Set<Latch>();
+  /** In the order of arrival. The tables that a Set outgrows would keep released latches until the next full collection. */
+  readonly #latches: Latch[] = [];
 
   get count(): number {
-    return this.#latches.size;
+    return this.#latches.length;
   }
 
   acquire(spans: LatchSpans): Latch {
@@ -177,14 +177,17 @@ export class Latches {
         latch.blockOn(earlier, "reads");
       }
     }
-    this.#latches.add(latch);
+    this.#latches.push(latch);
     return latch;
   }
 
   /** Also call it for a latch that was never granted, when its request gives up. */
   release(latch: Latch): void {
-    this.#latches.delete(latch);
     latch.release();
+    const at = this.#latches.indexOf(latch);
+    assert(at !== -1, "a latch of another range is released");
+    if (at === 0) this.#latches.shift();
+    else this.#latches.splice(at, 1);
   }
 
   /** Ends all waits here with LatchesStuck. */
@@ -282,6 +285,8 @@ function writesKey({ writeKeys, paged, writeSpans }: Latch, key: Uint8Array): bo
 }
 
 function keysMeet(a: readonly Uint8Array[], b: readonly Uint8Array[]): boolean {
+  const only = a.length === 1 ? a[0] : undefined;
+  if (only !== undefined) return hasKey(b, only);
   // The parts of a bulk insert mostly follow each other.
   if (endsBefore(a, b) || endsBefore(b, a)) return false;
   const [few, many] = a.length < b.length ? [a, b] : [b, a];
@@ -301,7 +306,7 @@ function spanMeetsKeys(span: Span, keys: readonly Uint8Array[]): boolean {
 }
 
 function hasKey(keys: readonly Uint8Array[], key: Uint8Array): boolean {
-  const found = keys[lowerBound(keys, key)];
+  const found = keys[keys.length === 1 ? 0 : lowerBound(keys, key)];
   return found !== undefined && equalBytes(found, key);
 }
 

@@ -16,7 +16,7 @@ interface Proposal {
 
 /** Entries that this replica proposed as a leader and has not applied yet, by index. */
 export class Proposals {
-  /** Created with the first proposal, because most replicas never propose anything. */
+  /** Undefined while there is none. Most replicas never propose, and a map that has grown old makes its entries old, too. */
   #byIndex: Map<number, Proposal> | undefined;
   #appliedTerm = 0;
 
@@ -84,7 +84,8 @@ export class Proposals {
   #settle(index: number, outcome: ProposalOutcome): void {
     const proposal = this.#byIndex?.get(index);
     if (proposal === undefined) return;
-    this.#byIndex?.delete(index);
+    if (this.count === 1) this.#byIndex = undefined;
+    else this.#byIndex?.delete(index);
     proposal.resolve(outcome);
   }
 }

@@ -87,8 +87,10 @@ export function leaseWrites(lease: Lease): readonly RangeStateWrite[] {
   return [{ name: names.lease, value: encodeLease(lease) }, ...leaseAppliedIndexWrites(0)];
 }
 
+const indexWriter = new ByteWriter(8);
+
 export function leaseAppliedIndexWrites(index: number): readonly RangeStateWrite[] {
-  return [{ name: names.leaseAppliedIndex, value: new ByteWriter(8).varint(index).finish() }];
+  return [{ name: names.leaseAppliedIndex, value: indexWriter.reset().varint(index).finish() }];
 }
 
 export function thresholdWrite(threshold: Timestamp): RangeStateWrite {

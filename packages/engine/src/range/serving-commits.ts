@@ -3,7 +3,7 @@ import { assert } from "#base/assert.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { Cancellation } from "#runtime/calls.ts";
-import { encodeWriteBatch, type WriteBatch } from "#storage/write-batch.ts";
+import type { WriteBatch } from "#storage/write-batch.ts";
 import type {
   CommitRequest,
   CommitWrite,
@@ -12,9 +12,9 @@ import type {
   RangeResponse,
 } from "./range-requests.ts";
 import {
+  encodeBatchCommand,
   encodeLargeCommand,
   encodeRunsCommand,
-  encodeWriteCommand,
   type CommandPlace,
 } from "./command.ts";
 import {
@@ -211,7 +211,7 @@ function encodeCommit(
   batch: WriteBatch,
   decides: Decision | undefined,
 ): Uint8Array {
-  if (decides === undefined) return encodeWriteCommand(place, encodeWriteBatch(batch));
+  if (decides === undefined) return encodeBatchCommand(place, batch);
   const [anchor] = batch.writes;
   assert(anchor !== undefined, "a commit without writes");
   const { transactionId, expiration, writtenSpans } = decides;

@@ -1,4 +1,5 @@
 import { assert } from "#base/assert.ts";
+import { copyStart } from "#base/bytes.ts";
 import { nodeIdMax, type NodeId } from "#base/ids.ts";
 import type { Random } from "#runtime/ports.ts";
 import { transactionIdBytes, type TransactionId } from "#storage/intent.ts";
@@ -32,10 +33,11 @@ export function newTransactionId(random: Random, coordinator: Coordinator): Tran
   assert(coordinator.nodeId <= nodeIdMax, "a node's number fits the id");
   // From the pool, because the first view of a small buffer of its own has V8 move it. All its bytes are set.
   const id = Buffer.allocUnsafe(transactionIdBytes);
-  id.set(random.bytes(transactionTagBytes));
-  id.writeUInt16LE(coordinator.nodeId, nodeAt);
-  id.writeUInt32LE(coordinator.incarnation, incarnationAt);
-  id.set(random.bytes(transactionIdBytes - attemptAt), attemptAt);
+  copyStart(random.bytes(transactionTagBytes), transactionTagBytes, id, 0);
+  setLittleEndianAt(id, nodeAt, coordinator.nodeId);
+  setLittleEndianAt(id, incarnationAt, coordinator.incarnation);
+  setLittleEndianAt(id, incarnationAt + 2, coordinator.incarnation >>> 16);
+  setLittleEndianAt(id, attemptAt, littleEndianAt(random.bytes(2), 0));
   return id;
 }
 
@@ -66,6 +68,11 @@ export function coordinatorOf(id: TransactionId): Coordinator {
 /** Reads two bytes. Each wait for a lock asks for them, and to make a DataView takes a call into native code. */
 function littleEndianAt(bytes: Uint8Array, at: number): number {
   return (bytes[at] ?? 0) | ((bytes[at + 1] ?? 0) << 8);
+}
+
+function setLittleEndianAt(bytes: Uint8Array, at: number, value: number): void {
+  bytes[at] = value;
+  bytes[at + 1] = value >>> 8;
 }
 
 /** Names a transaction in a map, by its id or its tag. Two bytes a character cost a quarter of a call into native code. */

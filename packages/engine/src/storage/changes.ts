@@ -1,5 +1,5 @@
 import { assert } from "#base/assert.ts";
-import { compareBytes, equalBytes, keyAfter, keyString } from "#base/bytes.ts";
+import { compareBytes, isKeyAfter, keyString } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { tableIdOf, tableSpan } from "#base/keys.ts";
@@ -58,7 +58,7 @@ export class Changes {
    * Searches recent writes, and the whole span only for old timestamps.
    */
   findNewer(span: Span, timestamp: Timestamp): Change | undefined {
-    if (span.end !== undefined && equalBytes(span.end, keyAfter(span.start))) {
+    if (span.end !== undefined && isKeyAfter(span.end, span.start)) {
       if (!this.hasNewer(span.start, timestamp)) return undefined;
       const newest = this.#options.reader.newest(span.start);
       assert(newest !== undefined, "a newer version went away");
@@ -74,7 +74,7 @@ export class Changes {
     span: Span,
     timestamp: Timestamp,
   ): { readonly change: Change | undefined } | undefined {
-    const isPoint = span.end !== undefined && equalBytes(span.end, keyAfter(span.start));
+    const isPoint = span.end !== undefined && isKeyAfter(span.end, span.start);
     if (isPoint || !this.#isLongPast(span, timestamp))
       return { change: this.findNewer(span, timestamp) };
     const change = this.#findNewerInLayers(span, timestamp);

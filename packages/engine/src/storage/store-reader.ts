@@ -139,7 +139,7 @@ export class StoreReader {
 
   /** A reader that is quicker for these keys, most so in their order. It knows no others, and is for this turn only. */
   forKeys(keys: readonly Uint8Array[]): KeyReads {
-    let [first] = keys;
+    let first = keys[0];
     if (first === undefined || keys.length < manyKeysMin) return this;
     let last = first;
     for (const key of keys) {

@@ -55,15 +55,25 @@ export function findWrite<Write extends KeyWrite>(
 }
 
 const formatVersion = 1;
+const headBytesMax = 32;
 
 /**
  * Format 1: version (u8), timestamp (8), tag (8), count (varint), then per write the key (length
  * varint + bytes) and the value (length + 1 as varint, 0 for a tombstone, + bytes).
  */
 export function encodeWriteBatch(batch: WriteBatch): Uint8Array {
-  const writer = beginWriteBatch(batch);
-  appendWrites(writer, batch.writes);
-  return writer.view();
+  return writeWriteBatch(new ByteWriter(batchBytesMax(batch)), batch).view();
+}
+
+export function writeWriteBatch(writer: ByteWriter, batch: WriteBatch): ByteWriter {
+  appendWrites(writeHead(writer, batch, batch.writes.length), batch.writes);
+  return writer;
+}
+
+export function batchBytesMax({ writes }: WriteBatch): number {
+  let bytes = headBytesMax;
+  for (const { key, value } of writes) bytes += key.length + (value?.length ?? 0) + 10;
+  return bytes;
 }
 
 /** The same for writes that are encoded already. The runs follow each other in key order. */
@@ -84,7 +94,7 @@ export function beginRunsAsBatch(
 ): ByteWriter {
   const count = runs.reduce((sum, run) => sum + run.count, 0);
   const bytes = runs.reduce((sum, run) => sum + run.encodedBytes, 0);
-  return beginBatch(stamp, { count, bytes }, roomBefore);
+  return writeHead(writerWithRoom(roomBefore, headBytesMax + bytes), stamp, count);
 }
 
 /**
@@ -92,17 +102,18 @@ export function beginRunsAsBatch(
  * of bytes to leave free in front.
  */
 export function beginWriteBatch(batch: WriteBatch, roomBefore = 0): ByteWriter {
-  let bytes = 0;
-  for (const { key, value } of batch.writes) bytes += key.length + (value?.length ?? 0) + 10;
-  return beginBatch(batch, { count: batch.writes.length, bytes }, roomBefore);
+  return writeHead(writerWithRoom(roomBefore, batchBytesMax(batch)), batch, batch.writes.length);
 }
 
-function beginBatch(
+function writerWithRoom(roomBefore: number, bytes: number): ByteWriter {
+  return new ByteWriter(roomBefore + bytes).raw(new Uint8Array(roomBefore));
+}
+
+function writeHead(
+  writer: ByteWriter,
   { timestamp, tag }: Omit<WriteBatch, "writes">,
-  { count, bytes }: { readonly count: number; readonly bytes: number },
-  roomBefore: number,
+  count: number,
 ): ByteWriter {
-  const writer = new ByteWriter(32 + roomBefore + bytes).raw(new Uint8Array(roomBefore));
   return writer.u8(formatVersion).timestamp(timestamp).raw(tag).varint(count);
 }
 

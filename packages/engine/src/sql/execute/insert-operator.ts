@@ -431,9 +431,12 @@ export class InsertOperator implements Operator {
       const slot = update.slots[at];
       if (slot !== undefined) row[slot] = values[at] ?? null;
     }
-    await this.#writer.completeAndCheck(row, frame, existing);
-    const before = await this.#writer.encodeKeys(existing, run);
-    const after = await this.#writer.encode(row, run);
+    const checking = this.#writer.completeAndCheck(row, frame, existing);
+    if (checking !== undefined) await checking;
+    const keying = this.#writer.encodeKeys(existing, run);
+    const before = keying instanceof Promise ? await keying : keying;
+    const encoding = this.#writer.encode(row, run);
+    const after = encoding instanceof Promise ? await encoding : encoding;
     const uniqueKeys = this.#writer.changedUniqueKeys(before, after);
     if (uniqueKeys.length > 0) await view.load(uniqueKeys, this.#plan.table);
     if (run.writes.hasChanged(primaryKey)) return undefined;

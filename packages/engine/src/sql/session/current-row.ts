@@ -1,10 +1,11 @@
 import { SqlError } from "#base/errors.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { KeyedTable } from "#sql/types/function.ts";
+import type { OpenPortals } from "./open-portals.ts";
 import type { Portal } from "./portal.ts";
 
 interface Cursors {
-  readonly portals: ReadonlyMap<string, Portal>;
+  readonly portals: Pick<OpenPortals, "has">;
   findCursor(name: string): Portal | undefined;
 }
 

@@ -21,9 +21,19 @@ import { lockUnlocked } from "./unlocked-tables.ts";
  * Commits the open transaction, after the checks of foreign keys that it has put off, and then sends its notifications.
  * It is over in any case.
  */
-export async function commitChecked(
+export function commitChecked(state: SessionState, mayInsertBlind = false): Promise<CommitOutcome> {
+  const { transaction, temporaries } = state;
+  const isPlain =
+    transaction?.deferredKeys.isEmpty === true &&
+    transaction.notifications === undefined &&
+    !transaction.catalog.isChanged &&
+    !temporaries.isUsed;
+  return isPlain ? state.commit() : finishAndCommit(state, mayInsertBlind);
+}
+
+async function finishAndCommit(
   state: SessionState,
-  mayInsertBlind = false,
+  mayInsertBlind: boolean,
 ): Promise<CommitOutcome> {
   if (state.transaction?.deferredKeys.isEmpty === false) {
     try {

@@ -68,7 +68,8 @@ export function nodeKind(parsed: ParsedStatement): string {
   if (parsed.rangeStatement !== undefined) return "RangeStmt";
   if (parsed.knobStatement !== undefined) return "KnobStmt";
   if (parsed.jobStatement !== undefined) return "JobStmt";
-  return Object.keys(parsed.node)[0] ?? "";
+  for (const kind in parsed.node) return kind;
+  return "";
 }
 
 /** Whether READ COMMITTED gives the statement a snapshot of its own. */

@@ -79,7 +79,7 @@ export async function runDeclare(
   } else if (statement.goesBack === "shortly") {
     portal.passed = new PassedRows();
   }
-  state.portals.set(statement.name, portal);
+  state.portals.add(portal);
   return "DECLARE CURSOR";
 }
 

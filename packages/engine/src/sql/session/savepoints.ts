@@ -10,7 +10,7 @@ export function takeSavepoint(state: SessionState, name: string): Savepoint {
     catalog: transaction.catalog.savepoint(),
     settings: state.settings.mark(),
     isReadOnly: transaction.isReadOnly,
-    portals: [...state.portals.values()],
+    portals: state.portals.values(),
     stagedRows: transaction.stagedRows,
     deferredKeys: transaction.deferredKeys.mark(),
     advisoryLocks: state.advisoryLocks.savepoint(),

@@ -72,7 +72,7 @@ export class SessionScope {
       format: state.settings.format,
       catalog: this.names,
       snapshot: this.snapshot,
-      transactionTimestamp: this.inputContext.transactionTimestamp,
+      transactionTimestamp: transactionTimestampOf(state),
       statementTimestamp: state.statementTimestamp,
       statementText: state.statementText,
       transactionNumber: this.#transactionNumber,
@@ -181,16 +181,18 @@ function requireDomain(domainOid: number, datum: Datum, context: StatementContex
   requireDomainOf(context.snapshot, domainOid, datum, context);
 }
 
+function transactionTimestampOf(state: SessionState): bigint {
+  // Bind reads its values between statements, and the last one may be long ago.
+  return state.transaction?.startedAt ?? (state.isRunning ? state.statementTimestamp : state.now());
+}
+
 function liveInputContext(state: SessionState, scope: SessionScope): InputContext {
   return {
     get format() {
       return state.settings.format;
     },
     get transactionTimestamp() {
-      // Bind reads its values between statements, and the last one may be long ago.
-      return (
-        state.transaction?.startedAt ?? (state.isRunning ? state.statementTimestamp : state.now())
-      );
+      return transactionTimestampOf(state);
     },
     get catalog() {
       return scope.names;

@@ -25,6 +25,7 @@ import { AdmissionSlot } from "./admission-slot.ts";
 import type { SqlEngine } from "./engine.ts";
 import { dependsOnMoment, HeldCursors } from "./held-cursors.ts";
 import { SessionNotifications } from "./notifications/session-notifications.ts";
+import { OpenPortals } from "./open-portals.ts";
 import type { Portal } from "./portal.ts";
 import type { PreparedStatement } from "./prepared-statement.ts";
 import type { SessionOptions } from "./protocol.ts";
@@ -55,7 +56,7 @@ export class SessionState {
   readonly settings: SessionSettings;
   readonly scope: SessionScope;
   readonly prepared = new Map<string, PreparedStatement>();
-  readonly portals = new Map<string, Portal>();
+  readonly portals = new OpenPortals();
   readonly heldCursors = new HeldCursors();
   readonly sequences: SessionSequences;
   readonly advisoryLocks: AdvisoryLocks;
@@ -524,7 +525,7 @@ export class SessionState {
 
   /** Cursors that outlive the commit. They cannot read any longer what the transaction has written or locked. */
   async #takeHeld(transaction: SqlTransaction): Promise<readonly Portal[]> {
-    const held = [...this.portals.values()].filter((portal) => portal.isHoldable);
+    const held = this.portals.values().filter((portal) => portal.isHoldable);
     const readsOn = transaction.kv.writeCount === 0 && !transaction.isHolding;
     for (const { execution } of held) {
       if (execution === undefined) continue;
@@ -536,7 +537,7 @@ export class SessionState {
 
   async closePortals(except: readonly Portal[] = []): Promise<void> {
     if (this.portals.size === 0) return;
-    const portals = [...this.portals.values()].filter((portal) => !except.includes(portal));
+    const portals = this.portals.values().filter((portal) => !except.includes(portal));
     for (const { name } of portals) this.portals.delete(name);
     for (const portal of portals) await portal.close();
   }

@@ -303,7 +303,7 @@ export class SqlSession implements Session {
       portalColumns(state, statement),
     );
     const replaced = state.portals.get(request.portal);
-    state.portals.set(request.portal, portal);
+    state.portals.add(portal);
     return replaced?.execution === undefined ? undefined : replaced.close();
   }
 
@@ -438,12 +438,17 @@ export class SqlSession implements Session {
   sync(sink?: ResultSink): Promise<void> | undefined {
     const { state } = this;
     if (state.transaction === undefined) {
-      if (state.portals.size > 0) state.portals.clear();
+      state.portals.clear();
       state.settings.endBatch();
       if (sink !== undefined) this.#sendReported(sink);
       return undefined;
     }
-    return this.#sync(sink);
+    if (!state.transaction.isBlock || this.#isFailureOpen) return this.#sync(sink);
+    state.enter(undefined);
+    state.settings.endBatch();
+    state.forgetLateAbort();
+    this.#leave(sink);
+    return undefined;
   }
 
   async #sync(sink: ResultSink | undefined): Promise<void> {

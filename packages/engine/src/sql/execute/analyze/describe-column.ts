@@ -74,9 +74,9 @@ export function* describeColumn(
 function* valuesAt(slot: number, { rows }: Pick<RowSample, "rows">, type: SqlType) {
   const found = { values: [] as Datum[], bytes: 0, longCount: 0, longBytes: 0 };
   const writer = new ByteWriter(64);
-  for (const [at, row] of rows.entries()) {
+  for (let at = 0; at < rows.length; at++) {
     if (at % stepLength === 0) yield;
-    const value = row[slot] ?? null;
+    const value = rows[at]?.[slot] ?? null;
     if (value === null) continue;
     if (value instanceof LongValue) {
       found.longCount++;
@@ -94,17 +94,18 @@ function* valuesAt(slot: number, { rows }: Pick<RowSample, "rows">, type: SqlTyp
 function* runsOf(values: readonly Datum[], typeOid: number): Steps<readonly Run[]> {
   const compare = comparatorFor(typeOid);
   const numbers = orderNumbersFor(typeOid)?.();
-  for (const [at, value] of values.entries()) {
+  for (let at = 0; at < values.length; at++) {
     if (at % stepLength === 0) yield;
-    numbers?.learn(value);
+    numbers?.learn(values[at] ?? null);
   }
   const sorted = yield* numbers === undefined
     ? sortSteps(values, compare)
     : sortStepsByNumber(values, (value) => numbers.numberOf(value), compare);
   const runs: Run[] = [];
   let last: Run | undefined;
-  for (const [at, value] of sorted.entries()) {
+  for (let at = 0; at < sorted.length; at++) {
     if (at % stepLength === 0) yield;
+    const value = sorted[at] ?? null;
     if (last !== undefined && compare(last.value, value) === 0) last.count++;
     else runs.push((last = { value, count: 1 }));
   }

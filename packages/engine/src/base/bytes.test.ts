@@ -1,0 +1,21 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { isKeyAfter, keyAfter, setUint32At } from "./bytes.ts";
+
+test("the key after another is that one and a zero byte", () => {
+  const keys = fc.uint8Array({ max: 1, maxLength: 3 });
+  fc.assert(
+    fc.property(keys, keys, (key, other) => {
+      const after = Buffer.concat([key, Buffer.of(0)]);
+      expect(after.equals(keyAfter(key))).toBe(true);
+      expect(isKeyAfter(after, key)).toBe(true);
+      expect(isKeyAfter(other, key)).toBe(after.equals(other));
+    }),
+  );
+});
+
+test.each([0, 0x01020304, 2 ** 31, 2 ** 32 - 1])("%i is set as Buffer reads it", (value) => {
+  const bytes = Buffer.alloc(5);
+  setUint32At(bytes, 1, value);
+  expect(bytes.readUInt32BE(1)).toBe(value);
+});
