@@ -1,12 +1,14 @@
 import { expect, test } from "vitest";
 import { SimCluster } from "#testing/sim-cluster.ts";
 
-test("while the ranges of a start get their leases, none of them counts as unserved", async () => {
-  const rangeCount = 150;
+const rangeCount = 150;
+
+/** Restarts all nodes, and watches them from the moment in which each finds the system's range served. */
+async function watchRestart(seed: number) {
   const nodeIds = [1, 2, 3];
   // A lease that moves for the balance is away for a moment.
   const knobs = { initialRanges: rangeCount, rebalanceEnabled: false };
-  const cluster = new SimCluster(101, { knobs });
+  const cluster = new SimCluster(seed, { knobs });
   await cluster.bootstrap(nodeIds.length);
   const rangeIds = Array.from({ length: rangeCount }, (_, at) => at + 1);
   while (!rangeIds.every((rangeId) => cluster.isSettled(rangeId, 3))) {
@@ -26,6 +28,16 @@ test("while the ranges of a start get their leases, none of them counts as unser
     return leases.length === rangeCount;
   }, 30_000);
   expect(areServed).toBe(true);
+  return { leasesAtFirst, unservedCounts: [...seen] };
+}
+
+test("while the ranges of a start get their leases, none of them counts as unserved", async () => {
+  let leasesAtFirst: number | undefined = rangeCount;
+  // In about every other start, all leases are there before the watch begins.
+  for (let seed = 101; seed <= 112 && leasesAtFirst === rangeCount; seed++) {
+    const start = await watchRestart(seed);
+    expect(start.unservedCounts).toEqual([0]);
+    ({ leasesAtFirst } = start);
+  }
   expect(leasesAtFirst).toBeLessThan(rangeCount);
-  expect([...seen]).toEqual([0]);
 });
