@@ -12,7 +12,7 @@ function leader({ entries = 1, underWay = 4, bytes = 100 } = {}): Proposing {
 
 /** A node that has had these rounds and reads in its last period. All times are simulated. */
 function nodeAfter(rounds: readonly Proposing[], reads = 0) {
-  const node = { nowMs: 0, reads: 0 };
+  const node = { nowMs: 0, reads: 0, conflicts: 0 };
   const group = new GroupCommit({ monotonicMs: () => node.nowMs }, node);
   for (const round of rounds) expect(group.waits([round])).toBe(false);
   node.nowMs = 100;
@@ -22,7 +22,7 @@ function nodeAfter(rounds: readonly Proposing[], reads = 0) {
     for (; turns < 1_000 && group.waits(leaders); turns++) node.nowMs += turnMs;
     return turns;
   };
-  return { group, turnsWaited };
+  return { node, group, turnsWaited };
 }
 
 test("a round waits while the node has work, for 3 ms at most", () => {
@@ -47,6 +47,16 @@ test("writers do not wait beside readers, of this node or of others", () => {
   const { group, turnsWaited } = nodeAfter([leader()]);
   group.wasMostlyWriting = () => false;
   expect(turnsWaited(1)).toBe(0);
+});
+
+test("after conflicts, rounds do not wait for two seconds", () => {
+  const { node, turnsWaited } = nodeAfter([leader()]);
+  node.conflicts = 1;
+  const turns = [100, 1_100, 2_100].map((nowMs) => {
+    node.nowMs = nowMs;
+    return turnsWaited(1);
+  });
+  expect(turns).toEqual([0, 0, 3]);
 });
 
 test("while a round waits, earlier commits are answered, and later ones join it", async () => {

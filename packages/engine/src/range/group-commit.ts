@@ -9,6 +9,8 @@ export interface Proposing {
   readonly proposals: Pick<Proposals, "count">;
 }
 
+type Served = Readonly<Pick<ServedFigures, "reads" | "conflicts">>;
+
 const waitMsMax = 3;
 /** With so many entries or bytes, the round is a small part of what they cost. */
 const entriesMax = 32;
@@ -21,6 +23,8 @@ const idleTurnsMax = 2;
 const periodMs = 100;
 /** Writers read, too. More reads than these are mostly those of other nodes' readers. */
 const readsPerEntryMax = 16;
+/** Writers of one row that are answered together come back together, find it unlocked, and all but one have to run again. */
+const contention = { conflictsPerEntryMin: 1 / 100, pauseMs: 2_000 } as const;
 
 /**
  * Decides when a node's proposals begin their round of consensus. A round costs as much as several small commits, so a node that has
@@ -34,17 +38,24 @@ export class GroupCommit {
   /** What the SQL engine says of its statements since the last call. */
   wasMostlyWriting: () => boolean = () => true;
   readonly #clock: Pick<Clock, "monotonicMs">;
-  readonly #served: Readonly<Pick<ServedFigures, "reads">>;
+  readonly #served: Served;
   /** Undefined while nothing waits. */
   #sinceMs: number | undefined;
   #askedAtMs = 0;
   #idleTurns = 0;
   #lastRound: readonly Proposing[] = [];
   /** `hasOverlap`: several proposals were under way at once. */
-  #period = { startMs: -Infinity, readsBefore: 0, entries: 0, hasOverlap: false };
+  #period = {
+    startMs: -Infinity,
+    readsBefore: 0,
+    conflictsBefore: 0,
+    entries: 0,
+    hasOverlap: false,
+  };
   #expectsWriters = false;
+  #pausedUntilMs = -Infinity;
 
-  constructor(clock: Pick<Clock, "monotonicMs">, served: Readonly<Pick<ServedFigures, "reads">>) {
+  constructor(clock: Pick<Clock, "monotonicMs">, served: Served) {
     this.#clock = clock;
     this.#served = served;
   }
@@ -62,7 +73,7 @@ export class GroupCommit {
   #isWorthWaiting(leaders: readonly Proposing[]): boolean {
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - this.#period.startMs >= periodMs) this.#beginPeriod(nowMs);
-    if (!this.#expectsWriters || isFull(leaders)) return false;
+    if (!this.#expectsWriters || nowMs < this.#pausedUntilMs || isFull(leaders)) return false;
     const wasIdle = this.#sinceMs !== undefined && nowMs - this.#askedAtMs < idleTurnMs;
     this.#idleTurns = wasIdle ? this.#idleTurns + 1 : 0;
     this.#askedAtMs = nowMs;
@@ -71,11 +82,20 @@ export class GroupCommit {
   }
 
   #beginPeriod(startMs: number): void {
-    const { readsBefore, entries, hasOverlap } = this.#period;
-    const { reads } = this.#served;
+    const { readsBefore, conflictsBefore, entries, hasOverlap } = this.#period;
+    const { reads, conflicts } = this.#served;
+    if (conflicts - conflictsBefore > entries * contention.conflictsPerEntryMin) {
+      this.#pausedUntilMs = startMs + contention.pauseMs;
+    }
     const hasFewReads = reads - readsBefore <= entries * readsPerEntryMax;
     this.#expectsWriters = this.wasMostlyWriting() && hasFewReads && hasOverlap;
-    this.#period = { startMs, readsBefore: reads, entries: 0, hasOverlap: false };
+    this.#period = {
+      startMs,
+      readsBefore: reads,
+      conflictsBefore: conflicts,
+      entries: 0,
+      hasOverlap: false,
+    };
   }
 
   #count(round: readonly Proposing[]): void {
