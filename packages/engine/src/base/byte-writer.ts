@@ -88,7 +88,8 @@ export class ByteWriter {
 
   u32(value: number): this {
     this.#reserve(4);
-    assert(value >= 0 && value <= 0xffff_ffff, "% does not fit 32 bits", value);
+    // This is no assertion: the value may come from a client, and a broken invariant may stop the node.
+    if (value < 0 || value > 0xffff_ffff) throw new RangeError(`${value} does not fit 32 bits`);
     setUint32At(this.#buffer, this.#length, value);
     this.#length += 4;
     return this;
