@@ -283,6 +283,15 @@ test.each(["ka", "kc", "kz"])(
   },
 );
 
+test("no vacant span ends at a key that may be damaged", async () => {
+  const { clock, store } = storeOfLetters();
+  const row = rowOf({ key: keyOf("m5"), value: keyOf("value") });
+  await clock.run(store.write((batch) => batch.put("newest", keyOf("z5"), row)));
+  const get = vi.spyOn(store, "get");
+  missAll(store, "m");
+  expect(get).toHaveBeenCalledTimes(100);
+});
+
 test("the keys of a damaged pack are not taken for vacant", () => {
   const { store } = storeOfLetters((pack) => pack.fill(0xee, 12, 13));
   missAll(store, "ka");

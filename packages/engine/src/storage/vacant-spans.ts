@@ -1,7 +1,7 @@
 import { compareBytes } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import type { OrderedReader } from "./ordered-store.ts";
-import { lostRows } from "./version-codec.ts";
+import { isNewestIntact } from "./version-codec.ts";
 
 /** A search takes as long as a few reads. This is a prime, so that each of several indexes that are read in turn gets one. */
 const missesPerSearch = 31;
@@ -36,8 +36,8 @@ export class VacantSpans {
     const start = Uint8Array.from(key);
     let end: Uint8Array | undefined;
     this.#reader.scan("newest", { start, end: undefined }, (next, row) => {
-      // A damaged pack may have had any key.
-      end = row === lostRows ? start : Uint8Array.from(next);
+      // A damaged row or pack may have had any key.
+      end = isNewestIntact(next, row) ? Uint8Array.from(next) : start;
       return false;
     });
     this.#spans = [{ start, end }, ...this.#spans.slice(0, spansMax - 1)];
