@@ -180,7 +180,8 @@ export class Applier {
       this.#options.proposals.applied(entry, false);
       return undefined;
     }
-    const batch = this.#options.proposals.batchOf(entry);
+    const isShort = entry.command.length <= decodedAnewBytesMax;
+    const batch = isShort ? undefined : this.#options.proposals.batchOf(entry);
     const { store, clock, raft } = this.#options;
     const decoding = decodeLargeCommand(entry.command, batch, store, clock);
     if (decoding === undefined) {
@@ -419,3 +420,9 @@ export class Applier {
     return state;
   }
 }
+
+/**
+ * Up to this length, a proposer decodes its own command, too. The store keeps the writes for many seconds, and those of the proposal
+ * would keep alive the pooled buffers that they lie in.
+ */
+const decodedAnewBytesMax = 2_048;

@@ -10,11 +10,33 @@ export interface LogLimits {
   readonly bytesMax: number;
 }
 
+/** The logs of a node together have the limits of so many ranges. */
+const rangesPerNode = 8;
+
 export const defaultLogLimits: LogLimits = {
   leaderBytesKept: 4 * 1024 * 1024,
   followerBytesKept: 8 * 1024 * 1024,
   bytesMax: 32 * 1024 * 1024,
 };
+
+/** The limits for each range on a node whose logs have these sizes. Where they are too much together, the longest give way. */
+export function sharedLimits(limits: LogLimits, sizes: readonly number[]): LogLimits {
+  const ascending = Float64Array.from(sizes).sort();
+  const share = (bytesMax: number): number => {
+    let left = rangesPerNode * bytesMax;
+    for (const [at, size] of ascending.entries()) {
+      const even = Math.floor(left / (ascending.length - at));
+      if (size > even) return Math.min(even, bytesMax);
+      left -= size;
+    }
+    return bytesMax;
+  };
+  return {
+    leaderBytesKept: share(limits.leaderBytesKept),
+    followerBytesKept: share(limits.followerBytesKept),
+    bytesMax: share(limits.bytesMax),
+  };
+}
 
 /**
  * Drops the front of a replica's log. Keeps the entries that a restart would apply again and, on a leader,

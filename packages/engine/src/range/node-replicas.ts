@@ -21,7 +21,7 @@ import { LeaseCount } from "./lease-count.ts";
 import { LockHandover } from "./lock-handover.ts";
 import { leaveLeases } from "./leave-leases.ts";
 import { lockRecords } from "./lock-records.ts";
-import { defaultLogLimits, truncateLog, type LogLimits } from "./log-truncation.ts";
+import { defaultLogLimits, sharedLimits, truncateLog, type LogLimits } from "./log-truncation.ts";
 import { Quiescence } from "./quiescence.ts";
 import { RaftTransport } from "./raft-transport.ts";
 import { spansOverlap, type RangeDescriptor } from "./range-descriptor.ts";
@@ -278,9 +278,7 @@ export class NodeReplicas {
     this.#transport.start();
     this.#handover.start();
     this.care.comparison.start();
-    store.onFlushed((rangeIds) => {
-      for (const rangeId of rangeIds) this.#truncate(rangeId);
-    });
+    store.onFlushed((rangeIds) => this.#truncateAfterFlush(rangeIds));
     this.#stops.push(
       this.#closed.start(),
       this.#quiescence.start(),
@@ -556,7 +554,20 @@ export class NodeReplicas {
     return found;
   }
 
-  #truncate(rangeId: RangeId): void {
+  get #logLimits(): LogLimits {
+    return this.#options.logLimits ?? defaultLogLimits;
+  }
+
+  #truncateAfterFlush(flushed: readonly RangeId[]): void {
+    const sizes = this.#options.log.sizes();
+    const limits = sharedLimits(this.#logLimits, [...sizes.values()]);
+    const due = new Set(flushed);
+    // A range that nobody writes to any more may have grown under higher limits.
+    for (const [rangeId, bytes] of sizes) if (bytes > limits.leaderBytesKept) due.add(rangeId);
+    for (const rangeId of due) this.#truncate(rangeId, limits);
+  }
+
+  #truncate(rangeId: RangeId, limits = this.#logLimits): void {
     const replica = this.#replicas.get(rangeId);
     if (replica === undefined || replica.isLogHeld) return;
     const { log, store, liveness } = this.#options;
@@ -565,7 +576,7 @@ export class NodeReplicas {
       areAllUp: members.every(({ nodeId }) => liveness.isLive(nodeId)),
       log,
       durableIndex: store.durableAppliedIndex(rangeId),
-      limits: this.#options.logLimits ?? defaultLogLimits,
+      limits,
     });
   }
 }

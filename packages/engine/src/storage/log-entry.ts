@@ -26,7 +26,7 @@ export const logStart: LogPosition = { index: 0, term: 0 };
 export const emptyHardState: LogHardState = { term: 0, vote: 0, commit: 0 };
 
 /** Index, term, kind and length, roughly as they are encoded; also keeps empty entries from being free. */
-const entryOverheadBytes = 12;
+export const entryOverheadBytes = 12;
 
 export function logEntryBytes(entry: LogEntry): number {
   return entry.command.length + entryOverheadBytes;

@@ -1,5 +1,6 @@
 import type { RangeId } from "#base/ids.ts";
 import { assert } from "#base/assert.ts";
+import { EntryBlock } from "./entry-block.ts";
 import {
   emptyHardState,
   logEntryBytes,
@@ -22,9 +23,9 @@ import {
  */
 export class RangeLog {
   readonly rangeId: RangeId;
-  #entries: LogEntry[] = [];
-  /** Position of the first entry in #entries; everything before it was truncated. */
-  #head = 0;
+  /** Each has an entry of the log. The first may also have truncated ones. */
+  #blocks: EntryBlock[] = [];
+  #lastIndex = 0;
   #truncated: LogPosition = logStart;
   #hardState: LogHardState = emptyHardState;
   #bytes = 0;
@@ -38,7 +39,7 @@ export class RangeLog {
   }
 
   get lastIndex(): number {
-    return this.#truncated.index + this.#entries.length - this.#head;
+    return this.#lastIndex;
   }
 
   get truncated(): LogPosition {
@@ -62,13 +63,8 @@ export class RangeLog {
   /** The term of an entry, from firstIndex - 1 to lastIndex; undefined outside. */
   term(index: number): number | undefined {
     if (index === this.#truncated.index) return this.#truncated.term;
-    return this.#entries[this.#head + index - this.firstIndex]?.term;
-  }
-
-  entry(index: number): LogEntry | undefined {
-    return index < this.firstIndex
-      ? undefined
-      : this.#entries[this.#head + index - this.firstIndex];
+    if (index < this.firstIndex || index > this.#lastIndex) return undefined;
+    return this.#blockOf(index).term;
   }
 
   /** Entries of [low, high), as many from the front as fit in bytesMax, but at least one. */
@@ -79,16 +75,17 @@ export class RangeLog {
       low,
       high,
     );
-    const start = this.#head + low - this.firstIndex;
-    const end = start + high - low;
+    const entries: LogEntry[] = [];
     let bytes = 0;
-    for (let at = start; at < end; at++) {
-      const entry = this.#entries[at];
-      assert(entry !== undefined, "range log has a hole");
+    let block: EntryBlock | undefined;
+    for (let index = low; index < high; index++) {
+      if (block === undefined || index === block.endIndex) block = this.#blockOf(index);
+      const entry = block.entry(index);
       bytes += logEntryBytes(entry);
-      if (bytes > bytesMax && at > start) return this.#entries.slice(start, at);
+      if (bytes > bytesMax && index > low) break;
+      entries.push(entry);
     }
-    return this.#entries.slice(start, end);
+    return entries;
   }
 
   /** Puts entries at the end, after dropping whatever stood at their indexes or above. */
@@ -102,10 +99,12 @@ export class RangeLog {
       first.index,
       this.lastIndex,
     );
-    this.#dropFrom(first.index);
+    if (first.index <= this.#lastIndex) this.#dropFrom(first.index);
     for (const entry of entries) {
       assert(entry.index === this.lastIndex + 1, "appended entries are not contiguous");
-      this.#entries.push(entry);
+      const isAdded = this.#blocks.at(-1)?.add(entry) === true;
+      if (!isAdded) this.#blocks.push(new EntryBlock(entry, this.#bytes));
+      this.#lastIndex++;
       this.#bytes += logEntryBytes(entry);
     }
   }
@@ -115,41 +114,40 @@ export class RangeLog {
     if (index <= this.#truncated.index) return;
     const term = this.term(index);
     assert(term !== undefined, "truncation at % is beyond %", index, this.lastIndex);
-    const count = index - this.#truncated.index;
-    for (let at = this.#head; at < this.#head + count; at++) {
-      const entry = this.#entries[at];
-      assert(entry !== undefined, "range log has a hole");
-      this.#bytes -= logEntryBytes(entry);
-    }
-    this.#head += count;
+    this.#keepOnly(index + 1, this.#lastIndex + 1);
     this.#truncated = { index, term };
-    const isWorthIt = this.#head > 1024 && this.#head * 2 > this.#entries.length;
-    if (isWorthIt || this.#head === this.#entries.length) this.#compact();
-    else this.#entries.fill(placeholder, this.#head - count, this.#head);
   }
 
   /** The log after a snapshot: no entries, and everything up to `truncated` is gone. */
   reset(truncated: LogPosition): void {
-    this.#entries = [];
-    this.#head = 0;
+    this.#blocks = [];
+    this.#lastIndex = truncated.index;
     this.#bytes = 0;
     this.#truncated = truncated;
   }
 
   #dropFrom(index: number): void {
-    const keep = this.#head + index - this.firstIndex;
-    for (let at = keep; at < this.#entries.length; at++) {
-      const entry = this.#entries[at];
-      if (entry !== undefined) this.#bytes -= logEntryBytes(entry);
-    }
-    this.#entries.length = keep;
+    this.#keepOnly(this.firstIndex, index);
+    this.#blocks.at(-1)?.dropFrom(index);
+    this.#lastIndex = index - 1;
   }
 
-  #compact(): void {
-    this.#entries = this.#entries.slice(this.#head);
-    this.#head = 0;
+  #keepOnly(low: number, high: number): void {
+    this.#blocks = this.#blocks.filter((block) => block.bytesOf(low, high) > 0);
+    this.#bytes = this.#blocks.reduce((sum, block) => sum + block.bytesOf(low, high), 0);
+  }
+
+  #blockOf(index: number): EntryBlock {
+    const blocks = this.#blocks;
+    let low = 0;
+    let high = blocks.length - 1;
+    // The search begins with the last block, which has nearly all that is asked for.
+    for (let at = high; ; at = (low + high) >>> 1) {
+      const block = blocks[at];
+      assert(block !== undefined && low <= high, "range log has a hole");
+      if (index < block.firstIndex) high = at - 1;
+      else if (index >= block.endIndex) low = at + 1;
+      else return block;
+    }
   }
 }
-
-/** Fills truncated slots, so that the memory of their commands is freed. */
-const placeholder: LogEntry = { index: 0, term: 0, kind: "command", command: new Uint8Array(0) };

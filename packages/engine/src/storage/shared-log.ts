@@ -135,6 +135,13 @@ export class SharedLog {
       .sort((a, b) => a - b);
   }
 
+  /** Bytes of the logs that have entries in memory. */
+  sizes(): ReadonlyMap<RangeId, number> {
+    const sizes = new Map<RangeId, number>();
+    for (const { rangeId, bytes } of this.#logs.values()) if (bytes > 0) sizes.set(rangeId, bytes);
+    return sizes;
+  }
+
   /** The range's log; an empty one is made for a range that has none. The same object until removeRange. */
   rangeLog(rangeId: RangeId): RangeLog {
     let log = this.#logs.get(rangeId);
