@@ -11,6 +11,7 @@ import type { HealthState as ReportedHealth, NodeReport } from "#cluster/node-fi
 import type { NodeAddresses } from "#cluster/node-record.ts";
 import { ClusterLocks } from "#kv/cluster-locks.ts";
 import type { PgServer } from "#pgwire/server.ts";
+import { HeapWatch } from "#runtime/heap-watch.ts";
 import { SpillSpace } from "#runtime/spill-space.ts";
 import { createSessionFactory } from "#sql/session/session-factory.ts";
 import type { NodeConfig } from "./config.ts";
@@ -150,7 +151,8 @@ async function open(context: StartContext, signal: AbortSignal): Promise<Node> {
       unflushedBytes: opened.store.overdueBytes,
       syncAgeMs: opened.log.syncAgeMs,
     }),
-    heapFraction: () => meter.heapFraction,
+    heapFraction: () => meter.heap.fraction,
+    heapWatch: new HeapWatch(meter.heap, runtime.clock),
     spill: await SpillSpace.open({
       disk: world.disk,
       knobs: values,

@@ -7,14 +7,14 @@ import type { SqlSessionFactory } from "#sql/session/session-factory.ts";
 import type { NodeConfig } from "./config.ts";
 import type { Release } from "#base/version.ts";
 import type { SpaceWatch } from "./space-watch.ts";
+import type { Heap } from "#runtime/heap-watch.ts";
 import type { HealthMonitor } from "./health-monitor.ts";
 import type { CloseStack } from "./close-stack.ts";
 
 /** The process's own figures; runtime/real has the meter. */
 export interface Meter {
   readonly startedAtMs: number;
-  /** Of the heap that the process may have; as it is now. */
-  readonly heapFraction: number;
+  readonly heap: Heap;
   read(): {
     readonly residentBytes: number;
     readonly cpuSeconds: number;

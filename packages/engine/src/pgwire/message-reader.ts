@@ -20,6 +20,9 @@ const smallMessageBytesMax = 30_000;
 /** When so much of a message is here, there is room made for all of it. */
 const wholeMessageBytesMin = 32_768;
 const nameBytes = 16;
+/** A connection may be idle for hours, so it lets go of more room than this once all of it is read. */
+const idleBytesMax = 128 * 1024;
+const noBytes = Buffer.alloc(0);
 
 /**
  * Cuts a stream of bytes into frontend messages and reads their fields. After `next` returned
@@ -31,7 +34,7 @@ const nameBytes = 16;
  */
 export class MessageReader {
   readonly #messageBytesMax: number;
-  #buffer: Buffer = Buffer.alloc(0);
+  #buffer: Buffer = noBytes;
   /** Whether #buffer's tail past #end is ours to fill. */
   #ownsTail = false;
   /** [#at, #end) holds what is not consumed. */
@@ -66,12 +69,7 @@ export class MessageReader {
       chunk = chunk.subarray(skipped);
     }
     if (this.#at === this.#end) {
-      this.#buffer = Buffer.isBuffer(chunk)
-        ? chunk
-        : Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
-      this.#ownsTail = false;
-      this.#at = 0;
-      this.#end = chunk.length;
+      this.#startWith(chunk);
       return;
     }
     const kept = this.#end - this.#at;
@@ -85,6 +83,15 @@ export class MessageReader {
     }
     this.#buffer.set(chunk, this.#end);
     this.#end += chunk.length;
+  }
+
+  #startWith(chunk: Uint8Array): void {
+    this.#buffer = Buffer.isBuffer(chunk)
+      ? chunk
+      : Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
+    this.#ownsTail = false;
+    this.#at = 0;
+    this.#end = chunk.length;
   }
 
   /**
@@ -119,6 +126,7 @@ export class MessageReader {
   /** Moves to the next whole message. Throws MalformedMessage when the frame makes no sense. */
   next(): "message" | "tooLong" | "none" {
     const available = this.#end - this.#at;
+    if (available === 0 && this.#buffer.length > idleBytesMax) this.#startWith(noBytes);
     if (available < 5) return "none";
     const length = uint32At(this.#buffer, this.#at + 1);
     const type = this.#buffer[this.#at] ?? 0;

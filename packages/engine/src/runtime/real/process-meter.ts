@@ -1,5 +1,5 @@
 import { monitorEventLoopDelay, type IntervalHistogram } from "node:perf_hooks";
-import { getHeapStatistics } from "node:v8";
+import { V8Heap } from "./v8-heap.ts";
 
 /** What the operating system and the event loop report about this process. */
 export interface ProcessReading {
@@ -20,6 +20,7 @@ const idleCpuFraction = 0.05;
 /** Lives as long as the process. Reads are cheap enough for every heartbeat: the kernel is asked at most once in 250 ms. */
 export class ProcessMeter {
   readonly startedAtMs = Date.now() - process.uptime() * 1_000;
+  readonly heap = new V8Heap();
   #histogram: IntervalHistogram = monitorEventLoopDelay({ resolution: resolutionMs });
   #previousP99Ms = 0;
   #windowStartedAtMs = performance.now();
@@ -36,12 +37,6 @@ export class ProcessMeter {
       cpuFraction: 0,
       eventLoopDelayP99Ms: 0,
     };
-  }
-
-  /** Used part of the heap that the process may have. Costs a microsecond or two. */
-  get heapFraction(): number {
-    const { used_heap_size: used, heap_size_limit: limit } = getHeapStatistics();
-    return used / limit;
   }
 
   read(): ProcessReading {

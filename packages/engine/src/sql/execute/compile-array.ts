@@ -5,6 +5,7 @@ import type { Datum } from "#sql/types/datum.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import { getType, isTrueArrayType } from "#sql/types/type.ts";
 import { evaluateAll } from "./compile-call.ts";
+import { detached } from "./detached-part.ts";
 import type { Evaluator } from "./frame.ts";
 
 /** ARRAY[…]: of elements, or of arrays that must all have one shape and become its rows. */
@@ -86,6 +87,8 @@ export function compileSubscript(
   const { parts } = getType(expression.arg.result.type.oid);
   const isSlice = expression.indexes.some((index) => index.isSlice);
   const elementOid = getType(expression.arg.result.type.oid).elementOid;
+  // As those of string_to_array, its items may be parts of one long text.
+  const isComputed = expression.arg.kind === "call";
   const bounds = expression.indexes.map((index) => ({
     lower: index.lower === undefined ? undefined : compile(index.lower),
     upper: index.upper === undefined ? undefined : compile(index.upper),
@@ -108,7 +111,8 @@ export function compileSubscript(
         upper: upperNumber,
       });
     }
-    return isSlice ? slice(value, ranges, elementOid) : element(value, ranges);
+    if (isSlice) return slice(value, ranges, elementOid);
+    return isComputed ? detached(element(value, ranges)) : element(value, ranges);
   };
 }
 

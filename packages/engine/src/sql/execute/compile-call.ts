@@ -2,6 +2,7 @@ import { assert } from "#base/assert.ts";
 import type { Call } from "#sql/bind/expression.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { EvalContext, ScalarFunction } from "#sql/types/function.ts";
+import { detachedResult } from "./detached-part.ts";
 import { suspend } from "./frame.ts";
 import type { Evaluator, Frame } from "./frame.ts";
 import type { WaitingFunction } from "./waiting-functions.ts";
@@ -30,9 +31,7 @@ export function compileCountedCall(call: Call, args: readonly Evaluator[]): Eval
     return (row, frame) => {
       const value = first(row, frame);
       if (strict && value === null) return null;
-      const result = unary(value, frame.context);
-      frame.pacer.count(ticks + ticksOf(value) + ticksOf(result));
-      return result;
+      return finishCall(unary(value, frame.context), ticks, ticksOf(value), frame);
     };
   }
   if (args.length === 2 && first !== undefined && second !== undefined && binary !== undefined) {
@@ -40,26 +39,28 @@ export function compileCountedCall(call: Call, args: readonly Evaluator[]): Eval
       const a = first(row, frame);
       const b = second(row, frame);
       if (strict && (a === null || b === null)) return null;
-      const result = binary(a, b, frame.context);
-      frame.pacer.count(ticks + ticksOf(a) + ticksOf(b) + ticksOf(result));
-      return result;
+      return finishCall(binary(a, b, frame.context), ticks, ticksOf(a) + ticksOf(b), frame);
     };
   }
   return (row, frame) => {
     const values: Datum[] = [];
     let hasNull = false;
-    let sum = ticks;
+    let argTicks = 0;
     for (const argument of args) {
       const value = argument(row, frame);
       if (value === null) hasNull = true;
-      sum += ticksOf(value);
+      argTicks += ticksOf(value);
       values.push(value);
     }
     if (strict && hasNull) return null;
-    const result = fn.evaluate(values, frame.context);
-    frame.pacer.count(sum + ticksOf(result));
-    return result;
+    return finishCall(fn.evaluate(values, frame.context), ticks, argTicks, frame);
   };
+}
+
+/** Counts the work of such a call, and returns its result in a form that may be kept. */
+export function finishCall(result: Datum, ticks: number, argTicks: number, frame: Frame): Datum {
+  frame.pacer.count(ticks + argTicks + ticksOf(result));
+  return detachedResult(result, argTicks);
 }
 
 /** For the operand of what compares values without being a call: counts `ticks`, and its size. */

@@ -31,8 +31,11 @@ export class ComputedColumns {
     return {
       async *run(frame: Frame): AsyncGenerator<Batch> {
         for await (const batch of input.run(frame)) {
-          const values = await maker.makeBatch(batch, frame);
-          yield batch.map((row, at) => joinedRow(row, values[at] ?? []));
+          for (let rows = batch; rows.length > 0;) {
+            const made = await maker.makeSome(rows, frame);
+            yield made.map((values, at) => joinedRow(rows[at] ?? [], values));
+            rows = rows.slice(made.length);
+          }
         }
       },
     };

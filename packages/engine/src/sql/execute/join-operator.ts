@@ -1,6 +1,7 @@
 import type { Eventual } from "#base/and-then.ts";
 import type { JoinPlan } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
+import { batchBytesMax, leastBytes } from "./batch-bytes.ts";
 import { Frame } from "./frame.ts";
 import { rowBytes } from "./memory-account.ts";
 import { batchRowsMax, collectRows, evaluateNow, evaluateOne, joinedRow } from "./operator.ts";
@@ -26,6 +27,7 @@ export class JoinOutput {
   readonly #type: JoinPlan["type"];
   readonly #rightNulls: readonly Datum[];
   readonly #leftNulls: readonly Datum[];
+  #bytes = 0;
   rows: Row[] = [];
   /** Stands behind the rows that the present left row makes, if there is one. */
   leftNumber: Datum | undefined;
@@ -37,12 +39,13 @@ export class JoinOutput {
   }
 
   get isFull(): boolean {
-    return this.rows.length >= batchRowsMax;
+    return this.rows.length >= batchRowsMax || this.#bytes >= batchBytesMax;
   }
 
   take(): Batch {
     const { rows } = this;
     this.rows = [];
+    this.#bytes = 0;
     return rows;
   }
 
@@ -69,6 +72,7 @@ export class JoinOutput {
   }
 
   #add(row: Row): void {
+    this.#bytes += leastBytes(row);
     this.rows.push(this.leftNumber === undefined ? row : joinedRow(row, [this.leftNumber]));
   }
 }
@@ -161,7 +165,7 @@ export class LateralJoinOperator implements Operator {
           if (goesOn instanceof Promise) await goesOn;
         }
         if (!search.hasMatch) output.unmatchedLeft(leftRow);
-        if (output.rows.length >= rowsMin) {
+        if (output.rows.length >= rowsMin || output.isFull) {
           rowsMin = Math.min(2 * rowsMin, batchRowsMax);
           yield output.take();
         }

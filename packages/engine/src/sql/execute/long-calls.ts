@@ -13,12 +13,13 @@ import { withDomainsInSteps } from "#sql/types/domain-parts.ts";
 import type { ScalarFunction, SetReturningFunction } from "#sql/types/function.ts";
 import { ifQuick } from "#sql/types/patience.ts";
 import type { Steps } from "#sql/types/steps.ts";
-import { evaluateAll } from "./compile-call.ts";
+import { evaluateAll, finishCall } from "./compile-call.ts";
+import { detachedResult } from "./detached-part.ts";
 import { endAttempt, SuspendedSubquery } from "./frame.ts";
 import type { Evaluation, Evaluator, Frame } from "./frame.ts";
 import { KeptCalls } from "./kept-calls.ts";
 import { inSteps, inStepsIfLong } from "./pacer.ts";
-import { ticksOf, ticksOfSize } from "./ticks.ts";
+import { ticksOf, ticksOfRow, ticksOfSize } from "./ticks.ts";
 
 /*
  * A call on long values goes in steps, or to a thread. It suspends as a subquery does, and its expression is evaluated again
@@ -96,9 +97,7 @@ export function compileLongCall(
       if (strict && value === null) return null;
       const argTicks = ticksOf(value);
       if (argTicks >= quickTicksMax) return call.resultFor([value], frame, 0);
-      const result = unary(value, frame.context);
-      frame.pacer.count(ticks + argTicks + ticksOf(result));
-      return result;
+      return finishCall(unary(value, frame.context), ticks, argTicks, frame);
     };
   }
   if (args.length === 2 && first !== undefined && second !== undefined && binary !== undefined) {
@@ -109,9 +108,7 @@ export function compileLongCall(
       if (strict && (a === null || b === null)) return null;
       const argTicks = ticksOf(a) + ticksOf(b);
       if (argTicks >= quickTicksMax) return call.resultFor([a, b], frame, 0);
-      const result = binary(a, b, frame.context);
-      frame.pacer.count(ticks + argTicks + ticksOf(result));
-      return result;
+      return finishCall(binary(a, b, frame.context), ticks, argTicks, frame);
     };
   }
   return (row, frame) => {
@@ -232,8 +229,7 @@ class LongCall {
     const share = mayBeLong ? shareOf(values, this.#sizes) : 0;
     const result =
       share === 0 ? fn.evaluate(values, frame.context) : this.#keep(values, share, frame, mark);
-    frame.pacer.count(this.#ticks + argTicks + ticksOf(result));
-    return result;
+    return finishCall(result, this.#ticks, argTicks, frame);
   }
 
   #keep(values: Row, share: number, frame: Frame, mark: number): Datum {
@@ -249,7 +245,7 @@ class LongCall {
         frame,
       );
     }
-    kept.keep(this, result, mark);
+    kept.keep(this, detachedResult(result, ticksOfRow(values)), mark);
     // Many calls that are not long take as long together.
     return kept.isFullAfter(share) ? suspendFor(turnOfOthers(), frame) : result;
   }

@@ -1,12 +1,26 @@
 import { SqlError } from "#base/errors.ts";
 import type { KnobValues } from "#base/knobs.ts";
+import type { HeapWatch } from "#runtime/heap-watch.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
-import { Interval, Jsonb, SqlArray, SqlRecord } from "#sql/types/datum.ts";
-import { Numeric } from "#sql/types/numeric.ts";
+import { Interval, Jsonb, SqlArray, SqlRange, SqlRecord } from "#sql/types/datum.ts";
+import { coefficientBytes, Numeric } from "#sql/types/numeric.ts";
 import { StoredJsonb } from "#sql/types/stored-jsonb.ts";
 
-/** When a process's heap is full, it ends with all its sessions. */
-const heapFractionMax = 0.9;
+/**
+ * When a process's heap is full, it ends with all its sessions. These fractions of it say who gives way first. What sessions keep may stay
+ * for days, so it has to leave room for statements. Short statements come last, since an operator needs them to find the cause.
+ */
+const heapLimits = {
+  sessions: 0.5,
+  spilling: 0.65,
+  largeStatements: 0.75,
+  shortStatements: 0.85,
+} as const;
+
+/** A session may always have so many prepared statements, cursors or savepoints. */
+const alwaysKeptMax = 16;
+
+const largerHeap = "start the node with a larger heap (NODE_OPTIONS=--max-old-space-size=…)";
 
 /** From this share of a limit on, operators that can go on without their rows put them on disk. */
 const roomyFraction = 0.75;
@@ -18,13 +32,19 @@ const roomyFraction = 0.75;
 export class NodeMemory {
   readonly #knobs: Pick<KnobValues, "statementMemoryBytesMax">;
   readonly #heapFraction: () => number;
+  readonly #heap: Pick<HeapWatch, "isFullerThan">;
   #bytes = 0;
   /** Statements that got 53200. */
   refusals = 0;
 
-  constructor(knobs: Pick<KnobValues, "statementMemoryBytesMax">, heapFraction: () => number) {
+  constructor(
+    knobs: Pick<KnobValues, "statementMemoryBytesMax">,
+    heapFraction: () => number,
+    heapWatch?: HeapWatch,
+  ) {
     this.#knobs = knobs;
     this.#heapFraction = heapFraction;
+    this.#heap = heapWatch ?? { isFullerThan: (limit) => heapFraction() > limit };
   }
 
   get bytes(): number {
@@ -37,8 +57,7 @@ export class NodeMemory {
 
   get isTight(): boolean {
     return (
-      this.#bytes > this.bytesMax * roomyFraction ||
-      this.#heapFraction() > heapFractionMax * roomyFraction
+      this.#bytes > this.bytesMax * roomyFraction || this.#heapFraction() > heapLimits.spilling
     );
   }
 
@@ -50,13 +69,26 @@ export class NodeMemory {
         "Try again when others have ended, or raise HOLO_FUSION_STATEMENT_MEMORY_BYTES_MAX.",
       );
     }
-    if (this.#heapFraction() > heapFractionMax) {
-      this.refuse(
-        "The memory of the node's process is nearly used up.",
-        "Try again when others have ended, or start the node with a larger heap (NODE_OPTIONS=--max-old-space-size=…).",
-      );
-    }
+    this.requireHeapFor("largeStatements");
     this.#bytes += bytes;
+  }
+
+  /** 53200 when the heap is too full for these. It catches what no estimate has counted. */
+  requireHeapFor(work: "largeStatements" | "shortStatements"): void {
+    if (!this.#heap.isFullerThan(heapLimits[work])) return;
+    this.refuse(
+      "The memory of the node's process is nearly used up.",
+      `Try again when others have ended, or ${largerHeap}.`,
+    );
+  }
+
+  /** For a session that has `count` of these things, and is about to keep another. */
+  requireHeapToKeep(things: string, count: number): void {
+    if (count < alwaysKeptMax || !this.#heap.isFullerThan(heapLimits.sessions)) return;
+    this.refuse(
+      `This session has ${count} ${things}, and half of the memory of the node's process is in use.`,
+      `Release those that are no longer needed, or ${largerHeap}.`,
+    );
   }
 
   refuse(detail: string, hint: string): never {
@@ -220,7 +252,7 @@ export function datumBytes(datum: Datum): number {
     case "object":
       if (datum === null) return 8;
       if (datum instanceof Uint8Array) return 96 + datum.length;
-      if (datum instanceof Numeric) return 64;
+      if (datum instanceof Numeric) return 64 + coefficientBytes(datum);
       if (datum instanceof Interval) return 64;
       if (datum instanceof SqlArray) {
         return datum.items.reduce<number>((sum, item) => sum + datumBytes(item), 170);
@@ -228,6 +260,7 @@ export function datumBytes(datum: Datum): number {
       if (datum instanceof SqlRecord) {
         return datum.fields.reduce<number>((sum, field) => sum + datumBytes(field), 64);
       }
+      if (datum instanceof SqlRange) return 48 + datumBytes(datum.lower) + datumBytes(datum.upper);
       // About what it takes when it is decoded, as it may be at any time.
       if (datum instanceof StoredJsonb) return 96 + datum.bytes.length + 72 * datum.partCount;
       return datum instanceof Jsonb ? jsonBytes(datum.value) : 64;
@@ -239,7 +272,7 @@ export function datumBytes(datum: Datum): number {
 function jsonBytes(value: Jsonb["value"]): number {
   if (value === null || typeof value === "boolean") return 8;
   if (typeof value === "string") return datumOverheadBytes + value.length;
-  if (value instanceof Numeric) return 64;
+  if (value instanceof Numeric) return 64 + coefficientBytes(value);
   if (value instanceof Map) {
     let bytes = 64;
     for (const [key, item] of value) bytes += 48 + key.length + jsonBytes(item);

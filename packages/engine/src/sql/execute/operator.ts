@@ -1,5 +1,6 @@
 import type { Eventual } from "#base/and-then.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
+import { batchBytesMax, leastBytes } from "./batch-bytes.ts";
 import { evaluate, evaluateInSteps } from "./frame.ts";
 import type { Evaluator, Frame } from "./frame.ts";
 import { rowTicks } from "./ticks.ts";
@@ -201,6 +202,18 @@ export class RowMaker {
     while (made.length < batch.length) {
       const making = this.make(batch[made.length] ?? [], frame);
       made.push(making instanceof Promise ? await making : making);
+    }
+    return made;
+  }
+
+  /** As `makeBatch`, but it ends with the row that passes `batchBytesMax`. */
+  async makeSome(batch: Batch, frame: Frame): Promise<Datum[][]> {
+    const made: Datum[][] = [];
+    for (let bytes = 0; made.length < batch.length && bytes < batchBytesMax;) {
+      const making = this.make(batch[made.length] ?? [], frame);
+      const row = making instanceof Promise ? await making : making;
+      bytes += leastBytes(row);
+      made.push(row);
     }
     return made;
   }

@@ -3,7 +3,7 @@ import type { GiveWay } from "#kv/api.ts";
 import type { Clock, Runtime } from "#runtime/ports.ts";
 import type { Errand, Steps } from "#sql/types/steps.ts";
 import { batchRowsMax } from "./operator.ts";
-import { lookTicksMax, lookTicksMin } from "./ticks.ts";
+import { lookTicksMax, lookTicksMin, ticksOfSize } from "./ticks.ts";
 
 /** Longest stretch of work before other sessions get their turn, in milliseconds. */
 const sliceMs = 2;
@@ -17,6 +17,7 @@ const turnsMax = 16;
 const longMs = 50;
 /** A statement that gives way rests for so many times its work. A slice may have waited for the client, so there is a limit. */
 const rests = { factor: 2, msMax: 10 } as const;
+const largeValueTicks = ticksOfSize(2 ** 20);
 
 /** The statement's place among others, as far as it matters while it runs. */
 export interface StatementPlace {
@@ -28,6 +29,8 @@ export interface StatementPlace {
   readonly sliceMs?: number;
   /** The statement has used up a slice, and is not done. */
   countSlice?(): void;
+  /** Throws 53200 if the node has no memory for the statement to go on. */
+  requireMemory?(isLarge: boolean): void;
   /** Waits for something that is no work of this node; others may use the statement's slot meanwhile. */
   releaseWhile<Result>(reason: AsideReason, wait: Promise<Result>): Promise<Result>;
 }
@@ -88,8 +91,10 @@ export class Pacer {
     if (workedMs < (this.place.sliceMs ?? this.#sliceMs)) return undefined;
     this.#ticksLeft = this.#lookTicks = lookTicksMin;
     this.#workedMs += workedMs;
+    const isLong = this.#workedMs >= longMs;
     this.place.countSlice?.();
-    if (this.#workedMs >= longMs) this.#sliceMs = politeSliceMs;
+    this.place.requireMemory?.(isLong);
+    if (isLong) this.#sliceMs = politeSliceMs;
     if (this.place.isBackground) {
       const restMs = this.place.restMs(workedMs);
       if (restMs > 0) return this.#continueAfter(this.#clock.sleep(restMs, this.#signal()));
@@ -106,6 +111,8 @@ export class Pacer {
   /** Counts work, by whoever cannot wait; the next `paceAfter` makes up for it. See ticks.ts. */
   count(ticks: number): void {
     this.#ticksLeft -= ticks;
+    // One expression may make many large values before there is a pause.
+    if (ticks > largeValueTicks) this.place.requireMemory?.(true);
   }
 
   /** Counts work, and does what `pace` does once enough of it has come together. */

@@ -7,6 +7,7 @@ import type { FilterPlan } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { SqlRecord } from "#sql/types/datum.ts";
 import type { SetReturningFunction } from "#sql/types/function.ts";
+import { batchBytesMax } from "./batch-bytes.ts";
 import type { Frame } from "./frame.ts";
 import { nextCheckedRow, rowsOfCall } from "./long-calls.ts";
 import { noteRowsRemoved } from "./measure.ts";
@@ -69,8 +70,6 @@ export class FilterOperator implements Operator {
 
 /** Values that are computed in one go: of a wide row many fewer rows than a batch has. */
 const valuesMax = 16_384;
-/** Of the rows of one batch, going by its first. A thousand rows of `repeat('x', 10000000)` would not fit into the heap. */
-const batchBytesMax = 8 * 1024 * 1024;
 
 export class ProjectOperator implements Operator {
   readonly #input: Operator;
@@ -94,12 +93,13 @@ export class ProjectOperator implements Operator {
       for (let from = 0; from < batch.length;) {
         const making = expressions.make(batch[from++] ?? [], frame);
         const first = making instanceof Promise ? await making : making;
+        // Only the first row is measured in full, as that of a computed document has to be.
         const count =
           from === batch.length ? 1 : Math.min(this.#rowsMax, batchBytesMax / rowBytes(first));
         const others = batch.slice(from, from + Math.ceil(count) - 1);
-        from += others.length;
-        const made = expressions.makeBatch(others, frame);
-        yield [first].concat(made instanceof Promise ? await made : made);
+        const made = others.length === 0 ? [] : await expressions.makeSome(others, frame);
+        from += made.length;
+        yield [first].concat(made);
         const pause = frame.run.pacer.pace();
         if (pause !== undefined) await pause;
       }

@@ -1,5 +1,6 @@
 import type { SetOperationPlan } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
+import { batchBytesMax, leastBytes } from "./batch-bytes.ts";
 import { distinctRows } from "./distinct-rows.ts";
 import type { Frame } from "./frame.ts";
 import { KeptBytes } from "./kept-bytes.ts";
@@ -191,13 +192,15 @@ export class SeenRows {
 /** Gathers single rows into batches. */
 export class BatchBuilder {
   #rows: Datum[][] = [];
+  #bytes = 0;
 
   add(row: Datum[]): void {
     this.#rows.push(row);
+    this.#bytes += leastBytes(row);
   }
 
   get isFull(): boolean {
-    return this.#rows.length >= batchRowsMax;
+    return this.#rows.length >= batchRowsMax || this.#bytes >= batchBytesMax;
   }
 
   get isEmpty(): boolean {
@@ -207,6 +210,7 @@ export class BatchBuilder {
   take(): Batch {
     const rows = this.#rows;
     this.#rows = [];
+    this.#bytes = 0;
     return rows;
   }
 }

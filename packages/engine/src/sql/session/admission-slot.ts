@@ -50,6 +50,10 @@ export class AdmissionSlot implements StatementPlace {
     this.#state.engine.admission.mix.others++;
   }
 
+  requireMemory(isLarge: boolean): void {
+    this.#state.engine.memory.requireHeapFor(isLarge ? "largeStatements" : "shortStatements");
+  }
+
   /** Undefined: it runs at once. Rejects with 53300, or with what ended the statement while it waited. */
   take(asked: StatementNeed): Promise<void> | undefined {
     assert(this.#class === undefined, "a session has one slot at a time");

@@ -28,6 +28,10 @@ interface HeldTransaction {
 export class HeldCursors {
   readonly #held = new Map<string, Held>();
 
+  get size(): number {
+    return this.#held.size;
+  }
+
   find(name: string): Portal | undefined {
     return this.#held.get(name)?.portal;
   }

@@ -62,6 +62,7 @@ export async function runDeclare(
     isFromSql: true,
     isOutdated: false,
   };
+  state.requireRoomForCursor();
   const portal = new Portal(
     statement.name,
     prepared,

@@ -34,7 +34,10 @@ export function setSetting(
     if (!isSame) throw new SqlError("undefined_object", `role "${value}" does not exist`);
     return;
   }
-  state.settings.set(name, value, isLocal);
+  const { settings, engine } = state;
+  const isNew = settings.show(name) === undefined;
+  if (isNew) engine.memory.requireHeapToKeep("settings of its own", settings.customCount);
+  settings.set(name, value, isLocal);
 }
 
 /** The database after ALTER DATABASE … SET or RESET. */

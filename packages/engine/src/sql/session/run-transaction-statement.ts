@@ -124,6 +124,7 @@ export async function runSavepointStatement(
     );
   }
   if (statement.kind === "savepoint") {
+    state.engine.memory.requireHeapToKeep("savepoints", transaction.savepoints.length);
     transaction.savepoints.push(takeSavepoint(state, statement.name));
     return "SAVEPOINT";
   }

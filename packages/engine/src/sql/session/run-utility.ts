@@ -222,7 +222,7 @@ async function runPrepare(state: SessionState, statement: PrepareStatement): Pro
     parameterTypeOids: statement.parameterTypeOids,
     isFromSql: true,
   });
-  state.prepared.set(statement.name, prepared);
+  state.keepPrepared(statement.name, prepared);
   return "PREPARE";
 }
 

@@ -1,3 +1,4 @@
+import type { HeapWatch } from "#runtime/heap-watch.ts";
 import { noRangeSizes } from "#sql/execute/relation-size.ts";
 import { SqlError, isSqlError } from "#base/errors.ts";
 import { defaultKnobValues } from "#base/knobs.ts";
@@ -85,6 +86,8 @@ export interface SessionFactoryOptions {
   readonly clusterSettings?: KnobPort | undefined;
   /** How much of the heap that the process may have is used. Absent: next to nothing. */
   readonly heapFraction?: () => number;
+  /** Absent: none of that is garbage. */
+  readonly heapWatch?: HeapWatch;
   /** Absent: sorts that memory does not hold get 53200. */
   readonly spill?: SpillSpace;
   readonly statementLengthMax?: number;
@@ -154,7 +157,7 @@ class SqlSessions implements SqlSessionFactory {
   constructor(options: SessionFactoryOptions) {
     const { runtime, kv, knobs = defaultKnobValues() } = options;
     const storage = options.storagePressure ?? (() => ({ unflushedBytes: 0, syncAgeMs: 0 }));
-    this.memory = new NodeMemory(knobs, options.heapFraction ?? (() => 0));
+    this.memory = new NodeMemory(knobs, options.heapFraction ?? (() => 0), options.heapWatch);
     this.admission = new Admission({
       clock: runtime.clock,
       metrics: runtime.metrics,

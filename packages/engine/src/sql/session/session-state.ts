@@ -1,4 +1,5 @@
 import { assert } from "#base/assert.ts";
+import { detachedText } from "#base/detached-text.ts";
 import { isSqlError, SqlError } from "#base/errors.ts";
 import { compareTimestamps, type Timestamp } from "#base/hlc.ts";
 import { layoutKeeper } from "#base/layout-keeper.ts";
@@ -18,7 +19,6 @@ import { SessionSequences } from "#sql/execute/sequences/session-sequences.ts";
 import type { SessionActivity } from "#sql/execute/session-view.ts";
 import { postgresEpochMicros } from "#sql/execute/statement-context.ts";
 import type { ParsedStatement } from "#sql/parse/parser.ts";
-import { statementShape } from "#sql/parse/statement-shape.ts";
 import { isSameSystemTime, type SystemTime } from "#sql/parse/system-time.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
 import { AdmissionSlot } from "./admission-slot.ts";
@@ -32,15 +32,13 @@ import type { SessionOptions } from "./protocol.ts";
 import { SessionScope } from "./session-scope.ts";
 import { SessionSettings } from "./settings.ts";
 import { SqlTransaction } from "./sql-transaction.ts";
+import { statementLabel } from "./statement-label.ts";
 import { SessionTrace } from "./statement-log.ts";
 import { resolveSystemTime, stalenessWarning } from "./system-time.ts";
 import { SessionTemporaries } from "./temporary/session-temporaries.ts";
 
-/** How each parsed statement was last described to others. Every write and lock asks for it. */
-const labels = new WeakMap<
-  object,
-  { readonly application: string; readonly shape: string; readonly text: string }
->();
+/** Of its last text, an idle session keeps so much for `pg_stat_activity`. */
+const idleTextLengthMax = 65_536;
 
 const keepLayout = layoutKeeper();
 
@@ -141,6 +139,18 @@ export class SessionState {
     return this.portals.get(name) ?? this.heldCursors.find(name);
   }
 
+  /** 53200 if the session has many, and memory is short. */
+  keepPrepared(name: string, statement: PreparedStatement): void {
+    if (name !== "")
+      this.engine.memory.requireHeapToKeep("prepared statements", this.prepared.size);
+    this.prepared.set(name, statement);
+  }
+
+  /** Likewise, before a cursor or a named portal is opened. */
+  requireRoomForCursor(): void {
+    this.engine.memory.requireHeapToKeep("cursors", this.portals.size + this.heldCursors.size);
+  }
+
   // Time and cancellation
 
   get signal(): AbortSignal {
@@ -205,6 +215,11 @@ export class SessionState {
   leave(): void {
     this.isRunning = false;
     this.#stateChangedAt = this.now();
+    // The tree and the text of one large statement would stay with each connection of a pool.
+    if (this.transaction === undefined) this.lastStatement = undefined;
+    if (this.statementText.length > idleTextLengthMax) {
+      this.statementText = detachedText(this.statementText.slice(0, idleTextLengthMax));
+    }
     const { terminate, keepAlive } = this.options;
     const { timeouts } = this.settings;
     if (timeouts.keepAliveMs !== this.#keepAliveMs) {
@@ -574,15 +589,6 @@ export class SessionState {
     this.notifications.unlistenAll();
   }
 
-  readonly #label = (): string => {
-    const application = this.settings.value("application_name");
-    const { lastStatement } = this;
-    if (lastStatement === undefined) return application;
-    const known = labels.get(lastStatement);
-    if (known?.application === application) return known.text;
-    const shape = known?.shape ?? statementShape(lastStatement.text);
-    const text = application === "" ? shape : `${application}: ${shape}`;
-    labels.set(lastStatement, { application, shape, text });
-    return text;
-  };
+  readonly #label = (): string =>
+    statementLabel(this.settings.value("application_name"), this.lastStatement);
 }

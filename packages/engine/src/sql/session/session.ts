@@ -243,7 +243,7 @@ export class SqlSession implements Session {
         parameterTypeOids,
         isFromSql: false,
       });
-      state.prepared.set(name, prepared);
+      state.keepPrepared(name, prepared);
       // Looking at the catalog is no reason to tie the statements that follow into one transaction.
       if (!hadTransaction) state.dropUnusedTransaction();
     } catch (error) {
@@ -266,6 +266,7 @@ export class SqlSession implements Session {
     if (request.portal !== "" && state.portals.has(request.portal)) {
       throw new SqlError("duplicate_cursor", `cursor "${request.portal}" already exists`);
     }
+    if (request.portal !== "") state.requireRoomForCursor();
     if (hasLongParameters(statement, request)) return this.#bindSlowly(statement, request);
     let parameters: Row;
     try {

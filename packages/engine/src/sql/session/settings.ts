@@ -97,6 +97,10 @@ export class SessionSettings {
     keepLayout(this);
   }
 
+  get customCount(): number {
+    return this.#customNames.size;
+  }
+
   /** A setting of the start-up packet. */
   setDefault(name: string, text: string): void {
     const definition = this.#catalog.find(name.toLowerCase());

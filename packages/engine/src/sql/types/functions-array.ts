@@ -246,11 +246,7 @@ function fill(
   if (dimensions.length === 0 || count <= 0) return arrayOf(elementOid, []);
   checkArraySize(count);
   checkParts(value, count);
-  return new SqlArray(
-    elementOid,
-    Array.from({ length: count }, () => value),
-    dimensions,
-  );
+  return new SqlArray(elementOid, new Array<Datum>(count).fill(value), dimensions);
 }
 
 function searchable(call: CallTypes): (item: Datum, wanted: Datum) => boolean {

@@ -58,14 +58,36 @@ export function finiteNumeric(coefficient: bigint, scale: number): Numeric {
 /** Makes a result, refusing values with more digits than numeric holds. */
 export function checkedNumeric(coefficient: bigint, scale: number): Numeric {
   // 2^435411 is just below 10^131072; most values are far from it and pass on a cheap test.
-  if (scale < integerDigitsMax && coefficient < safeCoefficient && coefficient > -safeCoefficient) {
+  if (
+    scale < integerDigitsMax &&
+    coefficient < safeCoefficient &&
+    coefficient > negativeSafeCoefficient
+  ) {
     return new Numeric("finite", coefficient, scale);
   }
   if (decimalDigits(coefficient) - scale > integerDigitsMax) throw numericOverflow();
   return new Numeric("finite", coefficient, scale);
 }
 
-const safeCoefficient = 10n ** 1000n;
+const safeCoefficient = 1n << 435_411n;
+const negativeSafeCoefficient = -safeCoefficient;
+
+/** To compare bigints of different lengths takes no time, whereas to count their digits does. */
+const sizeSteps = Array.from({ length: 11 }, (_, step) => {
+  const bytes = 32 << step;
+  const bound = 1n << BigInt(8 * bytes);
+  return { bytes, bound, negativeBound: -bound };
+});
+
+/** What its digits take in memory, or up to twice that; 0 for fewer than 77 of them. */
+export function coefficientBytes({ coefficient }: Numeric): number {
+  let found = 0;
+  for (const { bytes, bound, negativeBound } of sizeSteps) {
+    if (coefficient < bound && coefficient > negativeBound) break;
+    found = 2 * bytes;
+  }
+  return found;
+}
 
 export function numericOverflow(): SqlError {
   return new SqlError("numeric_value_out_of_range", "value overflows numeric format");

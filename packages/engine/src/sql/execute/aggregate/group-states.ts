@@ -1,4 +1,5 @@
 import type { AggregateCall } from "#sql/bind/expression.ts";
+import { datumBytes } from "#sql/execute/memory-account.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { comparatorFor, type Comparator } from "#sql/types/compare.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
@@ -25,6 +26,8 @@ export interface NumberRows {
 export interface GroupStates {
   /** What a group takes before it keeps any values. */
   readonly groupBytes: number;
+  /** By how much long values have made the groups grow beyond that, since it was last asked. */
+  takeGrowth?(): number;
   addGroup(): void;
   /** As `Accumulator.add`. */
   add(group: number, args: Row, context: EvalContext): void;
@@ -243,6 +246,8 @@ class Extremes implements GroupStates {
   readonly #compare: Comparator;
   readonly #sign: number;
   readonly #best: Datum[] = [];
+  /** Below zero while more has been reported than the groups take. */
+  #growth = 0;
   readonly parts: PartialStates = {
     of: (group) => [this.result(group), 0],
     add: (group, [best]) => this.add(group, [best]),
@@ -261,7 +266,19 @@ class Extremes implements GroupStates {
     const value = args[0] ?? null;
     const best = this.#best[group] ?? null;
     if (value === null) return;
-    if (best === null || this.#compare(value, best) * this.#sign > 0) this.#best[group] = value;
+    if (best !== null && this.#compare(value, best) * this.#sign <= 0) return;
+    this.#best[group] = value;
+    this.#growth += this.#bytesOf(value) - this.#bytesOf(best);
+  }
+
+  takeGrowth(): number {
+    const growth = Math.max(0, this.#growth);
+    this.#growth -= growth;
+    return growth;
+  }
+
+  #bytesOf(value: Datum): number {
+    return Math.max(this.groupBytes, datumBytes(value));
   }
 
   result(group: number): Datum {

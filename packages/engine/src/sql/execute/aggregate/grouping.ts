@@ -81,6 +81,7 @@ export class Grouping {
     for (const aggregate of this.#aggregates) {
       const added = aggregate.add(rows, groups);
       if (added !== undefined) await added;
+      this.#memory.grow(aggregate.takeGrowth());
     }
     const pause = this.#frame.run.pacer.pace();
     if (pause !== undefined) await pause;

@@ -1,3 +1,4 @@
+import { batchBytesMax, leastBytes } from "#sql/execute/batch-bytes.ts";
 import { eachPaced } from "#sql/execute/each-paced.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { DistinctRows } from "#sql/execute/distinct-rows.ts";
@@ -48,6 +49,10 @@ export class RunningAggregate {
 
   get groupBytes(): number {
     return this.#states?.groupBytes ?? 0;
+  }
+
+  takeGrowth(): number {
+    return this.#states?.takeGrowth?.() ?? 0;
   }
 
   addGroup(): void {
@@ -104,6 +109,7 @@ export class RunningAggregate {
     const frame = this.#frame;
     const states = this.#distinct === undefined ? this.#states : undefined;
     const entries: Row[] = [];
+    let bytes = 0;
     for (let at = 0; at < rows.length; at++) {
       const group = groups[at] ?? -1;
       const row = rows[at] ?? [];
@@ -118,9 +124,21 @@ export class RunningAggregate {
       const ordering = orderKeys.make(row, frame);
       const keys = ordering instanceof Promise ? await ordering : ordering;
       if (direct !== undefined && call.fn.strict && keys.includes(null)) continue;
-      if (states === undefined) entries.push(entryOf(values, group, keys));
-      else this.#accumulate(states, group, values);
+      if (states !== undefined) {
+        this.#accumulate(states, group, values);
+        continue;
+      }
+      const entry = entryOf(values, group, keys);
+      entries.push(entry);
+      bytes += leastBytes(entry);
+      if (bytes < batchBytesMax) continue;
+      await this.#keepDistinct(entries.splice(0));
+      bytes = 0;
     }
+    await this.#keepDistinct(entries);
+  }
+
+  async #keepDistinct(entries: Batch): Promise<void> {
     await this.#keep((await this.#distinct?.take(entries)) ?? entries);
   }
 

@@ -90,7 +90,8 @@ export class BlockGrouping {
   }
 
   #takeNewBytes(): number {
-    const bytes = this.#newBytes;
+    let bytes = this.#newBytes;
+    for (const { states } of this.states) bytes += states.takeGrowth?.() ?? 0;
     this.#newBytes = 0;
     return bytes;
   }

@@ -1,0 +1,48 @@
+import type { Clock } from "./ports.ts";
+
+/** The heap of the process. When it is full, the process ends. */
+export interface Heap {
+  /** Of what it may grow to, garbage included. */
+  readonly fraction: number;
+  /** The same right after the last full collection. */
+  readonly survivedFraction: number;
+  /** A full collection. It holds the event loop for about a second for each gigabyte of small objects that survive. */
+  collect(): void;
+}
+
+/** Beyond this, the runtime's own next collection might come too late to tell. */
+const uncollectedMax = 0.8;
+/** Beyond this, garbage counts as long as no collection is allowed. */
+const doubtedMax = 0.9;
+const restFactorMax = 64;
+
+/**
+ * Tells whether the heap is filled by what is alive. Garbage alone is no reason to refuse work, so it has the heap collected before it says yes.
+ * It rests between collections, and longer each time that they do not help.
+ */
+export class HeapWatch {
+  readonly #heap: Heap;
+  readonly #clock: Pick<Clock, "monotonicMs">;
+  #restsUntilMs = -Infinity;
+  #restFactor = 1;
+
+  constructor(heap: Heap, clock: Pick<Clock, "monotonicMs">) {
+    this.#heap = heap;
+    this.#clock = clock;
+  }
+
+  isFullerThan(limit: number): boolean {
+    const heap = this.#heap;
+    const { fraction, survivedFraction } = heap;
+    if (fraction <= limit || (survivedFraction <= limit && fraction <= uncollectedMax))
+      return false;
+    const startMs = this.#clock.monotonicMs();
+    if (startMs < this.#restsUntilMs) return survivedFraction > limit || fraction > doubtedMax;
+    heap.collect();
+    const isFuller = heap.survivedFraction > limit;
+    const endMs = this.#clock.monotonicMs();
+    this.#restFactor = isFuller ? Math.min(2 * this.#restFactor, restFactorMax) : 1;
+    this.#restsUntilMs = endMs + this.#restFactor * (endMs - startMs);
+    return isFuller;
+  }
+}
