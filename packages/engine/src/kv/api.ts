@@ -132,8 +132,8 @@ export interface LockOptions {
   /** How long to wait for any one key before 55P03; 0: as long as it takes. */
   readonly timeoutMs: number;
   /**
-   * With `keyShare`: it matters only that the keys exist, not what they hold. The answer has the newest values, whatever
-   * the snapshot, and the commit minds nothing but a removal. So others may go on changing the rest of the row.
+   * With `keyShare`: it matters only that the keys exist, not what they hold. The answer goes by the newest values, whatever
+   * the snapshot, and may leave out their bytes. The commit minds nothing but a removal, so others may go on changing the rest of the row.
    */
   readonly onlyExistence?: boolean;
   /** Where the transaction has one snapshot, and its earlier reads keep that from moving: it stays, instead of 40001. */
@@ -282,6 +282,10 @@ export interface ReadOptions {
    * that read would have met it.
    */
   readonly isCertain?: boolean;
+  /** Of keys: where values are long, the answer ends after a few megabytes of them. It has those of the first keys, one at least. */
+  readonly mayShorten?: boolean;
+  /** Of keys: it matters only whether they exist, so values may come without their bytes. */
+  readonly onlyExistence?: boolean;
 }
 
 export interface ScanOptions extends ReadOptions {

@@ -20,10 +20,12 @@ export class DistinctKeys {
     this.keys = keys;
   }
 
-  /** Converts results for `keys` to results for each requested key. */
+  /** Converts results for the first of `keys` to results for the requested keys, up to the first that has none. */
   spread<Found>(found: readonly (Found | undefined)[]): readonly (Found | undefined)[] {
-    return this.keys.length === this.#places.length
-      ? found
-      : this.#places.map((place) => found[place]);
+    const places = this.#places;
+    if (this.keys.length === places.length) return found;
+    const known =
+      found.length < this.keys.length ? places.slice(0, places.indexOf(found.length)) : places;
+    return known.map((place) => found[place]);
   }
 }

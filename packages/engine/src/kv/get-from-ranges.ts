@@ -1,11 +1,20 @@
 import { assert, InvariantViolation } from "#base/assert.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
+import type { Clock } from "#runtime/ports.ts";
+import type { ReadOptions } from "./api.ts";
 import { isMoved, overRanges, partsOfKeys } from "./over-ranges.ts";
 import type { Moved, RangeAnswer, Router } from "./router.ts";
+
+/** A read that `mayShorten` asks no range again once it has so much. */
+export const shortenedBytes = 2 * 1024 * 1024;
+
+/** Stands for a value of which only the existence matters. */
+export const someValue: Uint8Array = new Uint8Array(0);
 
 /** The transaction's side of `getFromRanges`. */
 export interface KeyReader {
   readonly router: Router;
+  readonly clock: Pick<Clock, "yield">;
   readonly signal: AbortSignal | undefined;
   hasSnapshot(): boolean;
   /** One request, which may be answered for the first keys only. */
@@ -15,9 +24,12 @@ export interface KeyReader {
 /** The values of keys in any ranges, in the order of the keys. Ranges are asked at the same time once there is a snapshot. */
 export async function getFromRanges(
   keys: readonly Uint8Array[],
+  { mayShorten = false, onlyExistence = false }: ReadOptions,
   reader: KeyReader,
 ): Promise<readonly (Uint8Array | undefined)[]> {
   const values: (Uint8Array | undefined)[] = keys.map(() => undefined);
+  let bytes = 0;
+  let firstUnread = keys.length;
   const keyAt = (place: number): Uint8Array => {
     const key = keys[place];
     assert(key !== undefined, "no key at that place");
@@ -32,9 +44,19 @@ export async function getFromRanges(
       if (isMoved(answer)) return answer;
       if (answer.kind !== "values") throw new InvariantViolation(`a range answered ${answer.kind}`);
       const answered = asked.slice(0, answer.values.length);
-      for (const [at, place] of answered.entries()) values[place] = answer.values[at];
+      for (const [at, place] of answered.entries()) {
+        const value = answer.values[at];
+        values[place] = onlyExistence ? value && someValue : value;
+        bytes += value?.length ?? 0;
+      }
       done += answer.values.length;
-      if (done >= places.length) return answer;
+      const next = places[done];
+      if (next === undefined) return answer;
+      // A range on this node answers in the same turn, and that was a megabyte.
+      await reader.clock.yield();
+      if (!mayShorten || bytes < shortenedBytes) continue;
+      firstUnread = Math.min(firstUnread, next);
+      return answer;
     }
   };
   let left: readonly number[] = [...keys.keys()];
@@ -49,5 +71,5 @@ export async function getFromRanges(
   if (left.length > 0) {
     await overRanges(left, divide, ({ location, items }) => getPart(location, items));
   }
-  return values;
+  return firstUnread < keys.length ? values.slice(0, firstUnread) : values;
 }

@@ -2,7 +2,8 @@ import { keyAfter } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { containsKey } from "#range/range-descriptor.ts";
 import { coveredSpan, overlay } from "#range/row-overlay.ts";
-import type { ScanChunk } from "./api.ts";
+import type { ReadOptions, ScanChunk } from "./api.ts";
+import { shortenedBytes, someValue } from "./get-from-ranges.ts";
 import type { WriteStack } from "./spill/write-stack.ts";
 
 /** A chunk has room for so many writes and bytes besides what the range has answered with. */
@@ -40,4 +41,41 @@ export function withOwnWrites(
     : { start: keyAfter(last.key), end: part.end };
   const rows = found.rows.filter(({ key }) => !containsKey(rest, key));
   return overlay(part, { rows, rest }, own, options);
+}
+
+/** What a transaction has written itself to the keys of a read. */
+export class OwnValues {
+  /** The keys that ranges have to be asked for. */
+  readonly missing: Uint8Array[] = [];
+  readonly #missingPlaces: number[] = [];
+  readonly #values: (Uint8Array | undefined)[] = [];
+
+  constructor(keys: readonly Uint8Array[], writes: WriteStack, options: ReadOptions | undefined) {
+    let bytes = 0;
+    for (const key of keys) {
+      // Writes that wait on disk are copied from there.
+      if (options?.mayShorten === true && bytes >= shortenedBytes) break;
+      const own = writes.find(key);
+      if (own === undefined) {
+        this.missing.push(key);
+        this.#missingPlaces.push(this.#values.length);
+      }
+      const value = own?.value;
+      this.#values.push(options?.onlyExistence === true ? value && someValue : value);
+      bytes += value?.length ?? 0;
+    }
+  }
+
+  get hasAny(): boolean {
+    return this.missing.length < this.#values.length;
+  }
+
+  /** The answer to the read, given that for the first missing keys. */
+  with(found: readonly (Uint8Array | undefined)[]): readonly (Uint8Array | undefined)[] {
+    for (const [at, place] of this.#missingPlaces.entries()) {
+      if (at === found.length) return this.#values.slice(0, place);
+      this.#values[place] = found[at];
+    }
+    return this.#values;
+  }
 }

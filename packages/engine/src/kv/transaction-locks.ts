@@ -166,6 +166,8 @@ export class TransactionLocks {
         if (isMoved(answer)) continue;
         switch (answer.kind) {
           case "locked":
+            // A range on this node answers in the same turn, and a shortened answer has a megabyte.
+            if (answer.values.length < wanted.length) await this.#node.runtime.clock.yield();
             return partOf(location, all, wanted, answer);
           case "blocked":
             ended = await this.#look(answer, options, patience);

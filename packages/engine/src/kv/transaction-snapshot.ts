@@ -249,8 +249,9 @@ export class TransactionSnapshot {
     keys: readonly Uint8Array[],
     options: ReadOptions | undefined,
   ): Promise<readonly (Uint8Array | undefined)[]> {
-    return getFromRanges(keys, {
+    return getFromRanges(keys, options ?? {}, {
       router: this.#router,
+      clock: this.#node.runtime.clock,
       signal: this.#options.signal,
       hasSnapshot: () => this.#time.timestamp !== undefined,
       read: (location, wanted) =>

@@ -37,6 +37,7 @@ import { CommitDependencies } from "./commit-dependencies.ts";
 import type { CommitBasis, CommitPlan, CommitResult, TransactionNode } from "./commit-plan.ts";
 import { LockingReads } from "./locking-reads.ts";
 import { partsOfSpans } from "./over-ranges.ts";
+import { OwnValues } from "./own-writes.ts";
 import { refreshBasis } from "./refresh.ts";
 import { SearchTime } from "./search-time.ts";
 import { commitStreamed } from "./spill/streamed-commit.ts";
@@ -131,22 +132,11 @@ export class Transaction implements KvTransaction {
     const snapshot = this.#snapshot;
     if (this.#buffer.count === 0)
       return snapshot.getNow(keys, options) ?? snapshot.get(keys, options);
-    const values: (Uint8Array | undefined)[] = [];
-    const missing: Uint8Array[] = [];
-    const places: number[] = [];
-    for (const [at, key] of keys.entries()) {
-      const own = this.#buffer.find(key);
-      values.push(own?.value);
-      if (own === undefined) {
-        missing.push(key);
-        places.push(at);
-      }
-    }
-    if (missing.length < keys.length && this.#unsettled !== undefined) await this.settle();
-    if (missing.length === 0) return values;
-    const found = snapshot.getNow(missing, options) ?? (await snapshot.get(missing, options));
-    for (const [at, place] of places.entries()) values[place] = found[at];
-    return values;
+    const own = new OwnValues(keys, this.#buffer, options);
+    const { missing } = own;
+    if (own.hasAny && this.#unsettled !== undefined) await this.settle();
+    if (missing.length === 0) return own.with([]);
+    return own.with(snapshot.getNow(missing, options) ?? (await snapshot.get(missing, options)));
   }
 
   getManyNow(

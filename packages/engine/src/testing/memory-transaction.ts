@@ -153,7 +153,17 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
     keys: readonly Uint8Array[],
     options?: ReadOptions,
   ): Promise<readonly (Uint8Array | undefined)[]> {
-    return this.#async(() => keys.map((key) => this.#read(keyText(key), options)));
+    return this.#async(() => {
+      const values: (Uint8Array | undefined)[] = [];
+      // So few that ordinary rows make for shortened answers.
+      let bytesLeft = options?.mayShorten === true ? 2_000 : Infinity;
+      for (const key of keys) {
+        const value = this.#read(keyText(key), options);
+        values.push(options?.onlyExistence === true ? value?.subarray(0, 0) : value);
+        if ((bytesLeft -= value?.length ?? 0) <= 0) break;
+      }
+      return values;
+    });
   }
 
   getManyNow(

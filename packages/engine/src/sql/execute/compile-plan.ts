@@ -57,7 +57,7 @@ import {
 import type { SetItem } from "./row-operators.ts";
 import { rowWorkOf } from "./row-work.ts";
 import { ScanOperator } from "./scan-operator.ts";
-import type { ScanLock } from "./scan-operator.ts";
+import type { ScanLock } from "./row-fetcher.ts";
 import { DistinctOnOperator, DistinctOperator, SetOperator } from "./set-operators.ts";
 import { SortOperator } from "./sort-operator.ts";
 import { compileSubqueryKeys } from "./subquery-keys.ts";

@@ -41,7 +41,11 @@ export class LockRowsOperator implements Operator {
     this.#wanted = wanted;
     this.#locks = plan.locks.map((lock) => ({
       // The rows were read at the snapshot. Another worker of a queue may have finished with one since.
-      lock: { ...lock, skipsChanged: lock.conflict === "skip" && lock.strength !== "keyShare" },
+      lock: {
+        ...lock,
+        isWithoutValues: true,
+        skipsChanged: lock.conflict === "skip" && lock.strength !== "keyShare",
+      },
       codec: tableCodec(lock.table),
       key: maker(lock),
     }));

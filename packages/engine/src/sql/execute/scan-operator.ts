@@ -5,7 +5,7 @@ import { layoutKeeper } from "#base/layout-keeper.ts";
 import type { KeyValue, ReadOptions, ScanChunk, ScanOptions } from "#kv/api.ts";
 import { DistinctKeys } from "#kv/distinct-keys.ts";
 import type { ScanPlan } from "#sql/bind/query-plan.ts";
-import type { Datum, Row } from "#sql/types/datum.ts";
+import type { Row } from "#sql/types/datum.ts";
 import { ColumnScan } from "./columns/column-scan.ts";
 import { Leaders, type FirstRows } from "./columns/first-rows.ts";
 import { rowsAt, type SelectedRows } from "./columns/table-columns.ts";
@@ -20,11 +20,11 @@ import { mergeBuckets } from "./merge-buckets.ts";
 import { readAhead } from "./read-ahead.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { IndexCodec, RowDecoder, TableCodec } from "./row-codec.ts";
+import { RowFetcher, type ScanLock } from "./row-fetcher.ts";
 import { RowSieve } from "./row-sieve.ts";
 import { scanPrefixes } from "./scan-prefixes.ts";
 import { RangeMaker } from "./scan-range.ts";
 import { measureLookup, noteRowsRemoved } from "./measure.ts";
-import type { LockRequest, StatementRun } from "./statement-run.ts";
 import type { ReadCount } from "./usage/usage.ts";
 
 /** After so many single look-ups, the scan checks whether they are still worthwhile. */
@@ -46,14 +46,6 @@ const gatheredBytesMax = 256 * 1024;
 /** A lookup takes no further outer row once it has so many keys. Each may bring an array of them. */
 const lookupKeysMax = 16 * batchRowsMax;
 
-const tentatively: ReadOptions = { isTentative: true };
-
-/** For a scan by whole primary key, whose one row is locked by the request that reads it. */
-export interface ScanLock extends LockRequest {
-  /** Only where statements lock what they write, or another transaction has locked the row. */
-  readonly isImplicit: boolean;
-}
-
 /** What the operator above needs of a scan. */
 interface ScanUse {
   readonly lock?: ScanLock | undefined;
@@ -68,8 +60,11 @@ interface ScanUse {
   readonly first?: FirstRows | undefined;
 }
 
-/** One for each key; undefined where there is none. */
-type FetchedRows = readonly (Datum[] | undefined)[];
+/** The rows of the first entries that pass the filter. */
+interface KeptRows {
+  readonly kept: Batch;
+  readonly entryCount: number;
+}
 
 const keepLayout = layoutKeeper();
 
@@ -98,7 +93,7 @@ export class ScanOperator implements Operator {
   readonly #lateColumns: (() => ColumnScan | undefined) | undefined;
   readonly #skipped: Compiled | undefined;
   readonly #first: FirstRows | undefined;
-  readonly #lock: ScanLock | undefined;
+  readonly #fetcher: RowFetcher;
   readonly #reading: ReadOptions;
   readonly #isDrained: boolean;
   readonly runSingle: RunSingle | undefined;
@@ -111,7 +106,6 @@ export class ScanOperator implements Operator {
     this.#reading = reading;
     this.#isDrained = isDrained;
     this.#plan = plan;
-    this.#lock = lock;
     this.#codec = tableCodec(plan.table);
     this.#decoder = this.#codec.decoder(plan.columnIds);
     this.#index = this.#codec.indexCodec(plan.indexId);
@@ -122,6 +116,15 @@ export class ScanOperator implements Operator {
     const keyOf = terms === undefined ? this.#ranges.singleKey : undefined;
     this.runSingle = keyOf && ((frame) => this.#single(keyOf(frame), frame));
     this.#filter = plan.filter === undefined ? undefined : compile(plan.filter);
+    this.#fetcher = new RowFetcher({
+      codec: this.#codec,
+      decoder: this.#decoder,
+      index: this.#index,
+      entries: this.#entries,
+      filter: this.#filter,
+      lock,
+      reading,
+    });
     this.#limitHint = plan.limitHint === undefined ? undefined : compile(plan.limitHint);
     this.#isPrimary = plan.indexId === plan.table.primaryIndex.id;
     const isWorthColumns = prefersColumns || plan.filter !== undefined;
@@ -166,8 +169,9 @@ export class ScanOperator implements Operator {
     this.#reads(frame).scans++;
     if (range.kind === "points") {
       const keys = this.#plan.reverse ? [...range.keys].reverse() : range.keys;
-      for (let start = 0; start < keys.length; start += batchRowsMax) {
-        const rows = await this.#fetch(keys.slice(start, start + batchRowsMax), frame);
+      for (let start = 0; start < keys.length;) {
+        const rows = await this.#fetcher.fetch(keys.slice(start, start + batchRowsMax), frame);
+        start += rows.length;
         const kept = await this.#keep(rows.filter(isRow), frame);
         if (kept.length > 0) yield kept;
         const pause = frame.run.pacer.pace();
@@ -232,7 +236,7 @@ export class ScanOperator implements Operator {
     if (key instanceof Promise) return key.then((made) => this.#single(made, frame));
     this.#reads(frame).scans++;
     if (key === undefined) return [];
-    return andThen(this.#fetch([key], frame), ([row]) =>
+    return andThen(this.#fetcher.fetch([key], frame), ([row]) =>
       row === undefined ? [] : this.#keep([row], frame),
     );
   }
@@ -242,7 +246,7 @@ export class ScanOperator implements Operator {
     return this.#ranges.isPoints;
   }
 
-  /** The rows that each of these outer rows finds, in their order. With many keys, only for the first ones: one at least. */
+  /** The rows that each of these outer rows finds, in their order. With many keys or long rows, only for the first ones: one at least. */
   lookup(outerRows: readonly Row[], frame: Frame): Promise<readonly Batch[]> {
     return measureLookup(this.#plan, frame.run, () => this.#lookup(outerRows, frame));
   }
@@ -271,7 +275,20 @@ export class ScanOperator implements Operator {
     }
     // Many outer rows may find one row, which is read and decoded once.
     const distinct = new DistinctKeys(keys);
-    const rows = distinct.spread(await this.#fetch(distinct.keys, frame));
+    let fetched = await this.#fetcher.fetch(distinct.keys, frame);
+    let rows = distinct.spread(fetched);
+    while (owners[rows.length] === 0) {
+      await frame.run.pacer.pace();
+      fetched = fetched.concat(
+        await this.#fetcher.fetch(distinct.keys.slice(fetched.length), frame),
+      );
+      rows = distinct.spread(fetched);
+    }
+    const unfinished = owners[rows.length];
+    if (unfinished !== undefined) {
+      found.length = unfinished;
+      rows = rows.slice(0, owners.indexOf(unfinished));
+    }
     const reads = this.#reads(frame);
     reads.scans += found.length;
     reads.rows += rows.filter(isRow).length;
@@ -286,72 +303,6 @@ export class ScanOperator implements Operator {
     return found;
   }
 
-  /** Rows by keys of this scan's index. */
-  #fetch(keys: readonly Uint8Array[], frame: Frame): Eventual<FetchedRows> {
-    if (keys.length === 0) return [];
-    const { run } = frame;
-    const lock = this.#lock;
-    const locks =
-      lock !== undefined && (run.locksWrites || !lock.isImplicit || isContended(keys, run));
-    if (locks && this.#filter !== undefined)
-      return this.#lockIfKept(keys, lock, this.#filter, frame);
-    const reading = locks
-      ? andThen(run.lock(keys, lock), ({ values }) => values)
-      : run.getMany(keys, this.#reading);
-    return andThen(reading, (values) => this.#rowsOfKeys(keys, values, frame));
-  }
-
-  /**
-   * As in PostgreSQL, a row that fails the filter is neither locked nor waited for, and one that passes is looked at again as it is
-   * under the lock. A change in between is no conflict then.
-   */
-  async #lockIfKept(
-    keys: readonly Uint8Array[],
-    lock: ScanLock,
-    filter: Compiled,
-    frame: Frame,
-  ): Promise<FetchedRows> {
-    const { run } = frame;
-    const rowsOf = async (reading: Eventual<readonly (Uint8Array | undefined)[]>) =>
-      this.#rowsOfKeys(keys, await reading, frame);
-    const isKept = async ([row]: FetchedRows) =>
-      row !== undefined && (await evaluateOne(filter, row, frame)) === true;
-    if (!(await isKept(await rowsOf(run.getMany(keys, tentatively))))) {
-      const seen = await rowsOf(run.getMany(keys));
-      if (!(await isKept(seen))) return seen;
-    }
-    const rows = await rowsOf((await run.lock(keys, lock)).values);
-    // That it fails now would tell of a commit that may still be pending.
-    if (lock.takesPending === true && !(await isKept(rows))) await run.transaction.settle();
-    return rows;
-  }
-
-  #rowsOfKeys(
-    keys: readonly Uint8Array[],
-    values: readonly (Uint8Array | undefined)[],
-    frame: Frame,
-  ): Eventual<FetchedRows> {
-    if (this.#entries !== undefined) return decodeFound(this.#entries, keys, values);
-    const primaryKeys: Uint8Array[] = [];
-    const owners: number[] = [];
-    for (const [at, value] of values.entries()) {
-      if (value === undefined) continue;
-      owners.push(at);
-      primaryKeys.push(this.#codec.primaryKeyOfEntry(this.#index, value));
-    }
-    return andThen(this.#fetchPrimary(primaryKeys, frame), (found) => {
-      const rows: (Datum[] | undefined)[] = keys.map(() => undefined);
-      for (const [at, owner] of owners.entries()) rows[owner] = found[at];
-      return rows;
-    });
-  }
-
-  #fetchPrimary(primaryKeys: readonly Uint8Array[], frame: Frame): Eventual<FetchedRows> {
-    if (primaryKeys.length === 0) return [];
-    const reading = frame.run.getMany(primaryKeys, this.#reading);
-    return andThen(reading, (values) => decodeFound(this.#decoder, primaryKeys, values));
-  }
-
   async *#scanPrefixes(
     prefixes: readonly string[],
     areWholeKeys: boolean,
@@ -360,6 +311,7 @@ export class ScanOperator implements Operator {
     const { run } = frame;
     const { reverse } = this.#plan;
     const reading = this.#reading;
+    const fetcher = this.#fetcher;
     const scan = (span: Span): Promise<ScanChunk> =>
       run.scan(span, { ...reading, rowsMax: run.pacer.readRows, reverse });
     const entries = scanPrefixes(prefixes, {
@@ -369,11 +321,14 @@ export class ScanOperator implements Operator {
       findMax: areWholeKeys ? batchRowsMax : prefixesFoundMax,
       async *find(some) {
         if (areWholeKeys) {
-          const values = await run.getMany(some, reading);
-          yield some.flatMap((key, at) => {
-            const value = values[at];
-            return value === undefined ? [] : { key, value };
-          });
+          for (let left = some; left.length > 0;) {
+            const values = await fetcher.read(left, run);
+            yield left.flatMap((key, at) => {
+              const value = values[at];
+              return value === undefined ? [] : { key, value };
+            });
+            left = left.slice(values.length);
+          }
           return;
         }
         for (const prefix of some) {
@@ -402,7 +357,11 @@ export class ScanOperator implements Operator {
     if (batches !== undefined) {
       for await (const keys of batches) {
         const primaryKeys = keys.map((key) => Buffer.concat([prefix, key]));
-        yield (await this.#fetchPrimary(primaryKeys, frame)).filter(isRow);
+        for (let left = primaryKeys; left.length > 0;) {
+          const rows = await this.#fetcher.fetchPrimary(left, frame);
+          yield rows.filter(isRow);
+          left = left.slice(rows.length);
+        }
       }
       return;
     }
@@ -482,8 +441,9 @@ export class ScanOperator implements Operator {
       }
       // These are one batch, which is not worth a generator.
       const keeping = this.#kept(entries, frame);
-      const kept = keeping instanceof Promise ? await keeping : keeping;
+      const { kept, entryCount } = keeping instanceof Promise ? await keeping : keeping;
       if (kept.length > 0) yield kept;
+      if (entryCount < entries.length) yield* this.#keepEntries(entries.slice(entryCount), frame);
       const pause = run.pacer.pace();
       if (pause !== undefined) await pause;
     }
@@ -498,7 +458,7 @@ export class ScanOperator implements Operator {
     do {
       const end = start + (maySieve && start === 0 ? sampleRows : pacer.batchRows);
       const part = start === 0 && end >= entries.length ? entries : entries.slice(start, end);
-      const kept = await (sieve === undefined
+      const { kept, entryCount } = await (sieve === undefined
         ? this.#kept(part, frame)
         : this.#sieved(sieve, part, frame));
       // The rows that pass are decoded twice.
@@ -506,29 +466,30 @@ export class ScanOperator implements Operator {
       if (kept.length > 0) yield kept;
       const pause = pacer.pace();
       if (pause !== undefined) await pause;
-      start = end;
+      start += entryCount;
     } while (start < entries.length);
   }
 
-  async #sieved(sieve: RowSieve, entries: readonly KeyValue[], frame: Frame): Promise<Batch> {
+  async #sieved(sieve: RowSieve, entries: readonly KeyValue[], frame: Frame): Promise<KeptRows> {
     const passing = await sieve.passing(entries, frame);
     this.#reads(frame).rows += entries.length;
     noteRowsRemoved(frame.run, this.#plan, entries.length - passing.length);
-    return passing.map(({ key, value }) => this.#decoder.decode(key, value));
+    const kept = passing.map(({ key, value }) => this.#decoder.decode(key, value));
+    return { kept, entryCount: entries.length };
   }
 
   /** Like `#keepEntries`, for one batch. */
-  #kept(entries: readonly KeyValue[], frame: Frame): Eventual<Batch> {
+  #kept(entries: readonly KeyValue[], frame: Frame): Eventual<KeptRows> {
+    const keep = (rows: readonly Row[], entryCount: number): Eventual<KeptRows> =>
+      andThen(this.#keep(rows, frame), (kept) => ({ kept, entryCount }));
     const decoder = this.#entries;
     if (decoder !== undefined) {
-      return this.#keep(
-        entries.map(({ key, value }) => decoder.decode(key, value)),
-        frame,
-      );
+      const rows = entries.map(({ key, value }) => decoder.decode(key, value));
+      return keep(rows, rows.length);
     }
     const keys = entries.map(({ value }) => this.#codec.primaryKeyOfEntry(this.#index, value));
-    return andThen(this.#fetchPrimary(keys, frame), (rows) =>
-      this.#keep(rows.filter(isRow), frame),
+    return andThen(this.#fetcher.fetchPrimary(keys, frame), (rows) =>
+      keep(rows.filter(isRow), rows.length),
     );
   }
 
@@ -557,17 +518,6 @@ async function rowsWanted(hint: Compiled, frame: Frame): Promise<number | undefi
   return limit === null ? undefined : Math.max(1, Number(limit));
 }
 
-function decodeFound(
-  decoder: EntryDecoder,
-  keys: readonly Uint8Array[],
-  values: readonly (Uint8Array | undefined)[],
-): FetchedRows {
-  return keys.map((key, at) => {
-    const value = values[at];
-    return value === undefined ? undefined : decoder.decode(key, value);
-  });
-}
-
 function isRow<T>(row: T | undefined): row is T {
   return row !== undefined;
 }
@@ -575,9 +525,4 @@ function isRow<T>(row: T | undefined): row is T {
 function once<Value>(make: () => Value): () => Value {
   let made: { readonly value: Value } | undefined;
   return () => (made ??= { value: make() }).value;
-}
-
-/** A write without a lock would lose against the holder of one, and have to be run again. */
-function isContended(keys: readonly Uint8Array[], { transaction }: StatementRun): boolean {
-  return keys.some((key) => transaction.isContended(key));
 }

@@ -410,6 +410,10 @@ export class StatementRun {
       await this.#confirmCatalog();
       return values;
     }
+    if (options?.onlyExistence === true) {
+      await this.#readVersion();
+      return this.transaction.getMany(keys, options);
+    }
     const [version, ...values] = await this.transaction.getMany([versionKey, ...keys], options);
     this.catalog.verify(version);
     return values;

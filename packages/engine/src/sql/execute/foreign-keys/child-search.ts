@@ -2,6 +2,8 @@ import { assert } from "#base/assert.ts";
 import { indexSpan } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
 import type { KeyValue } from "#kv/api.ts";
+import { batchBytesMax } from "#sql/execute/batch-bytes.ts";
+import { decodeFound, type FetchedRows } from "#sql/execute/row-fetcher.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { KeptBytes } from "#sql/execute/kept-bytes.ts";
 import { rowBytes } from "#sql/execute/memory-account.ts";
@@ -70,7 +72,7 @@ export async function* referringRows(
           memory.grow(rowBytes(one.row));
           found.push(one);
         }
-        if (found.length >= pieceRows) {
+        if (found.length >= pieceRows || memory.bytes >= batchBytesMax) {
           yield found;
           hasYielded = true;
           found = [];
@@ -174,12 +176,19 @@ async function searchChunk(
   const { span, event } = place;
   const chunk = await run.scan(span, { rowsMax });
   const rows: ReferringRow[] = [];
-  for (const row of await readRows(run, reference, chunk.rows)) {
+  const found = await readRows(run, reference, chunk.rows);
+  for (const row of found) {
+    if (row === undefined) continue;
     const named = byKey.get(parentNameOf(row, reference, run) ?? "");
     if (named !== undefined && (event === undefined || event === named))
       rows.push({ row, event: named });
   }
-  return { place, rows, rest: chunk.rest };
+  const unread = chunk.rows[found.length];
+  return {
+    place,
+    rows,
+    rest: unread === undefined ? chunk.rest : { start: unread.key, end: span.end },
+  };
 }
 
 /** Some at a time, in the order of their events. */
@@ -201,21 +210,17 @@ function* placesOf(
   }
 }
 
-/** The rows behind what an index, or the table itself, has returned. */
+/** The rows behind what an index, or the table itself, has returned. Of long rows, only the first ones. */
 async function readRows(
   run: StatementRun,
   { child, childIndex }: Reference,
   rows: readonly KeyValue[],
-): Promise<readonly Datum[][]> {
+): Promise<FetchedRows> {
   const codec = tableCodec(child);
   const { rowDecoder } = codec;
   if (childIndex === undefined || childIndex.codec.index.isPrimary || rows.length === 0) {
     return rows.map(({ key, value }) => rowDecoder.decode(key, value));
   }
   const keys = rows.map(({ value }) => codec.primaryKeyOfEntry(childIndex.codec, value));
-  const values = await run.getMany(keys);
-  return keys.flatMap((key, at) => {
-    const value = values[at];
-    return value === undefined ? [] : [rowDecoder.decode(key, value)];
-  });
+  return decodeFound(rowDecoder, keys, await run.getMany(keys, { mayShorten: true }));
 }

@@ -72,7 +72,7 @@ export async function findMissing(
       open = open.filter((_, at) => skipped.has(at));
       if (open.length === 0) continue;
     }
-    const values = await run.getMany(bytesOf(open), { isUnchecked: true });
+    const values = await run.getMany(bytesOf(open), { isUnchecked: true, onlyExistence: true });
     const found = open.filter((_, at) => values[at] !== undefined);
     for (const [at, { name }] of open.entries()) if (values[at] === undefined) missing.add(name);
     if (found.length === 0) continue;

@@ -38,7 +38,7 @@ export async function validateForeignKey(
   if (unlocked?.has(parent) === true) return validateBesideParent(reference, unlocked, run);
   const check = referenceCheck(reference, {
     context: run.context,
-    getMany: (keys) => run.transaction.getMany(keys),
+    getMany: (keys) => run.transaction.getMany(keys, { onlyExistence: true }),
   });
   const index = indexesOf(parent).find(({ oid }) => oid === key.parentIndexOid);
   const watch = (): void => run.transaction.watch(indexSpan(parent.id, index?.id ?? 0));

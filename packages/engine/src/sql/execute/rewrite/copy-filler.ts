@@ -127,7 +127,7 @@ export class CopyFiller {
   #referenceChecks(transaction: KvTransaction, snapshot: CatalogSnapshot): readonly RowCheck[] {
     const reader = {
       context: this.#run.context,
-      getMany: (keys: readonly Uint8Array[]) => transaction.getMany(keys),
+      getMany: (keys: readonly Uint8Array[]) => transaction.getMany(keys, { onlyExistence: true }),
     };
     return referencesToTest(this.table).map((key) => {
       const parent = snapshot.findTableById(key.parentId);
