@@ -105,3 +105,43 @@ test("what a transaction remembers of a scan keeps no answer in memory", async (
     }
   }
 });
+
+test.each([1, 2])(
+  "shortened reads give every value in turn, across ranges and own writes, on node %i",
+  async (node) => {
+    const cluster = await withLongValues(76);
+    await cluster.time.run(cluster.node(1).running.cluster.splits.splitAt(key("f")));
+    const transaction = cluster.kv(node).begin();
+    transaction.put(key("k"), Buffer.from("K"));
+    transaction.remove(key("g"));
+    const wanted = [..."xaxwbvucts-rqpdonmlekjihgfaxk"];
+    const answers: string[] = [];
+    for (let left = wanted; left.length > 0;) {
+      const values = await cluster.time.run(
+        transaction.getMany(left.map(key), { mayShorten: true }),
+      );
+      expect(values.length).toBeGreaterThan(0);
+      answers.push(String.fromCharCode(...values.map((value) => value?.[0] ?? 45)));
+      left = left.slice(values.length);
+    }
+    expect(answers.join("")).toBe("xaxwbvucts-rqpdonmleKjih-faxK");
+    expect(answers.length).toBeGreaterThan(1);
+  },
+);
+
+test("who asks only whether keys exist keeps none of their long values", async () => {
+  const cluster = await withLongValues(77);
+  const transaction = cluster.kv(1).begin();
+  const keys = ["nobody", ...names].map(key);
+  const options = {
+    strength: "keyShare",
+    conflict: "wait",
+    timeoutMs: 0,
+    onlyExistence: true,
+  } as const;
+  const read = await cluster.time.run(transaction.getMany(keys, options));
+  const locked = await cluster.time.run(transaction.lock(keys, options));
+  for (const values of [read, locked.values]) {
+    expect(values.map((value) => value?.length)).toEqual([undefined, ...names.map(() => 0)]);
+  }
+});

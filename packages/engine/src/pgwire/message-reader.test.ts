@@ -36,3 +36,14 @@ test.each([
   expect(Buffer.from(reader.joinedBodies(6)).toString()).toBe(joined);
   expect(reader.next()).toBe(next);
 });
+
+test("the room of a long message is given up once it has been read", () => {
+  const reader = new MessageReader({ messageBytesMax: 2 ** 21 });
+  reader.push(Buffer.from("d\0\x10\0\x04", "latin1"));
+  reader.push(Buffer.alloc(2 ** 20));
+  expect(reader.next()).toBe("message");
+  expect(reader.next()).toBe("none");
+  expect(reader.bytes(0).buffer.byteLength).toBe(0);
+  reader.push(Buffer.from(sync, "latin1"));
+  expect(reader.next()).toBe("message");
+});

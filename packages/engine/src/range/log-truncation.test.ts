@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { RangeLog } from "#storage/range-log.ts";
 import type { SharedLog } from "#storage/shared-log.ts";
-import { truncateLog } from "./log-truncation.ts";
+import { sharedLimits, truncateLog } from "./log-truncation.ts";
 import type { Replica } from "./replica.ts";
 
 const limits = { leaderBytesKept: 4_000, followerBytesKept: 8_000, bytesMax: 32_000 };
@@ -29,3 +29,13 @@ test.each([
     expect(rangeLog.firstIndex).toBe(firstIndex);
   },
 );
+
+test("many long logs share the limits of eight, and short ones take only what they have", () => {
+  const logs = (count: number, bytes: number) => new Array<number>(count).fill(bytes);
+  expect(sharedLimits(limits, [...logs(3, 100_000), ...logs(1_000, 10)])).toEqual(limits);
+  expect(sharedLimits(limits, [...logs(100, 3_000), ...logs(200, 10)])).toEqual({
+    leaderBytesKept: 300,
+    followerBytesKept: 620,
+    bytesMax: 2_540,
+  });
+});

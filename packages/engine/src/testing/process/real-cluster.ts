@@ -65,16 +65,23 @@ export class RealCluster {
     this.#environment = environment;
   }
 
-  static async start(basePort: number): Promise<RealCluster> {
-    const cluster = RealCluster.#inNewFolder(basePort);
+  static async start(
+    basePort: number,
+    variables: Record<string, string> = {},
+  ): Promise<RealCluster> {
+    const cluster = RealCluster.#inNewFolder(basePort, variables);
     await runScript(["bash", "scripts/start_cluster.sh"], cluster.#environment);
     return cluster;
   }
 
-  static #inNewFolder(basePort: number): RealCluster {
+  static #inNewFolder(basePort: number, variables: Record<string, string> = {}): RealCluster {
     const folder = mkdtempSync(join(tmpdir(), "holo-process-test-"));
     // Tests that kill nodes want them dead, and their ports for themselves.
-    const environment: Record<string, string> = { CLUSTER_DIR: folder, HOLO_FUSION_AGENTS: "0" };
+    const environment: Record<string, string> = {
+      CLUSTER_DIR: folder,
+      HOLO_FUSION_AGENTS: "0",
+      ...variables,
+    };
     for (const node of [1, 2, 3]) {
       environment[`NODE${node}_PG_PORT`] = String(basePort + node);
       environment[`NODE${node}_HEALTH_PORT`] = String(basePort + 10 + node);

@@ -1,0 +1,83 @@
+import { expect, test } from "vitest";
+import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import { MemoryKv } from "#testing/memory-kv.ts";
+import { runText, SqlClient } from "#testing/sql-client.ts";
+import type { Session } from "./protocol.ts";
+import { createSessionFactory } from "./session-factory.ts";
+
+async function openNode(heapFraction: () => number): Promise<SqlClient> {
+  const parts = { kv: new MemoryKv(), runtime: simRuntime(1), nodeId: 1, version: "0.1.0" };
+  return new SqlClient(await createSessionFactory({ ...parts, heapFraction }));
+}
+
+type Keep = (session: Session, name: string) => Promise<void>;
+
+const byText =
+  (text: string): Keep =>
+  async (session, name) => {
+    const { error } = await runText(session, text.replace("?", name));
+    if (error !== undefined) throw error;
+  };
+
+test.each<[string, Keep]>([
+  ["prepared statements", byText("PREPARE ? AS SELECT 1")],
+  ["prepared statements", (session, name) => session.parse(name, "SELECT 1", [])],
+  ["cursors", byText("DECLARE ? CURSOR FOR SELECT 1")],
+  ["cursors", byText("DECLARE ? CURSOR WITH HOLD FOR SELECT 1; COMMIT AND CHAIN")],
+  [
+    "cursors",
+    async (session, portal) => {
+      await session.parse("", "SELECT 1", []);
+      await session.bind({ portal, statement: "", parameterFormats: [], parameters: [] });
+    },
+  ],
+  ["savepoints", byText("SAVEPOINT ?")],
+  ["settings of its own", byText("SELECT set_config('app.?', 'on', false)")],
+])(
+  "a session with many %s gets no more once half of the heap is in use, and others do (%#)",
+  async (things, keep) => {
+    let heapFraction = 0.4;
+    const node = await openNode(() => heapFraction);
+    const [greedy, modest] = [await node.connect(), await node.connect()];
+    for (const session of [greedy, modest]) await runText(session, "BEGIN");
+    for (let at = 0; at < 30; at++) await keep(greedy, `kept${at}`);
+    heapFraction = 0.6;
+    await expect(keep(greedy, "more")).rejects.toMatchObject({
+      code: "53200",
+      fields: { detail: expect.stringContaining(`has 30 ${things}`) },
+    });
+    await keep(modest, "more");
+  },
+);
+
+test("an idle session keeps only the beginning of a long text", async () => {
+  const node = await openNode(() => 0);
+  const [idle, other] = [await node.connect(), await node.connect()];
+  const { results } = await runText(
+    idle,
+    `SELECT length(current_query()) -- ${"x".repeat(99_966)}`,
+  );
+  expect(results[0]?.rows).toEqual([["100000"]]);
+  const seen = await runText(
+    other,
+    "SELECT length(query) FROM pg_stat_activity WHERE state = 'idle'",
+  );
+  expect(seen.results[0]?.rows).toEqual([["65536"]]);
+});
+
+test.each(["x + g", "-x - g", "numrange(0, x + g)", "to_jsonb(x + g)"])(
+  "the digits of %s count as memory",
+  async (value) => {
+    const node = await SqlClient.open(new MemoryKv(), simRuntime(1), 1, {
+      queryMemoryBytesMax: 1_000_000,
+    });
+    const session = await node.connect();
+    const gathered = (x: string) =>
+      runText(
+        session,
+        `SELECT cardinality(array_agg(${value})) FROM (SELECT ${x} x) a, generate_series(1, 500) g`,
+      );
+    expect((await gathered("1e10")).error).toBeUndefined();
+    expect((await gathered("1e10000")).error?.code).toBe("53200");
+  },
+);
