@@ -197,6 +197,12 @@ const clusterFeatures: readonly ClusterFeature[] = [
     sentence:
       "After a crash, another node goes on from where the change was. Writers wait only for the commit of a migration.",
   },
+  {
+    clusterVersion: 15,
+    name: "Checksums for rows that were just loaded",
+    sentence:
+      "A node notices when its disk changes such a row, or the state of a shard. It then stops instead of serving it.",
+  },
 ];
 
 /** What comes with raising a cluster from one version to another. */

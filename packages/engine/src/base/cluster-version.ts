@@ -29,11 +29,12 @@ import { version, type Release } from "./version.ts";
  * - 13: a transaction that goes through a large table has a job. A pack whose rows are all replaced moves to the history as it is.
  * - 14: the job of a statement has checkpoints, and takes staged indexes over. Their record outlasts the commit that publishes them.
  *   A range withholds promises before a schema change.
+ * - 15: stored intents, and the records of ranges and of the node, have checksums.
  *
  * For a change of a format or message, add a version here, write the new form only where the cluster has reached it, tell
  * operators of it in admin-api's cluster-features.ts, and write its golden file (testing/golden/README.md).
  */
-export const clusterVersionNewest = 14;
+export const clusterVersionNewest = 15;
 
 /** Of the descriptions of tables, in a new cluster. Clusters of before are migrated to it (sql/session/metadata-migrations.ts). */
 export const metadataVersionNewest = 2;

@@ -14,10 +14,11 @@ import { DistributedKv } from "#kv/distributed-kv.ts";
 import { HlcClock } from "#range/hlc-clock.ts";
 import { NodeReplicas } from "#range/node-replicas.ts";
 import { Calls } from "#runtime/calls.ts";
-import { DataFolderError } from "#storage/data-folder-error.ts";
+import { DamagedRecord, DataFolderError } from "#storage/data-folder-error.ts";
 import { LmdbStore } from "#storage/lmdb-store.ts";
 import { NodeState } from "#storage/node-state.ts";
 import { withPatience } from "#storage/room.ts";
+import { SealedStore } from "#storage/sealed-store.ts";
 import { SharedLog } from "#storage/shared-log.ts";
 import { StoreLives } from "#storage/store-lives.ts";
 import { Store } from "#storage/store.ts";
@@ -55,7 +56,9 @@ export async function openStore(
   health.starting("opening the data folder");
   await disk.makeDirectory("");
   closeStack.add("data folder lock", world.lockDataFolder());
-  const { state, lives, log, store, compact } = await openFiles(context);
+  const { state, lives, log, store, compact } = await openFiles(context).catch((error: unknown) => {
+    throw error instanceof DamagedRecord ? withWayOn(error, values.nodeId) : error;
+  });
   const space = new SpaceWatch(runtime, disk, store.reserve);
   await space.start();
   late.space = space;
@@ -146,7 +149,8 @@ async function openFiles({ config, world, closeStack }: StartContext): Promise<{
   const { runtime, disk } = world;
   const backend = await LmdbStore.open(disk, runtime);
   closeStack.add("LMDB", () => backend.close());
-  const patient = withPatience(backend, runtime.clock);
+  const sealed = new SealedStore(backend);
+  const patient = withPatience(sealed, runtime.clock);
   const state = NodeState.open(patient, servedVersions(world.release));
   const owner = state.identity?.nodeId;
   if (owner !== undefined && owner !== config.values.nodeId) {
@@ -158,7 +162,8 @@ async function openFiles({ config, world, closeStack }: StartContext): Promise<{
     throw error instanceof DataFolderError ? withWayOn(error, owner) : error;
   });
   closeStack.add("shared log", () => log.close());
-  const store = await Store.open(runtime, disk, backend, {
+  await sealed.follow(state);
+  const store = await Store.open(runtime, disk, sealed, {
     knobs: config.values,
     nodeId: config.values.nodeId,
     log,
@@ -168,6 +173,7 @@ async function openFiles({ config, world, closeStack }: StartContext): Promise<{
   // The names of the log's folder and the store's file, which a first start has made.
   await disk.syncDirectory("");
   closeStack.add("store", () => store.close());
+  sealed.stopOnDamage(runtime);
   const compact = async (): Promise<void> => {
     runtime.log.info("the store is being compacted");
     const sizes = await backend.compact();
@@ -177,7 +183,7 @@ async function openFiles({ config, world, closeStack }: StartContext): Promise<{
   return { state, lives: StoreLives.open(patient), log, store, compact };
 }
 
-/** A damaged log stays damaged; a member of a cluster does not need it. */
+/** A damaged log or record stays damaged; a member of a cluster does not need it. */
 function withWayOn(error: DataFolderError, owner: number | undefined): DataFolderError {
   const wayOn =
     owner === undefined

@@ -7,6 +7,11 @@ export class DataFolderError extends Error {
   override readonly name: string = "DataFolderError";
 }
 
+/** The disk has changed what was written. */
+export class DamagedRecord extends DataFolderError {
+  override readonly name = "DamagedRecord";
+}
+
 /** Another release has to be started on the folder. This one has written nothing to it. */
 export class ReleaseMismatch extends DataFolderError {
   override readonly name = "ReleaseMismatch";

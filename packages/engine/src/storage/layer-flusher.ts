@@ -134,15 +134,20 @@ export class LayerFlusher {
 
   /** Encodes the layer's intents before the write, which must store all of them at once. */
   async #encodeIntents(layer: OverlayLayer): Promise<readonly LockRow[]> {
+    const { backend } = this.#parts;
     const rows: LockRow[] = [];
     for (const { name, run } of layer.intentRuns) {
       const key = Buffer.from(name, "latin1");
-      rows.push({ table: "run", key, value: run === undefined ? undefined : encodeIntentRun(run) });
+      rows.push({
+        table: "run",
+        key,
+        value: run && backend.prepare("run", key, encodeIntentRun(run)),
+      });
       if (this.#isSliceOver) await this.#yield();
     }
     const encoder = new IntentEncoder();
     for (const { key, intent } of layer.intents.values()) {
-      const value = intent === undefined ? undefined : encoder.encode(intent);
+      const value = intent && backend.prepare("lock", key, encoder.encode(intent));
       rows.push({ table: "lock", key, value });
       if (this.#isSliceOver) await this.#yield();
     }

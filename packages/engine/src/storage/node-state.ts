@@ -17,6 +17,8 @@ export interface StoreIdentity {
 
 const identityKey = Buffer.from("identity");
 const servedKey = Buffer.from("served");
+/** An earlier release reads these to say why it refuses the folder, so they keep their form. */
+export const keysOfAllReleases: readonly Uint8Array[] = [identityKey, servedKey];
 const incarnationKey = Buffer.from("incarnation");
 const clockKey = Buffer.from("clock upper bound");
 const peerPrefix = Buffer.from("peer incarnation ");

@@ -56,6 +56,8 @@ export interface OrderedStore extends OrderedReader {
    * nothing, when there is no room. May run `fill` again.
    */
   write(fill: (batch: OrderedBatch) => void): Promise<void>;
+  /** Does what `put` would have to do with a value, for a write that is too large for that. The result is put in its place. */
+  prepare?(table: TableName, key: Uint8Array, value: Uint8Array): Uint8Array;
   /** A view that does not change while it is open. Keep it for seconds, not minutes: it pins old pages. */
   openView(): OrderedReader & { close(): void };
   space(): Promise<StoreSpace>;

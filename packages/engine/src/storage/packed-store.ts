@@ -4,7 +4,13 @@ import type { Span } from "#base/ids.ts";
 import type { PackedTables } from "#base/storage-format.ts";
 import { putHistoryPack, type HistoryPackChange } from "./history-level.ts";
 import { planCutOut } from "./history-pack-removal.ts";
-import type { OrderedBatch, OrderedReader, OrderedStore, StoreSpace } from "./ordered-store.ts";
+import type {
+  OrderedBatch,
+  OrderedReader,
+  OrderedStore,
+  StoreSpace,
+  TableName,
+} from "./ordered-store.ts";
 import { keyOf } from "./pack-directory.ts";
 import { cutOut, keepRows, namedSpan, type PackChanges } from "./pack-edits.ts";
 import { PackReader, type StoredPack } from "./pack.ts";
@@ -81,6 +87,10 @@ export class PackedStore extends PackedReader implements OrderedStore {
     if (row === undefined) this.#vacant.missed(key);
     else if (row !== lostRows) this.#cache.keep(key, row);
     return row;
+  }
+
+  prepare(table: TableName, key: Uint8Array, value: Uint8Array): Uint8Array {
+    return this.#tables.prepare?.(table, key, value) ?? value;
   }
 
   async write(fill: (batch: PackedBatch) => void): Promise<void> {

@@ -30,6 +30,7 @@ import { SimTime } from "#runtime/sim/sim-time.ts";
 import { MemoryStore, MemoryTables } from "#storage/memory-store.ts";
 import { NodeState } from "#storage/node-state.ts";
 import { withPatience } from "#storage/room.ts";
+import { SealedStore } from "#storage/sealed-store.ts";
 import { SharedLog } from "#storage/shared-log.ts";
 import { StoreLives } from "#storage/store-lives.ts";
 import { Store } from "#storage/store.ts";
@@ -106,8 +107,8 @@ export class SimNode {
     return StoreLives.open(this.#reader()).peerLife(nodeId)?.incarnation ?? 0;
   }
 
-  #reader(): MemoryStore {
-    return new MemoryStore(new SimClock(this.#time, 0, this.process), this.tables);
+  #reader(): SealedStore {
+    return new SealedStore(new MemoryStore(new SimClock(this.#time, 0, this.process), this.tables));
   }
 
   putBack({ files, tables }: Pick<FolderCopy, "files" | "tables">): void {
@@ -320,9 +321,10 @@ export class SimCluster {
       ...this.#options.knobs,
       nodeId,
     };
-    const backend = new MemoryStore(runtime.clock, node.tables, {
+    const tables = new MemoryStore(runtime.clock, node.tables, {
       hasRoom: (bytes) => node.disk.usedBytes + bytes <= node.disk.capacityBytes + heldBytes,
     });
+    const backend = new SealedStore(tables);
     const endpoint = this.network.newEndpoint(nodeId, node.process);
     const patient = withPatience(backend, runtime.clock);
     const served = this.#options.servedBy?.(nodeId) ?? ownVersions;
@@ -330,6 +332,7 @@ export class SimCluster {
     const log = await SharedLog.open(runtime, disk, {
       segmentBytes: this.#options.segmentBytes ?? 1024 * 1024,
     });
+    await backend.follow(state);
     const store = await Store.open(runtime, disk, backend, {
       knobs,
       format: storageFormatAt(state.clusterVersion),
@@ -341,6 +344,7 @@ export class SimCluster {
       runWritesMin: [64, 1, 2, 1][nodeId % 4] ?? 64,
       readStepWrites: this.#options.readStepWrites?.(nodeId) ?? readStepWrites,
     });
+    backend.stopOnDamage(runtime);
     const hlc = await HlcClock.open(runtime, state);
     const calls = new Calls(runtime, endpoint);
     const network = new Introductions({

@@ -64,6 +64,20 @@ test("a node opens what 9a5605c stored, before, while and after it is raised to 
   await node.stop();
 });
 
+test("it has the same answers when its records are sealed, and after that", async () => {
+  const folder = unpackGoldenFolder();
+  for (const life of [1, 2, 3]) {
+    const node = await RealNode.start([], folder);
+    const client = await node.connect({ types: asText, options: "-c timezone=UTC" });
+    if (life === 1) await client.query("SET CLUSTER SETTING cluster_version = 15");
+    const versions = async () => (await node.holoctl(["metadata", "--json"])).out;
+    await expect.poll(versions).toContain('"clusterVersion": 15');
+    await expectGoldenAnswers(client);
+    await client.end();
+    await (life === 3 ? node.stop() : node.shutDown());
+  }
+});
+
 test("the pass gives every version of it a checksum, and changes nothing else", async () => {
   const folder = unpackGoldenFolder();
   const clock = new RealClock();

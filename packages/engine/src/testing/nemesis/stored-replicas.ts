@@ -5,6 +5,7 @@ import { realRuntime } from "#runtime/real/real-runtime.ts";
 import { SimLog } from "#runtime/sim/sim-log.ts";
 import { loadReplicaState } from "#range/replica-state.ts";
 import { LmdbStore } from "#storage/lmdb-store.ts";
+import { SealedStore } from "#storage/sealed-store.ts";
 import { readChunk } from "#storage/snapshot-chunk.ts";
 import { openSnapshot } from "#storage/snapshot.ts";
 import { Store } from "#storage/store.ts";
@@ -51,7 +52,7 @@ export async function compareStoredReplicas(
 async function readReplicas(nodeId: number, folder: string): Promise<readonly StoredReplica[]> {
   const runtime = realRuntime({ log: new SimLog(), metrics: new PromMetrics() });
   const disk = new FileDisk(folder);
-  const backend = await LmdbStore.open(disk, runtime);
+  const backend = new SealedStore(await LmdbStore.open(disk, runtime));
   const store = await Store.open(runtime, disk, backend, { knobs: { diskReserveBytes: 0 } });
   const replicas: StoredReplica[] = [];
   for (const rangeId of store.rangeIds()) {
