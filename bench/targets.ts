@@ -54,7 +54,11 @@ export async function serveFrom(
   { table, firstKey, node }: { readonly table: string; readonly firstKey: number; node: number },
 ): Promise<void> {
   const split = ["split", "--table", table, "--values", String(firstKey), "--yes"];
-  const { result } = (await cluster.holoctl(split)) as { result: { rangeIds: number[] } };
+  // A lease that moves between the plan and its confirmation makes the plan stale.
+  const done = await cluster
+    .holoctl(split)
+    .catch(() => sleep(1_000).then(() => cluster.holoctl(split)));
+  const { result } = done as { result: { rangeIds: number[] } };
   const shard = result.rangeIds[1];
   const transfer = ["transfer-lease", "--shard-id", String(shard), "--leaseholder", String(node)];
   let refusal = "";

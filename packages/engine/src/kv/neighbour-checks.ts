@@ -1,4 +1,4 @@
-import { equalBytes, keyAfter } from "#base/bytes.ts";
+import { equalBytes, isKeyAfter } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { RangeId, Span } from "#base/ids.ts";
 import { containsKey, containsSpan } from "#range/range-descriptor.ts";
@@ -144,8 +144,7 @@ function isKeptByIntent(
 ): boolean {
   const write = writes[lowerBound(writes, span.start)];
   if (write === undefined || write.mustBeAbsent || span.end === undefined) return false;
-  if (!equalBytes(write.key, span.start) || !equalBytes(keyAfter(write.key), span.end))
-    return false;
+  if (!equalBytes(write.key, span.start) || !isKeyAfter(span.end, write.key)) return false;
   const checkedSince = write.since ?? readTimestamp;
   return checkedSince !== undefined && !isBefore(since, checkedSince);
 }

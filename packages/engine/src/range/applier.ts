@@ -74,6 +74,12 @@ export interface ApplierOptions {
 const writesPerSlice = 1_000;
 
 /**
+ * Up to this length, a proposer decodes its own command, too. The store keeps the writes for many seconds, and those of the proposal
+ * would keep alive the pooled buffers that they lie in.
+ */
+const decodedAnewBytesMax = 2_048;
+
+/**
  * Applies committed entries in order. The effect of an entry depends only on the entry and on what was
  * applied before, so every replica reaches the same state.
  */
@@ -420,9 +426,3 @@ export class Applier {
     return state;
   }
 }
-
-/**
- * Up to this length, a proposer decodes its own command, too. The store keeps the writes for many seconds, and those of the proposal
- * would keep alive the pooled buffers that they lie in.
- */
-const decodedAnewBytesMax = 2_048;

@@ -25,10 +25,19 @@ export class HeapWatch {
   readonly #clock: Pick<Clock, "monotonicMs">;
   #restsUntilMs = -Infinity;
   #restFactor = 1;
+  #toldFraction = 0;
 
   constructor(heap: Heap, clock: Pick<Clock, "monotonicMs">) {
     this.#heap = heap;
     this.#clock = clock;
+  }
+
+  /** True once for each full collection that has left more than this. It asks for none. */
+  hasJustExceeded(limit: number): boolean {
+    const { survivedFraction } = this.#heap;
+    if (survivedFraction <= limit || survivedFraction === this.#toldFraction) return false;
+    this.#toldFraction = survivedFraction;
+    return true;
   }
 
   isFullerThan(limit: number): boolean {

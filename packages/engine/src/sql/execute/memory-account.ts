@@ -11,6 +11,7 @@ import { StoredJsonb } from "#sql/types/stored-jsonb.ts";
  * for days, so it has to leave room for statements. Short statements come last, since an operator needs them to find the cause.
  */
 const heapLimits = {
+  caches: 0.4,
   sessions: 0.5,
   spilling: 0.65,
   largeStatements: 0.75,
@@ -32,7 +33,7 @@ const roomyFraction = 0.75;
 export class NodeMemory {
   readonly #knobs: Pick<KnobValues, "statementMemoryBytesMax">;
   readonly #heapFraction: () => number;
-  readonly #heap: Pick<HeapWatch, "isFullerThan">;
+  readonly #heap: Pick<HeapWatch, "isFullerThan" | "hasJustExceeded">;
   #bytes = 0;
   /** Statements that got 53200. */
   refusals = 0;
@@ -44,7 +45,10 @@ export class NodeMemory {
   ) {
     this.#knobs = knobs;
     this.#heapFraction = heapFraction;
-    this.#heap = heapWatch ?? { isFullerThan: (limit) => heapFraction() > limit };
+    this.#heap = heapWatch ?? {
+      isFullerThan: (limit) => heapFraction() > limit,
+      hasJustExceeded: () => false,
+    };
   }
 
   get bytes(): number {
@@ -80,6 +84,11 @@ export class NodeMemory {
       "The memory of the node's process is nearly used up.",
       `Try again when others have ended, or ${largerHeap}.`,
     );
+  }
+
+  /** True once whenever a collection has found the heap too full for caches. */
+  takeCallToShed(): boolean {
+    return this.#heap.hasJustExceeded(heapLimits.caches);
   }
 
   /** For a session that has `count` of these things, and is about to keep another. */

@@ -1,17 +1,23 @@
 import { assert } from "#base/assert.ts";
 
-/** A map that drops the least recently used entries when it has more than `entriesMax`, or its keys more than `lengthMax` characters. */
+/** A map that drops the least recently used entries when it has more than `entriesMax`, or they stand for more than `lengthMax` characters. */
 export class LruCache<Value> {
   readonly #entriesMax: number;
   readonly #lengthMax: number;
+  readonly #lengthOf: (key: string, value: Value) => number;
   #length = 0;
   readonly #entries = new Map<string, Value>();
   #newest: string | undefined;
 
-  constructor(entriesMax: number, lengthMax = Infinity) {
+  constructor(
+    entriesMax: number,
+    lengthMax = Infinity,
+    lengthOf = (key: string, _value: Value) => key.length,
+  ) {
     assert(entriesMax > 0, "a cache holds at least one entry");
     this.#entriesMax = entriesMax;
     this.#lengthMax = lengthMax;
+    this.#lengthOf = lengthOf;
   }
 
   get size(): number {
@@ -29,14 +35,27 @@ export class LruCache<Value> {
   }
 
   set(key: string, value: Value): void {
-    if (key.length > this.#lengthMax) return;
+    this.#remove(key);
+    const length = this.#lengthOf(key, value);
+    if (length > this.#lengthMax) return;
     this.#newest = key;
-    if (!this.#entries.delete(key)) this.#length += key.length;
+    this.#length += length;
     this.#entries.set(key, value);
     for (const oldest of this.#entries.keys()) {
       if (this.#entries.size <= this.#entriesMax && this.#length <= this.#lengthMax) return;
-      this.#entries.delete(oldest);
-      this.#length -= oldest.length;
+      this.#remove(oldest);
     }
+  }
+
+  clear(): void {
+    this.#entries.clear();
+    this.#length = 0;
+  }
+
+  #remove(key: string): void {
+    const value = this.#entries.get(key);
+    if (value === undefined) return;
+    this.#entries.delete(key);
+    this.#length -= this.#lengthOf(key, value);
   }
 }

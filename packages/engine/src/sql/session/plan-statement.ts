@@ -153,7 +153,13 @@ async function bindAndPlan(
   if (pacer !== undefined) await pacer.pace();
   if (query.isReusable && version !== undefined) {
     const key = planCacheKey(parsed.text, parameterTypeOids, version, planKey(state));
-    state.engine.cache.keepPlan(key, query);
+    const { cache, sharedPlans, memory } = state.engine;
+    // A short text may have a large plan, by its views or by constants that were computed.
+    if (memory.takeCallToShed()) {
+      cache.clear();
+      sharedPlans.clear();
+    }
+    cache.keepPlan(key, query);
   }
   return { kind: "query", query };
 }

@@ -9,7 +9,11 @@ import type { Session } from "./protocol.ts";
 import { createSessionFactory } from "./session-factory.ts";
 import { SharedPlans, type PlansByShape } from "./shared-plans.ts";
 
-const noPlans: PlansByShape = { find: () => undefined, learn: () => undefined };
+const noPlans: PlansByShape = {
+  find: () => undefined,
+  learn: () => undefined,
+  clear: () => undefined,
+};
 
 /** Counts the texts that ran by the plan of their shape. */
 class CountedPlans extends SharedPlans {

@@ -12,6 +12,8 @@ const shapesMax = 1_024;
 const plansMax = 1_024;
 /** A statement may have no plan to share only because of the constants that it came with. */
 const triesMax = 3;
+/** Of the texts of all shapes, and of those of all plans. A plan takes up to two hundred times the memory of its text. */
+const textsLengthMax = 512 * 1024;
 
 interface Shape {
   readonly number: number;
@@ -26,6 +28,7 @@ interface KnownPlan {
   /** Undefined: none was made under this catalog. */
   readonly plan: SharedPlan | undefined;
   readonly tries: number;
+  readonly textLength: number;
 }
 
 /** A text that can run by the plan of its shape. */
@@ -36,7 +39,7 @@ export interface SharedStatement {
 }
 
 /** What a session asks for a text, before and after it is planned. */
-export type PlansByShape = Pick<SharedPlans, "find" | "learn">;
+export type PlansByShape = Pick<SharedPlans, "find" | "learn" | "clear">;
 
 export type FoundText =
   | { readonly literals: TextLiterals; readonly shared: SharedStatement | undefined }
@@ -49,8 +52,12 @@ export type FoundText =
  * constants themselves, whatever their values are.
  */
 export class SharedPlans {
-  readonly #shapes = new LruCache<Shape>(shapesMax);
-  readonly #plans = new LruCache<KnownPlan>(plansMax);
+  readonly #shapes = new LruCache<Shape>(shapesMax, textsLengthMax);
+  readonly #plans = new LruCache<KnownPlan>(
+    plansMax,
+    textsLengthMax,
+    (_key, known) => known.textLength,
+  );
   #lastShape = 0;
 
   /** Undefined if the text cannot share a plan. Without `shared` there is none yet, or a constant needs the binder. */
@@ -77,12 +84,17 @@ export class SharedPlans {
     if (shape.free.length === 0 || catalogVersion === undefined) return;
     const key = keyOf(state, shape, literals);
     const known = this.#plans.get(key);
+    const textLength = literals.text.length;
     if (known === undefined || !isCurrent(known, catalogVersion)) {
-      this.#plans.set(key, { catalogVersion, plan: undefined, tries: 0 });
+      this.#plans.set(key, { catalogVersion, plan: undefined, tries: 0, textLength });
     } else if (known.plan === undefined && known.tries < triesMax) {
       const plan = makeSharedPlan(state, parsed, literals);
-      this.#plans.set(key, { catalogVersion, plan, tries: known.tries + 1 });
+      this.#plans.set(key, { catalogVersion, plan, tries: known.tries + 1, textLength });
     }
+  }
+
+  clear(): void {
+    this.#plans.clear();
   }
 
   #newShape(parsed: ParsedStatement, literals: TextLiterals): Shape {

@@ -10,7 +10,7 @@ export interface StatementCacheLimits {
   readonly plansMax: number;
   /** Longer texts are kept apart, since most are loads that do not come again. */
   readonly textLengthMax: number;
-  /** Of all those together. A tree takes up to a hundred times the memory of its text. */
+  /** Of all those together. */
   readonly longTextsLengthMax: number;
   readonly statementLengthMax: number;
 }
@@ -23,6 +23,9 @@ export const defaultStatementCacheLimits: StatementCacheLimits = {
   statementLengthMax: 64 * 1024 * 1024,
 };
 
+/** Of all short texts together. A tree and a plan take up to two hundred times the memory of their text. */
+const shortTextsLengthMax = 1024 * 1024;
+
 /** Short keys and long ones, so that neither push out the others. */
 class TextCache<Value> {
   readonly #textLengthMax: number;
@@ -31,7 +34,7 @@ class TextCache<Value> {
 
   constructor(entriesMax: number, { textLengthMax, longTextsLengthMax }: StatementCacheLimits) {
     this.#textLengthMax = textLengthMax;
-    this.#short = new LruCache(entriesMax);
+    this.#short = new LruCache(entriesMax, shortTextsLengthMax);
     this.#long = new LruCache(entriesMax, longTextsLengthMax);
   }
 
@@ -41,6 +44,11 @@ class TextCache<Value> {
 
   set(key: string, value: Value): void {
     this.#cacheOf(key).set(key, value);
+  }
+
+  clear(): void {
+    this.#short.clear();
+    this.#long.clear();
   }
 
   #cacheOf(key: string): LruCache<Value> {
@@ -84,6 +92,11 @@ export class StatementCache {
 
   keepPlan(key: string, plan: PlannedQuery): void {
     this.#plans.set(key, plan);
+  }
+
+  clear(): void {
+    this.#parsed.clear();
+    this.#plans.clear();
   }
 }
 

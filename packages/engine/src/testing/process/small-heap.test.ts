@@ -45,3 +45,11 @@ test.each([
     expect((await client.query("SELECT 1 one")).rows).toEqual([{ one: 1 }]);
   },
 );
+
+test("cached plans give way before they fill the heap", async () => {
+  const client = await connect();
+  for (let at = 0; at < 400; at++) {
+    const text = `SELECT length(upper(repeat('x', 1000000)) || g) n${at} FROM generate_series(1, 1) g`;
+    expect((await client.query({ text, rowMode: "array" })).rows).toEqual([[1_000_001]]);
+  }
+});
