@@ -133,3 +133,11 @@ test("a life that ended hears nothing more from the disk", async () => {
   await clock.time.runFor(1_000);
   expect(answered).toBe(false);
 });
+
+test("a copy can be put back on a disk that has become too full for it", () => {
+  const disk = new SimDisk(new SimClock().time, new SimRandom(1));
+  const files = new Map([["a", new Uint8Array(100)]]);
+  disk.setCapacity(10);
+  disk.putFiles(files);
+  expect(disk.copyFiles()).toEqual(files);
+});

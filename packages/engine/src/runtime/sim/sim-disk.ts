@@ -192,10 +192,12 @@ export class SimDisk {
     );
   }
 
-  /** In place of everything that is there, while the node is down. */
+  /** In place of everything that is there, while the node is down. Whoever does that makes room for it on a full disk. */
   putFiles(files: ReadonlyMap<string, Uint8Array>): void {
     this.#names.clear();
     this.#durableNames.clear();
+    const bytes = [...files.values()].reduce((sum, { length }) => sum + length, 0);
+    this.#capacityBytes = Math.max(this.#capacityBytes, bytes);
     for (const [path, content] of files) this.replaceFile(path, content.slice());
   }
 
