@@ -33,6 +33,16 @@ test.each([
   expect(heap.collections).toBe(collections);
 });
 
+test("nobody is refused for the garbage of a statement that has just been refused", () => {
+  const { heap, watch } = watched({ fraction: 0.1, survivedFraction: 0.1, alive: 0.1 });
+  for (let culprit = 0; culprit < 3; culprit++, heap.nowMs += 1_000) {
+    heap.fraction = heap.alive = 0.88;
+    expect(watch.isFullerThan(0.75)).toBe(true);
+    heap.alive = 0.1;
+    expect(watch.isFullerThan(0.85)).toBe(false);
+  }
+});
+
 test("a heap that stays full is collected ever more rarely, but often enough to notice relief", () => {
   const { heap, watch } = watched({ fraction: 0.7, survivedFraction: 0.7, alive: 0.7 });
   for (; heap.nowMs < 60_000; heap.nowMs += 50) expect(watch.isFullerThan(0.5)).toBe(true);

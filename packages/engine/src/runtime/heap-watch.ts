@@ -24,7 +24,8 @@ export class HeapWatch {
   readonly #heap: Heap;
   readonly #clock: Pick<Clock, "monotonicMs">;
   #restsUntilMs = -Infinity;
-  #restFactor = 1;
+  /** The limit that the last collection has found exceeded, for as long as it is. */
+  #shortage: { readonly limit: number; readonly restFactor: number } | undefined;
   #toldFraction = 0;
 
   constructor(heap: Heap, clock: Pick<Clock, "monotonicMs">) {
@@ -43,6 +44,7 @@ export class HeapWatch {
   isFullerThan(limit: number): boolean {
     const heap = this.#heap;
     const { fraction, survivedFraction } = heap;
+    if (survivedFraction <= (this.#shortage?.limit ?? 0)) this.#shortage = undefined;
     if (fraction <= limit || (survivedFraction <= limit && fraction <= uncollectedMax))
       return false;
     const startMs = this.#clock.monotonicMs();
@@ -50,8 +52,11 @@ export class HeapWatch {
     heap.collect();
     const isFuller = heap.survivedFraction > limit;
     const endMs = this.#clock.monotonicMs();
-    this.#restFactor = isFuller ? Math.min(2 * this.#restFactor, restFactorMax) : 1;
-    this.#restsUntilMs = endMs + this.#restFactor * (endMs - startMs);
+    // The first refusal mostly ends the culprit, so the next to ask may look again at once.
+    const before = this.#shortage?.restFactor;
+    const restFactor = before === undefined ? 0 : Math.min(2 * before + 1, restFactorMax);
+    this.#shortage = isFuller ? { limit, restFactor } : undefined;
+    this.#restsUntilMs = endMs + (isFuller ? restFactor : 1) * (endMs - startMs);
     return isFuller;
   }
 }

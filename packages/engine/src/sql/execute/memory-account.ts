@@ -13,7 +13,7 @@ import { StoredJsonb } from "#sql/types/stored-jsonb.ts";
 const heapLimits = {
   caches: 0.4,
   sessions: 0.5,
-  spilling: 0.65,
+  spilling: 0.6,
   largeStatements: 0.75,
   shortStatements: 0.85,
 } as const;
