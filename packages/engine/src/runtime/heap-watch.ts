@@ -6,7 +6,7 @@ export interface Heap {
   readonly fraction: number;
   /** The same right after the last full collection. */
   readonly survivedFraction: number;
-  /** A full collection. It holds the event loop for about a second for each gigabyte of small objects that survive. */
+  /** A full collection. It holds the event loop for one to three seconds for each gigabyte of small objects that survive. */
   collect(): void;
 }
 
