@@ -102,6 +102,7 @@ const samplesMax = 8;
  * - Messages from a peer whose clock is too far ahead are ignored.
  */
 export class LivenessTable implements StoreLiveness {
+  readonly fullPeers = new Set<NodeId>();
   readonly #runtime: Runtime;
   readonly #hlc: HlcClock;
   readonly #network: Network;
@@ -367,6 +368,8 @@ export class LivenessTable implements StoreLiveness {
     peer.incarnationHeard = frame.incarnation;
     const wasHealth = peer.report?.health;
     peer.report = frame.report;
+    if (frame.report.diskUsedFraction >= 1) this.fullPeers.add(from);
+    else this.fullPeers.delete(from);
     if (wasHealth !== frame.report.health) this.#announce();
     if (frame.incarnation > peer.incarnation) {
       this.#store(from, peer, frame);

@@ -240,12 +240,15 @@ export class Router {
       }
       const target = this.#finder.target(location, tried);
       tried.add(target);
-      const sent = dispatcher.send(location, target, request, {
+      let sent = dispatcher.send(location, target, request, {
         mayBeDone,
         signal,
         untilSent,
         trace,
       });
+      // An error such as a full disk says nothing of an earlier attempt that is still on its way.
+      if (mayBeDone)
+        sent = sent.catch((error: unknown) => Promise.reject(withoutAnswer(request, true, error)));
       const response = untilSent === undefined ? await sent : await this.#within(untilSent, sent);
       if (response === undefined) throw withoutAnswer(request, true, untilSent?.reason);
       if (response.kind === "tooOld") {
@@ -418,7 +421,9 @@ function problemOf(response: Refusal, target: NodeId): string {
     case "busy":
       return `node ${target} is busy (${response.reason})`;
     case "unavailable":
-      return "most of its replicas are away";
+      return response.silentNodes.length > 0
+        ? "most of its replicas are away"
+        : "it gets nothing done";
     case "notReached":
       return `node ${target} cannot be reached`;
     case "noAnswer":
@@ -484,7 +489,9 @@ function outageOf(
   rangeId: number,
   { sinceMs, silentNodes }: RangeOutage,
   nowMs: number,
-  hint = "More nodes have to be up: a range serves while most of its replicas do.",
+  hint = silentNodes.length === 0
+    ? "All its nodes are up. See whether their disks are full or hang."
+    : "More nodes have to be up: a range serves while most of its replicas do.",
 ): SqlError {
   const seconds = Math.max(1, Math.round((nowMs - sinceMs) / 1_000));
   const away = silentNodes.length === 0 ? "" : `; nodes not heard from: ${silentNodes.join(", ")}`;

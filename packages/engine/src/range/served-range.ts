@@ -64,7 +64,7 @@ export interface ServingNode {
   readonly store: Store;
   readonly memory: ServingMemory;
   readonly knobs: Pick<KnobValues, "proposalEntriesMax" | "proposalBytesMax" | "clusterVersion">;
-  readonly liveness: Pick<StoreLiveness, "isLive" | "fateOf">;
+  readonly liveness: Pick<StoreLiveness, "isLive" | "fateOf" | "fullPeers">;
 }
 
 /**

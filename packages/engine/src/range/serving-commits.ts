@@ -26,6 +26,7 @@ import {
 } from "./evaluate.ts";
 import type { Latch } from "./latches.ts";
 import { PendingCommit, type Proposer } from "./pending-commit.ts";
+import { ensureRoom, logBytesOf } from "./room-for-writes.ts";
 import { spanOfKeys, type ServedRange } from "./served-range.ts";
 import type { QuietSpans } from "./quiet-spans.ts";
 import { writeTransactionCommand } from "./transaction-command.ts";
@@ -70,6 +71,7 @@ export class ServingCommits {
           buildsOn:
             mayPass && !isLargeCommit(request) ? (earlier) => earlier.isSeenBy(request) : undefined,
         },
+        logBytes: paged?.bytes ?? logBytesOf(writes),
         refuse: () => refuseWriter(range, request),
         clearance: () => this.#promises.clearance(writes),
         signal,
@@ -88,7 +90,8 @@ export class ServingCommits {
         : undefined);
     if (before !== undefined) return before;
     // Check for space only now: a repeated commit may have taken place before the disk was full.
-    store.ensureSpace(
+    ensureRoom(
+      range,
       request.paged?.pages.map(({ writes }) => writes.firstValue() ?? writes.at(0)) ??
         request.writes,
     );

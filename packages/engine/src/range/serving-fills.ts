@@ -10,6 +10,7 @@ import { EncodedWrites, type CheckedWrite } from "./encoded-writes.ts";
 import { intentsOnKeys } from "./intent-checks.ts";
 import type { Latch } from "./latches.ts";
 import type { FillRequest, RangeResponse } from "./range-requests.ts";
+import { ensureRoom } from "./room-for-writes.ts";
 import type { ServedRange } from "./served-range.ts";
 import { underLatch } from "./under-latch.ts";
 
@@ -34,10 +35,10 @@ export class ServingFills {
   /** Latches the keys between its own, too: those are few, and one span costs far less than a thousand keys. */
   fill(request: FillRequest, signal: Cancellation | undefined): Promise<RangeResponse> {
     const writes = EncodedWrites.of(request.writes);
-    const { span } = writes.run;
+    const { span, encodedBytes: logBytes } = writes.run;
     return underLatch(
       this.#range,
-      { keys: { writeSpans: [span] }, refuse: () => this.#refuse(request, span), signal },
+      { keys: { writeSpans: [span] }, logBytes, refuse: () => this.#refuse(request, span), signal },
       (latch) => this.#fillUnderLatch(request, writes, latch),
     );
   }
@@ -86,7 +87,10 @@ export class ServingFills {
     if (missing.length === 0) return { kind: "committed", timestamp };
     const blocked = this.#blocked(tag, missing);
     if (blocked !== undefined) return blocked;
-    store.ensureSpace(missing.map((part) => part.at(0)));
+    ensureRoom(
+      range,
+      missing.map((part) => part.at(0)),
+    );
     latch.evaluatedAt(timestamp);
     const runs = missing.map(({ run }) => run);
     const encoded = encodeRunsAsBatch({ timestamp, tag }, runs);

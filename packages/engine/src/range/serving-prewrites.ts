@@ -17,6 +17,7 @@ import { answer } from "./intent-checks.ts";
 import type { Latch } from "./latches.ts";
 import type { QuietSpans } from "./quiet-spans.ts";
 import type { CommitWrite, PrewriteRequest, RangeResponse } from "./range-requests.ts";
+import { ensureRoom, logBytesOf } from "./room-for-writes.ts";
 import type { ServedRange, ServingNode } from "./served-range.ts";
 import { refuseWriter } from "./serving-commits.ts";
 import {
@@ -60,6 +61,7 @@ export class ServingPrewrites {
         range,
         {
           keys: { writeSpans: [writes.run.span] },
+          logBytes: writes.run.encodedBytes,
           refuse: () => refuseWriter(range, ends),
           signal,
         },
@@ -75,6 +77,7 @@ export class ServingPrewrites {
       range,
       {
         keys: { writeKeys: each.writes.map(({ key }) => key) },
+        logBytes: logBytesOf(each.writes),
         refuse: () => refuseWriter(range, each),
         clearance: () => this.#promises.clearance(each.writes),
         signal,
@@ -112,9 +115,9 @@ export class ServingPrewrites {
     latch: Latch,
   ): Eventual<RangeResponse> {
     const range = this.#range;
-    const { store, hlc, knobs } = range.node;
+    const { hlc, knobs } = range.node;
     if (range.finished.outcomeOf(transaction.id) !== undefined) return { kind: "finished" };
-    store.ensureSpace([writes.firstValue() ?? writes.at(0)]);
+    ensureRoom(range, [writes.firstValue() ?? writes.at(0)]);
     const timestamp = hlc.now();
     const refusal =
       this.#refuseAt(timestamp, transaction) ??
@@ -135,7 +138,7 @@ export class ServingPrewrites {
     const { store, runtime, hlc, knobs } = range.node;
     const { transaction, writes } = request;
     if (range.finished.outcomeOf(transaction.id) !== undefined) return { kind: "finished" };
-    store.ensureSpace(writes);
+    ensureRoom(range, writes);
     const isLarge = writes.length > intentsPerCommand;
     const { term } = range.replica.raft;
     const verdict = isLarge

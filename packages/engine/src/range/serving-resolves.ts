@@ -249,6 +249,9 @@ export class ServingResolves {
       if (rest !== undefined) await runtime.clock.yield();
       return { failure: undefined, rest };
     }
+    // The keys of a load could fill what is left of the log. Readers go by the outcome meanwhile.
+    if (resolving.isAwaited !== true && intents.length > gatheredIntentsMax)
+      store.reserve.ensureLog();
     const keys = { writeKeys: intents.map(({ key }) => key) };
     const answer = await underLatch(range, { keys, refuse, signal }, (_, hasWaited) => {
       // Another request may have resolved them during the wait.

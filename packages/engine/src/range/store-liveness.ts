@@ -32,6 +32,8 @@ export interface StoreLiveness {
   mayPeerVote(node: NodeId): boolean;
   /** Nodes that this store has exchanged messages with. */
   readonly peers: Iterable<NodeId>;
+  /** Those whose latest message says that their disks are below the reserve. */
+  readonly fullPeers: ReadonlySet<NodeId>;
   /** Whether the node was heard from recently enough to wait for it. */
   isLive(node: NodeId): boolean;
   fateOf(coordinator: Coordinator): CoordinatorFate;

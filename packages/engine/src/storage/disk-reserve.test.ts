@@ -14,14 +14,13 @@ test("what makes room is let through for longer than what takes it, and free pag
   const backend = new MemoryStore(clock, new MemoryTables());
   let storeFreeBytes = 0;
   backend.space = () => Promise.resolve({ fileBytes: 5_000, freeBytes: storeFreeBytes });
-  const log = { heldBytes: 100, segmentBytes: 100 };
+  const log = { room: { isShort: false, isExhausted: false, claim: () => undefined } };
   const knobs = { diskReserveBytes: 1_600 };
   const parts = { runtime, disk: disk.attach(), backend, nodeId: 3, log, knobs };
   const reserve = new DiskReserve(parts, () => 0);
-  const writesWith = async (diskFree: number, storeFree: number, held = 100) => {
+  const writesWith = async (diskFree: number, storeFree: number) => {
     disk.setCapacity(diskFree);
     storeFreeBytes = storeFree;
-    log.heldBytes = held;
     await clock.run(reserve.look());
     return reserve.room.writes;
   };
@@ -33,7 +32,13 @@ test("what makes room is let through for longer than what takes it, and free pag
   const full = expect.objectContaining({ condition: "disk_full" });
   reserve.ensure([{ key, value: undefined }]);
   expect(() => reserve.ensure([{ key, value: key }])).toThrow(full);
-  expect(await writesWith(0, 100, 49)).toBe("system");
+  // The log knows of a full disk before the next look does.
+  log.room.isShort = true;
+  expect(await writesWith(9_000, 100)).toBe("removals");
+  reserve.ensureLog();
+  log.room.isExhausted = true;
+  expect(() => reserve.ensureLog()).toThrow(full);
+  expect(await writesWith(0, 100)).toBe("system");
   expect(() => reserve.ensure([{ key, value: undefined }])).toThrow(full);
   reserve.ensure([{ key: rangeIdKey, value: key }]);
 });

@@ -1,8 +1,10 @@
+import type { Eventual } from "#base/and-then.ts";
 import { SqlError } from "#base/errors.ts";
 import type { NodeId } from "#base/ids.ts";
 import { isSystemKey } from "#base/keys.ts";
 import type { KnobValues } from "#base/knobs.ts";
-import type { Disk, Runtime } from "#runtime/ports.ts";
+import type { Cancel, Disk, Runtime } from "#runtime/ports.ts";
+import type { LogRoom } from "./log-room.ts";
 import type { OrderedStore } from "./ordered-store.ts";
 
 /** Which writes are accepted: all, only those that delete rows, or only the system's own. */
@@ -17,10 +19,14 @@ export interface DiskRoom {
   readonly storeFreeBytes: number;
 }
 
-/** How much the log can still store without more disk space. */
 export interface HeldLog {
-  readonly heldBytes: number;
-  readonly segmentBytes: number;
+  readonly room: Pick<LogRoom, "isShort" | "isExhausted" | "claim">;
+}
+
+/** A write as far as room matters: without a value, it removes a row. */
+export interface RoomTaker {
+  readonly key: Uint8Array;
+  readonly value: unknown;
 }
 
 interface DiskReserveOptions {
@@ -30,6 +36,13 @@ interface DiskReserveOptions {
   readonly log: HeldLog | undefined;
   readonly knobs: Pick<KnobValues, "diskReserveBytes">;
   readonly nodeId: NodeId | undefined;
+}
+
+export const removalsHint =
+  "DELETE, TRUNCATE and DROP TABLE still work, and what they free can be written to some minutes later. Or make room on the disk.";
+
+export function addsRows(writes: readonly RoomTaker[]): boolean {
+  return writes.some(({ key, value }) => value !== undefined && !isSystemKey(key));
 }
 
 /** A figure is good for so long. */
@@ -48,7 +61,8 @@ const plentyFactor = 4;
  *   less                                                                          → the system's own
  *
  * The quarter is the log's, which cannot use free pages of the store. The last step lives on what is held as
- * files, and which another program cannot take: the log's next segment, and a length of the store's file.
+ * files, and which another program cannot take: the log's next segment, and a length of the store's file. The figures of the disk
+ * are up to a second old, so a log that finds it full is believed at once.
  */
 export class DiskReserve {
   readonly #options: DiskReserveOptions;
@@ -70,7 +84,7 @@ export class DiskReserve {
   /** Up to a second old; asking starts the next look. */
   get room(): DiskRoom {
     this.#lookIfOld();
-    return { ...this.#room, writes: this.#writesTaken(0) };
+    return { ...this.#figures, writes: this.#writesTaken(0) };
   }
 
   #lookIfOld(): void {
@@ -94,17 +108,28 @@ export class DiskReserve {
     if (this.#writesTaken(bytes) !== "all") throw this.#refusal("all");
   }
 
+  /** Call it before `ensure`, which refuses a write whose claim was not met. See LogRoom. */
+  claimLog(bytes: number): Eventual<Cancel | undefined> {
+    const { log, knobs } = this.#options;
+    return knobs.diskReserveBytes === 0 ? undefined : log?.room.claim(bytes);
+  }
+
+  /** Throws 53100 when what is left of the log is the system's. For work that takes no other room, and can wait. */
+  ensureLog(): void {
+    const { log, knobs } = this.#options;
+    if (knobs.diskReserveBytes > 0 && log?.room.isExhausted === true)
+      throw this.#refusal("removals");
+  }
+
   /** Throws 53100 when these writes are to wait until there is more room. */
-  ensure(writes: readonly { readonly key: Uint8Array; readonly value: unknown }[]): void {
+  ensure(writes: readonly RoomTaker[]): void {
     this.#lookIfOld();
     const taken = this.#writesTaken(0);
     if (taken === "all") return;
+    if (addsRows(writes)) throw this.#refusal("all");
     // The system's own records are small, and what makes room needs them: DROP TABLE, settings, moves of replicas.
-    const rows = writes.filter(({ key }) => !isSystemKey(key));
-    if (rows.length === 0) return;
-    const isRemoval = rows.every(({ value }) => value === undefined);
-    if (!isRemoval) throw this.#refusal("all");
-    if (taken === "system") throw this.#refusal("removals");
+    if (taken === "system" && writes.some(({ key }) => !isSystemKey(key)))
+      throw this.#refusal("removals");
   }
 
   /** Looks, and takes from a disk that has plenty what will be needed when it has none. */
@@ -134,15 +159,22 @@ export class DiskReserve {
     const { log, knobs } = this.#options;
     const reserveBytes = knobs.diskReserveBytes;
     if (reserveBytes === 0) return "all";
-    const { diskFreeBytes, storeFreeBytes } = this.#room;
+    if (log?.room.isExhausted === true) return "system";
+    const { diskFreeBytes, storeFreeBytes } = this.#figures;
     const freeBytes = diskFreeBytes + storeFreeBytes - this.#unflushedBytes() - moreBytes;
     if (freeBytes >= reserveBytes && diskFreeBytes >= reserveBytes / 4) return "all";
-    const hasLog = log === undefined || log.heldBytes >= log.segmentBytes / 2;
-    return freeBytes >= reserveBytes / 16 && hasLog ? "removals" : "system";
+    return freeBytes >= reserveBytes / 16 ? "removals" : "system";
+  }
+
+  get #figures(): Omit<DiskRoom, "writes"> {
+    const room = this.#options.log?.room;
+    const isFull = room !== undefined && (room.isShort || room.isExhausted);
+    const isStale = isFull && this.#room.diskFreeBytes >= this.#options.knobs.diskReserveBytes / 4;
+    return isStale ? { ...this.#room, diskFreeBytes: 0 } : this.#room;
   }
 
   #refusal(wanted: "all" | "removals"): SqlError {
-    const { diskFreeBytes, storeFreeBytes } = this.#room;
+    const { diskFreeBytes, storeFreeBytes } = this.#figures;
     const [disk, store, reserve] = [
       diskFreeBytes,
       storeFreeBytes,
@@ -153,7 +185,7 @@ export class DiskReserve {
       detail: `${disk} MiB are free on the disk and ${store} MiB within the store; ${reserve} MiB are kept in reserve, a quarter of them on the disk.`,
       hint:
         wanted === "all"
-          ? "DELETE, TRUNCATE and DROP TABLE still work, and what they free can be written to some minutes later. Or make room on the disk."
+          ? removalsHint
           : "Make room on the disk; not even rows can be deleted before that.",
     });
   }

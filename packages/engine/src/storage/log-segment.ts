@@ -4,7 +4,7 @@ import { crc32c } from "#base/crc32c.ts";
 import type { Disk, DiskFile } from "#runtime/ports.ts";
 import { DataFolderError } from "./data-folder-error.ts";
 import { readLogRecord, type LogRecord } from "./log-record.ts";
-import { isDiskFull } from "./room.ts";
+import { fits, isDiskFull } from "./room.ts";
 
 const segmentMagic = 0x4846574c;
 const manifestMagic = 0x48464d46;
@@ -31,7 +31,7 @@ export function segmentNumber(name: string): number | undefined {
 
 /**
  * A file with its space reserved and its name durable, that no manifest lists yet. One that an earlier life
- * reserved is taken over: it has no records.
+ * reserved is taken over: it has no records. The room for the manifest that will list it is held, too.
  */
 export async function reserveSegment(
   disk: Disk,
@@ -41,6 +41,7 @@ export async function reserveSegment(
 ): Promise<DiskFile> {
   const file = await disk.open(path, "create");
   try {
+    await holdManifest(disk, `${directory}/MANIFEST.next`);
     await file.allocate(Math.max(bytes, segmentHeaderBytes));
     await disk.syncDirectory(directory);
     return file;
@@ -165,20 +166,35 @@ export async function writeManifest(
   writer.u32(crc32c(writer.view()));
   const path = `${directory}/MANIFEST`;
   await disk.replaceFile(path, writer.finish());
-  await holdReplacement(disk, path);
+  // Another writer may have been quicker to take what the old list gave back.
+  await fits(holdManifest(disk, `${path}.new`));
 }
 
 /** Longer than any list, and what a file system gives at least. */
 const replacementBytes = 4_096;
 
-/** Reserves the space for the next replacement, because on a full disk even a few bytes may be missing. */
-async function holdReplacement(disk: Disk, path: string): Promise<void> {
+/** On a full disk even a few bytes may be missing. */
+async function holdManifest(disk: Disk, path: string): Promise<void> {
+  const file = await disk.open(path, "create");
   try {
-    const file = await disk.open(`${path}.new`, "create");
     await file.write(0, [new Uint8Array(replacementBytes)]);
+  } finally {
     await file.close();
+  }
+}
+
+/** Like `writeManifest`, for a list that ends with the reserved segment. On a full disk it takes the room that was held for that. */
+export async function listReservedSegment(
+  disk: Disk,
+  directory: string,
+  numbers: readonly number[],
+): Promise<void> {
+  try {
+    await writeManifest(disk, directory, numbers);
   } catch (error) {
-    if (!isDiskFull(error)) throw error;
+    if (!isDiskFull(error) || !(await disk.list(directory)).includes("MANIFEST.next")) throw error;
+    await disk.rename(`${directory}/MANIFEST.next`, `${directory}/MANIFEST.new`);
+    await writeManifest(disk, directory, numbers);
   }
 }
 

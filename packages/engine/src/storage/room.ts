@@ -3,11 +3,22 @@ import type { Clock, Runtime } from "#runtime/ports.ts";
 import type { OrderedStore } from "./ordered-store.ts";
 
 /** How long until a disk that was full is tried again. */
-const retryMs = 1_000;
+export const retryMs = 1_000;
 const restFactor = 4;
 
 export function isDiskFull(error: unknown): boolean {
   return isSqlError(error) && error.condition === "disk_full";
+}
+
+/** False if the write found the disk full. */
+export async function fits(write: Promise<void>): Promise<boolean> {
+  try {
+    await write;
+    return true;
+  } catch (error) {
+    if (!isDiskFull(error)) throw error;
+    return false;
+  }
 }
 
 /**

@@ -307,7 +307,7 @@ test("a full disk is waited for: nothing that was appended is lost, and the log 
   expect(acknowledged).toBeGreaterThan(8);
   expect(acknowledged).toBeLessThan(40);
   expect(log.isWaitingForRoom).toBe(true);
-  expect(log.heldBytes).toBeLessThan(options.segmentBytes / 2);
+  expect(log.room.isExhausted).toBe(true);
   disk.setCapacity(2 ** 40);
   await clock.time.runFor(2_000);
   expect(acknowledged).toBe(40);
@@ -318,4 +318,35 @@ test("a full disk is waited for: nothing that was appended is lost, and the log 
   await clock.run(log.close());
   const again = await open();
   expect(again.rangeLog(1).lastIndex).toBeGreaterThanOrEqual(last);
+});
+
+test("what was claimed is written whenever the disk fills, and read again after a start", async () => {
+  for (let seed = 1; seed <= 60; seed++) {
+    const { clock, disk, open } = newWorld(seed);
+    const random = new SimRandom(seed);
+    const log = await open();
+    const write = async (rangeId: number): Promise<number> => {
+      for (let index = 1; ; index++) {
+        const bytes = random.pick([300, 1_500, 3_000, 11_000]);
+        const giveUp = await log.room.claim(bytes + 100);
+        if (log.room.isExhausted) {
+          giveUp?.();
+          return index - 1;
+        }
+        if (seed % 2 === 0 && index > 1) log.truncate(rangeId, index - 1);
+        await log.append({ rangeId, entries: [entry(index, 1, bytes)], sync: true });
+        giveUp?.();
+      }
+    };
+    let written: number[] | undefined;
+    void Promise.all([1, 2, 3].map(write)).then((counts) => (written = counts));
+    await clock.time.runFor(random.between(0, 100));
+    // Whatever the log gives back is taken by others.
+    disk.setCapacity(0);
+    await clock.time.runFor(5_000);
+    expect(log.isWaitingForRoom, `seed ${seed}`).toBe(false);
+    await clock.run(log.close());
+    const again = await open();
+    expect([1, 2, 3].map((rangeId) => again.rangeLog(rangeId).lastIndex)).toEqual(written);
+  }
 });

@@ -1,12 +1,15 @@
 import { assert } from "#base/assert.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
+import { SqlError } from "#base/errors.ts";
 import type { RangeId } from "#base/ids.ts";
 import type { Disk, DiskFile, Histogram, Runtime } from "#runtime/ports.ts";
 import { DataFolderError } from "./data-folder-error.ts";
 import { logStart, emptyHardState } from "./log-entry.ts";
 import type { LogEntry, LogHardState, LogPosition } from "./log-entry.ts";
 import { writeLogRecord, type LogRecord } from "./log-record.ts";
+import { LogRoom, type HeldSegment } from "./log-room.ts";
 import {
+  listReservedSegment,
   readManifest,
   replaySegment,
   reserveSegment,
@@ -20,7 +23,7 @@ import {
 import { LogReplay } from "./log-replay.ts";
 import { RangeLog } from "./range-log.ts";
 import { RecordPlaces } from "./record-places.ts";
-import { whenThereIsRoom } from "./room.ts";
+import { fits, whenThereIsRoom } from "./room.ts";
 
 export interface SharedLogOptions {
   /** Directory within the disk; created when absent. Default `wal`. */
@@ -47,6 +50,7 @@ export interface LogAppend {
 
 interface QueuedRecord {
   readonly record: LogRecord;
+  readonly bytes: number;
   readonly sync: boolean;
   readonly resolve: () => void;
 }
@@ -70,9 +74,10 @@ const groupBytesMax = 4 * 2 ** 20;
  * - Truncation is logical. A segment is removed when no range needs it; when idle ranges keep an
  *   old one alive, what they need is written again at the end.
  * - A failed write or sync is fatal: what the disk holds then is unknown. A full disk is not: the next
- *   segment is reserved as soon as the last one was taken, and where there is none appends wait for it.
+ *   segment is reserved as soon as the last one was taken, and where there is none appends wait for it. See LogRoom.
  */
 export class SharedLog {
+  readonly room: LogRoom;
   readonly #runtime: Runtime;
   readonly #disk: Disk;
   readonly #directory: string;
@@ -86,15 +91,14 @@ export class SharedLog {
   #segments: number[] = [];
   #file: DiskFile | undefined;
   #offset = 0;
-  /** The file of the next segment, reserved before it is needed, and whether it is there. */
-  #nextFile: Promise<DiskFile> | undefined;
-  #isNextHeld = false;
-  /** The disk had no room for it, last time. */
-  #isShort = false;
+  /** What the file holds without more disk space. */
+  #fileBytes: number;
   #nextSequence = 1;
   #durableSequence = 0;
 
   #queue: QueuedRecord[] = [];
+  /** Also of the group that is being written. */
+  #queuedBytes = 0;
   #isDraining = false;
   #isWaiting = false;
   #isReclaimWanted = false;
@@ -114,6 +118,17 @@ export class SharedLog {
     this.#directory = options.directory ?? "wal";
     this.#segmentBytes = options.segmentBytes ?? 16 * 2 ** 20;
     this.#segmentsMax = options.segmentsMax ?? 8;
+    this.#fileBytes = this.#segmentBytes;
+    this.room = new LogRoom({
+      runtime,
+      disk,
+      directory: this.#directory,
+      segmentBytes: this.#segmentBytes,
+      leftBytes: () => Math.max(0, this.#fileBytes - this.#offset),
+      queuedBytes: () => this.#queuedBytes,
+      // The space of old segments is needed now, even if rewriting their live records is expensive.
+      onShort: () => this.#reclaimSoon(),
+    });
   }
 
   /** Throws DataFolderError when the log is damaged other than at its tail. */
@@ -165,10 +180,7 @@ export class SharedLog {
    */
   truncate(rangeId: RangeId, index: number): void {
     this.rangeLog(rangeId).truncate(index);
-    if (this.#segments.length > 1 && !this.#isReclaimWanted) {
-      this.#isReclaimWanted = true;
-      this.#startDraining();
-    }
+    this.#reclaimSoon();
   }
 
   /** Replaces the range's log by the position of a snapshot that was installed; durable when resolved. */
@@ -194,16 +206,6 @@ export class SharedLog {
     return startedAtMs === undefined ? 0 : this.#runtime.clock.monotonicMs() - startedAtMs;
   }
 
-  /** How much can be appended without more disk space. */
-  get heldBytes(): number {
-    const left = Math.max(0, this.#segmentBytes - this.#offset);
-    return left + (this.#isNextHeld ? this.#segmentBytes : 0);
-  }
-
-  get segmentBytes(): number {
-    return this.#segmentBytes;
-  }
-
   /** Appends wait for room on the disk. */
   get isWaitingForRoom(): boolean {
     return this.#isWaiting;
@@ -222,16 +224,28 @@ export class SharedLog {
     const file = this.#openFile();
     await file.sync();
     await file.close();
-    const next = await this.#nextFile?.catch(() => undefined);
-    await next?.close();
+    await this.room.close();
   }
 
   #enqueue(record: LogRecord, sync: boolean): Promise<void> {
     assert(!this.#isClosed, "append to a closed log");
     return new Promise((resolve) => {
-      this.#queue.push({ record, sync, resolve });
+      this.#push(record, sync, resolve);
       this.#startDraining();
     });
+  }
+
+  #push(record: LogRecord, sync: boolean, resolve: () => void): QueuedRecord {
+    const queued = { record, bytes: roughBytes(record), sync, resolve };
+    this.#queue.push(queued);
+    this.#queuedBytes += queued.bytes;
+    return queued;
+  }
+
+  #reclaimSoon(): void {
+    if (this.#segments.length === 1 || this.#isClosed) return;
+    this.#isReclaimWanted = true;
+    this.#startDraining();
   }
 
   /** Starts the writer at the end of this turn, so that all appends of the turn are one group. */
@@ -288,16 +302,16 @@ export class SharedLog {
     const next = this.#queue[0];
     assert(next !== undefined, "nothing is queued");
     const isEmptySegment = this.#offset === segmentHeaderBytes;
-    if (!isEmptySegment && this.#offset + roughBytes(next.record) > this.#segmentBytes) {
+    if (!isEmptySegment && this.#offset + next.bytes > this.#fileBytes) {
       await this.#rotate();
     }
     const segment = this.#activeSegment();
-    const room = Math.min(this.#segmentBytes - this.#offset, groupBytesMax);
+    const room = Math.min(this.#fileBytes - this.#offset, groupBytesMax);
     const buffer = this.#buffer.reset();
     const group: QueuedRecord[] = [];
     let wantsSync = false;
     for (const queued of this.#queue) {
-      if (group.length > 0 && buffer.length + roughBytes(queued.record) > room) break;
+      if (group.length > 0 && buffer.length + queued.bytes > room) break;
       const place = { sequence: this.#nextSequence, durableSequence: this.#durableSequence };
       for (const _ of writeLogRecord(buffer, place, queued.record)) {
         await this.#runtime.clock.yield();
@@ -321,6 +335,7 @@ export class SharedLog {
       isDurable ? file.writeDurably(this.#offset, parts) : file.write(this.#offset, parts),
     );
     this.#offset += buffer.length;
+    for (const { bytes } of group) this.#queuedBytes -= bytes;
     if (wantsSync) {
       if (!isAllElseDurable) await file.sync();
       this.#durableSequence = sequence;
@@ -334,52 +349,22 @@ export class SharedLog {
     const sealed = this.#openFile();
     await sealed.sync();
     this.#durableSequence = this.#nextSequence - 1;
-    const number = this.#activeSegment() + 1;
-    this.#isWaiting = !this.#isNextHeld;
-    const file = await this.#nextFile;
-    this.#isWaiting = false;
-    assert(file !== undefined, "the next segment was not reserved");
-    await startSegment(file, { number, firstSequence: this.#nextSequence });
-    await this.#withRoom(() =>
-      writeManifest(this.#disk, this.#directory, [...this.#segments, number]),
-    );
-    this.#file = file;
-    this.#segments.push(number);
-    this.#offset = segmentHeaderBytes;
-    this.#reserveNext();
+    await this.#withRoom(async () => {
+      if (await this.room.advance((next) => this.#begin(next))) return;
+      throw new SqlError("disk_full", "there is no room for the next segment");
+    });
     await sealed.close();
     this.#isReclaimWanted = true;
   }
 
-  /**
-   * Reserves the next segment early, so that it exists when the disk becomes full. This takes a while, but
-   * nobody waits for it.
-   */
-  #reserveNext(): void {
-    const path = segmentPath(this.#directory, this.#activeSegment() + 1);
-    this.#isNextHeld = false;
-    const reserved = whenThereIsRoom(
-      this.#runtime.clock,
-      () => reserveSegment(this.#disk, this.#directory, path, this.#segmentBytes),
-      () => {
-        if (this.#isClosed) throw new GivenUp();
-        // The space of old segments is needed now, even if rewriting their live records is expensive.
-        this.#isShort = true;
-        this.#isReclaimWanted = true;
-        this.#startDraining();
-      },
-    );
-    this.#nextFile = reserved;
-    reserved.then(
-      () => {
-        this.#isNextHeld = true;
-        this.#isShort = false;
-      },
-      (error: unknown) => {
-        if (error instanceof GivenUp) return;
-        this.#runtime.fatal("no new segment for the write-ahead log", error);
-      },
-    );
+  async #begin({ file, bytes }: HeldSegment): Promise<void> {
+    const number = this.#activeSegment() + 1;
+    await startSegment(file, { number, firstSequence: this.#nextSequence });
+    await listReservedSegment(this.#disk, this.#directory, [...this.#segments, number]);
+    this.#file = file;
+    this.#fileBytes = bytes;
+    this.#segments.push(number);
+    this.#offset = segmentHeaderBytes;
   }
 
   /** Removes segments from the front while no range needs them, or there are too many. */
@@ -389,13 +374,17 @@ export class SharedLog {
       assert(oldest !== undefined, "the log has no segment");
       const needs = this.#places.needsOf(oldest, (rangeId) => this.#logs.get(rangeId));
       if (needs.live.length > 0 && !this.#isWorthRewriting()) return;
+      const liveBytes = bytesOf(needs.live);
+      if (liveBytes > 0 && !this.room.isShort && !this.room.holds(liveBytes)) {
+        if (await this.room.grow(liveBytes)) continue;
+        return;
+      }
 
       // Live records go to the end of the log first, and are durable there before the old copy is deleted.
       const forward = [
         ...needs.live.map((log) => replacement(log)),
         ...needs.cut.map((log) => recordOf(log, "append", [])),
-      ].map((record): QueuedRecord => ({ record, sync: true, resolve: () => {} }));
-      this.#queue.push(...forward);
+      ].map((record) => this.#push(record, true, () => {}));
       const last = forward.at(-1);
       while (last !== undefined && this.#queue.includes(last)) await this.#writeGroup();
       if (this.#durableSequence < this.#nextSequence - 1) {
@@ -405,7 +394,8 @@ export class SharedLog {
       }
 
       const rest = this.#segments.slice(1);
-      await this.#withRoom(() => writeManifest(this.#disk, this.#directory, rest));
+      // Appends must not wait for this.
+      if (!(await fits(writeManifest(this.#disk, this.#directory, rest)))) return;
       this.#segments = rest;
       this.#places.removed(oldest);
       await this.#disk.remove(segmentPath(this.#directory, oldest));
@@ -415,10 +405,10 @@ export class SharedLog {
 
   /** More than half of what is on disk is dead, and there is much of it, or no room for more. */
   #isWorthRewriting(): boolean {
-    if (!this.#isShort && this.#segments.length <= this.#segmentsMax) return false;
-    let liveBytes = 0;
-    for (const log of this.#logs.values()) liveBytes += log.bytes + rangeOverheadBytes;
-    if (this.#isShort && liveBytes * 2 > this.heldBytes) return false;
+    const { isShort, spareBytes } = this.room;
+    if (!isShort && this.#segments.length <= this.#segmentsMax) return false;
+    const liveBytes = bytesOf(this.#logs.values());
+    if (isShort && liveBytes * 2 > spareBytes) return false;
     return liveBytes * 2 < this.diskBytes;
   }
 
@@ -427,7 +417,7 @@ export class SharedLog {
     const numbers = await readManifest(this.#disk, this.#directory);
     if (numbers === undefined) await this.#create();
     else await this.#replay(numbers);
-    this.#reserveNext();
+    this.room.reserve(this.#activeSegment() + 1);
   }
 
   async #create(): Promise<void> {
@@ -469,6 +459,7 @@ export class SharedLog {
     assert(state !== undefined, "the manifest lists no segment");
     this.#logs = replay.finish();
     this.#segments = [...numbers];
+    this.#fileBytes = lastBytes.length;
     this.#offset = state.endOffset;
     this.#nextSequence = state.nextSequence;
 
@@ -528,6 +519,12 @@ function recordOf(
 ): LogRecord {
   const { rangeId, truncated, hardState } = log;
   return { kind, rangeId, truncated, hardState, entries };
+}
+
+function bytesOf(logs: Iterable<RangeLog>): number {
+  let bytes = 0;
+  for (const log of logs) bytes += log.bytes + rangeOverheadBytes;
+  return bytes;
 }
 
 function roughBytes(record: LogRecord): number {

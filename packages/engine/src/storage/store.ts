@@ -11,7 +11,7 @@ import { applyIntents, applyRun } from "./apply-intents.ts";
 import { BlockScans } from "./block-scan.ts";
 import { Changes } from "./changes.ts";
 import { DeletedHeads } from "./deleted-heads.ts";
-import { DiskReserve } from "./disk-reserve.ts";
+import { DiskReserve, type RoomTaker } from "./disk-reserve.ts";
 import { FlushedLayers } from "./flushed-layers.ts";
 import { readFlushedTimestamp } from "./flushed-timestamp.ts";
 import type { Intent, IntentWrite, TransactionId } from "./intent.ts";
@@ -379,7 +379,7 @@ export class Store {
   }
 
   /** Throws 53100 when the disk is too full for these writes. To be asked before they are proposed. */
-  ensureSpace(writes: readonly { readonly key: Uint8Array; readonly value: unknown }[]): void {
+  ensureSpace(writes: readonly RoomTaker[]): void {
     this.reserve.ensure(writes);
   }
 

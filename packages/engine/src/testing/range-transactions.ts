@@ -9,7 +9,7 @@ import type {
   RangeResponse,
   TransactionMeta,
 } from "#range/range-requests.ts";
-import { SimCluster, type SimNodeLife } from "./sim-cluster.ts";
+import { SimCluster, type SimClusterOptions, type SimNodeLife } from "./sim-cluster.ts";
 
 /** Requests to range 1 of a simulated node, made short, for tests of what a range answers. */
 export class RangeTransactions {
@@ -20,9 +20,13 @@ export class RangeTransactions {
     this.cluster = cluster;
   }
 
-  static async start(seed: number): Promise<RangeTransactions> {
-    const cluster = new SimCluster(seed);
-    await cluster.bootstrap(1);
+  static async start(
+    seed: number,
+    options: SimClusterOptions = {},
+    nodeCount = 1,
+  ): Promise<RangeTransactions> {
+    const cluster = new SimCluster(seed, options);
+    await cluster.bootstrap(nodeCount);
     // Whoever reads at a moment before the lease began would be told to wait for it.
     await cluster.time.runFor(1_000);
     return new RangeTransactions(cluster);

@@ -360,7 +360,12 @@ export class SimCluster {
       hlc,
       network,
       memory: state,
-      report: () => ({ ...idleReport, ...node.life?.cluster.load }),
+      report: () => ({
+        ...idleReport,
+        ...node.life?.cluster.load,
+        diskUsedFraction:
+          knobs.diskReserveBytes === 0 || store.reserve.room.writes === "all" ? 0 : 1,
+      }),
     });
     await network.begin(liveness.incarnation);
     const stores = await NodeReplicas.open({

@@ -59,9 +59,14 @@ export class FileDisk implements Disk {
     const full = this.#full(name);
     const temporary = `${full}.new`;
     try {
-      const handle = await fs.promises.open(temporary, "w");
+      // The file may be there to hold its room. Emptying it first would let others take that.
+      const handle = await fs.promises.open(
+        temporary,
+        fs.constants.O_WRONLY | fs.constants.O_CREAT,
+      );
       try {
         await handle.writeFile(content);
+        await handle.truncate(content.length);
         await handle.sync();
       } finally {
         await handle.close();
