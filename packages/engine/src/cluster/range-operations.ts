@@ -79,7 +79,14 @@ export interface PlacementEvent {
 }
 
 /** Why a lease goes to another node; `election`: as the one that took it saw it. */
-export type LeaseCause = "operator" | "drain" | "leaseCount" | "load" | "move" | "election";
+export type LeaseCause =
+  | "operator"
+  | "drain"
+  | "leaseCount"
+  | "load"
+  | "move"
+  | "election"
+  | "diskFull";
 
 /** A range that should change and cannot, and why; looked at again on every change of the cluster. */
 export interface StuckRange {

@@ -531,6 +531,11 @@ export class NodeReplicas {
     return this.#options.store.flush();
   }
 
+  /** The disk is so full that not even rows can be deleted. */
+  get isOutOfRoom(): boolean {
+    return this.#options.store.reserve.isUsedUp;
+  }
+
   /**
    * The key at which half of the span's stored bytes are on either side; undefined if it holds too little.
    */

@@ -56,3 +56,16 @@ test("rows are refused while no majority has room for them, and can still be del
   range.cluster.crash(3);
   await expect(commit("4")).rejects.toThrow("the disk of node 2 is full");
 });
+
+test("a node without any room hands its leases to one that has some", async () => {
+  const range = await RangeTransactions.start(3, options, 3);
+  const { cluster } = range;
+  for (const nodeId of [2, 3]) leave(range, nodeId, 500_000);
+  await cluster.time.runFor(5_000);
+  leave(range, 1, 0);
+  await cluster.time.runFor(10_000);
+  expect(cluster.leaseholder(1)).toBe(1);
+  leave(range, 3, 2 ** 30);
+  await cluster.time.runFor(10_000);
+  expect(cluster.leaseholder(1)).toBe(3);
+});

@@ -87,6 +87,11 @@ export class DiskReserve {
     return { ...this.#figures, writes: this.#writesTaken(0) };
   }
 
+  /** By the last look. */
+  get isUsedUp(): boolean {
+    return this.#writesTaken(0) === "system";
+  }
+
   #lookIfOld(): void {
     if (this.#options.runtime.clock.monotonicMs() - this.#lookedAtMs > ageMsMax) void this.look();
   }

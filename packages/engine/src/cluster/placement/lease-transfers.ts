@@ -2,6 +2,7 @@ import type { NodeId, RangeId } from "#base/ids.ts";
 import type { NodeReplicas } from "#range/node-replicas.ts";
 import { replicaOn, type RangeDescriptor } from "#range/range-descriptor.ts";
 import type { Replica } from "#range/replica.ts";
+import type { StoreLiveness } from "#range/store-liveness.ts";
 import type { Counter, Runtime } from "#runtime/ports.ts";
 import type { LeaseCause } from "#cluster/range-operations.ts";
 import type { ClusterSettings } from "#cluster/settings.ts";
@@ -17,6 +18,7 @@ export interface LeaseTransfersOptions {
   readonly runtime: Runtime;
   readonly nodeId: NodeId;
   readonly replicas: NodeReplicas;
+  readonly liveness: Pick<StoreLiveness, "fullPeers">;
   readonly stores: StoreTable;
   readonly settings: ClusterSettings;
   readonly loads: RangeLoads;
@@ -132,6 +134,14 @@ export class LeaseTransfers {
     return { ...facts, caughtUp: facts.caughtUp.filter((node) => !hasDeclined(node)) };
   }
 
+  /** As `prospectsOf`, for a lease that may as well stay: on a node without room, its range would take no more rows. */
+  roomyProspectsOf(replica: Replica, descriptor: RangeDescriptor): LeaseFacts {
+    const facts = this.prospectsOf(replica, descriptor);
+    const { fullPeers } = this.#options.liveness;
+    if (fullPeers.size === 0) return facts;
+    return { ...facts, caughtUp: facts.caughtUp.filter((node) => !fullPeers.has(node)) };
+  }
+
   /** Call it when the replica has changed, whether or not it leads: another node may have taken the lease. */
   noteTaken({ rangeId, lease }: Replica): void {
     const offers = this.#offers.get(rangeId);
@@ -146,10 +156,11 @@ export class LeaseTransfers {
     else this.#offers.delete(rangeId);
   }
 
-  /** Every lease goes that can, while this node is draining or leaving. */
+  /** Every lease goes that can, while this node sheds them. */
   drain(): void {
     const { nodeId, replicas, stores } = this.#options;
     if (!this.isShedding) return;
+    const isDraining = this.#isDraining;
     let left = drainedAtOnce - this.#leaving.size;
     for (const replica of replicas.replicas) {
       if (left <= 0) return;
@@ -157,13 +168,19 @@ export class LeaseTransfers {
       if (descriptor === undefined || this.isLeaving(rangeId)) continue;
       if (replica.raft.role !== "leader" || !replica.isLeaseholder) continue;
       if (replicaOn(descriptor, nodeId)?.role !== "voter") continue;
-      const to = leaseTarget(this.prospectsOf(replica, descriptor), stores.all);
-      if (to !== undefined && this.transfer(replica, to, "drain")) left--;
+      const to =
+        leaseTarget(this.roomyProspectsOf(replica, descriptor), stores.all) ??
+        (isDraining ? leaseTarget(this.prospectsOf(replica, descriptor), stores.all) : undefined);
+      if (to !== undefined && this.transfer(replica, to, isDraining ? "drain" : "diskFull")) left--;
     }
   }
 
-  /** This node is not to hold any lease. */
+  /** This node is not to hold any lease. Without any room, the entries of other nodes' ranges soon stop its log, and its own ranges with that. */
   get isShedding(): boolean {
+    return this.#isDraining || this.#options.replicas.isOutOfRoom;
+  }
+
+  get #isDraining(): boolean {
     const own = this.#options.stores.find(this.#options.nodeId);
     return own !== undefined && (own.isDraining || own.membership !== "active");
   }

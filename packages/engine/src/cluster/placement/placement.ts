@@ -108,6 +108,7 @@ export class Placement {
     this.leases = new LeaseTransfers({
       runtime,
       nodeId,
+      liveness: options.liveness,
       replicas: stores,
       stores: this.stores,
       settings: options.settings,
@@ -444,7 +445,7 @@ export class Placement {
       if (descriptor === undefined || !replica.isLeaseholder) continue;
       if (this.mover.has(rangeId) || this.leases.isLeaving(rangeId)) continue;
       if (!this.loads.knows(replica)) continue;
-      leases.push(this.leases.prospectsOf(replica, descriptor));
+      leases.push(this.leases.roomyProspectsOf(replica, descriptor));
     }
     for (let left = this.#leasesAtOnce(); left > 0; left--) {
       const step = balanceStep(nodeId, leases, this.stores.all);
@@ -476,7 +477,8 @@ export class Placement {
       if (replica?.descriptor === undefined || !replica.isLeaseholder) continue;
       if (to === undefined || !canLead(to)) continue;
       if (this.mover.has(rangeId) || this.leases.isLeaving(rangeId)) continue;
-      if (!this.leases.prospectsOf(replica, replica.descriptor).caughtUp.includes(client)) continue;
+      if (!this.leases.roomyProspectsOf(replica, replica.descriptor).caughtUp.includes(client))
+        continue;
       this.leases.transfer(replica, client, "load");
     }
   }
