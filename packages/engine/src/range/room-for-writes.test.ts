@@ -69,3 +69,15 @@ test("a node without any room hands its leases to one that has some", async () =
   await cluster.time.runFor(10_000);
   expect(cluster.leaseholder(1)).toBe(3);
 });
+
+test("a load whose first row is long is not renewed into a full log", async () => {
+  const range = await RangeTransactions.start(4, options);
+  const transaction = range.transaction();
+  await range.send(range.prewrite(transaction, { a: "x".repeat(200_000) }));
+  const renew = async () => (await range.send({ kind: "renew", transaction })).kind;
+  expect(await renew()).toBe("prewritten");
+  leave(range, 1, 0);
+  expect(await renew()).toBe("busy");
+  await range.cluster.time.runFor(6_000);
+  expect(await renew()).toBe("finished");
+});

@@ -22,6 +22,8 @@ import { underLatch } from "./under-latch.ts";
 
 /** How often a push looks whether the coordinator is still there. */
 const lookAgainMs = 500;
+/** Such an anchor takes no more of a full disk than the system's own records do. */
+const shortAnchorBytesMax = 4_096;
 
 /**
  * One range's part in transactions across ranges, once their intents are laid (ServingPrewrites).
@@ -79,24 +81,33 @@ export class ServingTransactions {
     const refuse = (): RangeRefusal | undefined =>
       range.refusal(hlc.now()) ??
       (range.holdsKey(anchorKey) ? undefined : range.mismatch(spanOfKeys([anchorKey])));
-    return underLatch(range, { keys: { writeKeys: [anchorKey] }, refuse }, async (latch) => {
-      const now = hlc.now();
-      const anchor = ownIntent(store, anchorKey, id);
-      const isOver =
-        anchor === undefined ||
-        !isBefore(now, anchor.transaction.expiration) ||
-        this.#outcomeOf(id) !== undefined;
-      if (isOver) return { kind: "finished" };
-      const changed = change(anchor, now);
-      if (changed === undefined) return { kind: "prewritten", timestamp: anchor.timestamp };
-      const { timestamp, transaction } = changed;
-      latch.evaluatedAt(now);
-      const writes = [{ key: anchorKey, value: anchor.value }];
-      const failure = await range.propose((place) =>
-        writeTransactionCommand({ kind: "prewrite", ...place, transaction, timestamp, writes }),
-      );
-      return failure ?? { kind: "prewritten", timestamp };
-    });
+    const logBytes =
+      refuse() === undefined ? (ownIntent(store, anchorKey, id)?.value?.length ?? 0) : 0;
+    return underLatch(
+      range,
+      { keys: { writeKeys: [anchorKey] }, logBytes, refuse },
+      async (latch) => {
+        const now = hlc.now();
+        const anchor = ownIntent(store, anchorKey, id);
+        const isOver =
+          anchor === undefined ||
+          !isBefore(now, anchor.transaction.expiration) ||
+          this.#outcomeOf(id) !== undefined;
+        if (isOver) return { kind: "finished" };
+        const changed = change(anchor, now);
+        if (changed === undefined) return { kind: "prewritten", timestamp: anchor.timestamp };
+        // Its row goes through the log again. Those who ask try until there is room, or the transaction has expired.
+        if (logBytes > shortAnchorBytesMax && store.reserve.isLogExhausted)
+          return { kind: "busy", reason: "proposals" };
+        const { timestamp, transaction } = changed;
+        latch.evaluatedAt(now);
+        const writes = [{ key: anchorKey, value: anchor.value }];
+        const failure = await range.propose((place) =>
+          writeTransactionCommand({ kind: "prewrite", ...place, transaction, timestamp, writes }),
+        );
+        return failure ?? { kind: "prewritten", timestamp };
+      },
+    );
   }
 
   async end(request: EndRequest, signal: Cancellation | undefined): Promise<RangeResponse> {

@@ -119,11 +119,15 @@ export class DiskReserve {
     return knobs.diskReserveBytes === 0 ? undefined : log?.room.claim(bytes);
   }
 
-  /** Throws 53100 when what is left of the log is the system's. For work that takes no other room, and can wait. */
-  ensureLog(): void {
+  /** What is left of the log is the system's. */
+  get isLogExhausted(): boolean {
     const { log, knobs } = this.#options;
-    if (knobs.diskReserveBytes > 0 && log?.room.isExhausted === true)
-      throw this.#refusal("removals");
+    return knobs.diskReserveBytes > 0 && log?.room.isExhausted === true;
+  }
+
+  /** Throws 53100 then. For work that takes no other room, and can wait. */
+  ensureLog(): void {
+    if (this.isLogExhausted) throw this.#refusal("removals");
   }
 
   /** Throws 53100 when these writes are to wait until there is more room. */
@@ -161,10 +165,9 @@ export class DiskReserve {
   }
 
   #writesTaken(moreBytes: number): WritesTaken {
-    const { log, knobs } = this.#options;
-    const reserveBytes = knobs.diskReserveBytes;
+    const reserveBytes = this.#options.knobs.diskReserveBytes;
     if (reserveBytes === 0) return "all";
-    if (log?.room.isExhausted === true) return "system";
+    if (this.isLogExhausted) return "system";
     const { diskFreeBytes, storeFreeBytes } = this.#figures;
     const freeBytes = diskFreeBytes + storeFreeBytes - this.#unflushedBytes() - moreBytes;
     if (freeBytes >= reserveBytes && diskFreeBytes >= reserveBytes / 4) return "all";
