@@ -12,6 +12,9 @@ import { ownRelease } from "./own-release.ts";
 
 process.umask(0o077);
 
+// A log on a full disk must not end the agent.
+process.stderr.on("error", () => {});
+
 /** This is built to dist/, beside the programs of the release. */
 const above = (path: string): string => fileURLToPath(new URL(`../${path}`, import.meta.url));
 

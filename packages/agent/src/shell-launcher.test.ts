@@ -38,5 +38,21 @@ test("a process is found by the next agent, takes SIGTERM, and tells both how it
 test("a process whose exit code cannot be read has ended all the same", async () => {
   const started = await launcher("setTimeout(() => process.exit(3), 100)").launch();
   await mkdir(join(folder, "node.exit"));
-  expect(await started.exit).toBeUndefined();
+  expect(await started.exit).toBe(3);
+  expect(await launcher("never run").find()).toEqual({ pid: started.pid, code: undefined });
+});
+
+test("a process runs although it cannot be written down, and is once that works again", async () => {
+  const obstacle = join(folder, "node.pid.new");
+  await mkdir(obstacle);
+  const started = await launcher("setInterval(() => {}, 1000)").launch();
+  const find = () => launcher("never run").find();
+  try {
+    expect(await find()).toBeUndefined();
+    await rm(obstacle, { recursive: true });
+    await expect.poll(find, { timeout: 10_000 }).toMatchObject({ pid: started.pid });
+  } finally {
+    started.signal("SIGKILL");
+  }
+  expect(await started.exit).toBe(137);
 });

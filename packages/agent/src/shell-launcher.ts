@@ -4,10 +4,14 @@
  */
 import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
+import { once } from "node:events";
 import { copyFile, open, readFile, rm, stat, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { Readable } from "node:stream";
+import { text as textOf } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { readIfThere } from "@holo-fusion/release/files";
+import { writeDurably } from "./files.ts";
 import type { EndedProcess, Launcher, NodeProcess } from "./ports.ts";
 
 export interface Program {
@@ -16,19 +20,22 @@ export interface Program {
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
-/** $0 is the agent's folder. Each file appears with all its content. */
+/** $0 is the agent's folder. Each file appears with all its content. The shell's own agent needs neither: a full disk may have no room for them. */
 const script = `
-"$@" &
+trap : PIPE
+"$@" 3>&- &
 printf '%s %s %s\\n' "$!" "$$" "$HOLO_AGENT_START" >"$0/node.pid.new" && mv "$0/node.pid.new" "$0/node.pid"
+echo "$!" >&3
+exec 3>&-
 wait "$!"
-printf '%s\\n' "$?" >"$0/node.exit.new" && mv "$0/node.exit.new" "$0/node.exit"
+code=$?
+printf '%s\\n' "$code" >"$0/node.exit.new" && mv "$0/node.exit.new" "$0/node.exit"
+exit "$code"
 `;
 
 const pollMs = 100;
 /** The system tells this agent when a shell of its own ends. To look ten times a second takes half of what an idle node does. */
 const ownShellPollMs = 1_000;
-/** For the shell to write down what it has started. */
-const recordMsMax = 5_000;
 const logBytesMax = 64 * 1024 * 1024;
 const logEndBytes = 4_096;
 const logCheckMs = 60_000;
@@ -37,6 +44,7 @@ export class ShellLauncher implements Launcher {
   readonly #folder: string;
   readonly #program: () => Promise<Program>;
   readonly #pidFile: string | undefined;
+  #isWrittenDown = true;
 
   /** `program` is asked for with each start. `pidFile` is for whoever wants to know the node's process. */
   constructor(folder: string, program: () => Promise<Program>, pidFile?: string) {
@@ -49,7 +57,7 @@ export class ShellLauncher implements Launcher {
     const program = await this.#program();
     await rm(this.#path("exit"), { force: true });
     await rm(this.#path("pid"), { force: true });
-    await this.#boundLog();
+    await this.#boundLog().catch(() => {});
     const start = randomUUID();
     const log = await open(this.#path("log"), "a", 0o600);
     try {
@@ -58,30 +66,29 @@ export class ShellLauncher implements Launcher {
         ["-c", script, this.#folder, program.file, ...program.arguments],
         {
           detached: true,
-          stdio: ["ignore", log.fd, log.fd],
+          stdio: ["ignore", log.fd, log.fd, "pipe"],
           env: { ...program.environment, HOLO_AGENT_START: start },
         },
       );
-      let failure: Error | undefined;
-      shell.on("error", (error) => {
-        failure = error;
-      });
       const shellEnd = new AbortController();
-      shell.on("exit", () => {
-        shellEnd.abort();
+      shell.on("exit", (code) => {
+        shellEnd.abort(code);
       });
+      await once(shell, "spawn");
       shell.unref();
-      for (let waitedMs = 0; waitedMs < recordMsMax && failure === undefined; waitedMs += 10) {
-        const record = await this.#record();
-        if (record?.start === start) {
-          if (this.#pidFile !== undefined) await writeFile(this.#pidFile, String(record.pid));
-          return this.#follow(record, shellEnd.signal);
-        }
-        await sleep(10);
+      const {
+        pid: shellPid,
+        stdio: [, , , report],
+      } = shell;
+      const pid = report instanceof Readable ? Number(await textOf(report)) : 0;
+      if (shellPid === undefined || !(pid > 0)) {
+        // The node may run, but nobody would find it.
+        if (shellPid !== undefined) killGroup(shellPid);
+        throw new Error("the shell ended before it had started the node");
       }
-      // The node may run, but no other agent would find it.
-      if (shell.pid !== undefined) killGroup(shell.pid);
-      throw failure ?? new Error(`${this.#path("pid")} could not be written`);
+      const record = { pid, shellPid, start };
+      await this.#writeDown(record);
+      return this.#follow(record, shellEnd.signal);
     } finally {
       await log.close();
     }
@@ -121,7 +128,19 @@ export class ShellLauncher implements Launcher {
     return start === "" ? undefined : { pid: Number(pid), shellPid: Number(shellPid), start };
   }
 
-  /** Without `shellEnd`, an earlier agent has started the shell. */
+  /** For the next agent, and whoever else wants to know the process. What fails is tried again with each poll. */
+  async #writeDown({ pid, shellPid, start }: StartRecord): Promise<void> {
+    try {
+      if ((await this.#record())?.start !== start)
+        await writeDurably(this.#path("pid"), `${pid} ${shellPid} ${start}\n`);
+      if (this.#pidFile !== undefined) await writeFile(this.#pidFile, String(pid));
+      this.#isWrittenDown = true;
+    } catch {
+      this.#isWrittenDown = false;
+    }
+  }
+
+  /** The reason of `shellEnd` is the exit code, or null. Without it, an earlier agent has started the shell. */
   #follow(record: StartRecord, shellEnd?: AbortSignal): NodeProcess {
     return {
       pid: record.pid,
@@ -139,7 +158,8 @@ export class ShellLauncher implements Launcher {
   async #waitForExit(record: StartRecord, shellEnd?: AbortSignal): Promise<number | undefined> {
     for (let logCheckAtMs = performance.now() + logCheckMs; ;) {
       const end = await this.#end(record);
-      if (end !== undefined) return end.code;
+      if (end !== undefined) return end.code ?? (shellEnd && (await exitCodeOf(shellEnd)));
+      if (!this.#isWrittenDown) await this.#writeDown(record);
       if (performance.now() >= logCheckAtMs) {
         logCheckAtMs = performance.now() + logCheckMs;
         await this.#boundLog().catch(() => {});
@@ -177,6 +197,12 @@ interface StartRecord {
   readonly shellPid: number;
   /** In the environment of both: a process number may have been given to another one since. */
   readonly start: string;
+}
+
+async function exitCodeOf(shellEnd: AbortSignal): Promise<number | undefined> {
+  await sleep(ownShellPollMs, undefined, { signal: shellEnd }).catch(() => {});
+  const code: unknown = shellEnd.reason;
+  return typeof code === "number" ? code : undefined;
 }
 
 async function isAlive(pid: number, start: string): Promise<boolean> {
