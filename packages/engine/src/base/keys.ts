@@ -52,6 +52,14 @@ export function isSystemKey(key: Uint8Array): boolean {
   return (key[0] ?? systemByte) <= systemByte;
 }
 
+/** Of the system's records, those that statements write, in any number and length. */
+export function isWrittenBySql(key: Uint8Array): boolean {
+  return (
+    key[0] === systemByte &&
+    (key[1] === catalogByte || key[1] === statisticsByte || key[1] === jobByte)
+  );
+}
+
 /** The record with the next unused range id. */
 export const rangeIdKey: Uint8Array = Uint8Array.of(systemByte, rangeIdByte);
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { rangeIdKey } from "#base/keys.ts";
+import { catalogKey, rangeIdKey } from "#base/keys.ts";
 import { SimClock } from "#runtime/sim/sim-clock.ts";
 import { SimDisk } from "#runtime/sim/sim-disk.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
@@ -14,7 +14,9 @@ test("what makes room is let through for longer than what takes it, and free pag
   const backend = new MemoryStore(clock, new MemoryTables());
   let storeFreeBytes = 0;
   backend.space = () => Promise.resolve({ fileBytes: 5_000, freeBytes: storeFreeBytes });
-  const log = { room: { isShort: false, isExhausted: false, claim: () => undefined } };
+  const log = {
+    room: { isShort: false, isExhausted: false, isNearItsEnd: false, claim: () => undefined },
+  };
   const knobs = { diskReserveBytes: 1_600 };
   const parts = { runtime, disk: disk.attach(), backend, nodeId: 3, log, knobs };
   const reserve = new DiskReserve(parts, () => 0);
@@ -40,6 +42,10 @@ test("what makes room is let through for longer than what takes it, and free pag
   expect(() => reserve.ensureLog()).toThrow(full);
   expect(await writesWith(0, 100)).toBe("system");
   expect(() => reserve.ensure([{ key, value: undefined }])).toThrow(full);
+  const schemaChange = [{ key: catalogKey(key), value: key }];
+  reserve.ensure(schemaChange);
+  log.room.isNearItsEnd = true;
+  expect(() => reserve.ensure(schemaChange)).toThrow(full);
   reserve.ensure([{ key: rangeIdKey, value: key }]);
 });
 

@@ -1,7 +1,7 @@
 import type { Eventual } from "#base/and-then.ts";
 import { SqlError } from "#base/errors.ts";
 import type { NodeId } from "#base/ids.ts";
-import { isSystemKey } from "#base/keys.ts";
+import { isSystemKey, isWrittenBySql } from "#base/keys.ts";
 import type { KnobValues } from "#base/knobs.ts";
 import type { Cancel, Disk, Runtime } from "#runtime/ports.ts";
 import type { LogRoom } from "./log-room.ts";
@@ -20,7 +20,7 @@ export interface DiskRoom {
 }
 
 export interface HeldLog {
-  readonly room: Pick<LogRoom, "isShort" | "isExhausted" | "claim">;
+  readonly room: Pick<LogRoom, "isShort" | "isExhausted" | "isNearItsEnd" | "claim">;
 }
 
 /** A write as far as room matters: without a value, it removes a row. */
@@ -59,6 +59,7 @@ const plentyFactor = 4;
  *   free on the disk + free in the store ≥ reserve, a quarter of it on the disk   → all writes
  *   a sixteenth of the reserve, and half a segment held for the log               → those that remove rows
  *   less                                                                          → the system's own
+ *   less than a quarter of a segment                                              → those that no statement writes
  *
  * The quarter is the log's, which cannot use free pages of the store. The last step lives on what is held as
  * files, and which another program cannot take: the log's next segment, and a length of the store's file. The figures of the disk
@@ -137,8 +138,11 @@ export class DiskReserve {
     if (taken === "all") return;
     if (addsRows(writes)) throw this.#refusal("all");
     // The system's own records are small, and what makes room needs them: DROP TABLE, settings, moves of replicas.
-    if (taken === "system" && writes.some(({ key }) => !isSystemKey(key)))
+    if (taken === "removals") return;
+    const isNearItsEnd = this.#options.log?.room.isNearItsEnd === true;
+    if (writes.some(({ key }) => !isSystemKey(key) || (isNearItsEnd && isWrittenBySql(key)))) {
       throw this.#refusal("removals");
+    }
   }
 
   /** Looks, and takes from a disk that has plenty what will be needed when it has none. */

@@ -1,6 +1,6 @@
 import type { Cancel, Runtime } from "#runtime/ports.ts";
 import type { OverlayLayer } from "./overlay.ts";
-import { isDiskFull } from "./room.ts";
+import { isDiskFull, restFactor, retryMs } from "./room.ts";
 import type { StoreOptions } from "./store-options.ts";
 
 /** A flush starts after so many changes of intents, because one write must store all of them. */
@@ -15,7 +15,8 @@ const layersMax = 12;
 /** About what a statement writes in one interval. */
 const runBytesPerInterval = 4 * 2 ** 20;
 const calmIntervalsMax = 6;
-const flushRetryMs = 1_000;
+/** After a flush that found no room. */
+const restMsMax = 5_000;
 /**
  * Of those limits, by the node's number. Replicas get the same writes, and would else all flush at the same time. Then a commit
  * finds no majority that answers quickly.
@@ -74,7 +75,7 @@ export class FlushSchedule {
    * client's next statement goes before the flush.
    */
   grew(layer: Pick<OverlayLayer, "intentCount">, growth: Growth): void {
-    if (this.#flushes.isQueued()) return;
+    if (this.#flushes.isQueued() || (this.#isStuck && this.#timer !== undefined)) return;
     const waiting = this.#waiting;
     waiting.singleBytes += growth.singleBytes;
     waiting.runBytes += growth.runBytes;
@@ -121,6 +122,8 @@ export class FlushSchedule {
   }
 
   #flush(): void {
+    const { clock } = this.#runtime;
+    const startMs = clock.monotonicMs();
     this.#flushes.flush().then(
       () => {
         this.#isStuck = false;
@@ -133,7 +136,9 @@ export class FlushSchedule {
           this.#runtime.log.error("the store waits for room on the disk", { error });
         }
         this.#isStuck = true;
-        this.#timer ??= this.#runtime.clock.after(flushRetryMs, () => this.#flush());
+        const restMs = Math.min(restMsMax, retryMs + restFactor * (clock.monotonicMs() - startMs));
+        this.#timer?.();
+        this.#timer = clock.after(restMs, () => this.#flush());
       },
     );
   }

@@ -62,6 +62,11 @@ export class LogRoom {
     return this.#unmetCount > 0 || (this.#isShort && !this.holds(0));
   }
 
+  /** The same, where half the margin is gone, too. */
+  get isNearItsEnd(): boolean {
+    return this.#unmetCount > 0 || (this.#isShort && this.spareBytes < this.#marginBytes / 2);
+  }
+
   /** What is left of the segment that is written to, and is promised to nobody. */
   get spareBytes(): number {
     return this.#options.leftBytes() - this.#dueBytes;

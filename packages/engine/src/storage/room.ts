@@ -4,7 +4,8 @@ import type { OrderedStore } from "./ordered-store.ts";
 
 /** How long until a disk that was full is tried again. */
 export const retryMs = 1_000;
-const restFactor = 4;
+/** A long task that did not fit rests so many times as long as it worked. */
+export const restFactor = 4;
 
 export function isDiskFull(error: unknown): boolean {
   return isSqlError(error) && error.condition === "disk_full";

@@ -22,6 +22,11 @@ test("who has the same number is kept out too, as the first process of another c
   lockFolder(folder)();
 });
 
+test("the file is never empty, since a full disk would not give its block back", () => {
+  lockFolder(folder)();
+  expect(readFileSync(file(), "utf8")).toBe("\n");
+});
+
 test("the holder in another container is named by its host", () => {
   const release = lockFolder(folder);
   writeFileSync(file(), "1 4711 locked pid:[1] db-2\n");

@@ -53,19 +53,33 @@ export function lockFolder(folder: string, warn: (problem: string) => void = () 
   throw new FolderInUse(`the data folder ${folder} is in use by a process that is just starting`);
 }
 
-/** Records this process in the file. When the process ends, the file stays but is emptied. */
+/** Records this process in the file. When the process ends, the file stays but is blanked: it keeps its block for a start on a full disk. */
 function hold(descriptor: number, isLocked: boolean): () => void {
   const words = [
     process.pid,
     startTicks(process.pid) ?? "?",
     ...(isLocked ? [lockedWord, pidNamespace(), os.hostname()] : []),
   ];
-  fs.ftruncateSync(descriptor, 0);
-  fs.writeSync(descriptor, `${words.join(" ")}\n`, 0);
+  if (!overwrite(descriptor, `${words.join(" ")}\n`) && !isLocked) {
+    throw new Error(`the disk has no room for ${fileName}, and the kernel no lock`);
+  }
   return () => {
-    fs.ftruncateSync(descriptor, 0);
+    overwrite(descriptor, "\n");
     fs.closeSync(descriptor);
   };
+}
+
+/** False if the disk is full; the file is empty then. */
+function overwrite(descriptor: number, text: string): boolean {
+  let length = 0;
+  try {
+    length = fs.writeSync(descriptor, text, 0);
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code !== "ENOSPC" && code !== "EDQUOT") throw error;
+  }
+  fs.ftruncateSync(descriptor, length);
+  return length > 0;
 }
 
 /** Returns false if the kernel or the file system has no such lock. Throws FolderInUse. */
