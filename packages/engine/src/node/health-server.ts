@@ -4,6 +4,8 @@ import type { HealthMonitor } from "./health-monitor.ts";
 
 /** A request line and headers longer than this are not from a probe. */
 const requestBytesMax = 8_192;
+/** A probe is over within moments. Beyond so many, the oldest connection makes way. */
+const connectionsMax = 256;
 
 interface Answer {
   readonly status: string;
@@ -20,6 +22,7 @@ export class HealthServer {
   readonly #metrics: Metrics;
   readonly #release: Release;
   readonly #clusterVersion: () => number | undefined;
+  readonly #connections = new Set<Connection>();
   #listener: Listener | undefined;
 
   constructor(
@@ -46,6 +49,12 @@ export class HealthServer {
   }
 
   accept(connection: Connection): void {
+    const [oldest] = this.#connections;
+    if (oldest !== undefined && this.#connections.size >= connectionsMax) {
+      this.#connections.delete(oldest);
+      oldest.destroy();
+    }
+    this.#connections.add(connection);
     let request = "";
     let isAnswered = false;
     let wake: () => void = () => {};
@@ -75,6 +84,7 @@ export class HealthServer {
         wake();
       },
       onClose: () => {
+        this.#connections.delete(connection);
         wake();
       },
     });

@@ -7,6 +7,7 @@ import { FileDisk } from "#runtime/real/file-disk.ts";
 import { FolderInUse, lockFolder } from "#runtime/real/folder-lock.ts";
 import { NodeSockets } from "#runtime/real/node-sockets.ts";
 import { pathOfStandardError } from "#runtime/real/log-path.ts";
+import { sessionsMax } from "#runtime/real/open-files.ts";
 import { PinoLog } from "#runtime/real/pino-log.ts";
 import { closeToOthers, isExposed } from "#runtime/real/permissions.ts";
 import { ProcessMeter } from "#runtime/real/process-meter.ts";
@@ -92,6 +93,10 @@ async function run(program: Program, config: NodeConfig): Promise<void> {
   const runtime = realRuntime({ log, metrics: new PromMetrics(), threadProgram });
   program.onCrash((error) => runtime.fatal("an error nobody caught", error));
   for (const warning of config.warnings) runtime.log.warn("settings", { warning });
+  if (sessionsMax < values.pgConnectionsMax) {
+    const warning = `the limit of open files (ulimit -n) leaves room for only ${sessionsMax} SQL sessions`;
+    runtime.log.warn("settings", { warning });
+  }
 
   const starting = new AbortController();
   let node: Node | undefined;
@@ -186,6 +191,7 @@ function openWorld(
     runtime,
     disk,
     sockets: new NodeSockets(),
+    sessionsMax,
     meter,
     lockDataFolder() {
       const release = lockFolder(disk.root, (problem) => {

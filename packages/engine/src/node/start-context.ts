@@ -29,6 +29,8 @@ export interface NodeWorld {
   readonly runtime: Runtime;
   readonly disk: Disk;
   readonly sockets: Sockets;
+  /** As many SQL sessions as the limit of open files allows; absent where there is none. */
+  readonly sessionsMax?: number;
   readonly meter: Meter;
   /** Refuses with an error when another process has the folder. Returns what gives it back. */
   lockDataFolder(): () => void;

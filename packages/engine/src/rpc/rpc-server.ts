@@ -8,8 +8,11 @@ import {
 } from "@grpc/grpc-js";
 import { PeerServiceService } from "@holo-fusion/proto/peer";
 import { AddressInUse } from "#runtime/address-in-use.ts";
-import { widenWindows } from "./server-windows.ts";
+import { boundConnections, type SocketServer } from "#runtime/real/open-files.ts";
+import { widenWindows, type Http2Server } from "./server-windows.ts";
 import { serverOptions, serverCredentials, type PeerTls } from "./transport-security.ts";
+
+type BoundServer = Http2Server & SocketServer;
 
 const identity = (bytes: Buffer): Buffer => bytes;
 
@@ -58,13 +61,22 @@ export class RpcServer {
         serverCredentials(tls),
         (error, boundPort) => {
           if (error === null) {
-            widenWindows(this.#server);
+            for (const http2Server of this.#http2Servers) {
+              widenWindows(http2Server);
+              boundConnections(http2Server);
+            }
             resolve(boundPort);
           } else if (/EADDRINUSE/.test(error.message)) reject(new AddressInUse(address, error));
           else reject(error);
         },
       );
     });
+  }
+
+  /** grpc-js does not show them. They are there once it is bound. */
+  get #http2Servers(): Iterable<BoundServer> {
+    const servers: unknown = Reflect.get(this.#server, "http2Servers");
+    return servers instanceof Map ? (servers.keys() as Iterable<BoundServer>) : [];
   }
 
   close(): void {

@@ -1,11 +1,10 @@
-import type { Server } from "@grpc/grpc-js";
 import { streamWindowBytes } from "./transport-security.ts";
 
 /** All three streams of a peer fill their windows without waiting for each other. */
 const sessionWindowBytes = 3 * streamWindowBytes;
 
 /** What is used of node:http2's server and its sessions. */
-interface Http2Server {
+export interface Http2Server {
   on(event: "session", listener: (session: Http2Session) => void): void;
 }
 
@@ -16,15 +15,11 @@ interface Http2Session {
 
 /**
  * Lets peers send to this server as far ahead as servers may send to their clients. grpc-js 1.14 applies
- * `grpc-node.flow_control_window` to clients only, and has no option for servers. Call it when the server is bound.
+ * `grpc-node.flow_control_window` to clients only, and has no option for servers.
  */
-export function widenWindows(server: Server): void {
-  const http2Servers: unknown = Reflect.get(server, "http2Servers");
-  if (!(http2Servers instanceof Map)) return;
-  for (const http2Server of http2Servers.keys() as Iterable<Http2Server>) {
-    http2Server.on("session", (session) => {
-      session.settings({ initialWindowSize: streamWindowBytes });
-      session.setLocalWindowSize(sessionWindowBytes);
-    });
-  }
+export function widenWindows(http2Server: Http2Server): void {
+  http2Server.on("session", (session) => {
+    session.settings({ initialWindowSize: streamWindowBytes });
+    session.setLocalWindowSize(sessionWindowBytes);
+  });
 }

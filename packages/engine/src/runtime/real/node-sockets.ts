@@ -9,6 +9,7 @@ import type {
   TlsServerOptions,
 } from "#runtime/ports.ts";
 import { withDirectReads } from "./direct-reads.ts";
+import { admitSocket } from "./open-files.ts";
 
 /** With more unsent bytes than this, `write` reports that the receiver is behind. */
 const unsentBytesMax = 256 * 1024;
@@ -31,6 +32,7 @@ export class NodeSockets implements Sockets {
         keepAliveInitialDelay: keepAliveIdleMs,
       },
       (accepted) => {
+        if (!admitSocket(accepted)) return;
         const socket = withDirectReads(accepted, (bytes) => {
           connection.receive(bytes);
         });

@@ -2,6 +2,7 @@ import { RingBuffer } from "#base/ring-buffer.ts";
 import { pino, type DestinationStream, type Logger } from "pino";
 import type { KnobValues } from "#base/knobs.ts";
 import type { Log, LogFields } from "#runtime/ports.ts";
+import { LogOutput } from "./log-output.ts";
 
 const levels = ["trace", "debug", "info", "warn", "error", "silent"] as const;
 
@@ -14,8 +15,7 @@ const recentMax = 10;
 const recentLengthMax = 400;
 
 /**
- * Writes one JSON object per line. Writes synchronously, so that the last lines before a crash are kept. Keys
- * are unique within a line, because JSON readers only keep the last duplicate.
+ * Writes one JSON object per line. Keys are unique within a line, because JSON readers only keep the last duplicate.
  */
 export class PinoLog implements Log {
   readonly #logger: Logger;
@@ -41,18 +41,18 @@ export class PinoLog implements Log {
     return [...this.#recent];
   }
 
-  /** `destination` is a path, or a stream; standard error when left out. */
+  /** `destination` is standard error when left out. */
   static open(options: {
     readonly knobs: Threshold;
-    readonly destination?: string | DestinationStream | undefined;
+    readonly destination?: DestinationStream | undefined;
     readonly fields?: LogFields;
   }): PinoLog {
-    const { destination } = options;
     const stream =
-      destination === undefined || typeof destination === "string"
-        ? pino.destination({ dest: destination ?? 2, sync: true, mkdir: true })
-        : destination;
-    return new PinoLog(
+      options.destination ??
+      new LogOutput(process.stderr, (lostCount) => {
+        log.warn("lines of this log could not be written", { lostCount });
+      });
+    const log: PinoLog = new PinoLog(
       pino(
         {
           level: "trace",
@@ -68,6 +68,7 @@ export class PinoLog implements Log {
       new Set([...lineKeys, ...Object.keys(options.fields ?? {})]),
       new RingBuffer(recentMax),
     );
+    return log;
   }
 
   trace(message: string, fields: LogFields = {}): void {
