@@ -62,6 +62,8 @@ interface GivenSupport {
   until: Timestamp;
 }
 
+const warningPeriodMs = 10_000;
+
 interface Peer {
   given: GivenSupport | undefined;
   received: ReceivedSupport | undefined;
@@ -110,6 +112,7 @@ export class LivenessTable implements StoreLiveness {
   readonly #report: () => NodeReport;
   readonly #incarnation: number;
   readonly #openedAtMonotonicMs: number;
+  readonly #warnedAtMs = new Map<NodeId, number>();
   readonly #peers = new Map<NodeId, Peer>();
   /** By node, the latest life that was asked about without having been heard. */
   readonly #unheard = new Map<NodeId, { readonly incarnation: number; readonly sinceMs: number }>();
@@ -336,13 +339,7 @@ export class LivenessTable implements StoreLiveness {
       return;
     }
     if (!this.#hlc.receive(frame.clock)) {
-      const problem = this.#hlc.isTooFarAhead(frame.clock)
-        ? "peer clock is too far ahead; its heartbeat is not heard"
-        : "this node's disk is too slow for its clock bound; a heartbeat is not heard";
-      this.#runtime.log.warn(problem, {
-        peer: from,
-        aheadMs: frame.clock.wallMs - this.#hlc.wallMs(),
-      });
+      this.#warnUnheard(from, frame.clock);
       return;
     }
     const peer = this.#peer(from);
@@ -352,6 +349,16 @@ export class LivenessTable implements StoreLiveness {
     else this.#onSupport(peer, frame);
     for (const handler of this.#heardHandlers) handler(from);
     this.#announceChanges();
+  }
+
+  #warnUnheard(peer: NodeId, clock: Timestamp): void {
+    const nowMs = this.#runtime.clock.monotonicMs();
+    if (nowMs - (this.#warnedAtMs.get(peer) ?? -Infinity) < warningPeriodMs) return;
+    this.#warnedAtMs.set(peer, nowMs);
+    const problem = this.#hlc.isTooFarAhead(clock)
+      ? "peer clock is too far ahead; its heartbeat is not heard"
+      : "this node's disk is too slow for its clock bound; a heartbeat is not heard";
+    this.#runtime.log.warn(problem, { peer, aheadMs: clock.wallMs - this.#hlc.wallMs() });
   }
 
   #onHeartbeat(from: NodeId, peer: Peer, frame: HeartbeatFrame): void {

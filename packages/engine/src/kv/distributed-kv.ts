@@ -1,4 +1,4 @@
-import type { Timestamp } from "#base/hlc.ts";
+import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { KnobValues } from "#base/knobs.ts";
 import type { NodeId, Span } from "#base/ids.ts";
 import type { RangeDirectory } from "#cluster/range-directory.ts";
@@ -173,7 +173,11 @@ export class DistributedKv implements KvClient {
 
   newestWithoutMajority(key: Uint8Array): Timestamp | undefined {
     const location = this.#router.find(key);
-    return location && this.#node.past.newestWithoutMajority(location.descriptor.rangeId);
+    const newest = location && this.#node.past.newestWithoutMajority(location.descriptor.rangeId);
+    if (newest === undefined) return undefined;
+    // The clock stands still while this node's disk hangs, and leaseholders close later times.
+    const now = this.#hlc.now();
+    return isBefore(newest, now) ? newest : now;
   }
 
   now(): Timestamp {

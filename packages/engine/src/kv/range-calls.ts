@@ -1,5 +1,6 @@
 import { InvariantViolation } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
+import type { Timestamp } from "#base/hlc.ts";
 import type { NodeId, RangeId } from "#base/ids.ts";
 import type { Pieces } from "#base/pieces.ts";
 import type {
@@ -21,6 +22,9 @@ import type { RemoteRequestLog } from "./remote-request-log.ts";
 import type { ScanTasks } from "./scan-tasks.ts";
 import type { PendingRequest, TargetNode } from "./target-node.ts";
 import type { Targets } from "./targets.ts";
+
+/** So long an answer waits for this node's disk, which has to store the clock's bound first. */
+const boundWaitMsMax = 10_000;
 
 const executeMethod = "range.execute";
 
@@ -131,21 +135,22 @@ export class RangeCalls {
     const target = this.#options.targets.of(to.node);
     if (!target.admits()) return Promise.resolve({ kind: "notReached" });
     const payload = encodeRequest({ clock: this.#options.hlc.now(), rangeId: to.rangeId, request });
+    const sent = { payload, decides: request.kind === "commit" || request.kind === "end" };
     if (changesSomething(request)) {
-      return this.#exchange(target, target.begin(undefined), payload, options);
+      return this.#exchange(target, target.begin(undefined), sent, options);
     }
     return new Promise((resolve, reject) => {
       const flight = target.begin(() => {
         resolve({ kind: "noAnswer" });
       });
-      this.#exchange(target, flight, payload, options).then(resolve, reject);
+      this.#exchange(target, flight, sent, options).then(resolve, reject);
     });
   }
 
   async #exchange(
     target: TargetNode,
     flight: PendingRequest,
-    payload: Pieces,
+    { payload, decides }: { readonly payload: Pieces; readonly decides: boolean },
     options: CallOptions,
   ): Promise<RangeResponse | CallProblem> {
     const { calls, hlc } = this.#options;
@@ -164,9 +169,17 @@ export class RangeCalls {
     }
     target.answered(flight);
     const answer = decodeResponse(bytes);
-    const isReceived = hlc.receive(answer.clock) || (await hlc.receiveWithinBound(answer.clock));
-    if (!isReceived) throw clockIsOff(target.nodeId);
-    return answer.response;
+    if (hlc.receive(answer.clock) || (await this.#receiveLate(answer.clock, options.signal)))
+      return answer.response;
+    const problem = hlc.isTooFarAhead(answer.clock) ? clockIsOff(target.nodeId) : diskHangs();
+    // The answer must not be used, but the target has done what it was asked.
+    throw decides ? mayHaveCommitted(problem) : problem;
+  }
+
+  async #receiveLate(remote: Timestamp, signal: AbortSignal | undefined): Promise<boolean> {
+    const { hlc, runtime } = this.#options;
+    const tooLate = runtime.clock.sleep(boundWaitMsMax, signal).then(() => false);
+    return Promise.race([hlc.receiveWithinBound(remote), tooLate]);
   }
 
   async #serve(from: NodeId, payload: Uint8Array, call: RunningCall): Promise<Pieces> {
@@ -210,9 +223,29 @@ function changesSomething({ kind }: RangeRequest): boolean {
   }
 }
 
+function mayHaveCommitted({ message }: SqlError): SqlError {
+  return new SqlError(
+    "statement_completion_unknown",
+    `the outcome of the transaction is unknown: ${message}`,
+    {
+      hint: "Look through another node whether the transaction took place before running it again.",
+    },
+  );
+}
+
+function diskHangs(): SqlError {
+  return new SqlError(
+    "cannot_connect_now",
+    "this node's disk does not complete its writes in time",
+    {
+      hint: "Connect to another node.",
+    },
+  );
+}
+
 function clockIsOff(node: NodeId): SqlError {
   return new SqlError(
-    "internal_error",
+    "cannot_connect_now",
     `the clock of node ${node} is too far ahead of this node's`,
     {
       hint: "Correct the clocks of the cluster's nodes.",

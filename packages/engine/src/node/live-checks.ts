@@ -1,5 +1,6 @@
 import type { ClusterView, NodeState } from "#cluster/cluster-view.ts";
 import type { LivenessTable } from "#cluster/liveness-table.ts";
+import type { HlcClock } from "#range/hlc-clock.ts";
 import type { NodeReplicas } from "#range/node-replicas.ts";
 import type { Clock } from "#runtime/ports.ts";
 import { requireParser } from "#sql/parse/grammar.ts";
@@ -10,6 +11,7 @@ import { spaceCheck, type SpaceWatch } from "./space-watch.ts";
 
 export interface LiveCheckSources {
   readonly clock: Clock;
+  readonly hlc: Pick<HlcClock, "standstillMs">;
   readonly log: SharedLog;
   readonly store: Store;
   readonly view: ClusterView;
@@ -25,6 +27,8 @@ const eventLoopDelayMsMax = 1_000;
 /** The checks that decide whether a node that has started is Ready. */
 export function addLiveChecks(health: HealthMonitor, sources: LiveCheckSources): void {
   for (const check of [
+    // This one comes first, because it makes the next ones fail, too.
+    storeWritesCheck(sources),
     rangesCheck(sources),
     leasesCheck(sources),
     logCheck(sources),
@@ -139,6 +143,22 @@ function logCheck({ log }: LiveCheckSources): LiveCheck {
         : {
             passed: false,
             detail: `a sync has not returned for ${ageMs} ms; no write is confirmed`,
+          };
+    },
+  };
+}
+
+function storeWritesCheck({ hlc }: Pick<LiveCheckSources, "hlc">): LiveCheck {
+  return {
+    name: "store writes",
+    failureMeans: "NotReady",
+    look() {
+      const lateMs = Math.round(hlc.standstillMs);
+      return lateMs < syncAgeMsMax
+        ? { passed: true, detail: "writes to the store return" }
+        : {
+            passed: false,
+            detail: `a write is ${lateMs} ms overdue; until it returns, this node can neither serve nor hear its peers`,
           };
     },
   };

@@ -183,6 +183,7 @@ async function open(context: StartContext, signal: AbortSignal): Promise<Node> {
   });
   addLiveChecks(health, {
     clock: runtime.clock,
+    hlc: opened.hlc,
     log: opened.log,
     store: opened.store,
     stores: opened.stores,

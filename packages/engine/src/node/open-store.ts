@@ -28,6 +28,7 @@ import { SpaceWatch } from "./space-watch.ts";
 
 /** The data folder and everything that stands on it, up to the key-value client. */
 export interface OpenStore {
+  readonly hlc: HlcClock;
   readonly space: SpaceWatch;
   readonly log: SharedLog;
   readonly store: Store;
@@ -136,7 +137,7 @@ export async function openStore(
   });
 
   const isMember = state.identity !== undefined;
-  return { space, log, store, compact, liveness, stores, cluster, kv, calls, isMember };
+  return { hlc, space, log, store, compact, liveness, stores, cluster, kv, calls, isMember };
 }
 
 async function openFiles({ config, world, closeStack }: StartContext): Promise<{

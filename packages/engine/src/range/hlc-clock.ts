@@ -59,6 +59,7 @@ export class HlcClock {
   #stop: Cancel | undefined;
   #writing: Promise<void> | undefined;
   #refusedCount = 0;
+  #writeBeganAtMs = 0;
   #boundWrittenAtMs = 0;
   #aheadMs = boundAheadMsMin;
 
@@ -164,6 +165,14 @@ export class HlcClock {
     return remote.wallMs > this.#runtime.clock.wallMs() + clockOffsetMsMax;
   }
 
+  /** How long `now` has stood still because the disk has not stored a later bound. */
+  get standstillMs(): number {
+    if (this.#writing === undefined) return 0;
+    const { clock } = this.#runtime;
+    const lateMs = clock.wallMs() - this.#bound.wallMs;
+    return Math.max(0, Math.min(lateMs, clock.monotonicMs() - this.#writeBeganAtMs));
+  }
+
   /** How many timestamps were refused so far. If it grows, a clock in the cluster is wrong. */
   get refusedCount(): number {
     return this.#refusedCount;
@@ -196,7 +205,8 @@ export class HlcClock {
 
   async #raiseBound(): Promise<void> {
     const { clock } = this.#runtime;
-    const sinceMs = clock.monotonicMs() - this.#boundWrittenAtMs;
+    this.#writeBeganAtMs = clock.monotonicMs();
+    const sinceMs = this.#writeBeganAtMs - this.#boundWrittenAtMs;
     this.#aheadMs = Math.min(
       boundAheadMsMax,
       this.#aheadMs * boundAheadGrowthMax,

@@ -72,6 +72,8 @@ export class SimNode {
   readonly tables = new MemoryTables();
   /** Milliseconds that this node's wall clock is off. */
   clockOffsetMs = 0;
+  /** Writes to the store that begin before this time do not return before it. */
+  storeHangsUntilMs = 0;
   life: SimNodeLife | undefined;
   lives = 0;
   /** Of the life that is coming up. */
@@ -322,6 +324,7 @@ export class SimCluster {
       nodeId,
     };
     const tables = new MemoryStore(runtime.clock, node.tables, {
+      writeMs: () => Math.max(2, node.storeHangsUntilMs - this.time.nowMs),
       hasRoom: (bytes) => node.disk.usedBytes + bytes <= node.disk.capacityBytes + heldBytes,
     });
     const backend = new SealedStore(tables);

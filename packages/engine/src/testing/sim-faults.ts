@@ -12,6 +12,9 @@ export interface FaultsOptions {
   readonly pauseMs: number;
   /** Clocks are wrong by at most half of this either way. Safety is promised up to 250 ms between two. */
   readonly clockSkewMs: number;
+  /** Whether the clock of one node is off by seconds now and then. */
+  readonly breaksClock: boolean;
+  readonly hangsStores: boolean;
   readonly failsSyncs: boolean;
   /** Whether processes are stopped and go on, as by SIGSTOP. */
   readonly stopsProcesses: boolean;
@@ -32,8 +35,8 @@ const shutdownMsMax = 10_000;
 const replacementId = 90;
 
 /**
- * Makes things go wrong in a simulated cluster, at random: crashes with torn writes, failed syncs, slow
- * and full disks, lost folders and old copies, partitions of every shape, rough links, clocks that are off, restarts, processes that are stopped
+ * Makes things go wrong in a simulated cluster, at random: crashes with torn writes, failed syncs, slow,
+ * hanging and full disks, lost folders and old copies, partitions of every shape, rough links, clocks that are off, restarts, processes that are stopped
  * for a while, and leases sent around.
  */
 export class SimFaults {
@@ -62,6 +65,8 @@ export class SimFaults {
     if (this.#options.stopsProcesses) this.#scheduleStop(this.#random.fork("stops"));
     if (this.#options.shutsDown) this.#scheduleShutdown(this.#random.fork("shutdowns"));
     if (this.#options.diskReserveBytes > 0) this.#scheduleFullDisk(this.#random.fork("full disks"));
+    if (this.#options.hangsStores) this.#scheduleHang(this.#random.fork("hanging stores"));
+    if (this.#options.breaksClock) this.#scheduleClockJump(this.#random.fork("clock jumps"));
     if (this.#options.losesFolder) this.#scheduleLoss(this.#random.fork("lost folder"));
   }
 
@@ -154,6 +159,33 @@ export class SimFaults {
         kill();
       },
     );
+  }
+
+  /** Often for longer than the clock's bound reaches, which the store keeps. */
+  #scheduleHang(random: SimRandom): void {
+    const { time } = this.#cluster;
+    time.schedule(random.between(500, 8_000), () => {
+      if (this.#isOver) return;
+      const node = random.pick([...this.#cluster.nodes.values()]);
+      const hangMs = Math.round(random.between(200, 5_000));
+      this.#note(`store of ${node.nodeId} hangs for ${hangMs} ms`);
+      node.storeHangsUntilMs = time.nowMs + hangMs;
+      this.#scheduleHang(random);
+    });
+  }
+
+  /** One clock at a time. */
+  #scheduleClockJump(random: SimRandom): void {
+    const { time } = this.#cluster;
+    time.schedule(random.between(500, 5_000), () => {
+      if (this.#isOver) return;
+      const node = random.pick([...this.#cluster.nodes.values()]);
+      this.#setClock(node, random.pick([-1, 1]) * random.between(300, 3_000));
+      time.schedule(random.between(50, 4_000), () => {
+        this.#setClock(node, 0);
+        this.#scheduleClockJump(random);
+      });
+    });
   }
 
   /** With some room left, which is in the reserve or a bit beyond it. */
@@ -414,10 +446,13 @@ export class SimFaults {
 
   #skewClock(node: SimNode): void {
     const half = this.#options.clockSkewMs / 2;
-    const offsetMs = this.#random.between(-half, half);
+    this.#setClock(node, this.#random.between(-half, half));
+  }
+
+  #setClock(node: SimNode, offsetMs: number): void {
     this.#note(`clock of ${node.nodeId} is off by ${offsetMs.toFixed(1)} ms`);
     node.clockOffsetMs = offsetMs;
-    node.life?.runtime.clock.setOffsetMs(offsetMs);
+    (node.life?.runtime.clock ?? node.startingClock)?.setOffsetMs(offsetMs);
   }
 
   #handOver(node: SimNode): void {

@@ -74,6 +74,7 @@ class SimRun {
   /** Of every second seed. */
   readonly #damage: SimDamage | undefined;
   readonly #ranges: SimRangesCheck;
+  readonly #breaksClock: boolean;
   readonly #wideShare: number;
   readonly #problems: string[] = [];
 
@@ -131,9 +132,13 @@ class SimRun {
       aheadShare: new SimRandom(seed, "ahead").pick([0, 0.05, 0.2]),
     });
     const losesFolder = failsDisks && new SimRandom(seed, "lost folder").chance(0.3);
+    // A wrong clock rightly keeps out the node that is to replace a lost one.
+    this.#breaksClock = !losesFolder && new SimRandom(seed, "clock jumps").chance(0.3);
     this.#faults = new SimFaults(this.#cluster, random.fork("faults"), this.#trace, {
       pauseMs: random.pick([500, 1_200, 3_000]),
       clockSkewMs: random.pick([0, 100, 240]),
+      breaksClock: this.#breaksClock,
+      hangsStores: failsDisks && new SimRandom(seed, "hanging stores").chance(0.3),
       failsSyncs: failsDisks,
       stopsProcesses: new SimRandom(seed, "stops").chance(0.6),
       shutsDown: new SimRandom(seed, "shutdowns").chance(0.4),
@@ -281,6 +286,8 @@ class SimRun {
     const { time } = this.#cluster;
     const history = await this.#ranges.run();
     for (const { rule, detail } of checkHistory(this.#workload.transactions, history)) {
+      // Only the order in real time depends on clocks.
+      if (this.#breaksClock && rule.startsWith("stale")) continue;
       this.#problem(`${rule}: ${detail}`);
     }
     for (const [key, versions] of history) {
