@@ -41,6 +41,7 @@ function world(answers: Readonly<Record<string, readonly Answer[]>>) {
   const question = { client, members: Object.keys(answers), signal: giveUp.signal };
   return {
     find: () => clock.time.run(entrance.findCluster({ ...question, clusterId: undefined })),
+    compare: () => clock.time.run(entrance.compareClocks({ ...question, clusterId: "c1" })),
     resume: () => clock.time.run(entrance.ask({ ...question, clusterId: "c1" })),
   };
 }
@@ -64,4 +65,13 @@ test("a node with data goes past a foreign cluster to its own", async () => {
   await expect(world({ a2: ["otherCluster"], a3: ["removed"] }).resume()).rejects.toThrow(
     "removed",
   );
+});
+
+test("a node's clock is wrong if most others say so, and not by the word of one", async () => {
+  await expect(world({ a2: ["clockOffset"], a3: ["clockOffset"] }).compare()).rejects.toThrow(
+    "clockOffset",
+  );
+  for (const other of ["in", "silent", "removed"] as const) {
+    await expect(world({ a2: ["clockOffset"], a3: [other] }).compare()).resolves.toBeUndefined();
+  }
 });

@@ -72,6 +72,21 @@ export class Entrance {
     }
   }
 
+  /** Asks all at once. Throws JoinRefused if most of those that answer, and two at least, find this node's clock wrong. */
+  async compareClocks(question: Question): Promise<void> {
+    const answers = await Promise.all(
+      question.members.map((address) =>
+        this.#askOne(question, address).catch((error: unknown) => error),
+      ),
+    );
+    const heard = answers.filter((answer) => answer !== undefined);
+    const refusals = heard
+      .filter((answer) => answer instanceof JoinRefused)
+      .filter(({ reason }) => reason === "clockOffset");
+    const [first] = refusals;
+    if (first !== undefined && 2 * refusals.length > heard.length + 1) throw first;
+  }
+
   /** The refusal of one that is in no cluster; undefined when it may say something else later. */
   async #askOne(
     { client, clusterId, signal }: Question,

@@ -15,6 +15,7 @@ import {
   type SupportFrame,
 } from "./liveness-frames.ts";
 import type { NodeReport } from "./node-figures.ts";
+import { PeerClocks } from "./peer-clocks.ts";
 
 export const heartbeatPeriodMs = 500;
 export const supportMs = 3_000;
@@ -73,6 +74,8 @@ interface Peer {
   /** According to the peer's latest message in this life. */
   mayVote: boolean;
   isStoring: boolean;
+  /** Its heartbeats since it last answered one of ours. */
+  unansweringCount: number;
   heardAtMonotonicMs: number;
   heardAtWallMs: number;
   report: NodeReport | undefined;
@@ -104,6 +107,7 @@ const samplesMax = 8;
  * - Messages from a peer whose clock is too far ahead are ignored.
  */
 export class LivenessTable implements StoreLiveness {
+  readonly clocks: PeerClocks;
   readonly fullPeers = new Set<NodeId>();
   readonly #runtime: Runtime;
   readonly #hlc: HlcClock;
@@ -138,6 +142,8 @@ export class LivenessTable implements StoreLiveness {
     this.#network = options.network;
     this.#memory = options.memory;
     this.#report = options.report;
+    this.clocks = new PeerClocks(options.runtime.clock);
+    options.hlc.wallClockErrorMs = () => this.clocks.ownErrorMs;
     this.#incarnation = incarnation;
     this.#openedAtMonotonicMs = options.runtime.clock.monotonicMs();
     this.#checks = new Pulse(options.runtime.clock, checkPeriodMs, () => this.#check());
@@ -227,6 +233,11 @@ export class LivenessTable implements StoreLiveness {
     if (node === this.#network.self) return true;
     const peer = this.#peers.get(node);
     return peer !== undefined && this.#stateOf(peer) === "live";
+  }
+
+  /** Whether the node is heard, but has answered none of this one's heartbeats for seconds. */
+  isDeaf(node: NodeId): boolean {
+    return (this.#peers.get(node)?.unansweringCount ?? 0) * heartbeatPeriodMs > 2 * supportMs;
   }
 
   fateOf({ nodeId, incarnation }: Coordinator): CoordinatorFate {
@@ -338,6 +349,8 @@ export class LivenessTable implements StoreLiveness {
       this.#runtime.log.warn("malformed liveness frame", { from, reason: error.message });
       return;
     }
+    if (frame.kind === "support" && frame.incarnation === this.#incarnation)
+      this.clocks.note(from, frame);
     if (!this.#hlc.receive(frame.clock)) {
       this.#warnUnheard(from, frame.clock);
       return;
@@ -355,6 +368,14 @@ export class LivenessTable implements StoreLiveness {
     const nowMs = this.#runtime.clock.monotonicMs();
     if (nowMs - (this.#warnedAtMs.get(peer) ?? -Infinity) < warningPeriodMs) return;
     this.#warnedAtMs.set(peer, nowMs);
+    const errorMs = Math.round(this.clocks.ownErrorMs);
+    if (errorMs !== 0) {
+      this.#runtime.log.warn("this node's clock is wrong; a heartbeat is not heard", {
+        peer,
+        errorMs,
+      });
+      return;
+    }
     const problem = this.#hlc.isTooFarAhead(clock)
       ? "peer clock is too far ahead; its heartbeat is not heard"
       : "this node's disk is too slow for its clock bound; a heartbeat is not heard";
@@ -373,6 +394,7 @@ export class LivenessTable implements StoreLiveness {
       peer.samples.length = 0;
     }
     peer.incarnationHeard = frame.incarnation;
+    peer.unansweringCount++;
     const wasHealth = peer.report?.health;
     peer.report = frame.report;
     if (frame.report.diskUsedFraction >= 1) this.fullPeers.add(from);
@@ -456,6 +478,7 @@ export class LivenessTable implements StoreLiveness {
 
   #onSupport(peer: Peer, frame: SupportFrame): void {
     if (frame.incarnation !== this.#incarnation) return;
+    peer.unansweringCount = 0;
     peer.mayVote = frame.mayVote;
     const roundTripMs = Math.max(0, this.#runtime.clock.monotonicMs() - frame.echoedSentAtMs);
     const offsetMs = frame.wallMs - (this.#runtime.clock.wallMs() - roundTripMs / 2);
@@ -517,6 +540,7 @@ export class LivenessTable implements StoreLiveness {
         incarnationHeard: 0,
         mayVote: false,
         isStoring: false,
+        unansweringCount: 0,
         heardAtMonotonicMs: 0,
         heardAtWallMs: 0,
         report: undefined,

@@ -127,9 +127,8 @@ export class Members {
    * hear from a copy.
    */
   async loadPeers(given: readonly PeerAddress[]): Promise<void> {
-    const content = await this.#options.disk.readFile(peersFile);
     const addresses = new Map(given.map((peer) => [peer.nodeId, peer.grpcAddress]));
-    for (const { nodeId, grpcAddress } of content === undefined ? [] : decodePeers(content)) {
+    for (const { nodeId, grpcAddress } of await readPeers(this.#options.disk)) {
       const now = addresses.get(nodeId);
       if (now === undefined) addresses.set(nodeId, grpcAddress);
       else if (now !== grpcAddress) this.#outdated.set(nodeId, grpcAddress);
@@ -277,4 +276,10 @@ function decodePeers(content: Uint8Array): readonly PeerAddress[] {
         ? []
         : [{ nodeId: Number(nodeId), grpcAddress }];
     });
+}
+
+/** The other members, as the data folder last knew them. */
+export async function readPeers(disk: Disk): Promise<readonly PeerAddress[]> {
+  const content = await disk.readFile(peersFile);
+  return content === undefined ? [] : decodePeers(content);
 }

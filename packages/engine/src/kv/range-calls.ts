@@ -12,7 +12,7 @@ import type {
   ScanRequest,
   UnlockRequest,
 } from "#range/range-requests.ts";
-import type { HlcClock } from "#range/hlc-clock.ts";
+import { describeClockError, type HlcClock } from "#range/hlc-clock.ts";
 import type { NodeReplicas } from "#range/node-replicas.ts";
 import { CallFailed, type CallOptions, type Calls, type RunningCall } from "#runtime/calls.ts";
 import type { Runtime } from "#runtime/ports.ts";
@@ -171,7 +171,7 @@ export class RangeCalls {
     const answer = decodeResponse(bytes);
     if (hlc.receive(answer.clock) || (await this.#receiveLate(answer.clock, options.signal)))
       return answer.response;
-    const problem = hlc.isTooFarAhead(answer.clock) ? clockIsOff(target.nodeId) : diskHangs();
+    const problem = whyUnusable(hlc, target.nodeId, answer.clock);
     // The answer must not be used, but the target has done what it was asked.
     throw decides ? mayHaveCommitted(problem) : problem;
   }
@@ -233,14 +233,14 @@ function mayHaveCommitted({ message }: SqlError): SqlError {
   );
 }
 
-function diskHangs(): SqlError {
-  return new SqlError(
-    "cannot_connect_now",
-    "this node's disk does not complete its writes in time",
-    {
-      hint: "Connect to another node.",
-    },
-  );
+function whyUnusable(hlc: HlcClock, from: NodeId, remote: Timestamp): SqlError {
+  const errorMs = hlc.wallClockErrorMs();
+  if (errorMs === 0 && hlc.isTooFarAhead(remote)) return clockIsOff(from);
+  const reason =
+    errorMs === 0
+      ? "this node's disk does not complete its writes in time"
+      : describeClockError(errorMs);
+  return new SqlError("cannot_connect_now", reason, { hint: "Connect to another node." });
 }
 
 function clockIsOff(node: NodeId): SqlError {

@@ -1,6 +1,6 @@
 import type { ClusterView, NodeState } from "#cluster/cluster-view.ts";
 import type { LivenessTable } from "#cluster/liveness-table.ts";
-import type { HlcClock } from "#range/hlc-clock.ts";
+import { describeClockError, type HlcClock } from "#range/hlc-clock.ts";
 import type { NodeReplicas } from "#range/node-replicas.ts";
 import type { Clock } from "#runtime/ports.ts";
 import { requireParser } from "#sql/parse/grammar.ts";
@@ -27,7 +27,8 @@ const eventLoopDelayMsMax = 1_000;
 /** The checks that decide whether a node that has started is Ready. */
 export function addLiveChecks(health: HealthMonitor, sources: LiveCheckSources): void {
   for (const check of [
-    // This one comes first, because it makes the next ones fail, too.
+    // These two come first, because they make the next ones fail, too.
+    clockCheck(sources),
     storeWritesCheck(sources),
     rangesCheck(sources),
     leasesCheck(sources),
@@ -38,7 +39,6 @@ export function addLiveChecks(health: HealthMonitor, sources: LiveCheckSources):
     membershipCheck(sources),
     spaceCheck(sources.space),
     dataCheck(sources),
-    clockCheck(sources),
     eventLoopCheck(sources),
     parserCheck(),
   ]) {
@@ -179,7 +179,7 @@ function flushCheck({ store }: LiveCheckSources): LiveCheck {
   };
 }
 
-function peersCheck({ view }: LiveCheckSources): LiveCheck {
+function peersCheck({ view, liveness }: LiveCheckSources): LiveCheck {
   return {
     name: "peers",
     failureMeans: "Degraded",
@@ -188,6 +188,16 @@ function peersCheck({ view }: LiveCheckSources): LiveCheck {
         .nodes()
         .filter((node) => !node.isSelf && node.record.membership === "active");
       const silent = peers.filter((node) => node.liveness !== "live");
+      const deaf = peers.filter(
+        (node) => node.liveness === "live" && liveness.isDeaf(node.record.nodeId),
+      );
+      if (deaf.length > 0 && (silent.length + deaf.length) * 2 > peers.length) {
+        const names = deaf.map((node) => node.record.nodeId).join(", ");
+        return {
+          passed: false,
+          detail: `no answer to heartbeats from node ${names}; check the clocks and the network`,
+        };
+      }
       if (silent.length === 0) {
         return { passed: true, detail: `all ${peers.length} other nodes answer heartbeats` };
       }
@@ -260,6 +270,8 @@ function clockCheck({ liveness }: LiveCheckSources): LiveCheck {
     name: "clock",
     failureMeans: "Degraded",
     look() {
+      const errorMs = liveness.clocks.ownErrorMs;
+      if (errorMs !== 0) return { passed: false, detail: describeClockError(errorMs) };
       return liveness.isClockOff()
         ? { passed: false, detail: "this clock differs from most others by nearly what is allowed" }
         : { passed: true, detail: "agrees with the other nodes" };

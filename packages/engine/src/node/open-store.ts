@@ -22,6 +22,7 @@ import { SealedStore } from "#storage/sealed-store.ts";
 import { SharedLog } from "#storage/shared-log.ts";
 import { StoreLives } from "#storage/store-lives.ts";
 import { Store } from "#storage/store.ts";
+import { refuseWrongClock } from "./clock-at-start.ts";
 import type { OpenServers } from "./open-servers.ts";
 import type { StartContext } from "./start-context.ts";
 import { SpaceWatch } from "./space-watch.ts";
@@ -66,6 +67,9 @@ export async function openStore(
   closeStack.add("space watch", () => {
     space.close();
   });
+
+  health.starting("comparing clocks");
+  await refuseWrongClock(context, state, addresses);
 
   health.starting("opening replicas");
   const served = servedVersions(world.release);

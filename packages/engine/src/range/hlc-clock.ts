@@ -4,6 +4,12 @@ import type { Cancel, Runtime } from "#runtime/ports.ts";
 /** Nodes whose wall clocks differ by more than this cannot share a cluster. */
 export const clockOffsetMsMax = 250;
 
+export function describeClockError(errorMs: number): string {
+  const sizeMs = Math.abs(errorMs);
+  const size = sizeMs < 10_000 ? `${Math.round(sizeMs)} ms` : `${Math.round(sizeMs / 1_000)} s`;
+  return `this node's clock is ${size} ${errorMs > 0 ? "ahead of" : "behind"} most others; ${clockOffsetMsMax} ms are allowed`;
+}
+
 /** Stores the clock's upper bound across restarts; implemented by storage's NodeState. */
 export interface ClockBoundStore {
   readonly clockUpperBound: Timestamp;
@@ -45,12 +51,16 @@ const setBackMsMax = 10_000;
  *   comes; what ends or begins at a moment is held against `present`.
  * - A received timestamp more than `clockOffsetMsMax` ahead of the wall clock is refused, so one
  *   fast clock cannot drag the others along.
+ * - The bound does not follow a wall clock that the peers show to be ahead. Nothing could take those timestamps back,
+ *   and the node would be of no use until real time had reached them.
  *
  * Kulkarni et al., "Logical Physical Clocks", 2014.
  */
 export class HlcClock {
   /** No earlier run of this node gave out or received a later timestamp. */
   readonly earlierLives: Timestamp;
+  /** What the peers' clocks say of this node's; see PeerClocks. */
+  wallClockErrorMs: () => number = () => 0;
   readonly #runtime: Runtime;
   readonly #bounds: ClockBoundStore;
   #wallMs = 0;
@@ -79,7 +89,7 @@ export class HlcClock {
     const behindMs = bounds.clockUpperBound.wallMs - runtime.clock.wallMs();
     if (behindMs > setBackMsMax) {
       throw new ClockError(
-        `the wall clock is ${Math.round(behindMs / 1_000)} s behind what this node has already used; correct the clock and start again`,
+        `the wall clock is ${Math.round(behindMs / 1_000)} s behind what this node has already used; correct the clock and start again. If it is right now, wait for so long, or replace the node`,
       );
     }
     if (behindMs >= 0) await runtime.clock.sleep(behindMs + 1);
@@ -94,6 +104,7 @@ export class HlcClock {
 
   /** Only one write runs at a time; other callers wait for it. */
   #writeBound(): Promise<void> {
+    if (this.wallClockErrorMs() > 0) return Promise.resolve();
     this.#writing ??= this.#raiseBound()
       .catch((error: unknown) => this.#runtime.fatal("cannot store the clock's upper bound", error))
       .finally(() => {
