@@ -12,10 +12,14 @@ import type { NodeAddresses } from "#cluster/node-record.ts";
 import { ClusterLocks } from "#kv/cluster-locks.ts";
 import type { PgServer } from "#pgwire/server.ts";
 import { HeapWatch } from "#runtime/heap-watch.ts";
+import { expiryMsOf } from "#runtime/real/certificates.ts";
 import { SpillSpace } from "#runtime/spill-space.ts";
 import { createSessionFactory } from "#sql/session/session-factory.ts";
+import { storeFileName } from "#storage/lmdb-store.ts";
+import { watchCertificate } from "./certificate-watch.ts";
 import type { NodeConfig } from "./config.ts";
 import { enterCluster } from "./enter-cluster.ts";
+import { FolderWatch } from "./folder-watch.ts";
 import { HealthMonitor } from "./health-monitor.ts";
 import { addLiveChecks } from "./live-checks.ts";
 import { openServers } from "./open-servers.ts";
@@ -75,6 +79,9 @@ async function open(context: StartContext, signal: AbortSignal): Promise<Node> {
   const { config, world, closeStack, health, late } = context;
   const { runtime, meter } = world;
   const { values } = config;
+
+  const expiresAtMs = world.tls && expiryMsOf(world.tls.certificatePem);
+  closeStack.add("certificate watch", watchCertificate(runtime, expiresAtMs));
 
   health.starting("binding ports");
   const servers = await openServers(context);
@@ -181,6 +188,12 @@ async function open(context: StartContext, signal: AbortSignal): Promise<Node> {
     metadata: () => metadataView(sql.metadata, values.metadataVersion),
     keptColumnBytes: () => opened.store.blocks.keptBytes,
   });
+  const folder = new FolderWatch(runtime.clock, world.disk, () => [
+    storeFileName,
+    ...opened.log.paths,
+  ]);
+  closeStack.add("folder watch", folder.start());
+  health.addCheck(folder);
   addLiveChecks(health, {
     clock: runtime.clock,
     hlc: opened.hlc,

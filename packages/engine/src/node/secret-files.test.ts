@@ -16,33 +16,21 @@ afterEach(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-test("users and certificates are read again into what serves clients; a wrong file changes nothing", async () => {
+test("users are read again into what serves clients; a wrong file changes nothing", async () => {
   const file = (name: string, text: string) => {
     writeFileSync(join(folder, name), text);
     return join(folder, name);
   };
   const secrets = await SecretFiles.read(
-    readConfig(
-      [
-        `--pg-users-file=${file("users", "ada:one\nbob:two\n")}`,
-        `--tls-cert-file=${file("cert", "c1")}`,
-        `--tls-key-file=${file("key", "k1")}`,
-        `--tls-ca-file=${file("ca", "a1")}`,
-      ],
-      {},
-    ),
+    readConfig([`--pg-users-file=${file("users", "ada:one\nbob:two\n")}`], {}),
   );
-  const { tls, passwords } = secrets;
+  const { passwords } = secrets;
   file("users", "ada:three\n");
-  file("cert", "c2");
   await secrets.reload();
   expect([...passwords]).toEqual([["ada", "three"]]);
-  expect(tls).toEqual({ certificatePem: "c2", keyPem: "k1", caPem: "a1" });
-  file("cert", "c3");
   file("users", "ada\n");
   await expect(secrets.reload()).rejects.toThrow("line 1 of");
   expect([...passwords]).toEqual([["ada", "three"]]);
-  expect(tls?.certificatePem).toBe("c2");
 });
 
 test("a data folder that others could read is closed to them, with all that is in it", () => {

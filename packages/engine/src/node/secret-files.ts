@@ -1,5 +1,6 @@
 import { knobs } from "#base/knobs.ts";
 import type { PeerTls } from "#rpc/transport-security.ts";
+import { whyUnusable } from "#runtime/real/certificates.ts";
 import { readTextFile } from "#runtime/real/text-file.ts";
 import { ConfigError, type NodeConfig } from "./config.ts";
 
@@ -44,11 +45,16 @@ export class SecretFiles {
 async function readTls(config: NodeConfig): Promise<PeerTls | undefined> {
   const { tlsCertificateFile, tlsKeyFile, tlsCaFile } = config.values;
   if (tlsCertificateFile === "") return undefined;
-  return {
+  const tls = {
     certificatePem: await readNamedFile(knobs.tlsCertificateFile.variable, tlsCertificateFile),
     keyPem: await readNamedFile(knobs.tlsKeyFile.variable, tlsKeyFile),
     caPem: await readNamedFile(knobs.tlsCaFile.variable, tlsCaFile),
   };
+  const problem = whyUnusable(tls);
+  if (problem === undefined) return tls;
+  throw new ConfigError(
+    `${knobs.tlsCertificateFile.variable} and ${knobs.tlsKeyFile.variable} cannot be used: ${problem}`,
+  );
 }
 
 async function readPasswords(config: NodeConfig): Promise<Map<string, string>> {

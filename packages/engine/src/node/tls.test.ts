@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import pg from "pg";
@@ -14,9 +14,13 @@ import { SimLog } from "#runtime/sim/sim-log.ts";
 import { readConfig } from "./config.ts";
 import { holoctl } from "./holoctl.ts";
 import { startNode, type Node } from "./node.ts";
+import { SecretFiles } from "./secret-files.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "holo-tls-test-"));
 const path = (name: string): string => join(folder, name);
+const logged: string[] = [];
+const log = new SimLog(({ message }) => logged.push(message));
+const metrics = new PromMetrics();
 let node: Node | undefined;
 
 function openssl(...words: readonly string[]): void {
@@ -72,7 +76,7 @@ beforeAll(async () => {
     config,
     {
       release: unreleased,
-      runtime: realRuntime({ log: new SimLog(), metrics: new PromMetrics() }),
+      runtime: realRuntime({ log, metrics }),
       disk: new FileDisk(config.dataFolder),
       sockets: new NodeSockets(),
       meter: new ProcessMeter(),
@@ -157,3 +161,31 @@ test.skipIf(!mayRun)(
     }
   },
 );
+
+test.skipIf(!mayRun)("a certificate that expires in two days is warned of", () => {
+  const leftMs = 1_000 * (metrics.read("certificate_expiry_time_seconds") ?? 0) - Date.now();
+  expect(leftMs / (24 * 3_600_000)).toBeCloseTo(2, 0);
+  expect(logged).toContainEqual(expect.stringContaining("certificate expires soon"));
+});
+
+test.skipIf(!mayRun)("a renewed certificate is taken only with its key", async () => {
+  const put = (name: string, kind: string) =>
+    copyFileSync(path(`${name}.${kind}`), path(`live.${kind}`));
+  put("node", "pem");
+  put("node", "key");
+  const flags = [
+    `--tls-cert-file=${path("live.pem")}`,
+    `--tls-key-file=${path("live.key")}`,
+    `--tls-ca-file=${path("ca.pem")}`,
+  ];
+  const secrets = await SecretFiles.read(readConfig(flags, {}));
+  const { tls } = secrets;
+  writeFileSync(path("live.pem"), "");
+  await expect(secrets.reload()).rejects.toThrow("cannot be used");
+  put("ca", "pem");
+  await expect(secrets.reload()).rejects.toThrow("cannot be used");
+  expect(tls?.certificatePem).toBe(readFileSync(path("node.pem"), "utf8"));
+  put("ca", "key");
+  await secrets.reload();
+  expect(tls?.certificatePem).toBe(readFileSync(path("ca.pem"), "utf8"));
+});

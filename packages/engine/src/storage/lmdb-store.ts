@@ -14,7 +14,7 @@ import type {
   TableName,
 } from "./ordered-store.ts";
 
-const fileName = "store.mdb";
+export const storeFileName = "store.mdb";
 /** The file that compaction writes. If it exists at the start, compaction was interrupted. */
 const copyName = "store.mdb.compact";
 
@@ -49,9 +49,9 @@ export class LmdbStore implements OrderedStore {
 
   /** Throws DataFolderError when the file is not LMDB's or cannot be read. */
   static async open(disk: Disk, runtime: Pick<Runtime, "fatal">): Promise<LmdbStore> {
-    await checkLmdbFile(disk, fileName);
+    await checkLmdbFile(disk, storeFileName);
     for (const name of [copyName, `${copyName}-lock`]) await disk.remove(name);
-    const path = `${disk.root}/${fileName}`;
+    const path = `${disk.root}/${storeFileName}`;
     let environment: LmdbEnvironment;
     try {
       environment = new LmdbEnvironment(path);
@@ -59,7 +59,7 @@ export class LmdbStore implements OrderedStore {
       const reason = error instanceof Error ? error.message : String(error);
       throw new DataFolderError(`${path} cannot be opened: ${reason}`, { cause: error });
     }
-    const file = await disk.open(fileName, "existing");
+    const file = await disk.open(storeFileName, "existing");
     return new LmdbStore(disk, runtime, { environment, file });
   }
 
@@ -143,7 +143,7 @@ export class LmdbStore implements OrderedStore {
     const file = await disk.open(copyName, "existing");
     await file.sync();
     try {
-      await disk.rename(copyName, fileName);
+      await disk.rename(copyName, storeFileName);
       await disk.syncDirectory("");
     } catch (error) {
       // Which of the two a restart would find is not known, so neither may be written to.
@@ -193,11 +193,11 @@ export class LmdbStore implements OrderedStore {
       const isIoError = status === codes.EIO;
       // A write that reaches the end of the disk half way is an I/O error to LMDB.
       if (isFull(status) || (isIoError && !(await this.#hasRoom()))) {
-        throw new SqlError("disk_full", `could not write ${fileName}: no space left`);
+        throw new SqlError("disk_full", `could not write ${storeFileName}: no space left`);
       }
       // There may be space again. A repeated write is correct, whatever became of the first one.
       if (isIoError && attempt === 1) continue;
-      const error = new SqlError("io_error", `could not write ${fileName}: ${nameOf(status)}`);
+      const error = new SqlError("io_error", `could not write ${storeFileName}: ${nameOf(status)}`);
       this.#runtime.fatal("the store could not be written", error);
     }
   }

@@ -211,6 +211,15 @@ export class SharedLog {
     return this.#isWaiting;
   }
 
+  /** The files that a start needs. */
+  get paths(): readonly string[] {
+    const directory = this.#directory;
+    return [
+      `${directory}/MANIFEST`,
+      ...this.#segments.map((number) => segmentPath(directory, number)),
+    ];
+  }
+
   /** Bytes of segments on disk, for metrics. */
   get diskBytes(): number {
     return (this.#segments.length - 1) * this.#segmentBytes + this.#offset;

@@ -16,8 +16,8 @@ const program = fileURLToPath(
 const host = "127.0.0.1";
 const ports = { sql: 28_501, health: 28_502, grpc: 28_503 } as const;
 
-/** `setUp` runs in the shell that becomes the node. */
-async function startNode(setUp: string): Promise<void> {
+/** `setUp` runs in the shell that becomes the node. Returns its data folder. */
+async function startNode(setUp: string): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), "holo-scarce-"));
   const node = spawn("/bin/sh", ["-c", `${setUp}; exec "$0" "$1"`, process.execPath, program], {
     stdio: "ignore",
@@ -36,6 +36,7 @@ async function startNode(setUp: string): Promise<void> {
     rmSync(folder, { recursive: true });
   });
   await expect.poll(() => answers("/ready"), { timeout: 40_000 }).toBe(true);
+  return folder;
 }
 
 function answers(path: string): Promise<boolean> {
@@ -70,6 +71,13 @@ describe.runIf(existsSync("/proc/self/limits"))("a node goes on", { timeout: 90_
   test("when its log lies on a full disk", async () => {
     await startNode("exec 2>/dev/full");
     await expectWrites(await openSession());
+  });
+
+  test("when a segment of its write-ahead log is removed, and says so", async () => {
+    rmSync(join(await startNode(":"), "wal/0000000001.wal"));
+    const state = async () => (await fetch(`http://${host}:${ports.health}/state`)).text();
+    await expect.poll(state, { timeout: 40_000 }).toContain("wal/0000000001.wal was removed");
+    expect((await (await openSession()).query("SELECT 1 one")).rows).toEqual([{ one: 1 }]);
   });
 
   test("when clients leave more sockets open than it may have files", async () => {
