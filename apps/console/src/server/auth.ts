@@ -1,6 +1,8 @@
 import "server-only";
 import { betterAuth } from "better-auth";
 import { drizzleAdapter } from "better-auth/adapters/drizzle";
+import { failureText } from "./failure-text.ts";
+import { logLine } from "./log.ts";
 import * as schema from "./store/schema.ts";
 import type { Database } from "./store/store.ts";
 
@@ -34,7 +36,12 @@ export function createAuth(options: {
       useSecureCookies: options.isEncrypted,
       defaultCookieAttributes: { httpOnly: true, sameSite: "lax", path: "/" },
     },
-    logger: { level: "error" },
+    logger: {
+      level: "error",
+      log: (_level, message, ...causes: unknown[]) => {
+        logLine(["accounts", message, ...causes].map((part) => failureText(part)).join(": "));
+      },
+    },
   });
 }
 

@@ -8,6 +8,8 @@ import { logLine } from "./log.ts";
 
 /** A console that cannot start says why in one line and exits; one told to stop leaves its store closed. */
 export async function startProcess(): Promise<void> {
+  // A log on a full disk is no reason to stop.
+  process.stderr.on("error", () => {});
   keepHeapSmall();
   obeySignals();
   try {

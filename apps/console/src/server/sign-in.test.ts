@@ -187,3 +187,30 @@ describe.each([
     expect((await memory.listChanges(10)).map(({ atMs }) => atMs)).toEqual([2_000]);
   });
 });
+
+test(
+  "a store that fails leaves its reason in the log, and no token",
+  { timeout: 60_000 },
+  async () => {
+    const opened = await openEmbedded();
+    const { database } = opened;
+    const auth = createAuth({
+      database,
+      secret: "s".repeat(40),
+      url: undefined,
+      isEncrypted: false,
+    });
+    const { headers, response } = await auth.api.signUpEmail({ body: mara, returnHeaders: true });
+    const cookie = headers
+      .getSetCookie()
+      .map((each) => each.split(";")[0])
+      .join("; ");
+    await opened.close();
+    const written = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+    await expect(auth.api.getSession({ headers: new Headers({ cookie }) })).rejects.toThrow();
+    const log = written.mock.calls.join();
+    written.mockRestore();
+    expect(log).toContain("PGlite is closed");
+    expect(log).not.toContain(response.token);
+  },
+);

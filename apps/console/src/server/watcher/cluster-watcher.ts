@@ -12,6 +12,7 @@ import { merge } from "../../cluster/merge.ts";
 import { findProblems, type Measured, type Sightings } from "../../cluster/problems.ts";
 import type { UpgradeSign } from "../../cluster/upgrade.ts";
 import { answers, probeIntervalMs, type ClusterView, type NodeView } from "../../cluster/view.ts";
+import { failureText } from "../failure-text.ts";
 import { callFailed, isCallFailed, isSilence } from "../nodes/node-client.ts";
 import type { ClusterMemory, RecordedChange } from "../store/cluster-memory.ts";
 import { TopologyFeed } from "./topology-feed.ts";
@@ -334,7 +335,7 @@ export class ClusterWatcher {
 
   #write(write: () => Promise<unknown>, what: string): void {
     this.#writing = this.#writing.then(write).catch((error: unknown) => {
-      this.#options.log(`The console's store did not take ${what}: ${String(error)}`);
+      this.#options.log(`The console's store did not take ${what}: ${failureText(error)}`);
     });
   }
 

@@ -1,5 +1,6 @@
 import { fetchRequestHandler } from "@trpc/server/adapters/fetch";
 import { createContext } from "../../../../server/context.ts";
+import { failureText } from "../../../../server/failure-text.ts";
 import { logLine } from "../../../../server/log.ts";
 import { appRouter } from "../../../../server/routers/root.ts";
 import { isSameOrigin } from "../../../../server/same-origin.ts";
@@ -20,7 +21,7 @@ function handle(request: Request): Promise<Response> | Response {
       }),
     onError({ error, path }) {
       if (error.code === "INTERNAL_SERVER_ERROR")
-        logLine(`${path ?? "?"}: ${error.stack ?? error.message}`);
+        logLine(`${path ?? "?"}: ${failureText(error, { withStack: true })}`);
     },
   });
 }
