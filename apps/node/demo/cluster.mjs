@@ -264,6 +264,8 @@ async function waitUntilReady(node, state, deadlineMs) {
       () => "no answer",
     );
     if (said.startsWith("state=Degraded\ndetail=drain:")) return "drained";
+    // It serves reads, and the DELETE that makes room.
+    if (said.startsWith("state=Degraded\ndetail=disk space:") && node.isMember) return "disk full";
     if (Date.now() > deadlineMs) {
       throw new Error(
         `node ${node.node} is not ready in time: ${said.trim()}; its log: ${node.log}`,
