@@ -1,4 +1,5 @@
 import type { NodeId, RangeId } from "#base/ids.ts";
+import type { KnobValues } from "#base/knobs.ts";
 import type { NodeReplicas } from "#range/node-replicas.ts";
 import { replicaOn, type RangeDescriptor } from "#range/range-descriptor.ts";
 import type { Replica } from "#range/replica.ts";
@@ -7,7 +8,7 @@ import type { Counter, Runtime } from "#runtime/ports.ts";
 import type { LeaseCause } from "#cluster/range-operations.ts";
 import type { ClusterSettings } from "#cluster/settings.ts";
 import { rulesFor } from "#cluster/zone-config.ts";
-import { leaseTarget, type LeaseFacts } from "./balance.ts";
+import { canLead, leaseTarget, type LeaseFacts } from "./balance.ts";
 import { hasCaughtUp } from "./mover.ts";
 import type { PlacementHistory } from "./placement-history.ts";
 import type { RangeClients } from "./range-clients.ts";
@@ -19,6 +20,7 @@ export interface LeaseTransfersOptions {
   readonly nodeId: NodeId;
   readonly replicas: NodeReplicas;
   readonly liveness: Pick<StoreLiveness, "fullPeers">;
+  readonly knobs: Pick<KnobValues, "placementFrozen">;
   readonly stores: StoreTable;
   readonly settings: ClusterSettings;
   readonly loads: RangeLoads;
@@ -177,7 +179,12 @@ export class LeaseTransfers {
 
   /** This node is not to hold any lease. Without any room, the entries of other nodes' ranges soon stop its log, and its own ranges with that. */
   get isShedding(): boolean {
-    return this.#isDraining || this.#options.replicas.isOutOfRoom;
+    if (this.#isDraining) return true;
+    const { nodeId, replicas, knobs, stores, liveness } = this.#options;
+    if (!replicas.isOutOfRoom || knobs.placementFrozen) return false;
+    return stores.all.some(
+      (store) => store.nodeId !== nodeId && canLead(store) && !liveness.fullPeers.has(store.nodeId),
+    );
   }
 
   get #isDraining(): boolean {

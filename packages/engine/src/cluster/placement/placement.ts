@@ -108,6 +108,7 @@ export class Placement {
     this.leases = new LeaseTransfers({
       runtime,
       nodeId,
+      knobs: options.knobs,
       liveness: options.liveness,
       replicas: stores,
       stores: this.stores,
