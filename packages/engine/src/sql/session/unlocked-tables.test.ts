@@ -212,6 +212,10 @@ test.each([
   });
   // The nodes ask for promises again once they have seen no change for some seconds.
   await time.runFor(3_500);
+  // A new leaseholder of the catalog would not know that promises are withheld.
+  for (const replica of cluster.upNodes.flatMap(({ running }) => running.stores.replica(1) ?? [])) {
+    vi.spyOn(replica, "transferLease").mockReturnValue(false);
+  }
   longestMs = 0;
   expect(await migrate(text)).not.toContain("ERROR");
   await time.runFor(100);
