@@ -20,7 +20,10 @@ export interface Program {
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
-/** $0 is the agent's folder. Each file appears with all its content. The shell's own agent needs neither: a full disk may have no room for them. */
+/**
+ * $0 is the agent's folder. Each file appears with all its content. A full disk may have no room for them, so the shell also tells its
+ * own agent, by descriptor 3 and its exit code. That agent may be gone already, hence the trap.
+ */
 const script = `
 trap : PIPE
 "$@" 3>&- &

@@ -89,7 +89,7 @@ export class HlcClock {
     const behindMs = bounds.clockUpperBound.wallMs - runtime.clock.wallMs();
     if (behindMs > setBackMsMax) {
       throw new ClockError(
-        `the wall clock is ${Math.round(behindMs / 1_000)} s behind what this node has already used; correct the clock and start again. If it is right now, wait for so long, or replace the node`,
+        `the wall clock is ${Math.round(behindMs / 1_000)} s behind what this node has already used; correct the clock and start again. If the clock is right, wait for so long; a node whose data others have can also be replaced`,
       );
     }
     if (behindMs >= 0) await runtime.clock.sleep(behindMs + 1);

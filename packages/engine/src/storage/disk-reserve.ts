@@ -61,7 +61,7 @@ const plentyFactor = 4;
  *   less                                                                          → the system's own
  *   less than a quarter of a segment                                              → those that no statement writes
  *
- * The quarter is the log's, which cannot use free pages of the store. The last step lives on what is held as
+ * The quarter is the log's, which cannot use free pages of the store. The last steps live on what is held as
  * files, and which another program cannot take: the log's next segment, and a length of the store's file. The figures of the disk
  * are up to a second old, so a log that finds it full is believed at once.
  */
