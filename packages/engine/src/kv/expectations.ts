@@ -1,7 +1,7 @@
 import { compareBytes } from "#base/bytes.ts";
 import { compareTimestamps, isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
-import type { Expectation } from "#range/range-requests.ts";
+import type { CommitWrite, Expectation } from "#range/range-requests.ts";
 
 /** Something that a transaction has seen and that must not change. */
 export interface Seen {
@@ -24,4 +24,12 @@ export function expectationsOf(seen: readonly Seen[], onlyRemovals = false): Exp
     else expectations.push({ since, spans: [span], onlyRemovals });
   }
   return expectations;
+}
+
+/** Whether the write of a locked key needs no expectation beside it. An insert asks only that the key is absent, also if it has just been deleted. */
+export function isCheckedForChanges(
+  { mustBeAbsent, since }: CommitWrite,
+  readTimestamp: Timestamp | undefined,
+): boolean {
+  return !mustBeAbsent && (since ?? readTimestamp) !== undefined;
 }

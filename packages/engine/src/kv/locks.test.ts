@@ -346,6 +346,22 @@ describe("a locked key", () => {
       });
     }
   });
+
+  test("that was deleted after its lock was lost is not inserted anew", async () => {
+    for (const isolation of ["serializable", "repeatableRead", "readCommitted"] as const) {
+      const cluster = await threeRanges(36);
+      const { time } = cluster;
+      await time.run(put(cluster.kv(1), { a: "1" }));
+      const first = cluster.kv(2).begin({ isolation });
+      await time.run(lock(first, "a"));
+      cluster.crash(1);
+      const second = cluster.kv(3).begin();
+      second.remove(key("a"));
+      await time.run(second.commit());
+      first.insert(key("a"), Buffer.from("2"));
+      await expect(time.run(first.commit())).rejects.toMatchObject(serializationFailure);
+    }
+  });
 });
 
 describe("a locked table", () => {

@@ -19,7 +19,7 @@ import { isTableLock } from "#range/lock-owner.ts";
 import { containsKey, containsSpan } from "#range/range-descriptor.ts";
 import type { BeginOptions, LockOptions } from "./api.ts";
 import type { TransactionNode } from "./commit-plan.ts";
-import { expectationsOf, type Seen } from "./expectations.ts";
+import { expectationsOf, isCheckedForChanges, type Seen } from "./expectations.ts";
 import type { LockingTransaction } from "./lock-waits.ts";
 import { spanCovering, isMoved, overRanges, partsOfSpans } from "./over-ranges.ts";
 import type { SearchTime } from "./search-time.ts";
@@ -208,7 +208,7 @@ export class TransactionLocks {
   forgetExpected(sent: WritePage, readTimestamp: Timestamp | undefined): void {
     for (let at = 0; at < sent.length && this.#unchanged.size + this.#kept.size > 0; at++) {
       const write = sent.at(at);
-      if (write === undefined || (write.since ?? readTimestamp) === undefined) continue;
+      if (write === undefined || !isCheckedForChanges(write, readTimestamp)) continue;
       const name = keyString(write.key);
       this.#unchanged.delete(name);
       this.#kept.delete(name);

@@ -35,6 +35,7 @@ import { commitDependent, commitTransaction } from "./commit.ts";
 import { commitWrittenAhead } from "./commit-across-ranges.ts";
 import { CommitDependencies } from "./commit-dependencies.ts";
 import type { CommitBasis, CommitPlan, CommitResult, TransactionNode } from "./commit-plan.ts";
+import { isCheckedForChanges } from "./expectations.ts";
 import { LockingReads } from "./locking-reads.ts";
 import { partsOfSpans } from "./over-ranges.ts";
 import { OwnValues } from "./own-writes.ts";
@@ -573,7 +574,7 @@ export class Transaction implements KvTransaction {
     const seen = this.#seen;
     return commitBasis(seen, firstWritten, (key) => {
       const own = this.#buffer.find(key);
-      return own !== undefined && (own.since ?? checkedSince(seen)) !== undefined;
+      return own !== undefined && isCheckedForChanges(own, checkedSince(seen));
     });
   }
 

@@ -33,6 +33,13 @@ function setUp() {
 }
 
 describe("the hybrid logical clock", () => {
+  test("a new node whose first bound is stored too late stands at that bound, and not in 1970", async () => {
+    const { clock, bounds, open } = setUp();
+    bounds.hold();
+    clock.after(5_000, bounds.release);
+    expect((await open()).now().wallMs).toBe(bounds.clockUpperBound.wallMs);
+  });
+
   test("one pause does not put the bound far ahead, as a node that stays late does", async () => {
     const clock = new SimClock();
     const bounds = new Bounds();

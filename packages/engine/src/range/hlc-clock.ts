@@ -119,6 +119,8 @@ export class HlcClock {
       this.#wallMs = wallMs;
       this.#logical = 0;
     } else {
+      // A new node has no earlier time to stand at.
+      if (this.#wallMs === 0) this.#wallMs = this.#bound.wallMs;
       this.#tick();
     }
     return { wallMs: this.#wallMs, logical: this.#logical };
