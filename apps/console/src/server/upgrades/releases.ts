@@ -13,6 +13,7 @@ import {
 } from "../../cluster/release-delivery.ts";
 import type { Obstacle } from "../../cluster/upgrade.ts";
 import { formatBytes, formatNodes } from "../../format/format.ts";
+import { failureText } from "../failure-text.ts";
 import type { Role } from "../roles.ts";
 import type { Caller, Person } from "../sign-in.ts";
 import type { AuditEntry, AuditLog } from "../store/audit-log.ts";
@@ -87,7 +88,7 @@ export class Releases implements ReleaseService {
         this.#ports.onChange();
         const isWhole = ended.nodes.every(({ state }) => state === "installed");
         record(isWhole ? "done" : "failed", resultOf(ended.nodes)).catch((error: unknown) =>
-          this.#ports.log(String(error)),
+          this.#ports.log(failureText(error)),
         );
       },
     });

@@ -6,6 +6,7 @@ import type { RunId } from "@holo-fusion/rollout/ids";
 import type { Clock, Executor, Measures, RunStore } from "@holo-fusion/rollout/ports";
 import { isOver, type Run, type RunState } from "@holo-fusion/rollout/run";
 import type { Leader } from "../../cluster/upgrade.ts";
+import { failureText } from "../failure-text.ts";
 import type { HeardRun } from "./agent-watch.ts";
 import type { ProcessNames } from "./process-name.ts";
 import { isLater, MirroredRun } from "./run-mirror.ts";
@@ -128,7 +129,7 @@ export class RunLeads {
   /** Sees to it that runs have a leader; called at the start and after each look at the agents. Never rejects. */
   settle(): Promise<void> {
     this.#settling ??= this.#settle()
-      .catch((error: unknown) => this.#ports.log(`upgrades: ${String(error)}`))
+      .catch((error: unknown) => this.#ports.log(`upgrades: ${failureText(error)}`))
       .finally(() => (this.#settling = undefined));
     return this.#settling;
   }
@@ -157,7 +158,7 @@ export class RunLeads {
       // One after another: agents follow whom they heard last.
       // oxlint-disable-next-line no-await-in-loop
       await this.#adopt(id, isFromAgents).catch((error: unknown) => {
-        this.#ports.log(`upgrade ${id} is not led: ${String(error)}`);
+        this.#ports.log(`upgrade ${id} is not led: ${failureText(error)}`);
       });
     }
   }

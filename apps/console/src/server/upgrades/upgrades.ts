@@ -20,6 +20,7 @@ import type {
   UpgradeReport,
   UpgradeSign,
 } from "../../cluster/upgrade.ts";
+import { failureText } from "../failure-text.ts";
 import { callFailed, isCallFailed } from "../nodes/node-client.ts";
 import type { Caller, Person } from "../sign-in.ts";
 import type { AuditEntry, AuditLog } from "../store/audit-log.ts";
@@ -322,7 +323,7 @@ export class Upgrades implements UpgradeService {
     if (objection !== undefined) return await refusedAs(objection, row);
     // What is written down after the deed may take its time.
     const told = (outcome: AuditEntry["outcome"], result?: string) =>
-      void row(outcome, result).catch((error: unknown) => this.#ports.log(String(error)));
+      void row(outcome, result).catch((error: unknown) => this.#ports.log(failureText(error)));
     const by = person.email;
     const why = reason === "" ? "stopped" : reason;
     const current = this.#current()?.run;
@@ -497,7 +498,9 @@ export class Upgrades implements UpgradeService {
     const { table, figuresSince, log } = this.#ports;
     const nodes = run.nodes.map(({ node }) => node);
     const figures = baselineOf(figuresSince(run.sinceMs - usualMs), nodes);
-    await table.keepFiguresAfter(run.id, figures).catch((error: unknown) => log(String(error)));
+    await table
+      .keepFiguresAfter(run.id, figures)
+      .catch((error: unknown) => log(failureText(error)));
   }
 
   async #afterLook(): Promise<void> {
