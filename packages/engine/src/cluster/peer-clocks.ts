@@ -15,7 +15,7 @@ interface Reading {
 
 /**
  * What the peers' wall clocks show, carried forward by the monotonic clock. So a jump of this node's wall clock is seen at once, before
- * any timestamp is taken from it.
+ * the hybrid clock's bound follows it.
  */
 export class PeerClocks {
   readonly #clock: Pick<Clock, "wallMs" | "monotonicMs">;
