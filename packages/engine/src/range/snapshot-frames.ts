@@ -14,6 +14,8 @@ export const snapshotMethods = {
   begin: "snapshot.begin",
   chunk: "snapshot.chunk",
   finish: "snapshot.finish",
+  /** Asked while `finish` has no answer, and refused unless that call is running. Earlier releases do not know it. */
+  probe: "snapshot.probe",
 } as const;
 
 export type SnapshotMessage = Message & { readonly kind: "snapshot" };

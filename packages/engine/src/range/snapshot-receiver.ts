@@ -73,6 +73,11 @@ export class SnapshotReceiver {
     calls.handle(snapshotMethods.begin, async (from, payload) => this.#begin(from, payload));
     calls.handle(snapshotMethods.chunk, async (from, payload) => this.#chunk(from, payload));
     calls.handle(snapshotMethods.finish, async (from, payload) => this.#finish(from, payload));
+    calls.handle(snapshotMethods.probe, (from, payload) => {
+      const { isInstalling } = this.#expect(from, readSnapshotId(payload));
+      if (!isInstalling) throw refusal("its end has not arrived");
+      return Promise.resolve(empty);
+    });
   }
 
   async close(): Promise<void> {

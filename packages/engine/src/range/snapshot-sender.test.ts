@@ -1,8 +1,11 @@
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { assert } from "#base/assert.ts";
 import { defaultKnobValues } from "#base/knobs.ts";
 import { configurationOf } from "#raft/configuration.ts";
+import { Calls } from "#runtime/calls.ts";
 import { RangeTransactions } from "#testing/range-transactions.ts";
+import { SimCluster } from "#testing/sim-cluster.ts";
+import { snapshotMethods } from "./snapshot-frames.ts";
 import { SnapshotSender, type SendingReplica } from "./snapshot-sender.ts";
 
 const message = {
@@ -63,3 +66,33 @@ test("a transfer ends when its receiver has left the range, and not before", asy
   await cluster.time.runFor(600);
   expect(reportSnapshot.mock.calls).toEqual([[7, "failed"]]);
 });
+
+test.each(["call", "answer"])(
+  "a lost %s at the end of a snapshot holds up its node for seconds only",
+  async (lost) => {
+    const cluster = new SimCluster(1);
+    const { time } = cluster;
+    await cluster.bootstrap(3);
+    await cluster.start(4);
+    await time.runFor(3_000);
+    const { runtime, cluster: services } = cluster.node(1).running;
+    let waitedMs = Infinity;
+    const call = Reflect.get(Calls.prototype, "call");
+    const spy = vi.spyOn(Calls.prototype, "call");
+    onTestFinished(() => {
+      spy.mockRestore();
+    });
+    spy.mockImplementation(async function (this: Calls, ...given) {
+      const [, method, , { timeoutMs, signal }] = given;
+      if (method !== snapshotMethods.finish) return call.apply(this, given);
+      spy.mockRestore();
+      const startMs = time.nowMs;
+      if (lost === "answer") await this.call(...given);
+      await runtime.clock.sleep(timeoutMs, signal).finally(() => (waitedMs = time.nowMs - startMs));
+      throw new Error("timeout");
+    });
+    await time.run(services.replicaOperations.relocate(1, { voters: [1, 2, 4] }));
+    await time.runFor(3_000);
+    expect(waitedMs).toBeLessThan(3_000);
+  },
+);

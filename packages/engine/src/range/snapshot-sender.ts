@@ -21,6 +21,7 @@ const chunkBytes = 256 * 1024;
 const callTimeoutMs = 10_000;
 /** Installing may have to wait for a flush and for the disk. */
 const finishTimeoutMs = 60_000;
+const probePeriodMs = 2_000;
 /** How often a transfer looks whether its receiver is still a member. */
 const memberCheckMs = 500;
 
@@ -144,7 +145,7 @@ export class SnapshotSender {
       const records = new Map(snapshot.state.map(({ name, value }) => [name, value]));
       const state = replicaStateFrom((name) => records.get(name));
       if (term === undefined || state === undefined) return "failed";
-      await this.#stream(to, snapshot, abort.signal, {
+      await this.#stream(to, snapshot, abort, {
         rangeId,
         span: snapshot.span,
         message: { ...message, snapshot: { index, term, configuration: state.configuration } },
@@ -177,10 +178,11 @@ export class SnapshotSender {
   async #stream(
     to: NodeId,
     snapshot: StoreSnapshot,
-    signal: AbortSignal,
+    abort: AbortController,
     header: Parameters<typeof encodeSnapshotHeader>[1],
   ): Promise<void> {
     const { calls } = this.#options;
+    const { signal } = abort;
     const id = ++this.#lastId;
     const options = { timeoutMs: callTimeoutMs, signal };
     await calls.call(to, snapshotMethods.begin, encodeSnapshotHeader(id, header), options);
@@ -197,10 +199,25 @@ export class SnapshotSender {
       if (sent.status === "rejected") throw sent.reason;
       chunk = read.value;
     }
-    await calls.call(to, snapshotMethods.finish, encodeSnapshotId(id), {
-      timeoutMs: finishTimeoutMs,
-      signal,
+    await this.#finish(to, encodeSnapshotId(id), abort);
+  }
+
+  /** Probes tell a long installation from a lost call or answer, which would hold up all snapshots for that node. */
+  async #finish(to: NodeId, id: Uint8Array, abort: AbortController): Promise<void> {
+    const { calls, runtime } = this.#options;
+    const { signal } = abort;
+    const stopProbing = runtime.clock.every(probePeriodMs, () => {
+      calls
+        .call(to, snapshotMethods.probe, id, { timeoutMs: probePeriodMs })
+        .catch((error: unknown) => {
+          if (isRefusal(error)) abort.abort(error);
+        });
     });
+    try {
+      await calls.call(to, snapshotMethods.finish, id, { timeoutMs: finishTimeoutMs, signal });
+    } finally {
+      stopProbing();
+    }
   }
 }
 
