@@ -2,7 +2,7 @@ import { assert } from "#base/assert.ts";
 import { MalformedBytes } from "#base/byte-reader.ts";
 import { addMs, isBefore, laterTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { NodeId } from "#base/ids.ts";
-import { clockOffsetMsMax, type HlcClock } from "#range/hlc-clock.ts";
+import type { HlcClock } from "#range/hlc-clock.ts";
 import type { ReceivedSupport, StoreLiveness } from "#range/store-liveness.ts";
 import type { Coordinator, CoordinatorFate } from "#range/transaction-id.ts";
 import type { Cancel, Network, Runtime } from "#runtime/ports.ts";
@@ -27,8 +27,6 @@ const goneSilenceMsMin = 5_000;
 const lateMs = 750;
 /** How often to check for lapsed support while a peer is late. */
 const checkPeriodMs = 200;
-/** Alarm when a peer's clock differs by this share of what is allowed. */
-const clockAlarmShare = 0.8;
 
 /** What must survive a restart; implemented by storage's NodeState. */
 export interface SupportMemory {
@@ -81,16 +79,7 @@ interface Peer {
   report: NodeReport | undefined;
   /** A heartbeat that will be answered together with our own next one. */
   owed: { readonly sentAtMs: number; readonly heardAtMs: number } | undefined;
-  /** Recent measurements; the one with the shortest round trip is the least wrong. */
-  readonly samples: ClockSample[];
 }
-
-interface ClockSample {
-  readonly roundTripMs: number;
-  readonly offsetMs: number;
-}
-
-const samplesMax = 8;
 
 /**
  * The heartbeats between this store and all others, and the support that they grant.
@@ -283,7 +272,7 @@ export class LivenessTable implements StoreLiveness {
         roundTripMs: 0,
       };
     }
-    const best = bestSample(peer.samples);
+    const best = this.clocks.bestSample(node);
     return {
       state: this.#stateOf(peer),
       lastHeardMs: peer.heardAtWallMs,
@@ -300,21 +289,10 @@ export class LivenessTable implements StoreLiveness {
     return silentMs <= supportMs ? "suspect" : "dead";
   }
 
-  /**
-   * Whether this node's clock differs too much from most clocks, its own included. So a single wrong clock is
-   * blamed only on its own node, and with two clocks neither is blamed.
-   */
+  /** Whether this node's clock is close to the limit, by those of live peers. */
   isClockOff(): boolean {
-    let clocks = 1;
-    let off = 0;
-    for (const peer of this.#peers.values()) {
-      const best = bestSample(peer.samples);
-      if (best === undefined || this.#stateOf(peer) !== "live") continue;
-      clocks++;
-      const certainMs = Math.abs(best.offsetMs) - best.roundTripMs / 2;
-      if (certainMs > clockOffsetMsMax * clockAlarmShare) off++;
-    }
-    return off * 2 > clocks;
+    const live = [...this.#peers].filter(([, peer]) => this.#stateOf(peer) === "live");
+    return this.clocks.isNearLimit(live.map(([node]) => node));
   }
 
   onSupportWithdrawn(handler: (node: NodeId) => void): Cancel {
@@ -391,7 +369,7 @@ export class LivenessTable implements StoreLiveness {
     if (frame.incarnation !== peer.incarnationHeard) {
       peer.mayVote = false;
       // Its clock may have been set right in between.
-      peer.samples.length = 0;
+      this.clocks.dropSamples(from);
     }
     peer.incarnationHeard = frame.incarnation;
     peer.unansweringCount++;
@@ -480,10 +458,6 @@ export class LivenessTable implements StoreLiveness {
     if (frame.incarnation !== this.#incarnation) return;
     peer.unansweringCount = 0;
     peer.mayVote = frame.mayVote;
-    const roundTripMs = Math.max(0, this.#runtime.clock.monotonicMs() - frame.echoedSentAtMs);
-    const offsetMs = frame.wallMs - (this.#runtime.clock.wallMs() - roundTripMs / 2);
-    peer.samples.push({ roundTripMs, offsetMs });
-    if (peer.samples.length > samplesMax) peer.samples.shift();
     const known = peer.received;
     if (known === undefined || frame.epoch > known.epoch) {
       peer.received = { epoch: frame.epoch, until: frame.until };
@@ -545,7 +519,6 @@ export class LivenessTable implements StoreLiveness {
         heardAtWallMs: 0,
         report: undefined,
         owed: undefined,
-        samples: [],
       };
       this.#peers.set(node, peer);
     }
@@ -569,7 +542,8 @@ export class LivenessTable implements StoreLiveness {
       if (this.#statesShown.get(node) === state) continue;
       this.#statesShown.set(node, state);
       changed = true;
-      if (state !== "live") peer.samples.length = 0;
+      // Samples from a time in which the peer was not heard may be of a clock that has been set right since.
+      this.clocks.dropSamples(node);
       this.#runtime.log.info("peer state", { peer: node, state });
     }
     if (changed) this.#announce();
@@ -578,12 +552,4 @@ export class LivenessTable implements StoreLiveness {
   #announce(): void {
     for (const handler of this.#changeHandlers) handler();
   }
-}
-
-function bestSample(samples: readonly ClockSample[]): ClockSample | undefined {
-  let best: ClockSample | undefined;
-  for (const sample of samples) {
-    if (best === undefined || sample.roundTripMs < best.roundTripMs) best = sample;
-  }
-  return best;
 }
