@@ -324,44 +324,45 @@ describe("a locked key", () => {
     expect(time.nowMs - startMs).toBeLessThan(10_000);
   });
 
-  test("is no lost update when the lock was lost with its leaseholder", async () => {
-    for (const isolation of ["serializable", "repeatableRead", "readCommitted"] as const) {
-      const cluster = await threeRanges(36);
-      const { time } = cluster;
-      await time.run(put(cluster.kv(1), { a: "1" }));
-      const first = cluster.kv(2).begin({ isolation });
-      await time.run(lock(first, "a"));
-      cluster.crash(1);
-      await time.run(put(cluster.kv(3), { a: "2" }));
-      first.beginStatement();
-      if (isolation === "readCommitted") {
-        expect(text(await time.run(first.get(key("a"))))).toBe("2");
+  describe.each(["serializable", "repeatableRead", "readCommitted"] as const)(
+    "whose lock was lost with its leaseholder, under %s",
+    (isolation) => {
+      async function loseLock() {
+        const cluster = await threeRanges(36);
+        const { time } = cluster;
+        await time.run(put(cluster.kv(1), { a: "1" }));
+        const first = cluster.kv(2).begin({ isolation });
+        await time.run(lock(first, "a"));
+        cluster.crash(1);
+        return { time, first, other: cluster.kv(3) };
       }
-      first.put(key("a"), Buffer.from("lost"));
-      // What has read it again since then did so at a snapshot after that change.
-      const reason = isolation === "readCommitted" ? "had locked" : "after the snapshot";
-      await expect(time.run(first.commit())).rejects.toMatchObject({
-        ...serializationFailure,
-        fields: { detail: expect.stringContaining(reason) as string },
-      });
-    }
-  });
 
-  test("that was deleted after its lock was lost is not inserted anew", async () => {
-    for (const isolation of ["serializable", "repeatableRead", "readCommitted"] as const) {
-      const cluster = await threeRanges(36);
-      const { time } = cluster;
-      await time.run(put(cluster.kv(1), { a: "1" }));
-      const first = cluster.kv(2).begin({ isolation });
-      await time.run(lock(first, "a"));
-      cluster.crash(1);
-      const second = cluster.kv(3).begin();
-      second.remove(key("a"));
-      await time.run(second.commit());
-      first.insert(key("a"), Buffer.from("2"));
-      await expect(time.run(first.commit())).rejects.toMatchObject(serializationFailure);
-    }
-  });
+      test("has no lost update", async () => {
+        const { time, first, other } = await loseLock();
+        await time.run(put(other, { a: "2" }));
+        first.beginStatement();
+        if (isolation === "readCommitted") {
+          expect(text(await time.run(first.get(key("a"))))).toBe("2");
+        }
+        first.put(key("a"), Buffer.from("lost"));
+        // What has read it again since then did so at a snapshot after that change.
+        const reason = isolation === "readCommitted" ? "had locked" : "after the snapshot";
+        await expect(time.run(first.commit())).rejects.toMatchObject({
+          ...serializationFailure,
+          fields: { detail: expect.stringContaining(reason) as string },
+        });
+      });
+
+      test("is not inserted anew after another has deleted it", async () => {
+        const { time, first, other } = await loseLock();
+        const second = other.begin();
+        second.remove(key("a"));
+        await time.run(second.commit());
+        first.insert(key("a"), Buffer.from("2"));
+        await expect(time.run(first.commit())).rejects.toMatchObject(serializationFailure);
+      });
+    },
+  );
 });
 
 describe("a locked table", () => {
