@@ -183,18 +183,25 @@ export function tableIdOf(key: Uint8Array): number | undefined {
   }
 }
 
+/** How many of its bytes name the key's table and index; undefined for any other key. */
+export function indexPrefixLength(key: Uint8Array): number | undefined {
+  if (key[0] !== tableByte) return undefined;
+  try {
+    const reader = new KeyReader(key, 1);
+    reader.id();
+    reader.id();
+    return reader.offset;
+  } catch {
+    return undefined;
+  }
+}
+
 /** Whether both are keys of one index of one table. */
 export function haveSameIndex(one: Uint8Array, other: Uint8Array): boolean {
-  if (one[0] !== tableByte) return false;
-  try {
-    const reader = new KeyReader(one, 1);
-    reader.id();
-    reader.id();
-    for (let at = 0; at < reader.offset; at++) if (one[at] !== other[at]) return false;
-    return true;
-  } catch {
-    return false;
-  }
+  const length = indexPrefixLength(one);
+  if (length === undefined) return false;
+  for (let at = 0; at < length; at++) if (one[at] !== other[at]) return false;
+  return true;
 }
 
 /** What a whole key of a table has in common with all others of its index, as a copy. */

@@ -3,7 +3,7 @@ import { equalBytes, keyString } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { isAmong, type TransactionId } from "./intent.ts";
 import { namedSpan } from "./pack-edits.ts";
-import type { Stretch } from "./stretches.ts";
+import { aboveAllKeys, type Stretch } from "./stretches.ts";
 import { nameAfter } from "./write-run.ts";
 
 /** Some intents of one transaction. */
@@ -50,7 +50,7 @@ export class IntentHulls {
     transaction.count += count;
     let from = indexFrom(hulls, first);
     let to = from;
-    while ((hulls[to]?.first ?? "\uffff") <= last) to++;
+    while ((hulls[to]?.first ?? aboveAllKeys) <= last) to++;
     if (from === to) {
       const countMax = Math.min(hullCountMax, hullShareMax * transaction.count);
       if ((hulls[from - 1]?.count ?? Infinity) < countMax) from--;

@@ -9,11 +9,14 @@ import { IntentEncoder } from "./intent.ts";
 import { encodeIntentRun } from "./intent-runs.ts";
 import type { Integrity } from "./integrity.ts";
 import { JoinedRuns, type JoinOptions } from "./joined-runs.ts";
-import type { OverlayLayer, OverlayVersion } from "./overlay.ts";
+import { OverlayMerge, type OverlayLayer, type OverlayVersion } from "./overlay.ts";
 import { countUpToPack } from "./pack-replacement.ts";
 import type { PackedStore } from "./packed-store.ts";
 import { putApplied, putState, type RangeRecord } from "./range-records.ts";
+import { sharedStretches, type SharedStretch } from "./scattered-writes.ts";
+import { aboveAllKeys, withoutStretch, type Stretch } from "./stretches.ts";
 import { encodeNewestInSlices, wholeValueBytesMax } from "./version-codec.ts";
+import type { VersionRun } from "./version-runs.ts";
 import type { WriteRun } from "./write-run.ts";
 
 export interface LayerFlusherParts {
@@ -47,9 +50,25 @@ const gentle = { sliceMs: 1, restMs: 1, rowsMax: 1_000 } as const;
 const sliceRows = 500;
 const sliceBytes = 256 * 1024;
 
-/** Makes layers of the overlay durable, and notes in the ranges' records how far they are. One layer at a time. */
+/** What a write to the backend has to note of the layers that its versions come from. */
+type Origin = Pick<OverlayLayer, "applied" | "maxTimestamp">;
+
+/** What the last part of a layer has besides versions. It moves together with the applied indexes. */
+interface Ending extends Pick<OverlayLayer, "state"> {
+  readonly locks: readonly LockRow[];
+}
+
+const allKeys: readonly Stretch[] = [{ start: "", end: aboveAllKeys }];
+
+/**
+ * Makes layers of the overlay durable, and notes in the ranges' records how far they are. One layer at a time, oldest first.
+ *
+ * Invariant: where a layer's versions are written, so are those of all older ones.
+ */
 export class LayerFlusher {
   readonly #parts: LayerFlusherParts;
+  /** Of layers that have shared a pass with others: what they have left to write. */
+  readonly #unwritten = new WeakMap<OverlayLayer, readonly Stretch[]>();
   #sliceStartMs = 0;
 
   constructor(parts: LayerFlusherParts) {
@@ -59,27 +78,62 @@ export class LayerFlusher {
   /**
    * In parts, so that no write holds the event loop for long. All but the last leave the applied
    * indexes where they are: after a crash between two of them the entries are applied again.
+   * Some versions of the `later` layers, oldest first, may go along.
    */
-  async write(layer: OverlayLayer): Promise<void> {
-    const { clock, expectsKeysIn } = this.#parts;
-    let plan = this.#newPlan();
+  async write(layer: OverlayLayer, later: readonly OverlayLayer[] = []): Promise<void> {
+    const { clock, backend, expectsKeysIn } = this.#parts;
     this.#sliceStartMs = clock.monotonicMs();
-    for (const cursor = layer.singles(); cursor.next();) {
-      const { value: version } = cursor;
-      const length = version.value?.length ?? 0;
-      plan.add(version, length > wholeValueBytesMax ? await this.#encodeLong(version) : undefined);
-      if (plan.isFull(this.#rowsMax)) plan = await this.#writeEarly(layer, plan);
-      else if (this.#isSliceOver) await this.#yield();
+    for (const stretch of this.#unwrittenOf(layer)) {
+      for (const shared of sharedStretches(backend, [layer, ...later], stretch)) {
+        await this.#writeShared(shared);
+      }
+    }
+    let plan = this.#newPlan();
+    for (const { start, end } of this.#unwrittenOf(layer)) {
+      for (const cursor = layer.singles(start); cursor.next() && cursor.key < end;) {
+        const { value: version } = cursor;
+        plan.add(version, isLong(version) ? await this.#encodeLong(version) : undefined);
+        if (plan.isFull(this.#rowsMax)) plan = await this.#writeEarly(layer, plan);
+        else if (this.#isSliceOver) await this.#yield();
+      }
     }
     const joining = { countMin: 2 * sliceRows, bytesMax: sliceBytes, expectsKeysIn };
-    for (const runs = new JoinedRuns(layer.runs(), joining); runs.next();) {
+    for (const runs = new JoinedRuns(this.#unwrittenRuns(layer), joining); runs.next();) {
       const { batch, writes } = runs.present;
       runs.pass(plan.addRun({ batch, writes: this.#firstSlice(writes) }));
       if (plan.isFull(this.#rowsMax)) plan = await this.#writeEarly(layer, plan);
       else if (this.#isSliceOver) await this.#yield();
     }
     const locks = await this.#encodeIntents(layer);
-    await this.#writePart(layer, plan, locks);
+    await this.#writePart(layer, plan, { locks, state: layer.state });
+  }
+
+  async #writeShared(shared: SharedStretch): Promise<void> {
+    const { layers, start, end } = shared;
+    const origin = {
+      applied: new Map(layers.flatMap(({ applied }) => [...applied])),
+      maxTimestamp: layers.map(({ maxTimestamp }) => maxTimestamp).reduce(laterTimestamp),
+    };
+    let plan = this.#newPlan();
+    const merge = new OverlayMerge(layers.toReversed(), { start, end, reverse: false });
+    for (; merge.key !== undefined; merge.next()) {
+      if (plan.isFull(this.#rowsMax)) plan = await this.#writeEarly(origin, plan);
+      else if (this.#isSliceOver) await this.#yield();
+      const version = merge.allVersions();
+      plan.add(version, isLong(version) ? await this.#encodeLong(version) : undefined);
+    }
+    await this.#writeEarly(origin, plan);
+    for (const layer of layers) {
+      this.#unwritten.set(layer, withoutStretch(this.#unwrittenOf(layer), shared));
+    }
+  }
+
+  #unwrittenOf(layer: OverlayLayer): readonly Stretch[] {
+    return this.#unwritten.get(layer) ?? allKeys;
+  }
+
+  *#unwrittenRuns(layer: OverlayLayer): Generator<VersionRun> {
+    for (const { start, end } of this.#unwrittenOf(layer)) yield* layer.runsWithin(start, end);
   }
 
   /** A pack is only replaced if one slice has all its keys. */
@@ -89,8 +143,8 @@ export class LayerFlusher {
   }
 
   /** Writes a part that is not the last one, and begins the next. */
-  async #writeEarly(layer: OverlayLayer, plan: FlushPlan): Promise<FlushPlan> {
-    await this.#writePart(layer, plan, undefined);
+  async #writeEarly(origin: Origin, plan: FlushPlan): Promise<FlushPlan> {
+    await this.#writePart(origin, plan, undefined);
     this.#sliceStartMs = this.#parts.clock.monotonicMs();
     return this.#newPlan();
   }
@@ -154,16 +208,11 @@ export class LayerFlusher {
     return rows;
   }
 
-  /** The last part is given the intents, which move together with the applied index. */
-  async #writePart(
-    layer: OverlayLayer,
-    plan: FlushPlan,
-    locks: readonly LockRow[] | undefined,
-  ): Promise<void> {
+  async #writePart(origin: Origin, plan: FlushPlan, ending: Ending | undefined): Promise<void> {
     const { backend, ranges, flushed } = this.#parts;
-    const isLast = locks !== undefined;
-    const flushedTimestamp = laterTimestamp(flushed.timestamp, layer.maxTimestamp);
-    const changed = [...layer.applied].map(([rangeId, appliedIndex]) => {
+    const isLast = ending !== undefined;
+    const flushedTimestamp = laterTimestamp(flushed.timestamp, origin.maxTimestamp);
+    const changed = [...origin.applied].map(([rangeId, appliedIndex]) => {
       const record = ranges.get(rangeId);
       assert(record !== undefined, "a range without record is flushed");
       return {
@@ -178,11 +227,11 @@ export class LayerFlusher {
       plan.put(batch);
       for (const change of changed) putApplied(batch, change.rangeId, change);
       if (isLast) {
-        for (const { table, key, value } of locks) {
+        for (const { table, key, value } of ending.locks) {
           if (value === undefined) batch.remove(table, key);
           else batch.put(table, key, value);
         }
-        for (const [rangeId, writes] of layer.state) {
+        for (const [rangeId, writes] of ending.state) {
           for (const [name, value] of writes) putState(batch, rangeId, { name, value });
         }
       }
@@ -197,4 +246,8 @@ export class LayerFlusher {
       record.statistics = plan.statistics(rangeId, record.statistics);
     }
   }
+}
+
+function isLong({ value }: OverlayVersion): boolean {
+  return value !== undefined && value.length > wholeValueBytesMax;
 }

@@ -3,7 +3,7 @@ import type { Timestamp } from "#base/hlc.ts";
 import { keyMin } from "#base/keys.ts";
 import type { HistoryPacks } from "./history-packs.ts";
 import type { Integrity } from "./integrity.ts";
-import type { Stretch } from "./stretches.ts";
+import { aboveAllKeys, type Stretch } from "./stretches.ts";
 import {
   decodeHistory,
   decodeNewest,
@@ -61,7 +61,7 @@ export class OlderVersions {
   }
 
   #lookAround(key: Uint8Array): void {
-    const gap = { start: "", end: "\uffff" };
+    const gap = { start: "", end: aboveAllKeys };
     const grouped = groupKey(key);
     this.#history.scanSingles({ start: keyMin, end: grouped, reverse: true }, (stored) => {
       gap.start = nameAfter(keyString(ungroupKey(stored)));

@@ -256,6 +256,16 @@ export function versionAt(
   return version;
 }
 
+/** A copy of the newer versions that goes on with the older ones. */
+function stacked(newer: OverlayVersion, older: OverlayVersion): OverlayVersion {
+  const versions = [newer];
+  for (let next = newer.older; next !== undefined; next = next.older) versions.push(next);
+  return versions.reduceRight(
+    (below, { key, value, batch }) => ({ key, value, batch, older: below }),
+    older,
+  );
+}
+
 interface LayerPlace {
   readonly cursor: VersionCursor;
   /** Undefined past the last key. */
@@ -300,6 +310,18 @@ export class OverlayMerge {
       if (version !== undefined) return version;
     }
     return undefined;
+  }
+
+  /** The newest version of the key it is on, with those of all layers as its older ones. */
+  allVersions(): OverlayVersion {
+    let all: OverlayVersion | undefined;
+    for (let at = this.#places.length - 1; at >= 0; at--) {
+      const place = this.#places[at];
+      if (place === undefined || place.key !== this.key) continue;
+      all = all === undefined ? place.cursor.value : stacked(place.cursor.value, all);
+    }
+    assert(all !== undefined, "the walk is past its end");
+    return all;
   }
 
   next(): void {

@@ -2,16 +2,13 @@ import { keyAfter, keyString } from "#base/bytes.ts";
 import { OrderedMap } from "#base/ordered-map.ts";
 import type { OrderedReader } from "./ordered-store.ts";
 import { startOfPack } from "./pack.ts";
-import type { Stretch } from "./stretches.ts";
+import { aboveAllKeys, type Stretch } from "./stretches.ts";
 
 /** Where a pack lies. */
 export interface PackPlace extends Stretch {
   /** No other pack ends above this key and before this one. */
   readonly freeFrom: string;
 }
-
-/** Above the name of every key. */
-const noEnd = "\uffff";
 
 /** Some six megabytes, for a quarter of a gigabyte of packs. */
 const placesMax = 65_536;
@@ -49,7 +46,7 @@ export class PackDirectory {
         this.#places.set(end, place);
       }
     }
-    return place.end === noEnd ? undefined : place;
+    return place.end === aboveAllKeys ? undefined : place;
   }
 
   /** Visits the packs behind this one until that returns false, and remembers none. Their bytes are lent until the next read. */
@@ -108,7 +105,7 @@ export class PackDirectory {
 }
 
 const remembering = { remembers: true } as const;
-const nowhere: Stretch = { start: noEnd, end: noEnd };
+const nowhere: Stretch = { start: aboveAllKeys, end: aboveAllKeys };
 const firstKey = Uint8Array.of(0);
 
 export function keyOf(name: string): Buffer {

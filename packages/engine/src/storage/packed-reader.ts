@@ -6,7 +6,7 @@ import { NearbyReader } from "./nearby-reader.ts";
 import type { OrderedRange, OrderedReader, TableName } from "./ordered-store.ts";
 import { keyOf, PackDirectory } from "./pack-directory.ts";
 import { PackReader } from "./pack.ts";
-import type { Stretch } from "./stretches.ts";
+import { aboveAllKeys, type Stretch } from "./stretches.ts";
 import { lostRows } from "./version-codec.ts";
 
 type Visit = (key: Buffer, value: Buffer) => boolean;
@@ -140,7 +140,7 @@ export class PackedReader implements OrderedReader {
 
   /** Its name; one above all names if there is none. */
   #firstSingle(range: OrderedRange): string {
-    let name = "\uffff";
+    let name = aboveAllKeys;
     this.#tables.scan("newest", range, (key) => {
       name = keyString(key);
       return false;

@@ -197,7 +197,8 @@ export class Store {
     // In a layer of its own, a long run meets nothing.
     let crowd = 0;
     for (const each of runBatches ?? none) crowd += this.#activeLayer().crowdOf(each);
-    if (crowd > sliceWrites) this.#setLayers([new OverlayLayer(), ...this.#layers]);
+    const isCrowded = crowd > Math.min(sliceWrites, this.runWritesMin ** 2);
+    if (isCrowded) this.#setLayers([new OverlayLayer(), ...this.#layers]);
     const layer = this.#activeLayer();
     const { bytes: bytesBefore, runBytes: runBytesBefore } = layer;
     if (batch !== undefined) this.#applyBatch(layer, rangeId, batch);
@@ -215,7 +216,7 @@ export class Store {
     layer.setApplied(rangeId, appliedIndex);
     const runBytes = layer.runBytes - runBytesBefore;
     const singleBytes = layer.bytes - bytesBefore - runBytes;
-    this.#schedule.grew(layer, { singleBytes, runBytes, layerCount: crowd > sliceWrites ? 1 : 0 });
+    this.#schedule.grew(layer, { singleBytes, runBytes, layerCount: isCrowded ? 1 : 0 });
   }
 
   /**
@@ -562,16 +563,16 @@ export class Store {
 
   async #flushLayers(): Promise<void> {
     if (!this.#activeLayer().isEmpty) this.#setLayers([new OverlayLayer(), ...this.#layers]);
-    for (;;) {
-      const oldest = this.#layers.at(-1);
-      if (oldest === undefined || this.#layers.length === 1) break;
-      await this.#flushLayer(oldest);
+    // Those that are frozen meanwhile wait for the next flush, so that they can share its passes.
+    const frozen = this.#layers.slice(1).reverse();
+    for (let oldest = frozen.shift(); oldest !== undefined; oldest = frozen.shift()) {
+      await this.#flushLayer(oldest, frozen);
       await this.reserve.refill();
     }
   }
 
-  async #flushLayer(layer: OverlayLayer): Promise<void> {
-    await this.#flusher.write(layer);
+  async #flushLayer(layer: OverlayLayer, later: readonly OverlayLayer[]): Promise<void> {
+    await this.#flusher.write(layer, later);
     this.#intents.runs.flushed(layer.intentRuns);
     await this.#intents.flushed(layer.intents);
     this.#setLayers(this.#layers.filter((other) => other !== layer));

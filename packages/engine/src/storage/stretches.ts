@@ -1,10 +1,23 @@
 import type { OrderedMap } from "#base/ordered-map.ts";
 import type { OverlayLayer } from "./overlay.ts";
 
+/** Above the name of every key. */
+export const aboveAllKeys = "\uffff";
+
 /** All keys from `start` up to `end`, as keyString makes them. */
 export interface Stretch {
   readonly start: string;
   readonly end: string;
+}
+
+/** What is left of the stretches without the keys of another. */
+export function withoutStretch(stretches: readonly Stretch[], cut: Stretch): readonly Stretch[] {
+  return stretches
+    .flatMap(({ start, end }) => [
+      { start, end: end < cut.start ? end : cut.start },
+      { start: start > cut.end ? start : cut.end, end },
+    ])
+    .filter(({ start, end }) => start < end);
 }
 
 /** Of stretches by their starts that do not overlap, the one that the key lies in, or the next one. */
