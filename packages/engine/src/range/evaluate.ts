@@ -312,7 +312,7 @@ export function checkWrites(
   const { readTimestamp, transaction } = writer;
   const hasIntents = hasIntentsAmong(store, writes);
   // New rows mostly come where there were none.
-  if (!hasIntents && writes.length >= manyWritesMin && !store.hasVersionsIn(spanOf(writes))) {
+  if (!hasIntents && writes.length >= manyWritesMin && !store.hasVersionsIn(spanOfWrites(writes))) {
     return undefined;
   }
   const versions = new NewestVersions(store, writes);
@@ -359,11 +359,11 @@ const manyWritesMin = 16;
 /** False if none of the writes, which are in key order, meets an intent. */
 export function hasIntentsAmong(store: Store, writes: readonly CommitWrite[]): boolean {
   if (store.intentCount === 0) return false;
-  return writes.length < manyWritesMin || store.intentsIn(spanOf(writes), 1).length > 0;
+  return writes.length < manyWritesMin || store.intentsIn(spanOfWrites(writes), 1).length > 0;
 }
 
 /** From the first write to the last. */
-function spanOf(writes: readonly CommitWrite[]): Span {
+export function spanOfWrites(writes: readonly CommitWrite[]): Span {
   const first = writes[0];
   const last = writes.at(-1);
   assert(first !== undefined && last !== undefined, "no writes to look for");

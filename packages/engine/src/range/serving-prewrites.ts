@@ -12,14 +12,21 @@ import {
   hasIntentsAmong,
   meetNothing,
   ownIntent,
+  spanOfWrites,
 } from "./evaluate.ts";
 import { answer } from "./intent-checks.ts";
 import type { Latch } from "./latches.ts";
 import type { QuietSpans } from "./quiet-spans.ts";
-import type { CommitWrite, PrewriteRequest, RangeResponse } from "./range-requests.ts";
+import type {
+  CommitWrite,
+  PrewriteRequest,
+  RangeResponse,
+  ResolveRequest,
+} from "./range-requests.ts";
 import { ensureRoom, logBytesOf } from "./room-for-writes.ts";
 import type { ServedRange, ServingNode } from "./served-range.ts";
 import { refuseWriter } from "./serving-commits.ts";
+import type { ServingResolves } from "./serving-resolves.ts";
 import {
   intentsPerCommand,
   writeRunCommand,
@@ -29,6 +36,11 @@ import { underLatch } from "./under-latch.ts";
 
 /** Fewer among other rows are those of an ordinary transaction. It latches its keys, so that writers of the rows between them go on. */
 const changedWritesMin = 500;
+
+/** Fewer writes than would make so many runs are not worth a round of consensus that clears their span. */
+const runsMin = 4;
+/** Nor are those among many more intents, as after a load. */
+const leftPerWriteMax = 8;
 
 /** A prewrite with an object for each write. */
 interface ListedPrewrite extends PrewriteRequest {
@@ -44,13 +56,51 @@ interface ListedPrewrite extends PrewriteRequest {
 export class ServingPrewrites {
   readonly #range: ServedRange;
   readonly #promises: QuietSpans;
+  readonly #resolves: ServingResolves;
 
-  constructor(range: ServedRange, promises: QuietSpans) {
+  constructor(range: ServedRange, promises: QuietSpans, resolves: ServingResolves) {
     this.#range = range;
     this.#promises = promises;
+    this.#resolves = resolves;
   }
 
   prewrite(request: PrewriteRequest, signal: Cancellation | undefined): Promise<RangeResponse> {
+    const left = this.#leftAmong(request);
+    if (left.length === 0) return this.#lay(request, signal);
+    // Whatever refuses these will refuse the prewrite, too, or does not concern it.
+    const resolving = left.map((each) => this.#resolves.resolve(each, signal));
+    return Promise.all(resolving).then(() => this.#lay(request, signal));
+  }
+
+  /**
+   * What resolves the runs that finished transactions have left between many writes. In a series of batches, the index entries of each
+   * would else lie between those of the last one, and both would be stored and resolved key by key.
+   */
+  #leftAmong({ writes }: PrewriteRequest): readonly ResolveRequest[] {
+    const { node, finished } = this.#range;
+    const { store } = node;
+    if (store.intentCount === 0 || writes.length < runsMin * store.runWritesMin) return [];
+    const span = writes instanceof EncodedWrites ? writes.run.span : spanOfWrites(writes);
+    const found = new Map<string, ResolveRequest>();
+    let count = 0;
+    for (const run of store.intentRunsIn(span)) {
+      const { id: transactionId } = run.transaction;
+      const outcome = finished.outcomeOf(transactionId);
+      count += run.writes.count;
+      if (outcome === undefined || count > leftPerWriteMax * writes.length) return [];
+      const request = {
+        kind: "resolve",
+        transactionId,
+        outcome,
+        spans: [span],
+        isAwaited: true,
+      } as const;
+      found.set(keyString(transactionId), request);
+    }
+    return [...found.values()];
+  }
+
+  #lay(request: PrewriteRequest, signal: Cancellation | undefined): Promise<RangeResponse> {
     const range = this.#range;
     const { writes } = request;
     const met = writes instanceof EncodedWrites ? this.#firstIntent(request, writes) : undefined;

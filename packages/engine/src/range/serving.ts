@@ -48,7 +48,7 @@ export class Serving {
     this.#fills = new ServingFills(range);
     this.#locks = new ServingLocks(range);
     this.#resolves = new ServingResolves(range, this.#promises);
-    this.#prewrites = new ServingPrewrites(range, this.#promises);
+    this.#prewrites = new ServingPrewrites(range, this.#promises, this.#resolves);
     this.#transactions = new ServingTransactions(range);
   }
 
