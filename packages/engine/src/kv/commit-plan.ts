@@ -8,6 +8,7 @@ import type { KnobValues } from "#base/knobs.ts";
 import type { CommitWrite, Expectation, TransactionId } from "#range/range-requests.ts";
 import type { LockStrength } from "#range/lock-owner.ts";
 import type { LockTable } from "#range/lock-table.ts";
+import type { PagedWrites } from "#range/paged-writes.ts";
 import type { Coordinator } from "#range/transaction-id.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import type { StatementTrace } from "./api.ts";
@@ -81,6 +82,8 @@ export interface CommitPlan {
   readonly expected: readonly Expectation[];
   /** In key order. Empty only if everything was written ahead. */
   readonly writes: readonly CommitWrite[];
+  /** As in CommitRequest. Only a commit in one range takes these. */
+  readonly paged?: PagedWrites;
   readonly label: string;
   readonly guard: CommitGuard | undefined;
   /** The same checks, with a promise that has just begun, where one can be had. */

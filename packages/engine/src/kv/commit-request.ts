@@ -13,7 +13,7 @@ import { outcomeUnknown } from "./router.ts";
 import { lowerBound } from "./sorted-writes.ts";
 
 /** What only a leaseholder on this node can be given. */
-export type LocalParts = Pick<CommitRequest, "mayCommitAt" | "dependencies" | "paged">;
+export type LocalParts = Pick<CommitRequest, "mayCommitAt" | "dependencies">;
 
 /**
  * Finds the outcome of an unanswered commit whose range has since been split. The repeated commit has a
@@ -33,6 +33,7 @@ export async function findEarlier(
       readSpans: [],
       expected: [],
       writes: part.items,
+      paged: undefined,
       isRepeated: true,
       notAfter: zeroTimestamp,
     };
@@ -74,7 +75,7 @@ export function commitRequest(plan: CommitPlan, local?: LocalParts): CommitReque
     notAfter: local === undefined ? plan.guard?.until : zeroTimestamp,
     mayCommitAt: local?.mayCommitAt,
     dependencies: local?.dependencies,
-    paged: local?.paged,
+    paged: plan.paged,
   };
 }
 

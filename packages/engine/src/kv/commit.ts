@@ -104,7 +104,7 @@ export async function commitDependent(
     node.router.isHere(location) &&
     liesWithin(plan, location.descriptor.span)
   ) {
-    const result = await commitHere(node, plan, { dependencies: dependencies.commits });
+    const result = await commitHere(node, plan, dependencies.commits);
     if (result.kind === "committed") return result;
   }
   await dependencies.settle();
@@ -112,7 +112,7 @@ export async function commitDependent(
 }
 
 /**
- * Commits writes that are in their bytes, if one range on this node holds them and all that is to be checked. The plan has their
+ * Commits writes that are in their bytes, if one range holds them and all that is to be checked. The plan has their
  * samples. Undefined: it has not taken place in this way, and will not.
  */
 export async function commitPaged(
@@ -121,14 +121,15 @@ export async function commitPaged(
   paged: PagedWrites,
 ): Promise<CommitResult | undefined> {
   const { router } = node;
-  let plan = samplePlan;
+  let plan = { ...samplePlan, paged };
   for (let renewals = 0; renewals <= renewalsMax; renewals++) {
     const location = await router.locate(firstWrite(plan.writes).key, plan.signal);
     const { span } = location.descriptor;
-    if (!router.isHere(location) || !liesWithin(plan, span, catalogSpan)) break;
+    if (!liesWithin(plan, span, catalogSpan)) break;
     if (renewals > 0 || !liesWithin(plan, span)) plan = { ...plan, ...(await plan.renewBasis()) };
     if (!liesWithin(plan, span)) break;
-    const result = await commitHere(node, plan, { paged });
+    const result = await commitInOneRange(node, plan);
+    if (result.kind === "committed") node.hlc.forward(result.timestamp);
     if (result.kind === "moved" || result.kind === "pushed") break;
     if (result.kind !== "tooLate") return result;
   }
@@ -139,13 +140,12 @@ export async function commitPaged(
 async function commitHere(
   node: TransactionNode,
   plan: CommitPlan,
-  { dependencies, paged }: Omit<LocalParts, "mayCommitAt">,
+  dependencies: LocalParts["dependencies"],
 ): Promise<OneRangeResult> {
   const { guard } = plan;
   let isOver = false;
   const result = await commitInOneRange(node, plan, {
     dependencies,
-    paged,
     // A request that still waits somewhere on this node must not commit beside the next one.
     mayCommitAt: (timestamp) =>
       !isOver && (guard === undefined || !isBefore(guard.until, timestamp)),
@@ -240,7 +240,7 @@ async function commitInOneRange(
       }
       case "blocked":
         await lockBlocked(
-          { ...plan, writes: local?.paged?.find(answer.keys) ?? writes },
+          { ...plan, writes: plan.paged?.find(answer.keys) ?? writes },
           answer.keys,
         );
         break;

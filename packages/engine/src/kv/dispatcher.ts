@@ -138,7 +138,7 @@ export class Dispatcher {
     const paged = request.kind === "commit" ? request.paged : undefined;
     const size = {
       rows: (paged ?? request.writes).length,
-      bytes: paged?.bytes ?? writesBytes(request),
+      bytes: writesBytes(request),
     };
     const isEnd = request.kind === "commit" && request.decides !== undefined;
     if (isEnd || isOfSystem(request)) budget.enterAhead(size);

@@ -9,7 +9,6 @@ import {
   readTransactionMeta,
   writeTransactionMeta,
   type CommitRequest,
-  type CommitWrite,
   type Decision,
   type Expectation,
   type FillRequest,
@@ -34,14 +33,17 @@ import {
 import {
   formatVersion,
   openPayload,
-  readOptionalBytes,
   readOptionalTimestamp,
   readSpans,
-  writeOptionalBytes,
   writeOptionalTimestamp,
   writeSpans,
 } from "./codec-parts.ts";
-import { readEncodedWrites, writeEncodedWrites } from "./encoded-writes-codec.ts";
+import {
+  readCommitWrites,
+  readManyWrites,
+  writeCommitWrites,
+  writeManyWrites,
+} from "./writes-codec.ts";
 
 /** A request to a range on another node, with the sender's clock. */
 export interface RequestEnvelope {
@@ -107,7 +109,7 @@ export function encodeRequest({ clock, rangeId, request }: RequestEnvelope): Pie
       writeOptionalTimestamp(writer, request.notAfter);
       writeSpans(writer, request.readSpans);
       writeExpected(writer, request.expected ?? []);
-      writeWrites(writer, request.writes);
+      writeCommitWrites(writer, request);
       if (request.decides !== undefined) writeDecision(writer, request.decides);
       break;
     case "prewrite":
@@ -225,7 +227,7 @@ function readRequest(reader: ByteReader): RangeRequest {
         notAfter: readOptionalTimestamp(reader),
         readSpans: readSpans(reader),
         expected: readExpected(reader),
-        writes: readWrites(reader),
+        ...readCommitWrites(reader),
         ...(reader.remaining > 0 && { decides: readDecision(reader) }),
       };
     case "prewrite":
@@ -346,9 +348,12 @@ function requestBytesExpected(request: RangeRequest): number {
 
 /** Approximate size of a request's writes when encoded. */
 export function writesBytes(
-  { writes }: CommitRequest | FillRequest | PrewriteRequest,
+  request: CommitRequest | FillRequest | PrewriteRequest,
   bytesOf: (value: Uint8Array) => number = piecesLength,
 ): number {
+  const { writes } = request;
+  const paged = request.kind === "commit" ? request.paged : undefined;
+  if (paged !== undefined) return paged.bytes + 8 * paged.length;
   if ("run" in writes) return writes.run.encodedBytes + 8 * writes.length;
   let bytes = 0;
   for (const { key, value } of writes) {
@@ -361,43 +366,6 @@ function spansBytes(spans: readonly Span[]): number {
   let bytes = 0;
   for (const { start, end } of spans) bytes += start.length + (end?.length ?? 0) + 6;
   return bytes;
-}
-
-/** Flags of a write. */
-const mustBeAbsentBit = 1;
-const sinceBit = 2;
-
-function writeWrites(writer: ByteWriter, writes: readonly CommitWrite[]): void {
-  writer.varint(writes.length);
-  for (const { key, value, mustBeAbsent, since } of writes) {
-    writer.u8((mustBeAbsent ? mustBeAbsentBit : 0) | (since === undefined ? 0 : sinceBit));
-    if (since !== undefined) writer.timestamp(since);
-    writer.bytes(key);
-    writeOptionalBytes(writer, value);
-  }
-}
-
-function writeManyWrites(writer: ByteWriter, writes: PrewriteRequest["writes"]): void {
-  if (!("run" in writes)) writeWrites(writer, writes);
-  else if (!writeEncodedWrites(writer, writes)) writeWrites(writer, writes.list());
-}
-
-function readManyWrites(reader: ByteReader): PrewriteRequest["writes"] {
-  const count = reader.varint();
-  return readEncodedWrites(reader, count) ?? readWrites(reader, count);
-}
-
-function readWrites(reader: ByteReader, count = reader.varint()): readonly CommitWrite[] {
-  const writes: CommitWrite[] = [];
-  while (writes.length < count) {
-    const bits = reader.u8();
-    if (bits > (mustBeAbsentBit | sinceBit)) throw new MalformedBytes("what is said of a write");
-    const mustBeAbsent = (bits & mustBeAbsentBit) !== 0;
-    const since = (bits & sinceBit) === 0 ? undefined : reader.timestamp();
-    const key = reader.bytes();
-    writes.push({ key, value: readOptionalBytes(reader), mustBeAbsent, since });
-  }
-  return writes;
 }
 
 function writeExpected(writer: ByteWriter, expected: readonly Expectation[]): void {

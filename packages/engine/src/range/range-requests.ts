@@ -206,7 +206,7 @@ export interface CommitRequest {
   readonly mayCommitAt?: ((timestamp: Timestamp) => boolean) | undefined;
   /** It is `tooLate` unless these precede it. They do not travel either, so this goes with `mayCommitAt`. */
   readonly dependencies?: readonly PendingCommit[] | undefined;
-  /** All writes, of which `writes` has only their samples. These do not travel, and go with `mayCommitAt` as well. */
+  /** All writes, of which `writes` has only their samples. */
   readonly paged?: PagedWrites | undefined;
   /** From cluster version 11 on. The first of the writes is the anchor key, and all intents are below `startTimestamp`. */
   readonly decides?: Decision | undefined;

@@ -75,23 +75,25 @@ function isPaged(part: unknown): boolean {
   return typeof part === "object" && part !== null && "paged" in part && part.paged !== undefined;
 }
 
-test.each([
-  { nodeId: 1, requests: 1 },
-  { nodeId: 3, requests: 0 },
-])("through node $nodeId, $requests requests have pages", async ({ nodeId, requests }) => {
+test.each([1, 3])("through node %i, the request has pages", async (nodeId) => {
   const { time, begin, writeOne, written, pagedCount } = await open(1);
   await writeOne(middle);
   const transaction = await begin({ nodeId });
   expect(await time.run(transaction.commit())).toMatchObject({ kind: "committed" });
-  expect(pagedCount()).toBe(requests);
+  expect(pagedCount()).toBe(1);
   expect(await written()).toBe(count);
 });
 
-test.each(["repeatableRead", "readCommitted"] as const)(
-  "under %s, a change of any of its keys ends it",
-  async (isolation) => {
+test.each([
+  ["repeatableRead", 1],
+  ["readCommitted", 1],
+  ["repeatableRead", 3],
+  ["readCommitted", 3],
+] as const)(
+  "under %s on node %i, a change of any of its keys ends it",
+  async (isolation, nodeId) => {
     const { time, begin, writeOne, written } = await open(2);
-    const transaction = await begin({ isolation });
+    const transaction = await begin({ isolation, nodeId });
     await writeOne(middle);
     await expect(time.run(transaction.commit())).rejects.toMatchObject({
       condition: "serialization_failure",
@@ -117,19 +119,19 @@ test.each([
   },
 );
 
-test("a key that must be absent is named", async () => {
+test.each([1, 3])("a key that must be absent is named on node %i", async (nodeId) => {
   const { time, begin, writeOne, written } = await open(3);
   await writeOne(middle);
-  const transaction = await begin({ how: "insert" });
+  const transaction = await begin({ how: "insert", nodeId });
   expect(await time.run(transaction.commit())).toEqual({ kind: "keyExists", key: key(middle) });
   expect(await written()).toBe(0);
 });
 
-test("it waits for the lock on any of its keys", async () => {
+test.each([1, 3])("on node %i, it waits for the lock on any of its keys", async (nodeId) => {
   const { cluster, time, begin, written, pagedCount } = await open(4);
   const holder = cluster.kv(2).begin();
   await time.run(holder.lock([key(middle)], asUpdate));
-  const committing = (await begin()).commit();
+  const committing = (await begin({ nodeId })).commit();
   await time.runFor(2_000);
   expect(await written()).toBe(0);
   holder.rollback();

@@ -11,6 +11,7 @@ import { chunkLengthBesideOthers, restMsAfterChunk } from "#kv/giving-way.ts";
 import type { Laid } from "#kv/intent-writer.ts";
 import { refreshBasis } from "#kv/refresh.ts";
 import { WriteAhead, type WriteAheadOptions } from "#kv/write-ahead.ts";
+import { encodedWriteBytesMax } from "#kv/writes-codec.ts";
 import type { LockStrength } from "#range/lock-owner.ts";
 import { PagedWrites, type WritesSince } from "#range/paged-writes.ts";
 import { containsKey } from "#range/range-descriptor.ts";
@@ -50,7 +51,7 @@ export interface StreamedTransaction extends WriteAheadOptions, Pick<CommitPlan,
 
 /**
  * Commits a transaction whose writes lie in layers, or are too many for one request. If they are few after all, that is a
- * plain commit, in their bytes where a range on this node has them all. Otherwise they go to their ranges in key order, as those of a bulk insert
+ * plain commit, in their bytes where one range has them all. Otherwise they go to their ranges in key order, as those of a bulk insert
  * do, and readers ignore them meanwhile.
  *
  * - The catalog's keys go last. Every statement of the cluster would meet an intent there.
@@ -67,7 +68,10 @@ export async function commitStreamed(
     isFew || (writes.count <= pagedWritesMax(transaction) && writes.totalBytes <= commitBytesMax);
   const place = mayBePaged ? await placeOfPlain(node, transaction) : undefined;
   if (place === "severalRanges") isFew &&= writes.count < streamedWritesMin;
-  const paged = place === "here" ? await gatherPages(node, transaction) : undefined;
+  // For another node they are copied in one go.
+  const mayTravel = isFew && writes.totalBytes <= encodedWriteBytesMax * writes.count;
+  const isPaged = place === "here" || (place === "otherNode" && mayTravel);
+  const paged = isPaged ? await gatherPages(node, transaction) : undefined;
   if (paged !== undefined) {
     const samples = paged.samples();
     const plan = transaction.plan(samples, firstWrite(samples).key);
