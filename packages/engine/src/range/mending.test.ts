@@ -117,7 +117,7 @@ test("a replica that lacks a version is found by comparison, and gets its data f
   await flushAll(cluster);
   const node = cluster.node(3);
   await cluster.time.run(
-    node.running.store.exclusively((backend) =>
+    node.running.store.queue.run((backend) =>
       backend.write((batch) => batch.remove("newest", key("k7"))),
     ),
   );

@@ -120,7 +120,7 @@ export class ReplicaComparison {
     let view: View | undefined;
     try {
       await store.flush();
-      await store.exclusively((backend) => {
+      await store.queue.run((backend) => {
         const records = readRangeRecords(backend, rangeRecordSpan(rangeId)).get(rangeId);
         // After a crash, the store may already contain versions of later entries.
         const isExact = records?.appliedIndex === index && records.partialIndex <= index;

@@ -24,7 +24,7 @@ export async function addChecksums(
 ): Promise<{ readonly versions: number }> {
   let versions = 0;
   let isDone = false;
-  await store.exclusively((backend) => {
+  await store.queue.run((backend) => {
     isDone = backend.get("node", doneKey) !== undefined;
     return Promise.resolve();
   });
@@ -34,7 +34,7 @@ export async function addChecksums(
     while (rest !== undefined) {
       const from: OrderedRange = rest;
       let count = 0;
-      await store.exclusively(async (backend) => {
+      await store.queue.run(async (backend) => {
         ({ rest, count } = await addToSlice(backend, table, from));
       });
       versions += count;
@@ -43,7 +43,7 @@ export async function addChecksums(
       signal.throwIfAborted();
     }
   }
-  await store.exclusively((backend) =>
+  await store.queue.run((backend) =>
     backend.write((batch) => {
       batch.put("node", doneKey, Uint8Array.of(1));
     }),

@@ -3,11 +3,11 @@ import { keyAfter } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { readFlushedTimestamp } from "./flushed-timestamp.ts";
-import { planPackRemoval, type PackRemoval } from "./history-pack-removal.ts";
+import { planPackRemoval } from "./history-pack-removal.ts";
 import type { Integrity } from "./integrity.ts";
 import type { OrderedRange, OrderedReader } from "./ordered-store.ts";
 import { keyOf } from "./pack-directory.ts";
-import { namedSpan, type NamedSpan } from "./pack-edits.ts";
+import { namedSpan } from "./pack-edits.ts";
 import { tableRange } from "./snapshot-chunk.ts";
 import type { PackedStore } from "./packed-store.ts";
 import type { Store } from "./store.ts";
@@ -85,40 +85,41 @@ class Sweep {
   }
 
   async removeRows(plan: typeof planHistory, range: OrderedRange): Promise<void> {
-    const store = this.#store;
-    let rest: OrderedRange | undefined = range;
-    while (rest !== undefined && !this.#isCancelled()) {
-      const from: OrderedRange = rest;
-      await store.exclusively(async (backend) => {
-        const source = { reader: backend, integrity: store.integrity };
-        const slice = plan(source, from, this.#threshold, this.#rowsMax);
-        this.versions += slice.removals.length;
-        this.bytes += slice.bytes;
-        rest = slice.rest;
-        if (slice.removals.length > 0) await remove(backend, slice.removals);
-      });
-      await store.clock.yield();
-    }
+    const { queue, integrity } = this.#store;
+    let from = range;
+    await queue.runSlices(async (backend) => {
+      if (this.#isCancelled()) return "done";
+      const slice = plan({ reader: backend, integrity }, from, this.#threshold, this.#rowsMax);
+      this.versions += slice.removals.length;
+      this.bytes += slice.bytes;
+      if (slice.removals.length > 0) await remove(backend, slice.removals);
+      if (slice.rest === undefined) return "done";
+      from = slice.rest;
+      return "more";
+    });
   }
 
   /** Packs of the history, and then the tombstones that have hidden nothing else. */
   async removePacks(whole: Span): Promise<void> {
     const span = namedSpan(whole);
-    let levelCount = 0;
-    await this.#store.exclusively(({ history }) => {
-      levelCount = history.levels.length;
-      return Promise.resolve();
-    });
     const hulls: Stretch[] = [];
-    for (let level = 0; level < levelCount; level++) {
-      let from: string | undefined = span.start;
-      while (from !== undefined && !this.#isCancelled()) {
-        const { hull, rest }: PackRemoval = await this.#removeSomePacks(level, span, from);
-        if (hull !== undefined) hulls.push(hull);
-        from = rest;
-        await this.#store.clock.yield();
-      }
-    }
+    let [number, from] = [0, span.start];
+    await this.#store.queue.runSlices(async (backend) => {
+      const level = backend.history.levels[number];
+      if (level === undefined || this.#isCancelled()) return "done";
+      const slice = planPackRemoval(level, span, from, {
+        threshold: this.#threshold,
+        flushedAt: readFlushedTimestamp(backend),
+        packsMax: Math.ceil(this.#rowsMax / rowsPerPack),
+      });
+      if (slice.changes.length > 0) await backend.changeHistoryPacks(slice.changes);
+      this.versions += slice.versions;
+      this.bytes += slice.bytes;
+      if (slice.hull !== undefined) hulls.push(slice.hull);
+      if (slice.rest === undefined) number++;
+      from = slice.rest ?? span.start;
+      return "more";
+    });
     let done = span.start;
     for (const hull of hulls.sort((one, other) => (one.start < other.start ? -1 : 1))) {
       const start = hull.start < done ? done : hull.start;
@@ -127,24 +128,6 @@ class Sweep {
       await this.removeRows(planTombstones, { start: keyOf(start), end: keyOf(end) });
       done = end;
     }
-  }
-
-  async #removeSomePacks(number: number, span: NamedSpan, from: string): Promise<PackRemoval> {
-    let slice: PackRemoval | undefined;
-    await this.#store.exclusively(async (backend) => {
-      const level = backend.history.levels[number];
-      assert(level !== undefined, "a level of the history is gone");
-      slice = planPackRemoval(level, span, from, {
-        threshold: this.#threshold,
-        flushedAt: readFlushedTimestamp(backend),
-        packsMax: Math.ceil(this.#rowsMax / rowsPerPack),
-      });
-      if (slice.changes.length > 0) await backend.changeHistoryPacks(slice.changes);
-    });
-    assert(slice !== undefined, "no slice was planned");
-    this.versions += slice.versions;
-    this.bytes += slice.bytes;
-    return slice;
   }
 }
 

@@ -39,7 +39,7 @@ async function open(clock: SimClock, packedTables: PackedTables, tables = new Me
   };
   const digest = async (span: Span, threshold: number) => {
     let found: unknown;
-    const summed = store.exclusively((reader) => {
+    const summed = store.queue.run((reader) => {
       const walk = new DigestWalk(reader, store.integrity, span, at(threshold));
       while (walk.next(7) !== undefined);
       found = walk.digest;

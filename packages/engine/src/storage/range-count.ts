@@ -16,7 +16,7 @@ const rowsPerPack = 12;
  */
 export async function recountRange(store: Store, rangeId: RangeId, span: Span): Promise<void> {
   await store.flush();
-  await store.exclusively(async (backend) => {
+  await store.queue.run(async (backend) => {
     store.setStatistics(rangeId, await countSpan(store, backend, span));
   });
 }
@@ -101,10 +101,7 @@ export async function findMiddleKey(
       last = Buffer.from(pack.keyAt(to - 1));
       return undefined;
     };
-    await store.exclusively((backend) => {
-      backend.scanInBulk(from, visit, visitPacked);
-      return Promise.resolve();
-    });
+    store.stored.scanInBulk(from, visit, visitPacked);
     if (samples.length > samplesMax) {
       samples = samples.filter((_, at) => at % 2 === 0);
       sampleBytes *= 2;

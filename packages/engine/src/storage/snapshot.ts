@@ -43,7 +43,7 @@ export async function openSnapshot(store: Store, options: SnapshotOptions): Prom
   await store.flush();
   let snapshot: StoreSnapshot | undefined;
   // Between two flushes, so that none is half visible.
-  await store.exclusively((backend) => {
+  await store.queue.run((backend) => {
     snapshot = new StoreSnapshot(store, backend.openView(), options);
     return Promise.resolve();
   });
@@ -173,7 +173,7 @@ export class SnapshotWriter {
     store: Store,
     options: { readonly rangeId: RangeId; readonly span: Span; readonly bytesExpected: number },
   ): Promise<SnapshotWriter> {
-    await store.exclusively(dropStagedChunks);
+    await store.stagingQueue.run(dropStagedChunks);
     // Staged once, put in place once.
     await store.ensureSpaceFor(options.bytesExpected * 2);
     return new SnapshotWriter(store, options.rangeId, options.span);
@@ -198,7 +198,7 @@ export class SnapshotWriter {
     }
     const staged = chunkAsStored(chunk, format);
     const key = stagedChunkKey(this.#rangeId, this.#chunkCount++);
-    await this.#store.exclusively((backend) =>
+    await this.#store.stagingQueue.run((backend) =>
       backend.write((batch) => batch.put("staging", key, staged)),
     );
   }
@@ -221,13 +221,20 @@ export class SnapshotWriter {
       state,
       chunkCount: this.#chunkCount,
     };
+    this.#store.divideRunsAround(replaced);
+    if (this.#chunkCount === 0) await this.#install(installation);
+    // No later writer may drop its chunks meanwhile.
+    else await this.#store.stagingQueue.run(() => this.#install(installation));
+  }
+
+  async #install(installation: Installation): Promise<void> {
     const store = this.#store;
-    store.divideRunsAround(replaced);
+    const { span: replaced } = installation;
     let isRecorded = false;
     await store.patiently(`the snapshot of range ${this.#rangeId}`, async () => {
       // Everything that the range still has in memory belongs to the old state.
       if (!isRecorded) await store.flush();
-      await store.exclusively(async (backend) => {
+      await store.queue.run(async (backend) => {
         if (!isRecorded) {
           await backend.write((batch) => putInstallation(batch, installation));
           isRecorded = true;
@@ -242,7 +249,7 @@ export class SnapshotWriter {
   async abort(): Promise<void> {
     if (this.#state === "finished") return;
     this.#state = "finished";
-    await this.#store.exclusively(dropStagedChunks);
+    await this.#store.stagingQueue.run(dropStagedChunks);
   }
 }
 

@@ -8,6 +8,7 @@ import { wholeSpan } from "#base/keys.ts";
 import type { PackedTables } from "#base/storage-format.ts";
 import type { Clock, Disk, Runtime } from "#runtime/ports.ts";
 import { applyIntents, applyRun } from "./apply-intents.ts";
+import { BackendQueue } from "./backend-queue.ts";
 import { BlockScans } from "./block-scan.ts";
 import { Changes } from "./changes.ts";
 import { DeletedHeads } from "./deleted-heads.ts";
@@ -22,6 +23,7 @@ import { hasKeysIn, KeptBlocks } from "./kept-blocks.ts";
 import { LayerFlusher } from "./layer-flusher.ts";
 import type { OrderedStore } from "./ordered-store.ts";
 import { OverlayLayer } from "./overlay.ts";
+import type { PackedReader } from "./packed-reader.ts";
 import { PackedStore } from "./packed-store.ts";
 import { newRangeRecord, readRangeRecords, type RangeRecord } from "./range-records.ts";
 import { isDiskFull, repeatUntilItFits } from "./room.ts";
@@ -118,9 +120,10 @@ export class Store {
   /** Finds what was written since a given time. */
   readonly changes: Changes;
 
-  /** Settles when all work on the backend that was asked for is done. */
-  #backendWork: Promise<void> = Promise.resolve();
-  #backendTaskCount = 0;
+  /** For flushes, and all other work that changes stored rows or must not see half a flush. */
+  readonly queue: BackendQueue;
+  /** For the chunks of an incoming snapshot. They have a table of their own, so they need not wait for flushes. */
+  readonly stagingQueue: BackendQueue;
   #queuedFlush: Promise<void> | undefined;
   #isClosing = false;
   #isClosed = false;
@@ -129,6 +132,8 @@ export class Store {
   private constructor(runtime: Runtime, disk: Disk, backend: PackedStore, options: StoreOptions) {
     this.#runtime = runtime;
     this.#backend = backend;
+    this.queue = new BackendQueue(runtime.clock, backend);
+    this.stagingQueue = new BackendQueue(runtime.clock, backend);
     this.#schedule = new FlushSchedule(runtime, options, {
       flush: () => this.flush(),
       isQueued: () => this.#queuedFlush !== undefined,
@@ -146,7 +151,7 @@ export class Store {
       flushed: this.#flushed,
       integrity: this.integrity,
       rowsMax: options.flushRowsMax ?? 3_000,
-      isUrgent: () => this.#backendTaskCount > 1,
+      isUrgent: () => this.queue.hasWaiting,
       expectsKeysIn: (span) =>
         this.#intents.within(span, 1).length > 0 ||
         this.#layers.some((layer) => hasKeysIn(layer, keyString(span.start), keyString(span.end))),
@@ -443,7 +448,7 @@ export class Store {
 
   /** Makes everything applied so far durable. Concurrent calls share one flush. */
   flush(): Promise<void> {
-    this.#queuedFlush ??= this.exclusively(async () => {
+    this.#queuedFlush ??= this.queue.run(async () => {
       this.#queuedFlush = undefined;
       this.#schedule.began();
       await this.#flushLayers();
@@ -451,13 +456,9 @@ export class Store {
     return this.#queuedFlush;
   }
 
-  /** Runs the task when no flush and no other such task writes to the backend. */
-  exclusively(task: (backend: PackedStore) => Promise<void>): Promise<void> {
-    const done = this.#backendWork.then(() => task(this.#backend));
-    const count = (): void => void this.#backendTaskCount--;
-    this.#backendTaskCount++;
-    this.#backendWork = done.then(count, count);
-    return done;
+  /** What is flushed, and perhaps a part of the flush under way. */
+  get stored(): PackedReader {
+    return this.#backend;
   }
 
   /** Repeats the task while the disk is too full for it. Rejects if the store is closed before it fits. */
