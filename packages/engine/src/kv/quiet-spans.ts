@@ -22,6 +22,12 @@ const afterChange = { ms: 3_000, uses: 100 } as const;
  */
 const seriesGapMs = promiseMsMax + 200;
 
+/**
+ * Where the span shares a range with the rows, a promise only saves a round trip to another node. It also holds up changes of the
+ * span, so a node asks for one only while it has so many uses in so long.
+ */
+const busy = { uses: 100, ms: 1_000 } as const;
+
 interface Held {
   readonly span: Span;
   promise: QuietSpan | undefined;
@@ -51,6 +57,8 @@ export class QuietSpans {
   readonly #router: Router;
   readonly #held: Held[] = [];
   #granted = 0;
+  #uses = { count: 0, sinceMs: -Infinity };
+  #busyUntilMs = 0;
 
   constructor(runtime: Runtime, hlc: HlcClock, router: Router) {
     this.#runtime = runtime;
@@ -64,10 +72,15 @@ export class QuietSpans {
   }
 
   /**
-   * The promise for the span, if a transaction that began at this time may use it. Otherwise as heldBesides.
+   * The promise for the span, if a transaction that began at this time may use it. Where the span's range holds the key, there is one only
+   * for a busy node without the lease.
    */
   find(span: Span, besides: Uint8Array, startTimestamp: Timestamp): QuietSpan | undefined {
-    const promise = this.heldBesides(span, besides);
+    const location = this.#router.find(span.start);
+    if (location === undefined) return undefined;
+    const isShared = containsKey(location.descriptor.span, besides);
+    if (isShared && (this.#router.isHere(location) || !this.#countUse())) return undefined;
+    const promise = this.latest(span);
     return promise !== undefined && lastsFor(promise, startTimestamp) ? promise : undefined;
   }
 
@@ -114,6 +127,14 @@ export class QuietSpans {
     }
     this.#renew(held);
     await held.asking;
+  }
+
+  /** Returns whether the node is busy. */
+  #countUse(): boolean {
+    const nowMs = this.#runtime.clock.monotonicMs();
+    if (nowMs - this.#uses.sinceMs > busy.ms) this.#uses = { count: 0, sinceMs: nowMs };
+    if (++this.#uses.count >= busy.uses) this.#busyUntilMs = nowMs + busy.ms;
+    return nowMs < this.#busyUntilMs;
   }
 
   #heldOn(span: Span): Held {
