@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { batchNames, batchRates } from "./batch-works.ts";
 import { copyMs, fillFacts, newTableName, scansMs, searchMs } from "./bulk-works.ts";
 import { timed } from "./observe.ts";
 import {
@@ -211,6 +212,12 @@ export const works: readonly Work[] = [
     lines: [{ name: "COPY of 2,000,000 rows", unit: "rows/s", figureMin: 200_000 }],
     beside: "sync",
     measure: async (target) => [copiedRows / ((await copyMs(target, copiedRows)) / 1_000)],
+  },
+  {
+    name: "batches",
+    lines: batchNames.map((name) => ({ name, unit: "rows/s" })),
+    beside: "sync",
+    measure: batchRates,
   },
   {
     name: "queue",
