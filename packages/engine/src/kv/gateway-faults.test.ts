@@ -1,4 +1,5 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { SqlError } from "#base/errors.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import type { DistributedKv } from "./distributed-kv.ts";
 
@@ -45,4 +46,18 @@ test("while its disk hangs, a node ends statements with the reason, and still re
   await expect(time.run(kv.begin().get(key("a")))).rejects.toThrow("this node's disk");
   const asOf = kv.newestWithoutMajority(key("a"));
   expect(await time.run(kv.begin({ asOf }).get(key("a")))).toBeDefined();
+});
+
+test("an error of a repeated commit does not hide that the first may have taken place", async () => {
+  const { time, well, gateway } = await start();
+  const execute = well.stores.execute.bind(well.stores);
+  vi.spyOn(well.stores, "execute").mockImplementation((rangeId, request, call) => {
+    if (request.kind !== "commit") return execute(rangeId, request, call);
+    if (request.isRepeated) throw new SqlError("disk_full", "no room");
+    return Promise.resolve(execute(rangeId, request, call)).then(() => ({ kind: "unknown" }));
+  });
+  await expect(time.run(write(gateway.kv, ["a"]))).rejects.toMatchObject({
+    condition: "statement_completion_unknown",
+  });
+  expect(await time.run(well.kv.begin().get(key("a")))).toBeDefined();
 });

@@ -180,3 +180,20 @@ test.each([
   expect([pagedCount(), lay.mock.calls.length > 0]).toEqual([0, isStreamed]);
   expect(await written()).toBe(writes);
 });
+
+test("a batch across ranges has what the last one left resolved before it lays its intents among them", async () => {
+  const { cluster, time, split, written } = await open(8);
+  await split(key(middle));
+  const { store, stores } = cluster.node(1).running;
+  // The clean-up gives way, as it does beside scans.
+  vi.spyOn(stores.clearing, "pauseMs").mockReturnValue(1_000);
+  for (const offset of [0, 1, 2]) {
+    const transaction = cluster.kv(1).begin();
+    for (let row = 0; row < count; row++)
+      transaction.put(key(3 * row + offset), Buffer.from("large"));
+    await time.run(transaction.commit());
+    expect(store.intentCount).toBeGreaterThan(count / 2);
+    expect(store.intentCount).toBeLessThan(1.05 * count);
+  }
+  expect(await written()).toBe(3 * count);
+});
