@@ -81,6 +81,7 @@ export interface NodeLoad {
   readonly leaseCount: number;
   readonly replicaCount: number;
   readonly requestsPerSecond: number;
+  readonly overdueBytes: number;
 }
 
 /**
@@ -258,6 +259,7 @@ export class ClusterNode implements JoinServer {
       leaseCount: stores.leaseCount,
       replicaCount: stores.replicaCount,
       requestsPerSecond: this.#placement.loads.total,
+      overdueBytes: stores.overdueBytes,
     };
   }
 

@@ -282,6 +282,13 @@ export class LivenessTable implements StoreLiveness {
     };
   }
 
+  /** As the peer has reported them. Undefined if it takes no writes: it is down, hears nothing, or has no room. */
+  overdueBytesOf(node: NodeId): number | undefined {
+    const report = this.#peers.get(node)?.report;
+    const isAtWork = this.isLive(node) && !this.isDeaf(node) && !this.fullPeers.has(node);
+    return isAtWork ? (report?.overdueBytes ?? 0) : undefined;
+  }
+
   #stateOf(peer: Peer): LivenessState {
     if (peer.heardAtWallMs === 0) return "unknown";
     const silentMs = this.#runtime.clock.monotonicMs() - peer.heardAtMonotonicMs;

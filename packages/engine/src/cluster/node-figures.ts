@@ -27,6 +27,8 @@ export interface NodeReport extends NodeFigures {
   readonly replicaCount: number;
   /** Served as a leaseholder, over the last few seconds. */
   readonly requestsPerSecond: number;
+  /** See Store. It ends the heartbeat, so earlier releases, which do not send it, ignore it. */
+  readonly overdueBytes?: number;
 }
 
 export function writeNodeReport(writer: ByteWriter, report: NodeReport): void {
@@ -42,6 +44,7 @@ export function writeNodeReport(writer: ByteWriter, report: NodeReport): void {
     .varint(report.replicaCount)
     .f64(report.diskUsedFraction)
     .f64(report.requestsPerSecond);
+  if (report.overdueBytes !== undefined) writer.varint(Math.round(report.overdueBytes));
 }
 
 export function readNodeReport(reader: ByteReader): NodeReport {
@@ -59,5 +62,6 @@ export function readNodeReport(reader: ByteReader): NodeReport {
     replicaCount: reader.varint(),
     diskUsedFraction: reader.f64(),
     requestsPerSecond: reader.f64(),
+    ...(reader.remaining > 0 && { overdueBytes: reader.varint() }),
   };
 }

@@ -18,6 +18,7 @@ import type { Router } from "./router.ts";
 import type { OwnPast } from "./own-past.ts";
 import type { QuietSpans } from "./quiet-spans.ts";
 import type { Targets } from "./targets.ts";
+import type { WritePace } from "./write-pace.ts";
 
 /** What transactions need of their node. */
 export interface TransactionNode {
@@ -36,6 +37,7 @@ export interface TransactionNode {
   /** The row locks of the ranges that this node serves. */
   readonly locks: Pick<LockTable, "has" | "waitsAt">;
   readonly targets: Targets;
+  readonly pace: WritePace;
   readonly knobs: Pick<
     KnobValues,
     | "writePipelineDepth"

@@ -4,6 +4,7 @@ import { isSystemKey } from "#base/keys.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
 import type {
   CommitRequest,
+  FillRequest,
   PrewriteRequest,
   RangeRequest,
   RangeResponse,
@@ -16,12 +17,14 @@ import type { CallProblem, RangeCalls } from "./range-calls.ts";
 import { isRefusal } from "./range-finder.ts";
 import type { TargetNode } from "./target-node.ts";
 import type { Targets } from "./targets.ts";
+import type { WritePace, WriteSize } from "./write-pace.ts";
 
 export interface DispatcherOptions {
   readonly runtime: Runtime;
   readonly hlc: HlcClock;
   readonly calls: RangeCalls;
   readonly targets: Targets;
+  readonly pace: WritePace;
 }
 
 export interface DispatchOptions {
@@ -96,10 +99,13 @@ export class Dispatcher {
   ): Promise<RangeResponse | CallProblem> {
     const target = this.#options.targets.of(node);
     const to = { node, rangeId: descriptor.rangeId };
-    const isWrite = request.kind === "commit" || request.kind === "prewrite";
-    return isWrite
-      ? this.#write(to, target, request, options)
-      : this.#ask(to, target, request, options);
+    if (request.kind !== "commit" && request.kind !== "prewrite") {
+      if (request.kind === "fill") this.#options.pace.charge(descriptor, node, sizeOf(request));
+      return this.#ask(to, target, request, options);
+    }
+    const size = sizeOf(request);
+    this.#options.pace.charge(descriptor, node, size);
+    return this.#write(to, target, { request, size }, options);
   }
 
   async #ask(
@@ -129,17 +135,12 @@ export class Dispatcher {
   async #write(
     to: Address,
     target: TargetNode,
-    request: WriteRequest,
+    { request, size }: { readonly request: WriteRequest; readonly size: WriteSize },
     options: DispatchOptions,
   ): Promise<RangeResponse | CallProblem> {
     const { mayBeDone, untilSent, trace } = options;
     const { calls, runtime } = this.#options;
     const { budget, batchSize } = target;
-    const paged = request.kind === "commit" ? request.paged : undefined;
-    const size = {
-      rows: (paged ?? request.writes).length,
-      bytes: writesBytes(request),
-    };
     const isEnd = request.kind === "commit" && request.decides !== undefined;
     if (isEnd || isOfSystem(request)) budget.enterAhead(size);
     else if (!budget.enter(size)) {
@@ -177,6 +178,11 @@ export class Dispatcher {
   #deadline(timeoutMs: number): Timestamp {
     return addMs(this.#options.hlc.present, Math.ceil(timeoutMs) - clockOffsetMsMax);
   }
+}
+
+function sizeOf(request: WriteRequest | FillRequest): WriteSize {
+  const paged = request.kind === "commit" ? request.paged : undefined;
+  return { rows: (paged ?? request.writes).length, bytes: writesBytes(request) };
 }
 
 /** Refusals that name another node are not failures. */

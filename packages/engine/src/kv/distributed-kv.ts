@@ -36,6 +36,7 @@ import { QuietSpans } from "./quiet-spans.ts";
 import { ScanTasks } from "./scan-tasks.ts";
 import { Targets, type HeartbeatFeed, type TargetAddress } from "./targets.ts";
 import { Transaction } from "./transaction.ts";
+import { WritePace } from "./write-pace.ts";
 import { writtenKeys } from "./written-keys.ts";
 
 export interface DistributedKvOptions {
@@ -44,7 +45,8 @@ export interface DistributedKvOptions {
   readonly calls: Calls;
   readonly stores: NodeReplicas;
   readonly directory: RangeDirectory;
-  readonly liveness: HeartbeatFeed & Pick<Coordinator, "incarnation">;
+  readonly liveness: HeartbeatFeed &
+    Pick<Coordinator, "incarnation"> & { overdueBytesOf(node: NodeId): number | undefined };
   /** All known nodes of the cluster, including this one. */
   readonly members: () => readonly TargetAddress[];
   /** Whether the node is known to have left the cluster for good. */
@@ -93,7 +95,10 @@ export class DistributedKv implements KvClient {
       tasks,
       self,
     });
-    const dispatcher = new Dispatcher({ runtime, hlc, calls: rangeCalls, targets });
+    const pace = new WritePace(runtime, (node) =>
+      node === self ? stores.overdueBytes : options.liveness.overdueBytesOf(node),
+    );
+    const dispatcher = new Dispatcher({ runtime, hlc, calls: rangeCalls, targets, pace });
     const past = new OwnPast(stores, options.liveness);
     this.#router = new Router({
       runtime,
@@ -119,6 +124,7 @@ export class DistributedKv implements KvClient {
       resolver: this.#resolver,
       promises: this.#promises,
       past,
+      pace,
       scans: this.#scans,
       clearing: stores.clearing,
       finished: stores.finished,

@@ -22,6 +22,7 @@ export async function fill(
     (items) => partsOfWrites(node.router, items, options.signal),
     (part) => fillInOneRange(node, part, options),
   );
+  await node.pace.rest(options.signal);
   return outcomes.find(({ kind }) => kind !== "filled") ?? filled;
 }
 

@@ -382,15 +382,19 @@ export class Transaction implements KvTransaction {
     this.#state = "committing";
     const startMs = this.#node.runtime.clock.monotonicMs();
     let written: readonly CommitWrite[] = [];
+    let resting: Promise<void> | undefined;
     try {
-      const { untracked } = this.#options;
-      if (untracked && this.#buffer.hasWithin(untracked)) this.#node.promises.changing(untracked);
+      const { untracked, signal } = this.#options;
+      const changesSchema = untracked !== undefined && this.#buffer.hasWithin(untracked);
+      const size = { rows: this.#buffer.count, bytes: this.#buffer.totalBytes };
+      if (changesSchema) this.#node.promises.changing(untracked);
       const isLarge = this.#buffer.hasLayers || this.#buffer.bytes > commitBytesMax;
       const plan = isLarge ? undefined : this.#wholePlan();
       const result = await (plan === undefined ? this.#commitLarge() : this.#commit(plan));
       switch (result.kind) {
         case "committed":
           written = plan?.writes ?? [];
+          if (!changesSchema) resting = this.#node.pace.restAfter(size, signal);
           return result;
         case "keyExists":
           return result;
@@ -402,8 +406,10 @@ export class Transaction implements KvTransaction {
           return unreachable(result);
       }
     } finally {
-      this.#options.trace?.add("commit", startMs);
       this.#finish(written);
+      // Its locks are free by now.
+      if (resting !== undefined) await resting;
+      this.#options.trace?.add("commit", startMs);
     }
   }
 

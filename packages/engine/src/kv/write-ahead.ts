@@ -114,7 +114,9 @@ export class WriteAhead {
     this.#underWay.add(laying);
     try {
       const laid = await laying;
-      if (laid.kind === "laid") this.#latest = laterTimestamp(this.#latest, laid.timestamp);
+      if (laid.kind !== "laid") return laid;
+      this.#latest = laterTimestamp(this.#latest, laid.timestamp);
+      await this.#node.pace.rest(this.#options.signal);
       return laid;
     } finally {
       this.#underWay.delete(laying);

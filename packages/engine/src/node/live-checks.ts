@@ -148,7 +148,7 @@ function logCheck({ log }: LiveCheckSources): LiveCheck {
   };
 }
 
-function storeWritesCheck({ hlc }: Pick<LiveCheckSources, "hlc">): LiveCheck {
+export function storeWritesCheck({ hlc }: Pick<LiveCheckSources, "hlc">): LiveCheck {
   return {
     name: "store writes",
     failureMeans: "NotReady",
@@ -167,19 +167,29 @@ function storeWritesCheck({ hlc }: Pick<LiveCheckSources, "hlc">): LiveCheck {
 /** Many times what starts a flush: applied writes pile up in memory faster than they reach the disk. */
 const unflushedBytesMax = 256 * 1024 * 1024;
 
-function flushCheck({ store }: LiveCheckSources): LiveCheck {
+export function flushCheck({
+  store,
+  stores,
+}: Pick<LiveCheckSources, "store" | "stores">): LiveCheck {
   return {
     name: "store flush",
     failureMeans: "Degraded",
     look() {
       const bytes = store.unflushedBytes;
       const waiting = `${Math.ceil(bytes / 1_048_576)} MiB wait to be flushed`;
+      if (stores.gate.hasDroppedLately) {
+        const detail = `${waiting}; this disk is too slow for the writes, so its replicas fall behind the others`;
+        return { passed: false, detail };
+      }
       return { passed: bytes < unflushedBytesMax, detail: waiting };
     },
   };
 }
 
-function peersCheck({ view, liveness }: LiveCheckSources): LiveCheck {
+export function peersCheck({
+  view,
+  liveness,
+}: Pick<LiveCheckSources, "view" | "liveness">): LiveCheck {
   return {
     name: "peers",
     failureMeans: "Degraded",
@@ -265,7 +275,7 @@ function dataCheck({ stores }: LiveCheckSources): LiveCheck {
   };
 }
 
-function clockCheck({ liveness }: LiveCheckSources): LiveCheck {
+export function clockCheck({ liveness }: Pick<LiveCheckSources, "liveness">): LiveCheck {
   return {
     name: "clock",
     failureMeans: "Degraded",

@@ -246,7 +246,7 @@ const reportedHealth: Readonly<Record<HealthState, ReportedHealth>> = {
   NotReady: "notReady",
 };
 
-const noLoad: NodeLoad = { leaseCount: 0, replicaCount: 0, requestsPerSecond: 0 };
+const noLoad: NodeLoad = { leaseCount: 0, replicaCount: 0, requestsPerSecond: 0, overdueBytes: 0 };
 
 /** Of figures that take a look at every range. */
 const reportAgeMsMax = 400;

@@ -8,6 +8,7 @@ import type { SharedLog } from "#storage/shared-log.ts";
 import type { Store } from "#storage/store.ts";
 import type { KeyWrite } from "#storage/write-batch.ts";
 import { AbandonedTransactions } from "./abandoned-transactions.ts";
+import { AppendGate } from "./append-gate.ts";
 import type { Applied } from "./applier.ts";
 import { GroupCommit } from "./group-commit.ts";
 import type { RangeRequest, RangeResponse } from "./range-requests.ts";
@@ -82,6 +83,7 @@ export class NodeReplicas {
   readonly #receiver: SnapshotReceiver;
   /** Protects the data that this node holds. */
   readonly care: DataCare;
+  readonly gate: AppendGate;
   readonly #host: ReplicaHost;
   readonly #sweeper: GarbageSweeper;
   readonly #closed: ClosedTimestamps;
@@ -135,12 +137,13 @@ export class NodeReplicas {
       store,
       spanOf: (rangeId) => this.#replicas.get(rangeId)?.descriptor?.span,
     });
+    this.gate = new AppendGate(runtime.clock, store);
     this.#transport = new RaftTransport({
       runtime,
       hlc,
       network,
       deliver: (from, rangeId, message) => {
-        this.#deliver(from, rangeId, message);
+        if (this.gate.admits(message)) this.#deliver(from, rangeId, message);
       },
     });
     this.groupCommit = new GroupCommit(runtime.clock, this.#memory.figures);
@@ -529,6 +532,11 @@ export class NodeReplicas {
   /** Makes everything applied so far durable. */
   flush(): Promise<void> {
     return this.#options.store.flush();
+  }
+
+  /** See Store. */
+  get overdueBytes(): number {
+    return this.#options.store.overdueBytes;
   }
 
   /** The disk is so full that not even rows can be deleted. */

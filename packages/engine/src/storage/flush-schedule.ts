@@ -12,6 +12,7 @@ const busyIntervalsMax = 20;
 const runsPerSingle = 16;
 /** A read of one key looks into each. */
 const layersMax = 12;
+const overdueBytesPerLayer = 2 * 2 ** 20;
 /** About what a statement writes in one interval. */
 const runBytesPerInterval = 4 * 2 ** 20;
 const calmIntervalsMax = 6;
@@ -86,6 +87,17 @@ export class FlushSchedule {
     if (isFull || waiting.layerCount >= layersMax || layer.intentCount >= lockRowsMax)
       this.#flush();
     else if (this.#timer === undefined) this.#flushWhenCalm(this.#intervalsMax, 0);
+  }
+
+  /** The bytes of the layers, without the runs that may wait. Layers beyond those of two flushes count for more, since they slow every read. */
+  overdueBytes(layers: readonly Pick<OverlayLayer, "bytes" | "runBytes">[]): number {
+    let bytes = Math.max(0, layers.length - 2 * layersMax) * overdueBytesPerLayer;
+    let runBytes = 0;
+    for (const layer of layers) {
+      bytes += layer.bytes;
+      runBytes += layer.runBytes;
+    }
+    return bytes - Math.min(runBytes, this.runBytesMax);
   }
 
   /** A flush has begun, whoever asked for it. */

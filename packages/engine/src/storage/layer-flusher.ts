@@ -14,7 +14,7 @@ import { countUpToPack } from "./pack-replacement.ts";
 import type { PackedStore } from "./packed-store.ts";
 import { putApplied, putState, type RangeRecord } from "./range-records.ts";
 import { sharedStretches, type SharedStretch } from "./scattered-writes.ts";
-import { aboveAllKeys, withoutStretch, type Stretch } from "./stretches.ts";
+import { allKeys, withoutStretch, type Stretch } from "./stretches.ts";
 import { encodeNewestInSlices, wholeValueBytesMax } from "./version-codec.ts";
 import type { VersionRun } from "./version-runs.ts";
 import type { WriteRun } from "./write-run.ts";
@@ -39,8 +39,11 @@ interface LockRow {
   readonly value: Uint8Array | undefined;
 }
 
-/** How long planning a flush holds the event loop. */
-const sliceMs = 3;
+/**
+ * How long planning a flush holds the event loop: as long as others have just held it, within these bounds. Several clients
+ * that each have a slice in every turn would else write faster than it flushes.
+ */
+const sliceMs = { min: 3, max: 12 } as const;
 /**
  * Replicas flush at about the same time, and an answer needs several turns of each one's event loop. So a flush that
  * nothing waits behind works in shorter steps, and rests after each.
@@ -49,6 +52,8 @@ const gentle = { sliceMs: 1, restMs: 1, rowsMax: 1_000 } as const;
 /** Of a run, so much is planned in one go. */
 const sliceRows = 500;
 const sliceBytes = 256 * 1024;
+/** A shared pass looks into each of its layers for each key. */
+const sharedLayersMax = 32;
 
 /** What a write to the backend has to note of the layers that its versions come from. */
 type Origin = Pick<OverlayLayer, "applied" | "maxTimestamp">;
@@ -57,8 +62,6 @@ type Origin = Pick<OverlayLayer, "applied" | "maxTimestamp">;
 interface Ending extends Pick<OverlayLayer, "state"> {
   readonly locks: readonly LockRow[];
 }
-
-const allKeys: readonly Stretch[] = [{ start: "", end: aboveAllKeys }];
 
 /**
  * Makes layers of the overlay durable, and notes in the ranges' records how far they are. One layer at a time, oldest first.
@@ -70,6 +73,7 @@ export class LayerFlusher {
   /** Of layers that have shared a pass with others: what they have left to write. */
   readonly #unwritten = new WeakMap<OverlayLayer, readonly Stretch[]>();
   #sliceStartMs = 0;
+  #sliceMs: number = sliceMs.min;
 
   constructor(parts: LayerFlusherParts) {
     this.#parts = parts;
@@ -84,7 +88,11 @@ export class LayerFlusher {
     const { clock, backend, expectsKeysIn } = this.#parts;
     this.#sliceStartMs = clock.monotonicMs();
     for (const stretch of this.#unwrittenOf(layer)) {
-      for (const shared of sharedStretches(backend, [layer, ...later], stretch)) {
+      for (const shared of sharedStretches(
+        backend,
+        [layer, ...later].slice(0, sharedLayersMax),
+        stretch,
+      )) {
         await this.#writeShared(shared);
       }
     }
@@ -129,7 +137,7 @@ export class LayerFlusher {
   }
 
   #unwrittenOf(layer: OverlayLayer): readonly Stretch[] {
-    return this.#unwritten.get(layer) ?? allKeys;
+    return this.#unwritten.get(layer) ?? [allKeys];
   }
 
   *#unwrittenRuns(layer: OverlayLayer): Generator<VersionRun> {
@@ -152,7 +160,7 @@ export class LayerFlusher {
   /** Asked after each row, since one may be as long as thousands of others. */
   get #isSliceOver(): boolean {
     const tookMs = this.#parts.clock.monotonicMs() - this.#sliceStartMs;
-    return tookMs >= gentle.sliceMs && (tookMs >= sliceMs || !this.#parts.isUrgent());
+    return tookMs >= gentle.sliceMs && (tookMs >= this.#sliceMs || !this.#parts.isUrgent());
   }
 
   get #rowsMax(): number {
@@ -162,8 +170,10 @@ export class LayerFlusher {
 
   async #yield(): Promise<void> {
     const { clock, isUrgent } = this.#parts;
+    const endMs = clock.monotonicMs();
     await (isUrgent() ? clock.yield() : clock.sleep(gentle.restMs));
     this.#sliceStartMs = clock.monotonicMs();
+    this.#sliceMs = Math.min(sliceMs.max, Math.max(sliceMs.min, this.#sliceStartMs - endMs));
   }
 
   async #encodeLong({ key, value, batch }: OverlayVersion): Promise<Buffer | undefined> {

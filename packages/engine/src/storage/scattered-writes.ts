@@ -3,12 +3,15 @@ import { indexPrefixLength, prefixSpan } from "#base/keys.ts";
 import { hasKeysIn } from "./kept-blocks.ts";
 import type { OrderedReader } from "./ordered-store.ts";
 import type { OverlayLayer } from "./overlay.ts";
-import { aboveAllKeys, type Stretch } from "./stretches.ts";
+import { aboveAllKeys, allKeys, type Stretch } from "./stretches.ts";
+import type { RunBatch } from "./write-batch.ts";
 import type { WriteRun } from "./write-run.ts";
 
 /** Of a layer's runs in one index, so many places are looked at, with so many writes each. */
 const sampleCount = 3;
 const sampleWrites = 64;
+/** What a batch has in further indexes stays together. */
+const partsMax = 32;
 
 /** An index in which several layers have writes that fall between stored rows. */
 export interface SharedStretch extends Stretch {
@@ -40,6 +43,18 @@ export function* sharedStretches(
     const layers = count === -1 ? oldestFirst : oldestFirst.slice(0, count);
     if (layers.length > 1) yield { start, end, layers };
   }
+}
+
+/** Divides a batch between its indexes, so that its new rows stay a run where its entries meet those of other batches. */
+export function byIndex({ timestamp, tag, writes }: RunBatch): readonly RunBatch[] {
+  const parts: RunBatch[] = [];
+  for (let rest: WriteRun | undefined = writes; rest !== undefined;) {
+    const { end } = parts.length < partsMax ? indexAround(rest.keyAt(0), allKeys) : allKeys;
+    const count: number = rest.from(end);
+    parts.push({ timestamp, tag, writes: rest.slice(0, count) ?? rest });
+    rest = rest.slice(count);
+  }
+  return parts;
 }
 
 /** Keys of no index go by their first byte. */

@@ -27,6 +27,7 @@ import type { PackedReader } from "./packed-reader.ts";
 import { PackedStore } from "./packed-store.ts";
 import { newRangeRecord, readRangeRecords, type RangeRecord } from "./range-records.ts";
 import { isDiskFull, repeatUntilItFits } from "./room.ts";
+import { byIndex } from "./scattered-writes.ts";
 import { finishInstallations } from "./snapshot-installation.ts";
 import { scanOverRuns } from "./runs-over.ts";
 import {
@@ -196,19 +197,20 @@ export class Store {
 
   /** For small batches; use `applySliced` for large ones. */
   apply(apply: Apply): void {
-    const { rangeId, appliedIndex, batch, runBatches, intents, run, removedRuns } = apply;
+    const { rangeId, appliedIndex, batch, intents, run, removedRuns } = apply;
     const { batches, splitKey, state } = apply;
     this.#advance(rangeId, appliedIndex);
+    const runBatches = apply.runBatches?.flatMap(byIndex) ?? none;
     // In a layer of its own, a long run meets nothing.
     let crowd = 0;
-    for (const each of runBatches ?? none) crowd += this.#activeLayer().crowdOf(each);
+    for (const each of runBatches) crowd += this.#activeLayer().crowdOf(each);
     const isCrowded = crowd > Math.min(sliceWrites, this.runWritesMin ** 2);
     if (isCrowded) this.#setLayers([new OverlayLayer(), ...this.#layers]);
     const layer = this.#activeLayer();
     const { bytes: bytesBefore, runBytes: runBytesBefore } = layer;
     if (batch !== undefined) this.#applyBatch(layer, rangeId, batch);
     for (const each of batches ?? none) this.#applyBatch(layer, rangeId, each);
-    for (const each of runBatches ?? none) {
+    for (const each of runBatches) {
       layer.addRun(rangeId, each);
       this.#heads.writtenRun(each.writes);
     }
@@ -370,11 +372,9 @@ export class Store {
     if (record !== undefined) record.statistics = statistics;
   }
 
-  /** What back-pressure looks at: `unflushedBytes` without the runs that may wait. */
+  /** How far the flushes are behind. Writers and admission go by it. */
   get overdueBytes(): number {
-    let runBytes = 0;
-    for (const layer of this.#layers) runBytes += layer.runBytes;
-    return this.unflushedBytes - Math.min(runBytes, this.#schedule.runBytesMax);
+    return this.#schedule.overdueBytes(this.#layers);
   }
 
   /** Bytes applied and not flushed yet. */

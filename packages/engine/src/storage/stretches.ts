@@ -10,6 +10,8 @@ export interface Stretch {
   readonly end: string;
 }
 
+export const allKeys: Stretch = { start: "", end: aboveAllKeys };
+
 /** What is left of the stretches without the keys of another. */
 export function withoutStretch(stretches: readonly Stretch[], cut: Stretch): readonly Stretch[] {
   return stretches
