@@ -114,13 +114,14 @@ class World {
     // A coordinator that has decided sends no more; requests that were on their way are another test.
     if (transaction.committedAt !== undefined || transaction.isAborted) return;
     const missing = Object.keys(writes).filter((name) => !laid.has(name));
-    const others = missing.filter((name) => this.#holderOf(name) !== undefined);
-    const isChanged = missing.some((name) => this.#isChanged(name, readTimestamp));
     const isRepeated = laid.size > 0;
     const request = this.range.prewrite(meta, writes, { readTimestamp, isRepeated });
     const before = this.range.now();
     const answer = await this.range.send(request);
     this.#saw(answer.kind);
+    if (Object.keys(writes).length === names.length) this.#noteCleared();
+    const others = missing.filter((name) => this.#holderOf(name) !== undefined);
+    const isChanged = missing.some((name) => this.#isChanged(name, readTimestamp));
     if (isChanged) expect(answer.kind).toBe("conflict");
     else if (others.length > 0) {
       assert(answer.kind === "intents", answer.kind);
@@ -133,6 +134,21 @@ class World {
       for (const name of missing) laid.set(name, answer.timestamp);
       transaction.latest = answer.timestamp;
     }
+  }
+
+  /** Before a prewrite of many keys, the range may resolve intents whose outcome it knows. */
+  #noteCleared(): void {
+    for (const name of names) {
+      const holder = this.#holderOf(name);
+      const label = this.range.node.store.intentAt(key(name))?.transaction.label;
+      if (holder?.isKnown === true && label !== holder.meta.label) this.#noteResolved(holder, name);
+    }
+  }
+
+  #noteResolved({ writes, laid, committedAt: timestamp }: NaiveTransaction, name: string): void {
+    const value = writes[name];
+    if (!laid.delete(name) || timestamp === undefined || value === undefined) return;
+    this.versions.set(name, [...(this.versions.get(name) ?? []), { timestamp, value }]);
   }
 
   async #end(transaction: NaiveTransaction): Promise<void> {
@@ -166,7 +182,7 @@ class World {
   }
 
   async #resolve(transaction: NaiveTransaction): Promise<void> {
-    const { meta, writes, laid, committedAt } = transaction;
+    const { meta, writes, committedAt } = transaction;
     const isOver = committedAt !== undefined || this.#isExpired(transaction);
     if (!isOver && !this.random.chance(0.3)) return;
     const timestamp = committedAt;
@@ -187,11 +203,7 @@ class World {
       spans.length === 0 ? { kind: "finished" } : { kind: "resolved", rest: [] },
     );
     transaction.isKnown = true;
-    for (const name of resolved) {
-      const value = writes[name];
-      if (!laid.delete(name) || timestamp === undefined || value === undefined) continue;
-      this.versions.set(name, [...(this.versions.get(name) ?? []), { timestamp, value }]);
-    }
+    for (const name of resolved) this.#noteResolved(transaction, name);
   }
 
   async #commit(): Promise<void> {
