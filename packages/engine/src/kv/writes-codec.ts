@@ -54,8 +54,10 @@ export function writeManyWrites(writer: ByteWriter, writes: PrewriteWrites): voi
 
 export function readManyWrites(reader: ByteReader): PrewriteWrites {
   const count = reader.varint();
-  const page = peekPages(reader, count, 1)?.[0];
-  if (page === undefined || page.since !== undefined) return readList(reader, count);
+  // The encoded writes of a prewrite have no times of their own.
+  const hasSince = ((reader.source[reader.offset] ?? 0) & sinceBit) !== 0;
+  const page = hasSince ? undefined : peekPages(reader, count, 1)?.[0];
+  if (page === undefined) return readList(reader, count);
   reader.skip(reader.remaining);
   return page.writes;
 }
