@@ -67,7 +67,6 @@ export async function commitTransaction(
     // To look through thousands of writes took a while, and so will to encode them.
     if (plan.writes.length > longPlanWrites) await node.runtime.clock.yield();
     const result = await commitInOneRange(node, current);
-    if (result.kind === "committed") node.hlc.forward(result.timestamp);
     if (result.kind === "pushed") break;
     if (result.kind === "tooLate") {
       if (renewals++ >= renewalsMax) break;
@@ -129,7 +128,6 @@ export async function commitPaged(
     if (renewals > 0 || !liesWithin(plan, span)) plan = { ...plan, ...(await plan.renewBasis()) };
     if (!liesWithin(plan, span)) break;
     const result = await commitInOneRange(node, plan);
-    if (result.kind === "committed") node.hlc.forward(result.timestamp);
     if (result.kind === "moved" || result.kind === "pushed") break;
     if (result.kind !== "tooLate") return result;
   }
@@ -137,21 +135,19 @@ export async function commitPaged(
 }
 
 /** One attempt with parts that do not travel. The leaseholder on any other node finds it too late. */
-async function commitHere(
+function commitHere(
   node: TransactionNode,
   plan: CommitPlan,
   dependencies: LocalParts["dependencies"],
 ): Promise<OneRangeResult> {
   const { guard } = plan;
   let isOver = false;
-  const result = await commitInOneRange(node, plan, {
+  return commitInOneRange(node, plan, {
     dependencies,
     // A request that still waits somewhere on this node must not commit beside the next one.
     mayCommitAt: (timestamp) =>
       !isOver && (guard === undefined || !isBefore(guard.until, timestamp)),
   }).finally(() => (isOver = true));
-  if (result.kind === "committed") node.hlc.forward(result.timestamp);
-  return result;
 }
 
 /** Undefined: it has not taken place in this way, and will not. */
@@ -164,9 +160,6 @@ async function commitAmongNeighbours(
   try {
     const result = await commitInOneRange(node, checks.ownPlan, { mayCommitAt: checks.holdAt });
     switch (result.kind) {
-      case "committed":
-        node.hlc.forward(result.timestamp);
-        return result;
       case "keyExists": {
         // Report the existing key only if the snapshot is still valid.
         const { label, signal } = plan;
@@ -205,15 +198,17 @@ async function commitInOneRange(
   // Each attempt checks all writes again, which costs a long commit more than any intents that it need not have met.
   let reach = writes.length > longPlanWrites ? writes.length : writesInReach;
   for (let waits = 0; ; waits++) {
-    const answer = await router.execute(first.key, request, { untilSent: signal, trace });
+    const sent = await router.execute(first.key, request, { untilSent: signal, trace });
+    const answer = sent.kind === "moved" && sent.mayBeDone ? await findEarlier(node, plan) : sent;
     switch (answer.kind) {
       case "committed":
+        hlc.forward(answer.timestamp);
+        return answer;
       case "keyExists":
       case "conflict":
       case "tooLate":
-        return answer;
       case "moved":
-        return answer.mayBeDone ? findEarlier(node, plan) : answer;
+        return answer;
       case "intents": {
         const [met] = answer.intents;
         assert(met !== undefined, "no intents in the way");
