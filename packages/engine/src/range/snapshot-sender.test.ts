@@ -96,3 +96,21 @@ test.each(["call", "answer"])(
     expect(waitedMs).toBeLessThan(3_000);
   },
 );
+
+test("a sender waits for an installation that outlasts several probes", async () => {
+  const cluster = new SimCluster(1);
+  const { time } = cluster;
+  await cluster.bootstrap(3);
+  await cluster.start(4);
+  await time.runFor(3_000);
+  const { store, runtime } = cluster.node(4).running;
+  const send = vi.spyOn(SnapshotSender.prototype, "send");
+  onTestFinished(() => {
+    send.mockRestore();
+  });
+  const longFlush = store.queue.run(() => runtime.clock.sleep(7_000));
+  const { replicaOperations } = cluster.node(1).running.cluster;
+  await time.run(Promise.all([longFlush, replicaOperations.relocate(1, { voters: [1, 2, 4] })]));
+  await time.runFor(1_000);
+  expect(send.mock.settledResults).toEqual([{ type: "fulfilled", value: "finished" }]);
+});

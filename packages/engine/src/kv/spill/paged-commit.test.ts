@@ -79,7 +79,9 @@ test.each([1, 3])("through node %i, the request has pages", async (nodeId) => {
   const { time, begin, writeOne, written, pagedCount } = await open(1);
   await writeOne(middle);
   const transaction = await begin({ nodeId });
+  const sent = vi.spyOn(Router.prototype, "execute");
   expect(await time.run(transaction.commit())).toMatchObject({ kind: "committed" });
+  expect(sent.mock.calls.filter(([, request]) => isPaged(request))).toHaveLength(1);
   expect(pagedCount()).toBe(1);
   expect(await written()).toBe(count);
 });
