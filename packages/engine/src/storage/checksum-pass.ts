@@ -23,12 +23,7 @@ export async function addChecksums(
   signal: AbortSignal,
 ): Promise<{ readonly versions: number }> {
   let versions = 0;
-  let isDone = false;
-  await store.queue.run((backend) => {
-    isDone = backend.get("node", doneKey) !== undefined;
-    return Promise.resolve();
-  });
-  if (isDone) return { versions };
+  if (store.stored.get("node", doneKey) !== undefined) return { versions };
   for (const table of tables) {
     let rest: OrderedRange | undefined = { start: new Uint8Array(0), end: undefined };
     while (rest !== undefined) {

@@ -46,7 +46,7 @@ export interface Growth {
  */
 export class FlushSchedule {
   /** So many bytes of runs may wait on purpose. */
-  readonly runBytesMax: number;
+  readonly #runBytesMax: number;
   readonly #runtime: Runtime;
   readonly #flushes: Flushes;
   readonly #intervalMs: number;
@@ -67,7 +67,7 @@ export class FlushSchedule {
     this.#intervalMs = options.flushIntervalMs ?? 500;
     const share = limitShares[(options.nodeId ?? 1) % limitShares.length] ?? 1;
     this.#singleBytesMax = share * (options.overlayBytesMax ?? 4 * 2 ** 20);
-    this.runBytesMax = runsPerSingle * this.#singleBytesMax;
+    this.#runBytesMax = runsPerSingle * this.#singleBytesMax;
     this.#intervalsMax = Math.round(share * busyIntervalsMax);
   }
 
@@ -97,7 +97,7 @@ export class FlushSchedule {
       bytes += layer.bytes;
       runBytes += layer.runBytes;
     }
-    return bytes - Math.min(runBytes, this.runBytesMax);
+    return bytes - Math.min(runBytes, this.#runBytesMax);
   }
 
   /** A flush has begun, whoever asked for it. */
@@ -114,7 +114,7 @@ export class FlushSchedule {
   }
 
   #fillOf({ singleBytes, runBytes }: Growth): number {
-    return singleBytes / this.#singleBytesMax + runBytes / this.runBytesMax;
+    return singleBytes / this.#singleBytesMax + runBytes / this.#runBytesMax;
   }
 
   /**

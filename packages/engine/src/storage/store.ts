@@ -201,7 +201,7 @@ export class Store {
     const { batches, splitKey, state } = apply;
     this.#advance(rangeId, appliedIndex);
     const runBatches = apply.runBatches?.flatMap(byIndex) ?? none;
-    // In a layer of its own, a long run meets nothing.
+    // In a layer of its own, a long run meets nothing. Where tests have short runs, the limit shrinks with them.
     let crowd = 0;
     for (const each of runBatches) crowd += this.#activeLayer().crowdOf(each);
     const isCrowded = crowd > Math.min(sliceWrites, this.runWritesMin ** 2);
