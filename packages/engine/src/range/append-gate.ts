@@ -2,7 +2,7 @@ import type { Message } from "#raft/message.ts";
 import type { Clock } from "#runtime/ports.ts";
 import type { Store } from "#storage/store.ts";
 
-/** Far above where large writes rest for a replica that their commits need. Long appends go first, so that other ranges go on. */
+/** Far above where large writes rest for a replica that their commits need. Long appends are dropped first, so that other ranges go on. */
 export const appendLimits = {
   longOverdueBytes: 128 * 2 ** 20,
   anyOverdueBytes: 256 * 2 ** 20,
