@@ -57,6 +57,7 @@ export class KeptBlocks {
     end: string | undefined,
     layers: readonly OverlayLayer[],
   ): KeptBlock | undefined {
+    this.#heedLimit();
     const block = this.#blocks.get(start);
     if (block === undefined || (end !== undefined && block.end > end)) return undefined;
     if (layers.some((layer) => hasKeysIn(layer, start, block.end))) return undefined;
@@ -104,6 +105,7 @@ export class KeptBlocks {
 
   /** The backend has taken over what the layer held. */
   forgetWritten(layer: OverlayLayer): void {
+    this.#heedLimit();
     if (this.#byUse.size === 0 || layer.keyCount === 0) return;
     for (const block of writtenStretches(this.#blocks, layer)) this.#drop(block);
   }
@@ -113,6 +115,13 @@ export class KeptBlocks {
     this.#blocks.clear();
     this.#byUse.clear();
     this.#bytes = 0;
+  }
+
+  /** An operator may have lowered it. */
+  #heedLimit(): void {
+    const bytesMax = this.#bytesMax();
+    if (this.#bytes <= bytesMax) return;
+    for (const block of this.#byUse) if (this.#bytes > bytesMax) this.#drop(block);
   }
 
   #makeRoom(bytes: number): boolean {

@@ -6,14 +6,12 @@ import {
   callsVolatile,
   childrenOf,
   someExpression,
-  takesLocks,
   isOfRowAlone,
 } from "#sql/bind/expression-walk.ts";
 import { changesData, inputsOf, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type {
   AggregatePlan,
   InsertPlan,
-  JoinPlan,
   LimitPlan,
   LockRowsPlan,
   QueryPlan,
@@ -26,16 +24,14 @@ import type { Steps } from "#sql/types/steps.ts";
 import { AggregateOperator } from "./aggregate/aggregate-operator.ts";
 import { columnAggregate, onlyCounts } from "./columns/column-aggregate-operator.ts";
 import { ColumnScan } from "./columns/column-scan.ts";
-import { overScanOf, type FirstRows } from "./columns/first-rows.ts";
+import { belowProjection, withFirstRows, type FirstRows } from "./columns/first-rows.ts";
 import { compileExpression } from "./compile-expression.ts";
 import type { ExpressionCompiler } from "./compile-expression.ts";
 import { compileSubquery } from "./compile-subquery.ts";
 import { ComputedColumns } from "./computed-columns.ts";
 import { mayDouble, withCheckedParts } from "./doubling-values.ts";
 import { forgetting, withoutSteps, type Evaluator } from "./frame.ts";
-import { HashJoinOperator } from "./hash-join-operator.ts";
-import { LateralJoinOperator, LookupJoinOperator, NestedLoopOperator } from "./join-operator.ts";
-import type { JoinParts } from "./join-operator.ts";
+import { compileJoin } from "./join/compile-join.ts";
 import { LongValuesOperator } from "./long-values-operator.ts";
 import { InsertOperator } from "./insert-operator.ts";
 import { LockRowsOperator } from "./lock-rows-operator.ts";
@@ -201,7 +197,12 @@ export class PlanCompiler implements ExpressionCompiler {
   }
 
   operator(plan: QueryPlan): Operator {
-    return new MeasuredOperator(plan, this.#compile(plan));
+    const operator = this.#compile(plan);
+    const first = this.#firstRows.get(plan);
+    return new MeasuredOperator(
+      plan,
+      first ? withFirstRows(operator, first, this.expression) : operator,
+    );
   }
 
   /**
@@ -290,7 +291,6 @@ export class PlanCompiler implements ExpressionCompiler {
           prefersColumns: this.#columnScans.has(plan),
           isDrained: this.#drainedScans.has(plan),
           skipped: this.#skippedRows.get(plan),
-          first: this.#firstRows.get(plan),
         });
       case "virtualScan":
         return new VirtualScanOperator(plan, this.expression);
@@ -307,13 +307,9 @@ export class PlanCompiler implements ExpressionCompiler {
           plan.withOrdinality,
         );
       case "filter":
-        return new FilterOperator(plan, this.operator(plan.input), this.expression(plan.condition));
+        return new FilterOperator(plan, this.operator(plan.input), this.expression);
       case "project":
-        return new ProjectOperator(
-          this.operator(plan.input),
-          this.maker(plan.expressions),
-          plan.expressions.some(takesLocks),
-        );
+        return new ProjectOperator(this.operator(plan.input), plan.expressions, this.expression);
       case "projectSet":
         return new ProjectSetOperator(
           this.operator(plan.input),
@@ -324,7 +320,7 @@ export class PlanCompiler implements ExpressionCompiler {
           ),
         );
       case "join":
-        return this.#join(plan);
+        return compileJoin(plan, this);
       case "aggregate":
         if (plan.presortedGroup !== undefined) {
           return new AggregateOperator(plan, this.operator(plan.input), this.expression);
@@ -332,7 +328,7 @@ export class PlanCompiler implements ExpressionCompiler {
         return this.#columnAggregate(plan) ?? this.#rowAggregate(plan);
       case "window": {
         const isDrained = plan.presortedCount === undefined;
-        const input = isDrained ? this.#drainedInput(plan.input) : this.operator(plan.input);
+        const input = isDrained ? this.drainedInput(plan.input) : this.operator(plan.input);
         return compileWindow(plan, input, this.expression);
       }
       case "sort":
@@ -351,7 +347,7 @@ export class PlanCompiler implements ExpressionCompiler {
             : { keys: this.#sortMaker(plan.tieKeys), sortKeys: plan.tieKeys },
         );
       case "distinct": {
-        const input = this.#wholeInput(plan.input);
+        const input = this.wholeInput(plan.input);
         if (plan.on === undefined) return new DistinctOperator(input, new RowKey(typesOf(plan)));
         const onTypes = plan.on.map((expression) => expression.result.type.oid);
         return new DistinctOnOperator(input, this.maker(plan.on), rowHasher(onTypes));
@@ -438,7 +434,7 @@ export class PlanCompiler implements ExpressionCompiler {
    * The input of an operator that works on many rows. Where it is a whole table, the node's columns serve it. A table that
    * is only passed on to the client, as by a dump, would push the columns of others out of memory.
    */
-  #wholeInput(plan: QueryPlan): Operator {
+  wholeInput(plan: QueryPlan): Operator {
     this.#preferColumns(plan);
     return this.operator(plan);
   }
@@ -453,7 +449,7 @@ export class PlanCompiler implements ExpressionCompiler {
   }
 
   /** The same for one that takes all rows before it gives any. */
-  #drainedInput(plan: QueryPlan): Operator {
+  drainedInput(plan: QueryPlan): Operator {
     let source = plan;
     while (source.kind === "project" || source.kind === "filter" || source.kind === "join") {
       source = source.kind === "join" ? source.left : source.input;
@@ -463,7 +459,7 @@ export class PlanCompiler implements ExpressionCompiler {
       source = source.input;
     }
     this.#preferColumns(source);
-    return this.#wholeInput(plan);
+    return this.wholeInput(plan);
   }
 
   /** Where the rows are those of a table, or of one span of it, they need not be made. */
@@ -478,7 +474,7 @@ export class PlanCompiler implements ExpressionCompiler {
   }
 
   #rowAggregate(plan: AggregatePlan): Operator {
-    return new AggregateOperator(plan, this.#drainedInput(plan.input), this.expression);
+    return new AggregateOperator(plan, this.drainedInput(plan.input), this.expression);
   }
 
   #sort({ input, keys, presortedCount, limitHint }: SortPlan): Operator {
@@ -486,61 +482,18 @@ export class PlanCompiler implements ExpressionCompiler {
     const slotKeys = keys.map((key) => slotKey(key, keyed.slotOf(key.expression)));
     const limit = this.#optional(limitHint);
     const [first] = keys;
-    const top = limit && first && overScanOf(input, first.expression);
+    const top = limit && first && belowProjection(input, first.expression);
     if (top !== undefined && first !== undefined && limit !== undefined) {
-      const { scan, expression } = top;
-      const value = this.expression(expression);
-      this.#firstRows.set(scan, { key: { ...first, expression }, value, count: limit });
+      this.#firstRows.set(top.source, {
+        key: { ...first, expression: top.expression },
+        count: limit,
+      });
     }
-    const rows = presortedCount === undefined ? this.#drainedInput(input) : this.operator(input);
+    const rows = presortedCount === undefined ? this.drainedInput(input) : this.operator(input);
     // The same scan may stand elsewhere in the plan, too.
-    if (top !== undefined) this.#firstRows.delete(top.scan);
+    if (top !== undefined) this.#firstRows.delete(top.source);
     const width = keyed.width > input.columns.length ? input.columns.length : undefined;
     return new SortOperator(keyed.over(rows), { keys: slotKeys, presortedCount, limit, width });
-  }
-
-  #join(plan: JoinPlan): Operator {
-    const condition = this.#optional(plan.condition);
-    const isHash = plan.algorithm === "hash";
-    const left = isHash ? this.#wholeInput(plan.left) : this.operator(plan.left);
-    const widths = {
-      leftWidth: plan.left.columns.length,
-      rightWidth: plan.right.columns.length,
-    };
-    if (plan.algorithm === "lookup") {
-      assert(plan.right.kind === "scan", "a lookup join reads an index");
-      const scan = new ScanOperator(plan.right, this.expression);
-      const parts: JoinParts = { type: plan.type, left, right: scan, condition, ...widths };
-      // An index that may hold many rows for one key is read once per left row.
-      return scan.isPointLookup
-        ? new LookupJoinOperator(parts, scan)
-        : new LateralJoinOperator({ ...parts, right: new MeasuredOperator(plan.right, scan) });
-    }
-    const lateral = plan.isLateral ? this.#lateralLookup(plan.right) : undefined;
-    if (lateral !== undefined) {
-      const { scan, output } = lateral;
-      const parts: JoinParts = { type: plan.type, left, right: scan, condition, ...widths };
-      return new LookupJoinOperator(parts, scan, output);
-    }
-    const right = isHash ? this.#drainedInput(plan.right) : this.operator(plan.right);
-    const parts: JoinParts = { type: plan.type, left, right, condition, ...widths };
-    if (plan.isLateral) return new LateralJoinOperator(parts);
-    if (plan.algorithm === "nestedLoop") return new NestedLoopOperator(parts);
-    return new HashJoinOperator(parts, {
-      left: this.maker(plan.keys.map((key) => key.left)),
-      right: this.maker(plan.keys.map((key) => key.right)),
-      key: new RowKey(plan.keys.map((key) => key.left.result.type.oid)),
-      keepsOrder: plan.keepsOrder === true,
-    });
-  }
-
-  /** If a subquery looks rows up by whole keys, one request can do so for many left rows. */
-  #lateralLookup(plan: QueryPlan): { scan: ScanOperator; output?: RowMaker } | undefined {
-    const source = plan.kind === "project" ? plan.input : plan;
-    if (source.kind !== "scan" || source.reverse) return undefined;
-    const scan = new ScanOperator(source, this.expression);
-    if (!scan.isPointLookup) return undefined;
-    return plan.kind === "project" ? { scan, output: this.maker(plan.expressions) } : { scan };
   }
 }
 

@@ -1,5 +1,6 @@
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import type { Clock } from "#runtime/ports.ts";
+import type { Blocks } from "./columns/block.ts";
 import type { Frame } from "./frame.ts";
 import type { Batch, Operator, RunSingle, ShortRun } from "./operator.ts";
 import type { NodeMeasure, StatementRun } from "./statement-run.ts";
@@ -18,6 +19,11 @@ export class MeasuredOperator implements Operator {
 
   run(frame: Frame): AsyncIterable<Batch> {
     return measureParts(this.#plan, frame.run, this.#inner.run(frame), (batch) => batch.length);
+  }
+
+  runBlocks(frame: Frame): Blocks | undefined {
+    const blocks = this.#inner.runBlocks?.(frame);
+    return blocks && measureParts(this.#plan, frame.run, blocks, (part) => part.selection.count);
   }
 
   runShort(frame: Frame): ShortRun {

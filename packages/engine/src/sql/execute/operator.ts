@@ -1,6 +1,7 @@
 import type { Eventual } from "#base/and-then.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { batchBytesMax, leastBytes } from "./batch-bytes.ts";
+import type { Blocks } from "./columns/block.ts";
 import { evaluate, evaluateInSteps } from "./frame.ts";
 import type { Evaluator, Frame } from "./frame.ts";
 import { rowTicks } from "./ticks.ts";
@@ -21,6 +22,8 @@ export interface Operator {
   readonly runSingle?: RunSingle | undefined;
   /** For one that is run again and again: like `run`, but few rows that need no waiting come at once. */
   runShort?(frame: Frame): ShortRun;
+  /** The rows of `run` in columns, in place of it. Undefined if this run would have to make rows anyway. */
+  runBlocks?(frame: Frame): Blocks | undefined;
 }
 
 export type ShortRun = readonly Row[] | AsyncIterable<Batch>;

@@ -1,8 +1,13 @@
 import { expect, test } from "vitest";
+import type { Expression } from "#sql/bind/expression.ts";
+import { typeRef } from "#sql/bind/type-ref.ts";
+import { oids } from "#sql/types/builtin-types.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { Frame } from "./frame.ts";
-import { RowMaker, type Operator } from "./operator.ts";
+import type { Operator } from "./operator.ts";
 import { ProjectOperator } from "./row-operators.ts";
+
+const anything: Expression = { kind: "constant", value: null, result: typeRef(oids.text) };
 
 function inputOf(rows: readonly Row[]): Operator {
   return {
@@ -23,7 +28,7 @@ async function batchLengths(operator: Operator): Promise<readonly number[]> {
 test("large values are handed on a few at a time", async () => {
   const input = inputOf(Array.from({ length: 10 }, (): Row => []));
   const large = { evaluate: () => "x".repeat(3_000_000), suspends: false, rowWork: 1 };
-  expect(await batchLengths(new ProjectOperator(input, new RowMaker([large])))).toEqual([
+  expect(await batchLengths(new ProjectOperator(input, [anything], () => large))).toEqual([
     3, 3, 3, 1,
   ]);
 });
@@ -31,6 +36,8 @@ test("large values are handed on a few at a time", async () => {
 test("rows of very many columns are handed on a few at a time", async () => {
   const input = inputOf(Array.from({ length: 25 }, (_, at): Row => [at]));
   const value = { evaluate: (row: Row) => row[0] ?? null, suspends: false, rowWork: 1 };
-  const expressions = new RowMaker(Array.from({ length: 1_600 }, () => value));
-  expect(await batchLengths(new ProjectOperator(input, expressions))).toEqual([11, 11, 3]);
+  const expressions = Array.from({ length: 1_600 }, () => anything);
+  expect(await batchLengths(new ProjectOperator(input, expressions, () => value))).toEqual([
+    11, 11, 3,
+  ]);
 });

@@ -1,20 +1,32 @@
 import { andThen, type Eventual } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
-import { takesLocks } from "#sql/bind/expression-walk.ts";
-import type { SortKey } from "#sql/bind/expression.ts";
+import { once } from "#base/once.ts";
+import { isOfRowAlone, takesLocks } from "#sql/bind/expression-walk.ts";
+import type { Expression, SortKey } from "#sql/bind/expression.ts";
 import type { FilterPlan } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { SqlRecord } from "#sql/types/datum.ts";
 import type { SetReturningFunction } from "#sql/types/function.ts";
 import { batchBytesMax } from "./batch-bytes.ts";
+import type { Blocks } from "./columns/block.ts";
+import { filterBlocks, projectBlocks } from "./columns/block-operators.ts";
+import {
+  compileBlockMaker,
+  compileColumnFilter,
+  fitsBlock,
+  type BlockMaker,
+  type ColumnFilter,
+  type Compile,
+} from "./columns/compute/compile-columns.ts";
 import type { Frame } from "./frame.ts";
 import { nextCheckedRow, rowsOfCall } from "./long-calls.ts";
 import { noteRowsRemoved } from "./measure.ts";
 import { rowBytes } from "./memory-account.ts";
-import { batchesOf, batchRowsMax, evaluateOne, filterBatch } from "./operator.ts";
-import type { Batch, Compiled, Operator, RowMaker, RunSingle, ShortRun } from "./operator.ts";
+import { batchesOf, batchRowsMax, evaluateOne, filterBatch, RowMaker } from "./operator.ts";
+import type { Batch, Compiled, Operator, RunSingle, ShortRun } from "./operator.ts";
 import { rowOrder } from "./row-order.ts";
+import { isHeavy } from "./row-work.ts";
 import { BatchBuilder } from "./set-operators.ts";
 import { callTicks, ticksOf } from "./ticks.ts";
 
@@ -49,12 +61,23 @@ export class FilterOperator implements Operator {
   readonly #condition: Compiled;
   /** Of the rows that are tested before any is handed on. */
   readonly #rowsMax: number;
+  readonly #overBlocks: () => ColumnFilter | undefined;
 
-  constructor(plan: FilterPlan, input: Operator, condition: Compiled) {
+  constructor(plan: FilterPlan, input: Operator, compile: Compile) {
+    const { condition } = plan;
     this.#plan = plan;
     this.#input = input;
-    this.#condition = condition;
-    this.#rowsMax = takesLocks(plan.condition) ? 1 : Infinity;
+    this.#condition = compile(condition);
+    this.#rowsMax = takesLocks(condition) ? 1 : Infinity;
+    this.#overBlocks = once(() =>
+      isOfRowAlone(condition) ? compileColumnFilter(condition, compile) : undefined,
+    );
+  }
+
+  runBlocks(frame: Frame): Blocks | undefined {
+    const filter = this.#overBlocks();
+    const blocks = filter && this.#input.runBlocks?.(frame);
+    return filter && blocks && filterBlocks(blocks, filter, this.#plan, frame);
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
@@ -76,15 +99,26 @@ export class ProjectOperator implements Operator {
   readonly #expressions: RowMaker;
   readonly #rowsMax: number;
   readonly runSingle: RunSingle | undefined;
+  readonly #overBlocks: () => BlockMaker | undefined;
 
-  constructor(input: Operator, expressions: RowMaker, isRowByRow = false) {
+  constructor(input: Operator, list: readonly Expression[], compile: Compile) {
+    const expressions = new RowMaker(list.map(compile));
+    this.#overBlocks = once(() =>
+      !isHeavy(expressions) && list.every(fitsBlock) ? compileBlockMaker(list, compile) : undefined,
+    );
     this.#input = input;
     this.#expressions = expressions;
-    this.#rowsMax = isRowByRow ? 1 : Math.ceil(valuesMax / expressions.rowWork);
+    this.#rowsMax = list.some(takesLocks) ? 1 : Math.ceil(valuesMax / expressions.rowWork);
     const { runSingle } = input;
     this.runSingle =
       runSingle &&
       ((frame) => andThen(runSingle(frame), (rows) => expressions.makeBatch(rows, frame)));
+  }
+
+  runBlocks(frame: Frame): Blocks | undefined {
+    const make = this.#overBlocks();
+    const blocks = make && this.#input.runBlocks?.(frame);
+    return make && blocks && projectBlocks(blocks, make, frame);
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {

@@ -1,7 +1,8 @@
 import type { SortKey } from "#sql/bind/expression.ts";
+import { oids } from "#sql/types/builtin-types.ts";
 import { comparatorFor } from "#sql/types/compare.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
-import { orderNumbersFor, type OrderNumbers } from "#sql/types/order-numbers.ts";
+import { hasFixedNumbers, orderNumbersFor, type OrderNumbers } from "#sql/types/order-numbers.ts";
 
 /** A slot that rows are sorted by. */
 export interface SlotKey extends Omit<SortKey, "expression"> {
@@ -50,9 +51,48 @@ function comparatorOf(keys: readonly SlotKey[]): SlotOrder["compare"] {
   };
 }
 
-function rowNumbersFor([first]: readonly SlotKey[]): SlotOrder["newNumbers"] {
-  const newNumbers = first && orderNumbersFor(first.typeOid);
-  return first && newNumbers && (() => new RowNumbers(first, newNumbers()));
+function rowNumbersFor([first, second]: readonly SlotKey[]): SlotOrder["newNumbers"] {
+  const ofFirst = keyNumbersFor(first);
+  const ofSecond = wholeTypes.has(first?.typeOid ?? 0) ? keyNumbersFor(second) : undefined;
+  const isFixed = second !== undefined && hasFixedNumbers(second.typeOid);
+  return ofFirst && ofSecond && isFixed ? () => new PairNumbers(ofFirst(), ofSecond()) : ofFirst;
+}
+
+function keyNumbersFor(key: SlotKey | undefined): SlotOrder["newNumbers"] {
+  const newNumbers = key && orderNumbersFor(key.typeOid);
+  return key && newNumbers && (() => new RowNumbers(key, newNumbers()));
+}
+
+const wholeTypes: ReadonlySet<number> = new Set([oids.int2, oids.int4, oids.int8, oids.date]);
+
+/** Between two whole numbers there is room for a second key, as for the order within a group or a partition. */
+class PairNumbers implements OrderNumbers<Row> {
+  readonly #whole: OrderNumbers<Row>;
+  readonly #fraction: OrderNumbers<Row>;
+  #min = Infinity;
+  #max = -Infinity;
+
+  /** Neither has anything to learn. */
+  constructor(whole: OrderNumbers<Row>, fraction: OrderNumbers<Row>) {
+    this.#whole = whole;
+    this.#fraction = fraction;
+  }
+
+  learn(row: Row): void {
+    const number = this.#fraction.numberOf(row);
+    if (!Number.isFinite(number)) return;
+    this.#min = Math.min(this.#min, number);
+    this.#max = Math.max(this.#max, number);
+  }
+
+  numberOf(row: Row): number {
+    const whole = this.#whole.numberOf(row);
+    const width = this.#max - this.#min;
+    if (!(width > 0 && width < Infinity)) return whole;
+    const share = (this.#fraction.numberOf(row) - this.#min) / width;
+    // Where integers are so large that several have one number, less than a half is rounded away.
+    return whole + Math.min(Math.max(share, 0), 1) / 4;
+  }
 }
 
 class RowNumbers implements OrderNumbers<Row> {

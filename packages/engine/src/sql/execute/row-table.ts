@@ -165,6 +165,11 @@ export class RowTable {
     return bytes;
   }
 
+  /** By the numbers of the keys. */
+  valuesAt(slot: number): readonly Datum[] {
+    return this.#values[slot] ?? [];
+  }
+
   /** Writes the key to the first slots of the row. */
   copyKey(number: number, row: Datum[]): Datum[] {
     const values = this.#values;

@@ -2,14 +2,15 @@ import { andThen, type Eventual } from "#base/and-then.ts";
 import type { Span } from "#base/ids.ts";
 import { prefixSpan } from "#base/keys.ts";
 import { layoutKeeper } from "#base/layout-keeper.ts";
+import { once } from "#base/once.ts";
 import type { KeyValue, ReadOptions, ScanChunk, ScanOptions } from "#kv/api.ts";
 import { DistinctKeys } from "#kv/distinct-keys.ts";
 import type { ScanPlan } from "#sql/bind/query-plan.ts";
 import type { Row } from "#sql/types/datum.ts";
+import { filterBlocks } from "./columns/block-operators.ts";
+import { asBatches, type Blocks } from "./columns/block.ts";
 import { ColumnScan } from "./columns/column-scan.ts";
-import { Leaders, type FirstRows } from "./columns/first-rows.ts";
-import { rowsAt, type SelectedRows } from "./columns/table-columns.ts";
-import { WaitingFilter } from "./columns/waiting-filter.ts";
+import { compileColumnFilter, type ColumnFilter } from "./columns/compute/compile-columns.ts";
 import { entryDecoder, type EntryDecoder } from "./entry-decoder.ts";
 import { Frame } from "./frame.ts";
 import { batchRowsMax, evaluateOne, filterBatch } from "./operator.ts";
@@ -56,8 +57,6 @@ interface ScanUse {
   readonly isDrained?: boolean;
   /** So many of the first rows are only counted, as by OFFSET. They may come without their values. */
   readonly skipped?: Compiled | undefined;
-  /** Rows that are not among these may be left out. */
-  readonly first?: FirstRows | undefined;
 }
 
 /** The rows of the first entries that pass the filter. */
@@ -87,12 +86,11 @@ export class ScanOperator implements Operator {
   /** The same for one span of the primary key, all of whose rows are taken. */
   readonly #spanColumns: ColumnScan | undefined;
   /** The filter, where it is one that `#columns` cannot apply. */
-  readonly #waitingFilter: WaitingFilter | undefined;
+  readonly #waitingFilter: ColumnFilter | undefined;
   /** These two serve a filter that turns out to drop most rows, and are made only then. */
   readonly #sieve: (() => RowSieve | undefined) | undefined;
   readonly #lateColumns: (() => ColumnScan | undefined) | undefined;
   readonly #skipped: Compiled | undefined;
-  readonly #first: FirstRows | undefined;
   readonly #fetcher: RowFetcher;
   readonly #reading: ReadOptions;
   readonly #isDrained: boolean;
@@ -101,7 +99,7 @@ export class ScanOperator implements Operator {
   constructor(
     plan: ScanPlan,
     compile: (expression: Expression) => Compiled,
-    { lock, reading = {}, prefersColumns = false, isDrained = false, skipped, first }: ScanUse = {},
+    { lock, reading = {}, prefersColumns = false, isDrained = false, skipped }: ScanUse = {},
   ) {
     this.#reading = reading;
     this.#isDrained = isDrained;
@@ -135,8 +133,8 @@ export class ScanOperator implements Operator {
     const takesAll = prefersColumns && isDrained;
     this.#spanColumns = takesAll ? ColumnScan.ofSpan(plan, compile, reading) : undefined;
     const isFilterLeft = this.#columns !== undefined && filtering === undefined;
-    if (isFilterLeft && plan.filter !== undefined && this.#filter !== undefined) {
-      this.#waitingFilter = new WaitingFilter(plan.filter, this.#filter);
+    if (isFilterLeft && plan.filter !== undefined) {
+      this.#waitingFilter = compileColumnFilter(plan.filter, compile);
     }
     if (this.#isPrimary && this.#filter?.suspends === false) {
       this.#sieve = once(() => RowSieve.of(plan, compile));
@@ -145,17 +143,24 @@ export class ScanOperator implements Operator {
       );
     }
     this.#skipped = skipped;
-    this.#first = first;
     keepLayout(this);
   }
 
-  async *run(frame: Frame): AsyncGenerator<Batch> {
+  run(frame: Frame): AsyncGenerator<Batch> {
+    const blocks = this.runBlocks(frame);
+    return blocks === undefined ? this.#rows(frame) : asBatches(blocks, frame.run.pacer);
+  }
+
+  runBlocks(frame: Frame): Blocks | undefined {
     const columns =
-      this.#spanColumns?.leavesRunToRows() === false ? this.#spanColumns : this.#columns;
-    if (columns !== undefined) {
-      yield* this.#rowsOfBlocks(columns.run(frame, this.#isDrained), frame);
-      return;
-    }
+      this.#spanColumns?.leavesRunToRows === false ? this.#spanColumns : this.#columns;
+    const blocks = columns?.run(frame, this.#isDrained);
+    const filter = this.#waitingFilter;
+    return blocks && filter ? filterBlocks(blocks, filter, this.#plan, frame) : blocks;
+  }
+
+  async *#rows(frame: Frame): AsyncGenerator<Batch> {
+    this.#spanColumns?.countRowRun();
     if (this.#found !== undefined) {
       this.#reads(frame).scans++;
       for await (const rows of this.#foundRows(this.#found, frame)) {
@@ -214,22 +219,6 @@ export class ScanOperator implements Operator {
     const skipped = this.#skipped && (await evaluateOne(this.#skipped, frame.row, frame));
     const skipping = { rows: this.#filter === undefined ? Number(skipped ?? 0) : 0 };
     for (const span of spans) yield* this.#scan(span, rowsMax, skipping, frame);
-  }
-
-  async *#rowsOfBlocks(blocks: AsyncIterable<SelectedRows>, frame: Frame): AsyncGenerator<Batch> {
-    const leaders = this.#first && (await Leaders.of(this.#first, frame));
-    for await (const { block, selection } of blocks) {
-      const { batchRows } = frame.run.pacer;
-      if (this.#waitingFilter !== undefined) {
-        const { count } = selection;
-        await this.#waitingFilter.apply(block, selection, frame);
-        noteRowsRemoved(frame.run, this.#plan, count - selection.count);
-      }
-      await leaders?.narrow(block, selection, frame);
-      for (let at = 0; at < selection.count; at += batchRows) {
-        yield rowsAt(block, selection, at, Math.min(at + batchRows, selection.count));
-      }
-    }
   }
 
   #single(key: Eventual<Uint8Array | undefined>, frame: Frame): Eventual<readonly Row[]> {
@@ -418,7 +407,7 @@ export class ScanOperator implements Operator {
       }
       const columns = rowsMax > rowsBeforeColumns ? this.#lateColumns?.() : undefined;
       if (columns !== undefined) {
-        yield* this.#rowsOfBlocks(columns.runRest(rest, frame), frame);
+        yield* asBatches(columns.runRest(rest, frame), frame.run.pacer);
         return;
       }
       const { run } = frame;
@@ -520,9 +509,4 @@ async function rowsWanted(hint: Compiled, frame: Frame): Promise<number | undefi
 
 function isRow<T>(row: T | undefined): row is T {
   return row !== undefined;
-}
-
-function once<Value>(make: () => Value): () => Value {
-  let made: { readonly value: Value } | undefined;
-  return () => (made ??= { value: make() }).value;
 }

@@ -1,6 +1,8 @@
 import type { SetOperationPlan } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { batchBytesMax, leastBytes } from "./batch-bytes.ts";
+import { withFewRepeats } from "./columns/block-operators.ts";
+import { asBatches } from "./columns/block.ts";
 import { distinctRows } from "./distinct-rows.ts";
 import type { Frame } from "./frame.ts";
 import { KeptBytes } from "./kept-bytes.ts";
@@ -24,7 +26,9 @@ export class DistinctOperator implements Operator {
   }
 
   run(frame: Frame): AsyncIterable<Batch> {
-    return distinctRows(this.#input.run(frame), this.#key, frame.run);
+    const blocks = this.#input.runBlocks?.(frame);
+    const rows = blocks && asBatches(withFewRepeats(blocks, this.#key), frame.run.pacer);
+    return distinctRows(rows ?? this.#input.run(frame), this.#key, frame.run);
   }
 }
 

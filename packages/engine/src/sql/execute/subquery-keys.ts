@@ -2,7 +2,7 @@ import type { Expression, Subquery } from "#sql/bind/expression.ts";
 import { callsVolatile } from "#sql/bind/expression-walk.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
-import { slotsOf } from "./columns/column-filter.ts";
+import { slotsOf } from "./columns/compute/row-by-row.ts";
 import type { Evaluator } from "./frame.ts";
 import { RowKey } from "./row-table.ts";
 

@@ -175,10 +175,22 @@ function nestedLoopCost({ left, right }: JoinPlan, estimator: RowEstimator): num
   return sideCost(right, estimator) + estimator.rows(left) * estimator.rows(right) * cost.probe;
 }
 
-function hashCost({ left, right }: JoinPlan, estimator: RowEstimator): number {
-  const rows = [estimator.rows(left), estimator.rows(right)];
-  const work = Math.min(...rows) * cost.kept + Math.max(...rows) * cost.probe;
+function hashCost(join: JoinPlan, estimator: RowEstimator): number {
+  const { left, right, type } = join;
+  const isRightKept = mirrored[type] === undefined || estimator.rows(right) <= estimator.rows(left);
+  const [kept, probing] = isRightKept ? [right, left] : [left, right];
+  const keepsOnlyKeys = mirrored[type] === undefined && keysOf(join).rest.length === 0;
+  const work =
+    estimator.rows(kept) * (keepsOnlyKeys ? cost.keptKey : cost.kept) +
+    estimator.rows(probing) * (comesInColumns(probing) ? cost.columnProbe : cost.probe);
   return sideCost(right, estimator) + work;
+}
+
+/** Scans and joins whose ways are not chosen yet are taken to. */
+function comesInColumns(plan: QueryPlan): boolean {
+  if (plan.kind === "project" || plan.kind === "filter") return comesInColumns(plan.input);
+  if (plan.kind === "scan") return plan.indexId === plan.table.primaryIndex.id;
+  return plan.kind === "join" && plan.algorithm !== "lookup" && comesInColumns(plan.left);
 }
 
 /** Undefined: the table that is looked into has no statistics. */

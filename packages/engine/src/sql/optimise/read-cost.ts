@@ -14,6 +14,10 @@ export const cost = {
   /** A row that a hash join keeps, and one that looks for its matches. */
   kept: 1,
   probe: 0.5,
+  /** The same for a row that stays in the columns of its table. */
+  columnProbe: 0.05,
+  /** A row of which a hash join keeps only the key, if that is new. */
+  keptKey: 0.5,
 } as const;
 
 /**

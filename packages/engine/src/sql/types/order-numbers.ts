@@ -34,6 +34,11 @@ export function orderNumbersFor(typeOid: number): (() => OrderNumbers) | undefin
   return comparatorFor(typeOid) === compareText ? () => new TextNumbers() : undefined;
 }
 
+/** Whether the number of a value does not depend on what was learnt. */
+export function hasFixedNumbers(typeOid: number): boolean {
+  return numberTypes.has(typeOid) || typeOid === oids.numeric;
+}
+
 /** NaN comes after all numbers. */
 function withoutNaN(number: number): number {
   return Number.isNaN(number) ? Infinity : number;

@@ -205,7 +205,7 @@ function intlMs(utcSeconds: number): number {
 }
 
 /** Local readings before the year 1 come from Intl in the Julian calendar, which no zone rule reaches. */
-const utc: TimeZone = new FixedZone("UTC", 0, "UTC");
+export const utc: TimeZone = new FixedZone("UTC", 0, "UTC");
 
 /** Zones by lower-case name: a memo of a pure lookup, bounded by what Intl knows plus `namesMax`. */
 const zones = new Map<string, TimeZone>([

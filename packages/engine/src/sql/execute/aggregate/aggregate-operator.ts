@@ -1,9 +1,15 @@
+import { isOfRowAlone } from "#sql/bind/expression-walk.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { AggregatePlan } from "#sql/bind/query-plan.ts";
+import {
+  compileBlockMaker,
+  type BlockMaker,
+} from "#sql/execute/columns/compute/compile-columns.ts";
 import type { Frame } from "#sql/execute/frame.ts";
 import { RowMaker, type Batch, type Compiled, type Operator } from "#sql/execute/operator.ts";
 import { slotOrder, type SlotOrder } from "#sql/execute/row-order.ts";
 import { RowKey } from "#sql/execute/row-table.ts";
+import { isHeavy } from "#sql/execute/row-work.ts";
 import type { Row } from "#sql/types/datum.ts";
 import { compileAggregate } from "./compiled-aggregate.ts";
 import { Grouping, type GroupingSet } from "./grouping.ts";
@@ -11,10 +17,15 @@ import { Grouping, type GroupingSet } from "./grouping.ts";
 /** Each set that spills has a file and buffers of its own; the groups of a larger CUBE stay in memory. */
 const spillingSetsMax = 16;
 
-/** GROUP BY and aggregates over rows, by the hash of their keys. */
+/** Each set has caches of its own for blocks, which no account counts. */
+const blockSetsMax = 8;
+
+/** GROUP BY and aggregates, by the hash of their keys. */
 export class AggregateOperator implements Operator {
   readonly #input: Operator;
   readonly #groups: RowMaker;
+  /** Undefined if the input has to come in rows. */
+  readonly #blockKeys: BlockMaker | undefined;
   readonly #sets: readonly GroupingSet[];
   /** Compares rows of keys by the one in whose order the input comes. */
   readonly #presorted: SlotOrder | undefined;
@@ -29,6 +40,10 @@ export class AggregateOperator implements Operator {
         : slotOrder([{ slot, typeOid, descending: false, nullsFirst: false }]);
     this.#input = input;
     this.#groups = new RowMaker(groups.map(compile));
+    const takesBlocks =
+      groupingSets.length <= blockSetsMax && !isHeavy(this.#groups) && groups.every(isOfRowAlone);
+    this.#blockKeys = takesBlocks ? compileBlockMaker(groups, compile) : undefined;
+    const decidingCount = plan.groupingSets === undefined ? plan.dependentFrom : undefined;
     const shared = {
       key: new RowKey(groups.map(({ result }) => result.type.oid)),
       groupSlots: groups.map((group) => (group.kind === "column" ? group.slot : undefined)),
@@ -37,6 +52,7 @@ export class AggregateOperator implements Operator {
     this.#sets = groupingSets.map((set) => ({
       ...shared,
       columns: groups.map((_, at) => set.includes(at)),
+      decidingColumns: set.slice(0, decidingCount),
       groupingBits: groupingCalls.map((call) =>
         call.reduce((bits, at) => bits * 2 + (set.includes(at) ? 0 : 1), 0),
       ),
@@ -94,13 +110,26 @@ export class AggregateOperator implements Operator {
   async *#whole(frame: Frame): AsyncGenerator<Batch> {
     const groupings = this.#sets.map((set) => new Grouping(set, frame));
     try {
-      for await (const rows of this.#input.run(frame)) {
-        const keys = this.#groups.width === 0 ? [] : await this.#groups.makeBatch(rows, frame);
-        for (const grouping of groupings) await grouping.add({ rows, keys });
-      }
+      await this.#fill(groupings, frame);
       for (const grouping of groupings) yield* grouping.results();
     } finally {
       for (const grouping of groupings) await grouping.close();
+    }
+  }
+
+  async #fill(groupings: readonly Grouping[], frame: Frame): Promise<void> {
+    const keysOf = this.#blockKeys;
+    const blocks = keysOf && this.#input.runBlocks?.(frame);
+    if (keysOf !== undefined && blocks !== undefined) {
+      for await (const part of blocks) {
+        const keys = await keysOf(part.block, part.selection, frame);
+        for (const grouping of groupings) await grouping.addBlock(part, keys);
+      }
+      return;
+    }
+    for await (const rows of this.#input.run(frame)) {
+      const keys = this.#groups.width === 0 ? [] : await this.#groups.makeBatch(rows, frame);
+      for (const grouping of groupings) await grouping.add({ rows, keys });
     }
   }
 }

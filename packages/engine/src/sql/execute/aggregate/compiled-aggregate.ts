@@ -1,4 +1,9 @@
+import { once } from "#base/once.ts";
 import type { AggregateCall, Expression } from "#sql/bind/expression.ts";
+import {
+  compileColumnAggregate,
+  type ColumnAggregate,
+} from "#sql/execute/columns/column-aggregates.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { RowMaker, type Compiled } from "#sql/execute/operator.ts";
 import { slotKey, slotOrder, type SlotOrder } from "#sql/execute/row-order.ts";
@@ -26,6 +31,8 @@ export interface CompiledAggregate {
   readonly orderInGroup: SlotOrder;
   /** Its result depends on that order within a group. */
   readonly isOrdered: boolean;
+  /** Undefined if it needs rows. */
+  readonly overBlocks: () => ColumnAggregate | undefined;
 }
 
 export function compileAggregate(
@@ -60,5 +67,6 @@ export function compileAggregate(
     order: slotOrder([...ascending.slice(-1), ...keys]),
     orderInGroup: slotOrder(keys),
     isOrdered: orderBy.length > 0 || isSortedByArguments,
+    overBlocks: once(() => compileColumnAggregate(call, compile)),
   };
 }

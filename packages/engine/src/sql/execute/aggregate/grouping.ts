@@ -1,3 +1,10 @@
+import type { Eventual } from "#base/and-then.ts";
+import { once } from "#base/once.ts";
+import type { SpillSpace } from "#runtime/spill-space.ts";
+import { rowAt, rowsAt, type ColumnBlock, type SelectedRows } from "#sql/execute/columns/block.ts";
+import { fixedColumn } from "#sql/execute/columns/column.ts";
+import { KeyCache } from "#sql/execute/columns/key-cache.ts";
+import type { Selection } from "#sql/execute/columns/selection.ts";
 import { ticksOfRow } from "#sql/execute/ticks.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { Frame } from "#sql/execute/frame.ts";
@@ -19,6 +26,8 @@ export interface GroupingSet {
   readonly columns: readonly boolean[];
   /** The input's column that a group column is; undefined for other expressions. */
   readonly groupSlots: readonly (number | undefined)[];
+  /** Those of its group columns that decide the others. */
+  readonly decidingColumns: readonly number[];
   readonly aggregates: readonly CompiledAggregate[];
   /** The values of the calls of grouping(…). */
   readonly groupingBits: readonly number[];
@@ -43,6 +52,7 @@ export class Grouping {
   /** For direct arguments: a row of the input for each group. */
   #groupRows: Row[] | undefined;
   #waiting: Partitions | undefined;
+  #cache: KeyCache | undefined;
 
   constructor(set: GroupingSet, frame: Frame, depth = 0) {
     this.#set = set;
@@ -57,7 +67,7 @@ export class Grouping {
   }
 
   async add({ rows, keys: keyRows }: KeyedBatch): Promise<void> {
-    const { key, columns, maySpill } = this.#set;
+    const { key, columns } = this.#set;
     const isWhole = !columns.includes(false);
     const table = this.#table;
     const groups: number[] = [];
@@ -68,13 +78,9 @@ export class Grouping {
       if (turn !== undefined) await turn;
       const hash = key.hashOf(keys);
       let group = table.find(keys, hash);
-      if (group < 0 && this.#waiting !== undefined) {
-        const written = this.#waiting.add(hash, keys, rows[at] ?? []);
-        if (written !== undefined) await written;
-      } else if (group < 0) {
-        group = this.#begin(keys, hash, rows[at] ?? []);
-        const space = maySpill ? this.#memory.spillSpace() : undefined;
-        if (space !== undefined) this.#waiting = await Partitions.open(space, this.#depth);
+      if (group < 0) {
+        const adding = this.#addKey(keys, hash, rows[at] ?? []);
+        group = typeof adding === "number" ? adding : await adding;
       }
       groups.push(group);
     }
@@ -85,6 +91,22 @@ export class Grouping {
     }
     const pause = this.#frame.run.pacer.pace();
     if (pause !== undefined) await pause;
+  }
+
+  /** Like `add`. `keys` has all group columns. */
+  async addBlock({ block, selection: all }: SelectedRows, keys: ColumnBlock): Promise<void> {
+    const groupOf = new Uint32Array(block.rowCount);
+    const selection = await this.#findGroups({ block, selection: all }, keys, groupOf);
+    if (selection.count === 0) return;
+    const places = selection.rows.subarray(0, selection.count);
+    const rows = once(() => rowsAt(block, selection, 0, selection.count));
+    const groups = once(() => [...places.map((place) => groupOf[place] ?? 0)]);
+    for (const aggregate of this.#aggregates) {
+      const isDone = await aggregate.addBlock({ block, selection }, groupOf);
+      if (!isDone) await aggregate.add(rows(), groups());
+      this.#memory.grow(aggregate.takeGrowth());
+    }
+    await this.#frame.run.pacer.pace();
   }
 
   /** Call it once, after the last row. */
@@ -116,6 +138,60 @@ export class Grouping {
   async close(): Promise<void> {
     await this.#release();
     await this.#waiting?.close();
+  }
+
+  /** Returns the rows that have a group. The others wait on disk. */
+  async #findGroups(
+    { block, selection }: SelectedRows,
+    all: ColumnBlock,
+    groupOf: Uint32Array,
+  ): Promise<Selection> {
+    const { key, columns: has, decidingColumns } = this.#set;
+    const { rowCount } = block;
+    const table = this.#table;
+    const deciding = <Item>(items: readonly Item[]): Item[] =>
+      items.filter((_, at) => decidingColumns.includes(at));
+    const columns = all.columns.map((one, at) =>
+      has[at] === true ? one : fixedColumn(null, rowCount),
+    );
+    const cache = (this.#cache ??= new KeyCache(deciding(key.columns)));
+    cache.begin({ rowCount, columns: deciding(columns) }, selection);
+    // Without group columns, all rows are in the group of the first.
+    const count = has.includes(true) ? selection.count : 1;
+    let waits: Uint8Array | undefined;
+    for (let at = 0; (at = cache.nextMiss(selection, at, groupOf)) < count; at++) {
+      const place = selection.rows[at] ?? 0;
+      const keys = rowAt(columns, place);
+      const turn = this.#frame.pacer.paceAfter(1 + ticksOfRow(keys));
+      if (turn !== undefined) await turn;
+      const hash = key.hashOf(keys);
+      let group = table.find(keys, hash);
+      if (group < 0) {
+        const needsRow = this.#waiting !== undefined || this.#groupRows !== undefined;
+        const adding = this.#addKey(keys, hash, needsRow ? rowAt(block.columns, place) : []);
+        group = typeof adding === "number" ? adding : await adding;
+      }
+      if (group < 0) (waits ??= new Uint8Array(rowCount))[place] = 1;
+      else cache.remember(place, (groupOf[place] = group));
+    }
+    if (waits === undefined) return selection;
+    const grouped = selection.copy();
+    grouped.keepWhere(waits, "zero");
+    return grouped;
+  }
+
+  /** The group of a row whose key is new, or -1 if the row has to wait. */
+  #addKey(keys: Row, hash: number, row: Row): Eventual<number> {
+    if (this.#waiting !== undefined)
+      return this.#waiting.add(hash, keys, row)?.then(() => -1) ?? -1;
+    const group = this.#begin(keys, hash, row);
+    const space = this.#set.maySpill ? this.#memory.spillSpace() : undefined;
+    return space === undefined ? group : this.#beginToWait(space, group);
+  }
+
+  async #beginToWait(space: SpillSpace, lastGroup: number): Promise<number> {
+    this.#waiting = await Partitions.open(space, this.#depth);
+    return lastGroup;
   }
 
   #begin(keys: Row, hash: number, first: Row): number {
@@ -163,6 +239,7 @@ export class Grouping {
     if (this.#table.size > 0) this.#table = new RowTable(this.#set.key);
     this.#aggregates = [];
     this.#groupRows = undefined;
+    this.#cache = undefined;
     this.#memory.release();
     for (const aggregate of aggregates) await aggregate.close();
   }

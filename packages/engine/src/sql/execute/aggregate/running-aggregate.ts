@@ -1,4 +1,8 @@
 import { batchBytesMax, leastBytes } from "#sql/execute/batch-bytes.ts";
+import { rowsAt, type SelectedRows } from "#sql/execute/columns/block.ts";
+import type { Column } from "#sql/execute/columns/column.ts";
+import { AggregateColumn } from "#sql/execute/columns/column-aggregates.ts";
+import { KeyCache } from "#sql/execute/columns/key-cache.ts";
 import { eachPaced } from "#sql/execute/each-paced.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { DistinctRows } from "#sql/execute/distinct-rows.ts";
@@ -24,6 +28,7 @@ import { rowTicks, ticksOfRow } from "#sql/execute/ticks.ts";
 export class RunningAggregate {
   readonly #aggregate: CompiledAggregate;
   readonly #frame: Frame;
+  readonly #hasGroups: boolean;
   /** Of the arguments that accumulators keep. */
   readonly #memory: KeptBytes;
   readonly #distinct: DistinctRows | undefined;
@@ -33,12 +38,15 @@ export class RunningAggregate {
   /** Sorted entries that no group has taken yet. */
   #ahead: Batch = [];
   #aheadAt = 0;
+  #column: AggregateColumn | undefined;
+  #repeats: KeyCache | undefined;
 
   constructor(aggregate: CompiledAggregate, frame: Frame, hasGroups: boolean) {
     const { run } = frame;
     const { call, distinct, isOrdered, order, orderInGroup } = aggregate;
     this.#aggregate = aggregate;
     this.#frame = frame;
+    this.#hasGroups = hasGroups;
     this.#memory = new KeptBytes(run);
     this.#distinct = distinct && new DistinctRows(distinct, run);
     const isSorted =
@@ -79,6 +87,34 @@ export class RunningAggregate {
       const hasNull = args.fill(row, frame, values);
       if (!strict || !hasNull) this.#accumulate(states, group, values);
     });
+  }
+
+  /** Like `add`; `groupOf` goes by place. Returns false, with nothing done, if it needs rows. */
+  async addBlock({ block, selection }: SelectedRows, groupOf: Uint32Array): Promise<boolean> {
+    const { call, distinct } = this.#aggregate;
+    const frame = this.#frame;
+    const states = this.#states;
+    // Arguments that are kept have to be counted one by one.
+    const aggregate = call.fn.keepsArguments ? undefined : this.#aggregate.overBlocks();
+    if (aggregate === undefined || states === undefined) return false;
+    if (distinct === undefined) {
+      this.#column ??= new AggregateColumn(aggregate, states);
+      await this.#column.add(block, selection, groupOf, frame);
+      return true;
+    }
+    if (aggregate.columns === undefined) return false;
+    const own = selection.copy();
+    await aggregate.filter?.(block, own, frame);
+    if (own.count === 0) return true;
+    const { rowCount, columns: args } = await aggregate.columns(block, own, frame);
+    const values = new Int32Array(groupOf.buffer, groupOf.byteOffset, rowCount);
+    const groups: Column = { kind: "numbers", form: "number", values, nulls: undefined };
+    const entries = { rowCount, columns: [...args, groups] };
+    this.#repeats ??= new KeyCache(distinct.columns.slice(0, this.#hasGroups ? undefined : -1));
+    this.#repeats.dropRepeats(entries, own);
+    const rows = rowsAt(entries, own, 0, own.count);
+    await this.#keepDistinct(call.fn.strict ? rows.filter((row) => !row.includes(null)) : rows);
+    return true;
   }
 
   /** Call it after the last row, and before the first result. */

@@ -1,25 +1,23 @@
 import { assert } from "#base/assert.ts";
-import type { Datum, Row } from "#sql/types/datum.ts";
+import type { Row } from "#sql/types/datum.ts";
 import type { PartialStates } from "#sql/execute/aggregate/group-states.ts";
 import type { Frame } from "#sql/execute/frame.ts";
-import { rowBytes } from "#sql/execute/memory-account.ts";
+import { RowKey, RowTable } from "#sql/execute/row-table.ts";
+import { columnAt, rowAt, type ColumnBlock, type SelectedRows } from "./block.ts";
 import { AggregateColumn, type ColumnAggregate } from "./column-aggregates.ts";
-import { ColumnGroups } from "./column-groups.ts";
-import { Selection } from "./selection.ts";
-import type { SelectedRows, TableColumns } from "./table-columns.ts";
-
-/** For each column of a group, in the maps that number its values. */
-const numberedBytes = 64;
+import { KeyCache } from "./key-cache.ts";
+import type { Selection } from "./selection.ts";
+import type { TableColumns } from "./table-columns.ts";
 
 /** The groups of a table's rows so far, numbered in the order of their first rows, and the state of each aggregate in them. */
 export class BlockGrouping {
-  /** By group, its values in the slots. */
-  readonly keys: Row[] = [];
+  readonly keys: RowTable;
   readonly states: readonly AggregateColumn[];
-  readonly #columns: TableColumns;
   readonly #slots: readonly number[];
-  readonly #groups: ColumnGroups;
+  readonly #cache: KeyCache;
   readonly #groupBytes: number;
+  /** By the place of a row in its block. */
+  #groupOf = new Uint32Array(0);
   /** Taken since it was last asked. */
   #newBytes = 0;
 
@@ -28,30 +26,31 @@ export class BlockGrouping {
     slots: readonly number[],
     aggregates: readonly ColumnAggregate[],
   ) {
-    this.#columns = columns;
+    const key = new RowKey(slots.map((slot) => columns.typeOidAt(slot)));
+    this.keys = new RowTable(key);
+    this.#cache = new KeyCache(key.columns);
     this.#slots = slots;
     this.states = aggregates.map((aggregate) => new AggregateColumn(aggregate));
-    this.#groupBytes = this.states.reduce(
-      (sum, { states }) => sum + states.groupBytes,
-      numberedBytes * slots.length,
-    );
-    const typed = slots.map((slot) => ({ slot, typeOid: columns.typeOidAt(slot) }));
-    this.#groups = new ColumnGroups(typed, this.addGroup);
+    this.#groupBytes = this.states.reduce((sum, { states }) => sum + states.groupBytes, 0);
   }
 
-  readonly addGroup = (keys: Row): void => {
-    this.#newBytes += rowBytes(keys) + this.#groupBytes;
-    this.keys.push(keys);
-    for (const state of this.states) state.addGroup();
-  };
+  /** The group of a row that begins with the keys. It is added if it is new. */
+  groupFor(row: Row): number {
+    const { size } = this.keys;
+    const group = this.keys.numberOf(row);
+    if (group < size) return group;
+    this.#newBytes += this.keys.bytesOf(row) + this.#groupBytes;
+    for (const { states } of this.states) states.addGroup();
+    return group;
+  }
 
   /** Returns the memory that this has taken, for the caller to count. */
   async add({ block, selection }: SelectedRows, frame: Frame): Promise<number> {
-    const groups = this.#groups;
-    groups.find(block, selection);
+    if (this.#groupOf.length < block.rowCount) this.#groupOf = new Uint32Array(block.rowCount);
+    if (this.#slots.length === 0) this.groupFor([]);
+    else this.#findGroups(block, selection);
     for (const state of this.states) {
-      const adding = state.add(block, selection, groups.groupOf, frame);
-      const bytes = adding instanceof Promise ? await adding : adding;
+      const bytes = await state.add(block, selection, this.#groupOf, frame);
       this.#newBytes += bytes;
     }
     return this.#takeNewBytes();
@@ -60,8 +59,8 @@ export class BlockGrouping {
   /** A row for each group: its keys, then two values for each aggregate. Only if all of these have partial states. */
   partialRows(): readonly Row[] {
     const parts = this.#parts();
-    return this.keys.map((keys, group) => {
-      const row: Datum[] = [...keys];
+    return Array.from({ length: this.keys.size }, (_, group) => {
+      const row = this.keys.copyKey(group, []);
       for (const part of parts) row.push(...part.of(group));
       return row;
     });
@@ -69,17 +68,25 @@ export class BlockGrouping {
 
   /** Takes the `partialRows` of the rows that come next. Returns as `add` does. */
   addPartial(rows: readonly Row[]): number {
-    const selection = new Selection();
-    selection.takeAll(rows.length);
-    this.#groups.find(this.#columns.blockOfRows(rows, this.#slots), selection);
-    const { groupOf } = this.#groups;
+    const groups = rows.map((row) => this.groupFor(row));
     for (const [number, part] of this.#parts().entries()) {
       const slot = this.#slots.length + 2 * number;
       for (const [at, row] of rows.entries()) {
-        part.add(groupOf[at] ?? 0, [row[slot] ?? null, Number(row[slot + 1])]);
+        part.add(groups[at] ?? 0, [row[slot] ?? null, Number(row[slot + 1])]);
       }
     }
     return this.#takeNewBytes();
+  }
+
+  #findGroups(block: ColumnBlock, selection: Selection): void {
+    const columns = this.#slots.map((slot) => columnAt(block, slot));
+    const cache = this.#cache;
+    const groupOf = this.#groupOf;
+    cache.begin({ rowCount: block.rowCount, columns }, selection);
+    for (let at = 0; (at = cache.nextMiss(selection, at, groupOf)) < selection.count; at++) {
+      const place = selection.rows[at] ?? 0;
+      cache.remember(place, (groupOf[place] = this.groupFor(rowAt(columns, place))));
+    }
   }
 
   #parts(): readonly PartialStates[] {

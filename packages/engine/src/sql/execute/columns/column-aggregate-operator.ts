@@ -1,6 +1,6 @@
 import type { Expression } from "#sql/bind/expression.ts";
 import type { AggregatePlan } from "#sql/bind/query-plan.ts";
-import type { Datum, Row } from "#sql/types/datum.ts";
+import type { Row } from "#sql/types/datum.ts";
 import type { Frame } from "#sql/execute/frame.ts";
 import { KeptBytes } from "#sql/execute/kept-bytes.ts";
 import { batchRowsMax } from "#sql/execute/operator.ts";
@@ -8,10 +8,9 @@ import type { Batch, Compiled, Operator } from "#sql/execute/operator.ts";
 import { TaskMaker } from "#sql/execute/tasks/task-maker.ts";
 import { BlockGrouping } from "./block-grouping.ts";
 import { compileColumnAggregate, type ColumnAggregate } from "./column-aggregates.ts";
-import { isGroupedByColumns } from "./column-groups.ts";
 import type { ColumnScan } from "./column-scan.ts";
 
-/** Undefined: the plan needs whole rows. `byRows` does the same work where memory does not hold all groups, and for few rows. */
+/** Undefined: no task could do the work. `byRows` does the same work where memory does not hold all groups, and for few rows. */
 export function columnAggregate(
   plan: AggregatePlan,
   scan: ColumnScan | undefined,
@@ -21,10 +20,10 @@ export function columnAggregate(
   const { groups, groupingSets, groupingCalls } = plan;
   if (scan === undefined || groupingSets !== undefined || groupingCalls.length > 0)
     return undefined;
-  if (!isGroupedByColumns(groups)) return undefined;
+  if (!groups.every((group) => group.kind === "column")) return undefined;
   const aggregates: ColumnAggregate[] = [];
   for (const call of plan.aggregates) {
-    const aggregate = compileColumnAggregate(call, compile);
+    const aggregate = call.distinct ? undefined : compileColumnAggregate(call, compile);
     if (aggregate === undefined) return undefined;
     aggregates.push(aggregate);
   }
@@ -73,8 +72,9 @@ class ColumnAggregateOperator implements Operator {
   }
 
   run(frame: Frame): ReturnType<Operator["run"]> {
-    const byRows = this.#scan.leavesRunToRows() ? this.#byRows : undefined;
-    return byRows === undefined ? this.#run(frame) : byRows.run(frame);
+    if (!this.#scan.leavesRunToRows || this.#byRows === undefined) return this.#run(frame);
+    this.#scan.countRowRun();
+    return this.#byRows.run(frame);
   }
 
   async *#run(frame: Frame): AsyncGenerator<Batch> {
@@ -102,15 +102,15 @@ class ColumnAggregateOperator implements Operator {
       if (maySpill && memory.spillSpace() !== undefined) return undefined;
     }
     // Without group columns there is one group even over nothing.
-    if (grouping.keys.length === 0 && this.#slots.length === 0) grouping.addGroup([]);
+    if (this.#slots.length === 0) grouping.groupFor([]);
     return grouping;
   }
 }
 
 async function* resultsOf({ keys, states }: BlockGrouping, { run }: Frame): AsyncGenerator<Batch> {
   let rows: Row[] = [];
-  for (const [group, groupKeys] of keys.entries()) {
-    const row: Datum[] = [...groupKeys];
+  for (let group = 0; group < keys.size; group++) {
+    const row = keys.copyKey(group, []);
     for (const state of states) {
       const result = state.states.result(group, run);
       row.push(result instanceof Promise ? await result : result);

@@ -7,16 +7,19 @@ import { rowBytes } from "#sql/execute/memory-account.ts";
 import type { Compiled } from "#sql/execute/operator.ts";
 import { RowMaker } from "#sql/execute/operator.ts";
 import { isHeavy } from "#sql/execute/row-work.ts";
-import { datumOf, type DecimalColumn, type NumberColumn } from "./column.ts";
+import { fillRow, rowAt, type ColumnBlock } from "./block.ts";
+import { datumAt, type Column, type DecimalColumn, type NumberColumn } from "./column.ts";
 import {
+  compileBlockMaker,
   compileColumnFilter,
-  fillRow,
-  isOrderedAsNumbers,
-  slotsOf,
-  type ColumnFilter,
-} from "./column-filter.ts";
+  fitsBlock,
+  isLong,
+} from "./compute/compile-columns.ts";
+import type { BlockMaker, ColumnFilter } from "./compute/compile-columns.ts";
+import { isOrderedAsNumbers } from "./compute/comparisons.ts";
+import { slotsOf } from "./compute/row-by-row.ts";
+import { scaledNumbers, type ScaledNumbers } from "./compute/scaled-numbers.ts";
 import { Selection } from "./selection.ts";
-import type { ColumnBlock } from "./table-columns.ts";
 import { rowTicks } from "#sql/execute/ticks.ts";
 
 /** One aggregate of a plan over columns; it has no state of a run. */
@@ -24,29 +27,27 @@ export interface ColumnAggregate {
   readonly call: AggregateCall;
   readonly args: RowMaker;
   readonly slots: readonly number[];
-  /** The only argument, when it is a column itself. */
-  readonly slot: number | undefined;
+  /** The arguments of a whole block; undefined if they have to be made row by row. */
+  readonly columns: BlockMaker | undefined;
   readonly filter: ColumnFilter | undefined;
 }
 
-/** Undefined: it needs whole rows, or has to wait for something. */
+/** Undefined: it needs whole rows, or has to wait for something. DISTINCT is left to the caller. */
 export function compileColumnAggregate(
   call: AggregateCall,
   compile: (expression: Expression) => Compiled,
 ): ColumnAggregate | undefined {
-  if (call.distinct || call.orderBy.length > 0 || call.fn.orderedSet !== undefined)
-    return undefined;
+  if (call.orderBy.length > 0 || call.fn.orderedSet !== undefined) return undefined;
   const args = new RowMaker(call.args.map(compile));
   if (args.suspends || isHeavy(args)) return undefined;
-  const filter = call.filter && compileColumnFilter(call.filter, compile);
-  if (call.filter !== undefined && filter === undefined) return undefined;
-  const [only] = call.args;
+  const { filter } = call;
+  if (filter !== undefined && (isLong(filter) || compile(filter).suspends)) return undefined;
   return {
     call,
     args,
     slots: [...new Set(call.args.flatMap(slotsOf))],
-    slot: call.args.length === 1 && only?.kind === "column" ? only.slot : undefined,
-    filter,
+    columns: call.args.every(fitsBlock) ? compileBlockMaker(call.args, compile) : undefined,
+    filter: filter && compileColumnFilter(filter, compile),
   };
 }
 
@@ -56,122 +57,127 @@ const noValues = new Float64Array(0);
 export class AggregateColumn {
   readonly #aggregate: ColumnAggregate;
   readonly states: GroupStates;
-  #groupCount = 0;
   readonly #own = new Selection();
   /** For min and max: the extreme of each group so far, as a number. */
-  #extremes: Float64Array | undefined;
+  #extremes = noValues;
+  #extremesScale = 0;
 
-  constructor(aggregate: ColumnAggregate) {
+  constructor(aggregate: ColumnAggregate, states = newGroupStates(aggregate.call)) {
     this.#aggregate = aggregate;
-    this.states = newGroupStates(aggregate.call);
-  }
-
-  addGroup(): void {
-    this.states.addGroup();
-    this.#groupCount++;
+    this.states = states;
   }
 
   /** Returns the bytes that the accumulators hold on to, for the caller to count. */
-  add(block: ColumnBlock, all: Selection, groupOf: Uint32Array, frame: Frame): Eventual<number> {
-    const { filter } = this.#aggregate;
-    if (filter === undefined) return this.#add(block, all, groupOf, frame);
-    const own = this.#own;
-    own.takeFrom(all);
-    const add = (): Eventual<number> => this.#add(block, own, groupOf, frame);
-    return filter(block, own, frame)?.then(add) ?? add();
+  async add(
+    block: ColumnBlock,
+    all: Selection,
+    groupOf: Uint32Array,
+    frame: Frame,
+  ): Promise<number> {
+    const { filter, columns } = this.#aggregate;
+    const selection = filter === undefined ? all : this.#own;
+    if (filter !== undefined) {
+      selection.takeFrom(all);
+      await filter(block, selection, frame);
+      if (selection.count === 0) return 0;
+    }
+    if (columns === undefined) return this.#addRows(block, selection, groupOf, frame);
+    const args = await columns(block, selection, frame);
+    const isDone = args.columns.length <= 1 && this.#addColumn(args, selection, groupOf, frame);
+    return isDone ? 0 : this.#addRows(args, selection, groupOf, frame);
   }
 
-  #add(
-    block: ColumnBlock,
+  /** False if that takes the datums. */
+  #addColumn(
+    { columns: [column], rowCount }: ColumnBlock,
     selection: Selection,
     groupOf: Uint32Array,
     frame: Frame,
-  ): Eventual<number> {
-    const { call, slot } = this.#aggregate;
-    if (call.args.length === 0 && this.states.addNumbers !== undefined) {
+  ): boolean {
+    const { name, strict, argTypes } = this.#aggregate.call.fn;
+    const { states } = this;
+    if (column === undefined) {
       const { rows, count } = selection;
-      this.states.addNumbers({ rows, count, groupOf, values: noValues });
-      return 0;
+      states.addNumbers?.({ rows, count, groupOf, values: noValues });
+      return states.addNumbers !== undefined;
     }
-    const column = slot === undefined ? undefined : block.columns[slot];
-    if (column?.kind === "decimals" && this.states.addDecimal !== undefined) {
-      this.#addDecimals(column, selection, groupOf);
-      return 0;
+    if (name === "min" || name === "max") {
+      const isOrdered =
+        column.kind === "decimals" ||
+        (column.kind === "numbers" && isOrderedAsNumbers(argTypes[0] ?? 0));
+      if (isOrdered) this.#addExtremes(column, selection, groupOf, frame);
+      return isOrdered;
     }
-    if (column?.kind === "numbers" && call.fn.strict) {
-      if (this.states.addNumbers !== undefined) {
-        this.#addNumbers(column, selection, groupOf);
-        return 0;
-      }
-      const isExtreme = call.fn.name === "min" || call.fn.name === "max";
-      if (isExtreme && isOrderedAsNumbers(call.fn.argTypes[0] ?? 0)) {
-        this.#addExtremes(column, selection, groupOf, frame);
-        return 0;
-      }
-    }
-    return this.#addRows(block, selection, groupOf, frame);
+    if (!strict || (states.addNumbers === undefined && states.addDecimal === undefined))
+      return false;
+    const numbers =
+      name === "count"
+        ? nullsOnly(column, selection, rowCount)
+        : scaledNumbers(column, selection, rowCount);
+    if (numbers === undefined) return false;
+    if (states.addNumbers === undefined) this.#addDecimals(numbers, selection, groupOf);
+    else this.#addNumbers(numbers, selection, groupOf);
+    return true;
   }
 
-  #addNumbers({ values, nulls }: NumberColumn, selection: Selection, groupOf: Uint32Array): void {
-    let { rows, count } = selection;
+  #addNumbers({ values, nulls }: ScaledNumbers, selection: Selection, groupOf: Uint32Array): void {
+    const own = this.#own;
     if (nulls !== undefined) {
-      const own = this.#own;
       if (selection !== own) own.takeFrom(selection);
-      ({ rows } = own);
-      count = 0;
-      for (let at = 0; at < own.count; at++) {
-        const row = rows[at] ?? 0;
-        if (nulls[row] !== 1) rows[count++] = row;
-      }
+      own.keepWhere(nulls, "zero");
     }
+    const { rows, count } = nulls === undefined ? selection : own;
     this.states.addNumbers?.({ rows, count, groupOf, values });
   }
 
-  #addDecimals(column: DecimalColumn, { rows, count }: Selection, groupOf: Uint32Array): void {
-    const { values, nulls } = column.coefficients;
+  #addDecimals(numbers: ScaledNumbers, { rows, count }: Selection, groupOf: Uint32Array): void {
+    const { values, nulls, scale } = numbers;
     const { states } = this;
     for (let at = 0; at < count; at++) {
       const row = rows[at] ?? 0;
       if (nulls !== undefined && nulls[row] === 1) continue;
-      states.addDecimal?.(groupOf[row] ?? 0, values[row] ?? 0, column.scale);
+      states.addDecimal?.(groupOf[row] ?? 0, values[row] ?? 0, scale);
     }
   }
 
   /** Most rows are no new extreme. Where a comparison cannot tell, as with NaN, the accumulator does. */
   #addExtremes(
-    column: NumberColumn,
+    column: NumberColumn | DecimalColumn,
     selection: Selection,
     groupOf: Uint32Array,
     frame: Frame,
   ): void {
-    const { values, nulls, form } = column;
+    const { values, nulls } = column.kind === "decimals" ? column.coefficients : column;
+    if (column.kind === "decimals" && column.scale !== this.#extremesScale) {
+      this.#extremesScale = column.scale;
+      this.#extremes.fill(NaN);
+    }
     const { rows, count } = selection;
     const isMax = this.#aggregate.call.fn.name === "max";
-    const extremes = this.#extremesOfGroups();
+    let extremes = this.#extremes;
     const args: Datum[] = [null];
     for (let at = 0; at < count; at++) {
       const row = rows[at] ?? 0;
       if (nulls !== undefined && nulls[row] === 1) continue;
       const group = groupOf[row] ?? 0;
       const value = values[row] ?? 0;
+      if (group >= extremes.length) extremes = this.#growExtremes(2 * group + 1);
       const extreme = extremes[group] ?? 0;
       if (isMax ? value <= extreme : value >= extreme) continue;
-      args[0] = datumOf(value, form);
+      args[0] = datumAt(column, row);
       this.states.add(group, args, frame.context);
       extremes[group] = value;
     }
   }
 
-  #extremesOfGroups(): Float64Array {
-    const before = this.#extremes;
-    if (before !== undefined && before.length >= this.#groupCount) return before;
-    const extremes = new Float64Array(2 * this.#groupCount);
-    extremes.fill(NaN);
-    if (before !== undefined) extremes.set(before);
+  #growExtremes(length: number): Float64Array<ArrayBuffer> {
+    const extremes = new Float64Array(length).fill(NaN);
+    extremes.set(this.#extremes);
     this.#extremes = extremes;
     return extremes;
   }
 
+  /** The block has the arguments, if the aggregate makes columns of them. */
   #addRows(
     block: ColumnBlock,
     selection: Selection,
@@ -181,7 +187,7 @@ export class AggregateColumn {
     /** The arguments of the row at `from`, if they had to be waited for. */
     first?: Row,
   ): Eventual<number> {
-    const { call, args, slots } = this.#aggregate;
+    const { call, args, slots, columns } = this.#aggregate;
     const { strict, keepsArguments } = call.fn;
     const { context, pacer } = frame;
     const { rows, count } = selection;
@@ -189,8 +195,10 @@ export class AggregateColumn {
     let bytes = 0;
     for (let at = from; at < count; at++) {
       const place = rows[at] ?? 0;
-      fillRow(row, slots, block, place);
-      const values = (at === from && first) || args.makeNow(row, frame);
+      const values =
+        columns === undefined
+          ? (at === from && first) || args.makeNow(fillRow(row, slots, block, place), frame)
+          : rowAt(block.columns, place);
       if (values instanceof Promise) {
         const rest = this.#addRows.bind(this, block, selection, groupOf, frame, at);
         return values.then(rest).then(plus(bytes));
@@ -206,6 +214,17 @@ export class AggregateColumn {
     }
     return bytes;
   }
+}
+
+function nullsOnly(column: Column, { rows, count }: Selection, rowCount: number): ScaledNumbers {
+  const plain = column.kind === "decimals" ? column.coefficients : column;
+  if ("nulls" in plain) return { values: noValues, nulls: plain.nulls, scale: 0 };
+  const nulls = new Uint8Array(rowCount);
+  for (let at = 0; at < count; at++) {
+    const row = rows[at] ?? 0;
+    if (datumAt(plain, row) === null) nulls[row] = 1;
+  }
+  return { values: noValues, nulls, scale: 0 };
 }
 
 function plus(some: number): (more: number) => number {

@@ -12,9 +12,10 @@ import { tableCodec } from "#sql/execute/row-codec.ts";
 import { RangeMaker } from "#sql/execute/scan-range.ts";
 import { decodeOutcome, type Outcome } from "#sql/execute/tasks/task-codec.ts";
 import { TaskMaker, type MadeTask } from "#sql/execute/tasks/task-maker.ts";
-import { compileColumnFilter, type ColumnFilter } from "./column-filter.ts";
+import type { SelectedRows } from "./block.ts";
+import { compileColumnFilter, isLong, type ColumnFilter } from "./compute/compile-columns.ts";
 import { Selection } from "./selection.ts";
-import { TableColumns, type SelectedRows } from "./table-columns.ts";
+import { TableColumns } from "./table-columns.ts";
 
 /** Fewer rows of a span are read sooner one by one. */
 const spanRowsMin = 256;
@@ -66,7 +67,7 @@ export class ColumnScan {
       !plan.reverse;
     if (!isWhole) return undefined;
     if (plan.filter === undefined) return new ColumnScan(plan, undefined, reading);
-    const filter = compileColumnFilter(plan.filter, compile);
+    const filter = filterOf(plan.filter, compile);
     return filter === undefined ? undefined : new ColumnScan(plan, filter, reading);
   }
 
@@ -90,7 +91,7 @@ export class ColumnScan {
       plan.limitHint === undefined &&
       !plan.reverse;
     if (!isOneSpan) return undefined;
-    const filter = plan.filter && compileColumnFilter(plan.filter, compile);
+    const filter = plan.filter && filterOf(plan.filter, compile);
     if (plan.filter !== undefined && filter === undefined) return undefined;
     return new ColumnScan(plan, filter, reading, {
       ranges: new RangeMaker(codec, plan, compile),
@@ -98,11 +99,13 @@ export class ColumnScan {
     });
   }
 
-  /** To be asked once for each run. True if it had better go by rows: no plan tells how many a span has, but the runs before it do. */
-  leavesRunToRows(): boolean {
-    if (this.#rowRunsLeft === 0) return false;
-    this.#rowRunsLeft--;
-    return true;
+  /** Whether the next run had better go by rows: no plan tells how many a span has, but the runs before it do. */
+  get leavesRunToRows(): boolean {
+    return this.#rowRunsLeft > 0;
+  }
+
+  countRowRun(): void {
+    if (this.#rowRunsLeft > 0) this.#rowRunsLeft--;
   }
 
   /** For an aggregate that stands in for the scan's own operator, whose measures it keeps. Outcomes are groups. */
@@ -166,6 +169,15 @@ export class ColumnScan {
     }
     if (!isWhole && rowsRead < spanRowsMin) this.#rowRunsLeft = rowRunsMax;
   }
+}
+
+/** Undefined: the condition has to wait for something, such as a subquery, or is too long for a task. */
+function filterOf(
+  condition: Expression,
+  compile: (expression: Expression) => Compiled,
+): ColumnFilter | undefined {
+  if (isLong(condition) || compile(condition).suspends) return undefined;
+  return compileColumnFilter(condition, compile);
 }
 
 /** Undefined if its bounds leave no key. */

@@ -28,6 +28,6 @@ test("a column of texts gives back what it was given, and has equal stored texts
     }
     const column = builder.finish();
     expect(JSON.stringify(texts.map((_, row) => datumAt(column, row)))).toBe(JSON.stringify(texts));
-    if (!isMixed) expect(column).toHaveProperty("texts.length", new Set(texts).size);
+    if (!isMixed) expect(column).toHaveProperty("dictionary.length", new Set(texts).size);
   }
 });

@@ -11,32 +11,33 @@ import { ShortTexts, shortTextBytesMax } from "./short-texts.ts";
 export type NumberForm = "number" | "bigint" | "boolean";
 
 /** Values of a type whose datums are numbers, or nearly so. */
-export interface NumberColumn extends BlockColumn {
+export interface NumberColumn {
   readonly kind: "numbers";
   readonly form: NumberForm;
-  /** 0 where the value is null. */
+  /** Anything where the value is null. */
   readonly values: Int32Array | Float64Array;
   /** 1 where the value is null; undefined: none is. */
   readonly nulls: Uint8Array | undefined;
 }
 
-/** Texts: equal ones of a block are there once, unless only some of them are stored in their rows. */
-export interface TextColumn extends BlockColumn {
-  readonly kind: "texts";
-  readonly texts: readonly (string | null)[];
-  /** For each row, where its text is. */
-  readonly places: Uint16Array | Uint32Array;
+/** For values that repeat: the texts of a block, the results of an expression, a column of a join's right side. */
+export interface CodedColumn {
+  readonly kind: "coded";
+  /** It may serve many blocks and grow between them, but no entry changes. A value may be there more than once. */
+  readonly dictionary: readonly Datum[];
+  /** For each row, where its value is. */
+  readonly codes: Uint16Array | Uint32Array;
 }
 
 /** Numerics of one scale, as a column with a declared one has them. */
-export interface DecimalColumn extends BlockColumn {
+export interface DecimalColumn {
   readonly kind: "decimals";
   readonly coefficients: NumberColumn;
   readonly scale: number;
 }
 
 /** Values of all other types as they are stored, one behind the other. */
-export interface StoredValues extends BlockColumn {
+export interface StoredValues {
   readonly kind: "stored";
   readonly payloads: Uint8Array;
   /** For each row, where its payload ends. */
@@ -45,24 +46,27 @@ export interface StoredValues extends BlockColumn {
   readonly read: (reader: ByteReader, length: number) => Datum;
 }
 
-/** Numbers that no double has exactly. */
-export interface DatumColumn extends BlockColumn {
+/** Numbers that no double has exactly, and values that came in rows. */
+export interface DatumColumn {
   readonly kind: "datums";
   readonly datums: readonly Datum[];
 }
 
-export type Column = NumberColumn | TextColumn | DecimalColumn | StoredValues | DatumColumn;
+export type Column = NumberColumn | CodedColumn | DecimalColumn | StoredValues | DatumColumn;
+
+/** One that the store may keep. */
+export type BuiltColumn = Column & BlockColumn;
 
 export function datumAt(column: Column, row: number): Datum {
   switch (column.kind) {
     case "numbers":
       if (column.nulls !== undefined && column.nulls[row] === 1) return null;
       return datumOf(column.values[row] ?? 0, column.form);
-    case "texts":
-      return column.texts[column.places[row] ?? 0] ?? null;
+    case "coded":
+      return column.dictionary[column.codes[row] ?? 0] ?? null;
     case "decimals": {
       const { values, nulls } = column.coefficients;
-      return nulls?.[row] === 1 ? null : finiteNumeric(BigInt(values[row] ?? 0), column.scale);
+      return nulls?.[row] === 1 ? null : finiteNumeric(bigintOf(values[row] ?? 0), column.scale);
     }
     case "stored": {
       const { payloads, ends, nulls } = column;
@@ -73,6 +77,20 @@ export function datumAt(column: Column, row: number): Datum {
     case "datums":
       return column.datums[row] ?? null;
   }
+}
+
+const zeros = new Uint32Array(2_048);
+
+export function fixedColumn(value: Datum, rowCount: number): Column {
+  const codes = rowCount <= zeros.length ? zeros : new Uint32Array(rowCount);
+  return { kind: "coded", dictionary: [value], codes };
+}
+
+/** The value of all rows, where the column's form shows that they have but one. */
+export function onlyValueOf(column: Column): Datum | undefined {
+  return column.kind === "coded" && column.dictionary.length === 1
+    ? column.dictionary[0]
+    : undefined;
 }
 
 export function datumOf(value: number, form: NumberForm): Datum {
@@ -87,12 +105,12 @@ export interface ColumnBuilder {
   integer(value: number): void;
   fixed(bytes: Uint8Array, at: number): void;
   bytes(bytes: Uint8Array, start: number, end: number): void;
-  finish(): Column;
+  finish(): BuiltColumn;
 }
 
 const rowsExpected = 2_048;
-/** Two of them still add up exactly. */
-const bigMax = 2 ** 52;
+/** No integer or coefficient among numbers is further from zero, so two of them still add up exactly. */
+export const exactMax = 2 ** 52;
 const double = new DataView(new ArrayBuffer(8));
 
 export class NumberBuilder implements ColumnBuilder {
@@ -112,7 +130,7 @@ export class NumberBuilder implements ColumnBuilder {
 
   datum(datum: Datum): void {
     if (datum === null) this.#addNull();
-    else if (typeof datum === "bigint" && (datum > bigMax || datum < -bigMax))
+    else if (typeof datum === "bigint" && (datum > exactMax || datum < -exactMax))
       this.#addLarge(datum);
     else this.integer(Number(datum));
   }
@@ -142,7 +160,7 @@ export class NumberBuilder implements ColumnBuilder {
     throw new TypeError("a number is stored as text");
   }
 
-  finish(): Column {
+  finish(): BuiltColumn {
     const { count } = this;
     if (this.#datums !== undefined) {
       return { kind: "datums", datums: this.#datums, bytes: 64 + 24 * count };
@@ -198,6 +216,7 @@ function packed(values: Float64Array, count: number): Int32Array | Float64Array 
   return small;
 }
 
+/** Equal texts get one entry, unless only some of them are stored in their rows. */
 export class TextBuilder implements ColumnBuilder {
   readonly #short = new ShortTexts();
   readonly #others: (string | null)[] = [];
@@ -234,7 +253,7 @@ export class TextBuilder implements ColumnBuilder {
     this.datum(buffer.toString("utf8", start, end));
   }
 
-  finish(): Column {
+  finish(): BuiltColumn {
     const { count } = this;
     const short: (string | null)[] = this.#short.texts();
     const texts = short.concat(this.#others);
@@ -245,7 +264,7 @@ export class TextBuilder implements ColumnBuilder {
     }
     let bytes = 200 + places.byteLength;
     for (const text of texts) bytes += 32 + (text?.length ?? 0);
-    return { kind: "texts", texts, places, bytes };
+    return { kind: "coded", dictionary: texts, codes: places, bytes };
   }
 
   #add(place: number): void {

@@ -1,75 +1,106 @@
 import { sortSteps } from "#base/sort-steps.ts";
 import type { Expression, SortKey } from "#sql/bind/expression.ts";
-import { callsVolatile, mapColumns, someExpression } from "#sql/bind/expression-walk.ts";
-import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
+import { isOfRowAlone, mapColumns } from "#sql/bind/expression-walk.ts";
+import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import type { Frame } from "#sql/execute/frame.ts";
-import { evaluateOne, type Compiled } from "#sql/execute/operator.ts";
+import { evaluateOne, type Compiled, type Operator } from "#sql/execute/operator.ts";
 import { inSteps } from "#sql/execute/pacer.ts";
 import { datumOrder, slotKey } from "#sql/execute/row-order.ts";
+import { rowTicks, ticksOf } from "#sql/execute/ticks.ts";
 import type { Datum } from "#sql/types/datum.ts";
-import { fillRow, slotsOf } from "./column-filter.ts";
+import { asBatches, columnAt, type Blocks } from "./block.ts";
+import { datumAt, fixedColumn, type Column } from "./column.ts";
+import { compareColumns, isOrderedAsNumbers } from "./compute/comparisons.ts";
+import { compileBlockMaker, type BlockMaker, type Compile } from "./compute/compile-columns.ts";
 import type { Selection } from "./selection.ts";
-import type { ColumnBlock } from "./table-columns.ts";
 
-/** What a sort under a limit keeps of a scan's rows: so many, by an order that begins with this key over the scan's row. */
+/** What a sort under a limit keeps of some rows: so many, by an order that begins with this key over them. */
 export interface FirstRows {
   readonly key: SortKey;
-  readonly value: Compiled;
   readonly count: Compiled;
 }
 
 /** With more, to keep the leaders in order costs what it saves. */
 const leadersMax = 2_048;
 
-/** An expression over the plan's rows as one over a scan's, if they are the same rows and it may be computed twice. */
-export function overScanOf(
+/** An expression over the plan's rows as one over those below its projection, if it may be computed twice. */
+export function belowProjection(
   plan: QueryPlan,
   expression: Expression,
-): { readonly scan: ScanPlan; readonly expression: Expression } | undefined {
-  const isFirm = (one: Expression): boolean =>
-    !callsVolatile(one) && !someExpression(one, ({ kind }) => kind === "subquery");
-  if (!isFirm(expression)) return undefined;
-  if (plan.kind === "scan") return { scan: plan, expression };
-  if (plan.kind !== "project" || plan.input.kind !== "scan" || !plan.expressions.every(isFirm)) {
-    return undefined;
-  }
+): { readonly source: QueryPlan; readonly expression: Expression } | undefined {
+  if (!isOfRowAlone(expression)) return undefined;
+  if (plan.kind !== "project") return { source: plan, expression };
+  if (!plan.expressions.every(isOfRowAlone)) return undefined;
   const below = mapColumns(expression, ({ slot }) => plan.expressions[slot]);
-  return { scan: plan.input, expression: below };
+  return { source: plan.input, expression: below };
 }
 
-/** The first values of a key that a scan has met so far. A row that comes after all of them need not be made. */
-export class Leaders {
-  readonly #value: Compiled;
-  readonly #slots: readonly number[];
+/** Where the input gives blocks, this makes only rows that may be among the first. */
+export function withFirstRows(input: Operator, first: FirstRows, compile: Compile): Operator {
+  const keysOf = compileBlockMaker([first.key.expression], compile);
+  return {
+    run(frame) {
+      const blocks = input.runBlocks?.(frame);
+      if (blocks === undefined) return input.run(frame);
+      return asBatches(narrowed(blocks, first, keysOf, frame), frame.run.pacer);
+    },
+  };
+}
+
+async function* narrowed(
+  blocks: Blocks,
+  first: FirstRows,
+  keysOf: BlockMaker,
+  frame: Frame,
+): Blocks {
+  const wanted = Number((await evaluateOne(first.count, frame.row, frame)) ?? Infinity);
+  if (wanted < 1 || wanted > leadersMax) return yield* blocks;
+  const leaders = new Leaders(first.key, wanted);
+  for await (const { block, selection } of blocks) {
+    const keys = columnAt(await keysOf(block, selection, frame), 0);
+    leaders.dropByNumbers(keys, selection, block.rowCount);
+    await leaders.narrow(keys, selection, frame);
+    if (selection.count > 0) yield { block, selection };
+  }
+}
+
+/** The first values of a key so far. Rows that are equal to the last leader stay, since further keys may put them ahead. */
+class Leaders {
+  readonly #key: SortKey;
   readonly #count: number;
   readonly #compare: (left: Datum, right: Datum) => number;
   /** In order, and no more than `#count`. */
   #values: Datum[] = [];
 
-  private constructor({ key, value }: FirstRows, count: number) {
-    this.#value = value;
-    this.#slots = slotsOf(key.expression);
+  constructor(key: SortKey, count: number) {
+    this.#key = key;
     this.#count = count;
     this.#compare = datumOrder(slotKey(key, 0));
   }
 
-  /** Undefined where too many rows are wanted. */
-  static async of(first: FirstRows, frame: Frame): Promise<Leaders | undefined> {
-    const wanted = Number((await evaluateOne(first.count, frame.row, frame)) ?? Infinity);
-    return wanted >= 1 && wanted <= leadersMax ? new Leaders(first, wanted) : undefined;
+  /** Spares `narrow` most of its work, where it can. */
+  dropByNumbers(keys: Column, selection: Selection, rowCount: number): void {
+    const { expression, descending } = this.#key;
+    const last = this.#values[this.#count - 1];
+    const hasNumbers =
+      keys.kind === "decimals" ||
+      (keys.kind === "numbers" && isOrderedAsNumbers(expression.result.type.oid));
+    if (last === undefined || !hasNumbers) return;
+    const later = selection.copy();
+    const block = { rowCount, columns: [keys, fixedColumn(last, rowCount)] };
+    if (compareColumns(descending ? "<" : ">", block, later)) selection.remove(later);
   }
 
-  /** Rows that are equal to the last leader stay, since further keys may put them ahead. */
-  async narrow(block: ColumnBlock, selection: Selection, frame: Frame): Promise<void> {
-    const row: Datum[] = block.columns.map(() => null);
+  async narrow(keys: Column, selection: Selection, frame: Frame): Promise<void> {
     const compare = this.#compare;
     const { rows } = selection;
     const last = this.#values[this.#count - 1];
     const candidates: Datum[] = [];
     for (let at = 0; at < selection.count; at++) {
       const place = rows[at] ?? 0;
-      const computing = evaluateOne(this.#value, fillRow(row, this.#slots, block, place), frame);
-      const value = computing instanceof Promise ? await computing : computing;
+      const value = datumAt(keys, place);
+      const pause = frame.pacer.paceAfter(rowTicks + ticksOf(value));
+      if (pause !== undefined) await pause;
       if (last === undefined || compare(value, last) <= 0) rows[candidates.push(value) - 1] = place;
     }
     if (candidates.length > 0) {

@@ -1,8 +1,16 @@
-/** The rows of a block that are still wanted, in their order. One object serves many blocks. */
+const noRows = new Uint32Array(0);
+
+/** The rows of a block that are still wanted, in their order. One object may serve many blocks. */
 export class Selection {
-  /** The places of the rows in the block; those from `count` on mean nothing. */
-  rows = new Uint32Array(2_048);
+  /** The places of the rows in the block, ascending; those from `count` on mean nothing. */
+  rows = noRows;
   count = 0;
+
+  static ofAll(rowCount: number): Selection {
+    const selection = new Selection();
+    selection.takeAll(rowCount);
+    return selection;
+  }
 
   takeAll(rowCount: number): void {
     if (rowCount > this.rows.length) this.rows = new Uint32Array(rowCount);
@@ -15,5 +23,37 @@ export class Selection {
     if (count > this.rows.length) this.rows = new Uint32Array(rows.length);
     this.rows.set(rows.subarray(0, count));
     this.count = count;
+  }
+
+  copy(): Selection {
+    const copy = new Selection();
+    copy.rows = this.rows.slice(0, this.count);
+    copy.count = this.count;
+    return copy;
+  }
+
+  /** Keeps the rows whose mark is 0, or else the others. `marks` go by place. */
+  keepWhere(marks: Uint8Array | Uint32Array, wanted: "zero" | "notZero"): void {
+    const { rows, count } = this;
+    const keepsZero = wanted === "zero";
+    let kept = 0;
+    for (let at = 0; at < count; at++) {
+      const row = rows[at] ?? 0;
+      rows[kept] = row;
+      kept += +((marks[row] === 0) === keepsZero);
+    }
+    this.count = kept;
+  }
+
+  /** All rows of `part` are among these. */
+  remove(part: Selection): void {
+    const { rows, count } = this;
+    let kept = 0;
+    for (let at = 0; at < count; at++) {
+      const row = rows[at] ?? 0;
+      const removed = at - kept;
+      if (removed === part.count || part.rows[removed] !== row) rows[kept++] = row;
+    }
+    this.count = kept;
   }
 }

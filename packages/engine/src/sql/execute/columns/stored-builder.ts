@@ -1,15 +1,7 @@
 import { ByteWriter } from "#base/byte-writer.ts";
-import { oids } from "#sql/types/builtin-types.ts";
 import type { Datum } from "#sql/types/datum.ts";
-import { Numeric } from "#sql/types/numeric.ts";
 import { readValue, valueCodecFor, type ValueCodec } from "#sql/types/value-codec.ts";
-import {
-  datumAt,
-  NumberBuilder,
-  type Column,
-  type ColumnBuilder,
-  type StoredValues,
-} from "./column.ts";
+import type { BuiltColumn, ColumnBuilder, StoredValues } from "./column.ts";
 
 /** Values that are longer on average would push many other columns out of memory, and save little. */
 const keptBytesMax = 256;
@@ -31,14 +23,12 @@ function nestedCodec(typeOid: number): ColumnCodec {
 
 /** For types that are stored in a form of their own, and for bytea. Values stay in that form until they are asked for. */
 export class StoredBuilder implements ColumnBuilder {
-  readonly #typeOid: number;
   readonly #codec: ColumnCodec;
   readonly #writer = new ByteWriter(4_096);
   readonly #ends: number[] = [];
   readonly #nullRows: number[] = [];
 
   constructor(typeOid: number, layout: "bytes" | "nested") {
-    this.#typeOid = typeOid;
     this.#codec = layout === "bytes" ? rawBytes : nestedCodec(typeOid);
   }
 
@@ -64,7 +54,7 @@ export class StoredBuilder implements ColumnBuilder {
     this.#ends.push(this.#writer.raw(bytes.subarray(start, end)).length);
   }
 
-  finish(): Column {
+  finish(): BuiltColumn {
     const { count } = this;
     const nulls = this.#nullRows.length === 0 ? undefined : new Uint8Array(count);
     if (nulls !== undefined) for (const row of this.#nullRows) nulls[row] = 1;
@@ -72,7 +62,7 @@ export class StoredBuilder implements ColumnBuilder {
     payloads.set(this.#writer.view());
     const isKept = payloads.length <= keptBytesMax * count;
     const { read } = this.#codec;
-    const column: StoredValues = {
+    return {
       kind: "stored",
       payloads,
       ends: Uint32Array.from(this.#ends),
@@ -80,23 +70,5 @@ export class StoredBuilder implements ColumnBuilder {
       read,
       bytes: isKept ? 300 + payloads.length + 5 * count : Infinity,
     };
-    return this.#typeOid === oids.numeric ? (asDecimals(column) ?? column) : column;
   }
-}
-
-/** Undefined unless all have one scale, and coefficients that a double has exactly. */
-function asDecimals(column: StoredValues): Column | undefined {
-  const coefficients = new NumberBuilder("bigint", false);
-  let scale: number | undefined;
-  for (let row = 0; row < column.ends.length; row++) {
-    const value = datumAt(column, row);
-    if (value instanceof Numeric) {
-      scale ??= value.scale;
-      if (value.kind !== "finite" || value.scale !== scale) return undefined;
-    }
-    coefficients.datum(value instanceof Numeric ? value.coefficient : null);
-  }
-  const numbers = coefficients.finish();
-  if (numbers.kind !== "numbers") return undefined;
-  return { kind: "decimals", coefficients: numbers, scale: scale ?? 0, bytes: numbers.bytes };
 }

@@ -2,6 +2,7 @@ import { assert } from "#base/assert.ts";
 import { MalformedBytes } from "#base/byte-reader.ts";
 import { KeyReader } from "#base/key-encoding.ts";
 import type { BlockBuilder, BlockColumn, RowBlock, RowExtractor, ScanChunk } from "#kv/api.ts";
+import { oids } from "#sql/types/builtin-types.ts";
 import type { Row } from "#sql/types/datum.ts";
 import { getType } from "#sql/types/type.ts";
 import {
@@ -11,21 +12,16 @@ import {
   type TableCodec,
 } from "#sql/execute/row-codec.ts";
 import { wire } from "#sql/execute/stored-datum.ts";
-import { datumAt, NumberBuilder, TextBuilder, type Column, type ColumnBuilder } from "./column.ts";
-import type { Selection } from "./selection.ts";
+import type { ColumnBlock } from "./block.ts";
+import {
+  type BuiltColumn,
+  NumberBuilder,
+  TextBuilder,
+  type Column,
+  type ColumnBuilder,
+} from "./column.ts";
+import { DecimalBuilder } from "./decimal-builder.ts";
 import { StoredBuilder } from "./stored-builder.ts";
-
-/** Rows that follow each other, a column at a time. */
-export interface ColumnBlock {
-  readonly rowCount: number;
-  readonly columns: readonly Column[];
-}
-
-export interface SelectedRows {
-  readonly block: ColumnBlock;
-  /** Not empty. Valid until the next ones are asked for. */
-  readonly selection: Selection;
-}
 
 /** Reads the wanted columns of a table, without a row in between. */
 export class TableColumns implements RowExtractor {
@@ -58,12 +54,12 @@ export class TableColumns implements RowExtractor {
     return asColumnBlock({ rowCount: rows.length, columns: builder.finish() });
   }
 
-  /** The same of rows that begin with the values of these slots. The block has no other columns. */
-  blockOfRows(rows: readonly Row[], slots: Iterable<number> = this.names.keys()): ColumnBlock {
+  /** The same of rows that are decoded already. */
+  blockOfRows(rows: readonly Row[]): ColumnBlock {
     const columns: Column[] = [];
-    for (const [at, slot] of [...slots].entries()) {
-      const builder = builderOf(this.#columnAt(slot));
-      for (const row of rows) builder.datum(row[at] ?? null);
+    for (const [slot, column] of this.#columns.entries()) {
+      const builder = builderOf(column);
+      for (const row of rows) builder.datum(row[slot] ?? null);
       columns[slot] = builder.finish();
     }
     return { rowCount: rows.length, columns };
@@ -80,24 +76,9 @@ export class TableColumns implements RowExtractor {
   }
 }
 
-/** Some of the selected rows, as other operators know them. */
-export function rowsAt(
-  { columns }: ColumnBlock,
-  { rows }: Selection,
-  from: number,
-  to: number,
-): readonly Row[] {
-  const made: Row[] = [];
-  for (let at = from; at < to; at++) {
-    const place = rows[at] ?? 0;
-    made.push(columns.map((column) => datumAt(column, place)));
-  }
-  return made;
-}
-
 /** Blocks come back from the store as this module made them. */
 function asColumnBlock({ rowCount, columns }: RowBlock): ColumnBlock {
-  return { rowCount, columns: columns as readonly Column[] };
+  return { rowCount, columns: columns as readonly BuiltColumn[] };
 }
 
 function builderOf({ typeOid }: StoredColumn): ColumnBuilder {
@@ -117,7 +98,7 @@ function builderOf({ typeOid }: StoredColumn): ColumnBuilder {
       return new TextBuilder();
     case "bytes":
     case "nested":
-      return new StoredBuilder(typeOid, column);
+      return typeOid === oids.numeric ? new DecimalBuilder() : new StoredBuilder(typeOid, column);
   }
 }
 

@@ -1,14 +1,18 @@
 import { assert } from "#base/assert.ts";
 import type { OpenScanTask, ScanChunk, ScanTask } from "#kv/api.ts";
 import type { Runtime } from "#runtime/ports.ts";
+import { rowsAt } from "#sql/execute/columns/block.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { FunctionRegistry } from "#sql/types/registry.ts";
 import { SessionlessContext } from "#sql/types/sessionless-context.ts";
 import { BlockGrouping } from "#sql/execute/columns/block-grouping.ts";
 import { compileColumnAggregate } from "#sql/execute/columns/column-aggregates.ts";
-import { compileColumnFilter, type ColumnFilter } from "#sql/execute/columns/column-filter.ts";
+import {
+  compileColumnFilter,
+  type ColumnFilter,
+} from "#sql/execute/columns/compute/compile-columns.ts";
 import { Selection } from "#sql/execute/columns/selection.ts";
-import { rowsAt, TableColumns } from "#sql/execute/columns/table-columns.ts";
+import { TableColumns } from "#sql/execute/columns/table-columns.ts";
 import { compileScalar } from "#sql/execute/compile-plan.ts";
 import { Frame } from "#sql/execute/frame.ts";
 import { rowBytes } from "#sql/execute/memory-account.ts";
@@ -72,7 +76,6 @@ class ServedTask implements ScanTask {
     this.#frame = new Frame({ context: new SessionlessContext(format), pacer }, undefined, []);
     const { filter, grouping } = plan;
     this.#filter = filter && compileColumnFilter(receiver.expression(filter), compileScalar);
-    assert(filter === undefined || this.#filter !== undefined, "the filter would have to wait");
     this.#grouping = grouping && this.#compileGrouping(grouping, receiver);
   }
 

@@ -8,7 +8,7 @@ import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { JobKind } from "#jobs/job-runner.ts";
 import type { JobRun } from "#jobs/job-run.ts";
 import type { KeyValue } from "#kv/api.ts";
-import { slotsOf } from "#sql/execute/columns/column-filter.ts";
+import { slotsOf } from "#sql/execute/columns/compute/row-by-row.ts";
 import { conditionCheck, noNullsCheck, type RowCheck } from "#sql/execute/existing-rows.ts";
 import { referenceCheck } from "#sql/execute/foreign-keys/define-key.ts";
 import { Reference } from "#sql/execute/foreign-keys/reference.ts";

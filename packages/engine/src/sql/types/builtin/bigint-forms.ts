@@ -57,7 +57,11 @@ export function readBigint(reader: ByteReader): bigint {
 }
 
 export function smallBigint(zigzag: number): bigint {
-  return bigintOf((zigzag & 1) === 1 ? (zigzag - 1) / 2 : -zigzag / 2);
+  return bigintOf(smallNumber(zigzag));
+}
+
+export function smallNumber(zigzag: number): number {
+  return (zigzag & 1) === 1 ? (zigzag - 1) / 2 : -zigzag / 2;
 }
 
 export const bigintCodec: ValueCodec<bigint> = { write: writeBigint, read: readBigint };

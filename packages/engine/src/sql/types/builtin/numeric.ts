@@ -20,7 +20,7 @@ import { invalidSyntax } from "#sql/types/scalar-text.ts";
 import { defineType } from "#sql/types/sql-type.ts";
 import type { TypeModifier } from "#sql/types/sql-type.ts";
 import { numericTypmod, varlenaHeaderBytes } from "#sql/types/typmod-packing.ts";
-import { smallBigint, isSmall, writeBigint } from "./bigint-forms.ts";
+import { isSmall, smallBigint, smallNumber, writeBigint } from "./bigint-forms.ts";
 
 const signs = {
   positive: 0x0000,
@@ -139,6 +139,22 @@ export function storeNumeric(writer: ByteWriter, value: Numeric): void {
     .u8(0)
     .boolean(negative)
     .bytes(Buffer.from(digits.length % 2 === 0 ? digits : `0${digits}`, "hex"));
+}
+
+/** Reads what `storeNumeric` wrote without making a value. False unless it is finite, with a small scale and coefficient. */
+export function readSmallNumeric(
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  into: { coefficient: number; scale: number },
+): boolean {
+  const head = bytes[start] ?? 0;
+  if (head < specials.length || head >= 0x80 || bytes[start + 1] === 0) return false;
+  let zigzag = 0;
+  for (let at = end - 1; at > start; at--) zigzag = zigzag * 0x80 + ((bytes[at] ?? 0) & 0x7f);
+  into.coefficient = smallNumber(zigzag);
+  into.scale = head - specials.length;
+  return true;
 }
 
 export function readStoredNumeric(reader: ByteReader): Numeric {

@@ -1,17 +1,21 @@
 import { oids } from "#sql/types/builtin-types.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
-import type { Frame } from "./frame.ts";
-import { JoinOutput, type JoinParts } from "./join-operator.ts";
-import { KeptBytes } from "./kept-bytes.ts";
-import { rowBytes } from "./memory-account.ts";
-import { evaluateNow, joinedRow } from "./operator.ts";
-import type { Batch, Operator, RowMaker } from "./operator.ts";
-import { slotOrder } from "./row-order.ts";
-import { RowSorter } from "./row-sorter.ts";
-import { RowTable, type RowKey } from "./row-table.ts";
-import { Partitions, type KeyedBatch, type Partition } from "./spill/partitions.ts";
+import { asBatches, asBlocks, type Blocks, type SelectedRows } from "#sql/execute/columns/block.ts";
+import { projectBlocks, withFewRepeats } from "#sql/execute/columns/block-operators.ts";
+import type { BlockMaker } from "#sql/execute/columns/compute/compile-columns.ts";
+import type { Frame } from "#sql/execute/frame.ts";
+import { KeptBytes } from "#sql/execute/kept-bytes.ts";
+import { evaluateNow, joinedRow } from "#sql/execute/operator.ts";
+import type { Batch, Operator, RowMaker } from "#sql/execute/operator.ts";
+import { slotOrder } from "#sql/execute/row-order.ts";
+import { RowSorter } from "#sql/execute/row-sorter.ts";
+import type { RowKey } from "#sql/execute/row-table.ts";
+import { Partitions, type KeyedBatch, type Partition } from "#sql/execute/spill/partitions.ts";
 import type { SpillSpace } from "#runtime/spill-space.ts";
-import { ticksOfRow } from "./ticks.ts";
+import { ticksOfRow } from "#sql/execute/ticks.ts";
+import { BlockProbe, type BlockJoin } from "./block-probe.ts";
+import { JoinOutput, type JoinParts } from "./join-operator.ts";
+import { RightRows } from "./right-rows.ts";
 
 export interface HashKeys {
   readonly left: RowMaker;
@@ -19,59 +23,19 @@ export interface HashKeys {
   readonly key: RowKey;
   /** Matches must come left row by left row, also where the sides are divided on disk. */
   readonly keepsOrder: boolean;
+  /** Undefined if the left side has to come in rows. */
+  readonly overBlocks: BlockJoin | undefined;
+  readonly rightBlockKeys: BlockMaker;
 }
 
-/** The right side holds its memory while the operators above work, which need some, too. */
-const memoryShareMax = 0.5;
+/** A right side that memory does not hold. */
+interface Divided {
+  readonly space: SpillSpace;
+  readonly right: Partitions;
+}
+
 /** Pairs that are tried between two looks at the clock. */
 const pairsPerPace = 4_096;
-
-/** Right rows in memory, those with the same key chained in their order. */
-class RightRows {
-  readonly memory: KeptBytes;
-  readonly rows: Row[] = [];
-  /** By row: the next one with its key, or -1. */
-  readonly next: number[] = [];
-  readonly isMatched: boolean[] = [];
-  readonly #table: RowTable;
-  /** By key. */
-  readonly #first: number[] = [];
-  readonly #last: number[] = [];
-
-  constructor(key: RowKey, frame: Frame) {
-    this.memory = new KeptBytes(frame.run, memoryShareMax);
-    this.#table = new RowTable(key);
-  }
-
-  add(keys: Row, hash: number, row: Row): void {
-    const at = this.rows.length;
-    let key = this.#table.find(keys, hash);
-    let bytes = rowBytes(row) + 32;
-    if (key < 0) {
-      key = this.#table.add(keys, hash);
-      bytes += this.#table.bytesOf(keys) + 16;
-      this.#first.push(at);
-    } else this.next[this.#last[key] ?? 0] = at;
-    this.#last[key] = at;
-    this.rows.push(row);
-    this.next.push(-1);
-    this.isMatched.push(false);
-    this.memory.grow(bytes);
-  }
-
-  /** The first row with the key, or -1. */
-  find(keys: Row, hash: number): number {
-    const key = this.#table.find(keys, hash);
-    return key < 0 ? -1 : (this.#first[key] ?? -1);
-  }
-
-  *entries(): Iterable<readonly [keys: Row, row: Row]> {
-    for (const [key, first] of this.#first.entries()) {
-      const keys = this.#table.copyKey(key, []);
-      for (let at = first; at >= 0; at = this.next[at] ?? -1) yield [keys, this.rows[at] ?? []];
-    }
-  }
-}
 
 /** What the left rows of a part have found in the pieces of its right side so far. */
 interface EarlierMatches {
@@ -97,25 +61,58 @@ export class HashJoinOperator implements Operator {
   }
 
   run(frame: Frame): AsyncIterable<Batch> {
-    const { left, right } = this.#parts;
-    const keyed = async function* (side: Operator, keys: RowMaker): AsyncGenerator<KeyedBatch> {
-      for await (const rows of side.run(frame))
-        yield { rows, keys: await keys.makeBatch(rows, frame) };
-    };
-    return this.#join(keyed(left, this.#keys.left), keyed(right, this.#keys.right), frame, 0);
+    const blocks = this.#joinBlocks(frame);
+    if (blocks !== undefined) return asBatches(blocks, frame.run.pacer);
+    const left = keyed(this.#parts.left.run(frame), this.#keys.left, frame);
+    return this.#join(left, this.#rightSide(frame), frame, 0);
   }
 
-  /** `depth`: how many times the sides have been divided. */
-  async *#join(
+  runBlocks(frame: Frame): Blocks | undefined {
+    const blocks = this.#joinBlocks(frame);
+    return blocks && asBlocks(blocks);
+  }
+
+  #rightSide(frame: Frame): AsyncIterable<KeyedBatch> {
+    const { right, rightBlockKeys, key } = this.#keys;
+    const blocks = this.#needsRightRows ? undefined : this.#parts.right.runBlocks?.(frame);
+    if (blocks === undefined) return keyed(this.#parts.right.run(frame), right, frame);
+    const keys = withFewRepeats(projectBlocks(blocks, rightBlockKeys, frame), key);
+    return withoutRows(asBatches(keys, frame.run.pacer));
+  }
+
+  #joinBlocks(frame: Frame): AsyncIterable<SelectedRows | Batch> | undefined {
+    const join = this.#keys.overBlocks;
+    const blocks = join && this.#parts.left.runBlocks?.(frame);
+    if (join === undefined || blocks === undefined) return undefined;
+    const left = keyed(asBatches(blocks, frame.run.pacer), this.#keys.left, frame);
+    return this.#join(left, this.#rightSide(frame), frame, 0, (kept) =>
+      BlockProbe.of(join, kept, frame)?.join(blocks),
+    );
+  }
+
+  /** Otherwise it only matters which keys there are. */
+  get #needsRightRows(): boolean {
+    const { type, condition } = this.#parts;
+    return (type !== "semi" && type !== "anti") || condition !== undefined;
+  }
+
+  #newRightRows(frame: Frame): RightRows {
+    const width = this.#needsRightRows ? this.#parts.rightWidth : undefined;
+    return new RightRows(this.#keys.key, width, frame);
+  }
+
+  /** `depth`: how many times the sides have been divided. `probeBlocks` may take the place of `left` if memory holds the right side. */
+  async *#join<Part = never>(
     left: AsyncIterable<KeyedBatch>,
     right: AsyncIterable<KeyedBatch>,
     frame: Frame,
     depth: number,
-  ): AsyncGenerator<Batch> {
+    probeBlocks?: (kept: RightRows) => AsyncIterable<Part> | undefined,
+  ): AsyncGenerator<Part | Batch> {
     const { key, keepsOrder } = this.#keys;
     const keepsNulls = this.#parts.type === "right" || this.#parts.type === "full";
-    let kept = new RightRows(key, frame);
-    let divided: { readonly space: SpillSpace; readonly right: Partitions } | undefined;
+    let kept = this.#newRightRows(frame);
+    let divided: Divided | undefined;
     try {
       for await (const { rows, keys: keyRows } of right) {
         for (let at = 0; at < rows.length; at++) {
@@ -133,13 +130,14 @@ export class HashJoinOperator implements Operator {
           if (space === undefined) continue;
           divided = { space, right: await Partitions.open(space, depth) };
           await this.#move(kept, divided.right, frame);
-          kept = new RightRows(key, frame);
+          kept = this.#newRightRows(frame);
         }
         const pause = frame.run.pacer.pace();
         if (pause !== undefined) await pause;
       }
       if (divided === undefined) {
-        yield* this.#probe(left, kept, frame);
+        yield* probeBlocks?.(kept) ?? this.#probe(left, kept, frame);
+        yield* this.#unmatched(kept, frame);
       } else if (keepsOrder && depth === 0) {
         yield* this.#inLeftOrder(this.#joinParts(numbered(left), divided, frame, depth), frame);
       } else yield* this.#joinParts(left, divided, frame, depth);
@@ -161,7 +159,7 @@ export class HashJoinOperator implements Operator {
 
   async *#joinParts(
     leftRows: AsyncIterable<KeyedBatch>,
-    { space, right }: { readonly space: SpillSpace; readonly right: Partitions },
+    { space, right }: Divided,
     frame: Frame,
     depth: number,
   ): AsyncGenerator<Batch> {
@@ -195,7 +193,7 @@ export class HashJoinOperator implements Operator {
     const { key } = this.#keys;
     const bits = new Uint8Array(Math.ceil(left.rowCount / 8));
     const memory = new KeptBytes(frame.run);
-    let piece = new RightRows(key, frame);
+    let piece = this.#newRightRows(frame);
     try {
       memory.grow(bits.length);
       for await (const { rows, keys: keyRows } of right.batches()) {
@@ -206,12 +204,14 @@ export class HashJoinOperator implements Operator {
           piece.add(keys, key.hashOf(keys), rows[at] ?? []);
           if (piece.memory.spillSpace() === undefined) continue;
           yield* this.#probe(left.batches(), piece, frame, { bits, isLast: false });
+          yield* this.#unmatched(piece, frame);
           piece.memory.release();
-          piece = new RightRows(key, frame);
+          piece = this.#newRightRows(frame);
         }
         await frame.run.pacer.pace();
       }
       yield* this.#probe(left.batches(), piece, frame, { bits, isLast: true });
+      yield* this.#unmatched(piece, frame);
     } finally {
       piece.memory.release();
       memory.release();
@@ -230,7 +230,7 @@ export class HashJoinOperator implements Operator {
     const { pacer } = frame.run;
     const output = new JoinOutput(this.#parts);
     const needsOneMatch = type === "semi" || type === "anti";
-    const needsPair = !needsOneMatch || condition !== undefined;
+    const needsPair = this.#needsRightRows;
     let leftCount = 0;
     let pairCount = 0;
     for await (const { rows, keys: keyRows } of left) {
@@ -242,10 +242,10 @@ export class HashJoinOperator implements Operator {
         output.leftNumber = keys.length > key.columns.length ? keys.at(-1) : undefined;
         let hasMatch = earlier !== undefined && hasBit(earlier.bits, leftCount);
         const isOver = (hasMatch && needsOneMatch) || keys.includes(null);
-        let found = isOver ? -1 : right.find(keys, key.hashOf(keys));
-        for (; found >= 0; found = right.next[found] ?? -1) {
+        let found = isOver ? 0 : right.find(keys, key.hashOf(keys));
+        for (; found > 0; found = right.next[found] ?? 0) {
           if (++pairCount % pairsPerPace === 0) await pacer.pace();
-          const joined = needsPair ? joinedRow(leftRow, right.rows[found] ?? []) : leftRow;
+          const joined = needsPair ? right.joined(leftRow, found) : leftRow;
           if (condition !== undefined) {
             const pause = pacer.paceAfter(condition.rowWork);
             if (pause !== undefined) await pause;
@@ -260,7 +260,7 @@ export class HashJoinOperator implements Operator {
               continue;
           }
           hasMatch = true;
-          right.isMatched[found] = true;
+          right.isMatched[found] = 1;
           if (!output.match(leftRow, joined)) break;
           if (output.isFull) yield output.take();
         }
@@ -271,8 +271,13 @@ export class HashJoinOperator implements Operator {
       const pause = pacer.pace();
       if (pause !== undefined) await pause;
     }
-    for (const [at, row] of output.keepsUnmatchedRight ? right.rows.entries() : []) {
-      if (right.isMatched[at] !== true) output.unmatchedRight(row);
+  }
+
+  async *#unmatched(right: RightRows, { pacer }: Frame): AsyncGenerator<Batch> {
+    const output = new JoinOutput(this.#parts);
+    if (!output.keepsUnmatchedRight) return;
+    for (let at = 1; (at = right.isMatched.indexOf(0, at)) >= 0; at++) {
+      output.unmatchedRight(right.joined([], at));
       if (!output.isFull) continue;
       yield output.take();
       await pacer.pace();
@@ -292,6 +297,18 @@ export class HashJoinOperator implements Operator {
       await sorter.close();
     }
   }
+}
+
+async function* keyed(
+  side: AsyncIterable<Batch>,
+  keys: RowMaker,
+  frame: Frame,
+): AsyncGenerator<KeyedBatch> {
+  for await (const rows of side) yield { rows, keys: await keys.makeBatch(rows, frame) };
+}
+
+async function* withoutRows(batches: AsyncIterable<Batch>): AsyncGenerator<KeyedBatch> {
+  for await (const keys of batches) yield { rows: new Array<Row>(keys.length).fill([]), keys };
 }
 
 /** Puts the number of each row behind its keys. */

@@ -1,14 +1,20 @@
 import type { Eventual } from "#base/and-then.ts";
 import type { JoinPlan } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
-import { batchBytesMax, leastBytes } from "./batch-bytes.ts";
-import { Frame } from "./frame.ts";
-import { rowBytes } from "./memory-account.ts";
-import { batchRowsMax, collectRows, evaluateNow, evaluateOne, joinedRow } from "./operator.ts";
-import type { Batch, Compiled, Operator } from "./operator.ts";
-import type { RowMaker } from "./operator.ts";
-import type { ScanOperator } from "./scan-operator.ts";
-import { rowTicks } from "./ticks.ts";
+import { batchBytesMax, leastBytes } from "#sql/execute/batch-bytes.ts";
+import { Frame } from "#sql/execute/frame.ts";
+import { rowBytes } from "#sql/execute/memory-account.ts";
+import {
+  batchRowsMax,
+  collectRows,
+  evaluateNow,
+  evaluateOne,
+  joinedRow,
+} from "#sql/execute/operator.ts";
+import type { Batch, Compiled, Operator } from "#sql/execute/operator.ts";
+import type { RowMaker } from "#sql/execute/operator.ts";
+import type { ScanOperator } from "#sql/execute/scan-operator.ts";
+import { rowTicks } from "#sql/execute/ticks.ts";
 
 export interface JoinParts {
   readonly type: JoinPlan["type"];

@@ -1,0 +1,236 @@
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { SimRandom } from "#runtime/sim/sim-random.ts";
+import { PostgresComparison } from "#testing/postgres-comparison.ts";
+import { oracleUrl } from "#testing/postgres-oracle.ts";
+
+/** The facts fill several blocks. The last has values that numbers cannot stand for, and `n` has another scale in each. */
+const tables = [
+  `CREATE TABLE facts (id int PRIMARY KEY, s int2, i int4, b int8, m numeric(20, 2), n numeric, f float8, d date, t text, c char(3), u uuid)`,
+  `INSERT INTO facts SELECT g, nullif(g % 19 - 9, 4), nullif(g * 7919 % 301 - 50, 7),
+     CASE WHEN g > 2290 THEN 9007199254740993 + g % 3 WHEN g > 1990 THEN 4503599627370496 - g % 5 ELSE nullif(g % 211, 3) END,
+     CASE WHEN g = 2300 THEN 'NaN' WHEN g % 23 > 0 THEN (g * 31 % 400 - 200) / 4.0 END,
+     CASE WHEN g <= 1024 THEN g % 30 WHEN g <= 2100 THEN g % 30 * 0.1 ELSE g % 30 * 1.000 END,
+     CASE g WHEN 2298 THEN 'NaN' WHEN 2299 THEN 'Infinity' ELSE nullif(g % 41 - 20, 9) / (4 - g % 2 * 8)::float8 END,
+     CASE WHEN g > 2295 THEN 'infinity' WHEN g % 29 > 0 THEN '1999-11-01'::date + g % 170 END,
+     nullif('t' || g % 37, 't5'), 'c' || g % 3, md5(nullif(g % 50, 1)::text)::uuid
+   FROM generate_series(1, 2300) g`,
+  "CREATE TABLE kinds AS SELECT * FROM facts WHERE id < 19 OR id = 2299",
+  "CREATE TABLE parts AS SELECT * FROM facts WHERE id % 20 = 0 AND id < 1990",
+  "UPDATE parts SET i = 1000, t = 'none', u = NULL WHERE id = 40",
+  "CREATE TABLE nothing (LIKE facts)",
+  "CREATE TABLE times (id serial PRIMARY KEY, tz timestamptz, ts timestamp)",
+  // Each date is just before a change of one zone's offset, or before the epoch.
+  `INSERT INTO times (tz, ts) SELECT at, at FROM generate_series(0, 260) g,
+     unnest('{2006-10-27, 2018-11-02, 2011-12-28, 2021-04-01, 1972-01-04, 1999-12-29}'::timestamptz[]) day,
+     LATERAL (SELECT day + g * interval '30 minutes' + (g % 3 - 1) * interval '1 microsecond' AS at) x`,
+  "INSERT INTO times (tz, ts) VALUES (NULL, NULL)",
+  "ANALYZE facts, kinds, parts",
+];
+
+const symbols = ["=", "<>", "<", "<=", ">", ">="];
+
+/** Expressions over the columns of some of these tables. None fails. */
+class Expressions {
+  readonly #random: SimRandom;
+  readonly #aliases: readonly string[];
+
+  constructor(random: SimRandom, aliases: readonly string[]) {
+    this.#random = random;
+    this.#aliases = aliases;
+  }
+
+  column(names = "sibmndtcu"): string {
+    return `${this.#random.pick(this.#aliases)}.${this.#random.pick([...names])}`;
+  }
+
+  /** An integer or a numeric. */
+  number(depth = 2): string {
+    const random = this.#random;
+    if (depth === 0) {
+      return random.chance(0.8)
+        ? this.column("ssiimmn")
+        : random.pick(["0", "(-3)", "2.5", "0.001"]);
+    }
+    const inner = (): string => this.number(random.integer(depth));
+    return random.pick([
+      inner,
+      () => `(${inner()} ${random.pick(["+", "-"])} ${inner()})`,
+      () => `(${inner()} * ${this.column("smn")})`,
+      () => `(${this.column("sib")} ${random.pick(["/", "%"])} nullif(${this.column("si")}, 0))`,
+      () => `(${this.column("b")} ${random.pick(["+", "-", "*"])} ${this.column("smn")})`,
+      () => `CASE WHEN ${this.condition(depth - 1)} THEN ${inner()} ELSE ${inner()} END`,
+      () => `abs(${inner()})`,
+      () => `length(${this.column("tc")})`,
+    ])();
+  }
+
+  float(): string {
+    return `(${this.column("f")} ${this.#random.pick(["+", "-", "*"])} ${this.number(1)})`;
+  }
+
+  condition(depth = 2): string {
+    const random = this.#random;
+    const symbol = random.pick(symbols);
+    if (depth > 0 && random.chance(0.4)) {
+      const word = random.pick(["AND", "OR", "OR", "OR NOT"]);
+      return `(${this.condition(depth - 1)} ${word} ${this.condition(depth - 1)})`;
+    }
+    return random.pick([
+      () => `${this.number(depth)} ${symbol} ${this.number(depth)}`,
+      () => `${this.number(0)} ${symbol} ${this.number(depth)}`,
+      () => `${this.column("f")} ${symbol} ${this.column("fsm")}`,
+      () => `${this.column("d")} + ${this.column("s")} ${symbol} ${this.column("d")}`,
+      () => `${this.column("d")} ${symbol} timestamp '2000-01-05 10:00'`,
+      () => `${this.column("t")} ${symbol} 't2'`,
+      () => `${this.column("sib")} IN (1, 2, 8, 100)`,
+      () => `${this.column()} IS ${random.pick(["", "NOT "])}NULL`,
+    ])();
+  }
+
+  /** Equal values of it look the same. */
+  key(): string {
+    return this.#random.pick([
+      () => this.column("sibmdtcu"),
+      () => this.column("stc"),
+      () => `(${this.column("nf")})::text`,
+      () => `date_trunc('month', ${this.column("d")})`,
+      () => `${this.column("ib")} % 4`,
+      () => `CASE WHEN ${this.condition(0)} THEN 'yes' ELSE ${this.column("t")} END`,
+    ])();
+  }
+
+  aggregate(): string {
+    const random = this.#random;
+    const filter = random.chance(0.2) ? ` FILTER (WHERE ${this.condition(1)})` : "";
+    return random.pick([
+      () => `${random.pick(["sum", "avg"])}(${this.number()})${filter}`,
+      () => `trim_scale(${random.pick(["min", "max"])}(${this.number(1)})${filter})`,
+      () => `count(${random.pick(["", "DISTINCT "])}${this.column()})${filter}`,
+      () => `count(DISTINCT ${this.number(1)})${filter}`,
+      () => `percentile_disc(0.3) WITHIN GROUP (ORDER BY ${this.column("bmd")} DESC)${filter}`,
+    ])();
+  }
+}
+
+function randomJoin(random: SimRandom): { readonly from: string; readonly aliases: string[] } {
+  const aliases = ["x"];
+  const tied = (alias: string): string => {
+    const keys = Array.from({ length: random.pick([1, 1, 2]) }, () => {
+      const [own, other = own] = random
+        .pick(["id", "s", "i", "b", "i b", "b s", "m", "n", "d", "t", "u"])
+        .split(" ");
+      return `${alias}.${own} = ${random.pick(aliases)}.${other}`;
+    });
+    if (random.chance(0.4)) keys.push(`${alias}.id % 7 ${random.pick(symbols.slice(1))} x.s`);
+    return keys.join(" AND ");
+  };
+  const table = (): string => random.pick(["kinds", "kinds", "parts", "parts", "parts", "nothing"]);
+  let from = "facts x";
+  for (const alias of ["y", "z"].slice(0, random.integer(3))) {
+    from += ` ${random.pick(["", "", "LEFT", "RIGHT", "FULL"])} JOIN ${table()} ${alias} ON ${tied(alias)}`;
+    aliases.push(alias);
+  }
+  const exists = `${random.pick(["", "NOT"])} EXISTS (SELECT FROM ${random.pick([table(), "facts"])} e WHERE ${tied("e")})`;
+  const where = random.pick(["true", exists, new Expressions(random, aliases).condition()]);
+  return { from: `${from} WHERE ${where}`, aliases };
+}
+
+function seeded(count: number, query: (random: SimRandom) => string): readonly string[] {
+  return Array.from({ length: count }, (_, seed) => query(new SimRandom(seed)));
+}
+
+describe.skipIf(oracleUrl === undefined)("blocks give what PostgreSQL gives", () => {
+  let comparison: PostgresComparison;
+
+  beforeAll(async () => {
+    comparison = await PostgresComparison.open(oracleUrl ?? "");
+    expect(await comparison.runAll(tables)).toEqual([]);
+  }, 60_000);
+
+  afterAll(() => comparison.close());
+
+  test("for the values of expressions", async () => {
+    const queries = seeded(100, (random) => {
+      const of = new Expressions(random, ["x"]);
+      return `SELECT md5(string_agg(v::text, ',' ORDER BY id))
+        FROM (SELECT id, ${random.chance(0.2) ? of.float() : of.number()} AS v FROM facts x WHERE ${of.condition()} GROUP BY 1, 2) s`;
+    });
+    expect(await comparison.runAll(queries)).toEqual([]);
+  });
+
+  test("for groups, distinct rows and first rows of joins", async () => {
+    const queries = seeded(200, (random) => {
+      const { from, aliases } = randomJoin(random);
+      const of = new Expressions(random, aliases);
+      const keys = Array.from({ length: 1 + random.integer(4) }, () => of.key());
+      const places = keys.map((_, at) => at + 1).join();
+      const aggregates = `count(*), ${of.aggregate()}, ${of.aggregate()}`;
+      const ids = aliases.map((alias) => `${alias}.id`).join();
+      const first = `${random.pick([of.number(1), of.column("fdt")])} ${random.pick(["", "DESC", "NULLS FIRST"])}`;
+      return random.pick([
+        `SELECT ${aggregates} FROM ${from}`,
+        `SELECT ${keys.join()}, ${aggregates} FROM ${from} GROUP BY ${places} ORDER BY ${places}`,
+        `SELECT x.c, x.s, ${aggregates} FROM ${from} GROUP BY CUBE (1, 2) ORDER BY 1, 2, grouping(x.c, x.s)`,
+        `SELECT DISTINCT ${of.column("sibm")}, ${of.column("dtcu")} FROM ${from}`,
+        `SELECT ${ids} FROM ${from} ORDER BY ${first}, ${ids} LIMIT 150`,
+      ]);
+    });
+    expect(await comparison.runAll(queries)).toEqual([]);
+  });
+
+  test("where a row fails, or would if it were not passed over", async () => {
+    const values = [
+      "s * 4000::int2",
+      "i * 10000000",
+      "b * b",
+      "i / s",
+      "i % s",
+      "m / s",
+      "f / s",
+      "f * 1e308",
+      "f * 1e-200 * 1e-200",
+      "d - d",
+      "d - i * 20000",
+      "s - 32759::int2",
+      "b::int",
+      "(i * 1000)::int2",
+      "CASE WHEN s <> 0 THEN i / s END",
+      "CASE WHEN s > 99 THEN (SELECT id FROM kinds) END",
+    ];
+    const queries = values.flatMap((value) => [
+      `SELECT min(${value}) FROM facts`,
+      `SELECT count(*) FROM facts WHERE s = 0 OR ${value} >= ${value}`,
+    ]);
+    expect(await comparison.runAll(queries)).toEqual([]);
+  });
+
+  test("for each row of an outer query anew", async () => {
+    const query = `SELECT id, (SELECT sum(abs(x.s - k.s)) FROM facts x WHERE x.t > k.t AND x.i < k.i + 0) FROM kinds k`;
+    expect(await comparison.runAll([query])).toEqual([]);
+  });
+
+  test.each([
+    "UTC",
+    "America/St_Johns",
+    "America/Sao_Paulo",
+    "Pacific/Apia",
+    "Australia/Lord_Howe",
+    "Africa/Monrovia",
+  ])("for days and hours in %s", async (zone) => {
+    const keys = ["tz", "ts"].flatMap((name) => [
+      ...["second", "minute", "hour", "day", "month"].map(
+        (unit) => `date_trunc('${unit}', ${name})`,
+      ),
+      `${name}::date`,
+      `extract(dow FROM ${name}) * 24 + extract(hour FROM ${name})`,
+      `to_char(${name}, 'YYYY-MM-DD')`,
+      `to_char(${name}, 'DD HH24')`,
+      `${name} - date_trunc('day', ${name})`,
+      `date_trunc('day', ${name} AT TIME ZONE 'Asia/Kathmandu')`,
+    ]);
+    const queries = keys.map((key) => `SELECT ${key}, min(ts), count(*) FROM times GROUP BY 1`);
+    expect(
+      await comparison.runAll([`SET TIME ZONE '${zone}'`, ...queries, "SET TIME ZONE 'UTC'"]),
+    ).toEqual([]);
+  });
+});

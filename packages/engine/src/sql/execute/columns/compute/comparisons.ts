@@ -1,0 +1,158 @@
+import type { Call } from "#sql/bind/expression.ts";
+import { columnAt, type ColumnBlock } from "#sql/execute/columns/block.ts";
+import { onlyValueOf } from "#sql/execute/columns/column.ts";
+import type { Selection } from "#sql/execute/columns/selection.ts";
+import { oids } from "#sql/types/builtin-types.ts";
+import type { Datum } from "#sql/types/datum.ts";
+import { compareNumeric, Numeric, truncateToScale } from "#sql/types/numeric.ts";
+import { nullsOfBoth, rescaled, scaledNumbers, type ScaledNumbers } from "./scaled-numbers.ts";
+
+type Test = (numbers: ScaledNumbers, limit: number, selection: Selection) => void;
+
+/** Where a value may be no number, it is greater than all that are: so `>` is "not at most". The loops have no branch to mispredict. */
+const tests: Readonly<Record<string, Test>> = {
+  "=": ({ values }, limit, selection) => {
+    const { rows, count } = selection;
+    let kept = 0;
+    for (let at = 0; at < count; at++) {
+      const row = rows[at] ?? 0;
+      rows[kept] = row;
+      kept += +(values[row] === limit);
+    }
+    selection.count = kept;
+  },
+  "<>": ({ values }, limit, selection) => {
+    const { rows, count } = selection;
+    let kept = 0;
+    for (let at = 0; at < count; at++) {
+      const row = rows[at] ?? 0;
+      rows[kept] = row;
+      kept += +(values[row] !== limit);
+    }
+    selection.count = kept;
+  },
+  "<": ({ values }, limit, selection) => {
+    const { rows, count } = selection;
+    let kept = 0;
+    for (let at = 0; at < count; at++) {
+      const row = rows[at] ?? 0;
+      rows[kept] = row;
+      kept += +((values[row] ?? 0) < limit);
+    }
+    selection.count = kept;
+  },
+  "<=": ({ values }, limit, selection) => {
+    const { rows, count } = selection;
+    let kept = 0;
+    for (let at = 0; at < count; at++) {
+      const row = rows[at] ?? 0;
+      rows[kept] = row;
+      kept += +((values[row] ?? 0) <= limit);
+    }
+    selection.count = kept;
+  },
+  ">": ({ values }, limit, selection) => {
+    const { rows, count } = selection;
+    let kept = 0;
+    for (let at = 0; at < count; at++) {
+      const row = rows[at] ?? 0;
+      rows[kept] = row;
+      kept += +!((values[row] ?? 0) <= limit);
+    }
+    selection.count = kept;
+  },
+  ">=": ({ values }, limit, selection) => {
+    const { rows, count } = selection;
+    let kept = 0;
+    for (let at = 0; at < count; at++) {
+      const row = rows[at] ?? 0;
+      rows[kept] = row;
+      kept += +!((values[row] ?? 0) < limit);
+    }
+    selection.count = kept;
+  },
+};
+
+const mirrored: Readonly<Record<string, string>> = {
+  "=": "=",
+  "<>": "<>",
+  "<": ">",
+  "<=": ">=",
+  ">": "<",
+  ">=": "<=",
+};
+
+/** Types that are compared as numbers, also with others of their family. */
+const families: readonly (readonly number[])[] = [
+  [oids.int2, oids.int4, oids.int8],
+  [oids.float4],
+  [oids.float8],
+  [oids.date],
+  [oids.timestamp],
+  [oids.timestamptz],
+];
+
+export function isOrderedAsNumbers(typeOid: number): boolean {
+  return families.some((family) => family.includes(typeOid));
+}
+
+export function isComparedAsNumbers({ syntax, fn }: Call): boolean {
+  const [left = 0, right = 0] = fn.argTypes;
+  return (
+    syntax === "operator" &&
+    fn.name in tests &&
+    ((left === oids.numeric && right === oids.numeric) ||
+      families.some((family) => family.includes(left) && family.includes(right)))
+  );
+}
+
+/** Leaves the rows for which the block's two columns compare so. False, with no row removed, if numbers cannot tell. */
+export function compareColumns(symbol: string, block: ColumnBlock, selection: Selection): boolean {
+  const [left, right] = [columnAt(block, 0), columnAt(block, 1)];
+  const isMirrored = onlyValueOf(left) !== undefined;
+  const numbers = scaledNumbers(isMirrored ? right : left, selection, block.rowCount);
+  if (numbers === undefined) return false;
+  const value = onlyValueOf(isMirrored ? left : right);
+  const other = value === undefined ? scaledNumbers(right, selection, block.rowCount) : undefined;
+  const tested = value === undefined ? other && differences(numbers, other, selection) : numbers;
+  const limit = value === undefined ? 0 : (atScale(value, numbers.scale) ?? exactNumber(value));
+  const test = tests[isMirrored ? (mirrored[symbol] ?? "") : symbol];
+  if (tested === undefined || limit === undefined || test === undefined) return false;
+  if (tested.nulls !== undefined) selection.keepWhere(tested.nulls, "zero");
+  test(tested, limit, selection);
+  return true;
+}
+
+/** They may be rounded, but have the right sign. Undefined if one is no number. */
+function differences(
+  one: ScaledNumbers,
+  other: ScaledNumbers,
+  selection: Selection,
+): ScaledNumbers | undefined {
+  const scale = Math.max(one.scale, other.scale);
+  const left = rescaled(one, scale, selection)?.values;
+  const right = rescaled(other, scale, selection)?.values;
+  if (left === undefined || right === undefined) return undefined;
+  const { rows, count } = selection;
+  const values = new Float64Array(left.length);
+  for (let at = 0; at < count; at++) {
+    const row = rows[at] ?? 0;
+    if (Number.isNaN((values[row] = (left[row] ?? 0) - (right[row] ?? 0)))) return undefined;
+  }
+  return { values, nulls: nullsOfBoth(one, other), scale };
+}
+
+function exactNumber(limit: Datum): number | undefined {
+  if (typeof limit === "number") return Number.isNaN(limit) ? undefined : limit;
+  return typeof limit === "bigint" && BigInt(Number(limit)) === limit ? Number(limit) : undefined;
+}
+
+/** What compares with coefficients of the scale as the numeric does with their values: a half, if it lies between two. */
+function atScale(limit: Datum, scale: number): number | undefined {
+  if (!(limit instanceof Numeric) || limit.kind !== "finite") return undefined;
+  const cut = truncateToScale(limit, scale);
+  const number = Number(cut.coefficient);
+  return Math.abs(number) < 2 ** 51
+    ? number + Math.sign(compareNumeric(limit, cut)) / 2
+    : undefined;
+}

@@ -1,0 +1,121 @@
+import type { Expression } from "#sql/bind/expression.ts";
+import { isOfRowAlone, mapColumns, someExpression } from "#sql/bind/expression-walk.ts";
+import { columnAt, fillRow, type ColumnBlock } from "#sql/execute/columns/block.ts";
+import type { CodedColumn } from "#sql/execute/columns/column.ts";
+import type { Selection } from "#sql/execute/columns/selection.ts";
+import { noCache, ValueCache, type NumberCache } from "#sql/execute/columns/value-cache.ts";
+import type { Frame } from "#sql/execute/frame.ts";
+import { datumBytes } from "#sql/execute/memory-account.ts";
+import { evaluateOne, type Compiled } from "#sql/execute/operator.ts";
+import { isHeavy } from "#sql/execute/row-work.ts";
+import { oids } from "#sql/types/builtin-types.ts";
+import type { Datum } from "#sql/types/datum.ts";
+import { getTimeZone, utc } from "#sql/types/time-zone.ts";
+import { grainSecondsOf, TimeGrain } from "./time-grain.ts";
+
+/** Results that take more are forgotten before the next block. */
+const resultBytesMax = 1024 * 1024;
+
+/** The slots of the input row that the expression reads, also in its subqueries. */
+export function slotsOf(expression: Expression): readonly number[] {
+  const slots = new Set<number>();
+  mapColumns(expression, ({ slot }) => void slots.add(slot));
+  return [...slots];
+}
+
+/** What an expression has given so far. */
+class Results {
+  /** Conditions need no more than these. */
+  readonly dictionary: Datum[] = [null, false, true];
+  readonly #cache = new ValueCache();
+  readonly #grain: TimeGrain | undefined;
+  bytes = 0;
+
+  constructor(grain?: TimeGrain) {
+    this.#grain = grain;
+  }
+
+  cacheFor(block: ColumnBlock, slot: number, selection: Selection): NumberCache {
+    const column = columnAt(block, slot);
+    return this.#cache.begin(this.#grain?.round(column, selection) ?? column);
+  }
+
+  codeOf(result: Datum): number {
+    if (result === null) return 0;
+    if (typeof result === "boolean") return result ? 2 : 1;
+    this.bytes += 8 + datumBytes(result);
+    return this.dictionary.push(result) - 1;
+  }
+}
+
+/** Evaluates any expression for the rows of a block. One that follows from a single column is evaluated about once for each value. */
+export class RowByRow {
+  readonly #compiled: Compiled;
+  readonly #slots: readonly number[];
+  readonly #decidingSlot: number | undefined;
+  readonly #grainSeconds: number = 0;
+  readonly #hasZone: boolean = false;
+  /** Parameters, outer columns and the results of stable functions are those of a frame. */
+  readonly #results = new WeakMap<Frame, Results>();
+
+  constructor(expression: Expression, compiled: Compiled) {
+    this.#compiled = compiled;
+    this.#slots = slotsOf(expression);
+    if (this.#slots.length !== 1 || isHeavy(compiled) || !isOfRowAlone(expression)) return;
+    const reads = (typeOid: number): boolean =>
+      someExpression(expression, (one) => one.kind === "column" && one.result.type.oid === typeOid);
+    // A cache takes -0 for 0.
+    if (reads(oids.float4) || reads(oids.float8)) return;
+    this.#decidingSlot = this.#slots[0];
+    this.#hasZone = reads(oids.timestamptz);
+    if (this.#hasZone || reads(oids.timestamp)) this.#grainSeconds = grainSecondsOf(expression);
+  }
+
+  async compute(block: ColumnBlock, selection: Selection, frame: Frame): Promise<CodedColumn> {
+    const compiled = this.#compiled;
+    const slot = this.#decidingSlot;
+    const results = slot === undefined ? new Results() : this.#resultsOf(frame);
+    const cache = slot === undefined ? noCache : results.cacheFor(block, slot, selection);
+    const codes = new Uint32Array(block.rowCount);
+    const { rows, count } = selection;
+    const sharedRow: Datum[] = block.columns.map(() => null);
+    for (let at = 0; (at = cache.nextMiss(selection, at, codes)) < count; at++) {
+      const place = rows[at] ?? 0;
+      // A subquery knows by the object which row it was run for.
+      const row = compiled.suspends ? new Array<Datum>(sharedRow.length) : sharedRow;
+      const result = evaluateOne(compiled, fillRow(row, this.#slots, block, place), frame);
+      const code = results.codeOf(result instanceof Promise ? await result : result);
+      cache.remember(place, (codes[place] = code));
+    }
+    if (results.bytes > resultBytesMax) this.#results.delete(frame);
+    return { kind: "coded", dictionary: results.dictionary, codes };
+  }
+
+  /** Leaves the rows in the selection for which the expression is true. */
+  async filter(block: ColumnBlock, selection: Selection, frame: Frame): Promise<void> {
+    keepTrue(await this.compute(block, selection, frame), selection);
+  }
+
+  #resultsOf(frame: Frame): Results {
+    let results = this.#results.get(frame);
+    if (results === undefined) {
+      const seconds = this.#grainSeconds;
+      const zone = this.#hasZone ? getTimeZone(frame.context.format.timeZone) : utc;
+      results = new Results(seconds > 0 ? new TimeGrain(seconds, zone) : undefined);
+      this.#results.set(frame, results);
+    }
+    return results;
+  }
+}
+
+function keepTrue({ dictionary, codes }: CodedColumn, selection: Selection): void {
+  const { rows, count } = selection;
+  const trueCode = dictionary.indexOf(true);
+  let kept = 0;
+  for (let at = 0; at < count; at++) {
+    const row = rows[at] ?? 0;
+    rows[kept] = row;
+    kept += +(codes[row] === trueCode);
+  }
+  selection.count = kept;
+}

@@ -1,0 +1,150 @@
+import type { Datum } from "#sql/types/datum.ts";
+import type { Column } from "./column.ts";
+import type { Selection } from "./selection.ts";
+
+/**
+ * Remembers a number for the values of rows, such as that of their group, so that most rows need no datum. A cache may forget
+ * at any time. Whoever uses it goes from miss to miss, and finds those numbers in its own way.
+ */
+export interface NumberCache {
+  /** Writes the numbers of the selected rows to their places in `found`, from `from` on. Returns where it knows none, or the count. */
+  nextMiss(selection: Selection, from: number, found: Uint32Array): number;
+  remember(place: number, number: number): void;
+}
+
+type Numbers = Int32Array | Uint32Array | Float64Array;
+type Tags = Uint8Array | Uint32Array;
+
+/** An entry takes 16 bytes. */
+const entryBits = { min: 2, more: 2, max: 16 } as const;
+const none = new Uint32Array(0);
+
+/** For a value and a tag. Each pair has one entry that it can be in, and pushes out what was there. */
+export class PairCache implements NumberCache {
+  #bits: number = entryBits.min;
+  #keptValues = new Float64Array(1 << entryBits.min);
+  /** For each entry its tag, and its number plus one. */
+  #kept = new Int32Array(2 << entryBits.min);
+  #missCount = 0;
+  #values: Numbers = none;
+  #tags: Tags | undefined;
+  #baseTag = 0;
+
+  /** `baseTag` is added to the tag of each row. */
+  begin(values: Numbers, tags: Tags | undefined, baseTag = 0): this {
+    this.#values = values;
+    this.#tags = tags;
+    this.#baseTag = baseTag;
+    return this;
+  }
+
+  nextMiss({ rows, count }: Selection, from: number, found: Uint32Array): number {
+    const values = this.#values;
+    const tags = this.#tags;
+    const baseTag = this.#baseTag;
+    const keptValues = this.#keptValues;
+    const kept = this.#kept;
+    const bits = this.#bits;
+    for (let at = from; at < count; at++) {
+      const row = rows[at] ?? 0;
+      const value = values[row] ?? 0;
+      const tag = tags === undefined ? baseTag : baseTag + (tags[row] ?? 0);
+      const entry = entryOf(value, tag, bits);
+      const numberPlusOne = kept[2 * entry + 1] ?? 0;
+      if (keptValues[entry] !== value || kept[2 * entry] !== tag || numberPlusOne === 0) return at;
+      found[row] = numberPlusOne - 1;
+    }
+    return count;
+  }
+
+  remember(place: number, number: number): void {
+    if (this.#bits < entryBits.max && ++this.#missCount > 1 << (this.#bits - 2)) this.#grow();
+    this.#put(this.#values[place] ?? 0, this.#baseTag + (this.#tags?.[place] ?? 0), number + 1);
+  }
+
+  #put(value: number, tag: number, numberPlusOne: number): void {
+    const entry = entryOf(value, tag, this.#bits);
+    this.#keptValues[entry] = value;
+    this.#kept[2 * entry] = tag;
+    this.#kept[2 * entry + 1] = numberPlusOne;
+  }
+
+  #grow(): void {
+    const values = this.#keptValues;
+    const kept = this.#kept;
+    this.#bits += entryBits.more;
+    this.#keptValues = new Float64Array(1 << this.#bits);
+    this.#kept = new Int32Array(2 << this.#bits);
+    for (let entry = 0; entry < values.length; entry++) {
+      const numberPlusOne = kept[2 * entry + 1] ?? 0;
+      if (numberPlusOne !== 0) this.#put(values[entry] ?? 0, kept[2 * entry] ?? 0, numberPlusOne);
+    }
+  }
+}
+
+/** Multiplicative hashing spreads neighbours evenly (Knuth, TAOCP, section 6.4). `rest` tells fractions apart. */
+function entryOf(value: number, tag: number, bits: number): number {
+  const whole = value | 0;
+  const rest = whole === value ? 0 : ((value - Math.floor(value)) * 2 ** 31) | 0;
+  return (Math.imul(whole ^ rest, 0x9e37_79b1) + Math.imul(tag, 0x6a09_e667)) >>> (32 - bits);
+}
+
+/** For the codes of one dictionary. */
+class CodeCache implements NumberCache {
+  #dictionary: readonly Datum[] | undefined;
+  #codes: Uint16Array | Uint32Array = none;
+  /** By code, plus one. */
+  #numbers = none;
+
+  begin(dictionary: readonly Datum[], codes: Uint16Array | Uint32Array): this {
+    const isSame = dictionary === this.#dictionary;
+    const before = this.#numbers;
+    if (before.length < dictionary.length) {
+      this.#numbers = new Uint32Array(dictionary.length + before.length);
+      if (isSame) this.#numbers.set(before);
+    } else if (!isSame) before.fill(0);
+    this.#dictionary = dictionary;
+    this.#codes = codes;
+    return this;
+  }
+
+  nextMiss({ rows, count }: Selection, from: number, found: Uint32Array): number {
+    const codes = this.#codes;
+    const numbers = this.#numbers;
+    for (let at = from; at < count; at++) {
+      const row = rows[at] ?? 0;
+      const numberPlusOne = numbers[codes[row] ?? 0] ?? 0;
+      if (numberPlusOne === 0) return at;
+      found[row] = numberPlusOne - 1;
+    }
+    return count;
+  }
+
+  remember(place: number, number: number): void {
+    this.#numbers[this.#codes[place] ?? 0] = number + 1;
+  }
+}
+
+export const noCache: NumberCache = { nextMiss: (_selection, from) => from, remember() {} };
+
+/** For one column, block after block. Rows share a number only if they have the very same value, or 0 and -0. */
+export class ValueCache {
+  #numbers: PairCache | undefined;
+  #codes: CodeCache | undefined;
+
+  begin(column: Column): NumberCache {
+    switch (column.kind) {
+      case "numbers":
+        return (this.#numbers ??= new PairCache()).begin(column.values, column.nulls);
+      case "decimals": {
+        const { values, nulls } = column.coefficients;
+        return (this.#numbers ??= new PairCache()).begin(values, nulls, 2 * column.scale);
+      }
+      case "coded":
+        return (this.#codes ??= new CodeCache()).begin(column.dictionary, column.codes);
+      case "stored":
+      case "datums":
+        return noCache;
+    }
+  }
+}
