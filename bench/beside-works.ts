@@ -13,6 +13,7 @@ import {
 import { execute, root } from "./process.ts";
 import { queriesMs, queryNames, seedPurchases } from "./query-works.ts";
 import { relationNames, relationsMs, seedRelations } from "./relation-works.ts";
+import { reportNames, reportsMs, seedSold } from "./report-works.ts";
 import { median } from "./statistics.ts";
 import { serveFrom, type HoloCluster, type Target } from "./targets.ts";
 
@@ -194,6 +195,13 @@ export const works: readonly Work[] = [
     beside: "single",
     prepare: seedPurchases,
     measure: queriesMs,
+  },
+  {
+    name: "reports",
+    lines: reportNames.map((name) => ({ name, unit: "ms" })),
+    beside: "single",
+    prepare: seedSold,
+    measure: reportsMs,
   },
   {
     name: "insert-select",

@@ -55,10 +55,14 @@ export async function seedPurchases(target: Target): Promise<void> {
 }
 
 /** Medians of one client, which repeats each query for a tenth of the time, and three times at least. */
-export function queriesMs(target: Target, seconds: number): Promise<number[]> {
+export function queriesMs(
+  target: Target,
+  seconds: number,
+  texts = Object.values(queries),
+): Promise<number[]> {
   return inSession(target, async (client) => {
     const medians: number[] = [];
-    for (const text of Object.values(queries)) {
+    for (const text of texts) {
       const tookMs: number[] = [];
       const endAt = performance.now() + seconds * 100;
       while (tookMs.length < 3 || performance.now() < endAt) {

@@ -14,6 +14,7 @@ export type {
   BlockColumn,
   RowBlock,
   RowExtractor,
+  Splice,
   TaskOutcome,
 } from "#range/range-requests.ts";
 

@@ -10,7 +10,7 @@ import { MemoryStore, MemoryTables } from "#storage/memory-store.ts";
 import type { OrderedRange, TableName } from "#storage/ordered-store.ts";
 import { Store } from "#storage/store.ts";
 import { decodeRunBatch, encodeWriteBatch } from "#storage/write-batch.ts";
-import { rowsOf, wholeRows } from "#testing/text-extractor.ts";
+import { rowsOf, textExtractor, textsOf, wholeRows } from "#testing/text-extractor.ts";
 import { changeByIntents } from "./intent-checks.ts";
 import type { RangeResponse, TransactionOutcome } from "./range-requests.ts";
 import { ReadsAmongIntents } from "./reads-among-intents.ts";
@@ -83,7 +83,7 @@ async function openWorld(blockRowsMax: number, intentBytesMax = 2 ** 23) {
     }
     return found;
   };
-  return { store, among, backend, scan, flush: () => clock.run(store.flush()) };
+  return { clock, store, blocks, among, backend, scan, flush: () => clock.run(store.flush()) };
 }
 
 function runOf(rows: readonly (readonly [string, string | undefined])[]) {
@@ -165,6 +165,97 @@ test("blocks and rows among intents show those of the transactions that have com
     }
   }
   expect([...ends].sort()).toEqual(["intents", "rows", "uncertain"]);
+});
+
+test("kept blocks outlast single writes and intents, and show each reader its own time", async () => {
+  const answers = { all: 0, kept: 0 };
+  for (let seed = 0; seed < 30; seed++) {
+    const random = new SimRandom(seed);
+    const { clock, store, blocks, flush } = await openWorld(random.pick([8, 40]));
+    const names = Array.from({ length: 90 }, (_, number) => nameOf(number));
+    // Intents are laid at 2, so their keys get no later versions.
+    const [locked, written] = [
+      names.filter((_, n) => n % 30 === 7),
+      names.filter((_, n) => n % 30 !== 7),
+    ];
+    const first = names.filter(() => random.chance(0.7)).map((name) => [name, "old"] as const);
+    const versions: { time: number; name: string; value: string | undefined }[] = first.map(
+      ([name, value]) => ({ time: 1, name, value }),
+    );
+    store.apply({
+      rangeId: 1,
+      appliedIndex: 1,
+      runBatches: [{ timestamp: at(1), tag, writes: runOf(first) }],
+    });
+    await flush();
+    const owners = new Map<string, number | undefined>();
+    for (let now = 10; now < 70; now++) {
+      const version = {
+        time: now,
+        name: random.pick(written),
+        value: random.chance(0.3) ? undefined : `at ${now}`,
+      };
+      versions.push(version);
+      const name = random.pick(locked);
+      const owner =
+        owners.get(name) === undefined ? random.pick([0, 2, now % 4 === 0 ? 3 : 0]) : undefined;
+      const key = Buffer.from(name);
+      owners.set(name, owner);
+      store.apply({
+        rangeId: 1,
+        appliedIndex: now,
+        batch: { timestamp: at(now), tag, writes: [runOf([[version.name, version.value]]).at(0)] },
+        intents: [
+          {
+            key,
+            intent:
+              owner === undefined
+                ? undefined
+                : { key, value: Buffer.from("laid"), ...laidBy(owner) },
+          },
+        ],
+      });
+      if (random.chance(0.4)) void store.flush();
+      await clock.time.runFor(random.pick([0, 3, 200]));
+      const time = now - random.pick([0, 0, 0, 1, 5]);
+      const limit = random.chance(0.1) ? now : time;
+      const column = random.pick(["keys", "values"] as const);
+      const read = {
+        kind: "scan",
+        reverse: false,
+        timestamp: at(time),
+        uncertaintyLimit: at(limit),
+        rowsMax: 0,
+        bytesMax: Infinity,
+        extractor: textExtractor([column]),
+      } as const;
+      const found: string[] = [];
+      let answer = blocks.scan({ ...read, span: everything }, at(time));
+      while (answer?.kind === "rows") {
+        answers.all++;
+        if (answer.block?.isKept === true) answers.kept++;
+        found.push(...textsOf(answer.block?.columns[0]));
+        answer = answer.rest && blocks.scan({ ...read, span: answer.rest }, at(time));
+      }
+      const stops = [
+        ...(limit > time ? ["uncertain"] : []),
+        ...([...owners.values()].includes(3) ? ["intents"] : []),
+      ];
+      if (stops.length > 0) {
+        expect(stops).toContain(answer?.kind);
+        continue;
+      }
+      const expected = names.flatMap((one) => {
+        const value =
+          owners.get(one) === 0
+            ? "laid"
+            : versions.findLast((each) => each.name === one && each.time <= time)?.value;
+        return value === undefined ? [] : column === "keys" ? one : value;
+      });
+      expect(found.join(), `seed ${seed} at ${now}`).toBe(expected.join());
+    }
+  }
+  expect(answers.kept / answers.all).toBeGreaterThan(0.75);
 });
 
 /** The first row in this direction, or the kind of the answer that has none; and how many requests that took. */

@@ -13,6 +13,9 @@ const mixedRowsMax = 2_048;
 /** With intents of more transactions than these, a block would hardly last. */
 const transactionsMax = 8;
 
+/** With more intents in the store, a large transaction has laid them, and a block would have too many. */
+const fewIntentsMax = 4_096;
+
 /** Answers scans with columns. */
 export class ServingBlocks {
   readonly #store: Store;
@@ -30,12 +33,17 @@ export class ServingBlocks {
     if (extractor === undefined || reverse) return undefined;
     const limit = isBefore(timestamp, uncertaintyLimit) ? uncertaintyLimit : undefined;
     const wanted = { span, timestamp, uncertaintyLimit: limit, extractor, isCut: false };
-    const kept = store.blocks.find(wanted);
-    if (kept !== undefined) return answer(request, timestamp, kept);
+    const kept = this.#find(request, wanted);
+    if (kept !== undefined) return kept;
     const ofRuns = store.intentCount === 0 ? undefined : this.#scanRuns(request, wanted);
     if (ofRuns !== undefined) return answer(request, timestamp, ofRuns);
     const [intent] = store.intentCount === 0 ? [] : store.intentsIn(span, 1);
     if (intent === undefined) return answer(request, timestamp, store.blocks.scan(wanted));
+    const patched =
+      store.intentCount > fewIntentsMax
+        ? undefined
+        : this.#scanAndPatch(request, wanted, intent.key);
+    if (patched !== undefined) return patched;
     // A block without intents ends where the first one is.
     const { key } = intent;
     if (compareBytes(key, span.start) <= 0) return this.#scanMixed(request, extractor, timestamp);
@@ -43,6 +51,41 @@ export class ServingBlocks {
     const found = store.blocks.scan({ ...wanted, span: part, isCut: true });
     const rest = { start: found.rest?.start ?? key, end: span.end };
     return answer(request, timestamp, { ...found, rest });
+  }
+
+  /** A kept block, or what the reader has to know first about its intents. */
+  #find(request: ScanRequest, wanted: BlockRequest): RangeResponse | undefined {
+    const { span, timestamp, uncertaintyLimit, extractor, isCut } = wanted;
+    let inTheWay: RangeResponse | undefined;
+    const readAmongIntents: BlockRequest["readAmongIntents"] = (keys) => {
+      const found = this.#amongIntents.get(
+        { ...request, kind: "get", keys, mayShorten: true },
+        timestamp,
+      );
+      if (found.kind !== "values") inTheWay = found;
+      return found.kind === "values" ? found.values : undefined;
+    };
+    const kept = this.#store.blocks.find({
+      span,
+      timestamp,
+      uncertaintyLimit,
+      extractor,
+      isCut,
+      readAmongIntents,
+    });
+    return kept === undefined ? inTheWay : answer(request, timestamp, kept);
+  }
+
+  /** The intents of small transactions come and go. Blocks that ended at them would get ever smaller, so this makes one of the versions alone. */
+  #scanAndPatch(
+    request: ScanRequest,
+    wanted: BlockRequest,
+    firstIntent: Uint8Array,
+  ): RangeResponse | undefined {
+    if (wanted.extractor.isPartial === true) return undefined;
+    const found = this.#store.blocks.scan(wanted);
+    const endsBefore = found.rest !== undefined && compareBytes(found.rest.start, firstIntent) <= 0;
+    return endsBefore ? answer(request, wanted.timestamp, found) : this.#find(request, wanted);
   }
 
   /**

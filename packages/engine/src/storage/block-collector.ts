@@ -1,6 +1,7 @@
 // oxlint-disable typescript/no-non-null-assertion -- every index is in bounds, and these loops see each row of a table
 import { keyBytesMax } from "#base/keys.ts";
 import type { BlockBuilder, BlockColumn, RowExtractor } from "./block-columns.ts";
+import type { KeyRecorder } from "./block-keys.ts";
 import type { PackReader } from "./pack.ts";
 import { scanKeysMax, type Collector } from "./row-collector.ts";
 import type { ScanResult } from "./store-reader.ts";
@@ -41,14 +42,17 @@ function lentKey(writes: WriteRun, index: number): Buffer {
 export class BlockCollector implements BulkCollector {
   /** Undefined: no column is wanted, so rows are only counted. */
   readonly #builder: BlockBuilder | undefined;
+  readonly #keys: KeyRecorder | undefined;
   readonly #rowsMax: number;
   readonly #keysMax: number;
   readonly #bytesMax: number;
   #bytes = 0;
   #keysSeen = 0;
   rowCount = 0;
-  /** Only newest versions that are in the backend were met. */
-  isAsStored = true;
+  /** The keys of which it has not got the newest version in the backend. Undefined if there were runs. */
+  otherKeys: Uint8Array[] | undefined = [];
+  /** It has met a row that was written by itself. */
+  hasSingles = false;
   newestHigh = 0;
   newestLow = 0;
   /** Set when the limit was reached. */
@@ -56,7 +60,13 @@ export class BlockCollector implements BulkCollector {
   uncertain: ScanResult["uncertain"];
 
   /** For the columns at these places of the extractor's names. Without a limit of rows there is no other. */
-  constructor(extractor: RowExtractor, places: readonly number[], rowsMax: number) {
+  constructor(
+    extractor: RowExtractor,
+    places: readonly number[],
+    rowsMax: number,
+    keys?: KeyRecorder,
+  ) {
+    this.#keys = keys;
     this.#builder = places.length === 0 ? undefined : extractor.begin(places);
     this.#rowsMax = rowsMax;
     this.#keysMax = rowsMax === Infinity ? Infinity : scanKeysMax;
@@ -72,13 +82,13 @@ export class BlockCollector implements BulkCollector {
   }
 
   take(key: Uint8Array, value: Uint8Array | undefined): void {
-    this.isAsStored = false;
+    this.otherKeys?.push(key);
     if (value !== undefined) this.#add(key, value, 0, value.length);
     if (this.#isFull) this.lastKey = key;
   }
 
   takeRun(writes: WriteRun, from: number, to: number): void {
-    this.isAsStored = false;
+    this.otherKeys = undefined;
     const builder = this.#builder;
     if (builder === undefined) return this.#countRun(writes, from, to);
     for (let at = from; at < to; at++) {
@@ -97,6 +107,7 @@ export class BlockCollector implements BulkCollector {
 
   copy(key: Buffer, row: Buffer): boolean {
     if (!isNewestIntact(key, row)) return false;
+    this.hasSingles = true;
     this.passOver(row.readUInt32BE(0), row.readUInt32BE(4));
     if (!isNewestTombstone(row)) this.#add(key, row, newestHeaderBytes, newestValueEnd(row));
     if (this.#isFull) this.lastKey = Buffer.from(key);
@@ -136,6 +147,7 @@ export class BlockCollector implements BulkCollector {
   }
 
   #add(key: Uint8Array, bytes: Uint8Array, start: number, end: number): void {
+    this.#keys?.add(key);
     this.#builder?.add(key, bytes, start, end);
     this.rowCount++;
     this.#bytes += end - start;

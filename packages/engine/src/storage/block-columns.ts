@@ -9,7 +9,7 @@ export interface RowBlock {
   readonly rowCount: number;
   /** As the extractor names them. */
   readonly columns: readonly BlockColumn[];
-  /** Nothing had to be read for it. */
+  /** Few rows had to be read for it, or none. */
   readonly isKept?: boolean;
 }
 
@@ -24,6 +24,21 @@ export interface RowExtractor {
   readonly isPartial?: boolean;
   /** Begins a block with the columns at these places of `names`. */
   begin(places: readonly number[]): BlockBuilder;
+  /** A new column of pieces of two others, for the name at this place. */
+  splice(place: number, splice: Splice): BlockColumn;
+}
+
+/** The rows [from, to) of a block as it was, or of those that were read anew. */
+export interface Piece {
+  readonly source: "old" | "fresh";
+  readonly from: number;
+  readonly to: number;
+}
+
+export interface Splice<Source = BlockColumn> extends Readonly<Record<Piece["source"], Source>> {
+  readonly pieces: readonly Piece[];
+  /** Of all pieces. */
+  readonly rowCount: number;
 }
 
 export interface BlockBuilder {

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { keyString } from "#base/bytes.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
+import { defaultKnobValues } from "#base/knobs.ts";
 import { SimClock } from "#runtime/sim/sim-clock.ts";
 import { SimDisk } from "#runtime/sim/sim-disk.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
@@ -132,7 +133,7 @@ class Twins {
         expect(isUncertain).toBe(true);
         return;
       }
-      largest = Math.max(largest, part.block.rowCount);
+      if (kept === undefined) largest = Math.max(largest, part.block.rowCount);
       const [keys = [], values = []] = part.block.columns.map(textsOf);
       found.rowCount += part.block.rowCount;
       found.rows.push(...keys.map((name, place) => `${name}=${values[place]}`));
@@ -194,6 +195,45 @@ test("blocks and reads of many keys have what was written, in whatever runs, lay
   }
   expect(packCount).toBeGreaterThan(sampledCount(100));
 }, 60_000);
+
+test("a kept block gives way when its rows have grown in number or in length", async () => {
+  const twins = await Twins.open(1, new MemoryTables(), { blockRowsMax: 10 });
+  const { blocks } = twins.store;
+  const keptRowsAfter = async (writes: Writes) => {
+    twins.apply(writes, false);
+    await twins.clock.run(twins.store.flush());
+    const request = {
+      span: { start: keyOf("k"), end: keyOf("l") },
+      timestamp: at(twins.batches.length),
+      extractor: textExtractor(["values"]),
+      isCut: false,
+    };
+    const kept = blocks.find(request);
+    if (kept === undefined) blocks.scan(request);
+    return kept?.block.rowCount;
+  };
+  const counts = [];
+  for (let from = 0; from < 28; from += 4)
+    counts.push(await keptRowsAfter(rewritten(from, from + 4, "")));
+  for (const letter of "abc")
+    counts.push(await keptRowsAfter(rewritten(0, 1, letter.repeat(100_000))));
+  expect(counts.join()).toBe(",8,12,16,20,24,,10,10,");
+});
+
+test("kept blocks go when their limit is lowered", async () => {
+  const knobs = { ...defaultKnobValues() };
+  const twins = await Twins.open(1, new MemoryTables(), { blockRowsMax: 10, knobs });
+  const { blocks } = twins.store;
+  twins.apply(rewritten(0, 30, "value"), false);
+  await twins.clock.run(twins.store.flush());
+  const span = { start: keyOf("k"), end: keyOf("l") };
+  blocks.scan({ span, timestamp: at(1), extractor: textExtractor(["values"]), isCut: false });
+  expect(blocks.keptBytes).toBeGreaterThan(0);
+  knobs.columnBytesMax = 0;
+  twins.apply(rewritten(50, 51, "elsewhere"), false);
+  await twins.clock.run(twins.store.flush());
+  expect(blocks.keptBytes).toBe(0);
+});
 
 test("scans of parts keep only full blocks, and cut none that is kept", async () => {
   const twins = await Twins.open(1, new MemoryTables(), { blockRowsMax: 10, runWritesMin: 8 });

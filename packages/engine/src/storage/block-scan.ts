@@ -2,21 +2,32 @@ import { assert } from "#base/assert.ts";
 import { keyAfter, keyString } from "#base/bytes.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
-import { BlockCollector, countedBlocksMax } from "./block-collector.ts";
+import { blockBytesMax, BlockCollector, countedBlocksMax } from "./block-collector.ts";
 import type { BlockColumn, RowBlock, RowExtractor } from "./block-columns.ts";
+import { KeyRecorder } from "./block-keys.ts";
+import { keptColumn, patched, readChanges, type ChangedRow } from "./block-patch.ts";
 import type { Changes } from "./changes.ts";
-import { isAbove, type TimestampHalves } from "./deleted-runs.ts";
+import { halvesOf, isAbove } from "./deleted-runs.ts";
 import type { Intents } from "./intents.ts";
-import { hasKeysIn, type KeptBlock, type KeptBlocks } from "./kept-blocks.ts";
+import {
+  changedKeysMax,
+  hasKeysIn,
+  type KeptBlock,
+  type KeptBlocks,
+  type KeptColumn,
+} from "./kept-blocks.ts";
 import { collectOverRuns } from "./runs-over.ts";
 import type { ScanResult, ScanSnapshot, StoreReader } from "./store-reader.ts";
-import { timestampHigh, timestampLow } from "./version-codec.ts";
 import type { WriteRun } from "./write-run.ts";
 
 export interface BlockRequest extends Omit<ScanSnapshot, "reverse"> {
   readonly extractor: RowExtractor;
   /** The span ends where it does for this scan alone, so a block that ends there is not worth keeping. */
   readonly isCut: boolean;
+  /** Gives the values of keys that have intents, or undefined if the reader cannot tell them yet. Without it, no block with intents is found. */
+  readonly readAmongIntents?: (
+    keys: readonly Uint8Array[],
+  ) => readonly (Uint8Array | undefined)[] | undefined;
 }
 
 export interface BlockResult extends Pick<ScanResult, "rest" | "uncertain"> {
@@ -26,6 +37,13 @@ export interface BlockResult extends Pick<ScanResult, "rest" | "uncertain"> {
 export interface NewBlock extends Pick<KeptBlock, "endKey" | "newest" | "intentsOf" | "rowCount"> {
   readonly start: Uint8Array;
 }
+
+/** A block is given its keys if one of its rows was written within this time. */
+const writtenLatelyMs = 3_600_000;
+const patchedIntentsMax = 64;
+
+const recorder = new KeyRecorder();
+const noNames: ReadonlySet<string> = new Set();
 
 /** Reads stretches of keys as blocks of columns, and keeps those that are worth it. */
 export class BlockScans {
@@ -50,49 +68,86 @@ export class BlockScans {
     return this.#kept.rowsMax * (names.length === 0 ? countedBlocksMax : 1);
   }
 
-  /** The block at the start of the span, if it is kept and readers at the timestamp see no other rows there. */
+  /** The block at the start of the span, if it is kept and readers at the timestamp see few other rows there. */
   find(request: BlockRequest): BlockResult | undefined {
     const { span, timestamp, extractor } = request;
     const end = span.end === undefined ? undefined : keyString(span.end);
-    const known = this.#kept.find(keyString(span.start), end, this.#reader.layers);
+    const known = this.#kept.find(keyString(span.start), end);
     if (known === undefined || isAbove(known.newest, halvesOf(timestamp))) return undefined;
-    const { intentsOf, endKey, rowCount } = known;
-    const stretch = { start: span.start, end: endKey };
-    const intents = this.#intents;
-    if (intents.count > 0 && intents.within(stretch, 1, intentsOf).length > 0) return undefined;
-    const isWhole = extractor.names.every((name) => known.columns.has(name));
+    const isKept = extractor.names.every((name) => known.columns.has(name));
+    const intents = this.#rowsOfIntents(request, known);
     // Columns of intents cannot be made from what the backend has.
-    if (!isWhole && intentsOf.length > 0) return undefined;
-    const columns = this.#completed(request, known);
-    const rest = known.end === end ? undefined : { start: endKey, end: span.end };
-    return { block: { rowCount, columns, isKept: isWhole }, rest, uncertain: undefined };
+    if (intents === undefined || (!isKept && known.intentsOf.length > 0)) return undefined;
+    const changes = readChanges(this.#reader, known, request);
+    if (changes === undefined || (known.keys?.count ?? 0) > 2 * this.#kept.rowsMax) {
+      this.#kept.giveUp(known);
+      return undefined;
+    }
+    if ("uncertain" in changes) return uncertainResult(span, changes.uncertain);
+    let block = known;
+    let { rows } = changes;
+    if (!isKept || changes.left.size < known.changed.size) {
+      block = {
+        ...patched(known, rows, known.columns.keys()),
+        newest: changes.newest,
+        changed: changes.left,
+      };
+      if (!isKept) block = this.#completed(request, block);
+      this.#kept.add(block);
+      rows = [];
+    }
+    // What only this reader may see is not kept.
+    block = patched(patched(block, rows, extractor.names), intents, extractor.names);
+    const columns = extractor.names.map((name) => keptColumn(block, name).column);
+    const rest = known.end === end ? undefined : { start: known.endKey, end: span.end };
+    return { block: { rowCount: block.rowCount, columns, isKept }, rest, uncertain: undefined };
   }
 
   /**
-   * Makes a block of the first rows of the span. It is kept if they are as the backend has them. `intents` count as the
+   * Makes a block of the first rows of the span. It is kept if most are as the backend has them. `intents` count as the
    * newest versions of their keys: they lie in the span, in key order, and it has no others.
    */
   scan(request: BlockRequest, intents: readonly WriteRun[] = []): BlockResult {
     const { span, extractor, isCut } = request;
     const { names } = extractor;
     const next = this.nextStart(span);
-    const collector = new BlockCollector(extractor, [...names.keys()], this.#kept.rowsMax);
+    const collector = new BlockCollector(
+      extractor,
+      [...names.keys()],
+      this.#kept.rowsMax,
+      recorder.reset(),
+    );
     const part = { start: span.start, end: next ?? span.end };
     const over = { intents, rowsMax: this.runWritesMax(extractor) };
     const early = collectOverRuns(this.#reader, { ...request, span: part }, over, collector);
-    const { uncertain, lastKey, rowCount } = collector;
+    const { uncertain, lastKey, rowCount, otherKeys } = collector;
     const columns = collector.finish();
-    if (uncertain !== undefined) return { block: { rowCount: 0, columns }, rest: span, uncertain };
+    if (uncertain !== undefined) return uncertainResult(span, uncertain);
     const stop = lastKey === undefined ? (early ?? next) : keyAfter(lastKey);
     const endKey = stop ?? span.end;
     const isShort = lastKey === undefined && (isCut || extractor.isPartial === true);
-    if (collector.isAsStored && endKey !== undefined && !isShort) {
+    const isWorthIt =
+      !isShort && otherKeys !== undefined && otherKeys.length <= changedKeysMax(rowCount);
+    if (isWorthIt && endKey !== undefined) {
+      const { start } = span;
       const newest = { high: collector.newestHigh, low: collector.newestLow };
-      this.#keep(
-        { start: span.start, endKey, newest, intentsOf: [], rowCount },
-        extractor,
-        columns,
-      );
+      const lately = {
+        wallMs: Math.max(0, request.timestamp.wallMs - writtenLatelyMs),
+        logical: 0,
+      };
+      const isWritten =
+        otherKeys.length > 0 ||
+        (collector.hasSingles && isAbove(newest, halvesOf(lately))) ||
+        this.#hasUnflushed({ start, end: endKey });
+      const keys = isWritten ? recorder.finish() : undefined;
+      const changed = new Set(otherKeys.map(keyString));
+      if (keys !== undefined || changed.size === 0) {
+        this.#keep(
+          { start, endKey, newest, intentsOf: [], rowCount, keys, changed },
+          extractor,
+          columns,
+        );
+      }
     }
     const rest = stop === undefined ? undefined : { start: stop, end: span.end };
     return { block: { rowCount, columns }, rest, uncertain };
@@ -115,58 +170,81 @@ export class BlockScans {
     const { timestamp, start, endKey: end } = block;
     const newer = this.#changes.findNewerLately({ start, end }, timestamp);
     if (newer === undefined || newer.change !== undefined) return;
-    this.#keep({ ...block, newest: halvesOf(timestamp) }, extractor, columns);
+    this.#keep(
+      { ...block, newest: halvesOf(timestamp), keys: undefined, changed: noNames },
+      extractor,
+      columns,
+    );
   }
 
-  /** Keeps the block if no layer has a version in it. */
   #keep(
-    { start: startKey, ...block }: NewBlock,
-    { names, isPartial = false }: RowExtractor,
-    columns: readonly BlockColumn[],
+    { start: startKey, ...block }: NewBlock & Pick<KeptBlock, "keys" | "changed">,
+    extractor: RowExtractor,
+    made: readonly BlockColumn[],
   ): void {
     const start = keyString(startKey);
     const end = keyString(block.endKey);
-    if (start >= end || this.#reader.layers.some((layer) => hasKeysIn(layer, start, end))) return;
-    if (isPartial && this.#kept.overlaps({ start, end })) return;
-    const byName = new Map(names.map((name, at) => [name, columnAt(columns, at)]));
-    this.#kept.add({ ...block, start, end, columns: byName });
+    const { layers } = this.#reader;
+    if (start >= end) return;
+    if (block.keys === undefined && layers.some((layer) => hasKeysIn(layer, start, end))) return;
+    // A reader of the past is not to take a block from those of the present.
+    const mayReplace = (other: KeptBlock): boolean =>
+      extractor.isPartial !== true &&
+      (block.changed.size === 0 || !isAbove(other.newest, block.newest));
+    if (!this.#kept.overlapping({ start, end }).every(mayReplace)) return;
+    const columns = new Map(namedColumns(extractor, [...extractor.names.keys()], made));
+    this.#kept.add({ ...block, start, end, columns, patchedBytes: 0 });
   }
 
-  /** The columns that are asked for, of which those are made that the block has not. */
-  #completed(
-    { span, timestamp, extractor }: BlockRequest,
-    known: KeptBlock,
-  ): readonly BlockColumn[] {
-    const { names } = extractor;
-    const missing: number[] = [];
-    for (let at = 0; at < names.length; at++) {
-      if (!known.columns.has(names[at] ?? "")) missing.push(at);
-    }
-    const made = new Map<string, BlockColumn>();
-    if (missing.length > 0) {
-      const collector = new BlockCollector(extractor, missing, Infinity);
-      const stretch = { start: span.start, end: known.endKey };
-      this.#reader.collect({ span: stretch, timestamp }, collector);
-      assert(
-        collector.isAsStored && collector.rowCount === known.rowCount,
-        "a block has changed although nobody wrote there",
-      );
-      const columns = collector.finish();
-      for (const [place, at] of missing.entries()) {
-        made.set(names[at] ?? "", columnAt(columns, place));
-      }
-      this.#kept.extend(known, made);
-    }
-    return names.map((name) => {
-      const column = known.columns.get(name) ?? made.get(name);
-      assert(column !== undefined, "a column was not made");
-      return column;
-    });
+  #hasUnflushed(span: Span & { readonly end: Uint8Array }): boolean {
+    const [start, end] = [keyString(span.start), keyString(span.end)];
+    return (
+      this.#reader.layers.some((layer) => hasKeysIn(layer, start, end)) ||
+      (this.#intents.count > 0 && this.#intents.within(span, 1).length > 0)
+    );
+  }
+
+  /** What the reader sees of the block's keys that have intents. Undefined if it has to go another way. */
+  #rowsOfIntents(request: BlockRequest, known: KeptBlock): readonly ChangedRow[] | undefined {
+    if (this.#intents.count === 0) return [];
+    const span = { start: request.span.start, end: known.endKey };
+    const countMax = known.keys === undefined ? 0 : patchedIntentsMax;
+    const intents = this.#intents.within(span, countMax + 1, known.intentsOf, false, blockBytesMax);
+    if (intents.length === 0) return [];
+    const bytes = intents.reduce((sum, { value }) => sum + (value?.length ?? 0), 0);
+    if (intents.length > countMax || bytes >= blockBytesMax) return undefined;
+    const values = request.readAmongIntents?.(intents.map(({ key }) => key));
+    if (values?.length !== intents.length) return undefined;
+    return intents.map(({ key }, at) => ({ name: keyString(key), key, value: values[at] }));
+  }
+
+  /** Adds the columns that the block lacks. It has the rows that the store has at the timestamp. */
+  #completed({ span, timestamp, extractor }: BlockRequest, block: KeptBlock): KeptBlock {
+    const missing = extractor.names.flatMap((name, at) => (block.columns.has(name) ? [] : at));
+    const collector = new BlockCollector(extractor, missing, Infinity);
+    this.#reader.collect({ span: { start: span.start, end: block.endKey }, timestamp }, collector);
+    assert(
+      collector.rowCount === block.rowCount,
+      "a block has changed although nobody wrote there",
+    );
+    const made = namedColumns(extractor, missing, collector.finish());
+    return { ...block, columns: new Map([...block.columns, ...made]) };
   }
 }
 
-function halvesOf(timestamp: Timestamp): TimestampHalves {
-  return { high: timestampHigh(timestamp), low: timestampLow(timestamp) };
+function uncertainResult(span: Span, uncertain: BlockResult["uncertain"]): BlockResult {
+  return { block: { rowCount: 0, columns: [] }, rest: span, uncertain };
+}
+
+function namedColumns(
+  extractor: RowExtractor,
+  places: readonly number[],
+  made: readonly BlockColumn[],
+): readonly (readonly [string, KeptColumn])[] {
+  return places.map((place, at) => [
+    extractor.names[place] ?? "",
+    { column: columnAt(made, at), extractor, place },
+  ]);
 }
 
 function columnAt(columns: readonly BlockColumn[], at: number): BlockColumn {

@@ -1,7 +1,9 @@
 import { keyAfter, keyString } from "#base/bytes.ts";
+import type { Timestamp } from "#base/hlc.ts";
 import { OrderedMap } from "#base/ordered-map.ts";
 import type { OverlayLayer } from "./overlay.ts";
 import { overlapping, stretchFrom, writtenStretches, type Stretch } from "./stretches.ts";
+import { timestampHigh, timestampLow } from "./version-codec.ts";
 
 /** The halves of a timestamp, which compare without an object. */
 export interface TimestampHalves {
@@ -107,4 +109,8 @@ export class TombstoneWalk {
       : [this.#first, keyString(bound)];
     if (start < end) this.#runs.add({ start, end, newest: this.#newest });
   }
+}
+
+export function halvesOf(timestamp: Timestamp): TimestampHalves {
+  return { high: timestampHigh(timestamp), low: timestampLow(timestamp) };
 }

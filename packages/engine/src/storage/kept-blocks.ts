@@ -1,13 +1,21 @@
 import { assert } from "#base/assert.ts";
 import { OrderedMap } from "#base/ordered-map.ts";
 import type { Clock } from "#runtime/ports.ts";
-import type { BlockColumn } from "./block-columns.ts";
+import type { BlockColumn, RowExtractor } from "./block-columns.ts";
+import type { BlockKeys } from "./block-keys.ts";
 import type { TimestampHalves } from "./deleted-runs.ts";
 import type { TransactionId } from "./intent.ts";
 import type { OverlayLayer } from "./overlay.ts";
 import { overlapping, writtenStretches, type Stretch } from "./stretches.ts";
 
-/** What the rows of a stretch of keys were found to be, while no layer has a version there. */
+/** With what it takes to make more of it. */
+export interface KeptColumn {
+  readonly column: BlockColumn;
+  readonly extractor: RowExtractor;
+  readonly place: number;
+}
+
+/** What the rows of a stretch of keys were found to be. */
 export interface KeptBlock extends Stretch {
   readonly endKey: Uint8Array;
   /** The latest time in it, tombstones included: readers from there on see these rows. */
@@ -15,20 +23,31 @@ export interface KeptBlock extends Stretch {
   /** Committed transactions whose intents in the block count as versions. */
   readonly intentsOf: readonly TransactionId[];
   readonly rowCount: number;
-  readonly columns: Map<string, BlockColumn>;
+  readonly columns: ReadonlyMap<string, KeptColumn>;
+  /** Only where rows were written lately, since they may take more memory than the columns. Without them, any write ends the block. */
+  readonly keys: BlockKeys | undefined;
+  /** Keys that have to be read anew, whether the block has a row for them or not. */
+  readonly changed: ReadonlySet<string>;
+  /** Of all rows that were patched in. It bounds by how much the rows have grown, and what replaced ones have left in the columns. */
+  readonly patchedBytes: number;
+}
+
+interface Entry extends Stretch {
+  readonly block: KeptBlock & { readonly changed: Set<string> };
+  bytes: number;
   usedAtMs: number;
 }
 
-const overheadBytes = 500;
+const overheadBytes = 800;
+const nameOverheadBytes = 64;
 /** Blocks that were used since then are not given up for others: a table that does not fit would keep none. */
 const restMs = 10_000;
 
 /**
- * Columns of flushed rows, in memory as long as nobody writes to their keys.
+ * Columns of rows, in memory ([how they outlast writes](../../../../docs/decisions/0027-kept-columns-are-patched.md)).
  *
- * - A block says what the backend holds. A version in a layer of the overlay takes precedence, so `find` gives no
- *   block into which a layer has written.
- * - A layer that leaves the overlay was written to the backend: `forgetWritten` then drops the blocks that it changed.
+ * Invariant: for each key that is neither among its changed ones nor in a layer of the overlay, a block says what the backend
+ * holds. A layer that leaves the overlay was written to the backend, so `noteWritten` adds its keys to the changed ones.
  */
 export class KeptBlocks {
   readonly #clock: Clock;
@@ -36,9 +55,9 @@ export class KeptBlocks {
   /** Rows of a new block. */
   readonly rowsMax: number;
   /** By their starts. No two overlap. */
-  readonly #blocks = new OrderedMap<KeptBlock>();
+  readonly #blocks = new OrderedMap<Entry>();
   /** The same, those first that were used longest ago. */
-  readonly #byUse = new Set<KeptBlock>();
+  readonly #byUse = new Set<Entry>();
   #bytes = 0;
 
   constructor(clock: Clock, bytesMax: () => number, rowsMax: number) {
@@ -51,20 +70,15 @@ export class KeptBlocks {
     return this.#bytes;
   }
 
-  /** The block that begins here, if no layer has written to it and it does not go beyond the end. */
-  find(
-    start: string,
-    end: string | undefined,
-    layers: readonly OverlayLayer[],
-  ): KeptBlock | undefined {
+  /** The block that begins here, if it does not go beyond the end. */
+  find(start: string, end: string | undefined): KeptBlock | undefined {
     this.#heedLimit();
-    const block = this.#blocks.get(start);
-    if (block === undefined || (end !== undefined && block.end > end)) return undefined;
-    if (layers.some((layer) => hasKeysIn(layer, start, block.end))) return undefined;
-    block.usedAtMs = this.#clock.monotonicMs();
-    this.#byUse.delete(block);
-    this.#byUse.add(block);
-    return block;
+    const entry = this.#blocks.get(start);
+    if (entry === undefined || (end !== undefined && entry.end > end)) return undefined;
+    entry.usedAtMs = this.#clock.monotonicMs();
+    this.#byUse.delete(entry);
+    this.#byUse.add(entry);
+    return entry.block;
   }
 
   /** Where the next block begins, if that is before the end. A new block must not reach into it. */
@@ -77,37 +91,45 @@ export class KeptBlocks {
     return undefined;
   }
 
-  overlaps(stretch: Pick<KeptBlock, "start" | "end">): boolean {
-    return [...overlapping(this.#blocks, stretch)].length > 0;
+  overlapping(stretch: Stretch): readonly KeptBlock[] {
+    return overlapping(this.#blocks, stretch).map(({ block }) => block);
   }
 
-  /** Keeps the block if there is room, or can be made. */
-  add(block: Omit<KeptBlock, "usedAtMs">): void {
-    let bytes = overheadBytes + block.endKey.length;
-    for (const column of block.columns.values()) bytes += column.bytes;
-    // One that other bounds of a range, or of a scan, have left behind.
-    for (const other of overlapping(this.#blocks, block)) this.#drop(other);
-    if (!this.#makeRoom(bytes)) return;
-    const kept = { ...block, usedAtMs: this.#clock.monotonicMs() };
-    this.#blocks.set(block.start, kept);
-    this.#byUse.add(kept);
-    this.#bytes += bytes;
+  /** Keeps the block in place of those that it overlaps, if there is room, or can be made. Otherwise they stay. */
+  add(block: KeptBlock): void {
+    const { start, end } = block;
+    const bytes = bytesOf(block);
+    const replaced = overlapping(this.#blocks, block);
+    for (const entry of replaced) this.#drop(entry);
+    if (!this.#makeRoom(bytes)) {
+      for (const entry of replaced) this.#put(entry);
+      return;
+    }
+    const own = { ...block, changed: new Set(block.changed) };
+    this.#put({ start, end, block: own, bytes, usedAtMs: this.#clock.monotonicMs() });
   }
 
-  /** Adds columns to a block that was just found. */
-  extend(block: KeptBlock, columns: ReadonlyMap<string, BlockColumn>): void {
-    let bytes = 0;
-    for (const column of columns.values()) bytes += column.bytes;
-    if (!this.#makeRoom(bytes) || this.#blocks.get(block.start) !== block) return;
-    for (const [name, column] of columns) block.columns.set(name, column);
-    this.#bytes += bytes;
+  /** A small block behind it goes, too. Otherwise one that has grown would leave another sliver each time that it is made anew. */
+  giveUp({ start, end }: KeptBlock): void {
+    const [entry, next] = [this.#blocks.get(start), this.#blocks.get(end)];
+    if (entry !== undefined) this.#drop(entry);
+    if (next !== undefined && 8 * next.block.rowCount < (entry?.block.rowCount ?? 0))
+      this.#drop(next);
   }
 
   /** The backend has taken over what the layer held. */
-  forgetWritten(layer: OverlayLayer): void {
+  noteWritten(layer: OverlayLayer): void {
+    for (const entry of this.#byUse.size === 0 ? [] : writtenStretches(this.#blocks, layer)) {
+      const { block } = entry;
+      if (!this.#byUse.has(entry)) continue;
+      if (!addWritten(block.changed, block, layer)) {
+        this.giveUp(block);
+        continue;
+      }
+      this.#bytes -= entry.bytes;
+      this.#bytes += entry.bytes = bytesOf(block);
+    }
     this.#heedLimit();
-    if (this.#byUse.size === 0 || layer.keyCount === 0) return;
-    for (const block of writtenStretches(this.#blocks, layer)) this.#drop(block);
   }
 
   /** Other data has taken the place of all that was there. */
@@ -117,7 +139,7 @@ export class KeptBlocks {
     this.#bytes = 0;
   }
 
-  /** An operator may have lowered it. */
+  /** Blocks grow by their changed keys, and an operator may lower the limit. */
   #heedLimit(): void {
     const bytesMax = this.#bytesMax();
     if (this.#bytes <= bytesMax) return;
@@ -136,12 +158,42 @@ export class KeptBlocks {
     return this.#bytes + bytes <= bytesMax;
   }
 
-  #drop(block: KeptBlock): void {
-    assert(this.#blocks.delete(block.start), "a block is dropped twice");
-    this.#byUse.delete(block);
-    this.#bytes -= overheadBytes + block.endKey.length;
-    for (const column of block.columns.values()) this.#bytes -= column.bytes;
+  #put(entry: Entry): void {
+    this.#blocks.set(entry.start, entry);
+    this.#byUse.add(entry);
+    this.#bytes += entry.bytes;
   }
+
+  #drop(entry: Entry): void {
+    assert(this.#blocks.delete(entry.start), "a block is dropped twice");
+    this.#byUse.delete(entry);
+    this.#bytes -= entry.bytes;
+  }
+}
+
+function bytesOf({ end, columns, keys, changed }: KeptBlock): number {
+  let bytes =
+    overheadBytes + (keys?.bytes ?? 0) + (1 + changed.size) * (nameOverheadBytes + end.length);
+  for (const { column } of columns.values()) bytes += column.bytes;
+  return bytes;
+}
+
+/** With more changed keys, it is quicker to read all rows again. */
+export function changedKeysMax(rowCount: number): number {
+  return 4 + (rowCount >> 3);
+}
+
+/** Adds the keys that the layer has in the block. False if the block cannot be patched for them all. */
+export function addWritten(names: Set<string>, block: KeptBlock, layer: OverlayLayer): boolean {
+  const { start, end, keys, rowCount } = block;
+  if (!hasKeysIn(layer, start, end)) return true;
+  const countMax = changedKeysMax(rowCount);
+  const [run] = layer.runsWithin(start, end);
+  if (keys === undefined || (run?.writes.count ?? 0) > countMax) return false;
+  for (const cursor = layer.from(start); cursor.next() && cursor.key < end;) {
+    if (names.add(cursor.key).size > countMax) return false;
+  }
+  return true;
 }
 
 /** Whether the layer has a version of any key from `start` up to `end`. */

@@ -126,7 +126,7 @@ export class StoreReader {
     const gone = this.#layers.filter((layer) => !layers.includes(layer));
     this.#layers = layers;
     for (const layer of gone) {
-      this.#blocks.forgetWritten(layer);
+      this.#blocks.noteWritten(layer);
       this.#deleted.forgetWritten(layer);
     }
   }

@@ -23,6 +23,12 @@ export function textExtractor(names: readonly ("keys" | "values")[]): RowExtract
         finish: () => columns.map(({ texts }): TextColumn => ({ texts, bytes: 8 * texts.length })),
       };
     },
+    splice(_place, splice): TextColumn {
+      const texts = splice.pieces.flatMap(({ source, from, to }) =>
+        textsOf(splice[source]).slice(from, to),
+      );
+      return { texts, bytes: 8 * texts.length };
+    },
   };
 }
 

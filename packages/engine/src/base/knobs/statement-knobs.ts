@@ -45,7 +45,7 @@ export const statementKnobs = {
     maximum: 1024 * 1024 * 1024 * 1024,
     unit: "bytes",
     isLive: true,
-    help: "Columns that a scan has read and nobody has changed since, kept in memory for the next scan; 0: none.",
+    help: "Columns that a scan has read, kept in memory for the next scan; 0: none.",
   }),
   autoAnalyzeEnabled: booleanKnob({
     variable: "HOLO_FUSION_AUTO_ANALYZE_ENABLED",

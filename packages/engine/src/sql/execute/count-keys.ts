@@ -4,7 +4,11 @@ import type { Pacer } from "./pacer.ts";
 
 /** Where the store gives blocks of no columns, it makes no object for a row. Another node sends so many rows at a time. */
 const counting = {
-  extractor: { names: [], begin: () => ({ add: () => undefined, finish: () => [] }) },
+  extractor: {
+    names: [],
+    begin: () => ({ add: () => undefined, finish: () => [] }),
+    splice: (_place, { old }) => old,
+  },
   rowsMax: 500,
 } as const satisfies ScanOptions;
 

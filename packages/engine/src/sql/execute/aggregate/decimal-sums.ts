@@ -1,7 +1,7 @@
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { NumericSum } from "#sql/types/functions-aggregate.ts";
 import { finiteNumeric, type Numeric } from "#sql/types/numeric.ts";
-import type { GroupStates, PartialStates } from "./group-states.ts";
+import type { GroupStates, NumberRows, PartialStates } from "./group-states.ts";
 
 /** Two numbers up to this size add up exactly. */
 const exactMax = 2 ** 52;
@@ -39,14 +39,21 @@ export class DecimalSums implements GroupStates {
     if (value === null) return;
     const coefficient = Number(value.coefficient);
     if (value.kind === "finite" && Math.abs(coefficient) <= exactMax) {
-      this.addDecimal(group, coefficient, value.scale);
+      this.#addDecimal(group, coefficient, value.scale);
       return;
     }
     this.#counts[group] = (this.#counts[group] ?? 0) + 1;
     this.#largeOf(group).add(value);
   }
 
-  addDecimal(group: number, coefficient: number, scale: number): void {
+  addNumbers({ rows, count, groupOf, values, scale }: NumberRows): void {
+    for (let at = 0; at < count; at++) {
+      const row = rows[at] ?? 0;
+      this.#addDecimal(groupOf[row] ?? 0, values[row] ?? 0, scale);
+    }
+  }
+
+  #addDecimal(group: number, coefficient: number, scale: number): void {
     this.#counts[group] = (this.#counts[group] ?? 0) + 1;
     if (this.#scales[group] !== scale || Math.abs(this.#small[group] ?? 0) > exactMax) {
       this.#moveSmall(group);

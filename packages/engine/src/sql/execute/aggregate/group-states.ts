@@ -17,6 +17,8 @@ export interface NumberRows {
   readonly count: number;
   readonly groupOf: Uint32Array;
   readonly values: Int32Array | Float64Array;
+  /** Of numerics, whose values are their coefficients. */
+  readonly scale: number;
 }
 
 /**
@@ -36,8 +38,6 @@ export interface GroupStates {
    * loop of its own, so that the call in it is always the same and is inlined.
    */
   addNumbers?(rows: NumberRows): void;
-  /** The same for the numeric of one row, as its coefficient and scale. */
-  addDecimal?(group: number, coefficient: number, scale: number): void;
   result(group: number, run: StatementRun): Datum | Promise<Datum>;
   /** Absent: the result depends on more than can be said of parts of the rows. */
   readonly parts?: PartialStates;

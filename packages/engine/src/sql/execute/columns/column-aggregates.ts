@@ -98,7 +98,7 @@ export class AggregateColumn {
     const { states } = this;
     if (column === undefined) {
       const { rows, count } = selection;
-      states.addNumbers?.({ rows, count, groupOf, values: noValues });
+      states.addNumbers?.({ rows, count, groupOf, values: noValues, scale: 0 });
       return states.addNumbers !== undefined;
     }
     if (name === "min" || name === "max") {
@@ -108,36 +108,28 @@ export class AggregateColumn {
       if (isOrdered) this.#addExtremes(column, selection, groupOf, frame);
       return isOrdered;
     }
-    if (!strict || (states.addNumbers === undefined && states.addDecimal === undefined))
-      return false;
+    if (!strict || states.addNumbers === undefined) return false;
     const numbers =
       name === "count"
         ? nullsOnly(column, selection, rowCount)
         : scaledNumbers(column, selection, rowCount);
     if (numbers === undefined) return false;
-    if (states.addNumbers === undefined) this.#addDecimals(numbers, selection, groupOf);
-    else this.#addNumbers(numbers, selection, groupOf);
+    this.#addNumbers(numbers, selection, groupOf);
     return true;
   }
 
-  #addNumbers({ values, nulls }: ScaledNumbers, selection: Selection, groupOf: Uint32Array): void {
+  #addNumbers(
+    { values, nulls, scale }: ScaledNumbers,
+    selection: Selection,
+    groupOf: Uint32Array,
+  ): void {
     const own = this.#own;
     if (nulls !== undefined) {
       if (selection !== own) own.takeFrom(selection);
       own.keepWhere(nulls, "zero");
     }
     const { rows, count } = nulls === undefined ? selection : own;
-    this.states.addNumbers?.({ rows, count, groupOf, values });
-  }
-
-  #addDecimals(numbers: ScaledNumbers, { rows, count }: Selection, groupOf: Uint32Array): void {
-    const { values, nulls, scale } = numbers;
-    const { states } = this;
-    for (let at = 0; at < count; at++) {
-      const row = rows[at] ?? 0;
-      if (nulls !== undefined && nulls[row] === 1) continue;
-      states.addDecimal?.(groupOf[row] ?? 0, values[row] ?? 0, scale);
-    }
+    this.states.addNumbers?.({ rows, count, groupOf, values, scale });
   }
 
   /** Most rows are no new extreme. Where a comparison cannot tell, as with NaN, the accumulator does. */

@@ -108,7 +108,9 @@ export interface ColumnBuilder {
   finish(): BuiltColumn;
 }
 
-const rowsExpected = 2_048;
+/** A patch or a small table has few rows, and so short an array is made many times sooner. */
+const fewRows = 8;
+const grownLength = (length: number): number => length * (length < 2_048 ? 16 : 2);
 /** No integer or coefficient among numbers is further from zero, so two of them still add up exactly. */
 export const exactMax = 2 ** 52;
 const double = new DataView(new ArrayBuffer(8));
@@ -117,7 +119,7 @@ export class NumberBuilder implements ColumnBuilder {
   readonly #form: NumberForm;
   /** The eight bytes of the fixed wire are a double, and not a whole number. */
   readonly #hasDoubles: boolean;
-  #values = new Float64Array(rowsExpected);
+  #values = new Float64Array(fewRows);
   #nulls: Uint8Array | undefined;
   /** All values so far, when one of them is too large. */
   #datums: Datum[] | undefined;
@@ -195,7 +197,7 @@ export class NumberBuilder implements ColumnBuilder {
   }
 
   #grow(): void {
-    const values = new Float64Array(2 * this.#values.length);
+    const values = new Float64Array(grownLength(this.count));
     values.set(this.#values);
     this.#values = values;
     if (this.#nulls === undefined) return;
@@ -222,7 +224,7 @@ export class TextBuilder implements ColumnBuilder {
   readonly #others: (string | null)[] = [];
   readonly #placeOf = new Map<string | null, number>();
   /** The number of a short text, or the complement of a place among the others. */
-  #places = new Int32Array(rowsExpected);
+  #places = new Int32Array(fewRows);
   count = 0;
 
   datum(datum: Datum): void {
@@ -269,7 +271,7 @@ export class TextBuilder implements ColumnBuilder {
 
   #add(place: number): void {
     if (this.count === this.#places.length) {
-      const places = new Int32Array(2 * this.count);
+      const places = new Int32Array(grownLength(this.count));
       places.set(this.#places);
       this.#places = places;
     }

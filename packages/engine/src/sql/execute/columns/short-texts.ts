@@ -16,7 +16,7 @@ export class ShortTexts {
   readonly #starts = [0];
   readonly #hashes: number[] = [];
   /** By hash, the number of a text plus one; 0 where there is none. At most half are taken. */
-  #slots = new Int32Array(4_096);
+  #slots = new Int32Array(16);
   /** All bits that any byte had. */
   #bits = 0;
 
@@ -78,7 +78,7 @@ export class ShortTexts {
   }
 
   #grow(): void {
-    const slots = new Int32Array(4 * this.#slots.length);
+    const slots = new Int32Array(Math.max(4_096, 4 * this.#slots.length));
     for (const [number, hash] of this.#hashes.entries()) {
       let slot = slotOf(hash, slots);
       while (slots[slot] !== 0) slot = (slot + 1) & (slots.length - 1);

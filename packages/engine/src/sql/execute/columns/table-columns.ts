@@ -1,7 +1,14 @@
 import { assert } from "#base/assert.ts";
 import { MalformedBytes } from "#base/byte-reader.ts";
 import { KeyReader } from "#base/key-encoding.ts";
-import type { BlockBuilder, BlockColumn, RowBlock, RowExtractor, ScanChunk } from "#kv/api.ts";
+import type {
+  BlockBuilder,
+  BlockColumn,
+  RowBlock,
+  RowExtractor,
+  ScanChunk,
+  Splice,
+} from "#kv/api.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import type { Row } from "#sql/types/datum.ts";
 import { getType } from "#sql/types/type.ts";
@@ -21,6 +28,7 @@ import {
   type ColumnBuilder,
 } from "./column.ts";
 import { DecimalBuilder } from "./decimal-builder.ts";
+import { spliceColumns } from "./splice-columns.ts";
 import { StoredBuilder } from "./stored-builder.ts";
 
 /** Reads the wanted columns of a table, without a row in between. */
@@ -44,6 +52,10 @@ export class TableColumns implements RowExtractor {
   begin(places: readonly number[]): BlockBuilder {
     const columns = places.map((place) => this.#columnAt(place));
     return new TableBlockBuilder(columns, this.#keyColumns, this.#keyOffset);
+  }
+
+  splice(place: number, splice: Splice): BlockColumn {
+    return spliceColumns(splice as Splice<BuiltColumn>, () => builderOf(this.#columnAt(place)));
   }
 
   /** The rows of a chunk in columns, however they came. */
