@@ -2,7 +2,7 @@ import { parseArgs } from "node:util";
 import pg from "pg";
 import { runLoad, type Seen, type Statement } from "./load.ts";
 import { residentMb } from "./observe.ts";
-import { grouped, percentile, table } from "./statistics.ts";
+import { grouped, median, percentile, table } from "./statistics.ts";
 import { serveFrom, startHoloFusion, type HoloCluster } from "./targets.ts";
 
 const basePort = 26_700;
@@ -190,14 +190,16 @@ class Bench {
 
 /** Doubles the clients until that brings less than a fifth more: from there on they mostly wait for each other. */
 async function saturate(bench: Bench): Promise<number> {
-  let best = 0;
   for (let clients = 6; ; clients *= 2) {
-    const runs = [await bench.run(clients, 4), await bench.run(clients, 4)];
-    const perSecond = Math.max(...runs.map((run) => run.perSecond));
-    const p99Ms = Math.min(...runs.map((run) => run.p99Ms));
-    console.log(`${clients} clients: ${grouped(perSecond)}/s, p99 ${p99Ms.toFixed(0)} ms`);
-    if (perSecond < best * gainMin) return clients / 2;
-    best = perSecond;
+    // They take turns, since the machine's speed may change by more than the gain.
+    const gains: number[] = [];
+    for (let turn = 0; turn < 5; turn++) {
+      const fewer = await bench.run(clients, 1.5);
+      gains.push((await bench.run(2 * clients, 1.5)).perSecond / fewer.perSecond);
+    }
+    const gain = median(gains);
+    console.log(`${2 * clients} clients get ${gain.toFixed(2)} times as much done as ${clients}`);
+    if (gain < gainMin) return clients;
   }
 }
 

@@ -3,6 +3,7 @@ import { prefixSpan } from "#base/keys.ts";
 import { appendLimits } from "#range/append-gate.ts";
 import { key } from "#testing/range-transactions.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
+import { fillWritesOf } from "./fill-builder.ts";
 import { overdueBytesMax } from "./write-pace.ts";
 
 /** At this backlog, writers get 1 MiB a second. */
@@ -58,6 +59,28 @@ test("clients share the rate, and chunks that are written ahead count, too", asy
   await setOverdue([1], farBehindBytes);
   expect(await secondsOf(Promise.all([1, 2, 3].map(() => begin(batchRows).commit())))).toBe(3);
   expect(await secondsOf(begin(batchRows).writeAhead(prefixSpan(key("r"))))).toBe(1);
+});
+
+test("an index build rests between its requests", async () => {
+  const { cluster, setOverdue, secondsOf } = await start();
+  await setOverdue([1], farBehindBytes);
+  const kv = cluster.kv(2);
+  const at = kv.begin({}).startTimestamp;
+  const entries = Array.from({ length: batchRows }, (_, row) => ({
+    key: key(`r${batchRows + row}`),
+    value: Buffer.alloc(870),
+    isUnique: false,
+  }));
+  const { signal } = new AbortController();
+  const options = {
+    since: at,
+    unchanged: { span: prefixSpan(key("other")), at },
+    label: "",
+    signal,
+  };
+  const filling = kv.fill(fillWritesOf(entries), options);
+  expect(await secondsOf(filling)).toBe(1);
+  expect(await filling).toEqual({ kind: "filled" });
 });
 
 test.each(["its cancel", "the flush"])(

@@ -24,6 +24,9 @@ const rangeLookupCostRows = 40;
 /** Below this, the memory that an outer join keeps is not worth the order of its left rows. */
 const swappedRowsMin = 10_000;
 
+/** With the default limit, a node keeps a few columns of so many rows. */
+const keptRowsMax = 5_000_000;
+
 const mirrored: Partial<Record<JoinPlan["type"], JoinPlan["type"]>> = {
   inner: "inner",
   left: "right",
@@ -203,13 +206,26 @@ function isLookupCheaper(
   join: JoinPlan,
   lookup: JoinPlan,
   estimator: RowEstimator,
-  { share }: Demand,
+  { share, isWriting }: Demand,
 ): boolean {
   const byKeys = lookupCost(lookup, estimator);
-  if (byKeys !== undefined) return byKeys * (share?.() ?? 1) < hashCost(join, estimator);
+  if (byKeys !== undefined) {
+    const wanted = share?.() ?? 1;
+    const rows = Math.max(estimator.rows(join.left), estimator.rows(lookup)) * wanted;
+    const saved = rows >= manyRowsMin && !isWriting ? savedByKeptColumns(join.right, estimator) : 0;
+    return byKeys * wanted < hashCost(join, estimator) - saved;
+  }
   const isUnique = lookup.right.kind === "scan" && isByWholeKeys(lookup.right);
   const rowCost = isUnique ? lookupCostRows : rangeLookupCostRows;
   return estimator.rows(join.left) * rowCost < estimator.rows(join.right);
+}
+
+/** A report is mostly run again, and then finds the columns in memory, unless its table is too large for that. */
+function savedByKeptColumns(side: QueryPlan, estimator: RowEstimator): number {
+  const scan = side.kind === "scan" ? chooseScan(side, estimator, fullDemand) : side;
+  if (scan.kind !== "scan" || scan.constraint !== undefined || !comesInColumns(scan)) return 0;
+  const rows = estimator.tableRows(scan.table) ?? 0;
+  return rows > keptRowsMax ? 0 : (rows * cost.wholeRow) / 2;
 }
 
 function keysOf(join: JoinPlan): { keys: readonly JoinKey[]; rest: readonly Expression[] } {

@@ -54,6 +54,11 @@ interface SideKeys {
   /** In the tables that they come from, whatever is left of these. */
   readonly distinct: number;
   readonly presentShare: number;
+  /** Of the column that has the most. */
+  readonly distinctInOne: number;
+  readonly isOfOneTable: boolean;
+  /** Each row of that table may have its own. */
+  readonly mayBeUnique: boolean;
 }
 
 /** How many rows a plan gives, roughly. It asks for the statistics of a table only when it has use for them. */
@@ -233,7 +238,7 @@ export class RowEstimator {
       const matched = pairs * this.#otherShare(rest.filter((one) => !isEquality(one)));
       return { matched, matchedShare: guess.matchedShare };
     }
-    const distinct = Math.max(ofLeft?.distinct ?? 1, ofRight?.distinct ?? 1);
+    const distinct = distinctInBoth(ofLeft, ofRight);
     const share = (ofLeft?.presentShare ?? 1) * this.#otherShare(rest);
     const matched = (left * right * share * (ofRight?.presentShare ?? 1)) / distinct;
     const found = Math.min(right, ofRight?.distinct ?? right);
@@ -248,7 +253,11 @@ export class RowEstimator {
     const origins = this.#originsOf(plan, keys.map(slotOf));
     if (origins === undefined || origins.length === 0) return undefined;
     const presentShare = origins.reduce((all, { shares }) => all * (1 - shares.nulls), 1);
-    return { distinct: combinations(origins, (_, distinct) => distinct), presentShare };
+    const distinct = combinations(origins, (_, all) => all);
+    const distinctInOne = Math.max(...origins.map(({ shares }) => shares.distinct));
+    const isOfOneTable = origins.every(({ scan }) => scan === origins[0]?.scan);
+    const mayBeUnique = isOfOneTable && origins.every(({ shares }) => distinct >= shares.tableRows);
+    return { distinct, presentShare, distinctInOne, isOfOneTable, mayBeUnique };
   }
 
   /** How many different rows the slots have; undefined if that is not known. */
@@ -342,6 +351,15 @@ export class RowEstimator {
     }
     return guess.functionRows;
   }
+}
+
+/** Columns that refer to a key of several together, as `(tenant, id)`, are not independent: they have no more values than that key. */
+function distinctInBoth(one: SideKeys | undefined, other: SideKeys | undefined): number {
+  if (one === undefined || other === undefined) return Math.max(1, (one ?? other)?.distinct ?? 1);
+  const [fewer, more] = one.distinct < other.distinct ? [one, other] : [other, one];
+  return fewer.mayBeUnique && more.isOfOneTable
+    ? Math.max(fewer.distinct, more.distinctInOne)
+    : more.distinct;
 }
 
 /** Of the values of several columns. One table has no more than it has rows; `left` says how many of those remain. */

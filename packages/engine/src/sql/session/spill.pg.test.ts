@@ -57,10 +57,26 @@ const ofTable = [
      JOIN ${left.replace(/l$/, "o")} ON o.id = r.id GROUP BY l.id ORDER BY 2 LIMIT 2`,
 ];
 
+/** The same rows in tables, which give them in blocks. */
+const stored = Object.entries({ lefts: left, rights: right, skews: skewed, notes: rows }).map(
+  ([name, source]) => ({ name, query: source.slice(0, source.lastIndexOf(" ")) }),
+);
+const tables = stored.map(({ name, query }) => `CREATE TABLE ${name} AS ${query}`);
+const ofBlocks = [
+  ...joins,
+  ...groups.slice(0, -2),
+  ...["EXISTS", "NOT EXISTS"].map(
+    (test) =>
+      `SELECT count(*), sum(g) FROM notes o WHERE ${test} (SELECT FROM notes WHERE g * 2 = o.n)`,
+  ),
+  digest("SELECT DISTINCT note, n FROM notes"),
+].map((text) => stored.reduce((all, { name, query }) => all.replaceAll(query, name), text));
+
 test.skipIf(oracleUrl === undefined).for([
   ["hash joins", [], joins],
   ["groups, their aggregates and sets", [], groups],
   ["several operators, and whole tables", table, ofTable],
+  ["joins and groups of blocks", tables, ofBlocks],
 ] as const)("%s go on on disk, and give what PostgreSQL gives", async ([, setup, queries]) => {
   const { session, spill, files } = await openSpillingSession();
   const oracle = await StatementOracle.open(oracleUrl ?? "", "holo_spill");

@@ -5,9 +5,11 @@ import {
   type ColumnAggregate,
 } from "#sql/execute/columns/column-aggregates.ts";
 import { oids } from "#sql/types/builtin-types.ts";
+import type { BlockMaker } from "#sql/execute/columns/compute/compile-columns.ts";
 import { RowMaker, type Compiled } from "#sql/execute/operator.ts";
 import { slotKey, slotOrder, type SlotOrder } from "#sql/execute/row-order.ts";
 import { RowKey } from "#sql/execute/row-table.ts";
+import { compilePercentile } from "./percentiles.ts";
 
 /**
  * One aggregate of a plan; it has no state of a run. What DISTINCT and ORDER BY hold back are entries:
@@ -33,6 +35,7 @@ export interface CompiledAggregate {
   readonly isOrdered: boolean;
   /** Undefined if it needs rows. */
   readonly overBlocks: () => ColumnAggregate | undefined;
+  readonly percentile: BlockMaker | undefined;
 }
 
 export function compileAggregate(
@@ -67,6 +70,7 @@ export function compileAggregate(
     order: slotOrder([...ascending.slice(-1), ...keys]),
     orderInGroup: slotOrder(keys),
     isOrdered: orderBy.length > 0 || isSortedByArguments,
+    percentile: compilePercentile(call, compile),
     overBlocks: once(() => compileColumnAggregate(call, compile)),
   };
 }

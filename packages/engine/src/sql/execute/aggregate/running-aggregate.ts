@@ -2,6 +2,7 @@ import { batchBytesMax, leastBytes } from "#sql/execute/batch-bytes.ts";
 import { rowsAt, type SelectedRows } from "#sql/execute/columns/block.ts";
 import type { Column } from "#sql/execute/columns/column.ts";
 import { AggregateColumn } from "#sql/execute/columns/column-aggregates.ts";
+import type { BlockMaker } from "#sql/execute/columns/compute/compile-columns.ts";
 import { KeyCache } from "#sql/execute/columns/key-cache.ts";
 import { eachPaced } from "#sql/execute/each-paced.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
@@ -15,6 +16,7 @@ import { RowSorter } from "#sql/execute/row-sorter.ts";
 import type { CompiledAggregate } from "./compiled-aggregate.ts";
 import { newGroupStates, resultOf, type GroupStates } from "./group-states.ts";
 import { rowTicks, ticksOfRow } from "#sql/execute/ticks.ts";
+import { Percentiles } from "./percentiles.ts";
 
 /**
  * One aggregate in all groups of a run.
@@ -40,6 +42,9 @@ export class RunningAggregate {
   #aheadAt = 0;
   #column: AggregateColumn | undefined;
   #repeats: KeyCache | undefined;
+  /** Stands in for the sorter while it has taken all blocks. */
+  #percentiles: Percentiles | undefined;
+  #needsSorter = false;
 
   constructor(aggregate: CompiledAggregate, frame: Frame, hasGroups: boolean) {
     const { run } = frame;
@@ -91,7 +96,9 @@ export class RunningAggregate {
 
   /** Like `add`; `groupOf` goes by place. Returns false, with nothing done, if it needs rows. */
   async addBlock({ block, selection }: SelectedRows, groupOf: Uint32Array): Promise<boolean> {
-    const { call, distinct } = this.#aggregate;
+    const { call, distinct, percentile } = this.#aggregate;
+    if (percentile !== undefined)
+      return this.#addPercentiles(percentile, { block, selection }, groupOf);
     const frame = this.#frame;
     const states = this.#states;
     // Arguments that are kept have to be counted one by one.
@@ -131,8 +138,27 @@ export class RunningAggregate {
 
   async close(): Promise<void> {
     this.#memory.release();
+    this.#percentiles?.memory.release();
     await this.#distinct?.close();
     await this.#sorter?.close();
+  }
+
+  async #addPercentiles(
+    valuesOf: BlockMaker,
+    rows: SelectedRows,
+    groupOf: Uint32Array,
+  ): Promise<boolean> {
+    if (this.#needsSorter) return false;
+    const percentiles = (this.#percentiles ??= new Percentiles(valuesOf, this.#frame));
+    if (await percentiles.add(rows, groupOf)) return true;
+    this.#needsSorter = true;
+    for (const entries of percentiles.entries()) {
+      await this.#sorter?.add(entries);
+      await this.#frame.pacer.pace();
+    }
+    percentiles.memory.release();
+    this.#percentiles = undefined;
+    return false;
   }
 
   #accumulate(states: GroupStates, group: number, args: Row): void {
@@ -203,9 +229,14 @@ export class RunningAggregate {
       return resultOf(accumulator, run);
     }
     const values = await direct.make(groupRow, this.#frame);
+    const compare = rowOrder(call.orderBy);
+    const ranked = this.#percentiles?.rowsOf(group, call.orderBy[0]?.descending === true);
+    if (ranked !== undefined) {
+      await run.pacer.paceAfter(ranked.count);
+      return orderedSet.compute({ compare, ...ranked }, values);
+    }
     const rows: Row[] = [];
     await this.#takeEntries(group, (entry) => rows.push(entry.slice(1)));
-    const compare = rowOrder(call.orderBy);
     return orderedSet.compute({ count: rows.length, row: (at) => rows[at] ?? [], compare }, values);
   }
 

@@ -107,7 +107,8 @@ class Expressions {
       () => `trim_scale(${random.pick(["min", "max"])}(${this.number(1)})${filter})`,
       () => `count(${random.pick(["", "DISTINCT "])}${this.column()})${filter}`,
       () => `count(DISTINCT ${this.number(1)})${filter}`,
-      () => `percentile_disc(0.3) WITHIN GROUP (ORDER BY ${this.column("bmd")} DESC)${filter}`,
+      () => `percentile_disc(0.3) WITHIN GROUP (ORDER BY ${this.column("sibmd")} DESC)${filter}`,
+      () => `percentile_cont(0.75) WITHIN GROUP (ORDER BY ${this.column("imnf")}) + 0`,
     ])();
   }
 }

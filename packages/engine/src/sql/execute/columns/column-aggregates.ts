@@ -11,11 +11,12 @@ import { fillRow, rowAt, type ColumnBlock } from "./block.ts";
 import { datumAt, type Column, type DecimalColumn, type NumberColumn } from "./column.ts";
 import {
   compileBlockMaker,
+  compileBranches,
   compileColumnFilter,
   fitsBlock,
   isLong,
 } from "./compute/compile-columns.ts";
-import type { BlockMaker, ColumnFilter } from "./compute/compile-columns.ts";
+import type { BlockMaker, Branches, ColumnFilter } from "./compute/compile-columns.ts";
 import { isOrderedAsNumbers } from "./compute/comparisons.ts";
 import { slotsOf } from "./compute/row-by-row.ts";
 import { scaledNumbers, type ScaledNumbers } from "./compute/scaled-numbers.ts";
@@ -29,6 +30,8 @@ export interface ColumnAggregate {
   readonly slots: readonly number[];
   /** The arguments of a whole block; undefined if they have to be made row by row. */
   readonly columns: BlockMaker | undefined;
+  /** In place of that, for a CASE in an aggregate to which the order of the rows means nothing. */
+  readonly branches: Branches | undefined;
   readonly filter: ColumnFilter | undefined;
 }
 
@@ -42,11 +45,16 @@ export function compileColumnAggregate(
   if (args.suspends || isHeavy(args)) return undefined;
   const { filter } = call;
   if (filter !== undefined && (isLong(filter) || compile(filter).suspends)) return undefined;
+  const [first] = call.args;
+  const fits = call.args.every(fitsBlock);
+  const isExactSum =
+    ["sum", "avg", "count"].includes(call.fn.name) && newGroupStates(call).parts !== undefined;
   return {
     call,
     args,
     slots: [...new Set(call.args.flatMap(slotsOf))],
-    columns: call.args.every(fitsBlock) ? compileBlockMaker(call.args, compile) : undefined,
+    columns: fits ? compileBlockMaker(call.args, compile) : undefined,
+    branches: fits && isExactSum ? first && compileBranches(first, compile) : undefined,
     filter: filter && compileColumnFilter(filter, compile),
   };
 }
@@ -74,7 +82,7 @@ export class AggregateColumn {
     groupOf: Uint32Array,
     frame: Frame,
   ): Promise<number> {
-    const { filter, columns } = this.#aggregate;
+    const { filter, columns, branches } = this.#aggregate;
     const selection = filter === undefined ? all : this.#own;
     if (filter !== undefined) {
       selection.takeFrom(all);
@@ -82,7 +90,25 @@ export class AggregateColumn {
       if (selection.count === 0) return 0;
     }
     if (columns === undefined) return this.#addRows(block, selection, groupOf, frame);
-    const args = await columns(block, selection, frame);
+    if (branches === undefined)
+      return this.#addArguments(await columns(block, selection, frame), selection, groupOf, frame);
+    for (const { column, taken } of await branches(block, selection, frame)) {
+      await this.#addArguments(
+        { rowCount: block.rowCount, columns: [column] },
+        taken,
+        groupOf,
+        frame,
+      );
+    }
+    return 0;
+  }
+
+  #addArguments(
+    args: ColumnBlock,
+    selection: Selection,
+    groupOf: Uint32Array,
+    frame: Frame,
+  ): Eventual<number> {
     const isDone = args.columns.length <= 1 && this.#addColumn(args, selection, groupOf, frame);
     return isDone ? 0 : this.#addRows(args, selection, groupOf, frame);
   }

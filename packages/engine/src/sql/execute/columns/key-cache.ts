@@ -5,12 +5,12 @@ import { datumAt, type Column } from "./column.ts";
 import type { Selection } from "./selection.ts";
 import { noCache, PairCache, ValueCache, type NumberCache } from "./value-cache.ts";
 
-/** No account counts a cache, and each column takes up to three megabytes. */
+/** No account counts a cache, and each column takes several megabytes. */
 const columnsMax = 6;
 const namedValuesMax = 8_192;
 const namedTicksMax = ticksOfSize(100);
-/** After so many misses, a cache is given up if they are most of the rows. */
-const trialMisses = 100_000;
+/** After so many misses, a cache for several columns is given up if they are most of the rows. */
+const trialMisses = 50_000;
 /** Ids have to fit into the tags of a `PairCache`. */
 const idsMax = 2 ** 30;
 
@@ -39,6 +39,8 @@ class ValueIds {
     const value = datumAt(column, place);
     if (ticksOf(value) > namedTicksMax) return this.#count++;
     const key = value === null ? null : this.#hashKey(value);
+    // A record may have long fields.
+    if (ticksOf(key) > namedTicksMax) return this.#count++;
     const known = this.#named.get(key);
     if (known !== undefined) return known;
     if (this.#named.size < namedValuesMax) this.#named.set(key, this.#count);
@@ -72,9 +74,7 @@ export class KeyCache implements NumberCache {
     const isInVain = this.#missCount > trialMisses && 2 * this.#missCount > this.#rowCount;
     if (isInVain || this.#rowCount * columnsMax > idsMax) this.#steps = [];
     this.#rowCount += selection.count;
-    this.#present = isInVain
-      ? noCache
-      : (this.#only?.begin(columnAt(block, 0)) ?? this.#ofSeveral(block, selection));
+    this.#present = this.#only?.begin(columnAt(block, 0)) ?? this.#ofSeveral(block, selection);
   }
 
   nextMiss(selection: Selection, from: number, found: Uint32Array): number {

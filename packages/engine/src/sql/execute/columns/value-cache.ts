@@ -17,6 +17,8 @@ type Tags = Uint8Array | Uint32Array;
 
 /** An entry takes 16 bytes. */
 const entryBits = { min: 2, more: 2, max: 16 } as const;
+/** Small whole numbers without a tag have a place each, in an array that grows with the misses. */
+const direct = { lengthMax: 2 ** 19, lengthPerMiss: 256 } as const;
 const none = new Uint32Array(0);
 
 /** For a value and a tag. Each pair has one entry that it can be in, and pushes out what was there. */
@@ -25,7 +27,10 @@ export class PairCache implements NumberCache {
   #keptValues = new Float64Array(1 << entryBits.min);
   /** For each entry its tag, and its number plus one. */
   #kept = new Int32Array(2 << entryBits.min);
+  /** By value, its number plus one. */
+  #direct = new Uint32Array(16);
   #missCount = 0;
+  #entryCount = 0;
   #values: Numbers = none;
   #tags: Tags | undefined;
   #baseTag = 0;
@@ -45,10 +50,17 @@ export class PairCache implements NumberCache {
     const keptValues = this.#keptValues;
     const kept = this.#kept;
     const bits = this.#bits;
+    const numbers = this.#direct;
     for (let at = from; at < count; at++) {
       const row = rows[at] ?? 0;
       const value = values[row] ?? 0;
       const tag = tags === undefined ? baseTag : baseTag + (tags[row] ?? 0);
+      const whole = value | 0;
+      if (tag === 0 && whole === value && whole >>> 0 < numbers.length) {
+        if (numbers[whole] === 0) return at;
+        found[row] = (numbers[whole] ?? 0) - 1;
+        continue;
+      }
       const entry = entryOf(value, tag, bits);
       const numberPlusOne = kept[2 * entry + 1] ?? 0;
       if (keptValues[entry] !== value || kept[2 * entry] !== tag || numberPlusOne === 0) return at;
@@ -58,8 +70,18 @@ export class PairCache implements NumberCache {
   }
 
   remember(place: number, number: number): void {
-    if (this.#bits < entryBits.max && ++this.#missCount > 1 << (this.#bits - 2)) this.#grow();
-    this.#put(this.#values[place] ?? 0, this.#baseTag + (this.#tags?.[place] ?? 0), number + 1);
+    const value = this.#values[place] ?? 0;
+    const tag = this.#baseTag + (this.#tags?.[place] ?? 0);
+    const lengthMax = Math.min(direct.lengthMax, direct.lengthPerMiss * ++this.#missCount);
+    const before = this.#direct;
+    if (tag === 0 && value >>> 0 === value && value < Math.max(lengthMax, before.length)) {
+      if (value >= before.length)
+        (this.#direct = new Uint32Array(2 ** (32 - Math.clz32(value)))).set(before);
+      this.#direct[value | 0] = number + 1;
+      return;
+    }
+    if (this.#bits < entryBits.max && ++this.#entryCount > 1 << (this.#bits - 2)) this.#grow();
+    this.#put(value, tag, number + 1);
   }
 
   #put(value: number, tag: number, numberPlusOne: number): void {

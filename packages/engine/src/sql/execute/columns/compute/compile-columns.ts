@@ -27,7 +27,7 @@ type OverBlock<Result> = (
   selection: Selection,
   frame: Frame,
 ) => Eventual<Result>;
-export type ColumnValue = OverBlock<Column>;
+type ColumnValue = OverBlock<Column>;
 /** Leaves those rows in the selection for which a condition is true. */
 export type ColumnFilter = OverBlock<void>;
 /** A block with a column for each of some expressions. */
@@ -168,22 +168,44 @@ function kernelValue(call: Call, kernel: Kernel, compile: Compile): ColumnValue 
   };
 }
 
-function caseValue({ branches, otherwise }: Case, compile: Compile): ColumnValue {
-  const compiled = [...branches, { when: undefined, then: otherwise }].map(({ when, then }) => ({
-    filter: when && filterOf(when, compile),
-    value: valueOf(then, compile),
-  }));
+/** Gives the values of each branch, and the rows that take it. */
+export type Branches = OverBlock<readonly { readonly column: Column; readonly taken: Selection }[]>;
+
+/** Undefined unless it is a CASE whose branches can be computed one after the other. It fits a block, and is not long. */
+export function compileBranches(expression: Expression, compile: Compile): Branches | undefined {
+  return expression.kind === "case" && isQuick(expression)
+    ? branchesOf(expression, compile)
+    : undefined;
+}
+
+function branchesOf({ branches, otherwise }: Case, compile: Compile): Branches {
+  const compiled = once(() =>
+    [...branches, { when: undefined, then: otherwise }].map(({ when, then }) => ({
+      filter: when && filterOf(when, compile),
+      value: valueOf(then, compile),
+    })),
+  );
+  return async (block, selection, frame) => {
+    const parts = [];
+    const rest = selection.copy();
+    for (const { filter, value } of compiled()) {
+      const taken = await takePassing(filter, block, rest, frame);
+      if (taken.count > 0) parts.push({ column: await value(block, taken, frame), taken });
+    }
+    return parts;
+  };
+}
+
+function caseValue(expression: Case, compile: Compile): ColumnValue {
+  const branches = branchesOf(expression, compile);
   return async (block, selection, frame) => {
     const merged = {
       kind: "coded" as const,
       dictionary: [],
       codes: new Uint32Array(block.rowCount),
     };
-    const rest = selection.copy();
-    for (const { filter, value } of compiled) {
-      const taken = await takePassing(filter, block, rest, frame);
-      if (taken.count > 0) mergeInto(merged, await value(block, taken, frame), taken);
-    }
+    for (const { column, taken } of await branches(block, selection, frame))
+      mergeInto(merged, column, taken);
     return merged;
   };
 }

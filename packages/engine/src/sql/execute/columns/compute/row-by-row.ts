@@ -1,6 +1,11 @@
 import type { Expression } from "#sql/bind/expression.ts";
 import { isOfRowAlone, mapColumns, someExpression } from "#sql/bind/expression-walk.ts";
-import { columnAt, fillRow, type ColumnBlock } from "#sql/execute/columns/block.ts";
+import {
+  columnAt,
+  fillRow,
+  type ColumnBlock,
+  type SelectedRows,
+} from "#sql/execute/columns/block.ts";
 import type { CodedColumn } from "#sql/execute/columns/column.ts";
 import type { Selection } from "#sql/execute/columns/selection.ts";
 import { noCache, ValueCache, type NumberCache } from "#sql/execute/columns/value-cache.ts";
@@ -15,6 +20,8 @@ import { grainSecondsOf, TimeGrain } from "./time-grain.ts";
 
 /** Results that take more are forgotten before the next block. */
 const resultBytesMax = 1024 * 1024;
+/** After so many evaluations, results are no longer looked for if that has spared few. */
+const trialCount = 30_000;
 
 /** The slots of the input row that the expression reads, also in its subqueries. */
 export function slotsOf(expression: Expression): readonly number[] {
@@ -26,26 +33,48 @@ export function slotsOf(expression: Expression): readonly number[] {
 /** What an expression has given so far. */
 class Results {
   /** Conditions need no more than these. */
-  readonly dictionary: Datum[] = [null, false, true];
-  readonly #cache = new ValueCache();
+  #dictionary: Datum[] = [null, false, true];
+  #cache = new ValueCache();
   readonly #grain: TimeGrain | undefined;
-  bytes = 0;
+  #bytes = 0;
+  #rowCount = 0;
+  #resultCount = 0;
 
   constructor(grain?: TimeGrain) {
     this.#grain = grain;
   }
 
   cacheFor(block: ColumnBlock, slot: number, selection: Selection): NumberCache {
+    if (this.#resultCount > Math.max(trialCount, 0.75 * this.#rowCount)) return noCache;
+    this.#rowCount += selection.count;
     const column = columnAt(block, slot);
     return this.#cache.begin(this.#grain?.round(column, selection) ?? column);
   }
 
   codeOf(result: Datum): number {
+    this.#resultCount++;
     if (result === null) return 0;
     if (typeof result === "boolean") return result ? 2 : 1;
-    this.bytes += 8 + datumBytes(result);
-    return this.dictionary.push(result) - 1;
+    this.#bytes += 8 + datumBytes(result);
+    return this.#dictionary.push(result) - 1;
   }
+
+  endBlock(codes: Uint32Array): CodedColumn {
+    const dictionary = this.#dictionary;
+    if (this.#bytes > resultBytesMax) {
+      this.#dictionary = dictionary.slice(0, 3);
+      this.#cache = new ValueCache();
+      this.#bytes = 0;
+    }
+    return { kind: "coded", dictionary, codes };
+  }
+}
+
+interface Pass extends SelectedRows {
+  readonly frame: Frame;
+  readonly results: Results;
+  readonly cache: NumberCache;
+  readonly codes: Uint32Array;
 }
 
 /** Evaluates any expression for the rows of a block. One that follows from a single column is evaluated about once for each value. */
@@ -72,28 +101,41 @@ export class RowByRow {
   }
 
   async compute(block: ColumnBlock, selection: Selection, frame: Frame): Promise<CodedColumn> {
-    const compiled = this.#compiled;
     const slot = this.#decidingSlot;
     const results = slot === undefined ? new Results() : this.#resultsOf(frame);
     const cache = slot === undefined ? noCache : results.cacheFor(block, slot, selection);
     const codes = new Uint32Array(block.rowCount);
-    const { rows, count } = selection;
-    const sharedRow: Datum[] = block.columns.map(() => null);
-    for (let at = 0; (at = cache.nextMiss(selection, at, codes)) < count; at++) {
-      const place = rows[at] ?? 0;
-      // A subquery knows by the object which row it was run for.
-      const row = compiled.suspends ? new Array<Datum>(sharedRow.length) : sharedRow;
-      const result = evaluateOne(compiled, fillRow(row, this.#slots, block, place), frame);
-      const code = results.codeOf(result instanceof Promise ? await result : result);
-      cache.remember(place, (codes[place] = code));
+    const pass = { block, selection, frame, results, cache, codes };
+    for (let wait = this.#evaluate(pass, 0); wait !== undefined;) {
+      const place = selection.rows[wait.at] ?? 0;
+      cache.remember(place, (codes[place] = results.codeOf(await wait.result)));
+      wait = this.#evaluate(pass, wait.at + 1);
     }
-    if (results.bytes > resultBytesMax) this.#results.delete(frame);
-    return { kind: "coded", dictionary: results.dictionary, codes };
+    return results.endBlock(codes);
   }
 
   /** Leaves the rows in the selection for which the expression is true. */
   async filter(block: ColumnBlock, selection: Selection, frame: Frame): Promise<void> {
     keepTrue(await this.compute(block, selection, frame), selection);
+  }
+
+  /** Goes on until a result has to be waited for. In an async function, this loop would be slower. */
+  #evaluate(
+    { block, selection, frame, results, cache, codes }: Pass,
+    from: number,
+  ): { readonly at: number; readonly result: Promise<Datum> } | undefined {
+    const compiled = this.#compiled;
+    const { rows, count } = selection;
+    const sharedRow: Datum[] = block.columns.map(() => null);
+    for (let at = from; (at = cache.nextMiss(selection, at, codes)) < count; at++) {
+      const place = rows[at] ?? 0;
+      // A subquery knows by the object which row it was run for.
+      const row = compiled.suspends ? new Array<Datum>(sharedRow.length) : sharedRow;
+      const result = evaluateOne(compiled, fillRow(row, this.#slots, block, place), frame);
+      if (typeof result === "object" && result instanceof Promise) return { at, result };
+      cache.remember(place, (codes[place] = results.codeOf(result)));
+    }
+    return undefined;
   }
 
   #resultsOf(frame: Frame): Results {
