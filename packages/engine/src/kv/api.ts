@@ -212,6 +212,8 @@ export interface BeginOptions {
   readonly writeMemoryBytesMax?: number;
   /** Asked for each part of a very large commit. Absent: no. */
   giveWay?(): GiveWay;
+  /** Waits for the rest after a large commit, which is no work of this node. It does not reject. */
+  waitAside?(rest: Promise<void>): Promise<void>;
   /** Absent: serializable. */
   readonly isolation?: Isolation;
   /** The session on this node, shown with its locks; absent if there is none. */

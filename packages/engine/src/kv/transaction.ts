@@ -408,7 +408,7 @@ export class Transaction implements KvTransaction {
     } finally {
       this.#finish(written);
       // Its locks are free by now.
-      if (resting !== undefined) await resting;
+      if (resting !== undefined) await (this.#options.waitAside?.(resting) ?? resting);
       this.#options.trace?.add("commit", startMs);
     }
   }

@@ -1,8 +1,9 @@
 import { expect, test, vi } from "vitest";
-import { prefixSpan } from "#base/keys.ts";
+import { catalogSpan, prefixSpan } from "#base/keys.ts";
 import { appendLimits } from "#range/append-gate.ts";
 import { key } from "#testing/range-transactions.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
+import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
 import { fillWritesOf } from "./fill-builder.ts";
 import { overdueBytesMax } from "./write-pace.ts";
 
@@ -61,6 +62,22 @@ test("clients share the rate, and chunks that are written ahead count, too", asy
   expect(await secondsOf(begin(batchRows).writeAhead(prefixSpan(key("r"))))).toBe(1);
 });
 
+test("a statement that rests after its commit leaves its admission slot to others", async () => {
+  const { cluster, time, setOverdue } = await start();
+  const client = await SqlClient.onNode(cluster, 2, { inflightStatementsMax: 1 });
+  const [writer, other] = [await client.connect(), await client.connect()];
+  await time.run(runText(writer, "CREATE TABLE t (id int PRIMARY KEY, v text)"));
+  await setOverdue([1], farBehindBytes);
+  const writing = runText(writer, "INSERT INTO t VALUES (1, repeat('x', 3000000))");
+  await time.runFor(1_500);
+  const asking = runText(
+    other,
+    "INSERT INTO t SELECT 2, wait_event FROM pg_stat_activity WHERE query LIKE '%3000000))' RETURNING v",
+  );
+  expect(showResult(await time.run(asking))).toContain("PgSleep");
+  expect((await time.run(writing)).error).toBeUndefined();
+});
+
 test("an index build rests between its requests", async () => {
   const { cluster, setOverdue, secondsOf } = await start();
   await setOverdue([1], farBehindBytes);
@@ -74,7 +91,7 @@ test("an index build rests between its requests", async () => {
   const { signal } = new AbortController();
   const options = {
     since: at,
-    unchanged: { span: prefixSpan(key("other")), at },
+    unchanged: { span: catalogSpan, at },
     label: "",
     signal,
   };

@@ -53,6 +53,10 @@ export class KvOptions implements BeginOptions {
     return way === "rests" && this.#transaction.catalog.isChanged ? "smallSteps" : way;
   }
 
+  waitAside(rest: Promise<void>): Promise<void> {
+    return this.#options.slot.releaseWhile("time", rest);
+  }
+
   outdatedAt(timestamp: Timestamp): Promise<readonly Span[] | undefined> {
     return this.#transaction.catalog.outdatedAt(timestamp, this.signal);
   }

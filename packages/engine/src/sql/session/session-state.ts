@@ -370,6 +370,7 @@ export class SessionState {
       locksWrites: !isRepeatable || this.#locksFirst(isolation),
       label: this.#label,
       trace: this.trace,
+      slot: this.slot,
       firstAttempt: this.firstAttempt,
       startedAt: this.statementTimestamp,
       settingsMark: settings.mark(),

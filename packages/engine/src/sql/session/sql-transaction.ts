@@ -19,7 +19,7 @@ import type { SpillSpace } from "#runtime/spill-space.ts";
 import type { IsolationLevel } from "#sql/bind/session-statements.ts";
 import { DeferredKeys, type DeferredMark } from "#sql/execute/foreign-keys/deferred-keys.ts";
 import { TransactionMemory, type NodeMemory } from "#sql/execute/memory-account.ts";
-import type { Company } from "#sql/execute/pacer.ts";
+import type { Company, StatementPlace } from "#sql/execute/pacer.ts";
 import type { UnlockedTables } from "#sql/execute/unlocked/unlocked-tables.ts";
 import type { SystemTime } from "#sql/parse/system-time.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
@@ -58,6 +58,7 @@ export interface TransactionOptions {
   /** Describes the transaction to others that conflict with it. */
   readonly label: () => string;
   readonly trace: StatementTrace;
+  readonly slot: Pick<StatementPlace, "releaseWhile">;
   readonly firstAttempt: AttemptStart | undefined;
   /** now(), microseconds since 2000-01-01 UTC. */
   readonly startedAt: bigint;
