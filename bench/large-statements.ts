@@ -214,6 +214,11 @@ export const largeStatements: readonly LargeStatement[] = [
     () => `SELECT count(*) FROM generate_series(1, 1000) g GROUP BY ${longKey}`,
   ),
   text("ORDER BY the same", () => `SELECT g FROM generate_series(1, 1000) g ORDER BY ${longKey}`),
+  text(
+    "GROUP BY over a join of 10,000,000 pairs",
+    () => `SELECT a.body, percentile_cont(0.5) WITHIN GROUP (ORDER BY b.id * c.id)
+      FROM points a JOIN points b ON a.id % 10 = b.id % 10 JOIN points c ON b.id / 100 = c.id / 100 GROUP BY 1`,
+  ),
   text("1,024 tables behind nested views", () => "SELECT count(*) FROM doubled_10"),
   text(
     "EXPLAIN of 10,000 comparisons",

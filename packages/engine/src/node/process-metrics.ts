@@ -64,7 +64,7 @@ export function observeProcess(
   });
   metrics.observeGauge(
     "kept_column_bytes",
-    "Memory of columns that scans have read and nobody has changed since",
+    "Memory of columns that scans have left for the next ones",
     keptColumnBytes,
   );
   metrics.observeGauge("store_free_bytes", "Of the store's file, what later writes can use", () => {

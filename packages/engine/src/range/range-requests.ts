@@ -1,6 +1,6 @@
 import type { Timestamp } from "#base/hlc.ts";
 import type { NodeId, Span } from "#base/ids.ts";
-import type { RowBlock, RowExtractor, Splice } from "#storage/block-columns.ts";
+import type { RowBlock, RowExtractor } from "#storage/block-columns.ts";
 import type { TransactionId, TransactionMeta } from "#storage/intent.ts";
 import { transactionTagBytes, type KeyWrite, type TransactionTag } from "#storage/write-batch.ts";
 import type { WrittenPart } from "#storage/written-keys.ts";

@@ -61,7 +61,13 @@ const ofTable = [
 const stored = Object.entries({ lefts: left, rights: right, skews: skewed, notes: rows }).map(
   ([name, source]) => ({ name, query: source.slice(0, source.lastIndexOf(" ")) }),
 );
-const tables = stored.map(({ name, query }) => `CREATE TABLE ${name} AS ${query}`);
+const tables = stored.flatMap(({ name, query }) => [
+  `CREATE TABLE ${name} AS ${query} WITH NO DATA`,
+  ...Array.from(
+    { length: 20 },
+    (_, part) => `INSERT INTO ${name} SELECT * FROM ${query} q (nr) WHERE nr % 20 = ${part}`,
+  ),
+]);
 const ofBlocks = [
   ...joins,
   ...groups.slice(0, -2),

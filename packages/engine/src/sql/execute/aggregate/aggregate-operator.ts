@@ -17,8 +17,8 @@ import { Grouping, type GroupingSet } from "./grouping.ts";
 /** Each set that spills has a file and buffers of its own; the groups of a larger CUBE stay in memory. */
 const spillingSetsMax = 16;
 
-/** Each set has caches of its own for blocks, which no account counts. */
-const blockSetsMax = 8;
+/** For blocks, each set has a cache, and one more for each aggregate with DISTINCT. No account counts them. */
+const cachesMax = 12;
 
 /** GROUP BY and aggregates, by the hash of their keys. */
 export class AggregateOperator implements Operator {
@@ -40,8 +40,10 @@ export class AggregateOperator implements Operator {
         : slotOrder([{ slot, typeOid, descending: false, nullsFirst: false }]);
     this.#input = input;
     this.#groups = new RowMaker(groups.map(compile));
+    const cacheCount =
+      groupingSets.length * (1 + aggregates.filter((call) => call.distinct).length);
     const takesBlocks =
-      groupingSets.length <= blockSetsMax && !isHeavy(this.#groups) && groups.every(isOfRowAlone);
+      cacheCount <= cachesMax && !isHeavy(this.#groups) && groups.every(isOfRowAlone);
     this.#blockKeys = takesBlocks ? compileBlockMaker(groups, compile) : undefined;
     const decidingCount = plan.groupingSets === undefined ? plan.dependentFrom : undefined;
     const shared = {

@@ -22,6 +22,8 @@ import { grainSecondsOf, TimeGrain } from "./time-grain.ts";
 const resultBytesMax = 1024 * 1024;
 /** After so many evaluations, results are no longer looked for if that has spared few. */
 const trialCount = 30_000;
+/** Of a frame, whose results are kept. Each takes up to four megabytes, which no account counts. */
+const expressionsMax = 24;
 
 /** The slots of the input row that the expression reads, also in its subqueries. */
 export function slotsOf(expression: Expression): readonly number[] {
@@ -70,6 +72,9 @@ class Results {
   }
 }
 
+/** Parameters, outer columns and the results of stable functions are those of a frame. */
+const keptResults = new WeakMap<Frame, Map<RowByRow, Results>>();
+
 interface Pass extends SelectedRows {
   readonly frame: Frame;
   readonly results: Results;
@@ -84,8 +89,6 @@ export class RowByRow {
   readonly #decidingSlot: number | undefined;
   readonly #grainSeconds: number = 0;
   readonly #hasZone: boolean = false;
-  /** Parameters, outer columns and the results of stable functions are those of a frame. */
-  readonly #results = new WeakMap<Frame, Results>();
 
   constructor(expression: Expression, compiled: Compiled) {
     this.#compiled = compiled;
@@ -102,7 +105,8 @@ export class RowByRow {
 
   async compute(block: ColumnBlock, selection: Selection, frame: Frame): Promise<CodedColumn> {
     const slot = this.#decidingSlot;
-    const results = slot === undefined ? new Results() : this.#resultsOf(frame);
+    const kept = slot === undefined ? undefined : this.#resultsOf(frame);
+    const results = kept ?? new Results();
     const cache = slot === undefined ? noCache : results.cacheFor(block, slot, selection);
     const codes = new Uint32Array(block.rowCount);
     const pass = { block, selection, frame, results, cache, codes };
@@ -138,13 +142,14 @@ export class RowByRow {
     return undefined;
   }
 
-  #resultsOf(frame: Frame): Results {
-    let results = this.#results.get(frame);
-    if (results === undefined) {
+  #resultsOf(frame: Frame): Results | undefined {
+    const all = keptResults.get(frame) ?? new Map<RowByRow, Results>();
+    let results = all.get(this);
+    if (results === undefined && all.size < expressionsMax) {
       const seconds = this.#grainSeconds;
       const zone = this.#hasZone ? getTimeZone(frame.context.format.timeZone) : utc;
       results = new Results(seconds > 0 ? new TimeGrain(seconds, zone) : undefined);
-      this.#results.set(frame, results);
+      keptResults.set(frame, all.set(this, results));
     }
     return results;
   }
