@@ -13,6 +13,7 @@ import {
   RangeLocations,
   type RangeLocation,
   type RangeQuery,
+  type RangeSpread,
 } from "./range-locations.ts";
 
 export interface RangeDirectoryOptions {
@@ -56,6 +57,10 @@ export class RangeDirectory {
   /** All known locations, in key order. */
   get locations(): readonly RangeLocation[] {
     return [...this.#known.all()];
+  }
+
+  get spread(): RangeSpread {
+    return this.#known.spread;
   }
 
   find(key: Uint8Array): RangeLocation | undefined {

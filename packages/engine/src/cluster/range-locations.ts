@@ -26,6 +26,17 @@ export function answersQuery({ span }: RangeDescriptor, query: RangeQuery): bool
   );
 }
 
+/** What the known ranges come to. */
+export interface RangeSpread {
+  readonly rangeCount: number;
+  /** Each key is in one of them. */
+  readonly isWhole: boolean;
+  /** Of any range, after a change that is under way. */
+  readonly votersMin: number;
+  /** That have a replica. */
+  readonly nodeIds: ReadonlySet<NodeId>;
+}
+
 const recentMax = 3;
 
 interface KnownRange {
@@ -50,6 +61,7 @@ export class RangeLocations {
   /** Those found last: each statement asks for the catalog's range and its own several times. */
   #recent: RangeLocation[] = [];
   #foundCount = 0;
+  #spread: RangeSpread | undefined;
 
   constructor(locationsMax: number) {
     this.#locationsMax = locationsMax;
@@ -57,6 +69,24 @@ export class RangeLocations {
 
   get size(): number {
     return this.#byId.size;
+  }
+
+  /** It goes through all locations, once after each change. */
+  get spread(): RangeSpread {
+    if (this.#spread !== undefined) return this.#spread;
+    const nodeIds = new Set<NodeId>();
+    let votersMin = Infinity;
+    let next: Uint8Array | undefined = new Uint8Array(0);
+    let hasGap = false;
+    for (const { descriptor } of this.all()) {
+      const { span, replicas } = descriptor;
+      hasGap ||= next === undefined || compareBytes(next, span.start) !== 0;
+      next = span.end;
+      votersMin = Math.min(votersMin, replicas.filter(({ role }) => role === "voter").length);
+      for (const { nodeId } of replicas) nodeIds.add(nodeId);
+    }
+    const isWhole = !hasGap && next === undefined;
+    return (this.#spread = { rangeCount: this.size, isWhole, votersMin, nodeIds });
   }
 
   /** In key order. */
@@ -89,7 +119,9 @@ export class RangeLocations {
     const known = this.#byId.get(rangeId);
     if (known !== undefined && generation <= known.descriptor.generation) {
       if (leaseholder !== 0) known.leaseholder = leaseholder;
-      if (generation === known.descriptor.generation) known.descriptor = descriptor;
+      if (generation < known.descriptor.generation || descriptor === known.descriptor) return;
+      known.descriptor = descriptor;
+      this.#spread = undefined;
       return;
     }
     const displaced = this.#overlapping(descriptor);
@@ -103,6 +135,7 @@ export class RangeLocations {
     };
     this.#byStart.set(location.startText, location);
     this.#byId.set(rangeId, location);
+    this.#spread = undefined;
     if (this.#byId.size > this.#locationsMax) this.#evict();
   }
 
@@ -132,6 +165,7 @@ export class RangeLocations {
 
   #remove(location: KnownRange): void {
     this.#recent = [];
+    this.#spread = undefined;
     this.#foundCount = 0;
     this.#byId.delete(location.descriptor.rangeId);
     this.#byStart.delete(location.startText);

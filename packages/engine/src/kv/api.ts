@@ -390,6 +390,11 @@ export interface KvTransaction {
    * more.
    */
   expectScans(spans: readonly Span[]): Promise<void>;
+  /**
+   * Announces reads anywhere, before the first ones. For a round trip, the snapshot then need not move because clocks differ, unless
+   * several nodes are silent. Undefined: there is nothing to wait for.
+   */
+  endUncertainty(): Promise<void> | undefined;
   /** The span in parts that can be scanned at the same time, in the order of their keys. It reads nothing. */
   divide(span: Span): Promise<readonly SpanPart[]>;
 

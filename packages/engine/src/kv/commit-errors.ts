@@ -1,4 +1,4 @@
-import { SqlError } from "#base/errors.ts";
+import { isSqlError, SqlError } from "#base/errors.ts";
 import { isBefore, showTimestamp, type Timestamp } from "#base/hlc.ts";
 
 /** Errors for transactions that did not commit. */
@@ -60,4 +60,8 @@ export function tooLarge(bytes: number): SqlError {
     detail: `It writes ${Math.ceil(bytes / 2 ** 20)} MiB; at most ${commitBytesMax / 2 ** 20} MiB can be committed at once.`,
     hint: "Split it into several transactions.",
   });
+}
+
+export function isConflict(error: unknown): boolean {
+  return isSqlError(error) && error.condition === "serialization_failure";
 }

@@ -12,6 +12,7 @@ import type { PagedWrites } from "#range/paged-writes.ts";
 import type { Coordinator } from "#range/transaction-id.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import type { StatementTrace } from "./api.ts";
+import type { ClockPoll } from "./clock-poll.ts";
 import type { IntentResolver } from "./intent-resolver.ts";
 import type { LockWaits } from "./lock-waits.ts";
 import type { Router } from "./router.ts";
@@ -38,6 +39,7 @@ export interface TransactionNode {
   readonly locks: Pick<LockTable, "has" | "waitsAt">;
   readonly targets: Targets;
   readonly pace: WritePace;
+  readonly clockPoll: ClockPoll;
   readonly knobs: Pick<
     KnobValues,
     | "writePipelineDepth"

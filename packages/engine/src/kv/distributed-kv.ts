@@ -20,6 +20,7 @@ import type {
   WrittenKeysOptions,
   WrittenPart,
 } from "./api.ts";
+import { ClockPoll } from "./clock-poll.ts";
 import type { TransactionNode } from "./commit-plan.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import { fill } from "./fill.ts";
@@ -125,6 +126,7 @@ export class DistributedKv implements KvClient {
       promises: this.#promises,
       past,
       pace,
+      clockPoll: new ClockPoll({ ...options, self }),
       scans: this.#scans,
       clearing: stores.clearing,
       finished: stores.finished,

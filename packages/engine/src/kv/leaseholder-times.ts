@@ -10,6 +10,7 @@ export interface LeaseholderTimes {
   readonly latest: { readonly timestamp: Timestamp; readonly location: RangeLocation } | undefined;
   /** The ranges in which nothing is uncertain at their own time, with their generations. */
   readonly certain: Map<RangeId, number>;
+  readonly areAllCertain: boolean;
 }
 
 /** Asks all leaseholders of the spans at once at what time they would read. */
@@ -41,5 +42,5 @@ export async function leaseholderTimes(
       latest = { timestamp, location };
     }
   }
-  return { latest, certain };
+  return { latest, certain, areAllCertain: certain.size === times.length };
 }

@@ -90,6 +90,32 @@ test("an expected scan finds what was acknowledged by any node just before", asy
   }
 });
 
+/** Counts the rows, although its first key has changed since. */
+async function readAfterPoll(nodeId: number): Promise<number> {
+  const transaction = cluster.kv(nodeId).begin({ readOnly: true });
+  await transaction.endUncertainty();
+  await transaction.get(key("a"));
+  await write(nodeId, names);
+  return readAll(transaction);
+}
+
+test("after a poll, a reader has all that was acknowledged before, and nothing is uncertain", async () => {
+  for (let round = 0; round < 27; round++) {
+    await cluster.time.run(write(1 + (round % 3), [`g${round}`, `t${round}`]));
+    const count = await cluster.time.run(readAfterPoll(1 + (Math.floor(round / 3) % 3)));
+    expect(count).toBe(names.length + 2 * (round + 1));
+  }
+});
+
+test("a poll does without one node, and then gives up", async () => {
+  cluster.crash(3);
+  await cluster.time.runFor(6_000);
+  expect(await cluster.time.run(readAfterPoll(1))).toBe(names.length);
+  cluster.crash(2);
+  await cluster.time.run(Promise.resolve(cluster.kv(1).begin().endUncertainty()));
+  expect(cluster.kv(1).begin().endUncertainty()).toBeUndefined();
+});
+
 test("another attempt is not held up by what was written long after the first had begun", async () => {
   const first = cluster.kv(1).begin();
   first.rollback();

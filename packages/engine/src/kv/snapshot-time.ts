@@ -34,11 +34,13 @@ export interface SnapshotTimeOptions extends ReaderStart {
  * - Ranges whose leaseholders chose the snapshot by their own clocks have no uncertain versions. This stays
  *   true when the snapshot moves, but not when the range is merged with another: that one's keys had another
  *   leaseholder. The generation tells.
+ * - After a poll of the clocks, the limit is the time that it has found.
  */
 export class SnapshotTime {
   #beganAt: Timestamp;
   #presentAtBegin: Timestamp;
   #owesFrom: Timestamp;
+  #polledAt: Timestamp | undefined;
   readonly #isInPast: boolean;
   #timestamp: Timestamp | undefined;
   /** The range whose leaseholder chose the snapshot, as it was then. */
@@ -89,6 +91,15 @@ export class SnapshotTime {
     this.#certainRanges = certainRanges;
   }
 
+  get wantsPoll(): boolean {
+    return this.#polledAt === undefined && !this.#isInPast;
+  }
+
+  /** No commit that was acknowledged before the reader began lies above this time. */
+  polled(at: Timestamp): void {
+    this.#polledAt = at;
+  }
+
   /** Only if everything that was read is the same there. */
   moveTo(timestamp: Timestamp): void {
     assert(!this.isPast(timestamp), "a snapshot moves forward");
@@ -109,6 +120,7 @@ export class SnapshotTime {
     this.#beganAt = beganAt;
     this.#presentAtBegin = present;
     this.#owesFrom = present;
+    this.#polledAt = undefined;
   }
 
   /** Versions in this range above the timestamp, up to this limit, are uncertain. */
@@ -117,7 +129,7 @@ export class SnapshotTime {
     // The leaseholder's clock may be behind ours.
     if (timestamp === undefined) return this.#beganAt;
     if (this.#isInPast || this.#isCertain(range)) return timestamp;
-    return laterTimestamp(addMs(this.#owesFrom, clockOffsetMsMax), timestamp);
+    return laterTimestamp(this.#polledAt ?? addMs(this.#owesFrom, clockOffsetMsMax), timestamp);
   }
 
   #isCertain({ rangeId, generation }: RangeDescriptor): boolean {

@@ -1,6 +1,6 @@
 import { assert, InvariantViolation } from "#base/assert.ts";
 import { hex, keyAfter } from "#base/bytes.ts";
-import { isSqlError, type SqlError } from "#base/errors.ts";
+import type { SqlError } from "#base/errors.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { layoutKeeper } from "#base/layout-keeper.ts";
@@ -27,7 +27,7 @@ import type {
 } from "./api.ts";
 import { findChangedRead } from "./changed-reads.ts";
 import { ClosedRanges } from "./closed-ranges.ts";
-import { conflictError } from "./commit-errors.ts";
+import { conflictError, isConflict } from "./commit-errors.ts";
 import type { CommitBasis, Conflict, TransactionNode } from "./commit-plan.ts";
 import { DistinctKeys } from "./distinct-keys.ts";
 import { getFromRanges } from "./get-from-ranges.ts";
@@ -172,7 +172,7 @@ export class TransactionSnapshot {
       }
       return true;
     } catch (error) {
-      const isStale = isSqlError(error) && error.condition === "serialization_failure";
+      const isStale = isConflict(error);
       if (isStale && this.#options.isolation === "readCommitted") return false;
       if (isStale && mayStay && this.#time.timestamp !== undefined) return true;
       throw error;
@@ -182,6 +182,18 @@ export class TransactionSnapshot {
   /** The node's clock is above every timestamp that it was told of, so the snapshot shows all of those writes. */
   catchUp(): Promise<void> {
     return this.#moveSnapshot(this.#hlc.now());
+  }
+
+  /** See KvTransaction. */
+  endUncertainty(): Promise<void> | undefined {
+    const polling = this.#time.wantsPoll ? this.#node.clockPoll.run() : undefined;
+    return polling?.then(async (hasWorked) => {
+      if (hasWorked) this.#time.polled(this.#hlc.now());
+      if (!hasWorked || this.#time.timestamp === undefined) return;
+      await this.catchUp().catch((error: unknown) => {
+        if (!isConflict(error)) throw error;
+      });
+    });
   }
 
   /** Like `see`, where the snapshot need not move. False otherwise. */
@@ -235,9 +247,7 @@ export class TransactionSnapshot {
         return distinct.spread(await this.#getAtSnapshot(distinct.keys, options));
       } catch (error) {
         const mayRestart = isFirst && restarts < uncertaintyRestartsMax;
-        if (!mayRestart || !(isSqlError(error) && error.condition === "serialization_failure")) {
-          throw error;
-        }
+        if (!mayRestart || !isConflict(error)) throw error;
         this.#time.forget();
         this.#reads.forget();
         this.#ignored.clear();
@@ -273,18 +283,20 @@ export class TransactionSnapshot {
    */
   async expectScans(spans: readonly Span[]): Promise<void> {
     const [first] = spans;
-    if (this.#time.timestamp !== undefined || first === undefined) return;
+    if (this.#time.timestamp !== undefined || first === undefined || !this.#time.wantsPoll) return;
     const { signal, trace } = this.#options;
     const start = await this.#router.locate(first.start, signal);
     if (spans.every((span) => containsSpan(start.descriptor.span, span))) return;
     const options = { signal, trace, searchTime: this.#searchTime };
-    const { latest, certain } = await leaseholderTimes(
+    const { latest, certain, areAllCertain } = await leaseholderTimes(
       this.#router,
       spans,
       this.#time.beganAt,
       options,
     );
-    if (this.#time.timestamp !== undefined || latest === undefined) return;
+    // Where a range has intents, its leaseholder's clock may be behind their commit.
+    if (!areAllCertain && this.#time.timestamp === undefined) await this.endUncertainty();
+    if (this.#time.timestamp !== undefined || latest === undefined || !this.#time.wantsPoll) return;
     this.#adopt(latest.location, { timestamp: latest.timestamp, isCertain: false });
     this.#time.chosenTogether(certain);
   }

@@ -169,6 +169,10 @@ export class Transaction implements KvTransaction {
     await this.#snapshot.expectScans(spans);
   }
 
+  endUncertainty(): Promise<void> | undefined {
+    return this.#snapshot.endUncertainty();
+  }
+
   async divide(span: Span): Promise<readonly SpanPart[]> {
     this.#expectOpen();
     return this.#snapshot.divide(span);

@@ -192,6 +192,8 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
     return undefined;
   }
 
+  endUncertainty(): undefined {}
+
   expectScans(): Promise<void> {
     return Promise.resolve();
   }

@@ -189,6 +189,8 @@ export class SimWorkload {
       };
       const options = { label: `transaction ${number}`, isolation, ...spill };
       transaction = kv.begin(options);
+      const polling = number % 3 === 0 ? transaction.endUncertainty() : undefined;
+      if (polling !== undefined) await this.#wait(node, polling);
       const isWide = wideShare > 0 && random.chance(wideShare);
       const firstKeys = new Set<KeyName>(isInBurst ? ["k00"] : []);
       for (let count = isWide ? 3 + random.integer(3) : 0; count > 0; count--)

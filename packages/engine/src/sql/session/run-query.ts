@@ -2,6 +2,7 @@ import { SqlError, isSqlError } from "#base/errors.ts";
 import { tablePrefix } from "#base/keys.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import { StaleCatalog } from "#catalog/transaction-catalog.ts";
+import { isConflict } from "#kv/commit-errors.ts";
 import { bindStoredExpressions } from "#sql/bind/bind-statement.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import { BulkInsert } from "#sql/execute/bulk-insert.ts";
@@ -117,7 +118,9 @@ export async function startQuery(
     requireWritable(transaction, planned);
     if (!planned.leavesRowsFree) transaction.mayKeepOthersWaiting = true;
     if (needsLocksForQuery(state, planned.tables)) await lockUnlocked(newRun(state, []), "use");
-    const preparing = planned.isReadOnly ? undefined : prepareToWrite(state, planned.tables);
+    const preparing = planned.isReadOnly
+      ? endUncertainty(state, planned, restarts > 0)
+      : prepareToWrite(state, planned.tables);
     if (preparing !== undefined) await preparing;
     const execution = new QueryExecution(planned, newRun(state, parameters, options));
     const startMs = engine.runtime.clock.monotonicMs();
@@ -193,8 +196,22 @@ function newBulkInsert(state: SessionState): BulkInsert {
   });
 }
 
-function isConflict(error: unknown): boolean {
-  return isSqlError(error) && error.condition === "serialization_failure";
+/**
+ * Beside writers in several ranges, a reader meets rows of which no clock can tell whether they were written before it began, and gets
+ * 40001. One that begins with a write or a lock has to expect that anyway, and one that can be run again unseen tries its luck first.
+ */
+function endUncertainty(
+  state: SessionState,
+  query: PlannedQuery,
+  isRepeated = false,
+): Promise<void> | undefined {
+  const transaction = state.requireTransaction();
+  if (!query.isReadOnly || query.lockingPhrase !== undefined) return undefined;
+  const isWanted =
+    transaction.isInBlock && !transaction.isReadCommitted
+      ? transaction.hasRun !== "queries"
+      : isRepeated || state.firstAttempt !== undefined;
+  return isWanted ? transaction.kv.endUncertainty() : undefined;
 }
 
 /** Runs a query to its end and returns its command tag. */
@@ -239,6 +256,8 @@ async function runPoint(
   const { point } = query;
   if (point === undefined) return undefined;
   const { sink } = invocation;
+  const polling = endUncertainty(state, query);
+  if (polling !== undefined) await polling;
   const run = newRun(state, invocation.parameters);
   const frame = new Frame(run, undefined, []);
   let row: Row | undefined;
