@@ -366,6 +366,7 @@ export interface KvTransaction {
   readonly writeBytes: number;
   /** About how many keys it has locked. */
   readonly lockCount: number;
+  readonly scannedRowCount: number;
 
   get(key: Uint8Array): Promise<Uint8Array | undefined>;
   /** Values in the order of the keys. One request per range. */
@@ -395,6 +396,8 @@ export interface KvTransaction {
    * several nodes are silent. Undefined: there is nothing to wait for.
    */
   endUncertainty(): Promise<void> | undefined;
+  /** What is read in these spans from now on is of one snapshot, but no commit checks it. The next call forgets it. */
+  copyFrom(spans: readonly Span[] | undefined): void;
   /** The span in parts that can be scanned at the same time, in the order of their keys. It reads nothing. */
   divide(span: Span): Promise<readonly SpanPart[]>;
 

@@ -97,7 +97,8 @@ export class SnapshotTime {
 
   /** No commit that was acknowledged before the reader began lies above this time. */
   polled(at: Timestamp): void {
-    this.#polledAt = at;
+    const limit = addMs(this.#owesFrom, clockOffsetMsMax);
+    this.#polledAt = isBefore(at, limit) ? at : limit;
   }
 
   /** Only if everything that was read is the same there. */

@@ -18,6 +18,7 @@ import type { WatchedSpans } from "./watched-spans.ts";
  *   tracked keys            │ yes                             │ if serializable
  *   untracked keys          │ unless `outdatedAt` answers     │ no
  *   reads with isUnchecked  │ yes                             │ no
+ *   reads that are copied   │ until their query has ended     │ no
  *   reads with isTentative  │ no                              │ no
  *   watched spans           │ unless a promise covers them    │ unless a promise covers them
  *   a snapshot in the past  │ never: the past does not change │ never
@@ -46,6 +47,8 @@ export class TransactionReads {
   /** What must not be read or watched; see `BeginOptions.outdatedAt`. */
   #outdated: readonly Span[] | undefined;
   readonly #options: BeginOptions;
+  /** See `KvTransaction.copyFrom`. */
+  #copied: { readonly sources: readonly Span[]; readonly read: SpanSet } | undefined;
 
   constructor(watched: WatchedSpans, options: BeginOptions) {
     const { isolation = "serializable", asOf, untracked } = options;
@@ -70,7 +73,8 @@ export class TransactionReads {
       const isUntracked = untracked !== undefined && containsKey(untracked, key);
       // The catalog's version may be read along with a row.
       if (options?.isTentative === true && !isUntracked) continue;
-      (isUnchecked || isUntracked ? this.#unchecked : this.#checked).addKey(key);
+      if (this.#copied?.sources.some((one) => containsKey(one, key))) this.#copied.read.addKey(key);
+      else (isUnchecked || isUntracked ? this.#unchecked : this.#checked).addKey(key);
     }
   }
 
@@ -79,7 +83,12 @@ export class TransactionReads {
     this.#requireCurrent(span);
     const untracked = this.#untrackedKeys;
     const isUntracked = untracked !== undefined && containsSpan(untracked, span);
-    (options?.isUnchecked === true || isUntracked ? this.#unchecked : this.#checked).add(span);
+    if (this.#copied?.sources.some((one) => containsSpan(one, span))) this.#copied.read.add(span);
+    else (options?.isUnchecked === true || isUntracked ? this.#unchecked : this.#checked).add(span);
+  }
+
+  copyFrom(sources: readonly Span[] | undefined): void {
+    this.#copied = sources && { sources, read: new SpanSet() };
   }
 
   /** The span must not change after this time until the commit, whatever the isolation. */
@@ -98,6 +107,7 @@ export class TransactionReads {
   forget(): void {
     this.#checked.clear();
     this.#unchecked.clear();
+    this.#copied?.read.clear();
   }
 
   /**
@@ -119,7 +129,7 @@ export class TransactionReads {
   /** What must be unchanged for the snapshot to move. */
   spansToMove(): readonly Span[] {
     return sortedSpans([
-      ...this.#checked.condensed(),
+      ...this.#tracked(),
       ...this.#unchecked.condensed(),
       ...this.watched.spansToCheck,
     ]);
@@ -138,7 +148,7 @@ export class TransactionReads {
     const outdated = await this.#options.outdatedAt?.(to);
     if (outdated === undefined) return undefined;
     const unchecked = this.#unchecked.condensed().filter((span) => !containsSpan(untracked, span));
-    const spans = sortedSpans([...this.#checked.condensed(), ...unchecked, ...this.watched.spans]);
+    const spans = sortedSpans([...this.#tracked(), ...unchecked, ...this.watched.spans]);
     if (outdated.some((one) => spans.some((span) => spansOverlap(one, span)))) return undefined;
     const moved = (): void => {
       this.#outdated = outdated;
@@ -149,6 +159,10 @@ export class TransactionReads {
 
   forgetOutdated(): void {
     this.#outdated = undefined;
+  }
+
+  #tracked(): readonly Span[] {
+    return this.#checked.condensed().concat(this.#copied?.read.condensed() ?? []);
   }
 
   #requireCurrent(span: Span): void {

@@ -82,6 +82,7 @@ export class TransactionSnapshot {
   readonly #closed: ClosedRanges;
   /** Set while the snapshot is being moved. */
   #moving: Promise<void> | undefined;
+  scannedRowCount = 0;
 
   constructor(
     node: TransactionNode,
@@ -145,6 +146,10 @@ export class TransactionSnapshot {
     this.#reads.startStatement(this.#time.timestamp);
     this.#ignored.clear();
     this.#time.restart({ beganAt: this.#hlc.now(), present: this.#hlc.present });
+  }
+
+  copyFrom(spans: readonly Span[] | undefined): void {
+    this.#reads.copyFrom(spans);
   }
 
   forgetOutdated(): void {
@@ -340,6 +345,7 @@ export class TransactionSnapshot {
   #countChunk(chunk: ScanChunk): void {
     const { scans, clearing, runtime } = this.#node;
     scans.chunks++;
+    this.scannedRowCount += rowCountOf(chunk);
     clearing.scanned(chunk, runtime.clock.monotonicMs());
   }
 

@@ -112,6 +112,10 @@ export class Transaction implements KvTransaction {
     return this.#buffer.bytes;
   }
 
+  get scannedRowCount(): number {
+    return this.#snapshot.scannedRowCount;
+  }
+
   get lockCount(): number {
     return this.#locks?.count ?? 0;
   }
@@ -326,6 +330,10 @@ export class Transaction implements KvTransaction {
     this.#expectOpen();
     assert(this.writeCount === 0, "a transaction with writes forgets what they rest on");
     this.#snapshot.renew();
+  }
+
+  copyFrom(spans: readonly Span[] | undefined): void {
+    this.#snapshot.copyFrom(spans);
   }
 
   forgetOutdated(): void {

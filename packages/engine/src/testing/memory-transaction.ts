@@ -135,6 +135,7 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
 
   /** Locks take no memory worth counting here. */
   readonly lockCount = 0;
+  readonly scannedRowCount = 0;
 
   /** All writes stay in memory. */
   makeRoom(): undefined {
@@ -193,6 +194,8 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
   }
 
   endUncertainty(): undefined {}
+
+  copyFrom(): void {}
 
   expectScans(): Promise<void> {
     return Promise.resolve();

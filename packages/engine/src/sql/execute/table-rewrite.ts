@@ -182,6 +182,7 @@ export async function fillFromQuery(
     for (const rows of first.splice(0)) await putRows(rows);
     run.memory.shrink(firstBytes);
     for await (const rows of { [Symbol.asyncIterator]: () => batches }) await putRows(rows);
+    run.transaction.copyFrom(undefined);
     await place.entries.finish();
   } finally {
     await batches.return?.();

@@ -14,6 +14,8 @@ import type { SqlTransaction } from "./sql-transaction.ts";
 
 /** A statement that loses with so many writes locks its tables before it tries again. */
 const manyWrites = 1_000;
+/** So does a writing one whose attempts have scanned so many rows. Some of them would change during each. */
+const manyScannedRows = 10_000;
 
 /**
  * Runs the body in a transaction of its own and commits. A conflict is met with another attempt
@@ -47,6 +49,7 @@ async function attempt(
   let mayInsertBlind = true;
   const effects = markEffects(state);
   let writeCount = 0;
+  let scannedRows = 0;
   let hasChangedSchema = false;
   for (let attemptNumber = 1; ; attemptNumber++) {
     let pauseMs: number | undefined;
@@ -56,7 +59,7 @@ async function attempt(
       // After a lost conflict, the statement locks what it writes.
       transaction = state.begin({}, systemTime, attemptNumber === 1);
       if (attemptNumber > 1) rewindEffects(state, effects);
-      transaction.locksTables = writeCount >= manyWrites;
+      transaction.locksTables = writeCount >= manyWrites || scannedRows >= manyScannedRows;
       state.firstAttempt ??= attemptStart(transaction.kv);
       if (hasChangedSchema) await lockSchema(state);
       const tag = await body(mayInsertBlind);
@@ -94,6 +97,7 @@ async function attempt(
         attempts = retries.statement();
         continue;
       }
+      scannedRows += transaction?.kv.scannedRowCount ?? 0;
       pauseMs = sink.hasFlushed ? undefined : attempts.pauseAfter(error);
       if (pauseMs === undefined) throw error;
     }

@@ -12,6 +12,7 @@ import { refersToItself } from "#sql/execute/foreign-keys/reference.ts";
 import type { Operator } from "#sql/execute/operator.ts";
 import { compilePointStatement } from "#sql/execute/point-program.ts";
 import type { PointProgram } from "#sql/execute/point-program.ts";
+import { isByWholeKeys } from "#sql/optimise/estimate-keys.ts";
 import { RowEstimator } from "#sql/optimise/estimate-rows.ts";
 import { knownValue } from "#sql/optimise/known-values.ts";
 import { optimiseInSteps } from "#sql/optimise/optimise.ts";
@@ -42,6 +43,7 @@ const keptVariantsMax = 16;
 /** A run plans in one go, and others wait meanwhile. So larger statements have no variants, or only their first plan. */
 const variedParametersMax = 1_000;
 const replannedStepsMax = 2_000;
+const manyRows = 1_000;
 
 /** What it takes to plan a query again, once the values are known that its scans had to guess at. */
 interface Guessed {
@@ -78,6 +80,8 @@ export class PlannedQuery {
   /** The statement's own change, whose row count is in the command tag. */
   readonly modify: ModifyPlan | undefined;
   readonly point: PointProgram | undefined;
+  /** It is expected to send rows before it has read all, and so cannot be run again unseen. */
+  readonly givesMany: boolean;
   readonly #statistics: PlanStatistics;
   readonly #guessed: Guessed | undefined;
   /** Shared by a query, its variants and theirs. `path`: the names that lead to this one. */
@@ -89,7 +93,12 @@ export class PlannedQuery {
 
   /** `plan` is the query's, optimised. */
   private constructor(
-    { bound, query, plan }: Pick<Guessed, "bound" | "query"> & { readonly plan: QueryPlan },
+    {
+      bound,
+      query,
+      plan,
+      givesMany,
+    }: Pick<Guessed, "bound" | "query"> & Pick<PlannedQuery, "plan" | "givesMany">,
     catalogVersion: number | undefined,
     statistics: PlanStatistics,
     guessed: Guessed | undefined,
@@ -100,6 +109,7 @@ export class PlannedQuery {
     this.isReadOnly = query.isReadOnly;
     this.lockingPhrase = query.lockingPhrase;
     this.plan = plan;
+    this.givesMany = givesMany;
     this.tables = bound.tables;
     this.columns = bound.columns;
     this.parameterTypeOids = bound.parameterTypeOids;
@@ -138,9 +148,18 @@ export class PlannedQuery {
       optimiseInSteps(query.plan, { ...context, listeners, onLongCall }),
     );
     const { statistics } = context;
+    // Of parameters, nothing is known; a run that finds many rows by them gets a plan of its own.
+    const mayBeLong = (scan: ScanPlan): boolean =>
+      scan.constraint === undefined || (listeners === undefined && !isByWholeKeys(scan));
+    const givesMany =
+      query.isReadOnly &&
+      stepCount <= replannedStepsMax &&
+      countOf(plan, "scan", mayBeLong) > 0 &&
+      new RowEstimator(context).rows(plan) >= manyRows;
+    const parts = { bound, query, plan, givesMany };
     // To plan again when a run begins is done in one go.
     if (listeners === undefined || stepCount > replannedStepsMax || hasLongCall) {
-      return new PlannedQuery({ bound, query, plan }, catalogVersion, statistics, undefined);
+      return new PlannedQuery(parts, catalogVersion, statistics, undefined);
     }
     const switches = hasVariants ? findSwitches(query.plan) : [];
     // Variants are planned when a run begins, and cannot wait for statistics then.
@@ -149,7 +168,7 @@ export class PlannedQuery {
     const scans = guessedScans(open, plan, new RowEstimator(context));
     const hasGuessed = [scans, patterns, switches, indexes].some(({ length }) => length > 0);
     const guessed = hasGuessed ? { bound, query, scans, patterns, switches, indexes } : undefined;
-    return new PlannedQuery({ bound, query, plan }, catalogVersion, statistics, guessed);
+    return new PlannedQuery(parts, catalogVersion, statistics, guessed);
   }
 
   /** False once the statistics that it was made by have been replaced. It still gives the right rows. */

@@ -23,3 +23,44 @@ test("a block that only reads gets no 40001 from commits across ranges", async (
     }
   }
 });
+
+test("copies and sums of a table that keeps changing are made, each of one snapshot", async () => {
+  const sum = "SELECT sum(v) AS v FROM t";
+  const { run, keepWriting } = await openSplitTable({
+    seed: 4,
+    knobs: { schemaChangeRowsMax: 500, queryMemoryBytesMax: 2 ** 22 },
+    statements: [
+      "CREATE TABLE t (id int PRIMARY KEY, v int)",
+      "INSERT INTO t SELECT g, 0 FROM generate_series(1, 4000) g",
+      `CREATE MATERIALIZED VIEW total AS ${sum} WHERE id < 3000 OR (SELECT pg_sleep(0.05)) IS NOT NULL`,
+      "CREATE MATERIALIZED VIEW staged AS SELECT v, repeat('x', 500) FROM t WHERE id < 9 OR (SELECT pg_sleep(0.05)) IS NOT NULL WITH NO DATA",
+      "CREATE TABLE sums (v bigint)",
+    ],
+  });
+  const writers = keepWriting([2, 3], 1, (number, session) => {
+    const id = 1 + ((2 * number + session) % 1_000);
+    return `UPDATE t SET v = v + sign(id - 2000) WHERE id IN (${id}, ${4_001 - id})`;
+  });
+  // Each query takes long enough for some commits.
+  const slowSum = `${sum} HAVING pg_sleep(0.05) IS NOT NULL`;
+  for (const [target, text] of [
+    ["copied", `CREATE TABLE copied AS ${slowSum}`],
+    ["total", "REFRESH MATERIALIZED VIEW total"],
+    ["total", "BEGIN; REFRESH MATERIALIZED VIEW total; SELECT pg_sleep(0.05); COMMIT"],
+    ["staged", "BEGIN; REFRESH MATERIALIZED VIEW staged; COMMIT"],
+    ["sums", `INSERT INTO sums ${slowSum}`],
+    ["sums", `BEGIN ISOLATION LEVEL REPEATABLE READ; INSERT INTO sums ${slowSum}; COMMIT`],
+  ] as const) {
+    expect(await run(text), text).not.toContain("ERROR");
+    expect(await run(`SELECT sum(v) FROM ${target}`), text).toContain("\n0\n");
+  }
+  // The rest of a serializable block may depend on a new table, and on what it has read itself.
+  for (const text of [
+    `CREATE TABLE later AS ${slowSum}`,
+    `REFRESH MATERIALIZED VIEW total; ${slowSum}`,
+  ]) {
+    expect(await run(`BEGIN; ${text}; COMMIT`), text).toContain("40001");
+    await run("ROLLBACK");
+  }
+  await writers.stop();
+});

@@ -21,6 +21,7 @@ import { prepareToWrite } from "./prepare-to-write.ts";
 import { mayComeFromSchema, QueryExecution } from "./query-execution.ts";
 import type { SessionState } from "./session-state.ts";
 import type { SqlTransaction } from "./sql-transaction.ts";
+import { pollForQuery } from "./steady-snapshot.ts";
 import { lockUnlocked, needsLocksForQuery } from "./unlocked-tables.ts";
 
 /** How often a statement is run again because rows changed before it could lock them. */
@@ -118,9 +119,9 @@ export async function startQuery(
     requireWritable(transaction, planned);
     if (!planned.leavesRowsFree) transaction.mayKeepOthersWaiting = true;
     if (needsLocksForQuery(state, planned.tables)) await lockUnlocked(newRun(state, []), "use");
-    const preparing = planned.isReadOnly
-      ? endUncertainty(state, planned, restarts > 0)
-      : prepareToWrite(state, planned.tables);
+    const polling = pollForQuery(state, planned, restarts > 0);
+    if (polling !== undefined) await polling;
+    const preparing = planned.isReadOnly ? undefined : prepareToWrite(state, planned.tables);
     if (preparing !== undefined) await preparing;
     const execution = new QueryExecution(planned, newRun(state, parameters, options));
     const startMs = engine.runtime.clock.monotonicMs();
@@ -196,24 +197,6 @@ function newBulkInsert(state: SessionState): BulkInsert {
   });
 }
 
-/**
- * Beside writers in several ranges, a reader meets rows of which no clock can tell whether they were written before it began, and gets
- * 40001. One that begins with a write or a lock has to expect that anyway, and one that can be run again unseen tries its luck first.
- */
-function endUncertainty(
-  state: SessionState,
-  query: PlannedQuery,
-  isRepeated = false,
-): Promise<void> | undefined {
-  const transaction = state.requireTransaction();
-  if (!query.isReadOnly || query.lockingPhrase !== undefined) return undefined;
-  const isWanted =
-    transaction.isInBlock && !transaction.isReadCommitted
-      ? transaction.hasRun !== "queries"
-      : isRepeated || state.firstAttempt !== undefined;
-  return isWanted ? transaction.kv.endUncertainty() : undefined;
-}
-
 /** Runs a query to its end and returns its command tag. */
 export async function runQuery(
   state: SessionState,
@@ -256,7 +239,7 @@ async function runPoint(
   const { point } = query;
   if (point === undefined) return undefined;
   const { sink } = invocation;
-  const polling = endUncertainty(state, query);
+  const polling = pollForQuery(state, query, false);
   if (polling !== undefined) await polling;
   const run = newRun(state, invocation.parameters);
   const frame = new Frame(run, undefined, []);

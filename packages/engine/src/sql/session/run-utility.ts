@@ -52,6 +52,7 @@ import {
 import { planToRun } from "./schema-targets.ts";
 import type { SessionState } from "./session-state.ts";
 import { runAnalyze } from "./statistics/run-analyze.ts";
+import { withSteadySnapshot } from "./steady-snapshot.ts";
 import { SilentSink } from "./temporary/silent-sink.ts";
 import { lockUnlocked, needsLocksFor } from "./unlocked-tables.ts";
 
@@ -184,7 +185,9 @@ export async function runUtility(
       const rest = "rest" in statement ? statement.rest : undefined;
       // A job would commit the first part by itself.
       const first = rest === undefined ? invocation : { ...invocation, isAlone: false };
-      const tag = (await runSchemaStatement(state, statement, first)) ?? command;
+      const change = () => runSchemaStatement(state, statement, first);
+      const transaction = state.requireTransaction();
+      const tag = (await withSteadySnapshot(transaction, bound, first.isAlone, change)) ?? command;
       for (const message of bound.warnings ?? []) warn(state, sink, "warning", message);
       const runPart = (part: BoundStatement): Promise<string> =>
         runUtility(state, part, { ...invocation, isAlone: false, mayInsertBlind: false });

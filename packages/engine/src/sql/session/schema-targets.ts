@@ -7,6 +7,7 @@ import type { ParsedStatement } from "#sql/parse/parser.ts";
 import { planStatement, type Planned } from "./plan-statement.ts";
 import { newRun } from "./run-query.ts";
 import type { SessionState } from "./session-state.ts";
+import { pollForSchemaChange } from "./steady-snapshot.ts";
 import { allowUnlockedTables } from "./unlocked-tables.ts";
 
 /** Each attempt keeps its locks, so another one is only needed where a name has come to mean another table. */
@@ -59,6 +60,7 @@ async function lockTargets(state: SessionState, statement: Statement): Promise<v
   const parents = keys
     .flatMap(({ parentId = 0 }) => catalog.snapshot.findTableById(parentId) ?? [])
     .filter(isShared);
+  await pollForSchemaChange(state.requireTransaction(), statement);
   catalog.expectChanges();
   allowUnlockedTables(state);
   const run = newRun(state, []);

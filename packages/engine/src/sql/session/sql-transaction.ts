@@ -176,6 +176,11 @@ export class SqlTransaction implements Company {
     return this.mayKeepOthersWaiting ? "smallSteps" : "rests";
   }
 
+  /** Its statement was tried before, in another transaction. */
+  get isLaterAttempt(): boolean {
+    return this.#options.firstAttempt !== undefined;
+  }
+
   get hasWritten(): boolean {
     return this.kv.writeCount > 0 || this.catalog.isChanged;
   }
