@@ -1,4 +1,4 @@
-import { SqlError, isSqlError } from "#base/errors.ts";
+import { SqlError } from "#base/errors.ts";
 import { tablePrefix } from "#base/keys.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import { StaleCatalog } from "#catalog/transaction-catalog.ts";

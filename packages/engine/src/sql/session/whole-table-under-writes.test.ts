@@ -83,6 +83,11 @@ describe("a schema change that reads all rows", () => {
         [1, 2, 3].filter((id) => id !== keeper).map(connect),
       );
       assert(keeper !== undefined && changer !== undefined && writer !== undefined, "no lease");
+      // A node that has the table's lock for the third range would hold the writer up, should it win the second.
+      await time.run(
+        cluster.node(keeper).running.cluster.replicaOperations.transferLease(3, keeper),
+      );
+      expect(await time.runUntil(() => cluster.leaseholder(3) === keeper, 1_000)).toBe(true);
       const begin = `BEGIN ISOLATION LEVEL ${level}; CREATE INDEX late ON t (v)`;
       expect(await time.run(changer(begin))).toBe("BEGIN\nCREATE INDEX");
       cluster.crash(keeper);
