@@ -59,11 +59,12 @@ export function readChanges(
   return { rows, left, newest };
 }
 
-/** The block with these rows in place of those with their keys, and with the named columns at least. They are copies, since running scans have the others. */
+/** The block with these rows in place of those with their keys, in those of the named columns that it has. These are copies, since running scans have the others. */
 export function patched(
   block: KeptBlock,
   rows: readonly ChangedRow[],
-  names: Iterable<string>,
+  names: readonly string[],
+  scope: "alone" | "withOthers" = "alone",
 ): KeptBlock {
   if (rows.length === 0) return block;
   assert(block.keys !== undefined, "a block without keys is patched");
@@ -72,7 +73,16 @@ export function patched(
     block.patchedBytes,
   );
   const patch = new BlockPatch(block.keys, rows);
-  const columns = new Map([...names].map((name) => [name, patch.column(keptColumn(block, name))]));
+  const columns = new Map<string, KeptColumn>();
+  for (const [name, column] of block.columns) {
+    const isNamed = names.includes(name);
+    try {
+      if (isNamed || scope === "withOthers") columns.set(name, patch.column(column));
+    } catch (error) {
+      // Its extractor may be of a schema that was rolled back, which later rows do not fit. Whoever still wants it reads it anew.
+      if (isNamed) throw error;
+    }
+  }
   return { ...block, rowCount: patch.rowCount, keys: patch.keys(), columns, patchedBytes };
 }
 

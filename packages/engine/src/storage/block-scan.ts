@@ -88,7 +88,7 @@ export class BlockScans {
     let { rows } = changes;
     if (!isKept || changes.left.size < known.changed.size) {
       block = {
-        ...patched(known, rows, known.columns.keys()),
+        ...patched(known, rows, extractor.names, "withOthers"),
         newest: changes.newest,
         changed: changes.left,
       };

@@ -28,7 +28,7 @@ test("copies and sums of a table that keeps changing are made, each of one snaps
   const sum = "SELECT sum(v) AS v FROM t";
   const { run, keepWriting } = await openSplitTable({
     seed: 4,
-    knobs: { schemaChangeRowsMax: 500, queryMemoryBytesMax: 2 ** 22 },
+    knobs: { schemaChangeSortBytesMax: 2 ** 20 },
     statements: [
       "CREATE TABLE t (id int PRIMARY KEY, v int)",
       "INSERT INTO t SELECT g, 0 FROM generate_series(1, 4000) g",

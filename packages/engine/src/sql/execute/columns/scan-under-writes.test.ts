@@ -64,3 +64,26 @@ test("columns that are kept say what the rows do, whoever writes and wherever th
   await compare();
   expect(await run("SELECT count(*) > 2900 FROM t")).toContain("t");
 }, 120_000);
+
+test("a column that was rolled back does not read the one that has got its id", async () => {
+  const { time, run, connect } = await openSplitTable({
+    seed: 12,
+    statements: [
+      "CREATE TABLE t (id int PRIMARY KEY, v int)",
+      "INSERT INTO t SELECT g, 0 FROM generate_series(1, 100) g",
+    ],
+  });
+  // Only a leaseholder keeps the columns of so small a table, and their keys only after a write.
+  const sessions = await Promise.all([1, 2, 3].map(connect));
+  await run("UPDATE t SET v = 1 WHERE id IN (1, 100)");
+  await time.runFor(30_000);
+  for (const session of sessions) {
+    await time.run(session("BEGIN; ALTER TABLE t ADD c text; SELECT count(c) FROM t; ROLLBACK"));
+  }
+  await run("ALTER TABLE t ADD c int");
+  await run("UPDATE t SET c = 4 WHERE id IN (1, 100)");
+  await time.runFor(2_000);
+  for (const session of sessions) {
+    expect(await time.run(session("SELECT sum(c) FROM t"))).toContain("\n8\n");
+  }
+});
