@@ -36,7 +36,7 @@ async function open(spread: Partial<RangeSpread> = {}) {
     return outcomes.join();
   };
   begin();
-  return { begin, answer, waiting, aheadMs: () => hlc.now().wallMs - clock.wallMs() };
+  return { clock, begin, answer, waiting, aheadMs: () => hlc.now().wallMs - clock.wallMs() };
 }
 
 test("one answer of two is enough, and moves the clock", async () => {
@@ -67,7 +67,16 @@ test("those who come during a poll share the next one", async () => {
     "true",
     "true,true,true",
   ]);
-  expect(waiting).toHaveLength(4);
+  expect(waiting).toHaveLength(3);
+});
+
+test("the node that was not needed is asked when the other is late", async () => {
+  const { begin, answer, waiting, clock } = await open();
+  await answer(0);
+  begin();
+  expect(waiting).toHaveLength(3);
+  await clock.time.runFor(10);
+  expect(await answer(3)).toBe("true,true");
 });
 
 test("a cluster with one range needs none", async () => {

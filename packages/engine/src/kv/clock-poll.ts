@@ -12,6 +12,8 @@ const nothing = new Uint8Array(0);
 const nodesMax = 32;
 /** After a poll that has failed, so that not every transaction waits for a node that hangs. */
 const pauseMs = 2_000;
+/** The node that need not answer is asked only if the others take longer. */
+const spareDelayMs = 5;
 
 export interface ClockPollOptions {
   readonly runtime: Pick<Runtime, "clock" | "log">;
@@ -36,6 +38,8 @@ export class ClockPoll {
   /** For those who came while the present one was under way: some of its answers may be from before their time. */
   #next: Promise<boolean> | undefined;
   #pausedUntilMs = 0;
+  /** The last poll did without it. */
+  #spare: NodeId | undefined;
 
   constructor(options: ClockPollOptions) {
     this.#options = options;
@@ -68,19 +72,27 @@ export class ClockPoll {
   }
 
   #askAll(): Promise<boolean> {
-    const { directory, self } = this.#options;
+    const { directory, runtime, self } = this.#options;
     const { isWhole, votersMin } = directory.spread;
     const nodes = this.#nodes();
-    let spare = isWhole && votersMin >= 2 && nodes.size > 2 ? 1 : 0;
-    let wanted = nodes.size - 1 - spare;
-    if (wanted === 0 || nodes.size > nodesMax) return Promise.resolve(wanted === 0 && isWhole);
+    const open = new Set([...nodes].filter((nodeId) => nodeId !== self));
+    if (open.size === 0 || nodes.size > nodesMax)
+      return Promise.resolve(open.size === 0 && isWhole);
+    const missingMax = isWhole && votersMin >= 2 && nodes.size > 2 ? 1 : 0;
+    const spare = missingMax === 1 && open.has(this.#spare ?? self) ? this.#spare : undefined;
+    let failedCount = 0;
     return new Promise((resolve) => {
-      for (const nodeId of nodes) {
-        if (nodeId === self) continue;
-        void this.#ask(nodeId, nodes).then((counts) => {
-          if (counts ? --wanted === 0 : --spare < 0) resolve(counts);
-        });
-      }
+      const ask = async (nodeId: NodeId): Promise<void> => {
+        const counts = await this.#ask(nodeId, nodes);
+        if (counts) open.delete(nodeId);
+        if (counts ? open.size !== missingMax : ++failedCount <= missingMax) return;
+        [this.#spare] = open;
+        cancel?.();
+        resolve(counts);
+      };
+      const cancel =
+        spare === undefined ? undefined : runtime.clock.after(spareDelayMs, () => void ask(spare));
+      for (const nodeId of open) if (nodeId !== spare) void ask(nodeId);
     });
   }
 
