@@ -58,6 +58,12 @@ test("a wrong clock does not count, nor does a node that knows of more nodes", a
   expect([await answer(0, { aheadMs: 900 }), await answer(1, { named: 4 })]).toEqual(["", "false"]);
 });
 
+test("one answer that names an unknown node fails the poll", async () => {
+  const { answer } = await open();
+  await answer(0, { named: 4 });
+  expect(await answer(1)).toBe("false");
+});
+
 test("those who come during a poll share the next one", async () => {
   const { begin, answer, waiting } = await open();
   begin();

@@ -83,7 +83,9 @@ export class ClockPoll {
     let failedCount = 0;
     return new Promise((resolve) => {
       const ask = async (nodeId: NodeId): Promise<void> => {
-        const counts = await this.#ask(nodeId, nodes);
+        const answer = await this.#ask(nodeId, nodes);
+        const counts = answer === "told";
+        if (answer === "moreNodes") failedCount = Infinity;
         if (counts) open.delete(nodeId);
         if (counts ? open.size !== missingMax : ++failedCount <= missingMax) return;
         [this.#spare] = open;
@@ -96,23 +98,23 @@ export class ClockPoll {
     });
   }
 
-  /** An answer does not count if it names a node that is not among those that are asked. */
-  async #ask(nodeId: NodeId, asked: ReadonlySet<NodeId>): Promise<boolean> {
+  /** `moreNodes` fails the poll: nodes that are not asked may be a majority of some range. */
+  async #ask(nodeId: NodeId, asked: ReadonlySet<NodeId>): Promise<"told" | "silent" | "moreNodes"> {
     const { calls, hlc, runtime, isRemoved } = this.#options;
     try {
       const reader = new ByteReader(
         await calls.call(nodeId, method, nothing, { timeoutMs: clockOffsetMsMax }),
       );
-      if (!hlc.receive(reader.timestamp())) return false;
+      if (!hlc.receive(reader.timestamp())) return "silent";
       while (!reader.isAtEnd) {
         const named = reader.varint();
-        if (!asked.has(named) && !isRemoved(named)) return false;
+        if (!asked.has(named) && !isRemoved(named)) return "moreNodes";
       }
-      return true;
+      return "told";
     } catch (error) {
       if (!(error instanceof CallFailed))
         runtime.log.warn("a node's clock was not told", { nodeId, error });
-      return false;
+      return "silent";
     }
   }
 
