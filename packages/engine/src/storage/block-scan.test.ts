@@ -134,6 +134,11 @@ class Twins {
         return;
       }
       if (kept === undefined) largest = Math.max(largest, part.block.rowCount);
+      // A patched block gives way once it has doubled, and one more patch may have come on top.
+      else
+        expect(part.block.rowCount).toBeLessThanOrEqual(
+          3 * store.blocks.runWritesMax(wanted.extractor),
+        );
       const [keys = [], values = []] = part.block.columns.map(textsOf);
       found.rowCount += part.block.rowCount;
       found.rows.push(...keys.map((name, place) => `${name}=${values[place]}`));

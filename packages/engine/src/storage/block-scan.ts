@@ -224,7 +224,8 @@ export class BlockScans {
     const collector = new BlockCollector(extractor, missing, Infinity);
     this.#reader.collect({ span: { start: span.start, end: block.endKey }, timestamp }, collector);
     assert(
-      collector.rowCount === block.rowCount,
+      collector.rowCount === block.rowCount &&
+        (block.keys !== undefined || collector.otherKeys?.length === 0),
       "a block has changed although nobody wrote there",
     );
     const made = namedColumns(extractor, missing, collector.finish());
