@@ -13,7 +13,7 @@ import {
 import { execute, root } from "./process.ts";
 import { queriesMs, queryNames, seedPurchases } from "./query-works.ts";
 import { relationNames, relationsMs, seedRelations } from "./relation-works.ts";
-import { reportNames, reportsMs, seedSold } from "./report-works.ts";
+import { besideReports, reportNames, reportsMs, seedSold } from "./report-works.ts";
 import { median } from "./statistics.ts";
 import { serveFrom, type HoloCluster, type Target } from "./targets.ts";
 
@@ -202,6 +202,21 @@ export const works: readonly Work[] = [
     beside: "single",
     prepare: seedSold,
     measure: reportsMs,
+  },
+  {
+    name: "mixed",
+    lines: [
+      { name: "point select beside a report", unit: "tps" },
+      { name: "the report beside those", unit: "ms" },
+      { name: "update beside a report", unit: "tps" },
+      { name: "the report beside those", unit: "ms" },
+    ],
+    beside: "sync",
+    prepare: (target) => seedOnce(target).then(() => seedSold(target)),
+    measure: async (target, seconds) => [
+      ...(await besideReports(target, () => load("select")(target, seconds))),
+      ...(await besideReports(target, () => load("update")(target, seconds))),
+    ],
   },
   {
     name: "insert-select",

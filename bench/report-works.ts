@@ -35,6 +35,7 @@ export const reportNames = [
 export async function seedSold(target: Target): Promise<void> {
   await inSession(target, async (client) => {
     for (const text of [
+      "DROP TABLE IF EXISTS products, shops, sold",
       "CREATE TABLE products (id int PRIMARY KEY, brand text)",
       "CREATE TABLE shops (id int PRIMARY KEY, region int)",
       "CREATE TABLE sold (id bigint PRIMARY KEY, product int, shop int, channel text, quantity int, price numeric(12, 2), at timestamptz)",
@@ -54,6 +55,22 @@ export async function reportsMs(target: Target, seconds: number): Promise<number
     ...(await queriesMs(target, seconds, Object.values(reports))),
     await afterChangesMs(target),
   ];
+}
+
+/** One client repeats a report while a load runs. Gives the load's figures, and then the report's time. */
+export async function besideReports(
+  target: Target,
+  load: () => Promise<readonly number[]>,
+): Promise<number[]> {
+  return inSession(target, async (client) => {
+    const tookMs: number[] = [];
+    const ended = new AbortController();
+    const repeat = async (): Promise<void> => {
+      while (!ended.signal.aborted) tookMs.push(await timed(() => client.query(byChannel)));
+    };
+    const [figures] = await Promise.all([load().finally(() => ended.abort()), repeat()]);
+    return [...figures, median(tookMs)];
+  });
 }
 
 /** The changes lie all over the table, and are not in the time. */

@@ -2,7 +2,7 @@ import { InvariantViolation } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { NodeId, RangeId } from "#base/ids.ts";
-import type { Pieces } from "#base/pieces.ts";
+import { piecesLength, type Pieces } from "#base/pieces.ts";
 import type {
   GetRequest,
   LockRequest,
@@ -29,6 +29,7 @@ const boundWaitMsMax = 10_000;
 const executeMethod = "range.execute";
 
 const longPayloadBytes = 1024 * 1024;
+const shortCallBytesMax = 4_096;
 
 export interface RangeCallsOptions {
   readonly runtime: Runtime;
@@ -199,7 +200,9 @@ export class RangeCalls {
         startMs,
       );
     }
-    return encodeResponse({ clock: hlc.now(), response });
+    const answer = encodeResponse({ clock: hlc.now(), response });
+    if (payload.length + piecesLength(answer) <= shortCallBytesMax) runtime.loop.countAnswer();
+    return answer;
   }
 }
 

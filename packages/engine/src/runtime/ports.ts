@@ -29,6 +29,15 @@ export interface Clock {
   yield(): Promise<void>;
 }
 
+/** Divides the event loop between short requests and long work. Where both want all of it, each gets about half. */
+export interface LoopShare {
+  /** Of short requests, from clients and peers. */
+  readonly answerCount: number;
+  countAnswer(): void;
+  /** For long work that has held the loop for so long. Resolves when it may go on, with the milliseconds that it then has. */
+  nextSlice(heldMs: number): Promise<number>;
+}
+
 export interface Random {
   /** Uniform in [0, 1). */
   float(): number;
@@ -242,6 +251,7 @@ export interface Metrics {
 /** What nearly every component needs. Only those that use Disk, Network or Sockets get them. */
 export interface Runtime {
   readonly clock: Clock;
+  readonly loop: LoopShare;
   readonly random: Random;
   readonly log: Log;
   readonly metrics: Metrics;

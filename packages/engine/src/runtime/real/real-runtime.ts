@@ -1,4 +1,5 @@
 import type { Log, Metrics, Runtime } from "#runtime/ports.ts";
+import { SliceQueue } from "#runtime/slice-queue.ts";
 import { BcryptThread } from "./bcrypt-thread.ts";
 import { jobThreads } from "./job-threads.ts";
 import { RealClock } from "./real-clock.ts";
@@ -16,8 +17,10 @@ export interface RuntimeParts {
 
 export function realRuntime({ log, metrics, threadProgram }: RuntimeParts): Runtime {
   const thread = new BcryptThread();
+  const clock = new RealClock();
   return {
-    clock: new RealClock(),
+    clock,
+    loop: new SliceQueue(clock),
     random: new RealRandom(),
     log,
     metrics,

@@ -1,5 +1,6 @@
 import { hashSync } from "bcryptjs";
 import type { Runtime } from "#runtime/ports.ts";
+import { SliceQueue } from "#runtime/slice-queue.ts";
 import { SimClock } from "./sim-clock.ts";
 import { SimulatedCrash } from "./sim-crash.ts";
 import { SimLog, type LogLine } from "./sim-log.ts";
@@ -23,8 +24,10 @@ export interface SimRuntimeOptions {
 
 /** Everything that the engine asks of the world, from one seed. */
 export function simRuntime(seed: number, options: SimRuntimeOptions = {}): SimRuntime {
+  const { clock = new SimClock() } = options;
   return {
-    clock: options.clock ?? new SimClock(),
+    clock,
+    loop: new SliceQueue(clock),
     random: options.random ?? new SimRandom(seed),
     log: new SimLog(options.onLog),
     metrics: new SimMetrics(),

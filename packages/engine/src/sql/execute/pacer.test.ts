@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import type { GiveWay } from "#kv/api.ts";
 import { SimClock } from "#runtime/sim/sim-clock.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
@@ -23,4 +23,27 @@ test.each<[GiveWay, number, number]>([
   await clock.time.runFor(workedMs);
   await clock.run(Promise.resolve(pacer.pace()));
   expect(Math.floor(clock.nowMs())).toBe(workedMs + restMs);
+});
+
+test("a statement shares the loop while others are answered, and owes them nothing for its waits", async () => {
+  const runtime = simRuntime(1);
+  const { clock, loop } = runtime;
+  const asked = vi.spyOn(loop, "nextSlice");
+  const { signal } = new AbortController();
+  const pacer = new Pacer(runtime, () => signal, place);
+  const heldMsAfter = async (sliceMs: number, answered?: "inSlice" | "inPause") => {
+    asked.mockClear();
+    await clock.time.runFor(sliceMs);
+    if (answered === "inSlice") loop.countAnswer();
+    const pause = pacer.pace();
+    if (answered === "inPause") loop.countAnswer();
+    await clock.run(Promise.resolve(pause));
+    return asked.mock.calls[0]?.[0];
+  };
+  expect(await heldMsAfter(3)).toBeUndefined();
+  expect(await heldMsAfter(3, "inPause")).toBeUndefined();
+  expect(await heldMsAfter(3)).toBeCloseTo(3);
+  expect(await heldMsAfter(3, "inSlice")).toBe(0);
+  expect(await heldMsAfter(40)).toBeCloseTo(40);
+  expect(await heldMsAfter(3)).toBeUndefined();
 });

@@ -1,6 +1,6 @@
 import type { Eventual } from "#base/and-then.ts";
 import type { GiveWay } from "#kv/api.ts";
-import type { Clock, Runtime } from "#runtime/ports.ts";
+import type { Clock, LoopShare, Runtime } from "#runtime/ports.ts";
 import type { Errand, Steps } from "#sql/types/steps.ts";
 import { batchRowsMax } from "./operator.ts";
 import { lookTicksMax, lookTicksMin, ticksOfSize } from "./ticks.ts";
@@ -15,6 +15,8 @@ const politeBatchRows = 128;
 const turnsMax = 16;
 /** After this time a statement counts as long, and its client does not expect an immediate answer. */
 const longMs = 50;
+/** For so long after a short request of somebody else, a statement expects more of them. */
+const sharingMs = 30;
 /** A statement that gives way rests for so many times its work. A slice may have waited for the client, so there is a limit. */
 const rests = { factor: 2, msMax: 10 } as const;
 const largeValueTicks = ticksOfSize(2 ** 20);
@@ -52,6 +54,7 @@ export type AsideReason = "lock" | "client" | "time";
  */
 export class Pacer {
   readonly #clock: Clock;
+  readonly #loop: LoopShare;
   readonly #onThread: Runtime["onThread"];
   readonly #signal: () => AbortSignal;
   /** Registers waits that are not work of this node. */
@@ -59,14 +62,23 @@ export class Pacer {
   #sliceStartMs: number;
   #sliceMs = sliceMs;
   #workedMs = 0;
+  /** The node's, when this slice began. */
+  #answerCount: number;
+  #sharesUntilMs = -Infinity;
   /** From one look at the clock to the next, and what is left of them. */
   #lookTicks = lookTicksMin;
   #ticksLeft = lookTicksMin;
   #firstLookMs: number | undefined;
   #company: Company | undefined;
 
-  constructor({ clock, onThread }: Runtime, signal: () => AbortSignal, place: StatementPlace) {
+  constructor(
+    { clock, loop, onThread }: Runtime,
+    signal: () => AbortSignal,
+    place: StatementPlace,
+  ) {
     this.#clock = clock;
+    this.#loop = loop;
+    this.#answerCount = loop.answerCount;
     this.#onThread = onThread;
     this.#signal = signal;
     this.place = place;
@@ -94,7 +106,7 @@ export class Pacer {
     const isLong = this.#workedMs >= longMs;
     this.place.countSlice?.();
     this.place.requireMemory?.(isLong);
-    if (isLong) this.#sliceMs = politeSliceMs;
+    this.#sliceMs = isLong || this.place.isBackground ? politeSliceMs : sliceMs;
     if (this.place.isBackground) {
       const restMs = this.place.restMs(workedMs);
       if (restMs > 0) return this.#continueAfter(this.#clock.sleep(restMs, this.#signal()));
@@ -156,6 +168,12 @@ export class Pacer {
   }
 
   async #letOthersRun(workedMs: number): Promise<void> {
+    if (this.#sliceStartMs < this.#sharesUntilMs) {
+      // If others were answered during the slice, the statement has spent it waiting.
+      const hasHeld = this.#loop.answerCount === this.#answerCount;
+      this.#sliceMs = await this.#loop.nextSlice(hasHeld ? workedMs : 0);
+      return;
+    }
     const turns = Math.min(turnsMax, Math.floor(workedMs / sliceMs));
     await this.#clock.yield();
     for (let turn = 1; turn < turns; turn++) await this.#clock.yield();
@@ -165,6 +183,9 @@ export class Pacer {
     await pause;
     this.#signal().throwIfAborted();
     this.#sliceStartMs = this.#clock.monotonicMs();
+    const { answerCount } = this.#loop;
+    if (answerCount !== this.#answerCount) this.#sharesUntilMs = this.#sliceStartMs + sharingMs;
+    this.#answerCount = answerCount;
   }
 }
 

@@ -20,6 +20,7 @@ export class AdmissionSlot implements StatementPlace {
   #class: AdmissionClass | undefined;
   #startMs = 0;
   #hasPaused = false;
+  #isShort = true;
   #isWrite = false;
   /** Its transaction had written or locked before it began: others may wait for its end. */
   #holds = false;
@@ -47,6 +48,7 @@ export class AdmissionSlot implements StatementPlace {
   }
 
   countSlice(): void {
+    this.#isShort = false;
     this.#state.engine.admission.mix.others++;
   }
 
@@ -63,6 +65,7 @@ export class AdmissionSlot implements StatementPlace {
     if (kind === "nothing" || transaction?.isFailed === true) return undefined;
     this.#startMs = engine.runtime.clock.monotonicMs();
     this.#hasPaused = false;
+    this.#isShort = true;
     this.#isWrite = kind === "write";
     if (this.#isWrite) engine.admission.mix.writes++;
     else engine.admission.mix.others++;
@@ -89,6 +92,7 @@ export class AdmissionSlot implements StatementPlace {
     if (of !== "background" && !this.#hasPaused) {
       engine.admission.jobs.finished(this.#startMs, engine.runtime.clock.monotonicMs());
     }
+    if (this.#isShort) engine.runtime.loop.countAnswer();
     this.#resume();
     engine.admission.leave(of);
   }

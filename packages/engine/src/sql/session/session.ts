@@ -349,6 +349,7 @@ export class SqlSession implements Session {
       const isDone = runPointNow(state, query, invocation);
       if (isDone) {
         state.engine.admission.countRead();
+        state.engine.runtime.loop.countAnswer();
         state.trace.classify("read");
       } else {
         state.trace.abandon();

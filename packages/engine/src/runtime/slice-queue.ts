@@ -1,0 +1,52 @@
+import type { Clock, LoopShare } from "./ports.ts";
+
+const sliceMs = { min: 0.2, max: 2 } as const;
+/** A slice grows with the turns of the loop, so that hundreds of clients do not starve long work. Each waiter claims this part of one. */
+const turnSharePerWaiter = 0.25;
+/** A client that has its answer needs a moment to send the next request. An empty turn takes a few microseconds. */
+const quietTurnsMax = 24;
+
+/** Hands out one slice in a turn of the loop, to whoever has waited longest. */
+export class SliceQueue implements LoopShare {
+  readonly #clock: Pick<Clock, "monotonicMs" | "soon">;
+  readonly #waiting: ((sliceMs: number) => void)[] = [];
+  #isTurning = false;
+  #turnStartMs = 0;
+  /** Until then the loop belongs to requests, if they keep coming. */
+  #owedUntilMs = 0;
+  #quietTurnsLeft = 0;
+  #answerCount = 0;
+
+  constructor(clock: Pick<Clock, "monotonicMs" | "soon">) {
+    this.#clock = clock;
+  }
+
+  get answerCount(): number {
+    return this.#answerCount;
+  }
+
+  countAnswer(): void {
+    this.#answerCount++;
+    this.#quietTurnsLeft = quietTurnsMax;
+  }
+
+  nextSlice(heldMs: number): Promise<number> {
+    this.#turnStartMs = this.#clock.monotonicMs();
+    this.#owedUntilMs = Math.max(this.#owedUntilMs, this.#turnStartMs + heldMs);
+    if (!this.#isTurning) this.#clock.soon(this.#turn);
+    this.#isTurning = true;
+    return new Promise((resolve) => this.#waiting.push(resolve));
+  }
+
+  readonly #turn = (): void => {
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs >= this.#owedUntilMs || this.#quietTurnsLeft-- === 0) {
+      const claimedMs = (nowMs - this.#turnStartMs) * this.#waiting.length * turnSharePerWaiter;
+      this.#owedUntilMs = this.#quietTurnsLeft = 0;
+      this.#waiting.shift()?.(Math.min(sliceMs.max, Math.max(sliceMs.min, claimedMs)));
+    }
+    this.#turnStartMs = nowMs;
+    this.#isTurning = this.#waiting.length > 0;
+    if (this.#isTurning) this.#clock.soon(this.#turn);
+  };
+}
