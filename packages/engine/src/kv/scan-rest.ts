@@ -31,7 +31,7 @@ export function withOwnRest(chunk: ScanChunk, part: Span, reverse: boolean): Sca
   const rest = reverse
     ? { start: part.start, end: end && new Uint8Array(end) }
     : { start: new Uint8Array(start), end: part.end };
-  return { ...chunk, rest };
+  return (chunk.block ?? chunk.outcome) ? { ...chunk, rest } : { rows: chunk.rows, rest };
 }
 
 /** The rest of the whole span, after a chunk of one part has left this rest of the part. */

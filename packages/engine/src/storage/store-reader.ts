@@ -158,16 +158,20 @@ export class StoreReader {
     if (version !== undefined) return version.value;
     const row = this.#row(key);
     if (row === undefined) return undefined;
-    const isLater = isRowAbove(row, timestampHigh(timestamp), timestampLow(timestamp));
-    if (!isLater && !isNewestTombstone(row)) {
-      return copyValue(key, row) ?? this.#integrity.refuse(key);
-    }
-    if (!isNewestIntact(key, row)) this.#integrity.refuse(key);
-    return isLater ? this.#olderVersions().at(key, timestamp)?.value : undefined;
+    return isLater(row, timestamp)
+      ? this.#storedAt(key, row, timestamp)?.value
+      : this.#valueOf(key, row);
   }
 
   read(key: Uint8Array, timestamp: Timestamp, uncertaintyLimit: Timestamp): PointRead {
-    const atLimit = this.#versionAt(key, uncertaintyLimit);
+    const version = this.#overlayVersion(key, uncertaintyLimit);
+    const row = version === undefined ? this.#row(key) : undefined;
+    if (row !== undefined && !isLater(row, timestamp)) {
+      return { value: this.#valueOf(key, row), uncertain: undefined };
+    }
+    const atLimit = version
+      ? asVersion(version)
+      : row && this.#storedAt(key, row, uncertaintyLimit);
     if (atLimit === undefined || !isBefore(timestamp, atLimit.timestamp)) {
       return { value: atLimit?.value, uncertain: undefined };
     }
@@ -210,8 +214,7 @@ export class StoreReader {
 
   hasNewerStored(key: Uint8Array, timestamp: Timestamp): boolean {
     const row = this.#stored(key);
-    if (row === undefined) return false;
-    return isRowAbove(row, timestampHigh(timestamp), timestampLow(timestamp));
+    return row !== undefined && isLater(row, timestamp);
   }
 
   /** Among so many keys of the span at most; `rest` is what is left of it. */
@@ -398,11 +401,14 @@ export class StoreReader {
     takeOverlayBefore(undefined);
   }
 
-  #versionAt(key: Uint8Array, timestamp: Timestamp): Version | undefined {
-    const version = this.#overlayVersion(key, timestamp);
-    if (version !== undefined) return asVersion(version);
-    const row = this.#stored(key);
-    return row === undefined ? undefined : storedAt(key, row, timestamp, this.#olderVersions());
+  #valueOf(key: Uint8Array, row: Buffer): Uint8Array | undefined {
+    if (!isNewestTombstone(row)) return copyValue(key, row) ?? this.#integrity.refuse(key);
+    return isNewestIntact(key, row) ? undefined : this.#integrity.refuse(key);
+  }
+
+  #storedAt(key: Uint8Array, row: Buffer, timestamp: Timestamp): Version | undefined {
+    if (!isNewestIntact(key, row)) this.#integrity.refuse(key);
+    return storedAt(key, row, timestamp, this.#olderVersions());
   }
 
   #overlayVersion(key: Uint8Array, timestamp: Timestamp): OverlayVersion | undefined {
@@ -442,8 +448,11 @@ function storedAt(
   timestamp: Timestamp,
   older: OlderVersions,
 ): StoredVersion | undefined {
-  const isLater = isRowAbove(row, timestampHigh(timestamp), timestampLow(timestamp));
-  return isLater ? older.at(key, timestamp) : decodeNewest(row);
+  return isLater(row, timestamp) ? older.at(key, timestamp) : decodeNewest(row);
+}
+
+function isLater(row: Buffer, timestamp: Timestamp): boolean {
+  return isRowAbove(row, timestampHigh(timestamp), timestampLow(timestamp));
 }
 
 function copyValue(key: Uint8Array, row: Buffer): Uint8Array | undefined {

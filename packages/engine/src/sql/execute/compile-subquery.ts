@@ -1,4 +1,4 @@
-import type { Eventual } from "#base/and-then.ts";
+import { andThen, type Eventual } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
 import type { Subquery } from "#sql/bind/expression.ts";
@@ -11,11 +11,12 @@ import { Frame, suspend } from "./frame.ts";
 import type { Evaluator } from "./frame.ts";
 import { rowBytes } from "./memory-account.ts";
 import { collectRows, evaluateOne, joinedRow } from "./operator.ts";
-import type { Compiled, Operator } from "./operator.ts";
+import type { Batch, Compiled, Operator } from "./operator.ts";
 import { RowTable } from "./row-table.ts";
+import { isAtHand, shortRun } from "./short-run.ts";
 import type { SubqueryKeys } from "./subquery-keys.ts";
 import { SubqueryResult } from "./subquery-results.ts";
-import { rowTicks, ticksOfRow } from "./ticks.ts";
+import { callTicks, rowTicks, ticksOfRow } from "./ticks.ts";
 
 /** Of ANY and ALL, over the operands followed by a row of the subquery. */
 export interface CompiledTest {
@@ -25,7 +26,7 @@ export interface CompiledTest {
 
 /**
  * A query inside an expression. The evaluator answers from the results that are there and
- * suspends when they are not: correlated results belong to one row of one frame, uncorrelated
+ * suspends when it has to wait for one: correlated results belong to one row of one frame, uncorrelated
  * ones to the statement.
  */
 export function compileSubquery(
@@ -38,16 +39,20 @@ export function compileSubquery(
     assert(test !== undefined, "ANY and ALL have a test");
     return compileQuantified(expression, operator, operands, test);
   }
-  const reduce = (rowFrame: Frame, row: Row): Promise<Datum> =>
+  const reduce = (rowFrame: Frame, row: Row): Eventual<Datum> =>
     singleResult(expression, operator, new Frame(rowFrame.run, rowFrame, row));
   if (expression.isCorrelated) {
     const { identity = expression } = expression;
     return (row, frame) => {
       const known = frame.subqueryResult(identity, row);
       if (known !== undefined) return known;
-      return suspend(async () => {
-        frame.keepSubqueryResult(identity, row, await reduce(frame, row));
-      });
+      // One expression may have thousands of subqueries.
+      const result = andThen(frame.pacer.paceAfter(callTicks), () => reduce(frame, row));
+      if (result instanceof Promise) {
+        return suspend(async () => frame.keepSubqueryResult(identity, row, await result));
+      }
+      frame.keepSubqueryResult(identity, row, result);
+      return result;
     };
   }
   const kept = new SubqueryResult<Datum>(expression);
@@ -60,47 +65,51 @@ export function compileSubquery(
   };
 }
 
-async function singleResult(
+function singleResult(expression: Subquery, operator: Operator, frame: Frame): Eventual<Datum> {
+  const found = shortRun(operator, frame, expression.mode === "exists" ? 1 : Infinity);
+  return isAtHand(found) ? resultOf(expression, found) : resultOfBatches(expression, found, frame);
+}
+
+async function resultOfBatches(
   expression: Subquery,
-  operator: Operator,
+  batches: AsyncIterable<Batch>,
   frame: Frame,
 ): Promise<Datum> {
-  switch (expression.mode) {
-    case "exists": {
-      for await (const batch of operator.run(frame)) return batch.length > 0;
-      return false;
-    }
-    case "array": {
-      const { rows, bytes } = await collectRows(operator, frame, rowBytes);
-      frame.run.memory.shrink(bytes);
-      const items = rows.map((row) => row[0] ?? null);
-      const { elementOid } = expression.result.type;
-      return expression.plan.columns[0]?.type.oid === expression.result.type.oid
-        ? stackArrays(items, elementOid)
-        : arrayOf(items, elementOid);
-    }
-    case "scalar":
-    case "row": {
-      let only: Row | undefined;
-      for await (const batch of operator.run(frame)) {
-        if (only !== undefined || batch.length > 1) {
-          throw new SqlError(
-            "cardinality_violation",
-            "more than one row returned by a subquery used as an expression",
-          );
-        }
-        only = batch[0];
-      }
-      if (only === undefined) return null;
-      if (expression.mode === "scalar") return only[0] ?? null;
-      return new SqlRecord(
-        only,
-        expression.plan.columns.map((column) => column.type.oid),
-      );
-    }
-    default:
-      throw new Error("a quantified subquery is not reduced to one value");
+  if (expression.mode === "array") {
+    const { rows, bytes } = await collectRows({ run: () => batches }, frame, rowBytes);
+    frame.run.memory.shrink(bytes);
+    return resultOf(expression, rows);
   }
+  let rows: readonly Row[] = [];
+  for await (const batch of batches) {
+    rows = rows.concat(batch);
+    if (expression.mode === "exists" || rows.length > 1) break;
+  }
+  return resultOf(expression, rows);
+}
+
+function resultOf({ mode, plan, result }: Subquery, rows: readonly Row[]): Datum {
+  if (mode === "exists") return rows.length > 0;
+  if (mode === "array") {
+    const items = rows.map((row) => row[0] ?? null);
+    const { oid, elementOid } = result.type;
+    return plan.columns[0]?.type.oid === oid
+      ? stackArrays(items, elementOid)
+      : arrayOf(items, elementOid);
+  }
+  if (rows.length > 1) {
+    throw new SqlError(
+      "cardinality_violation",
+      "more than one row returned by a subquery used as an expression",
+    );
+  }
+  const only = rows[0];
+  if (only === undefined) return null;
+  if (mode === "scalar") return only[0] ?? null;
+  return new SqlRecord(
+    only,
+    plan.columns.map((column) => column.type.oid),
+  );
 }
 
 /** The subquery's rows. Where the test has keys, those without a null are in a table, too. */

@@ -3,6 +3,7 @@ import type { Clock } from "#runtime/ports.ts";
 import type { Blocks } from "./columns/block.ts";
 import type { Frame } from "./frame.ts";
 import type { Batch, Operator, RunSingle, ShortRun } from "./operator.ts";
+import { shortRun } from "./short-run.ts";
 import type { NodeMeasure, StatementRun } from "./statement-run.ts";
 
 /** An operator that counts its rows and time when the statement asks for it, and otherwise steps aside. */
@@ -26,9 +27,9 @@ export class MeasuredOperator implements Operator {
     return blocks && measureParts(this.#plan, frame.run, blocks, (part) => part.selection.count);
   }
 
-  runShort(frame: Frame): ShortRun {
+  runShort(frame: Frame, rowsWanted: number): ShortRun {
     const isMeasured = frame.run.measures !== undefined;
-    return (isMeasured ? undefined : this.#inner.runShort?.(frame)) ?? this.run(frame);
+    return isMeasured ? this.run(frame) : shortRun(this.#inner, frame, rowsWanted);
   }
 }
 

@@ -20,8 +20,8 @@ export interface Operator {
   run(frame: Frame): AsyncIterable<Batch>;
   /** Only where there is one row at most. It does what `run` does, without a generator, and is not measured. */
   readonly runSingle?: RunSingle | undefined;
-  /** For one that is run again and again: like `run`, but few rows that need no waiting come at once. */
-  runShort?(frame: Frame): ShortRun;
+  /** For one that is run again and again: like `run`, but few rows that need no waiting come at once. See short-run.ts. */
+  runShort?(frame: Frame, rowsWanted: number): ShortRun;
   /** The rows of `run` in columns, in place of it. Undefined if this run would have to make rows anyway. */
   runBlocks?(frame: Frame): Blocks | undefined;
 }
@@ -152,17 +152,16 @@ export class RowMaker {
   make(row: Row, frame: Frame): Eventual<Datum[]> {
     const expressions = this.#expressions;
     const made = new Array<Datum>(expressions.length);
-    if (this.suspends) return this.#makeRest(made, 0, row, frame);
     const { pacer } = frame;
     for (let at = 0; at < expressions.length; at++) {
       const expression = expressions[at] as Compiled;
       const pause = pacer.paceAfter(expression.rowWork);
       if (pause !== undefined) return this.#makeRest(made, at, row, frame, pause);
-      if (expression.hasSteps !== true) {
+      if (expression.hasSteps !== true && !expression.suspends) {
         made[at] = expression.evaluate(row, frame);
         continue;
       }
-      const value = evaluateInSteps(expression.evaluate, row, frame);
+      const value = evaluateNow(expression, row, frame);
       if (value instanceof Promise)
         return this.#makeRest(made, at + 1, row, frame, put(value, made, at));
       made[at] = value;
@@ -210,15 +209,30 @@ export class RowMaker {
   }
 
   /** As `makeBatch`, but it ends with the row that passes `batchBytesMax`. */
-  async makeSome(batch: Batch, frame: Frame): Promise<Datum[][]> {
-    const made: Datum[][] = [];
-    for (let bytes = 0; made.length < batch.length && bytes < batchBytesMax;) {
-      const making = this.make(batch[made.length] ?? [], frame);
-      const row = making instanceof Promise ? await making : making;
+  makeSome(batch: Batch, frame: Frame): Eventual<Datum[][]> {
+    return this.#makeMore([], 0, batch, frame);
+  }
+
+  #makeMore(made: Datum[][], madeBytes: number, batch: Batch, frame: Frame): Eventual<Datum[][]> {
+    for (let bytes = madeBytes; made.length < batch.length && bytes < batchBytesMax;) {
+      const row = this.make(batch[made.length] ?? [], frame);
+      if (row instanceof Promise) return this.#makeMoreAfter(row, made, bytes, batch, frame);
       bytes += leastBytes(row);
       made.push(row);
     }
     return made;
+  }
+
+  async #makeMoreAfter(
+    next: Promise<Datum[]>,
+    made: Datum[][],
+    madeBytes: number,
+    batch: Batch,
+    frame: Frame,
+  ): Promise<Datum[][]> {
+    const row = await next;
+    made.push(row);
+    return this.#makeMore(made, madeBytes + leastBytes(row), batch, frame);
   }
 
   /** For any number of rows. Lets other work run in between. */

@@ -28,6 +28,7 @@ import type { Batch, Compiled, Operator, RunSingle, ShortRun } from "./operator.
 import { rowOrder } from "./row-order.ts";
 import { isHeavy } from "./row-work.ts";
 import { BatchBuilder } from "./set-operators.ts";
+import { firstRows, inBatches, isAtHand, nowOrLater, shortRun } from "./short-run.ts";
 import { callTicks, ticksOf } from "./ticks.ts";
 
 export class ValuesOperator implements Operator {
@@ -80,8 +81,18 @@ export class FilterOperator implements Operator {
     return filter && blocks && filterBlocks(blocks, filter, this.#plan, frame);
   }
 
-  async *run(frame: Frame): AsyncGenerator<Batch> {
-    for await (const batch of this.#input.run(frame)) {
+  run(frame: Frame): AsyncGenerator<Batch> {
+    return this.#over(this.#input.run(frame), frame);
+  }
+
+  runShort(frame: Frame): ShortRun {
+    const input = this.#rowsMax === 1 ? this.#input.run(frame) : shortRun(this.#input, frame);
+    if (!isAtHand(input)) return this.#over(input, frame);
+    return nowOrLater(filterBatch(this.#condition, input, frame));
+  }
+
+  async *#over(input: AsyncIterable<Batch>, frame: Frame): AsyncGenerator<Batch> {
+    for await (const batch of input) {
       for (const rows of batchesOf(batch, this.#rowsMax)) {
         const kept = await filterBatch(this.#condition, rows, frame);
         noteRowsRemoved(frame.run, this.#plan, rows.length - kept.length);
@@ -121,23 +132,47 @@ export class ProjectOperator implements Operator {
     return make && blocks && projectBlocks(blocks, make, frame);
   }
 
-  async *run(frame: Frame): AsyncGenerator<Batch> {
-    const expressions = this.#expressions;
-    for await (const batch of this.#input.run(frame)) {
+  run(frame: Frame): AsyncGenerator<Batch> {
+    return this.#over(this.#input.run(frame), frame);
+  }
+
+  runShort(frame: Frame, rowsWanted: number): ShortRun {
+    const input = shortRun(this.#input, frame, rowsWanted);
+    if (!isAtHand(input)) return this.#over(input, frame);
+    if (input.length === 0) return input;
+    const rows = firstRows(input, rowsWanted);
+    const withRest = (made: Batch): ShortRun =>
+      made.length === rows.length
+        ? made
+        : inBatches(made, this.#over([rows.slice(made.length)], frame));
+    return nowOrLater(andThen(this.#makeSome(rows, 0, frame), withRest));
+  }
+
+  async *#over(
+    input: AsyncIterable<Batch> | readonly Batch[],
+    frame: Frame,
+  ): AsyncGenerator<Batch> {
+    for await (const batch of input) {
       for (let from = 0; from < batch.length;) {
-        const making = expressions.make(batch[from++] ?? [], frame);
-        const first = making instanceof Promise ? await making : making;
-        // Only the first row is measured in full, as that of a computed document has to be.
-        const count =
-          from === batch.length ? 1 : Math.min(this.#rowsMax, batchBytesMax / rowBytes(first));
-        const others = batch.slice(from, from + Math.ceil(count) - 1);
-        const made = others.length === 0 ? [] : await expressions.makeSome(others, frame);
+        const making = this.#makeSome(batch, from, frame);
+        const made = making instanceof Promise ? await making : making;
         from += made.length;
-        yield [first].concat(made);
+        yield made;
         const pause = frame.run.pacer.pace();
         if (pause !== undefined) await pause;
       }
     }
+  }
+
+  #makeSome(batch: Batch, from: number, frame: Frame): Eventual<Batch> {
+    const expressions = this.#expressions;
+    return andThen(expressions.make(batch[from] ?? [], frame), (first) => {
+      if (from + 1 === batch.length) return [first];
+      // Only the first row is measured in full, as that of a computed document has to be.
+      const count = Math.min(this.#rowsMax, batchBytesMax / rowBytes(first));
+      const others = batch.slice(from + 1, from + Math.ceil(count));
+      return andThen(expressions.makeSome(others, frame), (made) => [first].concat(made));
+    });
   }
 }
 
@@ -313,6 +348,11 @@ function openSource({ item, width }: FunctionSource, frame: Frame): Eventual<Set
   });
 }
 
+interface Page {
+  readonly offset: number;
+  readonly limit: number;
+}
+
 /** LIMIT and OFFSET; WITH TIES goes on while the sort keys stay the same. */
 export class LimitOperator implements Operator {
   readonly #input: Operator;
@@ -333,14 +373,25 @@ export class LimitOperator implements Operator {
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
-    let toSkip = await this.#count(this.#offset, "offset", frame);
-    const limit =
-      this.#limit === undefined ? Infinity : await this.#count(this.#limit, "limit", frame);
-    if (limit === 0) return;
-    let left = limit;
+    const page = await this.#page(frame);
+    if (page.limit > 0) yield* this.#over(this.#input.run(frame), page, frame);
+  }
+
+  runShort(frame: Frame): ShortRun {
+    if (this.#ties !== undefined) return this.run(frame);
+    const rowsOf = (page: Page): ShortRun => {
+      const end = page.offset + page.limit;
+      const input = page.limit === 0 ? [] : shortRun(this.#input, frame, end);
+      return isAtHand(input) ? input.slice(page.offset, end) : this.#over(input, page, frame);
+    };
+    return nowOrLater(andThen(this.#page(frame), rowsOf));
+  }
+
+  async *#over(input: AsyncIterable<Batch>, page: Page, frame: Frame): AsyncGenerator<Batch> {
+    let { offset: toSkip, limit: left } = page;
     let last: Row | undefined;
     const order = this.#ties === undefined ? undefined : rowOrder(this.#ties.sortKeys);
-    for await (const batch of this.#input.run(frame)) {
+    for await (const batch of input) {
       let rows = batch;
       if (toSkip > 0) {
         const skipped = Math.min(toSkip, rows.length);
@@ -370,19 +421,20 @@ export class LimitOperator implements Operator {
   }
 
   /** NULL means no limit, and no offset. */
-  async #count(
-    expression: Compiled | undefined,
-    which: "limit" | "offset",
-    frame: Frame,
-  ): Promise<number> {
-    const none = which === "limit" ? Infinity : 0;
-    if (expression === undefined) return none;
-    const value = await evaluateOne(expression, frame.row, frame);
-    if (value === null) return none;
-    const count = Number(value);
-    if (count >= 0) return count;
-    throw which === "limit"
-      ? new SqlError("invalid_row_count_in_limit_clause", "LIMIT must not be negative")
-      : new SqlError("invalid_row_count_in_result_offset_clause", "OFFSET must not be negative");
+  #page(frame: Frame): Eventual<Page> {
+    return andThen(this.#offset && evaluateOne(this.#offset, frame.row, frame), (skipped) => {
+      const offset = Number(skipped ?? 0);
+      if (offset < 0) {
+        throw new SqlError(
+          "invalid_row_count_in_result_offset_clause",
+          "OFFSET must not be negative",
+        );
+      }
+      return andThen(this.#limit && evaluateOne(this.#limit, frame.row, frame), (count) => {
+        const limit = Number(count ?? Infinity);
+        if (limit >= 0) return { offset, limit };
+        throw new SqlError("invalid_row_count_in_limit_clause", "LIMIT must not be negative");
+      });
+    });
   }
 }

@@ -14,7 +14,7 @@ import { compileColumnFilter, type ColumnFilter } from "./columns/compute/compil
 import { entryDecoder, type EntryDecoder } from "./entry-decoder.ts";
 import { Frame } from "./frame.ts";
 import { batchRowsMax, evaluateOne, filterBatch } from "./operator.ts";
-import type { Batch, Compiled, Operator, RunSingle } from "./operator.ts";
+import type { Batch, Compiled, Operator, RunSingle, ShortRun } from "./operator.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { FoundRows } from "./gin/found-rows.ts";
 import { mergeBuckets } from "./merge-buckets.ts";
@@ -24,8 +24,10 @@ import type { IndexCodec, RowDecoder, TableCodec } from "./row-codec.ts";
 import { RowFetcher, type ScanLock } from "./row-fetcher.ts";
 import { RowSieve } from "./row-sieve.ts";
 import { scanPrefixes } from "./scan-prefixes.ts";
-import { RangeMaker } from "./scan-range.ts";
+import { RangeMaker, type ScanRange } from "./scan-range.ts";
 import { measureLookup, noteRowsRemoved } from "./measure.ts";
+import { inBatches, nowOrLater } from "./short-run.ts";
+import { callTicks, rowTicks } from "./ticks.ts";
 import type { ReadCount } from "./usage/usage.ts";
 
 /** After so many single look-ups, the scan checks whether they are still worthwhile. */
@@ -33,6 +35,8 @@ const prefixesFoundMax = 64;
 
 /** Under a limit, a scan with a filter begins with so many rows more, in the hope that most of them pass. */
 const filteredRowsMore = 32;
+
+const shortRowsMax = 64;
 
 /** The first rows of a read show whether most fail the filter. */
 const sampleRows = 32;
@@ -94,6 +98,8 @@ export class ScanOperator implements Operator {
   readonly #fetcher: RowFetcher;
   readonly #reading: ReadOptions;
   readonly #isDrained: boolean;
+  /** So many rows more than are wanted a short run reads, because the filter has dropped some in the runs before. */
+  #spareRows = 0;
   readonly runSingle: RunSingle | undefined;
 
   constructor(
@@ -152,14 +158,55 @@ export class ScanOperator implements Operator {
   }
 
   runBlocks(frame: Frame): Blocks | undefined {
-    const columns =
-      this.#spanColumns?.leavesRunToRows === false ? this.#spanColumns : this.#columns;
-    const blocks = columns?.run(frame, this.#isDrained);
+    const blocks = this.#columnsOfRun()?.run(frame, this.#isDrained);
     const filter = this.#waitingFilter;
     return blocks && filter ? filterBlocks(blocks, filter, this.#plan, frame) : blocks;
   }
 
-  async *#rows(frame: Frame): AsyncGenerator<Batch> {
+  runShort(frame: Frame, rowsWanted: number): ShortRun {
+    if (this.runSingle !== undefined) return nowOrLater(this.runSingle(frame));
+    // Without a snapshot, `#rows` chooses one that suits all ranges.
+    const isShort =
+      this.#limitHint === undefined
+        ? frame.run.transaction.readTimestamp !== undefined
+        : rowsWanted <= shortRowsMax;
+    if (!isShort || this.#found !== undefined || this.#columnsOfRun() !== undefined)
+      return this.run(frame);
+    return nowOrLater(
+      andThen(this.#ranges.make(frame), (range) => this.#search(range, rowsWanted, frame)),
+    );
+  }
+
+  #search(range: ScanRange, rowsWanted: number, frame: Frame): Eventual<ShortRun> {
+    const span = range.kind === "spans" && range.spans.length === 1 ? range.spans[0] : undefined;
+    const chunk =
+      span &&
+      frame.run.scanNow(span, {
+        isUnchecked: this.#reading.isUnchecked === true,
+        rowsMax: Math.min(rowsWanted + this.#spareRows, shortRowsMax),
+        reverse: this.#plan.reverse,
+      });
+    if (chunk === undefined) return this.#rows(frame, range);
+    const { rows: entries, rest } = chunk;
+    this.#spanColumns?.countRowRun();
+    this.#reads(frame).scans++;
+    frame.pacer.count(callTicks + rowTicks * entries.length);
+    return andThen(this.#kept(entries, frame), ({ kept, entryCount }) => {
+      if (kept.length >= rowsWanted || (rest === undefined && entryCount === entries.length))
+        return kept;
+      if (kept.length < entryCount)
+        this.#spareRows = Math.min(2 * this.#spareRows + 1, filteredRowsMore);
+      const rowsMax = Math.min(rowsWanted + filteredRowsMore, batchRowsMax);
+      const behind = rest === undefined ? [] : this.#scan(rest, rowsMax, { rows: 0 }, frame);
+      return inBatches(kept, this.#keepEntries(entries.slice(entryCount), frame), behind);
+    });
+  }
+
+  #columnsOfRun(): ColumnScan | undefined {
+    return this.#spanColumns?.leavesRunToRows === false ? this.#spanColumns : this.#columns;
+  }
+
+  async *#rows(frame: Frame, made?: ScanRange): AsyncGenerator<Batch> {
     this.#spanColumns?.countRowRun();
     if (this.#found !== undefined) {
       this.#reads(frame).scans++;
@@ -169,7 +216,7 @@ export class ScanOperator implements Operator {
       }
       return;
     }
-    const making = this.#ranges.make(frame);
+    const making = made ?? this.#ranges.make(frame);
     const range = making instanceof Promise ? await making : making;
     this.#reads(frame).scans++;
     if (range.kind === "points") {

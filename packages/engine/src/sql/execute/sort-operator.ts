@@ -1,9 +1,11 @@
 import type { Row } from "#sql/types/datum.ts";
 import type { Frame } from "./frame.ts";
 import { evaluateOne } from "./operator.ts";
-import type { Batch, Compiled, Operator } from "./operator.ts";
+import type { Batch, Compiled, Operator, ShortRun } from "./operator.ts";
 import { slotOrder, type SlotKey, type SlotOrder } from "./row-order.ts";
 import { RowSorter } from "./row-sorter.ts";
+import { inBatches, isAtHand, shortRun } from "./short-run.ts";
+import { areLong } from "./ticks.ts";
 
 /** Beyond this many rows a limit is not worth keeping the heap small for. */
 const topRowsMax = 100_000;
@@ -35,11 +37,24 @@ export class SortOperator implements Operator {
     this.#presorted = presortedCount === 0 ? undefined : slotOrder(keys.slice(0, presortedCount));
   }
 
-  async *run(frame: Frame): AsyncGenerator<Batch> {
+  run(frame: Frame): AsyncGenerator<Batch> {
+    return this.#over(this.#input.run(frame), frame);
+  }
+
+  runShort(frame: Frame): ShortRun {
+    if (this.#presorted !== undefined || this.#width !== undefined) return this.run(frame);
+    const input = shortRun(this.#input, frame);
+    if (!isAtHand(input)) return this.#over(input, frame);
+    return input.some(areLong)
+      ? this.#over(inBatches(input), frame)
+      : input.toSorted(this.#order.compare);
+  }
+
+  async *#over(input: AsyncIterable<Batch>, frame: Frame): AsyncGenerator<Batch> {
     let left = await this.#rowsWanted(frame);
     if (left === 0) return;
     const width = this.#width;
-    for await (const batch of this.#sorted(frame, left)) {
+    for await (const batch of this.#sorted(input, frame, left)) {
       const rows = batch.length <= left ? batch : batch.slice(0, left);
       yield width === undefined ? rows : rows.map((row) => row.slice(0, width));
       left -= rows.length;
@@ -48,11 +63,15 @@ export class SortOperator implements Operator {
   }
 
   /** Only the first `rowsWanted` are right. */
-  async *#sorted(frame: Frame, rowsWanted: number): AsyncGenerator<Batch> {
+  async *#sorted(
+    input: AsyncIterable<Batch>,
+    frame: Frame,
+    rowsWanted: number,
+  ): AsyncGenerator<Batch> {
     let sorter = new RowSorter(this.#order, frame.run, rowsWanted);
     let previous: Row | undefined;
     try {
-      for await (let rows of this.#input.run(frame)) {
+      for await (let rows of input) {
         const start = this.#lastGroupStart(rows, previous);
         previous = rows.at(-1) ?? previous;
         if (start !== undefined) {

@@ -1,24 +1,37 @@
+import { andThen, type Eventual } from "#base/and-then.ts";
+import { assert } from "#base/assert.ts";
 import { isOfRowAlone } from "#sql/bind/expression-walk.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { AggregatePlan } from "#sql/bind/query-plan.ts";
+import type { Blocks, SelectedRows } from "#sql/execute/columns/block.ts";
 import {
   compileBlockMaker,
   type BlockMaker,
 } from "#sql/execute/columns/compute/compile-columns.ts";
 import type { Frame } from "#sql/execute/frame.ts";
-import { RowMaker, type Batch, type Compiled, type Operator } from "#sql/execute/operator.ts";
+import {
+  RowMaker,
+  type Batch,
+  type Compiled,
+  type Operator,
+  type ShortRun,
+} from "#sql/execute/operator.ts";
 import { slotOrder, type SlotOrder } from "#sql/execute/row-order.ts";
 import { RowKey } from "#sql/execute/row-table.ts";
 import { isHeavy } from "#sql/execute/row-work.ts";
-import type { Row } from "#sql/types/datum.ts";
-import { compileAggregate } from "./compiled-aggregate.ts";
+import { isAtHand, nowOrLater, shortRun } from "#sql/execute/short-run.ts";
+import type { Datum, Row } from "#sql/types/datum.ts";
+import { compileAggregate, type CompiledAggregate } from "./compiled-aggregate.ts";
 import { Grouping, type GroupingSet } from "./grouping.ts";
+import { RunningAggregate } from "./running-aggregate.ts";
 
 /** Each set that spills has a file and buffers of its own; the groups of a larger CUBE stay in memory. */
 const spillingSetsMax = 16;
 
 /** For blocks, each set has a cache, and one more for each aggregate with DISTINCT. No account counts them. */
 const cachesMax = 12;
+
+type Input = AsyncIterable<Batch | SelectedRows>;
 
 /** GROUP BY and aggregates, by the hash of their keys. */
 export class AggregateOperator implements Operator {
@@ -27,6 +40,8 @@ export class AggregateOperator implements Operator {
   /** Undefined if the input has to come in rows. */
   readonly #blockKeys: BlockMaker | undefined;
   readonly #sets: readonly GroupingSet[];
+  /** Undefined if there are groups, or an aggregate has DISTINCT or ORDER BY. */
+  readonly #plainAggregates: readonly CompiledAggregate[] | undefined;
   /** Compares rows of keys by the one in whose order the input comes. */
   readonly #presorted: SlotOrder | undefined;
 
@@ -51,6 +66,11 @@ export class AggregateOperator implements Operator {
       groupSlots: groups.map((group) => (group.kind === "column" ? group.slot : undefined)),
       aggregates: aggregates.map((call) => compileAggregate(call, compile)),
     };
+    const isPlain =
+      groups.length === 0 &&
+      plan.groupingSets === undefined &&
+      aggregates.every(({ distinct, orderBy }) => !distinct && orderBy.length === 0);
+    this.#plainAggregates = isPlain ? shared.aggregates : undefined;
     this.#sets = groupingSets.map((set) => ({
       ...shared,
       columns: groups.map((_, at) => set.includes(at)),
@@ -65,8 +85,22 @@ export class AggregateOperator implements Operator {
   run(frame: Frame): AsyncGenerator<Batch> {
     const [set] = this.#sets;
     return this.#presorted === undefined || set === undefined
-      ? this.#whole(frame)
+      ? this.#whole(this.#blocks(frame) ?? this.#input.run(frame), frame)
       : this.#inOrder(set, this.#presorted, frame);
+  }
+
+  runShort(frame: Frame): ShortRun {
+    const aggregates = this.#plainAggregates;
+    if (aggregates === undefined) return this.run(frame);
+    const blocks = this.#blocks(frame);
+    if (blocks !== undefined) return this.#whole(blocks, frame);
+    const input = shortRun(this.#input, frame);
+    if (!isAtHand(input)) return this.#whole(input, frame);
+    return nowOrLater(aggregateAll(aggregates, input, frame));
+  }
+
+  #blocks(frame: Frame): Blocks | undefined {
+    return this.#blockKeys && this.#input.runBlocks?.(frame);
   }
 
   /**
@@ -109,29 +143,48 @@ export class AggregateOperator implements Operator {
     }
   }
 
-  async *#whole(frame: Frame): AsyncGenerator<Batch> {
+  async *#whole(input: Input, frame: Frame): AsyncGenerator<Batch> {
     const groupings = this.#sets.map((set) => new Grouping(set, frame));
     try {
-      await this.#fill(groupings, frame);
+      await this.#fill(groupings, input, frame);
       for (const grouping of groupings) yield* grouping.results();
     } finally {
       for (const grouping of groupings) await grouping.close();
     }
   }
 
-  async #fill(groupings: readonly Grouping[], frame: Frame): Promise<void> {
-    const keysOf = this.#blockKeys;
-    const blocks = keysOf && this.#input.runBlocks?.(frame);
-    if (keysOf !== undefined && blocks !== undefined) {
-      for await (const part of blocks) {
-        const keys = await keysOf(part.block, part.selection, frame);
+  async #fill(groupings: readonly Grouping[], input: Input, frame: Frame): Promise<void> {
+    for await (const part of input) {
+      if ("block" in part) {
+        assert(this.#blockKeys !== undefined, "blocks come that nobody has asked for");
+        const keys = await this.#blockKeys(part.block, part.selection, frame);
         for (const grouping of groupings) await grouping.addBlock(part, keys);
+      } else {
+        const keys = this.#groups.width === 0 ? [] : await this.#groups.makeBatch(part, frame);
+        for (const grouping of groupings) await grouping.add({ rows: part, keys });
       }
-      return;
-    }
-    for await (const rows of this.#input.run(frame)) {
-      const keys = this.#groups.width === 0 ? [] : await this.#groups.makeBatch(rows, frame);
-      for (const grouping of groupings) await grouping.add({ rows, keys });
     }
   }
+}
+
+/** Gives the one row of plain aggregates. `results` has those of the first ones. */
+function aggregateAll(
+  aggregates: readonly CompiledAggregate[],
+  rows: readonly Row[],
+  frame: Frame,
+  results: Datum[] = [],
+): Eventual<Batch> {
+  const groups = rows.map(() => 0);
+  for (const aggregate of aggregates.slice(results.length)) {
+    const running = new RunningAggregate(aggregate, frame, false);
+    running.addGroup();
+    const result = andThen(running.add(rows, groups), () => running.result(0, []));
+    const keeping = andThen(result, (value) => {
+      running.releaseArguments();
+      results.push(value);
+    });
+    if (keeping instanceof Promise)
+      return keeping.then(() => aggregateAll(aggregates, rows, frame, results));
+  }
+  return [results];
 }

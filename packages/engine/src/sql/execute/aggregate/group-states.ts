@@ -7,7 +7,7 @@ import type { Accumulator, AggregateFunction, EvalContext } from "#sql/types/fun
 import { addFloats, addReals, average } from "#sql/types/functions-aggregate.ts";
 import { checkInt8 } from "#sql/types/number-conversion.ts";
 import { numericFromBigint, type Numeric } from "#sql/types/numeric.ts";
-import { inSteps } from "#sql/execute/pacer.ts";
+import { inStepsIfLong } from "#sql/execute/pacer.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { DecimalSums } from "./decimal-sums.ts";
 
@@ -73,7 +73,7 @@ export function newGroupStates({ fn, result }: Pick<AggregateCall, "fn" | "resul
 
 export function resultOf(accumulator: Accumulator, run: StatementRun): Datum | Promise<Datum> {
   const steps = accumulator.resultSteps?.();
-  return steps === undefined ? accumulator.result(run.context) : inSteps(steps, run.pacer);
+  return steps === undefined ? accumulator.result(run.context) : inStepsIfLong(steps, run.pacer);
 }
 
 class Accumulators implements GroupStates {

@@ -136,8 +136,13 @@ export class RunningAggregate {
     return this.#sortedResult(group, groupRow);
   }
 
-  async close(): Promise<void> {
+  /** Without groups, DISTINCT and ORDER BY, this is all that `close` has to do. */
+  releaseArguments(): void {
     this.#memory.release();
+  }
+
+  async close(): Promise<void> {
+    this.releaseArguments();
     this.#percentiles?.memory.release();
     await this.#distinct?.close();
     await this.#sorter?.close();

@@ -1,10 +1,11 @@
 import type { Expression } from "#sql/bind/expression.ts";
 import type { AggregatePlan } from "#sql/bind/query-plan.ts";
+import { shortRun } from "#sql/execute/short-run.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { Frame } from "#sql/execute/frame.ts";
 import { KeptBytes } from "#sql/execute/kept-bytes.ts";
 import { batchRowsMax } from "#sql/execute/operator.ts";
-import type { Batch, Compiled, Operator } from "#sql/execute/operator.ts";
+import type { Batch, Compiled, Operator, ShortRun } from "#sql/execute/operator.ts";
 import { TaskMaker } from "#sql/execute/tasks/task-maker.ts";
 import { BlockGrouping } from "./block-grouping.ts";
 import { compileColumnAggregate, type ColumnAggregate } from "./column-aggregates.ts";
@@ -72,9 +73,18 @@ class ColumnAggregateOperator implements Operator {
   }
 
   run(frame: Frame): ReturnType<Operator["run"]> {
-    if (!this.#scan.leavesRunToRows || this.#byRows === undefined) return this.#run(frame);
+    return this.#leaveToRows()?.run(frame) ?? this.#run(frame);
+  }
+
+  runShort(frame: Frame): ShortRun {
+    const byRows = this.#leaveToRows();
+    return byRows === undefined ? this.#run(frame) : shortRun(byRows, frame);
+  }
+
+  #leaveToRows(): Operator | undefined {
+    if (!this.#scan.leavesRunToRows) return undefined;
     this.#scan.countRowRun();
-    return this.#byRows.run(frame);
+    return this.#byRows;
   }
 
   async *#run(frame: Frame): AsyncGenerator<Batch> {

@@ -6,6 +6,7 @@ import type { Frame } from "#sql/execute/frame.ts";
 import { evaluateOne, type Compiled, type Operator } from "#sql/execute/operator.ts";
 import { inSteps } from "#sql/execute/pacer.ts";
 import { datumOrder, slotKey } from "#sql/execute/row-order.ts";
+import { shortRun } from "#sql/execute/short-run.ts";
 import { rowTicks, ticksOf } from "#sql/execute/ticks.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { asBatches, columnAt, type Blocks } from "./block.ts";
@@ -38,12 +39,13 @@ export function belowProjection(
 /** Where the input gives blocks, this makes only rows that may be among the first. */
 export function withFirstRows(input: Operator, first: FirstRows, compile: Compile): Operator {
   const keysOf = compileBlockMaker([first.key.expression], compile);
+  const byBlocks = (frame: Frame) => {
+    const blocks = input.runBlocks?.(frame);
+    return blocks && asBatches(narrowed(blocks, first, keysOf, frame), frame.run.pacer);
+  };
   return {
-    run(frame) {
-      const blocks = input.runBlocks?.(frame);
-      if (blocks === undefined) return input.run(frame);
-      return asBatches(narrowed(blocks, first, keysOf, frame), frame.run.pacer);
-    },
+    run: (frame) => byBlocks(frame) ?? input.run(frame),
+    runShort: (frame) => byBlocks(frame) ?? shortRun(input, frame),
   };
 }
 

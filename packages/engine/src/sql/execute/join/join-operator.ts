@@ -1,5 +1,6 @@
 import type { Eventual } from "#base/and-then.ts";
 import type { JoinPlan } from "#sql/bind/query-plan.ts";
+import { isAtHand, shortRun } from "#sql/execute/short-run.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { batchBytesMax, leastBytes } from "#sql/execute/batch-bytes.ts";
 import { Frame } from "#sql/execute/frame.ts";
@@ -151,16 +152,18 @@ export class LateralJoinOperator implements Operator {
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
-    const { left, right, condition } = this.#parts;
+    const { type, left, right, condition } = this.#parts;
+    const isFirstEnough = (type === "semi" || type === "anti") && condition === undefined;
+    const rowsWanted = isFirstEnough ? 1 : Infinity;
     const output = new JoinOutput(this.#parts);
     // Each left row costs a search, and the operator above may want few rows. So the first batches are small.
     let rowsMin = firstLateralRows;
     for await (const batch of left.run(frame)) {
       for (const leftRow of batch) {
         const inner = new Frame(frame.run, frame, leftRow);
-        const found = right.runShort?.(inner) ?? right.run(inner);
+        const found = shortRun(right, inner, rowsWanted);
         const search = { leftRow, condition, output, hasMatch: false };
-        if (Symbol.asyncIterator in found) {
+        if (!isAtHand(found)) {
           for await (const rightRows of found) {
             const goesOn = matchAll(search, rightRows, frame);
             if (!(goesOn instanceof Promise ? await goesOn : goesOn)) break;
@@ -176,10 +179,9 @@ export class LateralJoinOperator implements Operator {
           yield output.take();
         }
         const { pacer } = frame.run;
-        const pause =
-          Symbol.asyncIterator in found
-            ? pacer.pace()
-            : pacer.paceAfter(rowTicks * (1 + found.length));
+        const pause = isAtHand(found)
+          ? pacer.paceAfter(rowTicks * (1 + found.length))
+          : pacer.pace();
         if (pause !== undefined) await pause;
       }
     }
