@@ -35,7 +35,7 @@ const shortScanPacksMax = 8;
 const bulkScanPacksMax = 2;
 
 /** Readers of packs that no scan is using. There are as many as scans were ever inside each other. */
-const spareReaders: { readonly pack: PackReader; place: Stretch | undefined }[] = [];
+const spareReaders: PackReader[] = [];
 
 /**
  * Reads `newest` as one table, whether its rows lie by themselves or in packs. Scans of `history` do the same.
@@ -175,19 +175,15 @@ export class PackedReader implements OrderedReader {
     visitor: Visitor,
     hasSingles: boolean,
   ): boolean {
-    const spare = spareReaders.pop() ?? { pack: new PackReader(), place: undefined };
-    const { pack } = spare;
+    const pack = spareReaders.pop() ?? new PackReader();
     try {
-      // The searches of a join often come in the order of the index.
       const isIntact =
-        spare.place === place ||
-        (stored === undefined ? this.load(place, pack) : pack.load(keyOf(place.end), stored));
-      spare.place = isIntact ? place : undefined;
+        stored === undefined ? this.load(place, pack) : pack.load(keyOf(place.end), stored);
       return isIntact
         ? this.#merge(pack, range, visitor, hasSingles)
         : this.#scanLost(place, range, visitor.visit);
     } finally {
-      spareReaders.push(spare);
+      spareReaders.push(pack);
     }
   }
 

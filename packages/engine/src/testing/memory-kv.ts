@@ -13,12 +13,8 @@ import type {
 } from "#kv/api.ts";
 import type { Clock } from "#runtime/ports.ts";
 import { MemoryLocks } from "./memory-locks.ts";
-import {
-  MemoryTransaction,
-  spanText,
-  type SharedMemory,
-  type Version,
-} from "./memory-transaction.ts";
+import { MemoryTransaction, spanText, type SharedMemory } from "./memory-transaction.ts";
+import type { Version } from "./memory-versions.ts";
 import { keyText, SortedStringMap } from "./sorted-strings.ts";
 
 /**

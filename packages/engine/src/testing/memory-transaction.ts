@@ -21,12 +21,8 @@ import type {
   WrittenAhead,
 } from "#kv/api.ts";
 import type { LockOwner, MemoryLocks } from "./memory-locks.ts";
+import { visible, visibleRows, type Version } from "./memory-versions.ts";
 import { keyBytes, keyText, SortedStringMap } from "./sorted-strings.ts";
-
-export interface Version {
-  readonly sequence: number;
-  readonly value: Uint8Array | undefined;
-}
 
 /** What the transactions of one MemoryKv share. */
 export interface SharedMemory {
@@ -176,8 +172,13 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
     return this.#buffer.size > 0 ? undefined : keys.map((key) => this.#read(keyText(key), options));
   }
 
-  scanNow(): undefined {
-    return undefined;
+  /** Now and then it has to wait, as a node's does. */
+  scanNow(span: Span, options: ScanOptions): ScanChunk | undefined {
+    assert(!this.#isFinished, "the transaction is finished");
+    this.#options.signal?.throwIfAborted();
+    return this.#buffer.size > 0 || this.#spans.length % 5 === 4
+      ? undefined
+      : this.#scan(span, options);
   }
 
   /** Commits take effect at once here. */
@@ -448,7 +449,9 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
     let bytes = 0;
     let last = "";
     let isComplete = true;
-    for (const [key, value] of this.#merged(start, end, reverse, snapshot)) {
+    const stored = this.#kv.versions.entries(start, end, reverse);
+    const own = this.#buffer.entries(start, end, reverse);
+    for (const [key, value] of visibleRows(stored, own, { reverse, snapshot })) {
       if (rows.length >= rowsMax || bytes >= bytesMax) {
         isComplete = false;
         break;
@@ -480,39 +483,6 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
               end: rest.end === undefined ? undefined : keyBytes(rest.end),
             },
     };
-  }
-
-  *#merged(
-    start: string,
-    end: string | undefined,
-    reverse: boolean,
-    snapshot: number,
-  ): Generator<[string, Uint8Array]> {
-    const stored = this.#kv.versions.entries(start, end, reverse);
-    const own = this.#buffer.entries(start, end, reverse);
-    let left = stored.next();
-    let right = own.next();
-    while (left.done !== true || right.done !== true) {
-      const order =
-        left.done === true
-          ? 1
-          : right.done === true
-            ? -1
-            : left.value[0] === right.value[0]
-              ? 0
-              : left.value[0] < right.value[0] === !reverse
-                ? -1
-                : 1;
-      if (order < 0 && left.done !== true) {
-        const value = visible(left.value[1], snapshot);
-        if (value !== undefined) yield [left.value[0], value];
-      } else if (right.done !== true) {
-        const { value } = right.value[1];
-        if (value !== undefined) yield [right.value[0], value];
-      }
-      if (order <= 0) left = stored.next();
-      if (order >= 0) right = own.next();
-    }
   }
 
   #write(key: string, value: Uint8Array | undefined, insists: boolean): void {
@@ -590,18 +560,6 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
     const span = this.#untracked;
     return span !== undefined && key >= span.start && (span.end === undefined || key < span.end);
   }
-}
-
-function visible(
-  versions: readonly Version[] | undefined,
-  snapshot: number,
-): Uint8Array | undefined {
-  if (versions === undefined) return undefined;
-  for (let at = versions.length - 1; at >= 0; at--) {
-    const version = versions[at];
-    if (version !== undefined && version.sequence <= snapshot) return version.value;
-  }
-  return undefined;
 }
 
 export function spanText(span: Span): { start: string; end: string | undefined } {

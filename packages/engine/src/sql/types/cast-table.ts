@@ -26,7 +26,7 @@ import {
 } from "./define.ts";
 import type { ArgType } from "./define.ts";
 import type { EvalContext } from "./function.ts";
-import { formatJson, isJsonArray, isJsonObject, parseJson } from "./json-text.ts";
+import { isJsonArray, isJsonObject, parseJson } from "./json-text.ts";
 import {
   int8ToInt2,
   int8ToInt4,
@@ -47,6 +47,7 @@ import {
 } from "./numeric.ts";
 import { splitQualifiedName, truncateIdentifier } from "./object-names.ts";
 import { parseFloat4, parseFloat8, uint4Max } from "./scalar-text.ts";
+import { formatDocument } from "./stored-jsonb.ts";
 import { firstByte, trimTrailingSpaces } from "./text-order.ts";
 import { getTimeZone, toLocal, toUtc } from "./time-zone.ts";
 
@@ -253,7 +254,7 @@ function jsonNumber(document: Jsonb, typeName: string): Numeric {
 
 const jsonCasts: readonly CastRow[] = [
   cast(json, jsonb, "assignment", (v) => new Jsonb(parseJson(v))),
-  cast(jsonb, json, "assignment", (v) => formatJson(v.value)),
+  cast(jsonb, json, "assignment", (v) => formatDocument(v)),
   cast(jsonb, bool, "explicit", (v) => {
     if (typeof v.value !== "boolean") throw cannotCastJson(v.value, "boolean");
     return v.value;

@@ -126,11 +126,7 @@ class Members {
     const { source, offset: start } = reader;
     const key = reader.string();
     const bytes = reader.offset - start;
-    let order = bytes - this.#bytes;
-    for (let at = 0; order === 0 && at < bytes; at++) {
-      order = (source[start + at] ?? 0) - (source[this.#start + at] ?? 0);
-    }
-    this.#isOrdered &&= order > 0;
+    this.#isOrdered &&= isKeyBehind(source, start, bytes, this.#start, this.#bytes);
     this.#start = start;
     this.#bytes = bytes;
     return key;
@@ -139,6 +135,21 @@ class Members {
   finish(): JsonValue {
     return this.#isOrdered ? inKeyOrder(this.map) : jsonObject(this.map);
   }
+}
+
+/** Whether the first key comes later in an object than the second. Both lie in the source, together with their lengths. */
+export function isKeyBehind(
+  source: Uint8Array,
+  start: number,
+  bytes: number,
+  otherStart: number,
+  otherBytes: number,
+): boolean {
+  let order = bytes - otherBytes;
+  for (let at = 0; order === 0 && at < bytes; at++) {
+    order = (source[start + at] ?? 0) - (source[otherStart + at] ?? 0);
+  }
+  return order > 0;
 }
 
 /** Passes over a value. Returns how many items and members it has, at all depths. Above `partsMax` it stops. */
@@ -155,6 +166,14 @@ export function skipJson(reader: ByteReader, partsMax = 2 ** 30): number {
     parts += skipJson(reader, partsMax - parts);
   }
   return parts;
+}
+
+/** The bytes of a key, with a character for each. */
+export function storedKey(key: string): string {
+  for (let at = 0; at < key.length; at++) {
+    if (key.charCodeAt(at) > 0x7f) return Buffer.from(key).toString("latin1");
+  }
+  return key;
 }
 
 /** Moves from the beginning of an object to the value of a member. False if it has none with these bytes as its key. */

@@ -3,8 +3,9 @@ import { oids } from "./builtin-types.ts";
 import { Jsonb, SqlArray, SqlRecord } from "./datum.ts";
 import type { Datum, JsonValue } from "./datum.ts";
 import type { InputContext } from "./format-settings.ts";
-import { formatJson, jsonObject, parseJson, quoteJsonString } from "./json-text.ts";
+import { jsonObject, parseJson, quoteJsonString } from "./json-text.ts";
 import { completeRecord } from "./record-fields.ts";
+import { formatDocument } from "./stored-jsonb.ts";
 import { getType } from "./type.ts";
 import type { SqlType } from "./type.ts";
 
@@ -74,7 +75,7 @@ function memberHeads(names: readonly string[] | undefined, count: number): reado
 export function jsonTextOf(typeOid: number, datum: Datum, context: InputContext): string {
   if (datum === null) return "null";
   if (typeof datum === "boolean") return datum ? "true" : "false";
-  if (datum instanceof Jsonb) return formatJson(datum.value);
+  if (datum instanceof Jsonb) return formatDocument(datum);
   if (typeOid === oids.json) return String(datum);
   if (datum instanceof SqlArray) {
     const leafOid = datum.elementTypeOid;

@@ -91,6 +91,25 @@ test("it contains what a decoded one does", () => {
   );
 });
 
+test("it has the text of a decoded one", () => {
+  const odd = [
+    "",
+    'a"\\/',
+    "\u0001\b\t\u001f\u007f",
+    "\ufeffé\u2028😀",
+    "\u0001".repeat(6_000),
+    "x".repeat(20_000),
+  ];
+  fc.assert(
+    fc.property(documents, fc.constantFrom(...odd), (value, text) => {
+      for (const each of [value, text, jsonObject([[text, [value, text]]])]) {
+        expect(stored(each).format()).toBe(formatJson(each));
+      }
+    }),
+    { numRuns: 300 },
+  );
+});
+
 test("it is as large as a decoded one", () => {
   fc.assert(
     fc.property(documents, fc.nat(12), (value, partsMax) => {
@@ -114,6 +133,7 @@ test("members that format 1 has out of order are found, and come in their order"
   for (const key of ["bb", "c", "a"]) writer.string(key).u8(jsonTags.string).string(key);
   expect(textOf(memberOfDocument(ofBytes(writer.view()), "a"))).toBe('"a"');
   expect(textOf(ofBytes(writer.view()))).toBe('{"a": "a", "c": "c", "bb": "bb"}');
+  expect(ofBytes(writer.view()).format()).toBe('{"a": "a", "c": "c", "bb": "bb"}');
   expect(() => memberOfDocument(ofBytes(writer.view().subarray(0, 12)), "a")).toThrow(
     MalformedBytes,
   );

@@ -1,10 +1,18 @@
 import { ByteReader } from "#base/byte-reader.ts";
 import type { ByteWriter } from "#base/byte-writer.ts";
 import { Jsonb, type JsonValue } from "./datum.ts";
-import { jsonTags, readJson, readJsonSteps, seekMember, skipJson } from "./json-bytes.ts";
+import {
+  jsonTags,
+  readJson,
+  readJsonSteps,
+  seekMember,
+  skipJson,
+  storedKey,
+} from "./json-bytes.ts";
 import { atPath, containsJson, containsPart, memberOf } from "./json-operations.ts";
-import { isJsonObject, isLarge } from "./json-text.ts";
+import { formatJson, isJsonObject, isLarge } from "./json-text.ts";
 import type { Steps } from "./steps.ts";
+import { formatStoredJson } from "./stored-json-text.ts";
 
 /** To decode a document takes about as long as so many searches in its bytes. */
 const searchesMax = 8;
@@ -15,8 +23,6 @@ const lentViews = Array.from<Buffer | undefined>({ length: lent.length + 1 });
 
 /** A loop copies so many bytes in less time than a call of the runtime takes. */
 const loopLengthMax = 48;
-
-const beyondAscii = /[^\0-\x7f]/;
 
 /**
  * The document of a stored row, left in its bytes until all of it is needed. Most statements want a few members of it, or store it again
@@ -69,8 +75,7 @@ export class StoredJsonb extends Jsonb {
   search(key: string): Jsonb | undefined {
     this.#searches++;
     const reader = this.#reader();
-    const name = beyondAscii.test(key) ? Buffer.from(key).toString("latin1") : key;
-    if (!seekMember(reader, name)) return undefined;
+    if (!seekMember(reader, storedKey(key))) return undefined;
     const { source, offset } = reader;
     // Nothing searches an array. But a long one may be decoded in steps, or not at all.
     const isLongArray = source[offset] === jsonTags.array && reader.remaining > lent.length;
@@ -80,6 +85,11 @@ export class StoredJsonb extends Jsonb {
     // Or each step of a long path would copy most of the document.
     member.#searches = this.#searches;
     return member;
+  }
+
+  format(): string {
+    const text = this.#decoded === undefined ? formatStoredJson(this.#reader()) : undefined;
+    return text ?? formatJson(this.value);
   }
 
   copyTo(writer: ByteWriter): void {
@@ -94,6 +104,10 @@ export class StoredJsonb extends Jsonb {
     else for (let at = 0; at < bytes.length; at++) lent[at] = bytes.charCodeAt(at);
     return new ByteReader((lentViews[bytes.length] ??= lent.subarray(0, bytes.length)));
   }
+}
+
+export function formatDocument(document: Jsonb): string {
+  return document instanceof StoredJsonb ? document.format() : formatJson(document.value);
 }
 
 /** Undefined unless the document is an object with such a member. */

@@ -24,6 +24,12 @@ const tables = [
      unnest('{2006-10-27, 2018-11-02, 2011-12-28, 2021-04-01, 1972-01-04, 1999-12-29}'::timestamptz[]) day,
      LATERAL (SELECT day + g * interval '30 minutes' + (g % 3 - 1) * interval '1 microsecond' AS at) x`,
   "INSERT INTO times (tz, ts) VALUES (NULL, NULL)",
+  `CREATE TABLE documents AS
+   WITH member (m) AS (SELECT unnest(ARRAY['1', '1.0', '"a"', 'null', '[]', '["a", {"a": 1}]', '{}', '{"a": 1}',
+     '{"a": {"é": 1}, "b": 2}', '{"b": 1}', '{"1": 1}', '"' || repeat('long', 30) || '"', NULL]::jsonb[]))
+   SELECT CASE g WHEN 1 THEN x.m ELSE jsonb_build_object((ARRAY['a', 'b', 'a'])[g % 3 + 1], x.m, 'é', y.m, 'n', g) END AS j,
+     (ARRAY['1 day', '24 hours', NULL])[g % 3 + 1]::interval AS v, nullif(repeat('x', g % 3), 'x')::bytea AS y
+   FROM member x, member y, generate_series(1, 14) g`,
   "ANALYZE facts, kinds, parts",
 ];
 
@@ -203,6 +209,37 @@ describe.skipIf(oracleUrl === undefined)("blocks give what PostgreSQL gives", ()
       `SELECT count(*) FROM facts WHERE s = 0 OR ${value} >= ${value}`,
     ]);
     expect(await comparison.runAll(queries)).toEqual([]);
+  });
+
+  test("for members of documents, and for values that stay in their bytes", async () => {
+    const steps = ["", "", "->'a'", "->'b'", "->'é'", "->1", "#>'{a,1}'", "#>'{}'"];
+    const ends = [
+      "->>'a'",
+      "->'b' IS NULL",
+      "#>>'{a,é}'",
+      "#>>'{1,a}'",
+      "#>>'{a,NULL}'",
+      "?'a'",
+      "::text",
+      "->>(j->>'é')",
+      ...["{}", '"a"', '{"a": {}}', '{"a": {"a": 1}}', '{"a": 1, "é": ["a"]}'].map(
+        (part) => `@>'${part}'`,
+      ),
+    ];
+    const keys = seeded(150, (random) => {
+      const part = () => `(j${random.pick(steps)}${random.pick(steps)})${random.pick(ends)}`;
+      return random.chance(0.5) ? part() : `format('%L %L', ${part()}, ${part()})`;
+    });
+    const queries = [...keys, "v::text", "y", "length(y)"].map(
+      (key) =>
+        `SELECT ${key}, count(*), count(DISTINCT v), count(DISTINCT j) FROM documents GROUP BY 1`,
+    );
+    const withParameters = [
+      "PREPARE members (text, jsonb) AS SELECT j ->> $1, count(*) FROM documents WHERE NOT j @> $2 GROUP BY 1",
+      `EXECUTE members ('a', '{"é": 1}')`,
+      `EXECUTE members ('é', '{"b": {"a": 1}}')`,
+    ];
+    expect(await comparison.runAll([...queries, ...withParameters])).toEqual([]);
   });
 
   test("for each row of an outer query anew", async () => {

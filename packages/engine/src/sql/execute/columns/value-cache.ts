@@ -1,6 +1,7 @@
 import type { Datum } from "#sql/types/datum.ts";
 import type { Column } from "./column.ts";
 import type { Selection } from "./selection.ts";
+import { StoredCache, type MemberPath } from "./stored-cache.ts";
 
 /**
  * Remembers a number for the values of rows, such as that of their group, so that most rows need no datum. A cache may forget
@@ -153,6 +154,13 @@ export const noCache: NumberCache = { nextMiss: (_selection, from) => from, reme
 export class ValueCache {
   #numbers: PairCache | undefined;
   #codes: CodeCache | undefined;
+  #stored: StoredCache | undefined;
+  readonly #paths: readonly MemberPath[] | undefined;
+
+  /** With `paths`, documents may also share a number if they have the same members there. */
+  constructor(paths?: readonly MemberPath[]) {
+    this.#paths = paths;
+  }
 
   begin(column: Column): NumberCache {
     switch (column.kind) {
@@ -165,6 +173,7 @@ export class ValueCache {
       case "coded":
         return (this.#codes ??= new CodeCache()).begin(column.dictionary, column.codes);
       case "stored":
+        return (this.#stored ??= new StoredCache(column, this.#paths)).begin(column);
       case "datums":
         return noCache;
     }

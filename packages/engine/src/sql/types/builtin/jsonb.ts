@@ -13,7 +13,7 @@ import {
 } from "#sql/types/json-text.ts";
 import { Numeric, compareNumeric } from "#sql/types/numeric.ts";
 import { defineType } from "#sql/types/sql-type.ts";
-import { StoredJsonb } from "#sql/types/stored-jsonb.ts";
+import { formatDocument, StoredJsonb } from "#sql/types/stored-jsonb.ts";
 import { compareText } from "#sql/types/text-order.ts";
 import { decodeText } from "#sql/types/utf8.ts";
 import { numericHashKey } from "./numeric.ts";
@@ -134,7 +134,7 @@ export const jsonb = defineType<Jsonb>({
     *parseInSteps(text) {
       return new Jsonb(yield* parseJsonInSteps(text));
     },
-    formatter: () => (datum) => formatJson(datum.value),
+    formatter: () => (datum) => formatDocument(datum),
     dependsOn: "nothing",
     mayBeLarge: true,
   },
@@ -146,7 +146,7 @@ export const jsonb = defineType<Jsonb>({
       }
       return new Jsonb(parseJson(decodeText(reader.rest())));
     },
-    write: (datum) => binaryOfText(formatJson(datum.value)),
+    write: (datum) => binaryOfText(formatDocument(datum)),
     ofText: binaryOfText,
   },
   order: {

@@ -8,6 +8,7 @@ import {
 } from "#sql/execute/columns/block.ts";
 import type { CodedColumn } from "#sql/execute/columns/column.ts";
 import type { Selection } from "#sql/execute/columns/selection.ts";
+import type { MemberPath } from "#sql/execute/columns/stored-cache.ts";
 import { noCache, ValueCache, type NumberCache } from "#sql/execute/columns/value-cache.ts";
 import type { Frame } from "#sql/execute/frame.ts";
 import { datumBytes } from "#sql/execute/memory-account.ts";
@@ -16,6 +17,7 @@ import { isHeavy } from "#sql/execute/row-work.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { getTimeZone, utc } from "#sql/types/time-zone.ts";
+import { memberPathsOf } from "./member-paths.ts";
 import { grainSecondsOf, TimeGrain } from "./time-grain.ts";
 
 /** Results that take more are forgotten before the next block. */
@@ -36,13 +38,16 @@ export function slotsOf(expression: Expression): readonly number[] {
 class Results {
   /** Conditions need no more than these. */
   #dictionary: Datum[] = [null, false, true];
-  #cache = new ValueCache();
+  #cache: ValueCache;
+  readonly #paths: readonly MemberPath[] | undefined;
   readonly #grain: TimeGrain | undefined;
   #bytes = 0;
   #rowCount = 0;
   #resultCount = 0;
 
-  constructor(grain?: TimeGrain) {
+  constructor(grain?: TimeGrain, paths?: readonly MemberPath[]) {
+    this.#paths = paths;
+    this.#cache = new ValueCache(paths);
     this.#grain = grain;
   }
 
@@ -65,7 +70,7 @@ class Results {
     const dictionary = this.#dictionary;
     if (this.#bytes > resultBytesMax) {
       this.#dictionary = dictionary.slice(0, 3);
-      this.#cache = new ValueCache();
+      this.#cache = new ValueCache(this.#paths);
       this.#bytes = 0;
     }
     return { kind: "coded", dictionary, codes };
@@ -89,6 +94,8 @@ export class RowByRow {
   readonly #decidingSlot: number | undefined;
   readonly #grainSeconds: number = 0;
   readonly #hasZone: boolean = false;
+  /** The expression, if its one column has documents. */
+  readonly #overDocuments: Expression | undefined;
 
   constructor(expression: Expression, compiled: Compiled) {
     this.#compiled = compiled;
@@ -99,6 +106,7 @@ export class RowByRow {
     // A cache takes -0 for 0.
     if (reads(oids.float4) || reads(oids.float8)) return;
     this.#decidingSlot = this.#slots[0];
+    if (reads(oids.jsonb)) this.#overDocuments = expression;
     this.#hasZone = reads(oids.timestamptz);
     if (this.#hasZone || reads(oids.timestamp)) this.#grainSeconds = grainSecondsOf(expression);
   }
@@ -148,7 +156,8 @@ export class RowByRow {
     if (results === undefined && all.size < expressionsMax) {
       const seconds = this.#grainSeconds;
       const zone = this.#hasZone ? getTimeZone(frame.context.format.timeZone) : utc;
-      results = new Results(seconds > 0 ? new TimeGrain(seconds, zone) : undefined);
+      const paths = this.#overDocuments && memberPathsOf(this.#overDocuments, frame);
+      results = new Results(seconds > 0 ? new TimeGrain(seconds, zone) : undefined, paths);
       keptResults.set(frame, all.set(this, results));
     }
     return results;
