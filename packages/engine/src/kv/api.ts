@@ -390,7 +390,7 @@ export interface KvTransaction {
    * that need not move because of concurrent writes. Once rows have been returned, it could not move any
    * more.
    */
-  expectScans(spans: readonly Span[]): Promise<void>;
+  expectScans(spans: readonly Span[]): Promise<void> | undefined;
   /**
    * Announces reads anywhere, before the first ones. For a round trip, the snapshot then need not move because clocks differ, unless
    * several nodes are silent. Undefined: there is nothing to wait for.

@@ -1,5 +1,6 @@
 import { assert, InvariantViolation } from "#base/assert.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
+import { containsKey } from "#range/range-descriptor.ts";
 import type { Clock } from "#runtime/ports.ts";
 import type { ReadOptions } from "./api.ts";
 import { isMoved, overRanges, partsOfKeys } from "./over-ranges.ts";
@@ -21,12 +22,59 @@ export interface KeyReader {
   read(location: RangeLocation, keys: readonly Uint8Array[]): Promise<RangeAnswer | Moved>;
 }
 
+type Values = readonly (Uint8Array | undefined)[];
+
+/** More keys are better sorted by their ranges first. */
+const scatteredKeysMax = 64;
+
+/** The values of a few keys in several ranges, if this node leads all of them and `read` answers each at once. */
+export function getFromRangesNow(
+  keys: readonly Uint8Array[],
+  router: Pick<Router, "find" | "isHere">,
+  read: (location: RangeLocation, keys: readonly Uint8Array[]) => Values | undefined,
+): Values | undefined {
+  if (keys.length > scatteredKeysMax) return undefined;
+  const parts: { readonly location: RangeLocation; readonly keys: Uint8Array[] }[] = [];
+  for (const key of keys) {
+    const last = parts.at(-1);
+    if (last !== undefined && containsKey(last.location.descriptor.span, key)) {
+      last.keys.push(key);
+      continue;
+    }
+    const location = router.find(key);
+    if (location === undefined || !router.isHere(location)) return undefined;
+    parts.push({ location, keys: [key] });
+  }
+  const values: (Uint8Array | undefined)[] = [];
+  let bytes = 0;
+  for (const part of parts) {
+    const found = bytes < shortenedBytes ? read(part.location, part.keys) : undefined;
+    if (found === undefined) return undefined;
+    for (const value of found) {
+      values.push(value);
+      bytes += value?.length ?? 0;
+    }
+  }
+  return values;
+}
+
+/** Undefined unless one range is known to have all of the keys. */
+export function locationOfAll(
+  keys: readonly Uint8Array[],
+  router: Pick<Router, "find">,
+): RangeLocation | undefined {
+  const location = keys[0] && router.find(keys[0]);
+  if (location === undefined) return undefined;
+  for (const key of keys) if (!containsKey(location.descriptor.span, key)) return undefined;
+  return location;
+}
+
 /** The values of keys in any ranges, in the order of the keys. Ranges are asked at the same time once there is a snapshot. */
 export async function getFromRanges(
   keys: readonly Uint8Array[],
   { mayShorten = false, onlyExistence = false }: ReadOptions,
   reader: KeyReader,
-): Promise<readonly (Uint8Array | undefined)[]> {
+): Promise<Values> {
   const values: (Uint8Array | undefined)[] = keys.map(() => undefined);
   let bytes = 0;
   let firstUnread = keys.length;

@@ -73,7 +73,7 @@ test("a scan across ranges that was expected goes through while all of them are 
   for (let scans = 0; scans < 20; scans++) {
     const transaction = cluster.kv(1 + (scans % 3)).begin({ readOnly: true });
     const count = await cluster.time.run(
-      transaction.expectScans([all]).then(() => readAll(transaction)),
+      Promise.resolve(transaction.expectScans([all])).then(() => readAll(transaction)),
     );
     expect(count).toBeGreaterThan(names.length);
   }
@@ -85,7 +85,7 @@ test("an expected scan finds what was acknowledged by any node just before", asy
     const name = `${names[round % 4]}${round}`;
     await cluster.time.run(write(1 + (round % 3), [name]));
     const transaction = cluster.kv(1 + ((round >> 2) % 3)).begin({ readOnly: true });
-    await cluster.time.run(transaction.expectScans([all]));
+    await cluster.time.run(Promise.resolve(transaction.expectScans([all])));
     expect(await cluster.time.run(readAll(transaction))).toBe(names.length + round + 1);
   }
 });

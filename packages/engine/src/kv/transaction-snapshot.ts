@@ -14,7 +14,7 @@ import {
   type TransactionId,
 } from "#range/range-requests.ts";
 import type { HlcClock } from "#range/hlc-clock.ts";
-import { clip, containsKey, containsSpan } from "#range/range-descriptor.ts";
+import { clip, containsSpan } from "#range/range-descriptor.ts";
 import { coveredSpan } from "#range/row-overlay.ts";
 import type {
   BeginOptions,
@@ -30,7 +30,7 @@ import { ClosedRanges } from "./closed-ranges.ts";
 import { conflictError, isConflict } from "./commit-errors.ts";
 import type { CommitBasis, Conflict, TransactionNode } from "./commit-plan.ts";
 import { DistinctKeys } from "./distinct-keys.ts";
-import { getFromRanges } from "./get-from-ranges.ts";
+import { getFromRanges, getFromRangesNow, locationOfAll } from "./get-from-ranges.ts";
 import { IgnoredTransactions } from "./ignored-transactions.ts";
 import { leaseholderTimes } from "./leaseholder-times.ts";
 import { isEmptySpan, isFarFrom, isMoved, partsInOrder } from "./over-ranges.ts";
@@ -221,8 +221,17 @@ export class TransactionSnapshot {
     keys: readonly Uint8Array[],
     options?: ReadOptions,
   ): readonly (Uint8Array | undefined)[] | undefined {
-    const location = this.#locationOfAll(keys);
-    if (location === undefined || this.#moving !== undefined) return undefined;
+    if (this.#moving !== undefined) return undefined;
+    const location = locationOfAll(keys, this.#router);
+    const values =
+      location === undefined
+        ? this.timestamp && getFromRangesNow(keys, this.#router, this.#getNowIn.bind(this))
+        : this.#getNowIn(location, keys);
+    if (values !== undefined) this.#reads.addKeys(keys, options);
+    return values;
+  }
+
+  #getNowIn(location: RangeLocation, keys: readonly Uint8Array[]) {
     const { timestamp } = this.#time;
     const closed = this.#closed.placeOf(location, timestamp);
     const answer = this.#router.executeNow(location, {
@@ -236,7 +245,6 @@ export class TransactionSnapshot {
     });
     if (answer?.kind !== "values" || answer.values.length < keys.length) return undefined;
     this.#adopt(location, answer);
-    this.#reads.addKeys(keys, options);
     return answer.values;
   }
 
@@ -286,9 +294,16 @@ export class TransactionSnapshot {
    * above everything it wrote before, so commits acknowledged before this transaction began lie below the
    * snapshot.
    */
-  async expectScans(spans: readonly Span[]): Promise<void> {
+  expectScans(spans: readonly Span[]): Promise<void> | undefined {
     const [first] = spans;
-    if (this.#time.timestamp !== undefined || first === undefined || !this.#time.wantsPoll) return;
+    if (this.#time.timestamp !== undefined || first === undefined || !this.#time.wantsPoll)
+      return undefined;
+    const known = this.#router.find(first.start)?.descriptor.span;
+    const isOneRange = known !== undefined && spans.every((span) => containsSpan(known, span));
+    return isOneRange ? undefined : this.#chooseTogether(first, spans);
+  }
+
+  async #chooseTogether(first: Span, spans: readonly Span[]): Promise<void> {
     const { signal, trace } = this.#options;
     const start = await this.#router.locate(first.start, signal);
     if (spans.every((span) => containsSpan(start.descriptor.span, span))) return;
@@ -559,17 +574,6 @@ export class TransactionSnapshot {
 
   trackKeys(keys: readonly Uint8Array[]): void {
     this.#reads.addKeys(keys);
-  }
-
-  #locationOfAll(keys: readonly Uint8Array[]): RangeLocation | undefined {
-    const [first] = keys;
-    if (first === undefined) return undefined;
-    const location = this.#router.find(first);
-    if (location === undefined) return undefined;
-    for (const key of keys) {
-      if (!containsKey(location.descriptor.span, key)) return undefined;
-    }
-    return location;
   }
 
   /** See WatchedSpans. */

@@ -168,9 +168,9 @@ export class Transaction implements KvTransaction {
     return this.#snapshot.scanNow(span, options);
   }
 
-  async expectScans(spans: readonly Span[]): Promise<void> {
+  expectScans(spans: readonly Span[]): Promise<void> | undefined {
     this.#expectOpen();
-    await this.#snapshot.expectScans(spans);
+    return this.#snapshot.expectScans(spans);
   }
 
   endUncertainty(): Promise<void> | undefined {

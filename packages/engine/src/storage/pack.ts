@@ -1,4 +1,5 @@
 // oxlint-disable typescript/no-non-null-assertion -- every index is in bounds, and these loops see each row of a load
+import { assert } from "#base/assert.ts";
 import { keyAfter } from "#base/bytes.ts";
 import { haveSameIndex, keyBytesMax, tableIdOf } from "#base/keys.ts";
 import { seedOf, xxh32, xxh32InView } from "#base/xxh32.ts";
@@ -140,16 +141,25 @@ export function startOfPack(end: Uint8Array, value: Buffer): Buffer | undefined 
 
 export const copySlackBytes = 3;
 
-const keySlot = 4_096;
-const rowSlot = keySlot + 2_048;
+/** What a reader has room for. `views` is a power of two. */
+const roomForAny = {
+  packBytes: packBytesMax,
+  keyBytes: 2_048,
+  rowBytes: packBytesMax,
+  views: 8_192,
+};
+const viewsOfCopy = 8;
 
 /**
  * Reads one pack after the other. It has a copy, since the store lends its bytes only until the next read, and lends keys and
  * rows in turn: each is put together in the same place, for which there is a view of every length.
  */
 export class PackReader {
-  readonly #bytes = Buffer.allocUnsafeSlow(rowSlot + stampBytes + packBytesMax + 4);
-  readonly #view = new DataView(this.#bytes.buffer);
+  readonly #bytes: Buffer;
+  readonly #view: DataView<ArrayBufferLike>;
+  readonly #keySlot: number;
+  readonly #rowSlot: number;
+  readonly #viewMask: number;
   readonly #keyViews: (Buffer | undefined)[] = [];
   readonly #rowViews: (Buffer | undefined)[] = [];
   #directory = 0;
@@ -162,6 +172,28 @@ export class PackReader {
   /** The halves of the timestamp that all its rows have. */
   high = 0;
   low = 0;
+
+  constructor({ packBytes, keyBytes, rowBytes, views } = roomForAny) {
+    this.#keySlot = packBytes;
+    this.#rowSlot = packBytes + keyBytes + copySlackBytes;
+    this.#bytes = Buffer.allocUnsafeSlow(this.#rowSlot + stampBytes + rowBytes + copySlackBytes);
+    this.#view = new DataView(this.#bytes.buffer);
+    this.#viewMask = views - 1;
+  }
+
+  /** A reader of this pack that has no room for another, and so takes half the memory. */
+  copy(end: Uint8Array): PackReader {
+    const packBytes = this.#rowEnd(this.count - 1);
+    let [keyBytes, rowBytes] = [0, 0];
+    for (let at = 0; at < this.count; at++) {
+      keyBytes = Math.max(keyBytes, this.#prefix + this.#keyEnd(at) - this.#keyStart(at));
+      rowBytes = Math.max(rowBytes, this.#rowEnd(at) - this.#rowStart(at));
+    }
+    const copy = new PackReader({ packBytes, keyBytes, rowBytes, views: viewsOfCopy });
+    const isIntact = copy.load(end, this.#bytes.subarray(0, packBytes));
+    assert(isIntact, "a pack that was intact is not");
+    return copy;
+  }
 
   /** False if it is damaged. */
   load(end: Uint8Array, value: Buffer): boolean {
@@ -189,8 +221,8 @@ export class PackReader {
     this.high = view.getUint32(directory + 4);
     this.low = view.getUint32(directory + 8);
     this.#prefix = view.getUint16(directory + 2, true);
-    copyWords(view, 2, 2 + this.#prefix, keySlot);
-    copyWords(view, directory + 4, entries, rowSlot);
+    copyWords(view, 2, 2 + this.#prefix, this.#keySlot);
+    copyWords(view, directory + 4, entries, this.#rowSlot);
     return true;
   }
 
@@ -198,21 +230,21 @@ export class PackReader {
   keyAt(index: number): Buffer {
     const start = this.#keyStart(index);
     const end = this.#keyEnd(index);
-    copyWords(this.#view, start, end, keySlot + this.#prefix);
-    return this.#slot(this.#keyViews, keySlot, this.#prefix + end - start);
+    copyWords(this.#view, start, end, this.#keySlot + this.#prefix);
+    return this.#slot(this.#keyViews, this.#keySlot, this.#prefix + end - start);
   }
 
   /** As `newest` would have it. Lent until the next one. */
   rowAt(index: number): Buffer {
     const start = this.#rowStart(index);
     const end = this.#rowEnd(index);
-    copyWords(this.#view, start, end, rowSlot + stampBytes);
-    return this.#slot(this.#rowViews, rowSlot, stampBytes + end - start);
+    copyWords(this.#view, start, end, this.#rowSlot + stampBytes);
+    return this.#slot(this.#rowViews, this.#rowSlot, stampBytes + end - start);
   }
 
   /** False for a tombstone, and for a row that does not match its checksum. `key` is the row's. */
   hasIntactValue(index: number, key: Uint8Array): boolean {
-    this.#ends ??= new RowEnds(stampOf(this.#slot(this.#rowViews, rowSlot, stampBytes)));
+    this.#ends ??= new RowEnds(stampOf(this.#slot(this.#rowViews, this.#rowSlot, stampBytes)));
     return this.#ends.hasIntactValue(key, this.#view, this.#rowStart(index), this.#rowEnd(index));
   }
 
@@ -374,8 +406,12 @@ export class PackReader {
   }
 
   #slot(views: (Buffer | undefined)[], start: number, length: number): Buffer {
-    while (views.length <= length) views.push(undefined);
-    return (views[length] ??= this.#bytes.subarray(start, start + length));
+    const at = length & this.#viewMask;
+    while (views.length <= at) views.push(undefined);
+    const view = views[at];
+    return view?.length === length
+      ? view
+      : (views[at] = this.#bytes.subarray(start, start + length));
   }
 }
 

@@ -1,7 +1,7 @@
 import { keyString } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { HistoryPacks } from "./history-packs.ts";
-import { LoadedPacks } from "./loaded-packs.ts";
+import { LoadedPacks, type KeptPack } from "./loaded-packs.ts";
 import { NearbyReader } from "./nearby-reader.ts";
 import type { OrderedRange, OrderedReader, TableName } from "./ordered-store.ts";
 import { keyOf, PackDirectory } from "./pack-directory.ts";
@@ -25,6 +25,8 @@ interface FoundPack {
   readonly place: Stretch;
   /** Its bytes, if they are at hand. They are lent until the next read. */
   readonly stored?: Buffer | undefined;
+  /** All of the scan lies in its span, as most searches in an index do. */
+  readonly isAround: boolean;
 }
 
 /** After so many offers in a row of which nothing was taken, the rest of the rows is not offered. */
@@ -48,12 +50,12 @@ export class PackedReader implements OrderedReader {
   readonly history: HistoryPacks;
   readonly #tables: OrderedReader;
   protected readonly directory: PackDirectory;
-  /** For single keys, which often come in order. */
-  readonly #loaded = new LoadedPacks((place, pack) => this.load(place, pack));
+  readonly #loaded: LoadedPacks;
   /** How many rows by themselves scans have merged with packs. */
   #singlesMet = 0;
 
-  constructor(tables: OrderedReader) {
+  constructor(tables: OrderedReader, keptPacksMax?: number) {
+    this.#loaded = new LoadedPacks((place, pack) => this.load(place, pack), keptPacksMax);
     this.#tables = tables;
     this.history = new HistoryPacks(tables);
     this.directory = new PackDirectory(tables);
@@ -94,6 +96,11 @@ export class PackedReader implements OrderedReader {
     return this.#firstSingle({ start: keyOf(name), end: undefined });
   }
 
+  /** Of those that have changed what it reads. Undefined while one is under way. */
+  protected get writeCount(): number | undefined {
+    return 0;
+  }
+
   /** False if the pack is damaged. */
   protected load({ end }: Stretch, pack: PackReader): boolean {
     const key = keyOf(end);
@@ -101,13 +108,14 @@ export class PackedReader implements OrderedReader {
     return value !== undefined && pack.load(key, value);
   }
 
-  /** Lent until another pack is asked for, or a key of one. Undefined if the pack is damaged. */
+  /** Lent until another pack is asked for, or a key of one; its keys and rows until the next read. Undefined if the pack is damaged. */
   packAt(place: Stretch): PackReader | undefined {
     return this.#loaded.at(place);
   }
 
   #scanUp({ start: first, end }: OrderedRange, visitor: Visitor): void {
     const endName = end === undefined ? undefined : keyString(end);
+    const firstName = keyString(first);
     let start = first;
     let isOver = false;
     /** No row lies by itself from `start` up to this name. One look for it saves one for each pack. */
@@ -119,7 +127,8 @@ export class PackedReader implements OrderedReader {
       const part = { start, end: isLast && end !== undefined ? end : keyOf(place.end) };
       const hasSingles = singlesFrom < place.end;
       const singlesBefore = this.#singlesMet;
-      isOver = !this.#scanWith({ place, stored }, part, visitor, hasSingles) || isLast;
+      const isAround = isLast && place.start <= firstName;
+      isOver = !this.#scanWith({ place, stored, isAround }, part, visitor, hasSingles) || isLast;
       if (isOver) return false;
       start = part.end;
       // Where this pack had such rows, the next is likely to, and the look would be in vain.
@@ -130,7 +139,7 @@ export class PackedReader implements OrderedReader {
     };
     // A scan of a large table would push out the places of all others, and one walk is quicker than to look for each.
     let known = visitor.visitPacked === undefined ? shortScanPacksMax : bulkScanPacksMax;
-    let place = this.directory.from(keyString(start));
+    let place = this.directory.from(firstName);
     while (place !== undefined && scanTo(place)) {
       if (--known === 0) this.directory.walkBehind(place, scanTo);
       place = known === 0 ? undefined : this.directory.from(place.end);
@@ -156,9 +165,15 @@ export class PackedReader implements OrderedReader {
     while (lowest !== undefined && (endName === undefined || lowest.start < endName)) {
       const place = this.directory.before(endName) ?? lowest;
       const isLast = place.start <= startName;
+      const isAround = isLast && endName !== undefined && endName <= place.end;
       const partStart = isLast ? start : keyOf(place.start);
       if (
-        !this.#scanWith({ place }, { start: partStart, end, reverse: true }, visitor, true) ||
+        !this.#scanWith(
+          { place, isAround },
+          { start: partStart, end, reverse: true },
+          visitor,
+          true,
+        ) ||
         isLast
       )
         return;
@@ -170,21 +185,39 @@ export class PackedReader implements OrderedReader {
 
   /** Scans a range in which no other pack lies. False if the visitor has had enough. */
   #scanWith(
-    { place, stored }: FoundPack,
+    { place, stored, isAround }: FoundPack,
     range: OrderedRange,
     visitor: Visitor,
     hasSingles: boolean,
   ): boolean {
+    const kept = isAround ? this.#loaded.find(place) : undefined;
+    if (kept !== undefined) {
+      return this.#merge(kept.pack, range, visitor, this.#mayHaveSingles(place, kept));
+    }
     const pack = spareReaders.pop() ?? new PackReader();
     try {
       const isIntact =
         stored === undefined ? this.load(place, pack) : pack.load(keyOf(place.end), stored);
+      if (isIntact && isAround) this.#loaded.offer(place, pack);
       return isIntact
         ? this.#merge(pack, range, visitor, hasSingles)
         : this.#scanLost(place, range, visitor.visit);
     } finally {
       spareReaders.push(pack);
     }
+  }
+
+  #mayHaveSingles({ start, end }: Stretch, kept: KeptPack): boolean {
+    const { writeCount } = this;
+    if (writeCount === undefined) return true;
+    // Such rows seldom go again, so they are not looked for twice.
+    if (
+      kept.singles === undefined ||
+      (!kept.singles.areThere && kept.singles.writeCount !== writeCount)
+    ) {
+      kept.singles = { areThere: this.firstSingleFrom(start) < end, writeCount };
+    }
+    return kept.singles.areThere;
   }
 
   #merge(pack: PackReader, range: OrderedRange, visitor: Visitor, hasSingles: boolean): boolean {

@@ -33,6 +33,8 @@ export interface PackedBatch extends OrderedBatch {
 
 /** Packs that one write removes. */
 const removedPacksMax = 200;
+/** Some 18 MB. */
+const keptPacksMax = 3_072;
 
 /**
  * An OrderedStore whose `newest` may have rows in packs: a hundred rows then cost about as much to store as three by themselves.
@@ -48,10 +50,11 @@ export class PackedStore extends PackedReader implements OrderedStore {
   readonly #cache = new RowCache();
   readonly #vacant = new VacantSpans(this);
   #writesUnderWay = 0;
+  #writeCount = 0;
   #packed: PackedTables = "none";
 
   constructor(tables: OrderedStore, rowsMin: number) {
-    super(tables);
+    super(tables, keptPacksMax);
     this.#tables = tables;
     this.#rowsMin = rowsMin;
   }
@@ -97,6 +100,7 @@ export class PackedStore extends PackedReader implements OrderedStore {
     let changes: PackChanges | undefined;
     let settleHistory: (() => void) | undefined;
     this.#vacant.clear();
+    this.#writeCount++;
     this.#writesUnderWay++;
     try {
       await this.#tables.write((batch) => {
@@ -196,6 +200,10 @@ export class PackedStore extends PackedReader implements OrderedStore {
     this.#cache.clear();
     this.#vacant.clear();
     return this.#tables.close();
+  }
+
+  protected override get writeCount(): number | undefined {
+    return this.#writesUnderWay > 0 ? undefined : this.#writeCount;
   }
 
   #isHidden(key: Uint8Array): boolean {

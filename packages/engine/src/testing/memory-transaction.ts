@@ -198,9 +198,7 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
 
   copyFrom(): void {}
 
-  expectScans(): Promise<void> {
-    return Promise.resolve();
-  }
+  expectScans(): undefined {}
 
   divide(span: Span): Promise<readonly SpanPart[]> {
     return Promise.resolve([{ span, isFar: false, isLedElsewhere: false }]);

@@ -411,7 +411,7 @@ export class SimWorkload {
     const reverse = random.chance(0.4);
     const span = { start: encodeKey(start), end: encodeKey(end) };
     const rowsMax = random.chance(0.5) ? 1 + random.integer(4) : 0;
-    if (rowsMax === 0) await this.#wait(node, transaction.expectScans([span]));
+    if (rowsMax === 0) await this.#wait(node, Promise.resolve(transaction.expectScans([span])));
     const isLong = random.chance(0.3);
     // The tasks of long scans give up if the first key is there.
     const task = reverse ? undefined : () => (isLong ? span.start.slice(-1) : new Uint8Array(0));

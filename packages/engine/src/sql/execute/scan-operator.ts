@@ -165,11 +165,7 @@ export class ScanOperator implements Operator {
 
   runShort(frame: Frame, rowsWanted: number): ShortRun {
     if (this.runSingle !== undefined) return nowOrLater(this.runSingle(frame));
-    // Without a snapshot, `#rows` chooses one that suits all ranges.
-    const isShort =
-      this.#limitHint === undefined
-        ? frame.run.transaction.readTimestamp !== undefined
-        : rowsWanted <= shortRowsMax;
+    const isShort = rowsWanted <= shortRowsMax || (this.#limitHint ?? this.#skipped) === undefined;
     if (!isShort || this.#found !== undefined || this.#columnsOfRun() !== undefined)
       return this.run(frame);
     return nowOrLater(
@@ -179,6 +175,8 @@ export class ScanOperator implements Operator {
 
   #search(range: ScanRange, rowsWanted: number, frame: Frame): Eventual<ShortRun> {
     const span = range.kind === "spans" && range.spans.length === 1 ? range.spans[0] : undefined;
+    const expecting = span && !this.#limitHint && frame.run.transaction.expectScans([span]);
+    if (expecting) return expecting.then(() => this.#rows(frame, range));
     const chunk =
       span &&
       frame.run.scanNow(span, {
@@ -298,7 +296,8 @@ export class ScanOperator implements Operator {
       const own: Row[] = [];
       frames.push(inner);
       found.push(own);
-      const range = await this.#ranges.make(inner);
+      const making = this.#ranges.make(inner);
+      const range = making instanceof Promise ? await making : making;
       if (range.kind === "prefixes") {
         for await (const rows of this.#scanPrefixes(range.prefixes, true, inner)) own.push(...rows);
         break;
@@ -415,7 +414,7 @@ export class ScanOperator implements Operator {
     let entries: KeyValue[] = [];
     let bytes = 0;
     for (const [at, span] of spans.entries()) {
-      const { rows, rest } = await run.scan(span, options);
+      const { rows, rest } = run.scanNow(span, options) ?? (await run.scan(span, options));
       for (const row of rows) {
         entries.push(row);
         bytes += row.value.length;

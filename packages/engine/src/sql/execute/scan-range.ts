@@ -107,9 +107,14 @@ export class RangeMaker {
 
   make(frame: Frame): Eventual<ScanRange> {
     const only = this.#alternatives.length === 1 ? this.#alternatives[0] : undefined;
-    if (only === undefined || this.#anyOf !== undefined || this.#readsBuckets || this.isPoints) {
-      return this.#makeAny(frame);
+    if (only === undefined || this.#anyOf !== undefined) return this.#makeAny(frame);
+    if (this.isPoints) {
+      return andThen(only.make(frame.row, frame), (values): ScanRange => {
+        const key = this.#keyOf(values);
+        return { kind: "points", keys: key === undefined ? [] : [key] };
+      });
     }
+    if (this.#readsBuckets) return this.#makeAny(frame);
     // Most searches have one span, and a join makes one for each row.
     return andThen(only.make(frame.row, frame), (values) =>
       andThen(values.includes(null) ? undefined : this.#bounds(frame), (bounds): ScanRange => {

@@ -1,5 +1,6 @@
 import { SqlError, isSqlError } from "#base/errors.ts";
 import { tablePrefix } from "#base/keys.ts";
+import { isAtHand, shortRun } from "#sql/execute/short-run.ts";
 import { KeptRows } from "#sql/execute/spill/kept-rows.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { finishWrites } from "#sql/execute/foreign-keys/enforce.ts";
@@ -209,13 +210,20 @@ export class QueryExecution {
     this.#held = noRows;
     this.#heldFrom = 0;
     if (this.#isExhausted) return false;
-    this.#batches ??= this.planned.operator
-      .run(new Frame(this.run, undefined, []))
-      [Symbol.asyncIterator]();
     if (this.#hasFailed) {
       throw new SqlError("object_not_in_prerequisite_state", "the cursor has failed before");
     }
     this.#hasFailed = true;
+    if (this.#batches === undefined) {
+      const rows = shortRun(this.planned.operator, new Frame(this.run, undefined, []));
+      if (isAtHand(rows)) {
+        this.#hasFailed = false;
+        this.#isExhausted = true;
+        this.#held = rows;
+        return rows.length > 0;
+      }
+      this.#batches = rows[Symbol.asyncIterator]();
+    }
     const step = await this.#batches.next();
     this.#hasFailed = false;
     if (step.done === true) {
