@@ -25,6 +25,7 @@ const periodsPerSweep = 10;
 const busyPeriodsMin = 3;
 /** With fewer requests there is no load to divide. Nodes themselves read the catalog about so often. */
 const loadPerSecondMin = 100;
+const laterReadShareMax = 0.15;
 const backoffMsMin = 10_000;
 const backoffMsMax = 300_000;
 
@@ -154,7 +155,9 @@ export class SplitQueue {
       watched = { busyPeriods: 0, failures: 0, notBeforeMs: 0, hotKey: undefined };
       this.#watched.set(rangeId, watched);
     }
-    watched.busyPeriods = isBusy ? watched.busyPeriods + 1 : 0;
+    // Both halves would stay with these clients. Their joins would ask more ranges, which would then be split in turn.
+    const isBetterWhole = replica.origins.areOwn && load.laterReadShare > laterReadShareMax;
+    watched.busyPeriods = isBusy && !isBetterWhole ? watched.busyPeriods + 1 : 0;
     const division = isBusy ? load.divide() : undefined;
     watched.hotKey =
       division?.kind === "hotKey"

@@ -135,6 +135,27 @@ describe("ranges are split by themselves", () => {
     expect(place).toBeLessThan(80);
   });
 
+  test.each([
+    { clients: [1], isSplit: false },
+    { clients: [1, 2, 3], isSplit: true },
+  ])("for joins only if several nodes make them: $clients", async ({ clients, isSplit }) => {
+    const cluster = new SimCluster(45, { knobs: { rangeSplitRequestsPerSecond: 100 } });
+    await cluster.bootstrap(3);
+    await cluster.time.run(writeRows(cluster, 0, 100));
+    for (const node of clients) {
+      const { kv, runtime } = cluster.node(node).running;
+      runtime.clock.every(10, () => {
+        const transaction = kv.begin({ readOnly: true });
+        const read = () => transaction.get(key(row(runtime.random.integer(100))));
+        read()
+          .then(read)
+          .catch(() => {});
+      });
+    }
+    await cluster.time.runFor(20_000);
+    expect(cluster.node(1).running.stores.replicaCount > 1).toBe(isSplit);
+  });
+
   test("not for one hot key, which is reported", async () => {
     const cluster = new SimCluster(44, { knobs: { rangeSplitRequestsPerSecond: 200 } });
     await cluster.bootstrap(1);

@@ -27,6 +27,7 @@ export type LoadDivision =
 
 interface Sample {
   readonly key: Uint8Array;
+  readonly isLaterRead: boolean;
   /** Of a commit or prewrite with several writes: the first and the last. */
   readonly written: { readonly first: Uint8Array; readonly last: Uint8Array } | undefined;
 }
@@ -69,6 +70,12 @@ export class LoadSampler {
   /** Size of the requests, not of the answers. Estimated from the samples. */
   get bytesPerSecond(): number {
     return this.#bytesPerSecond;
+  }
+
+  /** Of reads whose transaction has read something before, as those of a join or behind an index. */
+  get laterReadShare(): number {
+    const { length } = this.#samples.filter(({ isLaterRead }) => isLaterRead);
+    return length === 0 ? 0 : length / this.#samples.length;
   }
 
   /** Call it every second or every few seconds. It costs next to nothing when there were no requests. */
@@ -143,8 +150,11 @@ export class LoadSampler {
     this.#offered++;
     const at =
       this.#samples.length < samplesMax ? this.#samples.length : this.#below(this.#offered);
+    if (at >= samplesMax) return;
+    const isLaterRead =
+      (request.kind === "get" || request.kind === "scan") && request.timestamp !== undefined;
     // Copies, since a key may be a view into megabytes of a load.
-    if (at < samplesMax) this.#samples[at] = { key: Buffer.from(key), written: writtenBy(request) };
+    this.#samples[at] = { key: Buffer.from(key), isLaterRead, written: writtenBy(request) };
   }
 
   /** One key of the request. Undefined for requests that are not load of their own, such as clean-up. */

@@ -7,6 +7,8 @@ const mainShare = 0.9;
 export class RequestOrigins {
   #all = 0;
   readonly #ofOthers = new Map<NodeId, number>();
+  /** Before the last `take`, nearly all were for the clients of this node. */
+  areOwn = false;
 
   note(): void {
     this.#all++;
@@ -28,6 +30,7 @@ export class RequestOrigins {
     }
     this.#all = 0;
     this.#ofOthers.clear();
-    return { count: all, main: all > 0 && own >= all * mainShare ? self : main };
+    this.areOwn = all > 0 && own >= all * mainShare;
+    return { count: all, main: this.areOwn ? self : main };
   }
 }
