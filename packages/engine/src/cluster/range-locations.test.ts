@@ -169,3 +169,27 @@ describe("known locations", () => {
     expect([...locations.all()].map((location) => location.descriptor.rangeId)).toEqual([3, 5, 6]);
   });
 });
+
+test("the spread is whole only without gaps, and has the fewest voters of any range", () => {
+  const locations = new RangeLocations(placesMax);
+  const learn = (
+    rangeId: number,
+    span: readonly [number, number],
+    generation: number,
+    voters: number,
+  ) => {
+    const replicas = [1, 2, 3].map((nodeId) => ({
+      nodeId,
+      replicaId: nodeId,
+      role: nodeId <= voters ? ("voter" as const) : ("learner" as const),
+    }));
+    locations.learn({ ...descriptor(rangeId, span, generation), replicas }, 0);
+    return [locations.spread.isWhole, locations.spread.votersMin];
+  };
+  expect(locations.spread.isWhole).toBe(false);
+  expect(learn(3, [20, placesMax], 1, 3)).toEqual([false, 3]);
+  expect(learn(1, [0, 10], 1, 3)).toEqual([false, 3]);
+  expect(learn(2, [10, 20], 1, 1)).toEqual([true, 1]);
+  expect(learn(2, [10, 20], 2, 2)).toEqual([true, 2]);
+  expect(learn(3, [20, 30], 2, 3)).toEqual([false, 2]);
+});

@@ -36,7 +36,14 @@ async function open(spread: Partial<RangeSpread> = {}) {
     return outcomes.join();
   };
   begin();
-  return { clock, begin, answer, waiting, aheadMs: () => hlc.now().wallMs - clock.wallMs() };
+  return {
+    clock,
+    metrics: runtime.metrics,
+    begin,
+    answer,
+    waiting,
+    aheadMs: () => hlc.now().wallMs - clock.wallMs(),
+  };
 }
 
 test("one answer of two is enough, and moves the clock", async () => {
@@ -59,9 +66,10 @@ test("a wrong clock does not count, nor does a node that knows of more nodes", a
 });
 
 test("one answer that names an unknown node fails the poll", async () => {
-  const { answer } = await open();
+  const { answer, metrics } = await open();
   await answer(0, { named: 4 });
   expect(await answer(1)).toBe("false");
+  expect(metrics.value("clock_poll_failures")).toBe(1);
 });
 
 test("those who come during a poll share the next one", async () => {

@@ -16,7 +16,7 @@ const pauseMs = 2_000;
 const spareDelayMs = 5;
 
 export interface ClockPollOptions {
-  readonly runtime: Pick<Runtime, "clock" | "log">;
+  readonly runtime: Pick<Runtime, "clock" | "log" | "metrics">;
   readonly hlc: HlcClock;
   readonly calls: Pick<Calls, "call" | "handle">;
   readonly directory: Pick<RangeDirectory, "spread">;
@@ -38,11 +38,17 @@ export class ClockPoll {
   /** For those who came while the present one was under way: some of its answers may be from before their time. */
   #next: Promise<boolean> | undefined;
   #pausedUntilMs = 0;
+  #failureCount = 0;
   /** The last poll did without it. */
   #spare: NodeId | undefined;
 
   constructor(options: ClockPollOptions) {
     this.#options = options;
+    options.runtime.metrics.observeCounter(
+      "clock_poll_failures",
+      "Polls of the other nodes' clocks that failed",
+      () => this.#failureCount,
+    );
     options.calls.handle(method, () => {
       const writer = new ByteWriter(32).timestamp(options.hlc.now());
       for (const nodeId of this.#nodes()) writer.varint(nodeId);
@@ -66,7 +72,10 @@ export class ClockPoll {
 
   async #poll(): Promise<boolean> {
     const hasWorked = await this.#askAll();
-    if (!hasWorked) this.#pausedUntilMs = this.#options.runtime.clock.monotonicMs() + pauseMs;
+    if (!hasWorked) {
+      this.#failureCount++;
+      this.#pausedUntilMs = this.#options.runtime.clock.monotonicMs() + pauseMs;
+    }
     this.#present = undefined;
     return hasWorked;
   }

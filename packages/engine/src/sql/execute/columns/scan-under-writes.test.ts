@@ -87,3 +87,30 @@ test("a column that was rolled back does not read the one that has got its id", 
     expect(await time.run(session("SELECT sum(c) FROM t"))).toContain("\n8\n");
   }
 });
+
+test("kept columns say what the rows do after each change of the schema", async () => {
+  const fill =
+    "INSERT INTO t (id, v, w) SELECT g, g, 'text ' || g % 7 FROM generate_series(1, 100) g";
+  const { time, run, connect } = await openSplitTable({
+    seed: 13,
+    statements: ["CREATE TABLE t (id int PRIMARY KEY, v int, w text)", fill],
+  });
+  const readers = await Promise.all([1, 2, 3].map(connect));
+  for (const change of [
+    "ALTER TABLE t ALTER v SET DEFAULT 3",
+    "ALTER TABLE t ALTER v TYPE bigint",
+    "ALTER TABLE t ALTER v TYPE numeric(9, 2) USING v / 4.0",
+    "ALTER TABLE t DROP w, ADD w text DEFAULT 'added'",
+    "ALTER TABLE t RENAME v TO old; ALTER TABLE t ADD v int DEFAULT 7",
+    "BEGIN; ALTER TABLE t DROP v, ADD v int DEFAULT 9; SELECT sum(v) FROM t; ROLLBACK",
+    "ALTER TABLE t DROP v, ADD v int DEFAULT 8",
+    `TRUNCATE t; ${fill}`,
+  ]) {
+    for (const text of [change, "UPDATE t SET v = v + 1, w = NULL WHERE id IN (1, 100)"]) {
+      expect(await run(text)).not.toMatch(/error/i);
+      await time.runFor(15_000);
+      for (const reader of readers)
+        expect(await time.run(reader(comparison)), change).toContain("\nt | ");
+    }
+  }
+});

@@ -1,0 +1,29 @@
+import { expect, onTestFinished, test, vi } from "vitest";
+import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import { MemoryKv } from "#testing/memory-kv.ts";
+import { MemoryTransaction } from "#testing/memory-transaction.ts";
+import { runText, SqlClient } from "#testing/sql-client.ts";
+
+test("a query outside a block polls the clocks only if it is expected to give many rows", async () => {
+  const session = await (await SqlClient.open(new MemoryKv(), simRuntime(1), 1)).connect();
+  const polls = vi.spyOn(MemoryTransaction.prototype, "endUncertainty");
+  onTestFinished(() => polls.mockRestore());
+  const doesPoll = async (text: string) => {
+    polls.mockClear();
+    expect((await runText(session, text)).error).toBeUndefined();
+    return polls.mock.calls.length > 0;
+  };
+  await doesPoll("CREATE TABLE t (id int PRIMARY KEY)");
+  await doesPoll("INSERT INTO t SELECT generate_series(1, 3000)");
+  await doesPoll("ANALYZE t");
+  for (const text of ["TABLE t", "SELECT * FROM t WHERE id > 10"]) {
+    expect(await doesPoll(text), text).toBe(true);
+  }
+  for (const text of [
+    "TABLE t LIMIT 5",
+    "SELECT count(*) FROM t",
+    "SELECT * FROM t WHERE id < 10",
+  ]) {
+    expect(await doesPoll(text), text).toBe(false);
+  }
+});
