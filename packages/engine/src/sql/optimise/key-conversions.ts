@@ -5,7 +5,7 @@
 
 import type { Expression } from "#sql/bind/expression.ts";
 import { typeRef } from "#sql/bind/type-ref.ts";
-import { oids } from "#sql/types/builtin-types.ts";
+import { isInteger, oids } from "#sql/types/builtin-types.ts";
 import {
   microsPerDayBig,
   microsPerSecondBig,
@@ -17,7 +17,7 @@ import { SqlArray, timestampInfinity, type Datum } from "#sql/types/datum.ts";
 import type { EvalContext, ScalarFunction, Volatility } from "#sql/types/function.ts";
 import { getTimeZone } from "#sql/types/time-zone.ts";
 import { getType } from "#sql/types/type.ts";
-import { integerBytes, isInteger } from "./key-parts.ts";
+import { integerBytes } from "./key-parts.ts";
 
 export type Side = "lower" | "upper";
 

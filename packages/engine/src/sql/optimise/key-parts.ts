@@ -3,7 +3,7 @@ import { expressionAt } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { sameExpression } from "#sql/bind/expression-walk.ts";
 import type { ScanPlan } from "#sql/bind/query-plan.ts";
-import { oids } from "#sql/types/builtin-types.ts";
+import { isInteger, oids } from "#sql/types/builtin-types.ts";
 import { indexedExpressions } from "./index-conditions.ts";
 
 /** What the keys of an index are made of, by the ids in its `columnIds`. */
@@ -49,10 +49,6 @@ export function withoutWidening(expression: Expression): Expression {
     isInteger(to) &&
     integerBytes(from) < integerBytes(to);
   return isWidening ? withoutWidening(arg) : expression;
-}
-
-export function isInteger(oid: number): boolean {
-  return oid === oids.int2 || oid === oids.int4 || oid === oids.int8;
 }
 
 export function integerBytes(oid: number): number {

@@ -7,11 +7,11 @@ import type { Expression, SortKey } from "#sql/bind/expression.ts";
 import { sorted } from "#sql/bind/plan-steps.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { ProjectPlan, QueryPlan, SortPlan, WindowPlan } from "#sql/bind/query-plan.ts";
+import { isInteger } from "#sql/types/builtin-types.ts";
 import { conjunctsOf } from "./conjuncts.ts";
 import { keysBelow } from "./elide-sorts.ts";
 import { hasSubquery, isVolatile } from "./expression-facts.ts";
 import { commuted, isComparison } from "./key-comparisons.ts";
-import { isInteger } from "./key-parts.ts";
 import { isFixed, rowCount, rowsTaken } from "./row-counts.ts";
 
 export function limitEarly(plan: QueryPlan): QueryPlan {

@@ -105,3 +105,7 @@ export const oids = {
   jsonbArray: 3807,
   xid8Array: 271,
 } as const;
+
+export function isInteger(oid: number | undefined): boolean {
+  return oid === oids.int2 || oid === oids.int4 || oid === oids.int8;
+}

@@ -1,7 +1,6 @@
 import { assert } from "#base/assert.ts";
 import { isOfRowAlone } from "#sql/bind/expression-walk.ts";
 import type { JoinPlan, QueryPlan } from "#sql/bind/query-plan.ts";
-import { isInteger } from "#sql/execute/columns/compute/arithmetic.ts";
 import {
   compileBlockMaker,
   compileColumnFilter,
@@ -12,6 +11,7 @@ import { MeasuredOperator } from "#sql/execute/measure.ts";
 import type { Operator, RowMaker } from "#sql/execute/operator.ts";
 import { RowKey } from "#sql/execute/row-table.ts";
 import { ScanOperator } from "#sql/execute/scan-operator.ts";
+import { isInteger } from "#sql/types/builtin-types.ts";
 import type { BlockJoin } from "./block-probe.ts";
 import { HashJoinOperator } from "./hash-join-operator.ts";
 import {

@@ -1,7 +1,7 @@
 import type { Call } from "#sql/bind/expression.ts";
 import { exactMax, type Column, type NumberColumn } from "#sql/execute/columns/column.ts";
 import type { Selection } from "#sql/execute/columns/selection.ts";
-import { oids } from "#sql/types/builtin-types.ts";
+import { isInteger, oids } from "#sql/types/builtin-types.ts";
 import { nullsOfBoth, powersOfTen, rescaled, type ScaledNumbers } from "./scaled-numbers.ts";
 
 /**
@@ -63,10 +63,6 @@ const wholeMax = new Map<number, number>([
 
 /** Floats between these, and zero, neither overflow nor underflow in one operation. */
 const plainFloats = { min: 1e-150, max: 1e150 } as const;
-
-export function isInteger(typeOid: number | undefined): boolean {
-  return typeOid === oids.int2 || typeOid === oids.int4 || typeOid === oids.int8;
-}
 
 export function kernelOf({ fn, syntax, args, chain }: Call): Kernel | undefined {
   const { name, argTypes, returnType } = fn;
