@@ -17,9 +17,15 @@ interface ArrayShape extends Pick<SqlArray, "elementTypeOid" | "dimensions"> {
   readonly length: number;
 }
 
+const longTextMin = 2 ** 20;
 const runItems = 4 * stepLength;
 
 export function* pack(datum: Datum): Steps<Parcel> {
+  if (typeof datum === "string" && datum.length > longTextMin) {
+    // This makes V8 put a text of joined parts together, which takes as long as its copy for the thread.
+    datum.charCodeAt(0);
+    yield;
+  }
   if (datum === null || typeof datum !== "object") return { kind: "plain", value: datum };
   // All of the buffer that it is a view of would go along.
   if (datum instanceof Uint8Array) {
