@@ -138,7 +138,7 @@ export class ProjectOperator implements Operator {
 
   runShort(frame: Frame, rowsWanted: number): ShortRun {
     const input = shortRun(this.#input, frame, rowsWanted);
-    if (!isAtHand(input)) return this.#over(input, frame);
+    if (!isAtHand(input)) return this.#over(input, frame, rowsWanted);
     if (input.length === 0) return input;
     const rows = firstRows(input, rowsWanted);
     const withRest = (made: Batch): ShortRun =>
@@ -151,8 +151,11 @@ export class ProjectOperator implements Operator {
   async *#over(
     input: AsyncIterable<Batch> | readonly Batch[],
     frame: Frame,
+    rowsWanted = Infinity,
   ): AsyncGenerator<Batch> {
-    for await (const batch of input) {
+    let left = rowsWanted;
+    for await (const all of input) {
+      const batch = firstRows(all, left);
       for (let from = 0; from < batch.length;) {
         const making = this.#makeSome(batch, from, frame);
         const made = making instanceof Promise ? await making : making;
@@ -161,6 +164,7 @@ export class ProjectOperator implements Operator {
         const pause = frame.run.pacer.pace();
         if (pause !== undefined) await pause;
       }
+      if ((left -= batch.length) === 0) return;
     }
   }
 

@@ -68,6 +68,9 @@ test.skipIf(oracleUrl === undefined)(
       ...queries.filter((one) => one.includes("LATERAL")),
       "END",
     ];
-    expect(await comparison.runAll([...tables, ...queries, ...ownWrites])).toEqual([]);
+    const failsBehindLimit = "SELECT 1 / (3 - g) FROM generate_series(1, 500) g LIMIT 2";
+    expect(
+      await comparison.runAll([...tables, ...queries, failsBehindLimit, ...ownWrites]),
+    ).toEqual([]);
   },
 );

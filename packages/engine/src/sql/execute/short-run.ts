@@ -9,13 +9,23 @@ import type { Batch, Operator, ShortRun } from "./operator.ts";
  * something has to be waited for. No work is done twice.
  */
 
-/** A list has all rows, or `rowsWanted` at least. The work begins at once, so batches are to be taken at once, too. */
+/** Gives all rows, or `rowsWanted` at least. The work begins at once, so batches are to be taken at once, too. */
 export function shortRun(operator: Operator, frame: Frame, rowsWanted = Infinity): ShortRun {
   return operator.runShort?.(frame, rowsWanted) ?? operator.run(frame);
 }
 
 export function isAtHand(run: ShortRun): run is readonly Row[] {
   return Array.isArray(run);
+}
+
+/** In place of `operator.run`, for a loop that takes the batches at once and mostly gets a few rows. */
+export function shortBatches(
+  operator: Operator,
+  frame: Frame,
+): AsyncIterable<Batch> | readonly Batch[] {
+  const run = shortRun(operator, frame);
+  if (!isAtHand(run)) return run;
+  return run.length > 0 ? [run] : [];
 }
 
 export function nowOrLater(run: Eventual<ShortRun>): ShortRun {

@@ -1,6 +1,6 @@
 import type { Eventual } from "#base/and-then.ts";
 import type { JoinPlan } from "#sql/bind/query-plan.ts";
-import { isAtHand, shortRun } from "#sql/execute/short-run.ts";
+import { isAtHand, shortBatches, shortRun } from "#sql/execute/short-run.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { batchBytesMax, leastBytes } from "#sql/execute/batch-bytes.ts";
 import { Frame } from "#sql/execute/frame.ts";
@@ -158,7 +158,7 @@ export class LateralJoinOperator implements Operator {
     const output = new JoinOutput(this.#parts);
     // Each left row costs a search, and the operator above may want few rows. So the first batches are small.
     let rowsMin = firstLateralRows;
-    for await (const batch of left.run(frame)) {
+    for await (const batch of shortBatches(left, frame)) {
       for (const leftRow of batch) {
         const inner = new Frame(frame.run, frame, leftRow);
         const found = shortRun(right, inner, rowsWanted);
@@ -247,7 +247,7 @@ export class LookupJoinOperator implements Operator {
   async *run(frame: Frame): AsyncGenerator<Batch> {
     const { left, condition } = this.#parts;
     const output = new JoinOutput(this.#parts);
-    for await (const batch of left.run(frame)) {
+    for await (const batch of shortBatches(left, frame)) {
       let found: readonly Batch[] = [];
       let foundFrom = 0;
       for (let at = 0; at < batch.length; at++) {
