@@ -34,6 +34,9 @@ export interface LoopShare {
   /** Of short requests, from clients and peers. */
   readonly answerCount: number;
   countAnswer(): void;
+  /** Long work has found that such answers were given beside it. For a while, the loop is shared then. */
+  noteOverlap(): void;
+  isSharedAt(monotonicMs: number): boolean;
   /** For long work that has held the loop for so long. Resolves when it may go on, with the milliseconds that it then has. */
   nextSlice(heldMs: number): Promise<number>;
 }

@@ -29,8 +29,10 @@ async function play({ longCount, stepMs, requestsMs, everyTurns }: Load) {
     const hasRequests = turn % everyTurns === 0;
     if (hasRequests) queue.countAnswer();
     const startMs = (nowMs += hasRequests ? requestsMs : 0.003);
-    for (const run of due.splice(0)) run();
-    await Promise.resolve();
+    for (const run of due.splice(0)) {
+      run();
+      await Promise.resolve();
+    }
     waitMsMax = Math.max(waitMsMax, nowMs - startMs);
   }
   return { longMs, longShare: longMs.reduce((sum, ms) => sum + ms) / nowMs, waitMsMax };
@@ -49,7 +51,10 @@ test("long work takes what rare requests leave, in short slices", async () => {
   expect(played.waitMsMax).toBeLessThan(0.25);
 });
 
-test("long work gets on beside hundreds of clients", async () => {
-  const played = await play({ longCount: 1, stepMs: 0, requestsMs: 8, everyTurns: 1 });
-  expect(played.longShare).toBeCloseTo(0.2, 1);
+test.each([
+  [1, 0.2],
+  [20, 0.33],
+])("%d long works get on beside hundreds of clients", async (longCount, share) => {
+  const played = await play({ longCount, stepMs: 0, requestsMs: 8, everyTurns: 1 });
+  expect(played.longShare).toBeCloseTo(share, 1);
 });

@@ -5,8 +5,9 @@ const sliceMs = { min: 0.2, max: 2 } as const;
 const turnSharePerWaiter = 0.25;
 /** A client that has its answer needs a moment to send the next request. An empty turn takes a few microseconds. */
 const quietTurnsMax = 24;
+const sharingMs = 30;
 
-/** Hands out one slice in a turn of the loop, to whoever has waited longest. */
+/** Hands out slices to those that have waited longest: one in a turn of the loop, unless turns take several milliseconds. */
 export class SliceQueue implements LoopShare {
   readonly #clock: Pick<Clock, "monotonicMs" | "soon">;
   readonly #waiting: ((sliceMs: number) => void)[] = [];
@@ -16,6 +17,7 @@ export class SliceQueue implements LoopShare {
   #owedUntilMs = 0;
   #quietTurnsLeft = 0;
   #answerCount = 0;
+  #sharedUntilMs = -Infinity;
 
   constructor(clock: Pick<Clock, "monotonicMs" | "soon">) {
     this.#clock = clock;
@@ -30,6 +32,14 @@ export class SliceQueue implements LoopShare {
     this.#quietTurnsLeft = quietTurnsMax;
   }
 
+  noteOverlap(): void {
+    this.#sharedUntilMs = this.#clock.monotonicMs() + sharingMs;
+  }
+
+  isSharedAt(monotonicMs: number): boolean {
+    return monotonicMs < this.#sharedUntilMs;
+  }
+
   nextSlice(heldMs: number): Promise<number> {
     this.#turnStartMs = this.#clock.monotonicMs();
     this.#owedUntilMs = Math.max(this.#owedUntilMs, this.#turnStartMs + heldMs);
@@ -41,12 +51,20 @@ export class SliceQueue implements LoopShare {
   readonly #turn = (): void => {
     const nowMs = this.#clock.monotonicMs();
     if (nowMs >= this.#owedUntilMs || this.#quietTurnsLeft-- === 0) {
-      const claimedMs = (nowMs - this.#turnStartMs) * this.#waiting.length * turnSharePerWaiter;
       this.#owedUntilMs = this.#quietTurnsLeft = 0;
-      this.#waiting.shift()?.(Math.min(sliceMs.max, Math.max(sliceMs.min, claimedMs)));
+      const share = Math.min(1, this.#waiting.length * turnSharePerWaiter);
+      this.#handOut((nowMs - this.#turnStartMs) * share);
     }
     this.#turnStartMs = nowMs;
     this.#isTurning = this.#waiting.length > 0;
     if (this.#isTurning) this.#clock.soon(this.#turn);
   };
+
+  #handOut(claimedMs: number): void {
+    this.#waiting.shift()?.(Math.min(sliceMs.max, Math.max(sliceMs.min, claimedMs)));
+    // Those that were woken together would take each other's time for their own.
+    for (const wake of this.#waiting.splice(0, Math.floor(claimedMs / sliceMs.max) - 1)) {
+      this.#clock.soon(() => wake(sliceMs.max));
+    }
+  }
 }

@@ -43,7 +43,7 @@ test("a statement shares the loop while others are answered, and owes them nothi
   expect(await heldMsAfter(3)).toBeUndefined();
   expect(await heldMsAfter(3, "inPause")).toBeUndefined();
   expect(await heldMsAfter(3)).toBeCloseTo(3);
-  expect(await heldMsAfter(3, "inSlice")).toBe(0);
+  expect(await heldMsAfter(3, "inSlice")).toBeUndefined();
   expect(await heldMsAfter(40)).toBeCloseTo(40);
   expect(await heldMsAfter(3)).toBeUndefined();
 });

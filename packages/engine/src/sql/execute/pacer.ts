@@ -15,8 +15,6 @@ const politeBatchRows = 128;
 const turnsMax = 16;
 /** After this time a statement counts as long, and its client does not expect an immediate answer. */
 const longMs = 50;
-/** For so long after a short request of somebody else, a statement expects more of them. */
-const sharingMs = 30;
 /** A statement that gives way rests for so many times its work. A slice may have waited for the client, so there is a limit. */
 const rests = { factor: 2, msMax: 10 } as const;
 const largeValueTicks = ticksOfSize(2 ** 20);
@@ -64,7 +62,6 @@ export class Pacer {
   #workedMs = 0;
   /** The node's, when this slice began. */
   #answerCount: number;
-  #sharesUntilMs = -Infinity;
   /** From one look at the clock to the next, and what is left of them. */
   #lookTicks = lookTicksMin;
   #ticksLeft = lookTicksMin;
@@ -106,7 +103,8 @@ export class Pacer {
     const isLong = this.#workedMs >= longMs;
     this.place.countSlice?.();
     this.place.requireMemory?.(isLong);
-    this.#sliceMs = isLong || this.place.isBackground ? politeSliceMs : sliceMs;
+    const ownMs = isLong || this.place.isBackground ? politeSliceMs : sliceMs;
+    this.#sliceMs = this.#isShared ? Math.min(ownMs, this.#sliceMs) : ownMs;
     if (this.place.isBackground) {
       const restMs = this.place.restMs(workedMs);
       if (restMs > 0) return this.#continueAfter(this.#clock.sleep(restMs, this.#signal()));
@@ -167,11 +165,15 @@ export class Pacer {
     while (this.#clock.monotonicMs() < endMs) await this.#clock.sleep(1, this.#signal());
   }
 
+  get #isShared(): boolean {
+    return this.#loop.isSharedAt(this.#sliceStartMs);
+  }
+
   async #letOthersRun(workedMs: number): Promise<void> {
-    if (this.#sliceStartMs < this.#sharesUntilMs) {
-      // If others were answered during the slice, the statement has spent it waiting.
-      const hasHeld = this.#loop.answerCount === this.#answerCount;
-      this.#sliceMs = await this.#loop.nextSlice(hasHeld ? workedMs : 0);
+    if (this.#isShared) {
+      // If others were answered during the slice, the statement has waited, and is not to queue behind those that work.
+      if (this.#loop.answerCount !== this.#answerCount) return this.#clock.yield();
+      this.#sliceMs = await this.#loop.nextSlice(workedMs);
       return;
     }
     const turns = Math.min(turnsMax, Math.floor(workedMs / sliceMs));
@@ -184,7 +186,7 @@ export class Pacer {
     this.#signal().throwIfAborted();
     this.#sliceStartMs = this.#clock.monotonicMs();
     const { answerCount } = this.#loop;
-    if (answerCount !== this.#answerCount) this.#sharesUntilMs = this.#sliceStartMs + sharingMs;
+    if (answerCount !== this.#answerCount) this.#loop.noteOverlap();
     this.#answerCount = answerCount;
   }
 }

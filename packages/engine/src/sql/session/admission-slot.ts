@@ -65,7 +65,8 @@ export class AdmissionSlot implements StatementPlace {
     if (kind === "nothing" || transaction?.isFailed === true) return undefined;
     this.#startMs = engine.runtime.clock.monotonicMs();
     this.#hasPaused = false;
-    this.#isShort = true;
+    // The COMMIT of a long statement is no reason for others to work in short slices.
+    this.#isShort = !goesAhead;
     this.#isWrite = kind === "write";
     if (this.#isWrite) engine.admission.mix.writes++;
     else engine.admission.mix.others++;

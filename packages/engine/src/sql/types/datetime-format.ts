@@ -1,3 +1,4 @@
+import { numberOf } from "#base/int64.ts";
 import type { Interval } from "./datum.ts";
 import { timestampInfinity } from "./datum.ts";
 import {
@@ -141,7 +142,7 @@ export function isoTimestampFormatter(
   let offset = 0;
   let offsetText = zone === undefined ? "" : withMinutes(formatOffset(offset));
   return (micros) => {
-    const utcMicros = Number(micros);
+    const utcMicros = numberOf(micros);
     if (Math.abs(utcMicros) >= safeMicros) return slowly(micros);
     const offsetThen = zone === undefined ? 0 : zone.offsetAt(Math.floor(utcMicros / 1e6));
     if (offsetThen !== offset) {
