@@ -29,7 +29,7 @@ export interface Clock {
   yield(): Promise<void>;
 }
 
-/** Divides the event loop between short requests and long work. Where both want all of it, each gets about half. */
+/** Divides the event loop between short requests and long work. */
 export interface LoopShare {
   /** Of short requests, from clients and peers. */
   readonly answerCount: number;
