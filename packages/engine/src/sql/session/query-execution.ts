@@ -28,6 +28,9 @@ export function mayComeFromSchema(error: unknown): boolean {
   return isSqlError(error) && !circumstances.test(error.code);
 }
 
+/** A query that is expected to give more rows polls the clocks instead (steady-snapshot.ts). */
+const gathered = { rowsMax: 1_000, bytesMax: 2 ** 20 } as const;
+
 export type RowSink = Pick<ResultSink, "row" | "prepareRow" | "drained">;
 
 /**
@@ -85,6 +88,23 @@ export class QueryExecution {
     }
     const verifying = this.#verifyCatalog();
     if (verifying !== undefined) await verifying;
+  }
+
+  /** Reads on after `start` if it has few rows so far: a conflict that comes before the first one leaves can be hidden. */
+  gather(): Promise<void> | undefined {
+    return this.#isExhausted || this.#held.length >= gathered.rowsMax ? undefined : this.#gather();
+  }
+
+  async #gather(): Promise<void> {
+    const rows: Row[] = [];
+    let bytes = 0;
+    do {
+      for (const row of this.#held) {
+        rows.push(row);
+        if (bytes < gathered.bytesMax) bytes += rowBytes(row);
+      }
+    } while (rows.length < gathered.rowsMax && bytes < gathered.bytesMax && (await this.#pull()));
+    this.#held = rows;
   }
 
   #verifyCatalog(): Promise<void> | undefined {

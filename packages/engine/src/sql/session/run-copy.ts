@@ -198,7 +198,9 @@ export async function runCopyTo(
   const planned = await withStatistics(state, (statistics) =>
     planInnerQuery(state, { ...bound, columns }, query, statistics),
   );
-  const execution = await startQuery(state, planned, invocation.parameters, undefined);
+  const execution = await startQuery(state, planned, invocation.parameters, undefined, {
+    isSentWhole: true,
+  });
   try {
     const isBinary = format.kind === "binary";
     const texts = new RowTexts(isBinary ? [] : columns.map(({ type }) => type), state.inputContext);

@@ -103,7 +103,7 @@ export async function startQuery(
   query: PlannedQuery,
   parameters: Row,
   replan: (() => Promise<PlannedQuery>) | undefined,
-  firstOptions: RunOptions & { readonly isAlone?: boolean } = {},
+  firstOptions: RunOptions & { readonly isAlone?: boolean; readonly isSentWhole?: boolean } = {},
 ): Promise<QueryExecution> {
   const { engine, trace } = state;
   let options = firstOptions;
@@ -131,6 +131,8 @@ export async function startQuery(
         for (const table of planned.tables) await execution.run.lockTable(table);
       }
       await execution.start();
+      const gathering = options.isSentWhole === true ? execution.gather() : undefined;
+      if (gathering !== undefined) await gathering;
     } catch (error) {
       await execution.close();
       transaction.notifications?.rollbackTo(notificationMark);
@@ -216,7 +218,13 @@ export async function runQuery(
   const locksWrites =
     transaction.locksWrites || (transaction.isReadCommitted && query.columns !== undefined);
   const mayWriteAhead = invocation.isAlone && query.insertsMany;
-  const options = { mayInsertBlind, locksWrites, mayWriteAhead, isAlone: invocation.isAlone };
+  const options = {
+    mayInsertBlind,
+    locksWrites,
+    mayWriteAhead,
+    isAlone: invocation.isAlone,
+    isSentWhole: true,
+  };
   const execution = await startQuery(state, query, parameters, replan, options);
   try {
     const { columns } = execution.planned;

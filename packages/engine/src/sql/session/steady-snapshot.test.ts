@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test, vi } from "vitest";
+import { SqlError } from "#base/errors.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 import { MemoryTransaction } from "#testing/memory-transaction.ts";
@@ -26,4 +27,22 @@ test("a query outside a block polls the clocks only if it is expected to give ma
   ]) {
     expect(await doesPoll(text), text).toBe(false);
   }
+});
+
+test("READ COMMITTED hides a conflict that a small result meets in its second read", async () => {
+  const session = await (await SqlClient.open(new MemoryKv(), simRuntime(1), 1)).connect();
+  await runText(session, "CREATE TABLE t AS SELECT generate_series(1, 300) id");
+  await runText(session, "BEGIN ISOLATION LEVEL READ COMMITTED; TABLE t");
+  const scans = vi.spyOn(MemoryTransaction.prototype, "scanNow");
+  onTestFinished(() => scans.mockRestore());
+  const first = await runText(session, "TABLE t");
+  expect(scans).toHaveBeenCalledTimes(2);
+  const [start] = scans.mock.results;
+  scans
+    .mockReturnValueOnce(start?.type === "return" ? start.value : undefined)
+    .mockImplementationOnce(() => {
+      throw new SqlError("serialization_failure", "could not serialize access");
+    });
+  expect(await runText(session, "TABLE t")).toEqual(first);
+  expect(scans).toHaveBeenCalledTimes(6);
 });
