@@ -31,6 +31,7 @@ export function withOwnRest(chunk: ScanChunk, part: Span, reverse: boolean): Sca
   const rest = reverse
     ? { start: part.start, end: end && new Uint8Array(end) }
     : { start: new Uint8Array(start), end: part.end };
+  // A spread would take a twentieth of a short search.
   return (chunk.block ?? chunk.outcome) ? { ...chunk, rest } : { rows: chunk.rows, rest };
 }
 

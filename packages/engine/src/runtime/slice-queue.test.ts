@@ -58,3 +58,8 @@ test.each([
   const played = await play({ longCount, stepMs: 0, requestsMs: 8, everyTurns: 1 });
   expect(played.longShare).toBeCloseTo(share, 1);
 });
+
+test("one very long slice does not stop long work for as long", async () => {
+  const { longMs } = await play({ longCount: 2, stepMs: 600, requestsMs: 0.05, everyTurns: 1 });
+  expect(longMs).toEqual([600, 600]);
+});

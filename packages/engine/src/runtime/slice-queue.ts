@@ -6,6 +6,8 @@ const turnSharePerWaiter = 0.25;
 /** A client that has its answer needs a moment to send the next request. An empty turn takes a few microseconds. */
 const quietTurnsMax = 24;
 const sharingMs = 30;
+/** On a quiet node, a long wait looks like a long slice. */
+const owedMsMax = 50;
 
 /** Hands out slices to those that have waited longest: one in a turn of the loop, unless turns take several milliseconds. */
 export class SliceQueue implements LoopShare {
@@ -42,7 +44,10 @@ export class SliceQueue implements LoopShare {
 
   nextSlice(heldMs: number): Promise<number> {
     this.#turnStartMs = this.#clock.monotonicMs();
-    this.#owedUntilMs = Math.max(this.#owedUntilMs, this.#turnStartMs + heldMs);
+    this.#owedUntilMs = Math.max(
+      this.#owedUntilMs,
+      this.#turnStartMs + Math.min(heldMs, owedMsMax),
+    );
     if (!this.#isTurning) this.#clock.soon(this.#turn);
     this.#isTurning = true;
     return new Promise((resolve) => this.#waiting.push(resolve));

@@ -20,7 +20,7 @@ export interface Operator {
   run(frame: Frame): AsyncIterable<Batch>;
   /** Only where there is one row at most. It does what `run` does, without a generator, and is not measured. */
   readonly runSingle?: RunSingle | undefined;
-  /** For one that is run again and again: like `run`, but few rows that need no waiting come at once. See short-run.ts. */
+  /** Like `run`, but few rows that need no waiting come at once. See short-run.ts. */
   runShort?(frame: Frame, rowsWanted: number): ShortRun;
   /** The rows of `run` in columns, in place of it. Undefined if this run would have to make rows anyway. */
   runBlocks?(frame: Frame): Blocks | undefined;

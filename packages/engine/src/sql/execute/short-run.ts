@@ -4,7 +4,7 @@ import type { Frame } from "./frame.ts";
 import type { Batch, Operator, ShortRun } from "./operator.ts";
 
 /*
- * A subquery or the right side of a lateral join runs for each outer row, and mostly finds a few rows in a range of this node.
+ * A subquery or the right side of a lateral join runs for each outer row, and mostly finds a few rows in a range of this node. So do most whole queries.
  * Generators would cost more than that search. So operators hand such rows on as a list, and go over to batches where
  * something has to be waited for. No work is done twice.
  */

@@ -1,11 +1,12 @@
 import type { Row } from "#sql/types/datum.ts";
 import type { Frame } from "./frame.ts";
+import { rowBytes } from "./memory-account.ts";
 import { evaluateOne } from "./operator.ts";
 import type { Batch, Compiled, Operator, ShortRun } from "./operator.ts";
 import { slotOrder, type SlotKey, type SlotOrder } from "./row-order.ts";
 import { RowSorter } from "./row-sorter.ts";
 import { inBatches, isAtHand, shortRun } from "./short-run.ts";
-import { areLong } from "./ticks.ts";
+import { longRowBytes } from "./ticks.ts";
 
 /** Beyond this many rows a limit is not worth keeping the heap small for. */
 const topRowsMax = 100_000;
@@ -45,7 +46,7 @@ export class SortOperator implements Operator {
     if (this.#presorted !== undefined || this.#width !== undefined) return this.run(frame);
     const input = shortRun(this.#input, frame);
     if (!isAtHand(input)) return this.#over(input, frame);
-    return input.some(areLong)
+    return input.some((row) => rowBytes(row) >= longRowBytes)
       ? this.#over(inBatches(input), frame)
       : input.toSorted(this.#order.compare);
   }
