@@ -96,7 +96,8 @@ export class AggregateOperator implements Operator {
     if (blocks !== undefined) return this.#whole(blocks, frame);
     const input = shortRun(this.#input, frame);
     if (!isAtHand(input)) return this.#whole(input, frame);
-    return nowOrLater(aggregateAll(aggregates, input, frame));
+    const running = aggregates.map((one) => new RunningAggregate(one, frame, false));
+    return nowOrLater(aggregateAll(running, input));
   }
 
   #blocks(frame: Frame): Blocks | undefined {
@@ -169,22 +170,19 @@ export class AggregateOperator implements Operator {
 
 /** Gives the one row of plain aggregates. `results` has those of the first ones. */
 function aggregateAll(
-  aggregates: readonly CompiledAggregate[],
+  aggregates: readonly RunningAggregate[],
   rows: readonly Row[],
-  frame: Frame,
   results: Datum[] = [],
 ): Eventual<Batch> {
   const groups = rows.map(() => 0);
   for (const aggregate of aggregates.slice(results.length)) {
-    const running = new RunningAggregate(aggregate, frame, false);
-    running.addGroup();
-    const result = andThen(running.add(rows, groups), () => running.result(0, []));
-    const keeping = andThen(result, (value) => {
-      running.releaseArguments();
-      results.push(value);
-    });
-    if (keeping instanceof Promise)
-      return keeping.then(() => aggregateAll(aggregates, rows, frame, results));
+    aggregate.addGroup();
+    const result = andThen(aggregate.add(rows, groups), () => aggregate.result(0, []));
+    if (result instanceof Promise)
+      return result.then((value) => aggregateAll(aggregates, rows, [...results, value]));
+    results.push(result);
   }
+  // Until here their arguments have stood for the results, which all lie in memory together.
+  for (const aggregate of aggregates) aggregate.releaseArguments();
   return [results];
 }
