@@ -4,11 +4,13 @@ import { formatJson, quoteJsonString } from "./json-text.ts";
 
 /** The text is put together here, in UTF-8. What is written beyond the end is lost, and only counted. */
 const output = Buffer.allocUnsafeSlow(32 * 1024);
+/** The text of a longer document would seldom fit. */
+export const formattedBytesMax = output.length / 2;
 const [space, quote, backslash] = [0x20, 0x22, 0x5c];
 
 /** What `formatJson` gives for a stored document, without its tree. Undefined if the text is long, or the keys are not in their order. */
 export function formatStoredJson(reader: ByteReader): string | undefined {
-  const end = reader.remaining > output.length / 2 ? output.length : putValue(reader, 0);
+  const end = putValue(reader, 0);
   return end < output.length ? output.toString("utf8", 0, end) : undefined;
 }
 

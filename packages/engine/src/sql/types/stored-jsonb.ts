@@ -12,7 +12,7 @@ import {
 import { atPath, containsJson, containsPart, memberOf } from "./json-operations.ts";
 import { formatJson, isJsonObject, isLarge } from "./json-text.ts";
 import type { Steps } from "./steps.ts";
-import { formatStoredJson } from "./stored-json-text.ts";
+import { formatStoredJson, formattedBytesMax } from "./stored-json-text.ts";
 
 /** To decode a document takes about as long as so many searches in its bytes. */
 const searchesMax = 8;
@@ -88,7 +88,8 @@ export class StoredJsonb extends Jsonb {
   }
 
   format(): string {
-    const text = this.#decoded === undefined ? formatStoredJson(this.#reader()) : undefined;
+    const isDirect = this.#decoded === undefined && this.bytes.length <= formattedBytesMax;
+    const text = isDirect ? formatStoredJson(this.#reader()) : undefined;
     return text ?? formatJson(this.value);
   }
 
