@@ -28,3 +28,23 @@ test("commits may wait for each other among short writes, but not beside reads o
   const long = "INSERT INTO t SELECT 1, sum(g) FROM generate_series(1, 5000) g";
   expect(await mayWaitAfter(long)).toBe(false);
 });
+
+test("long statements give way to each short read or write, but not to a COMMIT or to each other", async () => {
+  const runtime = simRuntime(1);
+  const session = await (await SqlClient.open(new MemoryKv(), runtime, 1)).connect();
+  const answersOf = async (text: string) => {
+    const before = runtime.loop.answerCount;
+    expect((await runText(session, text)).error).toBeUndefined();
+    return runtime.loop.answerCount - before;
+  };
+  await answersOf("CREATE TABLE t (id int PRIMARY KEY)");
+  for (let id = 0; id < 5; id++) {
+    expect(await answersOf(`INSERT INTO t VALUES (${id})`)).toBe(1);
+    expect(await answersOf(`SELECT * FROM t WHERE id = ${id}`)).toBe(1);
+  }
+  expect([await answersOf("BEGIN"), await answersOf("COMMIT")]).toEqual([0, 0]);
+  let nowMs = 0;
+  vi.spyOn(runtime.clock, "monotonicMs").mockImplementation(() => (nowMs += 3));
+  vi.spyOn(runtime.clock, "yield").mockResolvedValue();
+  expect(await answersOf("SELECT sum(g) FROM t, generate_series(1, 5000) g")).toBe(0);
+});
