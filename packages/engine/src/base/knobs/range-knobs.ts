@@ -106,7 +106,7 @@ export const rangeKnobs = {
     minimum: 0,
     maximum: 10_000_000,
     isLive: true,
-    help: "Requests per second above which a range is split where that divides them; 0: never.",
+    help: "Requests per second above which a range is split where that divides them, unless they are joins of its own node; 0: never.",
   }),
   mergeEnabled: booleanKnob({
     variable: "HOLO_FUSION_HOLOSTORE_MERGE_ENABLED",

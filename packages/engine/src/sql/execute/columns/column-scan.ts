@@ -23,8 +23,8 @@ const spanRowsMin = 256;
 const rowRunsMax = 32;
 
 /**
- * Reads a table in columns: all of it, or one span of an index. The node keeps those of its own ranges as long as nobody writes
- * there. For a whole table, other nodes filter the rows of theirs where they can, and may group them.
+ * Reads a table in columns: all of it, or one span of an index. The node keeps those of its own ranges for later
+ * scans. For a whole table, other nodes filter the rows of theirs where they can, and may group them.
  */
 export class ColumnScan {
   readonly plan: ScanPlan;
