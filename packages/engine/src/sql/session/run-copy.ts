@@ -199,7 +199,7 @@ export async function runCopyTo(
     planInnerQuery(state, { ...bound, columns }, query, statistics),
   );
   const execution = await startQuery(state, planned, invocation.parameters, undefined, {
-    isSentWhole: true,
+    delivery: "whole",
   });
   try {
     const isBinary = format.kind === "binary";

@@ -74,7 +74,9 @@ export async function runDeclare(
   portal.isHoldable = withHold;
   portal.isBinary = statement.isBinary;
   // The cursor sees what was there when it was declared, so it starts now.
-  portal.execution = await startQuery(state, planned, parameters, undefined);
+  portal.execution = await startQuery(state, planned, parameters, undefined, {
+    delivery: "inParts",
+  });
   if (statement.goesBack === "always") {
     portal.scrolled = new ScrolledRows(await portal.execution.all());
   } else if (statement.goesBack === "shortly") {
@@ -85,11 +87,17 @@ export async function runDeclare(
 }
 
 /** Starts the query of a portal that Bind has made, for rows that are taken in parts. */
-export async function startPortal(state: SessionState, portal: Portal): Promise<QueryExecution> {
+export async function startPortal(
+  state: SessionState,
+  portal: Portal,
+  rowsMax: number,
+): Promise<QueryExecution> {
   state.requireTransactionAt(portal.statement.parsed?.systemTime);
   const plan = (): Promise<PlannedQuery> => queryOf(state, portal.statement);
   portal.execution = await startQuery(state, await plan(), portal.parameters, plan, {
     locksWrites: true,
+    // Drivers ask for one row where they want no other.
+    delivery: rowsMax === 1 ? undefined : "inParts",
   });
   return portal.execution;
 }
@@ -103,7 +111,7 @@ export async function runFirstRows(
 ): Promise<boolean> {
   let isComplete = false;
   const run = async (): Promise<string | undefined> => {
-    const execution = await startPortal(state, portal);
+    const execution = await startPortal(state, portal, rowsMax);
     try {
       sendWarnings(state, sink);
       isComplete = await execution.send(rowsMax, sink);
@@ -126,7 +134,7 @@ export async function runFetch(
   // A portal that Bind has made is a cursor too, before its first Execute and after its last.
   if (portal.execution === undefined && !portal.isDone) {
     await state.beginStatement();
-    await startPortal(state, portal);
+    await startPortal(state, portal, Infinity);
   }
   const { execution } = portal;
   if (execution !== undefined && portal.needsPassed(statement)) {

@@ -41,6 +41,12 @@ export interface RunOptions {
   readonly pacer?: Pacer;
 }
 
+interface StartOptions extends RunOptions {
+  readonly isAlone?: boolean;
+  /** How its client takes the rows. Absent: it takes one at most. */
+  readonly delivery?: "whole" | "inParts" | undefined;
+}
+
 /** A run of some statement in the session's transaction. */
 export function newRun(
   state: SessionState,
@@ -103,7 +109,7 @@ export async function startQuery(
   query: PlannedQuery,
   parameters: Row,
   replan: (() => Promise<PlannedQuery>) | undefined,
-  firstOptions: RunOptions & { readonly isAlone?: boolean; readonly isSentWhole?: boolean } = {},
+  firstOptions: StartOptions = {},
 ): Promise<QueryExecution> {
   const { engine, trace } = state;
   let options = firstOptions;
@@ -119,7 +125,7 @@ export async function startQuery(
     requireWritable(transaction, planned);
     if (!planned.leavesRowsFree) transaction.mayKeepOthersWaiting = true;
     if (needsLocksForQuery(state, planned.tables)) await lockUnlocked(newRun(state, []), "use");
-    const polling = pollForQuery(state, planned, restarts > 0);
+    const polling = pollForQuery(state, planned, restarts > 0, options.delivery === "inParts");
     if (polling !== undefined) await polling;
     const preparing = planned.isReadOnly ? undefined : prepareToWrite(state, planned.tables);
     if (preparing !== undefined) await preparing;
@@ -131,7 +137,7 @@ export async function startQuery(
         for (const table of planned.tables) await execution.run.lockTable(table);
       }
       await execution.start();
-      const gathering = options.isSentWhole === true ? execution.gather() : undefined;
+      const gathering = options.delivery === "whole" ? execution.gather() : undefined;
       if (gathering !== undefined) await gathering;
     } catch (error) {
       await execution.close();
@@ -218,12 +224,12 @@ export async function runQuery(
   const locksWrites =
     transaction.locksWrites || (transaction.isReadCommitted && query.columns !== undefined);
   const mayWriteAhead = invocation.isAlone && query.insertsMany;
-  const options = {
+  const options: StartOptions = {
     mayInsertBlind,
     locksWrites,
     mayWriteAhead,
     isAlone: invocation.isAlone,
-    isSentWhole: true,
+    delivery: "whole",
   };
   const execution = await startQuery(state, query, parameters, replan, options);
   try {

@@ -397,7 +397,7 @@ export class SqlSession implements Session {
       // Some drivers set a limit for statements that return no rows, too.
       if (statement.kind === "query" && rowsMax > 0 && statement.columns !== undefined) {
         if (isAlone) return await runFirstRows(state, portal, rowsMax, sink);
-        await startPortal(state, portal);
+        await startPortal(state, portal, rowsMax);
         return await continuePortal(state, portal, rowsMax, sink);
       }
       portal.isDone = true;

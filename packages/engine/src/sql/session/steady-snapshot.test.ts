@@ -5,7 +5,7 @@ import { MemoryKv } from "#testing/memory-kv.ts";
 import { MemoryTransaction } from "#testing/memory-transaction.ts";
 import { runText, SqlClient } from "#testing/sql-client.ts";
 
-test("a query outside a block polls the clocks only if it is expected to give many rows", async () => {
+test("a query with its own snapshot polls the clocks only if rows may leave before all are read", async () => {
   const session = await (await SqlClient.open(new MemoryKv(), simRuntime(1), 1)).connect();
   const polls = vi.spyOn(MemoryTransaction.prototype, "endUncertainty");
   onTestFinished(() => polls.mockRestore());
@@ -27,22 +27,28 @@ test("a query outside a block polls the clocks only if it is expected to give ma
   ]) {
     expect(await doesPoll(text), text).toBe(false);
   }
+  await doesPoll("BEGIN ISOLATION LEVEL READ COMMITTED");
+  expect(await doesPoll("DECLARE few CURSOR FOR SELECT * FROM t WHERE id < 100")).toBe(true);
+  expect(await doesPoll("DECLARE one CURSOR FOR SELECT * FROM t WHERE id = 1")).toBe(false);
 });
 
-test("READ COMMITTED hides a conflict that a small result meets in its second read", async () => {
-  const session = await (await SqlClient.open(new MemoryKv(), simRuntime(1), 1)).connect();
-  await runText(session, "CREATE TABLE t AS SELECT generate_series(1, 300) id");
-  await runText(session, "BEGIN ISOLATION LEVEL READ COMMITTED; TABLE t");
-  const scans = vi.spyOn(MemoryTransaction.prototype, "scanNow");
-  onTestFinished(() => scans.mockRestore());
-  const first = await runText(session, "TABLE t");
-  expect(scans).toHaveBeenCalledTimes(2);
-  const [start] = scans.mock.results;
-  scans
-    .mockReturnValueOnce(start?.type === "return" ? start.value : undefined)
-    .mockImplementationOnce(() => {
-      throw new SqlError("serialization_failure", "could not serialize access");
-    });
-  expect(await runText(session, "TABLE t")).toEqual(first);
-  expect(scans).toHaveBeenCalledTimes(6);
-});
+test.each(["TABLE t", "COPY t TO STDOUT"])(
+  "READ COMMITTED hides a conflict in the second read of %s",
+  async (text) => {
+    const session = await (await SqlClient.open(new MemoryKv(), simRuntime(1), 1)).connect();
+    await runText(session, "CREATE TABLE t AS SELECT generate_series(1, 300) id");
+    await runText(session, "BEGIN ISOLATION LEVEL READ COMMITTED; TABLE t");
+    const scans = vi.spyOn(MemoryTransaction.prototype, "scanNow");
+    onTestFinished(() => scans.mockRestore());
+    const first = await runText(session, text);
+    expect(scans).toHaveBeenCalledTimes(2);
+    const [start] = scans.mock.results;
+    scans
+      .mockReturnValueOnce(start?.type === "return" ? start.value : undefined)
+      .mockImplementationOnce(() => {
+        throw new SqlError("serialization_failure", "could not serialize access");
+      });
+    expect(await runText(session, text)).toEqual(first);
+    expect(scans).toHaveBeenCalledTimes(6);
+  },
+);

@@ -9,11 +9,12 @@ import type { SqlTransaction } from "./sql-transaction.ts";
  * [not all of them make one](../../../../../docs/decisions/0028-readers-poll-the-clocks.md).
  */
 
-/** `isRestarted`: within its transaction, with a new snapshot. */
+/** `isRestarted`: within its transaction, with a new snapshot. `isTakenInParts`: rows leave before the others are read, however few they are. */
 export function pollForQuery(
   state: SessionState,
   query: PlannedQuery,
   isRestarted: boolean,
+  isTakenInParts = false,
 ): Promise<void> | undefined {
   const transaction = state.requireTransaction();
   const onlyReads = query.isReadOnly && query.lockingPhrase === undefined;
@@ -23,7 +24,9 @@ export function pollForQuery(
   const isWanted =
     isRestarted || transaction.isLaterAttempt
       ? onlyReads || readsOthers
-      : query.givesMany || (readsOthers && !onlyReads && query.insertsMany);
+      : query.givesMany ||
+        (isTakenInParts && onlyReads && query.tables.length > 0 && query.point === undefined) ||
+        (readsOthers && !onlyReads && query.insertsMany);
   return isWanted ? transaction.kv.endUncertainty() : undefined;
 }
 
