@@ -183,6 +183,11 @@ export class LivenessTable implements StoreLiveness {
     this.#network.receive("liveness", () => {});
   }
 
+  /** Sends a heartbeat out of turn. */
+  reportNow(): void {
+    if (this.#stops.length > 0) for (const node of this.#recipients) this.#sendHeartbeat(node);
+  }
+
   /** Heartbeats go to these nodes from now on. */
   addRecipient(node: NodeId): void {
     if (node === this.#network.self || this.#recipients.has(node)) return;

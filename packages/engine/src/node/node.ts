@@ -264,7 +264,6 @@ function nodeReport({ world, health, late }: StartContext, pg: PgServer): () => 
       cpuFraction: reading.cpuFraction,
       sqlConnections: pg.connectionCount,
       statementsPerSecond: statements.read(),
-      diskUsedFraction: late.space?.usedFraction ?? 0,
       ...load,
     };
   };
@@ -276,7 +275,12 @@ function nodeReport({ world, health, late }: StartContext, pg: PgServer): () => 
       figures = measure();
       measuredAtMs = nowMs;
     }
-    return { health: reportedHealth[health.state], healthDetail: health.detail, ...figures };
+    return {
+      health: reportedHealth[health.state],
+      healthDetail: health.detail,
+      diskUsedFraction: late.space?.usedFraction ?? 0,
+      ...figures,
+    };
   };
 }
 

@@ -94,6 +94,8 @@ export async function openStore(
   closeStack.add("liveness", () => {
     liveness.close();
   });
+  // A load would use up the log's last segment before the next heartbeat tells its leaseholder to stop.
+  log.room.onShort(() => liveness.reportNow());
   await network.begin(liveness.incarnation);
   const stores = await NodeReplicas.open({
     runtime,

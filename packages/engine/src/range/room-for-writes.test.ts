@@ -57,6 +57,20 @@ test("rows are refused while no majority has room for them, and can still be del
   await expect(commit("4")).rejects.toThrow("the disk of node 2 is full");
 });
 
+test("a load stops before it has used up the logs of followers whose disks have just filled", async () => {
+  const range = await RangeTransactions.start(5, options, 3);
+  await range.cluster.time.runFor(5_000);
+  for (const nodeId of [2, 3]) leave(range, nodeId, 0);
+  const load = async () => {
+    for (let at = 0; ; at++) {
+      const answer = await range.send(range.commit({ [`k${at}`]: "x".repeat(10_000) }));
+      expect(answer.kind).toBe("committed");
+    }
+  };
+  await expect(load()).rejects.toThrow("the disks of nodes 2 and 3 are full");
+  expect((await range.send(range.commit({ k0: undefined }))).kind).toBe("committed");
+});
+
 test("a node without any room hands its leases to one that has some", async () => {
   const range = await RangeTransactions.start(3, options, 3);
   const { cluster } = range;

@@ -13,8 +13,6 @@ interface LogRoomOptions {
   readonly leftBytes: () => number;
   /** Of the records that wait to be written. */
   readonly queuedBytes: () => number;
-  /** Called each time that the disk has no room for the next segment. */
-  readonly onShort: () => void;
 }
 
 export interface HeldSegment {
@@ -38,6 +36,7 @@ const unclaimedWritesMax = 128;
 export class LogRoom {
   readonly #options: LogRoomOptions;
   readonly #marginBytes: number;
+  readonly #shortHandlers: (() => void)[] = [];
   #nextNumber = 0;
   #next: HeldSegment | undefined;
   #task: Promise<void> | undefined;
@@ -55,6 +54,11 @@ export class LogRoom {
   /** The disk had no room for the next segment, last time. */
   get isShort(): boolean {
     return this.#isShort;
+  }
+
+  /** Called each time that the disk has no room for the next segment. */
+  onShort(handler: () => void): void {
+    this.#shortHandlers.push(handler);
   }
 
   /** The disk is full, and the margin is reached or a write is under way whose claim was not met. */
@@ -147,10 +151,10 @@ export class LogRoom {
   }
 
   async #reserve(): Promise<void> {
-    const { runtime, segmentBytes, onShort } = this.#options;
+    const { runtime, segmentBytes } = this.#options;
     this.#isShort = !(await fits(this.#allocate(segmentBytes)));
     if (!this.#isShort || this.#isClosed) return;
-    onShort();
+    for (const handler of this.#shortHandlers) handler();
     this.#cancelRetry = runtime.clock.after(retryMs, () => this.reserve(this.#nextNumber));
   }
 

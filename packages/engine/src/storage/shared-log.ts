@@ -126,9 +126,9 @@ export class SharedLog {
       segmentBytes: this.#segmentBytes,
       leftBytes: () => Math.max(0, this.#fileBytes - this.#offset),
       queuedBytes: () => this.#queuedBytes,
-      // The space of old segments is needed now, even if rewriting their live records is expensive.
-      onShort: () => this.#reclaimSoon(),
     });
+    // The space of old segments is needed now, even if rewriting their live records is expensive.
+    this.room.onShort(() => this.#reclaimSoon());
   }
 
   /** Throws DataFolderError when the log is damaged other than at its tail. */

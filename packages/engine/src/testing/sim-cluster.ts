@@ -370,6 +370,7 @@ export class SimCluster {
           knobs.diskReserveBytes === 0 || store.reserve.room.writes === "all" ? 0 : 1,
       }),
     });
+    log.room.onShort(() => liveness.reportNow());
     await network.begin(liveness.incarnation);
     const stores = await NodeReplicas.open({
       runtime,
