@@ -2,10 +2,11 @@ import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { EncodedWrites } from "#range/encoded-writes.ts";
 import type { LockStrength } from "#range/lock-owner.ts";
-import type { RowBlock, RowExtractor, TaskOutcome, WrittenPart } from "#range/range-requests.ts";
+import type { RowBlock, RowExtractor, WrittenPart } from "#range/range-requests.ts";
+import type { TaskOutcome } from "#range/range-responses.ts";
 import type { SpillSpace } from "#runtime/spill-space.ts";
 
-export { rowCountOf } from "#range/range-requests.ts";
+export { rowCountOf } from "#range/range-responses.ts";
 export type { WrittenPart } from "#range/range-requests.ts";
 export type { EncodedWrites } from "#range/encoded-writes.ts";
 export type { LockStrength } from "#range/lock-owner.ts";
@@ -15,8 +16,8 @@ export type {
   RowBlock,
   RowExtractor,
   Splice,
-  TaskOutcome,
 } from "#range/range-requests.ts";
+export type { TaskOutcome } from "#range/range-responses.ts";
 
 /**
  * The key-value client that SQL uses: transactions over one ordered keyspace. It hides where the ranges are,

@@ -2,7 +2,7 @@ import type { Timestamp } from "#base/hlc.ts";
 import { compareTimestamps } from "#base/hlc.ts";
 import type { RangeId } from "#base/ids.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
-import type { ClosedPlace } from "#range/range-requests.ts";
+import type { ClosedPlace } from "#range/closed-place.ts";
 import type { BeginOptions } from "./api.ts";
 import type { TransactionNode } from "./commit-plan.ts";
 import { isFarFrom } from "./over-ranges.ts";

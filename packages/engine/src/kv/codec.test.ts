@@ -3,11 +3,8 @@ import { expect, test } from "vitest";
 import { assert } from "#base/assert.ts";
 import { MalformedBytes } from "#base/byte-reader.ts";
 import { joined, pieceBytesMin } from "#base/pieces.ts";
-import {
-  transactionIdBytes,
-  type RangeRequest,
-  type RangeResponse,
-} from "#range/range-requests.ts";
+import { transactionIdBytes, type RangeRequest } from "#range/range-requests.ts";
+import type { RangeResponse } from "#range/range-responses.ts";
 import type { RangeDescriptor } from "#range/range-descriptor.ts";
 import { decodeRequest, encodeRequest } from "./request-codec.ts";
 import { decodeResponse, encodeResponse } from "./response-codec.ts";

@@ -1,12 +1,8 @@
 import { assert } from "#base/assert.ts";
 import { compareBytes } from "#base/bytes.ts";
 import { zeroTimestamp } from "#base/hlc.ts";
-import {
-  commitTagBytes,
-  type CommitRequest,
-  type CommitWrite,
-  type IntentsResponse,
-} from "#range/range-requests.ts";
+import { commitTagBytes, type CommitRequest, type CommitWrite } from "#range/range-requests.ts";
+import type { IntentsResponse } from "#range/range-responses.ts";
 import type { CommitPlan, CommitResult, TransactionNode } from "./commit-plan.ts";
 import { isMoved, partsOfKeys } from "./over-ranges.ts";
 import { outcomeUnknown } from "./router.ts";

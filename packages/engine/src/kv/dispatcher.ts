@@ -7,8 +7,8 @@ import type {
   FillRequest,
   PrewriteRequest,
   RangeRequest,
-  RangeResponse,
 } from "#range/range-requests.ts";
+import type { RangeResponse } from "#range/range-responses.ts";
 import { clockOffsetMsMax, type HlcClock } from "#range/hlc-clock.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import type { StatementTrace } from "./api.ts";

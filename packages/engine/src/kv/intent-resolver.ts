@@ -4,15 +4,14 @@ import { isSqlError } from "#base/errors.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { KnobValues } from "#base/knobs.ts";
-import {
-  intentsMax,
-  type FoundIntent,
-  type PushRequest,
-  type TransactionId,
-  type TransactionMeta,
-  type TransactionOutcome,
-  type TransactionState,
+import type {
+  PushRequest,
+  TransactionId,
+  TransactionMeta,
+  TransactionOutcome,
+  TransactionState,
 } from "#range/range-requests.ts";
+import { intentsMax, type FoundIntent } from "#range/range-responses.ts";
 import type { ClearingPace } from "#range/clearing-pace.ts";
 import { ExpiringMap } from "#range/expiring-map.ts";
 import type { Runtime } from "#runtime/ports.ts";

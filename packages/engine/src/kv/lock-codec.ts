@@ -1,6 +1,7 @@
 import { MalformedBytes, type ByteReader } from "#base/byte-reader.ts";
 import type { ByteWriter } from "#base/byte-writer.ts";
-import type { LockRequest, LockedResponse } from "#range/range-requests.ts";
+import type { LockRequest } from "#range/range-requests.ts";
+import type { LockedResponse } from "#range/range-responses.ts";
 import { readOwner, readStrength, writeOwner, writeStrength } from "#range/lock-owner.ts";
 import { readReaderIds, writeReaderIds } from "./transaction-codec.ts";
 

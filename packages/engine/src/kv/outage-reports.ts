@@ -1,6 +1,6 @@
 import type { NodeId } from "#base/ids.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
-import type { RangeOutage } from "#range/range-requests.ts";
+import type { RangeOutage } from "#range/range-responses.ts";
 import { serving, type Refusal } from "./range-finder.ts";
 
 /**

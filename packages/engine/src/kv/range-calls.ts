@@ -7,11 +7,11 @@ import type {
   GetRequest,
   LockRequest,
   RangeRequest,
-  RangeResponse,
   RefreshRequest,
   ScanRequest,
   UnlockRequest,
 } from "#range/range-requests.ts";
+import type { RangeResponse } from "#range/range-responses.ts";
 import { describeClockError, type HlcClock } from "#range/hlc-clock.ts";
 import type { NodeReplicas } from "#range/node-replicas.ts";
 import { CallFailed, type CallOptions, type Calls, type RunningCall } from "#runtime/calls.ts";

@@ -4,7 +4,7 @@ import type { NodeId, RangeId, Span } from "#base/ids.ts";
 import { firstSplitKey, rangeDescriptorSpanAbove, rangeDescriptorSpanFrom } from "#base/keys.ts";
 import type { RangeDirectory } from "#cluster/range-directory.ts";
 import { answersQuery, type RangeLocation, type RangeQuery } from "#cluster/range-locations.ts";
-import type { RangeRefusal, RangeResponse } from "#range/range-requests.ts";
+import type { RangeRefusal, RangeResponse } from "#range/range-responses.ts";
 import {
   decodeRangeDescriptor,
   type RangeDescriptor,

@@ -1,7 +1,8 @@
 import type { KnobValues } from "#base/knobs.ts";
 import type { RangeId } from "#base/ids.ts";
 import { RingBuffer } from "#base/ring-buffer.ts";
-import type { RangeRequest, RangeResponse } from "#range/range-requests.ts";
+import type { RangeRequest } from "#range/range-requests.ts";
+import type { RangeResponse } from "#range/range-responses.ts";
 import type { Runtime } from "#runtime/ports.ts";
 
 /** One request to one range that this node executed for another node's statement. */

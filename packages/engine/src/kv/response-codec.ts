@@ -4,7 +4,7 @@ import { ByteWriter } from "#base/byte-writer.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { NodeId } from "#base/ids.ts";
 import { copiedBytes, type Pieces } from "#base/pieces.ts";
-import type { FinishedTransaction, FoundRow, RangeResponse } from "#range/range-requests.ts";
+import type { FinishedTransaction, FoundRow, RangeResponse } from "#range/range-responses.ts";
 import { readOwners, writeOwners } from "#range/lock-owner.ts";
 import {
   readRangeDescriptor,

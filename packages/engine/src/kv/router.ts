@@ -7,14 +7,12 @@ import type { RangeLocation, RangeQuery } from "#cluster/range-locations.ts";
 import type {
   GetRequest,
   LockRequest,
-  RangeOutage,
-  RangeRefusal,
   RangeRequest,
-  RangeResponse,
   RefreshRequest,
   ScanRequest,
   UnlockRequest,
 } from "#range/range-requests.ts";
+import type { RangeOutage, RangeRefusal, RangeResponse } from "#range/range-responses.ts";
 import { containsKey, type RangeDescriptor } from "#range/range-descriptor.ts";
 import type { Cancel, Runtime } from "#runtime/ports.ts";
 import type { StatementTrace } from "./api.ts";

@@ -1,5 +1,5 @@
 import type { Span } from "#base/ids.ts";
-import { rowCountOf } from "#range/range-requests.ts";
+import { rowCountOf } from "#range/range-responses.ts";
 import type { Clock } from "#runtime/ports.ts";
 import type { BeginOptions, ScanChunk } from "./api.ts";
 import { isEmptySpan } from "./over-ranges.ts";

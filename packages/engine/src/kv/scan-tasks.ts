@@ -1,12 +1,7 @@
 import type { RangeId, Span } from "#base/ids.ts";
 import type { NodeReplicas } from "#range/node-replicas.ts";
-import {
-  rowCountOf,
-  type RangeRequest,
-  type RangeResponse,
-  type ScanRequest,
-  type ScanResponse,
-} from "#range/range-requests.ts";
+import type { RangeRequest, ScanRequest } from "#range/range-requests.ts";
+import { rowCountOf, type RangeResponse, type ScanResponse } from "#range/range-responses.ts";
 import type { RunningCall } from "#runtime/calls.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import type { OpenScanTask, ScanTask } from "./api.ts";

@@ -5,11 +5,11 @@ import {
   readTransactionMeta,
   transactionIdBytes,
   writeTransactionMeta,
-  type FoundIntent,
   type TransactionId,
   type TransactionOutcome,
   type TransactionState,
 } from "#range/range-requests.ts";
+import type { FoundIntent } from "#range/range-responses.ts";
 
 /** Encodes the parts of requests and responses that concern transactions across ranges. */
 

@@ -7,14 +7,12 @@ import { tableIdOf, tableSpan } from "#base/keys.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
 import {
   lockKeysMax,
-  type BlockedResponse,
   type CommitWrite,
   type Expectation,
-  type IntentsResponse,
-  type LockedResponse,
   type LockRequest,
   type TransactionId,
 } from "#range/range-requests.ts";
+import type { BlockedResponse, IntentsResponse, LockedResponse } from "#range/range-responses.ts";
 import { isTableLock } from "#range/lock-owner.ts";
 import { containsKey, containsSpan } from "#range/range-descriptor.ts";
 import type { BeginOptions, LockOptions } from "./api.ts";

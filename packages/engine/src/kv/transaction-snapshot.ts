@@ -5,14 +5,13 @@ import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { layoutKeeper } from "#base/layout-keeper.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
-import {
-  rowCountOf,
-  type GetRequest,
-  type LockedResponse,
-  type ScanRequest,
-  type SnapshotRead,
-  type TransactionId,
+import type {
+  GetRequest,
+  ScanRequest,
+  SnapshotRead,
+  TransactionId,
 } from "#range/range-requests.ts";
+import { rowCountOf, type LockedResponse } from "#range/range-responses.ts";
 import type { HlcClock } from "#range/hlc-clock.ts";
 import { clip, containsSpan } from "#range/range-descriptor.ts";
 import { coveredSpan } from "#range/row-overlay.ts";

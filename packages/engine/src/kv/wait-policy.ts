@@ -1,6 +1,7 @@
 import { compareBytes } from "#base/bytes.ts";
 import { compareTimestamps, isBefore, type Timestamp } from "#base/hlc.ts";
-import type { FoundIntent, TransactionMeta } from "#range/range-requests.ts";
+import type { TransactionMeta } from "#range/range-requests.ts";
+import type { FoundIntent } from "#range/range-responses.ts";
 
 /**
  * Decides who waits when an undecided write is in the way (Rosenkrantz, Stearns, Lewis, "System level

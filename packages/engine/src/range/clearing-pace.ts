@@ -1,4 +1,4 @@
-import { rowCountOf, type ScanResponse } from "./range-requests.ts";
+import { rowCountOf, type ScanResponse } from "./range-responses.ts";
 
 type ScannedChunk = Pick<ScanResponse, "rows" | "block" | "outcome" | "rest">;
 

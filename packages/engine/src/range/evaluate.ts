@@ -12,10 +12,9 @@ import type {
   CommitWrite,
   Expectation,
   GetRequest,
-  IntentsResponse,
-  RangeResponse,
   ScanRequest,
 } from "./range-requests.ts";
+import type { IntentsResponse, RangeResponse } from "./range-responses.ts";
 import {
   changeByIntents,
   intentsOnKeys,

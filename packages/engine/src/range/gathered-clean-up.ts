@@ -11,7 +11,7 @@ import {
   type FoundIntent,
   type IntentsResponse,
   type RangeResponse,
-} from "./range-requests.ts";
+} from "./range-responses.ts";
 import type { ServedRange } from "./served-range.ts";
 import {
   intentsPerCommand,

@@ -3,7 +3,7 @@ import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { isAmong, type Intent, type TransactionId } from "#storage/intent.ts";
 import type { Store } from "#storage/store.ts";
-import { intentsMax, type FoundIntent, type IntentsResponse } from "./range-requests.ts";
+import { intentsMax, type FoundIntent, type IntentsResponse } from "./range-responses.ts";
 import type { FinishedTransactions } from "./finished-transactions.ts";
 
 /**

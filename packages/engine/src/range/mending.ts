@@ -5,7 +5,7 @@ import type { NodeId, RangeId } from "#base/ids.ts";
 import type { Calls } from "#runtime/calls.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import type { Store } from "#storage/store.ts";
-import type { RangeResponse } from "./range-requests.ts";
+import type { RangeResponse } from "./range-responses.ts";
 import { containsKey } from "./range-descriptor.ts";
 import type { Replica } from "./replica.ts";
 import type { SnapshotSender } from "./snapshot-sender.ts";

@@ -1,7 +1,8 @@
 import type { NodeId } from "#base/ids.ts";
 import type { KnobValues } from "#base/knobs.ts";
 import type { Runtime } from "#runtime/ports.ts";
-import type { RangeOutage, RangeRequest, RangeResponse } from "./range-requests.ts";
+import type { RangeRequest } from "./range-requests.ts";
+import type { RangeOutage, RangeResponse } from "./range-responses.ts";
 import { LatchesStuck } from "./latches.ts";
 import { ReplicaBreaker, type Progress, type ReplicaBreakerView } from "./replica-breaker.ts";
 import type { ServedReplica } from "./served-range.ts";

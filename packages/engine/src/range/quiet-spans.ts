@@ -3,12 +3,8 @@ import { addMs, isBefore, laterTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { catalogSpan } from "#base/keys.ts";
 import type { Cancellation } from "#runtime/calls.ts";
-import {
-  promiseMsMax,
-  type PromiseRequest,
-  type RangeResponse,
-  type WithholdRequest,
-} from "./range-requests.ts";
+import { promiseMsMax, type PromiseRequest, type WithholdRequest } from "./range-requests.ts";
+import type { RangeResponse } from "./range-responses.ts";
 import { intentsInSpans } from "./intent-checks.ts";
 import { containsKey, containsSpan } from "./range-descriptor.ts";
 import type { ServedRange } from "./served-range.ts";

@@ -1,15 +1,13 @@
 import type { Timestamp } from "#base/hlc.ts";
-import type { NodeId, Span } from "#base/ids.ts";
-import type { RowBlock, RowExtractor } from "#storage/block-columns.ts";
+import type { Span } from "#base/ids.ts";
+import type { RowExtractor } from "#storage/block-columns.ts";
 import type { TransactionId, TransactionMeta } from "#storage/intent.ts";
 import { transactionTagBytes, type KeyWrite, type TransactionTag } from "#storage/write-batch.ts";
-import type { WrittenPart } from "#storage/written-keys.ts";
-import type { LeasePosition } from "./closed-timestamp-frames.ts";
+import type { ClosedPlace } from "./closed-place.ts";
 import type { EncodedWrites } from "./encoded-writes.ts";
 import type { LockOwner, LockStrength } from "./lock-owner.ts";
 import type { PagedWrites } from "./paged-writes.ts";
 import type { PendingCommit } from "./pending-commit.ts";
-import type { RangeDescriptor } from "./range-descriptor.ts";
 
 export { readTransactionMeta, transactionIdBytes, writeTransactionMeta } from "#storage/intent.ts";
 export type { TransactionId, TransactionMeta } from "#storage/intent.ts";
@@ -26,8 +24,7 @@ export type { WrittenPart } from "#storage/written-keys.ts";
 export const commitTagBytes = transactionTagBytes;
 
 /**
- * Requests to a range, and its answers. Every request lies within one range, and the leaseholder evaluates
- * it. Apart from answers, a response is the reason why nothing was done, except `unknown`.
+ * Every request lies within one range, and the leaseholder evaluates it.
  *
  * A transaction whose writes and reads lie in one range is a single `commit`. Across ranges it is
  *
@@ -82,7 +79,7 @@ export interface SnapshotRead {
    * replica on the requesting node: the flag is not sent to others.
    */
   readonly mayFollow?: boolean;
-  /** With `mayFollow`: what the leaseholder answered to a CloseRequest for the range. */
+  /** With `mayFollow`: how the leaseholder has closed the range for this reader. */
   readonly closed?: ClosedPlace | undefined;
 }
 
@@ -114,12 +111,6 @@ export interface ScanRequest extends SnapshotRead {
    * reverse, and from cluster version 7 on.
    */
   readonly task?: Uint8Array | undefined;
-}
-
-/** The position in a range's log after which nothing is written at or below the timestamp. */
-export interface ClosedPlace {
-  readonly timestamp: Timestamp;
-  readonly position: LeasePosition;
 }
 
 /**
@@ -436,170 +427,3 @@ export interface UnlockRequest {
 
 /** How far ahead of the clock a promise may reach, at most. */
 export const promiseMsMax = 400;
-
-export interface FoundRow {
-  readonly key: Uint8Array;
-  readonly value: Uint8Array;
-}
-
-/**
- * `isCertain`: the leaseholder chose the timestamp, and no acknowledged write in its range is above it. False
- * while the range has intents that are not gathered, because their transactions may have committed above its clock.
- */
-export interface GetResponse {
-  readonly kind: "values";
-  /** In the order of the keys. A shortened answer has only the first ones, but at least one. */
-  readonly values: readonly (Uint8Array | undefined)[];
-  readonly timestamp: Timestamp;
-  readonly isCertain: boolean;
-}
-
-/** See GetResponse. */
-export interface ScanResponse {
-  readonly kind: "rows";
-  readonly rows: readonly FoundRow[];
-  /** The rows in columns; `rows` is empty then. */
-  readonly block?: RowBlock;
-  /** What the request's task has made of the rows; `rows` is empty then. */
-  readonly outcome?: TaskOutcome;
-  readonly rest: Span | undefined;
-  readonly timestamp: Timestamp;
-  readonly isCertain: boolean;
-}
-
-export interface TaskOutcome {
-  /** Of the rows that were read for it. */
-  readonly rowCount: number;
-  readonly bytes: Uint8Array;
-}
-
-export interface ClosedResponse {
-  readonly kind: "closed";
-  /** Undefined: a write at or below the timestamp is still under way. */
-  readonly position: LeasePosition | undefined;
-  /** What became of transactions that still have intents in the range, as far as the leaseholder knows. */
-  readonly finished: readonly FinishedTransaction[];
-}
-
-export interface FinishedTransaction {
-  readonly id: TransactionId;
-  readonly outcome: TransactionOutcome;
-}
-
-export function rowCountOf(answer: Pick<ScanResponse, "rows" | "block" | "outcome">): number {
-  return answer.block?.rowCount ?? answer.outcome?.rowCount ?? answer.rows.length;
-}
-
-export interface FoundIntent {
-  readonly key: Uint8Array;
-  readonly transaction: TransactionMeta;
-  readonly timestamp: Timestamp;
-}
-
-export interface IntentsResponse {
-  readonly kind: "intents";
-  /** In key order, not empty; at most intentsMax, and there may be more. */
-  readonly intents: readonly FoundIntent[];
-}
-
-/** See LockRequest. */
-export interface LockedResponse {
-  readonly kind: "locked";
-  /** As in GetResponse; undefined for skipped keys. */
-  readonly values: readonly (Uint8Array | undefined)[];
-  /** When the values were read. No newer ones appear until the lock is released or lost. */
-  readonly timestamp: Timestamp;
-  /** As in GetResponse. For a transaction that has no snapshot yet. */
-  readonly isCertain: boolean;
-  /** Timestamp of the latest write to any of the keys, including deletions; zero if there was none. */
-  readonly writtenAt: Timestamp;
-  /**
-   * Positions of keys that others have locked or are about to write. Only when the request asked to skip
-   * them.
-   */
-  readonly skipped: readonly number[];
-  /** The commit whose value this is, if the request `takesPending`. */
-  readonly pending?: PendingCommit | undefined;
-}
-
-/** Another transaction has locked keys of this request. Nothing was written. */
-export interface BlockedResponse {
-  readonly kind: "blocked";
-  /** Not empty; there may be more. */
-  readonly keys: readonly Uint8Array[];
-  /** The transactions that block the first key. May be empty if they have just ended. */
-  readonly blockers: readonly LockOwner[];
-}
-
-/** Most intents that one answer names. */
-export const intentsMax = 64;
-
-export type RangeResponse =
-  | GetResponse
-  | ScanResponse
-  | { readonly kind: "refreshed" }
-  | ({ readonly kind: "changes" } & WrittenPart)
-  | ClosedResponse
-  | { readonly kind: "committed"; readonly timestamp: Timestamp }
-  | { readonly kind: "keyExists"; readonly key: Uint8Array }
-  /** Another transaction wrote the key after the snapshot. `other` is its label, "" if unknown. */
-  | {
-      readonly kind: "conflict";
-      readonly key: Uint8Array;
-      readonly timestamp: Timestamp;
-      readonly other: string;
-    }
-  /**
-   * Undecided writes of others are in the way: push their transactions, resolve the intents, and try again.
-   */
-  | IntentsResponse
-  | LockedResponse
-  | BlockedResponse
-  | { readonly kind: "unlocked" }
-  /** The commit would get this timestamp or a later one, which is above its `notAfter`. */
-  | { readonly kind: "tooLate"; readonly timestamp: Timestamp }
-  /** The snapshot is too old: versions below the threshold may have been removed. */
-  | { readonly kind: "tooOld"; readonly threshold: Timestamp }
-  | { readonly kind: "prewritten"; readonly timestamp: Timestamp }
-  | { readonly kind: "finished" }
-  | { readonly kind: "ended" }
-  | { readonly kind: "expired" }
-  | { readonly kind: "resolved"; readonly rest: readonly Span[] }
-  | { readonly kind: "forgotten" }
-  | { readonly kind: "withheld" }
-  | { readonly kind: "pushed"; readonly state: TransactionState }
-  | { readonly kind: "promised"; readonly changedAt: Timestamp; readonly until: Timestamp }
-  /** There is a version that may be older than the reader in real time: read again at this timestamp. */
-  | { readonly kind: "uncertain"; readonly timestamp: Timestamp }
-  | RangeRefusal
-  /** The command was proposed, and this replica cannot find out what became of it. */
-  | { readonly kind: "unknown" };
-
-/** The request does not lie within this range. Lists all ranges of this node that overlap it. */
-export interface RangeMismatch {
-  readonly kind: "rangeMismatch";
-  readonly descriptors: readonly RangeDescriptor[];
-}
-
-/** Nothing was done. Another node, or a later attempt, may succeed. */
-export type RangeRefusal =
-  | {
-      readonly kind: "notLeaseholder";
-      /** 0 if not known. */
-      readonly leaseholder: NodeId;
-      readonly descriptor: RangeDescriptor | undefined;
-    }
-  | RangeMismatch
-  /** This node has no replica of the range. */
-  | { readonly kind: "noReplica" }
-  | { readonly kind: "busy"; readonly reason: "proposals" | "deadline" | "closing" | "clock" }
-  | RangeOutage;
-
-/** According to this replica, the range has made no progress for a long time. */
-export interface RangeOutage {
-  readonly kind: "unavailable";
-  /** By the replica's wall clock. */
-  readonly sinceMs: number;
-  /** Nodes with a replica of the range that do not answer. */
-  readonly silentNodes: readonly NodeId[];
-}

@@ -4,14 +4,8 @@ import type { Span } from "#base/ids.ts";
 import { isAmong, type Intent, type TransactionId } from "#storage/intent.ts";
 import type { Store } from "#storage/store.ts";
 import type { WriteRun } from "#storage/write-run.ts";
-import {
-  intentsMax,
-  type FoundRow,
-  type GetRequest,
-  type RangeResponse,
-  type ScanRequest,
-  type SnapshotRead,
-} from "./range-requests.ts";
+import type { GetRequest, ScanRequest, SnapshotRead } from "./range-requests.ts";
+import { intentsMax, type FoundRow, type RangeResponse } from "./range-responses.ts";
 import { answerBytesMax, evaluateGet, evaluateScan } from "./evaluate.ts";
 import { answer, type KnownOutcomes } from "./intent-checks.ts";
 import { containsKey } from "./range-descriptor.ts";

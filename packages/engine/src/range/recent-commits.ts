@@ -1,5 +1,5 @@
 import type { TransactionTag } from "#storage/write-batch.ts";
-import type { RangeResponse } from "./range-requests.ts";
+import type { RangeResponse } from "./range-responses.ts";
 import { ExpiringMap } from "./expiring-map.ts";
 import { tagName } from "./transaction-id.ts";
 

@@ -1,7 +1,7 @@
 import { compareBytes, keyAfter } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import type { KeyWrite } from "#storage/write-batch.ts";
-import type { FoundRow, ScanResponse } from "./range-requests.ts";
+import type { FoundRow, ScanResponse } from "./range-responses.ts";
 
 /** The part of the span that a chunk covers: everything except the rest. */
 export function coveredSpan(span: Span, rest: Span | undefined, reverse: boolean): Span {

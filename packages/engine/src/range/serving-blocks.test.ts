@@ -12,7 +12,8 @@ import { Store } from "#storage/store.ts";
 import { decodeRunBatch, encodeWriteBatch } from "#storage/write-batch.ts";
 import { rowsOf, textExtractor, textsOf, wholeRows } from "#testing/text-extractor.ts";
 import { changeByIntents } from "./intent-checks.ts";
-import type { RangeResponse, TransactionOutcome } from "./range-requests.ts";
+import type { TransactionOutcome } from "./range-requests.ts";
+import type { RangeResponse } from "./range-responses.ts";
 import { ReadsAmongIntents } from "./reads-among-intents.ts";
 import { ServingBlocks } from "./serving-blocks.ts";
 

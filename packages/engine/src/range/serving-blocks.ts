@@ -5,7 +5,8 @@ import type { BlockRequest, BlockResult } from "#storage/block-scan.ts";
 import { isAmong, type TransactionId } from "#storage/intent.ts";
 import type { Store } from "#storage/store.ts";
 import type { WriteRun } from "#storage/write-run.ts";
-import type { RangeResponse, ScanRequest } from "./range-requests.ts";
+import type { ScanRequest } from "./range-requests.ts";
+import type { RangeResponse } from "./range-responses.ts";
 import type { ReadsAmongIntents } from "./reads-among-intents.ts";
 
 /** Rows of a block that has intents in it. */

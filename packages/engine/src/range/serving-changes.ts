@@ -6,7 +6,8 @@ import type { Cancellation } from "#runtime/calls.ts";
 import type { Intent } from "#storage/intent.ts";
 import { WrittenKeys } from "#storage/written-keys.ts";
 import { answer } from "./intent-checks.ts";
-import { intentsMax, type ChangesRequest, type RangeResponse } from "./range-requests.ts";
+import type { ChangesRequest } from "./range-requests.ts";
+import { intentsMax, type RangeResponse } from "./range-responses.ts";
 import type { ServedRange } from "./served-range.ts";
 
 /** Lists the keys that were written in a stretch of time. As after a refresh, nothing is written at or below its end any more. */

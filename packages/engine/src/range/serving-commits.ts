@@ -4,13 +4,8 @@ import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { Cancellation } from "#runtime/calls.ts";
 import type { WriteBatch } from "#storage/write-batch.ts";
-import type {
-  CommitRequest,
-  CommitWrite,
-  Decision,
-  Expectation,
-  RangeResponse,
-} from "./range-requests.ts";
+import type { CommitRequest, CommitWrite, Decision, Expectation } from "./range-requests.ts";
+import type { RangeResponse } from "./range-responses.ts";
 import {
   encodeBatchCommand,
   encodeLargeCommand,

@@ -5,14 +5,8 @@ import type { Span } from "#base/ids.ts";
 import { tableIdOf, tableSpan } from "#base/keys.ts";
 import { onAbandoned, type Cancellation } from "#runtime/calls.ts";
 import type { Version } from "#storage/store-reader.ts";
-import {
-  lockPlaceMs,
-  type IntentsResponse,
-  type LockRequest,
-  type RangeRefusal,
-  type RangeResponse,
-  type UnlockRequest,
-} from "./range-requests.ts";
+import { lockPlaceMs, type LockRequest, type UnlockRequest } from "./range-requests.ts";
+import type { IntentsResponse, RangeRefusal, RangeResponse } from "./range-responses.ts";
 import { answerBytesMax } from "./evaluate.ts";
 import { clockOffsetMsMax } from "./hlc-clock.ts";
 import { intentsInSpans, intentsOnKeys } from "./intent-checks.ts";

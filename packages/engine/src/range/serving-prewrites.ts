@@ -17,12 +17,8 @@ import {
 import { answer } from "./intent-checks.ts";
 import type { Latch } from "./latches.ts";
 import type { QuietSpans } from "./quiet-spans.ts";
-import type {
-  CommitWrite,
-  PrewriteRequest,
-  RangeResponse,
-  ResolveRequest,
-} from "./range-requests.ts";
+import type { CommitWrite, PrewriteRequest, ResolveRequest } from "./range-requests.ts";
+import type { RangeResponse } from "./range-responses.ts";
 import { ensureRoom, logBytesOf } from "./room-for-writes.ts";
 import type { ServedRange, ServingNode } from "./served-range.ts";
 import { refuseWriter } from "./serving-commits.ts";

@@ -3,15 +3,14 @@ import { isSqlError } from "#base/errors.ts";
 import { addMs, isBefore, laterTimestamp, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { Cancellation } from "#runtime/calls.ts";
-import {
-  type CloseRequest,
-  type FinishedTransaction,
-  type GetRequest,
-  type RangeResponse,
-  type RefreshRequest,
-  type ScanRequest,
-  type TransactionId,
+import type {
+  CloseRequest,
+  GetRequest,
+  RefreshRequest,
+  ScanRequest,
+  TransactionId,
 } from "./range-requests.ts";
+import type { FinishedTransaction, RangeResponse } from "./range-responses.ts";
 import { evaluateGet, evaluateScan, findRemoval } from "./evaluate.ts";
 import { clockOffsetMsMax } from "./hlc-clock.ts";
 import { changeByIntents, type KnownOutcomes } from "./intent-checks.ts";

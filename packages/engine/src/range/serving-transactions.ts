@@ -8,10 +8,9 @@ import type {
   ForgetRequest,
   PushRequest,
   RenewRequest,
-  RangeRefusal,
-  RangeResponse,
   TransactionOutcome,
 } from "./range-requests.ts";
+import type { RangeRefusal, RangeResponse } from "./range-responses.ts";
 import { ownIntent } from "./evaluate.ts";
 import type { Latch } from "./latches.ts";
 import { spanOfKeys, type ServedRange } from "./served-range.ts";

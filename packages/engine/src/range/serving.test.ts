@@ -4,7 +4,7 @@ import { SqlError } from "#base/errors.ts";
 import { addMs, isBefore, type Timestamp } from "#base/hlc.ts";
 import { catalogKey, catalogSpan } from "#base/keys.ts";
 import { key, nameOf, RangeTransactions } from "#testing/range-transactions.ts";
-import type { RangeResponse } from "./range-requests.ts";
+import type { RangeResponse } from "./range-responses.ts";
 
 function text(response: RangeResponse): readonly (string | undefined)[] {
   assert(response.kind === "values", `values were expected, not ${response.kind}`);

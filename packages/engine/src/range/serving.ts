@@ -1,7 +1,8 @@
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { Cancellation } from "#runtime/calls.ts";
-import type { RangeRequest, RangeResponse } from "./range-requests.ts";
+import type { RangeRequest } from "./range-requests.ts";
+import type { RangeResponse } from "./range-responses.ts";
 import type { Conflict } from "./conflict-history.ts";
 import { LatchesStuck } from "./latches.ts";
 import {

@@ -1,6 +1,6 @@
 import type { Eventual } from "#base/and-then.ts";
 import type { Cancellation } from "#runtime/calls.ts";
-import type { RangeResponse } from "./range-requests.ts";
+import type { RangeResponse } from "./range-responses.ts";
 import type { Latch, LatchSpans } from "./latches.ts";
 import type { ServedRange } from "./served-range.ts";
 

@@ -6,9 +6,9 @@ import type {
   GetRequest,
   PrewriteRequest,
   RangeRequest,
-  RangeResponse,
   TransactionMeta,
 } from "#range/range-requests.ts";
+import type { RangeResponse } from "#range/range-responses.ts";
 import { SimCluster, type SimClusterOptions, type SimNodeLife } from "./sim-cluster.ts";
 
 /** Requests to range 1 of a simulated node, made short, for tests of what a range answers. */
