@@ -203,6 +203,12 @@ const clusterFeatures: readonly ClusterFeature[] = [
     sentence:
       "A node notices when its disk changes such a row, or the state of a shard. It then stops instead of serving it.",
   },
+  {
+    clusterVersion: 16,
+    name: "Fewer round trips between nodes",
+    sentence:
+      "A node with a replica of a shard asks its leaseholder about once per query, and reads the rest itself.",
+  },
 ];
 
 /** What comes with raising a cluster from one version to another. */

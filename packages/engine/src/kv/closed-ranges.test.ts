@@ -2,6 +2,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { addMs, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { RangeRequest } from "#range/range-requests.ts";
+import { Replica } from "#range/replica.ts";
 import { newTransactionId } from "#range/transaction-id.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
@@ -201,6 +202,9 @@ test("reads go on when the request to close their range fails, and a later one h
   await cluster.bootstrap(3);
   await time.runFor(1_000);
   const other = ((cluster.leaseholder(1) ?? 0) % 3) + 1;
+  // As during a large write.
+  const refusing = vi.spyOn(Replica.prototype, "closeFor").mockReturnValue(undefined);
+  onTestFinished(() => refusing.mockRestore());
   const { execute } = Router.prototype as { execute: Router["execute"] };
   let closes = 0;
   const failing = vi.spyOn(Router.prototype, "execute").mockImplementation(function (

@@ -3,10 +3,13 @@ import { compareTimestamps } from "#base/hlc.ts";
 import type { RangeId } from "#base/ids.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
 import type { ClosedPlace } from "#range/closed-place.ts";
+import type { GetRequest, ScanRequest } from "#range/range-requests.ts";
+import type { SnapshotAnswer } from "#range/range-responses.ts";
 import type { BeginOptions } from "./api.ts";
 import type { TransactionNode } from "./commit-plan.ts";
 import { isFarFrom } from "./over-ranges.ts";
-import type { ExecuteOptions } from "./router.ts";
+import type { ExecuteOptions, Moved, RangeAnswer } from "./router.ts";
+import type { SearchTime } from "./search-time.ts";
 
 /** A transaction that has read a range this often at one snapshot is taken to go on doing so. */
 const readsBeforeClosing = 2;
@@ -19,30 +22,67 @@ interface ReadRange {
   /** Set once the leaseholder has been asked, unless that has failed. */
   closing: Promise<void> | undefined;
   place: ClosedPlace | undefined;
+  /** It came with the answer to a read, and may leave some keys open. */
+  earlyPlace: ClosedPlace | undefined;
 }
 
 /**
- * Has leaseholders on other nodes close their ranges up to a transaction's snapshot, so that a replica on this node can
- * answer its further reads. One request per range replaces the transport of a long scan's rows, or a round trip for each
- * row of a join.
+ * Sends a transaction's reads to the replica on this node where it can, and to the leaseholder otherwise. For that, leaseholders on
+ * other nodes close their ranges up to the snapshot: with the answer to a read, or on request where that is not enough. This
+ * replaces the transport of a long scan's rows, or a round trip for each row of a join.
  */
 export class ClosedRanges {
   readonly #node: TransactionNode;
-  readonly #isInPast: boolean;
+  readonly #options: BeginOptions;
+  readonly #searchTime: SearchTime;
   #ranges: Map<RangeId, ReadRange> | undefined;
 
-  constructor(node: TransactionNode, { asOf }: Pick<BeginOptions, "asOf">) {
+  constructor(node: TransactionNode, options: BeginOptions, searchTime: SearchTime) {
     this.#node = node;
-    this.#isInPast = asOf !== undefined;
+    this.#options = options;
+    this.#searchTime = searchTime;
   }
 
-  /** What a replica here must have applied to answer; undefined: ask the leaseholder. */
-  placeOf(location: RangeLocation, timestamp: Timestamp | undefined): ClosedPlace | undefined {
-    return timestamp === undefined ? undefined : this.#known(location, timestamp)?.place;
+  /** The answer of the replica here, if it can give one at once. */
+  readNow(location: RangeLocation, request: GetRequest | ScanRequest): RangeAnswer | undefined {
+    const closed = hasTask(request) ? undefined : this.#placeFor(location, request.timestamp);
+    const asked = closed === undefined ? request : { closed, mayFollow: true, ...request };
+    return this.#node.router.executeNow(location, asked);
+  }
+
+  ask(
+    location: RangeLocation,
+    key: Uint8Array,
+    request: GetRequest | ScanRequest,
+  ): Promise<RangeAnswer | Moved> {
+    const { signal, trace } = this.#options;
+    const { timestamp } = request;
+    const searchTime = this.#searchTime;
+    if (timestamp !== undefined && !hasTask(request)) this.#noteRead(location, timestamp, signal);
+    return this.#node.router.execute(key, request, { signal, location, trace, searchTime });
+  }
+
+  /** Call it with each answer at the snapshot, to a request of the present statement. */
+  answered(location: RangeLocation, { timestamp, closed }: SnapshotAnswer): void {
+    const range = this.#closable(location, timestamp);
+    if (range !== undefined && closed !== undefined) range.earlyPlace = closed;
+  }
+
+  /** What the replica here must have applied to answer a read. */
+  #placeFor(location: RangeLocation, timestamp: Timestamp | undefined): ClosedPlace | undefined {
+    const range = timestamp && this.#known(location, timestamp);
+    if (range === undefined) return undefined;
+    const { furtherReads } = this.#node;
+    const { rangeId } = location.descriptor;
+    furtherReads.note(rangeId);
+    const { place, earlyPlace } = range;
+    return place !== undefined && furtherReads.hasApplied(rangeId, place.position)
+      ? place
+      : earlyPlace;
   }
 
   /** A read is about to go to the leaseholder. If more are to be expected, the range is closed meanwhile. */
-  noteRead(location: RangeLocation, timestamp: Timestamp, signal: AbortSignal | undefined): void {
+  #noteRead(location: RangeLocation, timestamp: Timestamp, signal: AbortSignal | undefined): void {
     const range = this.#closable(location, timestamp);
     if (range === undefined || ++range.reads < readsBeforeClosing) return;
     if (range.closing !== undefined) return;
@@ -53,15 +93,14 @@ export class ClosedRanges {
   }
 
   /** Closes the range now, unless that is done or cannot be. */
-  close(
-    location: RangeLocation,
-    timestamp: Timestamp,
-    options: ExecuteOptions,
-  ): Promise<void> | undefined {
+  close(location: RangeLocation, timestamp: Timestamp | undefined): Promise<void> | undefined {
+    if (timestamp === undefined) return undefined;
+    const { asOf, signal, trace } = this.#options;
     // A read of the past may need nothing of the leaseholder, and there may be none.
-    const isClosed =
-      this.#isInPast && this.#node.past.isClosedAt(location.descriptor.rangeId, timestamp);
-    return isClosed ? undefined : this.#closeOnce(location, timestamp, options);
+    if (asOf !== undefined && this.#node.past.isClosedAt(location.descriptor.rangeId, timestamp))
+      return undefined;
+    if (this.#known(location, timestamp)?.earlyPlace?.openKeys?.length === 0) return undefined;
+    return this.#closeOnce(location, timestamp, { signal, trace, searchTime: this.#searchTime });
   }
 
   #closeOnce(
@@ -94,7 +133,14 @@ export class ClosedRanges {
     let range = this.#known(location, timestamp);
     if (range === undefined) {
       const { rangeId, generation } = location.descriptor;
-      range = { generation, timestamp, reads: 0, closing: undefined, place: undefined };
+      range = {
+        generation,
+        timestamp,
+        reads: 0,
+        closing: undefined,
+        place: undefined,
+        earlyPlace: undefined,
+      };
       (this.#ranges ??= new Map()).set(rangeId, range);
     }
     return range;
@@ -110,4 +156,9 @@ export class ClosedRanges {
     const { position } = answer;
     if (position !== undefined) range.place = { timestamp, position };
   }
+}
+
+/** Such a scan is meant for the leaseholder, which has the columns of its rows at hand. */
+function hasTask(request: GetRequest | ScanRequest): boolean {
+  return request.kind === "scan" && request.task !== undefined;
 }

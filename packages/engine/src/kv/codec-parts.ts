@@ -2,16 +2,28 @@ import { ByteReader, MalformedBytes } from "#base/byte-reader.ts";
 import type { ByteWriter } from "#base/byte-writer.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
+import type { LeasePosition } from "#range/closed-timestamp-frames.ts";
 import { readSpan, writeSpan } from "#range/range-descriptor.ts";
 
 /** The same for requests and responses, because both ends of a call use one version. */
 export const formatVersion = 5;
+
+/** Added to the kind of a request or response if something about the asking node's replica follows it. From cluster version 16 on. */
+export const followerFlag = 0x80;
 
 export function openPayload(payload: Uint8Array): ByteReader {
   const reader = new ByteReader(payload);
   const format = reader.u8();
   if (format !== formatVersion) throw new MalformedBytes(`range call of format ${format}`);
   return reader;
+}
+
+export function writePosition(writer: ByteWriter, position: LeasePosition): void {
+  writer.varint(position.leaseSequence).varint(position.leaseAppliedIndex);
+}
+
+export function readPosition(reader: ByteReader): LeasePosition {
+  return { leaseSequence: reader.varint(), leaseAppliedIndex: reader.varint() };
 }
 
 export function writeSpans(writer: ByteWriter, spans: readonly Span[]): void {

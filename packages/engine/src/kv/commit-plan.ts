@@ -13,6 +13,7 @@ import type { Coordinator } from "#range/transaction-id.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import type { StatementTrace } from "./api.ts";
 import type { ClockPoll } from "./clock-poll.ts";
+import type { FurtherReads } from "./further-reads.ts";
 import type { IntentResolver } from "./intent-resolver.ts";
 import type { LockWaits } from "./lock-waits.ts";
 import type { Router } from "./router.ts";
@@ -29,6 +30,7 @@ export interface TransactionNode {
   readonly resolver: IntentResolver;
   readonly promises: QuietSpans;
   readonly past: OwnPast;
+  readonly furtherReads: FurtherReads;
   /** Counters of scans: chunks that were used, and rows that were dropped and read again. */
   readonly scans: { chunks: number; duplicateRows: number };
   /** Learns of scans, to which clearing intents gives way. */

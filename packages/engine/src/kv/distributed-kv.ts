@@ -24,6 +24,7 @@ import { ClockPoll } from "./clock-poll.ts";
 import type { TransactionNode } from "./commit-plan.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import { fill } from "./fill.ts";
+import { FurtherReads } from "./further-reads.ts";
 import { IntentResolver } from "./intent-resolver.ts";
 import type { LockReader } from "./lock-reader.ts";
 import { LockWaits } from "./lock-waits.ts";
@@ -86,6 +87,7 @@ export class DistributedKv implements KvClient {
     const { targets, retries, served } = this;
     const tasks = new ScanTasks(runtime, stores);
     this.#tasks = tasks;
+    const furtherReads = new FurtherReads(stores, knobs);
     const rangeCalls = new RangeCalls({
       runtime,
       hlc,
@@ -94,6 +96,7 @@ export class DistributedKv implements KvClient {
       targets,
       served,
       tasks,
+      furtherReads,
       self,
     });
     const pace = new WritePace(runtime, (node) =>
@@ -125,6 +128,7 @@ export class DistributedKv implements KvClient {
       resolver: this.#resolver,
       promises: this.#promises,
       past,
+      furtherReads,
       pace,
       clockPoll: new ClockPoll({ ...options, self }),
       scans: this.#scans,

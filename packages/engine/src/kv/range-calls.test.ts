@@ -6,6 +6,7 @@ import type { HlcClock } from "#range/hlc-clock.ts";
 import type { NodeReplicas } from "#range/node-replicas.ts";
 import type { Calls } from "#runtime/calls.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import type { FurtherReads } from "./further-reads.ts";
 import { RangeCalls } from "./range-calls.ts";
 import { RemoteRequestLog } from "./remote-request-log.ts";
 import type { ScanTasks } from "./scan-tasks.ts";
@@ -31,6 +32,7 @@ function failing(execute: () => Promise<never>) {
     stores: { execute } as unknown as NodeReplicas,
     targets: {} as Targets,
     tasks: {} as ScanTasks,
+    furtherReads: {} as FurtherReads,
     self: 1,
     served: new RemoteRequestLog(runtime, { logMinDurationStatementMs: -1 }),
   });

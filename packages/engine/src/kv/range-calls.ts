@@ -16,6 +16,7 @@ import { describeClockError, type HlcClock } from "#range/hlc-clock.ts";
 import type { NodeReplicas } from "#range/node-replicas.ts";
 import { CallFailed, type CallOptions, type Calls, type RunningCall } from "#runtime/calls.ts";
 import type { Runtime } from "#runtime/ports.ts";
+import type { FurtherReads } from "./further-reads.ts";
 import { decodeRequest, encodeRequest } from "./request-codec.ts";
 import { decodeResponse, encodeResponse } from "./response-codec.ts";
 import type { RemoteRequestLog } from "./remote-request-log.ts";
@@ -41,6 +42,7 @@ export interface RangeCallsOptions {
   /** Records what this node does for statements of other nodes. */
   readonly served: RemoteRequestLog;
   readonly tasks: ScanTasks;
+  readonly furtherReads: FurtherReads;
 }
 
 /** Why a request to another node got no answer. */
@@ -135,7 +137,9 @@ export class RangeCalls {
   ): Promise<RangeResponse | CallProblem> {
     const target = this.#options.targets.of(to.node);
     if (!target.admits()) return Promise.resolve({ kind: "notReached" });
-    const payload = encodeRequest({ clock: this.#options.hlc.now(), rangeId: to.rangeId, request });
+    const { hlc, furtherReads } = this.#options;
+    const follower = furtherReads.followerFor(to.rangeId, request);
+    const payload = encodeRequest({ clock: hlc.now(), rangeId: to.rangeId, request, follower });
     const sent = { payload, decides: request.kind === "commit" || request.kind === "end" };
     if (changesSomething(request)) {
       return this.#exchange(target, target.begin(undefined), sent, options);
@@ -169,10 +173,10 @@ export class RangeCalls {
       throw error;
     }
     target.answered(flight);
-    const answer = decodeResponse(bytes);
-    if (hlc.receive(answer.clock) || (await this.#receiveLate(answer.clock, options.signal)))
-      return answer.response;
-    const problem = whyUnusable(hlc, target.nodeId, answer.clock);
+    const { clock, response, closed } = decodeResponse(bytes);
+    if (hlc.receive(clock) || (await this.#receiveLate(clock, options.signal)))
+      return closed === undefined ? response : Object.assign(response, { closed });
+    const problem = whyUnusable(hlc, target.nodeId, clock);
     // The answer must not be used, but the target has done what it was asked.
     throw decides ? mayHaveCommitted(problem) : problem;
   }
@@ -186,7 +190,7 @@ export class RangeCalls {
   async #serve(from: NodeId, payload: Uint8Array, call: RunningCall): Promise<Pieces> {
     const { runtime, hlc, stores, served, tasks } = this.#options;
     const startMs = runtime.clock.monotonicMs();
-    const { clock, rangeId, request } = decodeRequest(payload);
+    const { clock, rangeId, request, follower } = decodeRequest(payload);
     // To read thousands of writes took a while, and so will to look at them.
     if (payload.length > longPayloadBytes) await runtime.clock.yield();
     stores.replica(rangeId)?.origins.noteFrom(from);
@@ -200,7 +204,11 @@ export class RangeCalls {
         startMs,
       );
     }
-    const answer = encodeResponse({ clock: hlc.now(), response });
+    const closed =
+      follower !== undefined && "isCertain" in response
+        ? stores.replica(rangeId)?.closeFor(follower, response.timestamp)
+        : undefined;
+    const answer = encodeResponse({ clock: hlc.now(), response, closed });
     if (payload.length + piecesLength(answer) <= shortCallBytesMax) runtime.loop.countAnswer();
     return answer;
   }

@@ -4,6 +4,7 @@ import { ByteWriter } from "#base/byte-writer.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { RangeId, Span } from "#base/ids.ts";
 import { copiedBytes, piecesLength, type Pieces } from "#base/pieces.ts";
+import type { LeasePosition } from "#range/closed-timestamp-frames.ts";
 import {
   commitTagBytes,
   readTransactionMeta,
@@ -31,11 +32,14 @@ import {
 } from "./transaction-codec.ts";
 
 import {
+  followerFlag,
   formatVersion,
   openPayload,
   readOptionalTimestamp,
+  readPosition,
   readSpans,
   writeOptionalTimestamp,
+  writePosition,
   writeSpans,
 } from "./codec-parts.ts";
 import {
@@ -50,6 +54,8 @@ export interface RequestEnvelope {
   readonly clock: Timestamp;
   readonly rangeId: RangeId;
   readonly request: RangeRequest;
+  /** How far the sender's replica has applied the log, if it is to answer further reads. */
+  readonly follower?: LeasePosition | undefined;
 }
 
 /** A kind is encoded as its position in this list, so add new ones at the end. */
@@ -74,9 +80,11 @@ const requestKinds = [
 ] as const satisfies readonly RangeRequest["kind"][];
 
 /** Long values go along as they are. What later versions of the cluster add to a request stands at its end, or is absent. */
-export function encodeRequest({ clock, rangeId, request }: RequestEnvelope): Pieces {
+export function encodeRequest({ clock, rangeId, request, follower }: RequestEnvelope): Pieces {
   const writer = new ByteWriter(requestBytesExpected(request));
-  writer.u8(formatVersion).timestamp(clock).varint(rangeId).u8(requestKinds.indexOf(request.kind));
+  writer.u8(formatVersion).timestamp(clock).varint(rangeId);
+  writer.u8(requestKinds.indexOf(request.kind) | (follower === undefined ? 0 : followerFlag));
+  if (follower !== undefined) writePosition(writer, follower);
   switch (request.kind) {
     case "get":
       writeOptionalTimestamp(writer, request.timestamp);
@@ -177,13 +185,14 @@ export function decodeRequest(payload: Uint8Array): RequestEnvelope {
   const reader = openPayload(payload);
   const clock = reader.timestamp();
   const rangeId = reader.varint();
-  const request = readRequest(reader);
+  const kind = reader.u8();
+  const follower = kind & followerFlag ? readPosition(reader) : undefined;
+  const request = readRequest(reader, requestKinds[kind & ~followerFlag]);
   reader.expectEnd();
-  return { clock, rangeId, request };
+  return { clock, rangeId, request, follower };
 }
 
-function readRequest(reader: ByteReader): RangeRequest {
-  const kind = requestKinds[reader.u8()];
+function readRequest(reader: ByteReader, kind: RangeRequest["kind"] | undefined): RangeRequest {
   if (kind === undefined) throw new MalformedBytes("kind of request");
   switch (kind) {
     case "get": {

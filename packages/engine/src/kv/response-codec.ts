@@ -4,6 +4,7 @@ import { ByteWriter } from "#base/byte-writer.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { NodeId } from "#base/ids.ts";
 import { copiedBytes, type Pieces } from "#base/pieces.ts";
+import type { ClosedPlace } from "#range/closed-place.ts";
 import type { FinishedTransaction, FoundRow, RangeResponse } from "#range/range-responses.ts";
 import { readOwners, writeOwners } from "#range/lock-owner.ts";
 import {
@@ -24,17 +25,22 @@ import {
 } from "./transaction-codec.ts";
 
 import {
+  followerFlag,
   formatVersion,
   openPayload,
   readOptionalBytes,
+  readPosition,
   readSpans,
   writeOptionalBytes,
+  writePosition,
   writeSpans,
 } from "./codec-parts.ts";
 
 export interface ResponseEnvelope {
   readonly clock: Timestamp;
   readonly response: RangeResponse;
+  /** For the request's `follower`. */
+  readonly closed?: ClosedPlace | undefined;
 }
 
 const busyReasons = ["proposals", "deadline", "closing", "clock"] as const;
@@ -73,9 +79,11 @@ const responseKinds = [
 ] as const satisfies readonly RangeResponse["kind"][];
 
 /** Long values go along as they are: what reads give owns its memory. */
-export function encodeResponse({ clock, response }: ResponseEnvelope): Pieces {
+export function encodeResponse({ clock, response, closed }: ResponseEnvelope): Pieces {
   const writer = new ByteWriter(responseBytesExpected(response));
-  writer.u8(formatVersion).timestamp(clock).u8(responseKinds.indexOf(response.kind));
+  writer.u8(formatVersion).timestamp(clock);
+  writer.u8(responseKinds.indexOf(response.kind) | (closed === undefined ? 0 : followerFlag));
+  if (closed !== undefined) writePlace(writer, closed);
   switch (response.kind) {
     case "values":
       writer.timestamp(response.timestamp).boolean(response.isCertain);
@@ -151,8 +159,7 @@ export function encodeResponse({ clock, response }: ResponseEnvelope): Pieces {
         writeState(writer, outcome);
       }
       writer.boolean(position !== undefined);
-      if (position === undefined) break;
-      writer.varint(position.leaseSequence).varint(position.leaseAppliedIndex);
+      if (position !== undefined) writePosition(writer, position);
       break;
     }
     case "refreshed":
@@ -173,13 +180,14 @@ export function encodeResponse({ clock, response }: ResponseEnvelope): Pieces {
 export function decodeResponse(payload: Uint8Array): ResponseEnvelope {
   const reader = openPayload(payload);
   const clock = reader.timestamp();
-  const response = readResponse(reader);
+  const kind = reader.u8();
+  const closed = kind & followerFlag ? readPlace(reader) : undefined;
+  const response = readResponse(reader, responseKinds[kind & ~followerFlag]);
   reader.expectEnd();
-  return { clock, response };
+  return { clock, response, closed };
 }
 
-function readResponse(reader: ByteReader): RangeResponse {
-  const kind = responseKinds[reader.u8()];
+function readResponse(reader: ByteReader, kind: RangeResponse["kind"] | undefined): RangeResponse {
   if (kind === undefined) throw new MalformedBytes("kind of response");
   switch (kind) {
     case "values": {
@@ -253,10 +261,7 @@ function readResponse(reader: ByteReader): RangeResponse {
         const id = readId(reader);
         finished.push({ id, outcome: readOutcome(reader) });
       }
-      if (!reader.boolean()) return { kind, position: undefined, finished };
-      const leaseSequence = reader.varint();
-      const position = { leaseSequence, leaseAppliedIndex: reader.varint() };
-      return { kind, position, finished };
+      return { kind, position: reader.boolean() ? readPosition(reader) : undefined, finished };
     }
     case "refreshed":
     case "finished":
@@ -269,6 +274,19 @@ function readResponse(reader: ByteReader): RangeResponse {
     case "unknown":
       return { kind };
   }
+}
+
+function writePlace(writer: ByteWriter, { timestamp, position, openKeys = [] }: ClosedPlace): void {
+  writePosition(writer.timestamp(timestamp), position);
+  writeKeys(writer, openKeys);
+}
+
+function readPlace(reader: ByteReader): ClosedPlace {
+  return {
+    timestamp: reader.timestamp(),
+    position: readPosition(reader),
+    openKeys: readKeys(reader),
+  };
 }
 
 function responseBytesExpected(response: RangeResponse): number {

@@ -39,7 +39,7 @@ export interface LockedPart {
   readonly skipped: ReadonlySet<number>;
   /** Undefined if all of them were skipped. */
   readonly seen:
-    | Pick<LockedResponse, "timestamp" | "isCertain" | "writtenAt" | "pending">
+    | Pick<LockedResponse, "timestamp" | "isCertain" | "closed" | "writtenAt" | "pending">
     | undefined;
 }
 

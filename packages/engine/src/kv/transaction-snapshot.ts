@@ -11,7 +11,7 @@ import type {
   SnapshotRead,
   TransactionId,
 } from "#range/range-requests.ts";
-import { rowCountOf, type LockedResponse } from "#range/range-responses.ts";
+import { rowCountOf, type LockedResponse, type SnapshotAnswer } from "#range/range-responses.ts";
 import type { HlcClock } from "#range/hlc-clock.ts";
 import { clip, containsSpan } from "#range/range-descriptor.ts";
 import { coveredSpan } from "#range/row-overlay.ts";
@@ -110,7 +110,7 @@ export class TransactionSnapshot {
     this.#buffer = buffer;
     this.#ownIntents = ownIntents;
     this.#label = label;
-    this.#closed = new ClosedRanges(node, options);
+    this.#closed = new ClosedRanges(node, options, searchTime);
     this.#reads = new TransactionReads(new WatchedSpans(node.promises, options.untracked), options);
     const { present } = node.hlc;
     this.#time = new SnapshotTime({
@@ -165,13 +165,15 @@ export class TransactionSnapshot {
    */
   async see(
     location: RangeLocation,
-    answer: Pick<LockedResponse, "timestamp" | "isCertain" | "writtenAt">,
+    answer: Pick<LockedResponse, keyof SnapshotAnswer | "writtenAt">,
     mayStay = false,
   ): Promise<boolean> {
     try {
       const { timestamp } = this.#time;
-      if (timestamp === undefined) this.#adopt(location, answer);
-      else if (isBefore(timestamp, answer.writtenAt)) {
+      if (timestamp === undefined) {
+        this.#adopt(location, answer);
+        this.#closed.answered(location, answer);
+      } else if (isBefore(timestamp, answer.writtenAt)) {
         await this.#moveSnapshot(answer.writtenAt, answer.timestamp);
       }
       return true;
@@ -203,7 +205,7 @@ export class TransactionSnapshot {
   /** Like `see`, where the snapshot need not move. False otherwise. */
   seeNow(
     location: RangeLocation,
-    answer: Pick<LockedResponse, "timestamp" | "isCertain" | "writtenAt">,
+    answer: Pick<LockedResponse, keyof SnapshotAnswer | "writtenAt">,
   ): boolean {
     const { timestamp } = this.#time;
     if (this.#moving !== undefined) return false;
@@ -232,15 +234,12 @@ export class TransactionSnapshot {
 
   #getNowIn(location: RangeLocation, keys: readonly Uint8Array[]) {
     const { timestamp } = this.#time;
-    const closed = this.#closed.placeOf(location, timestamp);
-    const answer = this.#router.executeNow(location, {
+    const answer = this.#closed.readNow(location, {
       kind: "get",
       keys,
       timestamp,
       uncertaintyLimit: this.#time.uncertaintyLimit(location.descriptor),
       mayShorten: true,
-      mayFollow: closed !== undefined,
-      closed,
     });
     if (answer?.kind !== "values" || answer.values.length < keys.length) return undefined;
     this.#adopt(location, answer);
@@ -337,7 +336,7 @@ export class TransactionSnapshot {
     if (this.#buffer.hasWithin(span)) return undefined;
     const { rowsMax = 0, reverse = false } = options;
     const startMs = this.#node.runtime.clock.monotonicMs();
-    const found = this.#answerNow(location, {
+    const found = this.#closed.readNow(location, {
       kind: "scan",
       span,
       rowsMax,
@@ -373,7 +372,8 @@ export class TransactionSnapshot {
     const isUnwritten = !this.#buffer.hasWithin(part);
     const extractor = isUnwritten ? options.extractor : undefined;
     const task = isUnwritten ? this.#taskFor(location, options) : undefined;
-    if (options.isLong === true && task === undefined) await this.#close(location);
+    if (options.isLong === true && task === undefined)
+      await this.#closed.close(location, this.timestamp);
     const answer = await this.#read(
       { location, key: part.start, options },
       (snapshot) => ({
@@ -407,13 +407,6 @@ export class TransactionSnapshot {
     return task(isFarFrom(coordinator.nodeId, location));
   }
 
-  #close(location: RangeLocation): Promise<void> | undefined {
-    const { timestamp } = this.#time;
-    if (timestamp === undefined) return undefined;
-    const { signal, trace } = this.#options;
-    return this.#closed.close(location, timestamp, { signal, trace, searchTime: this.#searchTime });
-  }
-
   async #locateEnd(span: Span, reverse: boolean): Promise<RangeLocation> {
     const { signal } = this.#options;
     if (!reverse) return this.#router.locate(span.start, signal);
@@ -444,7 +437,8 @@ export class TransactionSnapshot {
           ? { ...snapshot, uncertaintyLimit: timestamp }
           : snapshot,
       );
-      const answer = this.#answerNow(location, wanted) ?? (await this.#ask(location, key, wanted));
+      const answer =
+        this.#closed.readNow(location, wanted) ?? (await this.#closed.ask(location, key, wanted));
       if (this.#moving !== undefined) await this.#moving;
       // Another read, of another range, has chosen or moved the snapshot meanwhile.
       if (this.#time.timestamp !== timestamp) {
@@ -489,6 +483,7 @@ export class TransactionSnapshot {
           if (answer.kind === "rows") trace?.add("scan", startMs, rowCountOf(answer));
           else trace?.add("read", startMs, answer.values.length);
           this.#adopt(location, answer);
+          this.#closed.answered(location, answer);
           accept(answer);
           return answer;
         default:
@@ -496,26 +491,6 @@ export class TransactionSnapshot {
       }
     }
     throw this.conflict({ key, timestamp: this.#time.beganAt, other: "" });
-  }
-
-  #answerNow(location: RangeLocation, request: GetRequest | ScanRequest): RangeAnswer | undefined {
-    const closed = hasTask(request) ? undefined : this.#closed.placeOf(location, request.timestamp);
-    const asked = closed === undefined ? request : { closed, mayFollow: true, ...request };
-    return this.#router.executeNow(location, asked);
-  }
-
-  #ask(
-    location: RangeLocation,
-    key: Uint8Array,
-    request: GetRequest | ScanRequest,
-  ): Promise<RangeAnswer | Moved> {
-    const { signal, trace } = this.#options;
-    const { timestamp } = request;
-    const searchTime = this.#searchTime;
-    if (timestamp !== undefined && !hasTask(request)) {
-      this.#closed.noteRead(location, timestamp, signal);
-    }
-    return this.#router.execute(key, request, { signal, location, trace, searchTime });
   }
 
   /** Another read may have chosen or moved the snapshot beyond what was agreed. */
@@ -559,10 +534,7 @@ export class TransactionSnapshot {
   }
 
   /** The timestamp of the first answer becomes the snapshot. */
-  #adopt(
-    location: RangeLocation,
-    { timestamp, isCertain }: { readonly timestamp: Timestamp; readonly isCertain: boolean },
-  ): void {
+  #adopt(location: RangeLocation, { timestamp, isCertain }: SnapshotAnswer): void {
     if (this.#time.timestamp !== undefined) return;
     const broken = this.#reads.watched.brokenAt(timestamp);
     if (broken !== undefined) {
@@ -603,11 +575,6 @@ export class TransactionSnapshot {
 function spansOf(request: GetRequest | ScanRequest): readonly Span[] {
   if (request.kind === "scan") return [request.span];
   return request.keys.map((key) => ({ start: key, end: keyAfter(key) }));
-}
-
-/** Such a scan is meant for the leaseholder, which has the columns of its rows at hand. */
-function hasTask(request: GetRequest | ScanRequest): boolean {
-  return request.kind === "scan" && request.task !== undefined;
 }
 
 function firstOf<Item>(items: readonly Item[]): Item {

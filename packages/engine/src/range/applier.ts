@@ -212,10 +212,9 @@ export class Applier {
       this.#reject(entry);
       return undefined;
     }
+    if (command.kind === "write") return this.#applyWrites(entry, command);
     this.#leaseAppliedIndex = command.leaseAppliedIndex;
     switch (command.kind) {
-      case "write":
-        return this.#applyWrites(entry, command);
       case "writeRun":
         this.#toStore({
           rangeId: this.#options.rangeId,
@@ -283,11 +282,14 @@ export class Applier {
       state: leaseAppliedIndexWrites(command.leaseAppliedIndex),
     };
     if (command.batch.writes.length <= writesPerSlice) {
+      this.#leaseAppliedIndex = command.leaseAppliedIndex;
       this.#toStore(apply);
       this.#wrote(entry, command.batch);
       return undefined;
     }
     return this.#options.store.applySliced(apply).then(() => {
+      // Follower reads go by this index, so it must not be ahead of the store.
+      this.#leaseAppliedIndex = command.leaseAppliedIndex;
       this.#options.raft.applied(entry.index);
       this.#wrote(entry, command.batch);
     });

@@ -5,4 +5,6 @@ import type { LeasePosition } from "./closed-timestamp-frames.ts";
 export interface ClosedPlace {
   readonly timestamp: Timestamp;
   readonly position: LeasePosition;
+  /** The keys for which that does not hold, in order. */
+  readonly openKeys?: readonly Uint8Array[];
 }

@@ -1,10 +1,11 @@
 import { assert } from "#base/assert.ts";
-import { compareBytes, equalBytes } from "#base/bytes.ts";
+import { compareBytes } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { PagedWrites } from "./paged-writes.ts";
 import type { PendingCommit } from "./pending-commit.ts";
 import { containsKey, spansOverlap } from "./range-descriptor.ts";
+import { hasKey, spanMeetsKeys } from "./sorted-keys.ts";
 
 const none: readonly never[] = [];
 
@@ -160,6 +161,14 @@ export class Latches {
   /** In the order of arrival. The tables that a Set outgrows would keep released latches until the next full collection. */
   readonly #latches: Latch[] = [];
 
+  /** Learns of each latch of a write when it is released. */
+  onWritten: ((latch: Latch) => void) | undefined;
+
+  /** The latches of the writes that are under way. */
+  get evaluated(): readonly Latch[] {
+    return this.#latches.filter(({ timestamp }) => timestamp !== undefined);
+  }
+
   get count(): number {
     return this.#latches.length;
   }
@@ -188,6 +197,7 @@ export class Latches {
     assert(at !== -1, "a latch of another range is released");
     if (at === 0) this.#latches.shift();
     else this.#latches.splice(at, 1);
+    if (latch.timestamp !== undefined) this.onWritten?.(latch);
   }
 
   /** Ends all waits here with LatchesStuck. */
@@ -298,27 +308,4 @@ function endsBefore(a: readonly Uint8Array[], b: readonly Uint8Array[]): boolean
   const last = a.at(-1);
   const [first] = b;
   return last === undefined || first === undefined || compareBytes(last, first) < 0;
-}
-
-function spanMeetsKeys(span: Span, keys: readonly Uint8Array[]): boolean {
-  const first = keys[lowerBound(keys, span.start)];
-  return first !== undefined && (span.end === undefined || compareBytes(first, span.end) < 0);
-}
-
-function hasKey(keys: readonly Uint8Array[], key: Uint8Array): boolean {
-  const found = keys[keys.length === 1 ? 0 : lowerBound(keys, key)];
-  return found !== undefined && equalBytes(found, key);
-}
-
-/** Index of the first key at or above this one. */
-function lowerBound(keys: readonly Uint8Array[], key: Uint8Array): number {
-  let low = 0;
-  let high = keys.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    const candidate = keys[middle];
-    if (candidate !== undefined && compareBytes(candidate, key) < 0) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

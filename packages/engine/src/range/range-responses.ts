@@ -3,31 +3,37 @@ import type { NodeId, Span } from "#base/ids.ts";
 import type { RowBlock } from "#storage/block-columns.ts";
 import type { TransactionId, TransactionMeta } from "#storage/intent.ts";
 import type { WrittenPart } from "#storage/written-keys.ts";
+import type { ClosedPlace } from "./closed-place.ts";
 import type { LeasePosition } from "./closed-timestamp-frames.ts";
 import type { LockOwner } from "./lock-owner.ts";
 import type { PendingCommit } from "./pending-commit.ts";
 import type { RangeDescriptor } from "./range-descriptor.ts";
 import type { TransactionOutcome, TransactionState } from "./range-requests.ts";
 
+/** An answer that shows the range at one time. */
+export interface SnapshotAnswer {
+  readonly timestamp: Timestamp;
+  /**
+   * The leaseholder chose the timestamp, and no acknowledged write in its range is above it. False
+   * while the range has intents that are not gathered, because their transactions may have committed above its clock.
+   */
+  readonly isCertain: boolean;
+  /** Lets the replica on the asking node answer further reads at the timestamp. */
+  readonly closed?: ClosedPlace;
+}
+
 export interface FoundRow {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
 }
 
-/**
- * `isCertain`: the leaseholder chose the timestamp, and no acknowledged write in its range is above it. False
- * while the range has intents that are not gathered, because their transactions may have committed above its clock.
- */
-export interface GetResponse {
+export interface GetResponse extends SnapshotAnswer {
   readonly kind: "values";
   /** In the order of the keys. A shortened answer has only the first ones, but at least one. */
   readonly values: readonly (Uint8Array | undefined)[];
-  readonly timestamp: Timestamp;
-  readonly isCertain: boolean;
 }
 
-/** See GetResponse. */
-export interface ScanResponse {
+export interface ScanResponse extends SnapshotAnswer {
   readonly kind: "rows";
   readonly rows: readonly FoundRow[];
   /** The rows in columns; `rows` is empty then. */
@@ -35,8 +41,6 @@ export interface ScanResponse {
   /** What the request's task has made of the rows; `rows` is empty then. */
   readonly outcome?: TaskOutcome;
   readonly rest: Span | undefined;
-  readonly timestamp: Timestamp;
-  readonly isCertain: boolean;
 }
 
 export interface TaskOutcome {
@@ -75,14 +79,12 @@ export interface IntentsResponse {
 }
 
 /** See LockRequest. */
-export interface LockedResponse {
+export interface LockedResponse extends SnapshotAnswer {
   readonly kind: "locked";
   /** As in GetResponse; undefined for skipped keys. */
   readonly values: readonly (Uint8Array | undefined)[];
   /** When the values were read. No newer ones appear until the lock is released or lost. */
   readonly timestamp: Timestamp;
-  /** As in GetResponse. For a transaction that has no snapshot yet. */
-  readonly isCertain: boolean;
   /** Timestamp of the latest write to any of the keys, including deletions; zero if there was none. */
   readonly writtenAt: Timestamp;
   /**

@@ -8,6 +8,7 @@ import type { DropReason } from "#raft/ready.ts";
 import type { LogPosition } from "#storage/log-entry.ts";
 import type { Cancellation } from "#runtime/calls.ts";
 import { Applier, type Applied } from "./applier.ts";
+import type { ClosedPlace } from "./closed-place.ts";
 import type { RangeRequest } from "./range-requests.ts";
 import type { RangeOutage, RangeResponse } from "./range-responses.ts";
 import { encodeCompareCommand, encodeThresholdCommand } from "./command.ts";
@@ -294,6 +295,16 @@ export class Replica implements ServedReplica {
   /** Keeps the present closed time, whatever leaseholders report about other log positions later. */
   settleClosed(): void {
     this.#closedTimestamp = this.closedTimestamp;
+  }
+
+  get appliedPosition(): LeasePosition {
+    const { leaseAppliedIndex } = this.#applier;
+    return { leaseSequence: this.#state?.lease.sequence ?? 0, leaseAppliedIndex };
+  }
+
+  /** See ServingReads. */
+  closeFor(follower: LeasePosition, timestamp: Timestamp): ClosedPlace | undefined {
+    return this.#server.closeFor(follower, timestamp);
   }
 
   hasApplied({ leaseSequence, leaseAppliedIndex }: LeasePosition): boolean {

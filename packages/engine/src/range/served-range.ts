@@ -43,6 +43,7 @@ export interface ServedReplica {
   readonly outage: RangeOutage | undefined;
   /** Reads at or below this time need no lease. */
   readonly closedTimestamp: Timestamp;
+  readonly appliedPosition: LeasePosition;
   hasApplied(position: LeasePosition): boolean;
   /**
    * The log position after which nothing is written at or below the time. Undefined if this replica does not

@@ -3,6 +3,8 @@ import { isSqlError } from "#base/errors.ts";
 import { addMs, isBefore, laterTimestamp, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { Cancellation } from "#runtime/calls.ts";
+import type { ClosedPlace } from "./closed-place.ts";
+import type { LeasePosition } from "./closed-timestamp-frames.ts";
 import type {
   CloseRequest,
   GetRequest,
@@ -16,8 +18,10 @@ import { clockOffsetMsMax } from "./hlc-clock.ts";
 import { changeByIntents, type KnownOutcomes } from "./intent-checks.ts";
 import type { Latch } from "./latches.ts";
 import { ReadsAmongIntents } from "./reads-among-intents.ts";
+import { RecentWrites } from "./recent-writes.ts";
 import { ServingBlocks } from "./serving-blocks.ts";
 import { spanOfKeys, type ServedRange } from "./served-range.ts";
+import { hasKey, spanMeetsKeys } from "./sorted-keys.ts";
 
 /** Large loads leave intents of one transaction each. */
 const toldMax = 8;
@@ -30,7 +34,7 @@ interface Readers {
 /** The time that the leaseholder has chosen for a read of the present, which then had to wait. */
 interface ChosenTime {
   readonly timestamp: Timestamp;
-  /** As in GetResponse, when it was chosen. */
+  /** As in SnapshotAnswer, when it was chosen. */
   readonly isCertain: boolean;
 }
 
@@ -48,6 +52,7 @@ export class ServingReads {
   readonly #range: ServedRange;
   readonly #asLeaseholder: Readers;
   readonly #asFollower: Readers;
+  #recentWrites: RecentWrites | undefined;
 
   constructor(range: ServedRange) {
     this.#range = range;
@@ -143,6 +148,15 @@ export class ServingReads {
       await writer.released();
       if (signal?.aborted === true) return { kind: "busy", reason: "deadline" };
     }
+  }
+
+  /** Like `close`, for a time that was just served here. It waits for no write, and names those that the follower lacks instead. */
+  closeFor(follower: LeasePosition, timestamp: Timestamp): ClosedPlace | undefined {
+    const range = this.#range;
+    if (range.refusalAtPresent() !== undefined) return undefined;
+    this.#recentWrites ??= new RecentWrites(range.latches, range.replica);
+    const open = this.#recentWrites.after(follower);
+    return open && { timestamp, position: open.position, openKeys: open.openKeys };
   }
 
   /** A few transactions with intents in the span whose outcome is known here. */
@@ -253,13 +267,14 @@ export class ServingReads {
   }
 
   /**
-   * Whether this replica has all that the leaseholder had when it closed the range for this request. Not if the reader has
+   * Whether this replica has all that the leaseholder had of these keys when it closed the range for this request. Not if the reader has
    * a later snapshot since.
    */
   #isCaughtUp(request: GetRequest | ScanRequest): boolean {
     const { replica } = this.#range;
     if (request.closed === undefined) return false;
-    const { timestamp, position } = request.closed;
+    const { timestamp, position, openKeys } = request.closed;
+    if (openKeys !== undefined && readsAny(request, openKeys)) return false;
     if (request.timestamp === undefined || isBefore(timestamp, request.timestamp)) return false;
     // One that is out of service, or is being replaced, has no closed time at all.
     const isInService = isBefore(zeroTimestamp, replica.closedTimestamp);
@@ -304,4 +319,10 @@ export class ServingReads {
     if (signal?.aborted === true) return { kind: "busy", reason: "deadline" };
     return this.read(request, signal, chosen);
   }
+}
+
+function readsAny(request: GetRequest | ScanRequest, keys: readonly Uint8Array[]): boolean {
+  if (keys.length === 0) return false;
+  if (request.kind === "scan") return spanMeetsKeys(request.span, keys);
+  return request.keys.some((key) => hasKey(keys, key));
 }

@@ -1,6 +1,8 @@
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { Cancellation } from "#runtime/calls.ts";
+import type { ClosedPlace } from "./closed-place.ts";
+import type { LeasePosition } from "./closed-timestamp-frames.ts";
 import type { RangeRequest } from "./range-requests.ts";
 import type { RangeResponse } from "./range-responses.ts";
 import type { Conflict } from "./conflict-history.ts";
@@ -70,6 +72,11 @@ export class Serving {
   /** The latest conflicts, oldest first. */
   get conflicts(): readonly Conflict[] {
     return this.#range.conflicts.entries;
+  }
+
+  /** See ServingReads. */
+  closeFor(follower: LeasePosition, timestamp: Timestamp): ClosedPlace | undefined {
+    return this.#reads.closeFor(follower, timestamp);
   }
 
   /** Returns an answer without a promise if nothing is in the way, as for most reads. */
