@@ -19,7 +19,7 @@ import {
   type ReferenceEvent,
 } from "./key-changes.ts";
 import { cannotActYet, missingParent, mixedNulls, stillReferenced } from "./key-violation.ts";
-import { findMissing, keepParentsNow } from "./parent-search.ts";
+import { findMissing, keepFewParents } from "./parent-search.ts";
 import type { Reference } from "./reference.ts";
 
 /*
@@ -48,12 +48,21 @@ export class UncheckedKeys extends Error {
  */
 export function finishWrites(run: StatementRun): Promise<void> | undefined {
   const { keyChanges } = run;
-  if (keyChanges !== undefined && !keyChanges.isEmpty) {
-    if (keyChanges.hasSpilled || !keepParentsNow(run, keyChanges.known)) {
-      return finishWithKeys(run, keyChanges);
-    }
-    keyChanges.forget();
-  }
+  if (keyChanges === undefined || keyChanges.isEmpty)
+    return run.writes.flush(run.transaction, run.pacer);
+  const keeping = !keyChanges.hasSpilled && keepFewParents(run, keyChanges.known);
+  return keeping instanceof Promise
+    ? keeping.then((areKept) => finishChanges(run, keyChanges, areKept))
+    : finishChanges(run, keyChanges, keeping);
+}
+
+function finishChanges(
+  run: StatementRun,
+  changes: KeyChanges,
+  areParentsKept: boolean,
+): Promise<void> | undefined {
+  if (!areParentsKept) return finishWithKeys(run, changes);
+  changes.forget();
   return run.writes.flush(run.transaction, run.pacer);
 }
 

@@ -1,3 +1,4 @@
+import type { Eventual } from "#base/and-then.ts";
 import { tableSpan } from "#base/keys.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { NamedKey } from "#sql/execute/statement-writes.ts";
@@ -14,10 +15,10 @@ const keysNowMax = 8;
 const keptNow = { strength: "keyShare", conflict: "skip", onlyExistence: true } as const;
 
 /**
- * The short way for a statement that has only made a few rows refer to others: true if this node could lock all their parents at
- * once, as `findMissing` would. False: the events are still to be handled, and some of the parents may be locked.
+ * The short way for a statement that has only made a few rows refer to others: true if all their parents could be locked without
+ * waiting for others, as `findMissing` would. False: the events are still to be handled, and some of the parents may be locked.
  */
-export function keepParentsNow(run: StatementRun, events: readonly KeyEvent[]): boolean {
+export function keepFewParents(run: StatementRun, events: readonly KeyEvent[]): Eventual<boolean> {
   const { transaction, catalog, writes } = run;
   if (events.length > keysNowMax || run.bulk?.isStreaming === true) return false;
   if (!catalog.isVerified) return false;
@@ -27,13 +28,23 @@ export function keepParentsNow(run: StatementRun, events: readonly KeyEvent[]): 
     const { parentKey } = event;
     if (writes.has(parentKey) || transaction.ownWrite(parentKey.key) !== undefined) return false;
   }
+  let elsewhere: Map<string, Uint8Array> | undefined;
   for (const event of events) {
     if (event.kind !== "child" || event.parentKey === undefined) return false;
     catalog.watch(event.reference.child);
     catalog.watch(event.reference.parent);
-    if (transaction.lockNow(event.parentKey.key, keptNow)?.values[0] === undefined) return false;
+    const { key, name } = event.parentKey;
+    const locked = transaction.lockNow(key, keptNow);
+    if (locked === undefined) (elsewhere ??= new Map()).set(name, key);
+    else if (locked.values[0] === undefined) return false;
   }
-  return true;
+  if (elsewhere === undefined) return true;
+  if (run.hasManyLocks) return false;
+  // Parents in one range share a round trip, whatever their tables.
+  const locking = transaction.lock([...elsewhere.values()], { ...keptNow, timeoutMs: 0 });
+  return run.pacer.place
+    .releaseWhile("lock", locking)
+    .then(({ values }) => !values.includes(undefined));
 }
 
 /**
