@@ -67,6 +67,11 @@ export class RangeDirectory {
     return this.#known.holding(key);
   }
 
+  /** Its descriptor may not tell: a replica that is removed seldom gets that last entry. */
+  hasReplicaHere(rangeId: RangeId): boolean {
+    return this.#options.stores.replica(rangeId)?.descriptor !== undefined;
+  }
+
   /** The range of the last keys before this one; of the last keys of all when it is undefined. */
   findBefore(end: Uint8Array | undefined): RangeLocation | undefined {
     return this.#known.find({ kind: "before", end });

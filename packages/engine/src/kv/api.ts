@@ -368,6 +368,8 @@ export interface KvTransaction {
   /** About how many keys it has locked. */
   readonly lockCount: number;
   readonly scannedRowCount: number;
+  /** The reads that other nodes have answered, and the bytes of their values. */
+  readonly remoteReads: { readonly count: number; readonly bytes: number };
 
   get(key: Uint8Array): Promise<Uint8Array | undefined>;
   /** Values in the order of the keys. One request per range. */

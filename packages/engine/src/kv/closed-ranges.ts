@@ -7,7 +7,6 @@ import type { GetRequest, ScanRequest } from "#range/range-requests.ts";
 import type { SnapshotAnswer } from "#range/range-responses.ts";
 import type { BeginOptions } from "./api.ts";
 import type { TransactionNode } from "./commit-plan.ts";
-import { isFarFrom } from "./over-ranges.ts";
 import type { ExecuteOptions, Moved, RangeAnswer } from "./router.ts";
 import type { SearchTime } from "./search-time.ts";
 
@@ -125,11 +124,10 @@ export class ClosedRanges {
   }
 
   #closable(location: RangeLocation, timestamp: Timestamp): ReadRange | undefined {
-    const { coordinator, knobs } = this.#node;
-    const self = coordinator.nodeId;
+    const { router, knobs } = this.#node;
     // Earlier releases do not know the request.
-    if (location.leaseholder === self || knobs.clusterVersion < 3) return undefined;
-    if (isFarFrom(self, location)) return undefined;
+    if (router.isHere(location) || knobs.clusterVersion < 3) return undefined;
+    if (router.isFar(location)) return undefined;
     let range = this.#known(location, timestamp);
     if (range === undefined) {
       const { rangeId, generation } = location.descriptor;

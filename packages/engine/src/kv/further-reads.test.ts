@@ -65,6 +65,18 @@ test("a follower that has missed a split does not answer for the half that has l
   expect(await read(1, 4, 2)).toEqual({ values: "aba", followed: 0 });
 });
 
+test("a node whose replica has moved away knows that the range is far", async () => {
+  const { cluster } = await start();
+  await cluster.start(4);
+  await cluster.time.runFor(3_000);
+  const { replicaOperations } = cluster.node(1).running.cluster;
+  await cluster.time.run(replicaOperations.relocate(1, { voters: [1, 3, 4], leaseholder: 1 }));
+  const { stores, kv } = cluster.node(2).running;
+  expect(await cluster.time.runUntil(() => stores.replica(1) === undefined, 60_000)).toBe(true);
+  const parts = await cluster.time.run(kv.begin().divide({ start: key(1), end: key(9) }));
+  expect(parts).toMatchObject([{ isFar: true }]);
+});
+
 test("a range that only gets point reads is no longer closed", async () => {
   const { leaseholder, read } = await start();
   for (let count = 0; count < closingsPerFurtherRead; count++) await read(1);

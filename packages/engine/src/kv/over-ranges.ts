@@ -1,5 +1,5 @@
 import { compareBytes, keyAfter } from "#base/bytes.ts";
-import type { NodeId, Span } from "#base/ids.ts";
+import type { Span } from "#base/ids.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
 import type { EncodedWrites } from "#range/encoded-writes.ts";
 import { clip, containsKey } from "#range/range-descriptor.ts";
@@ -91,20 +91,14 @@ export async function partsOfSpans(
 export async function partsInOrder(
   router: Router,
   span: Span,
-  self: NodeId,
   signal?: AbortSignal,
 ): Promise<readonly SpanPart[]> {
   const parts = (await partsOfSpans(router, [span], signal)).flatMap(({ location, items }) => {
-    const isFar = isFarFrom(self, location);
-    const isLedElsewhere = location.leaseholder !== self;
+    const isFar = router.isFar(location);
+    const isLedElsewhere = !router.isHere(location);
     return items.map((item) => ({ span: item, isFar, isLedElsewhere }));
   });
   return parts.sort((one, other) => compareBytes(one.span.start, other.span.start));
-}
-
-/** Whether the node has no replica of the range. */
-export function isFarFrom(node: NodeId, { descriptor }: RangeLocation): boolean {
-  return !descriptor.replicas.some(({ nodeId }) => nodeId === node);
 }
 
 /**

@@ -170,6 +170,11 @@ export class Router {
     return leaseholder === this.#options.self;
   }
 
+  /** Whether this node has no replica of the range. */
+  isFar({ descriptor }: RangeLocation): boolean {
+    return !this.#options.directory.hasReplicaHere(descriptor.rangeId);
+  }
+
   /** The answer of a range on this node, whatever it is; undefined if that would have to wait. */
   executeHere(
     rangeId: RangeId,

@@ -32,7 +32,7 @@ import { DistinctKeys } from "./distinct-keys.ts";
 import { getFromRanges, getFromRangesNow, locationOfAll } from "./get-from-ranges.ts";
 import { IgnoredTransactions } from "./ignored-transactions.ts";
 import { leaseholderTimes } from "./leaseholder-times.ts";
-import { isEmptySpan, isFarFrom, isMoved, partsInOrder } from "./over-ranges.ts";
+import { isEmptySpan, isMoved, partsInOrder } from "./over-ranges.ts";
 import { rowsAmongOwnWrites, withOwnWrites } from "./own-writes.ts";
 import { firstChunkWithRows, joinRest, withOwnRest } from "./scan-rest.ts";
 import type { Moved, RangeAnswer, Router } from "./router.ts";
@@ -82,6 +82,7 @@ export class TransactionSnapshot {
   /** Set while the snapshot is being moved. */
   #moving: Promise<void> | undefined;
   scannedRowCount = 0;
+  readonly remoteReads = { count: 0, bytes: 0 };
 
   constructor(
     node: TransactionNode,
@@ -320,7 +321,7 @@ export class TransactionSnapshot {
   }
 
   divide(span: Span): Promise<readonly SpanPart[]> {
-    return partsInOrder(this.#router, span, this.#node.coordinator.nodeId, this.#options.signal);
+    return partsInOrder(this.#router, span, this.#options.signal);
   }
 
   scan(span: Span, options: ScanOptions = {}): Promise<ScanChunk> {
@@ -404,7 +405,7 @@ export class TransactionSnapshot {
     const { coordinator, knobs } = this.#node;
     if (task === undefined || location.leaseholder === coordinator.nodeId) return undefined;
     if (this.#time.timestamp === undefined || knobs.clusterVersion < 7) return undefined;
-    return task(isFarFrom(coordinator.nodeId, location));
+    return task(this.#router.isFar(location));
   }
 
   async #locateEnd(span: Span, reverse: boolean): Promise<RangeLocation> {
@@ -437,8 +438,12 @@ export class TransactionSnapshot {
           ? { ...snapshot, uncertaintyLimit: timestamp }
           : snapshot,
       );
-      const answer =
-        this.#closed.readNow(location, wanted) ?? (await this.#closed.ask(location, key, wanted));
+      const now = this.#closed.readNow(location, wanted);
+      const answer = now ?? (await this.#closed.ask(location, key, wanted));
+      if (now === undefined && !this.#router.isHere(location)) {
+        this.remoteReads.count++;
+        this.remoteReads.bytes += valueBytesOf(answer);
+      }
       if (this.#moving !== undefined) await this.#moving;
       // Another read, of another range, has chosen or moved the snapshot meanwhile.
       if (this.#time.timestamp !== timestamp) {
@@ -575,6 +580,13 @@ export class TransactionSnapshot {
 function spansOf(request: GetRequest | ScanRequest): readonly Span[] {
   if (request.kind === "scan") return [request.span];
   return request.keys.map((key) => ({ start: key, end: keyAfter(key) }));
+}
+
+function valueBytesOf(answer: RangeAnswer | Moved): number {
+  let bytes = 0;
+  if (answer.kind === "rows") for (const { value } of answer.rows) bytes += value.length;
+  if (answer.kind === "values") for (const value of answer.values) bytes += value?.length ?? 0;
+  return bytes;
 }
 
 function firstOf<Item>(items: readonly Item[]): Item {

@@ -116,6 +116,10 @@ export class Transaction implements KvTransaction {
     return this.#snapshot.scannedRowCount;
   }
 
+  get remoteReads(): KvTransaction["remoteReads"] {
+    return this.#snapshot.remoteReads;
+  }
+
   get lockCount(): number {
     return this.#locks?.count ?? 0;
   }

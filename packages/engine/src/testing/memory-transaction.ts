@@ -132,6 +132,8 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
   /** Locks take no memory worth counting here. */
   readonly lockCount = 0;
   readonly scannedRowCount = 0;
+  /** Whatever has to wait counts as asked of another node. */
+  readonly remoteReads = { count: 0, bytes: 0 };
 
   /** All writes stay in memory. */
   makeRoom(): undefined {
@@ -414,6 +416,7 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
     signal?.throwIfAborted();
     await Promise.resolve();
     signal?.throwIfAborted();
+    this.remoteReads.count++;
     return run();
   }
 

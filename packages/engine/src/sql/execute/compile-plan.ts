@@ -1,12 +1,13 @@
 import { assert, unreachable } from "#base/assert.ts";
 import { isSqlError } from "#base/errors.ts";
+import { once } from "#base/once.ts";
 import { partsOf } from "#sql/bind/expression-parts.ts";
 import type { Expression, SortKey, Subquery } from "#sql/bind/expression.ts";
 import {
   callsVolatile,
   childrenOf,
-  someExpression,
   isOfRowAlone,
+  someExpression,
 } from "#sql/bind/expression-walk.ts";
 import { changesData, inputsOf, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type {
@@ -59,6 +60,7 @@ import { SortOperator } from "./sort-operator.ts";
 import { compileSubqueryKeys } from "./subquery-keys.ts";
 import { VirtualScanOperator } from "./virtual-scan-operator.ts";
 import { waitingFunctions } from "./waiting-functions.ts";
+import { mayRunAhead } from "./waves.ts";
 import { compileWindow } from "./window/compile-window.ts";
 import { CteScanOperator, RecursiveOperator, WithOperator } from "./with-operators.ts";
 
@@ -231,7 +233,10 @@ export class PlanCompiler implements ExpressionCompiler {
     const evaluate = suspends && !whole.isRepeatable ? forgetting(checked) : checked;
     // Parts that were compiled beforehand have told nobody of their calls.
     const hasSteps = whole.hasLongCalls || (this.compiled?.size ?? 0) > 0;
-    return { evaluate, suspends, hasSteps, rowWork: rowWorkOf(expression) };
+    const goesInWaves = suspends
+      ? once(() => !isOfRowAlone(expression) && mayRunAhead(expression))
+      : undefined;
+    return { evaluate, suspends, hasSteps, goesInWaves, rowWork: rowWorkOf(expression) };
   };
 
   maker(expressions: readonly Expression[]): RowMaker {

@@ -148,7 +148,7 @@ function compileQuantified(
   /** Returns a promise only after a long call, or when it is the turn of others. */
   const testRows = (values: Row, rows: readonly Row[], around: Frame): Eventual<Datum> => {
     // The calls that the expression around it has kept are not those of the test.
-    const frame = new Frame(around.run, around.outer, around.row, around.context);
+    const frame = around.beside();
     let result: Datum = !decisive;
     for (let at = 0; at < rows.length; at++) {
       const outcome = testRow(values, rows[at] as Row, frame);

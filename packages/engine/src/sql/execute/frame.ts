@@ -63,6 +63,11 @@ export class Frame {
     this.#namedRows.set(cteId, rows);
   }
 
+  /** For another row of this level that is evaluated at the same time, and reads no WITH query. */
+  beside(): Frame {
+    return new Frame(this.run, this.outer, this.row, this.context);
+  }
+
   /** The same frame, except that one WITH query returns other rows. */
   withNamedRows(cteId: number, rows: NamedRows): Frame {
     const frame = new Frame(this.run, this.outer, this.row);

@@ -5,6 +5,7 @@ import type { Blocks } from "./columns/block.ts";
 import { evaluate, evaluateInSteps } from "./frame.ts";
 import type { Evaluator, Frame } from "./frame.ts";
 import { rowTicks } from "./ticks.ts";
+import { Waves } from "./waves.ts";
 
 /** Rows between two operators: never empty, and never changed once handed on. */
 export type Batch = readonly Row[];
@@ -38,6 +39,8 @@ export interface Compiled {
   readonly suspends: boolean;
   /** Under `evaluateOne`, its calls on long values go in steps. */
   readonly hasSteps?: boolean;
+  /** Whether it has a subquery, and may be evaluated for several rows side by side. */
+  readonly goesInWaves?: (() => boolean) | undefined;
   /** See `rowWorkOf`. */
   readonly rowWork: number;
 }
@@ -93,10 +96,16 @@ async function filterAfter(
   batch: Batch,
   frame: Frame,
 ): Promise<readonly Row[]> {
+  const waves =
+    condition.goesInWaves?.() === true
+      ? new Waves(frame.run, (row: Row) => evaluateOne(condition, row, frame.beside()))
+      : undefined;
   for (let at = 0; at < batch.length; at++) {
     const row = batch[at] as Row;
     frame.pacer.count(rowTicks);
-    const result = at === 0 ? first : evaluateOne(condition, row, frame);
+    const coming = at === 0 ? first : waves?.resultFor(batch, at);
+    const known = coming instanceof Promise ? await coming : coming;
+    const result = known === undefined ? evaluateOne(condition, row, frame) : known;
     if ((result instanceof Promise ? await result : result) === true) kept.push(row);
   }
   return kept;
@@ -209,14 +218,21 @@ export class RowMaker {
   }
 
   /** As `makeBatch`, but it ends with the row that passes `batchBytesMax`. */
-  makeSome(batch: Batch, frame: Frame): Eventual<Datum[][]> {
-    return this.#makeMore([], 0, batch, frame);
+  makeSome(batch: Batch, frame: Frame, waves?: Waves<Row, Datum[]>): Eventual<Datum[][]> {
+    return this.#makeMore([], 0, batch, frame, waves);
   }
 
-  #makeMore(made: Datum[][], madeBytes: number, batch: Batch, frame: Frame): Eventual<Datum[][]> {
+  #makeMore(
+    made: Datum[][],
+    madeBytes: number,
+    batch: Batch,
+    frame: Frame,
+    waves: Waves<Row, Datum[]> | undefined,
+  ): Eventual<Datum[][]> {
     for (let bytes = madeBytes; made.length < batch.length && bytes < batchBytesMax;) {
-      const row = this.make(batch[made.length] ?? [], frame);
-      if (row instanceof Promise) return this.#makeMoreAfter(row, made, bytes, batch, frame);
+      const row =
+        waves?.resultFor(batch, made.length) ?? this.make(batch[made.length] ?? [], frame);
+      if (row instanceof Promise) return this.#makeMoreAfter(row, made, bytes, batch, frame, waves);
       bytes += leastBytes(row);
       made.push(row);
     }
@@ -224,15 +240,16 @@ export class RowMaker {
   }
 
   async #makeMoreAfter(
-    next: Promise<Datum[]>,
+    next: Promise<Datum[] | undefined>,
     made: Datum[][],
     madeBytes: number,
     batch: Batch,
     frame: Frame,
+    waves: Waves<Row, Datum[]> | undefined,
   ): Promise<Datum[][]> {
-    const row = await next;
+    const row = (await next) ?? (await this.make(batch[made.length] ?? [], frame));
     made.push(row);
-    return this.#makeMore(made, madeBytes + leastBytes(row), batch, frame);
+    return this.#makeMore(made, madeBytes + leastBytes(row), batch, frame, waves);
   }
 
   /** For any number of rows. Lets other work run in between. */

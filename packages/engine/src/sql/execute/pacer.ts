@@ -67,6 +67,8 @@ export class Pacer {
   #ticksLeft = lookTicksMin;
   #firstLookMs: number | undefined;
   #company: Company | undefined;
+  /** Parts of a statement that run side by side share it. */
+  #pause: Promise<void> | undefined;
 
   constructor(
     { clock, loop, onThread }: Runtime,
@@ -98,6 +100,10 @@ export class Pacer {
     this.#signal().throwIfAborted();
     const workedMs = this.#clock.monotonicMs() - this.#sliceStartMs;
     if (workedMs < (this.place.sliceMs ?? this.#sliceMs)) return undefined;
+    return (this.#pause ??= this.#endSlice(workedMs));
+  }
+
+  #endSlice(workedMs: number): Promise<void> {
     this.#ticksLeft = this.#lookTicks = lookTicksMin;
     this.#workedMs += workedMs;
     const isLong = this.#workedMs >= longMs;
@@ -182,7 +188,11 @@ export class Pacer {
   }
 
   async #continueAfter(pause: Promise<void>): Promise<void> {
-    await pause;
+    try {
+      await pause;
+    } finally {
+      this.#pause = undefined;
+    }
     this.#signal().throwIfAborted();
     this.#sliceStartMs = this.#clock.monotonicMs();
     const { answerCount } = this.#loop;

@@ -30,6 +30,7 @@ import { isHeavy } from "./row-work.ts";
 import { BatchBuilder } from "./set-operators.ts";
 import { firstRows, inBatches, isAtHand, nowOrLater, shortRun } from "./short-run.ts";
 import { callTicks, ticksOf } from "./ticks.ts";
+import { mayRunAhead, Waves } from "./waves.ts";
 
 export class ValuesOperator implements Operator {
   readonly #rows: readonly RowMaker[];
@@ -111,6 +112,7 @@ export class ProjectOperator implements Operator {
   readonly #rowsMax: number;
   readonly runSingle: RunSingle | undefined;
   readonly #overBlocks: () => BlockMaker | undefined;
+  readonly #goesInWaves: () => boolean;
 
   constructor(input: Operator, list: readonly Expression[], compile: Compile) {
     const expressions = new RowMaker(list.map(compile));
@@ -119,6 +121,7 @@ export class ProjectOperator implements Operator {
     );
     this.#input = input;
     this.#expressions = expressions;
+    this.#goesInWaves = once(() => expressions.suspends && list.every(mayRunAhead));
     this.#rowsMax = list.some(takesLocks) ? 1 : Math.ceil(valuesMax / expressions.rowWork);
     const { runSingle } = input;
     this.runSingle =
@@ -170,12 +173,16 @@ export class ProjectOperator implements Operator {
 
   #makeSome(batch: Batch, from: number, frame: Frame): Eventual<Batch> {
     const expressions = this.#expressions;
+    const waves =
+      from + 2 < batch.length && this.#goesInWaves()
+        ? new Waves(frame.run, (row: Row) => expressions.make(row, frame.beside()))
+        : undefined;
     return andThen(expressions.make(batch[from] ?? [], frame), (first) => {
       if (from + 1 === batch.length) return [first];
       // Only the first row is measured in full, as that of a computed document has to be.
       const count = Math.min(this.#rowsMax, batchBytesMax / rowBytes(first));
       const others = batch.slice(from + 1, from + Math.ceil(count));
-      return andThen(expressions.makeSome(others, frame), (made) => [first].concat(made));
+      return andThen(expressions.makeSome(others, frame, waves), (made) => [first].concat(made));
     });
   }
 }

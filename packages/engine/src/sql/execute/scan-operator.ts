@@ -29,6 +29,7 @@ import { measureLookup, noteRowsRemoved } from "./measure.ts";
 import { inBatches, nowOrLater } from "./short-run.ts";
 import { callTicks, rowTicks } from "./ticks.ts";
 import type { ReadCount } from "./usage/usage.ts";
+import { Waves } from "./waves.ts";
 
 /** After so many single look-ups, the scan checks whether they are still worthwhile. */
 const prefixesFoundMax = 64;
@@ -366,14 +367,22 @@ export class ScanOperator implements Operator {
           }
           return;
         }
-        for (const prefix of some) {
-          let rest: Span | undefined = prefixSpan(prefix);
-          while (rest !== undefined) {
-            const chunk: ScanChunk = await scan(rest);
-            ({ rest } = chunk);
-            yield chunk.rows;
+        const spans = some.map(prefixSpan);
+        const waves = new Waves(run, scan);
+        let found: KeyValue[] = [];
+        for (const [at, span] of spans.entries()) {
+          let chunk = (await waves.resultFor(spans, at)) ?? (await scan(span));
+          for (; chunk.rest !== undefined; chunk = await scan(chunk.rest)) {
+            yield found.concat(chunk.rows);
+            found = [];
           }
+          found.push(...chunk.rows);
+          const hasLong = chunk.rows.some(
+            ({ value }) => value.length * gatheredSpansMax > gatheredBytesMax,
+          );
+          if (hasLong || found.length >= gatheredSpansMax) yield found.splice(0);
         }
+        yield found;
       },
     });
     for await (const some of entries) yield* this.#keepEntries(some, frame);
@@ -413,8 +422,12 @@ export class ScanOperator implements Operator {
     const options = { rowsMax: run.pacer.readRows, reverse: this.#plan.reverse, ...this.#reading };
     let entries: KeyValue[] = [];
     let bytes = 0;
+    const search = (span: Span) => run.scanNow(span, options) ?? run.scan(span, options);
+    const waves = new Waves(run, search);
     for (const [at, span] of spans.entries()) {
-      const { rows, rest } = run.scanNow(span, options) ?? (await run.scan(span, options));
+      const coming = waves.resultFor(spans, at) ?? search(span);
+      const { rows, rest } =
+        coming instanceof Promise ? ((await coming) ?? (await search(span))) : coming;
       for (const row of rows) {
         entries.push(row);
         bytes += row.value.length;

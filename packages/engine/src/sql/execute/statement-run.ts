@@ -216,6 +216,8 @@ export class StatementRun {
   readonly progress: PassProgress | undefined;
   /** As in the options. */
   readonly lockTimeoutMs: number;
+  /** See Waves. */
+  searchesUnderWay = 0;
   #keyChanges: KeyChanges | undefined;
   #watchedSpans = 0;
   #lockedTables: Set<number> | undefined;

@@ -32,9 +32,10 @@ test.for([
 
 test("a scan whose spans have few rows mostly goes by rows, and by columns again once they have more", async () => {
   const blocksRead = await open();
+  // Beside a volatile call they run one by one, as they do on the leaseholder.
   const runs = (rows: string) =>
     blocksRead(
-      `SELECT (SELECT sum(v) FROM t WHERE id BETWEEN g AND g + ${rows}) FROM generate_series(1, 100) g`,
+      `SELECT (SELECT sum(v) FROM t WHERE id BETWEEN g AND g + ${rows}), random() FROM generate_series(1, 100) g`,
     );
   expect(await runs("300")).toBe(100);
   expect(await runs("9")).toBeLessThan(10);

@@ -1,4 +1,5 @@
 import { assert } from "#base/assert.ts";
+import { once } from "#base/once.ts";
 import { isOfRowAlone } from "#sql/bind/expression-walk.ts";
 import type { JoinPlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import {
@@ -11,6 +12,7 @@ import { MeasuredOperator } from "#sql/execute/measure.ts";
 import type { Operator, RowMaker } from "#sql/execute/operator.ts";
 import { RowKey } from "#sql/execute/row-table.ts";
 import { ScanOperator } from "#sql/execute/scan-operator.ts";
+import { mayPlanRunAhead } from "#sql/execute/waves.ts";
 import { isInteger } from "#sql/types/builtin-types.ts";
 import type { BlockJoin } from "./block-probe.ts";
 import { HashJoinOperator } from "./hash-join-operator.ts";
@@ -29,6 +31,7 @@ export function compileJoin(plan: JoinPlan, compiler: PlanCompiler): Operator {
     leftWidth: plan.left.columns.length,
     rightWidth: plan.right.columns.length,
   };
+  const goesInWaves = once(() => mayPlanRunAhead(plan.right));
   if (plan.algorithm === "lookup") {
     assert(plan.right.kind === "scan", "a lookup join reads an index");
     const scan = new ScanOperator(plan.right, compiler.expression);
@@ -36,7 +39,10 @@ export function compileJoin(plan: JoinPlan, compiler: PlanCompiler): Operator {
     // An index that may hold many rows for one key is read once per left row.
     return scan.isPointLookup
       ? new LookupJoinOperator(parts, scan)
-      : new LateralJoinOperator({ ...parts, right: new MeasuredOperator(plan.right, scan) });
+      : new LateralJoinOperator(
+          { ...parts, right: new MeasuredOperator(plan.right, scan) },
+          goesInWaves,
+        );
   }
   const lateral = plan.isLateral ? lateralLookup(plan.right, compiler) : undefined;
   if (lateral !== undefined) {
@@ -46,7 +52,7 @@ export function compileJoin(plan: JoinPlan, compiler: PlanCompiler): Operator {
   }
   const right = isHash ? compiler.drainedInput(plan.right) : compiler.operator(plan.right);
   const parts: JoinParts = { type: plan.type, left, right, condition, ...widths };
-  if (plan.isLateral) return new LateralJoinOperator(parts);
+  if (plan.isLateral) return new LateralJoinOperator(parts, goesInWaves);
   if (plan.algorithm === "nestedLoop") return new NestedLoopOperator(parts);
   const key = new RowKey(plan.keys.map((one) => one.left.result.type.oid));
   return new HashJoinOperator(parts, {

@@ -1,6 +1,7 @@
 import type { Eventual } from "#base/and-then.ts";
 import type { JoinPlan } from "#sql/bind/query-plan.ts";
 import { isAtHand, shortBatches, shortRun } from "#sql/execute/short-run.ts";
+import { smallSearch, Waves } from "#sql/execute/waves.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { batchBytesMax, leastBytes } from "#sql/execute/batch-bytes.ts";
 import { Frame } from "#sql/execute/frame.ts";
@@ -12,7 +13,7 @@ import {
   evaluateOne,
   joinedRow,
 } from "#sql/execute/operator.ts";
-import type { Batch, Compiled, Operator } from "#sql/execute/operator.ts";
+import type { Batch, Compiled, Operator, ShortRun } from "#sql/execute/operator.ts";
 import type { RowMaker } from "#sql/execute/operator.ts";
 import type { ScanOperator } from "#sql/execute/scan-operator.ts";
 import { rowTicks } from "#sql/execute/ticks.ts";
@@ -146,9 +147,11 @@ const firstLateralRows = 16;
 /** Runs the right side again for each left row, which it sees as outer columns. */
 export class LateralJoinOperator implements Operator {
   readonly #parts: JoinParts;
+  readonly #goesInWaves: () => boolean;
 
-  constructor(parts: JoinParts) {
+  constructor(parts: JoinParts, goesInWaves: () => boolean) {
     this.#parts = parts;
+    this.#goesInWaves = goesInWaves;
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
@@ -158,12 +161,18 @@ export class LateralJoinOperator implements Operator {
     const output = new JoinOutput(this.#parts);
     // Each left row costs a search, and the operator above may want few rows. So the first batches are small.
     let rowsMin = firstLateralRows;
+    const find = (leftRow: Row) =>
+      shortRun(right, new Frame(frame.run, frame, leftRow), rowsWanted);
+    let waves: Waves<Row, Batch> | undefined;
     for await (const batch of shortBatches(left, frame)) {
-      for (const leftRow of batch) {
-        const inner = new Frame(frame.run, frame, leftRow);
-        const found = shortRun(right, inner, rowsWanted);
+      for (let at = 0; at < batch.length; at++) {
+        const leftRow = batch[at] ?? [];
+        const coming = waves?.resultFor(batch, at);
+        const found = (coming instanceof Promise ? await coming : coming) ?? find(leftRow);
         const search = { leftRow, condition, output, hasMatch: false };
         if (!isAtHand(found)) {
+          if (this.#goesInWaves())
+            waves ??= new Waves(frame.run, (row) => fewRows(find(row), rowsWanted));
           for await (const rightRows of found) {
             const goesOn = matchAll(search, rightRows, frame);
             if (!(goesOn instanceof Promise ? await goesOn : goesOn)) break;
@@ -187,6 +196,22 @@ export class LateralJoinOperator implements Operator {
     }
     if (output.rows.length > 0) yield output.take();
   }
+}
+
+/** Undefined if there are too many to keep. */
+async function fewRows(found: ShortRun, rowsWanted: number): Promise<Batch | undefined> {
+  if (isAtHand(found)) return found;
+  const rows: Row[] = [];
+  let bytes = 0;
+  for await (const batch of found) {
+    for (const row of batch) {
+      rows.push(row);
+      bytes += leastBytes(row);
+    }
+    if (rows.length >= rowsWanted) break;
+    if (rows.length >= smallSearch.rowsMax || bytes > smallSearch.bytesMax) return undefined;
+  }
+  return rows;
 }
 
 /** The way of one left row through its right rows. */

@@ -14,6 +14,7 @@ import type { Frame } from "#sql/execute/frame.ts";
 import { datumBytes } from "#sql/execute/memory-account.ts";
 import { evaluateOne, type Compiled } from "#sql/execute/operator.ts";
 import { isHeavy } from "#sql/execute/row-work.ts";
+import { Waves } from "#sql/execute/waves.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { getTimeZone, utc } from "#sql/types/time-zone.ts";
@@ -119,6 +120,10 @@ export class RowByRow {
     const codes = new Uint32Array(block.rowCount);
     const pass = { block, selection, frame, results, cache, codes };
     for (let wait = this.#evaluate(pass, 0); wait !== undefined;) {
+      if (this.#compiled.goesInWaves?.() === true) {
+        await this.#evaluateInWaves(pass, wait.at, wait.result);
+        break;
+      }
       const place = selection.rows[wait.at] ?? 0;
       cache.remember(place, (codes[place] = results.codeOf(await wait.result)));
       wait = this.#evaluate(pass, wait.at + 1);
@@ -148,6 +153,26 @@ export class RowByRow {
       cache.remember(place, (codes[place] = results.codeOf(result)));
     }
     return undefined;
+  }
+
+  /** `first` is the result for the row at `from`. */
+  async #evaluateInWaves(
+    { block, selection, frame, results, codes }: Pass,
+    from: number,
+    first: Promise<Datum>,
+  ): Promise<void> {
+    const evaluateAt = (place: number, own: Frame) => {
+      const row = fillRow(new Array<Datum>(block.columns.length), this.#slots, block, place);
+      return evaluateOne(this.#compiled, row, own);
+    };
+    const waves = new Waves(frame.run, (place: number) => evaluateAt(place, frame.beside()));
+    const places = Array.from(selection.rows.subarray(from, selection.count));
+    for (const [at, place] of places.entries()) {
+      const coming = at === 0 ? first : waves.resultFor(places, at);
+      const known = coming instanceof Promise ? await coming : coming;
+      const result = known === undefined ? evaluateAt(place, frame) : known;
+      codes[place] = results.codeOf(result instanceof Promise ? await result : result);
+    }
   }
 
   #resultsOf(frame: Frame): Results | undefined {

@@ -1,0 +1,83 @@
+import { beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { ClosedRanges } from "#kv/closed-ranges.ts";
+import { SimCluster } from "#testing/sim-cluster.ts";
+import { runText, SqlClient } from "#testing/sql-client.ts";
+
+const cluster = new SimCluster(12);
+
+async function connect(nodeId: number) {
+  const session = await (await SqlClient.onNode(cluster, nodeId)).connect();
+  return async (text: string) => {
+    const { results, error } = await cluster.time.run(runText(session, text));
+    return error?.code ?? results.at(-1)?.rows;
+  };
+}
+
+/** The leaseholder's session, and one of a node without replicas. */
+let near: Awaited<ReturnType<typeof connect>>;
+let far: typeof near;
+
+beforeAll(async () => {
+  await cluster.bootstrap(3);
+  near = await connect(1);
+  await near(`CREATE TABLE p AS SELECT generate_series(1, 40) id; CREATE SEQUENCE s;
+    CREATE TABLE c (id int PRIMARY KEY, p int, n int); CREATE INDEX ON c (p)`);
+  await near("INSERT INTO c SELECT g, g / 3, g % 7 FROM generate_series(1, 9000) g");
+  await near("ANALYZE");
+  await cluster.start(4);
+  far = await connect(4);
+});
+
+/** Its result on the far node, and the most reads that it had under way. */
+async function watched(text: string) {
+  const reads = { underWay: 0, most: 0 };
+  // oxlint-disable-next-line typescript/unbound-method -- It is called with its object below.
+  const { ask } = ClosedRanges.prototype;
+  const spy = vi.spyOn(ClosedRanges.prototype, "ask");
+  onTestFinished(() => spy.mockRestore());
+  spy.mockImplementation(function (this: ClosedRanges, location, key, request) {
+    const asking = ask.call(this, location, key, request);
+    if (key[0] !== 2) return asking;
+    reads.most = Math.max(reads.most, ++reads.underWay);
+    return asking.finally(() => reads.underWay--);
+  });
+  const result = await far(text);
+  expect(reads.underWay).toBe(0);
+  return { result, most: reads.most };
+}
+
+const sum = (of: string) => `(SELECT sum(${of}) FROM c WHERE c.p = p.id)`;
+
+test.each([
+  "SELECT p.id, n FROM p JOIN c ON c.p = p.id",
+  `SELECT id, ${sum("n")} FROM p`,
+  `SELECT id FROM generate_series(1, 40) p (id) WHERE ${sum("nullif(n, n / 4 * 4)")} > 6`,
+  `SELECT count(*) FROM p WHERE ${sum("n")} > 6`,
+  "SELECT ARRAY(SELECT (SELECT sum(n) FROM c d WHERE d.p = c.id) FROM c WHERE c.p IN (p.id, 50, 60)) FROM p",
+  "SELECT n FROM c WHERE p IN (1, 3, 5, 7, 9, 11, 13, 15, 17, 19, 21, 23)",
+  // The error of a row that the limit leaves out.
+  `SELECT * FROM p, LATERAL ${sum("n / (p.id - 30)")} s LIMIT 3`,
+  // More rows for one search than a wave keeps.
+  "SELECT count(*) FROM p, LATERAL (SELECT n, generate_series(1, 1 + (p.id = 9)::int * 900) FROM c WHERE c.p = p.id) s",
+])("searches on another node go side by side, with the same rows: %s", async (text) => {
+  const { result, most } = await watched(text);
+  expect(result).toBeInstanceOf(Array);
+  expect(result).toEqual(await near(text));
+  expect(most).toBeGreaterThan(10);
+  expect(most).toBeLessThanOrEqual(128);
+});
+
+test("of several errors in a wave, that of the first row comes out", async () => {
+  const failing = "CASE p.id WHEN 5 THEN 1 / (n - n) WHEN 6 THEN (n || 'x')::int END";
+  expect((await watched(`SELECT ${sum(failing)} FROM p`)).result).toBe("22012");
+});
+
+test.each([
+  `SELECT ${sum("nextval('s')")} FROM p`,
+  "SELECT ARRAY(SELECT n FROM c WHERE c.p = p.id FOR UPDATE) FROM p",
+  `WITH w AS MATERIALIZED (TABLE p) SELECT ${sum("(SELECT id FROM w WHERE id = n)")} FROM p`,
+])("searches that leave a trace or share rows go one by one: %s", async (text) => {
+  const { result, most } = await watched(text);
+  expect(result).toHaveLength(40);
+  expect(most).toBe(1);
+});
