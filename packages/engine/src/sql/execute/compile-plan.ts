@@ -23,6 +23,7 @@ import type {
 import type { SetReturningFunction } from "#sql/types/function.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { AggregateOperator } from "./aggregate/aggregate-operator.ts";
+import { liftSubqueries } from "./aggregate/lift-subqueries.ts";
 import { columnAggregate, onlyCounts } from "./columns/column-aggregate-operator.ts";
 import { ColumnScan } from "./columns/column-scan.ts";
 import { belowProjection, withFirstRows, type FirstRows } from "./columns/first-rows.ts";
@@ -60,7 +61,7 @@ import { SortOperator } from "./sort-operator.ts";
 import { compileSubqueryKeys } from "./subquery-keys.ts";
 import { VirtualScanOperator } from "./virtual-scan-operator.ts";
 import { waitingFunctions } from "./waiting-functions.ts";
-import { mayRunAhead } from "./waves.ts";
+import { goesInWaves } from "./waves.ts";
 import { compileWindow } from "./window/compile-window.ts";
 import { CteScanOperator, RecursiveOperator, WithOperator } from "./with-operators.ts";
 
@@ -233,10 +234,8 @@ export class PlanCompiler implements ExpressionCompiler {
     const evaluate = suspends && !whole.isRepeatable ? forgetting(checked) : checked;
     // Parts that were compiled beforehand have told nobody of their calls.
     const hasSteps = whole.hasLongCalls || (this.compiled?.size ?? 0) > 0;
-    const goesInWaves = suspends
-      ? once(() => !isOfRowAlone(expression) && mayRunAhead(expression))
-      : undefined;
-    return { evaluate, suspends, hasSteps, goesInWaves, rowWork: rowWorkOf(expression) };
+    const inWaves = suspends ? once(() => goesInWaves(expression)) : undefined;
+    return { evaluate, suspends, hasSteps, goesInWaves: inWaves, rowWork: rowWorkOf(expression) };
   };
 
   maker(expressions: readonly Expression[]): RowMaker {
@@ -479,7 +478,15 @@ export class PlanCompiler implements ExpressionCompiler {
   }
 
   #rowAggregate(plan: AggregatePlan): Operator {
-    return new AggregateOperator(plan, this.drainedInput(plan.input), this.expression);
+    const input = this.drainedInput(plan.input);
+    const lifted = liftSubqueries(plan);
+    if (lifted === undefined) return new AggregateOperator(plan, input, this.expression);
+    const projection = new ProjectOperator(input, lifted.columns, this.expression);
+    return new AggregateOperator(
+      { ...plan, aggregates: lifted.aggregates },
+      projection,
+      this.expression,
+    );
   }
 
   #sort({ input, keys, presortedCount, limitHint }: SortPlan): Operator {

@@ -344,6 +344,8 @@ export class InsertOperator implements Operator {
     const keys = this.#writer.uniqueKeys(encoded);
     const loading = this.#load(keys, view, run, place);
     if (loading !== undefined) await loading;
+    if (this.#update !== undefined && encoded.length > 1)
+      await view.load(this.#keysNamedByEntries(encoded, view), table);
     const rows: Row[] = [];
     const changes = run.changesOf(table);
     for (const proposed of encoded) {
@@ -375,6 +377,20 @@ export class InsertOperator implements Operator {
       );
     }
     return rows;
+  }
+
+  /** Of the rows that these conflict with in another index than the primary one. Each would take a request of its own. */
+  #keysNamedByEntries(proposed: readonly EncodedRow[], view: KeyView): readonly NamedKey[] {
+    const { table, onConflict } = this.#plan;
+    const keys = new Map<string, NamedKey>();
+    for (const row of proposed) {
+      const conflict = onConflict && findConflict(row, table.primaryIndex.id, onConflict, view);
+      if (conflict?.entry === undefined) continue;
+      const key = this.#writer.codec.primaryKeyOfEntry(conflict.entry.codec, conflict.value);
+      const name = keyString(key);
+      keys.set(name, { key, name });
+    }
+    return [...keys.values()];
   }
 
   /** Reads the keys of proposed rows. Their locks make a second insert of one wait, and get 23505 instead of 40001. */

@@ -12,6 +12,7 @@ import { KeyView, TableWriter } from "./table-writer.ts";
 import type { EncodedRow } from "./table-writer.ts";
 import type { LockRequest, StatementRun } from "./statement-run.ts";
 import type { NamedKey } from "./statement-writes.ts";
+import { mayRunAhead } from "./waves.ts";
 
 /** INSERT, UPDATE or DELETE; gives the rows of RETURNING. */
 export function compileModify(plan: ModifyPlan, compiler: PlanCompiler): Operator {
@@ -158,6 +159,7 @@ class RowUpdate {
   readonly #writer: TableWriter;
   readonly #slots: readonly number[];
   readonly #values: RowMaker;
+  readonly #goesInWaves: boolean;
   readonly #returning: RowMaker | undefined;
 
   constructor(plan: UpdatePlan, compiler: PlanCompiler) {
@@ -178,6 +180,8 @@ class RowUpdate {
       plan.table.columns.findIndex((column) => column.id === assignment.columnId),
     );
     this.#values = compiler.maker(plan.assignments.map((assignment) => assignment.value));
+    this.#goesInWaves =
+      this.#values.suspends && plan.assignments.every(({ value }) => mayRunAhead(value));
     this.#returning = plan.returning === undefined ? undefined : compiler.maker(plan.returning);
   }
 
@@ -186,8 +190,14 @@ class RowUpdate {
     const { table } = this.#plan;
     let changes: { before: EncodedRow; after: EncodedRow; source: Row }[] = [];
     const uniqueKeys: NamedKey[] = [];
+    const ahead = this.#goesInWaves
+      ? this.#valuesInWaves(
+          found.map(({ source }) => source),
+          frame,
+        )
+      : undefined;
     for (const { target, source, encoded } of found) {
-      const making = this.#values.make(source, frame);
+      const making = ahead?.() ?? this.#values.make(source, frame);
       const row = this.#newRow(target, making instanceof Promise ? await making : making);
       const checking = this.#writer.completeAndCheck(row, frame, target);
       if (checking !== undefined) await checking;
@@ -216,9 +226,10 @@ class RowUpdate {
 
   async #replace(sources: Batch, writer: SpoolWriter, frame: Frame): Promise<void> {
     const { run } = frame;
+    const ahead = this.#goesInWaves ? this.#valuesInWaves(sources, frame) : undefined;
     for (const source of sources) {
       const target = targetOf(source, this.#writer);
-      const making = this.#values.make(source, frame);
+      const making = ahead?.() ?? this.#values.make(source, frame);
       const row = this.#newRow(target, making instanceof Promise ? await making : making);
       const checking = this.#writer.completeAndCheck(row, frame, target);
       if (checking !== undefined) await checking;
@@ -227,6 +238,19 @@ class RowUpdate {
     }
     run.usage.table(this.#plan.table.id).updated += sources.length;
     run.countAffected(this.#plan, sources.length);
+  }
+
+  /** Each call gives the new values of the next row. */
+  #valuesInWaves(sources: Batch, frame: Frame): () => Eventual<Row> {
+    const waves = this.#values.wavesIn(frame);
+    let next = 0;
+    return () => {
+      const at = next++;
+      return andThen(
+        waves.resultFor(sources, at),
+        (values) => values ?? this.#values.make(sources[at] ?? [], frame),
+      );
+    };
   }
 
   #newRow(target: Row, values: Row): Datum[] {

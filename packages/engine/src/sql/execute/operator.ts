@@ -217,6 +217,11 @@ export class RowMaker {
     return made;
   }
 
+  /** Only if all of its expressions may run ahead. */
+  wavesIn(frame: Frame): Waves<Row, Datum[]> {
+    return new Waves(frame.run, (row) => this.make(row, frame.beside()));
+  }
+
   /** As `makeBatch`, but it ends with the row that passes `batchBytesMax`. */
   makeSome(batch: Batch, frame: Frame, waves?: Waves<Row, Datum[]>): Eventual<Datum[][]> {
     return this.#makeMore([], 0, batch, frame, waves);

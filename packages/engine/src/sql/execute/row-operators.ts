@@ -30,7 +30,7 @@ import { isHeavy } from "./row-work.ts";
 import { BatchBuilder } from "./set-operators.ts";
 import { firstRows, inBatches, isAtHand, nowOrLater, shortRun } from "./short-run.ts";
 import { callTicks, ticksOf } from "./ticks.ts";
-import { mayRunAhead, Waves } from "./waves.ts";
+import { mayRunAhead } from "./waves.ts";
 
 export class ValuesOperator implements Operator {
   readonly #rows: readonly RowMaker[];
@@ -174,9 +174,7 @@ export class ProjectOperator implements Operator {
   #makeSome(batch: Batch, from: number, frame: Frame): Eventual<Batch> {
     const expressions = this.#expressions;
     const waves =
-      from + 2 < batch.length && this.#goesInWaves()
-        ? new Waves(frame.run, (row: Row) => expressions.make(row, frame.beside()))
-        : undefined;
+      from + 2 < batch.length && this.#goesInWaves() ? expressions.wavesIn(frame) : undefined;
     return andThen(expressions.make(batch[from] ?? [], frame), (first) => {
       if (from + 1 === batch.length) return [first];
       // Only the first row is measured in full, as that of a computed document has to be.

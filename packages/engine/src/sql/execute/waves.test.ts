@@ -1,5 +1,6 @@
 import { beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { ClosedRanges } from "#kv/closed-ranges.ts";
+import { TransactionLocks } from "#kv/transaction-locks.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import { runText, SqlClient } from "#testing/sql-client.ts";
 
@@ -53,6 +54,8 @@ test.each([
   `SELECT id, ${sum("n")} FROM p`,
   `SELECT id FROM generate_series(1, 40) p (id) WHERE ${sum("nullif(n, n / 4 * 4)")} > 6`,
   `SELECT count(*) FROM p WHERE ${sum("n")} > 6`,
+  `SELECT id % 2, json_agg(${sum("n")} ORDER BY -id), count(*) FROM p GROUP BY ROLLUP (1)`,
+  `UPDATE c p SET n = ${sum("id")} WHERE id BETWEEN 2000 AND 2040 RETURNING n`,
   "SELECT ARRAY(SELECT (SELECT sum(n) FROM c d WHERE d.p = c.id) FROM c WHERE c.p IN (p.id, 50, 60)) FROM p",
   "SELECT n FROM c WHERE p IN (1, 3, 5, 7, 9, 11, 13, 15, 17, 19, 21, 23)",
   // The error of a row that the limit leaves out.
@@ -65,6 +68,24 @@ test.each([
   expect(result).toEqual(await near(text));
   expect(most).toBeGreaterThan(10);
   expect(most).toBeLessThanOrEqual(128);
+});
+
+test.each([
+  [
+    "the rows that an upsert finds by a unique index",
+    "INSERT INTO u (k) TABLE p ON CONFLICT (k) DO UPDATE SET k = u.k",
+  ],
+  ["the parents of a row", "INSERT INTO u (a, b) VALUES (1, 2)"],
+])("%s are locked with one request", async (_, text) => {
+  await near(
+    `CREATE TABLE IF NOT EXISTS u (id serial PRIMARY KEY, k int UNIQUE, a int REFERENCES c, b int REFERENCES c)`,
+  );
+  await far(text);
+  const locks = vi.spyOn(TransactionLocks.prototype, "lockSome");
+  onTestFinished(() => locks.mockRestore());
+  expect(await far(`BEGIN; ${text}; COMMIT`)).toEqual([]);
+  // The other one is for the new keys.
+  expect(locks).toHaveBeenCalledTimes(2);
 });
 
 test("of several errors in a wave, that of the first row comes out", async () => {

@@ -98,6 +98,11 @@ export function mayRunAhead(expression: Expression): boolean {
   return !isVolatile(expression) && !sharesResults(expression);
 }
 
+/** The same where it has a subquery, too. */
+export function goesInWaves(expression: Expression): boolean {
+  return someExpression(expression, ({ kind }) => kind === "subquery") && mayRunAhead(expression);
+}
+
 export function mayPlanRunAhead(plan: QueryPlan): boolean {
   return !isVolatilePlan(plan) && !planSharesResults(plan);
 }
