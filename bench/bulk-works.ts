@@ -17,6 +17,21 @@ export function newTableName(stem: string): string {
   return `${stem}_${++tableCount}`;
 }
 
+/** By the clock of `psql`, since its own start may take longer than a small file does. */
+export async function copyFilesMs(
+  target: Pick<Target, "url">,
+  table: string,
+  files: readonly string[],
+): Promise<number> {
+  const commands = ["\\timing on", ...files.map((file) => `\\copy ${table} FROM '${file}'`)];
+  const options = ["--no-psqlrc", "--quiet", "--set=ON_ERROR_STOP=1"];
+  const args = [...options, ...commands.flatMap((command) => ["-c", command]), target.url];
+  const { stdout } = await execute("psql", args, { env: { LC_ALL: "C" } });
+  const times = [...stdout.matchAll(/^Time: ([\d.]+) ms/gm)];
+  if (times.length !== files.length) throw new Error(`psql has not timed each file: ${stdout}`);
+  return times.reduce((sum, [, ms]) => sum + Number(ms), 0);
+}
+
 /** `psql` sends a file, so that the rows are not made while they are measured. */
 export async function copyMs(target: Pick<Target, "url">, rows: number): Promise<number> {
   const file = join(tmpdir(), `holo-bench-copy-${process.pid}.tsv`);
@@ -37,17 +52,7 @@ export async function copyMs(target: Pick<Target, "url">, rows: number): Promise
         `CREATE TABLE ${table} (id bigint PRIMARY KEY, customer_id bigint, status text, amount numeric, created_at timestamptz)`,
       );
     });
-    const command = `\\copy ${table} FROM '${file}'`;
-    return await timed(() =>
-      execute("psql", [
-        "--no-psqlrc",
-        "--quiet",
-        "--set=ON_ERROR_STOP=1",
-        "-c",
-        command,
-        target.url,
-      ]),
-    );
+    return await copyFilesMs(target, table, [file]);
   } finally {
     rmSync(file, { force: true });
   }

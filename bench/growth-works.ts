@@ -4,10 +4,9 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import type pg from "pg";
-import { copyMs, fillFacts, newTableName, scansMs } from "./bulk-works.ts";
+import { copyFilesMs, copyMs, fillFacts, newTableName, scansMs } from "./bulk-works.ts";
 import { sleep, timed } from "./observe.ts";
 import { runWorkload, seedOrders } from "./pgbench-workloads.ts";
-import { execute } from "./process.ts";
 import { median } from "./statistics.ts";
 import type { Target } from "./targets.ts";
 
@@ -167,7 +166,7 @@ async function measurePieces(
   const pieceRows = 20_000;
   const folder = mkdtempSync(join(tmpdir(), "holo-bench-growth-"));
   try {
-    const commands: string[] = [];
+    const files: string[] = [];
     for (let first = 0; first < size; first += pieceRows) {
       const file = join(folder, `${first}.tsv`);
       const lines = Array.from({ length: Math.min(pieceRows, size - first) }, (_, at) => {
@@ -175,13 +174,12 @@ async function measurePieces(
         return `${id}\t${(id * 7_919) % 10_000}\t${id % 1_000}\tnote ${id}\t2026-01-01 00:00:00+00\n`;
       });
       await pipeline(Readable.from([lines.join("")]), createWriteStream(file));
-      commands.push("-c", `\\copy grown FROM '${file}'`);
+      files.push(file);
     }
-    await client.query("DROP TABLE IF EXISTS grown");
-    await client.query(`CREATE TABLE grown (${rowColumns})`);
-    await client.query("CREATE INDEX grown_customer ON grown (customer_id)");
-    const options = ["--no-psqlrc", "--quiet", "--set=ON_ERROR_STOP=1"];
-    return [await timed(() => execute("psql", [...options, ...commands, target.url]))];
+    const table = newTableName("pieces");
+    await client.query(`CREATE TABLE ${table} (${rowColumns})`);
+    await client.query(`CREATE INDEX ON ${table} (customer_id)`);
+    return [await copyFilesMs(target, table, files)];
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
