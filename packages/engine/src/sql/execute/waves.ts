@@ -4,7 +4,7 @@ import { someExpression } from "#sql/bind/expression-walk.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { inputsOf, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
-import { isVolatile, isVolatilePlan } from "#sql/optimise/expression-facts.ts";
+import { isVolatile, isVolatilePlan } from "#sql/bind/volatility.ts";
 import type { StatementRun } from "./statement-run.ts";
 
 const waveItemsMax = 32;

@@ -1,7 +1,8 @@
 import type { Expression } from "#sql/bind/expression.ts";
 import { mapColumns } from "#sql/bind/expression-walk.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
-import { hasSubquery, isVolatile, readsOnly } from "./expression-facts.ts";
+import { isVolatile } from "#sql/bind/volatility.ts";
+import { hasSubquery, readsOnly } from "./expression-facts.ts";
 import { isComparison } from "./key-comparisons.ts";
 
 /**

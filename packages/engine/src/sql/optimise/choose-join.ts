@@ -1,6 +1,7 @@
 import type { Expression } from "#sql/bind/expression.ts";
 import { mapColumns } from "#sql/bind/expression-walk.ts";
 import type { JoinPlan, ProjectPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
+import { isVolatile } from "#sql/bind/volatility.ts";
 import { asCatalogLookup, isOfFewObjects, readsCatalog } from "./catalog-lookups.ts";
 import { indexMatches, useIndex } from "./choose-index.ts";
 import { chooseScan, costOfScans, fullDemand, type Demand } from "./choose-scan.ts";
@@ -9,7 +10,7 @@ import { isByWholeKeys } from "./estimate-keys.ts";
 import { cost, manyRowsMin } from "./read-cost.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
-import { hasSubquery, isVolatile, readsOnly } from "./expression-facts.ts";
+import { hasSubquery, readsOnly } from "./expression-facts.ts";
 import { fromRight, joinKey } from "./join-keys.ts";
 import type { JoinKey } from "./join-keys.ts";
 import type { KeyComparison } from "./key-comparisons.ts";

@@ -7,9 +7,10 @@ import type { Expression } from "#sql/bind/expression.ts";
 import { mapChildren } from "#sql/bind/expression-walk.ts";
 import { inputsOf, pushesLeftRow } from "#sql/bind/plan-walk.ts";
 import type { JoinPlan, QueryPlan } from "#sql/bind/query-plan.ts";
+import { isVolatile, isVolatilePlan } from "#sql/bind/volatility.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
-import { hasSubquery, isVolatile, isVolatilePlan, readsAny } from "./expression-facts.ts";
+import { hasSubquery, readsAny } from "./expression-facts.ts";
 import { cost, manyRowsMin, readCost } from "./read-cost.ts";
 import { shiftOuterPlan } from "./shift-outer.ts";
 

@@ -1,6 +1,6 @@
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan, SortPlan } from "#sql/bind/query-plan.ts";
-import { isVolatile } from "./expression-facts.ts";
+import { isVolatile } from "#sql/bind/volatility.ts";
 
 /** ORMs count a list by wrapping its query, ORDER BY included. Rows that are only counted need no order. */
 export function dropIdleSorts(plan: QueryPlan): QueryPlan {

@@ -1,8 +1,6 @@
 import type { Expression } from "#sql/bind/expression.ts";
 import { childrenOf, someExpression } from "#sql/bind/expression-walk.ts";
 import { visitOuterColumns } from "#sql/bind/outer-columns.ts";
-import { inputsOf, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
-import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 
 /** Calls back for each slot of the input row that the expression reads, subqueries included. */
@@ -30,41 +28,6 @@ export function readsOnly(expression: Expression, predicate: (slot: number) => b
 
 export function readsAny(expression: Expression, predicate: (slot: number) => boolean): boolean {
   return !readsOnly(expression, (slot) => !predicate(slot));
-}
-
-/** A value that may differ each time it is computed: it must be computed as often as written. */
-export function isVolatile(expression: Expression): boolean {
-  return someExpression(expression, (one) => {
-    if (one.kind === "call") return one.fn.volatility === "volatile";
-    return one.kind === "subquery" && isVolatilePlan(one.plan);
-  });
-}
-
-/**
- * The same, but for subqueries that run once for the whole statement, whatever is in them: their value may be computed
- * ahead of the rows, though not in two places.
- */
-export function variesWithin(expression: Expression): boolean {
-  return someExpression(expression, (one) => {
-    if (one.kind === "call") return one.fn.volatility === "volatile";
-    return one.kind === "subquery" && one.isCorrelated && isVolatilePlan(one.plan);
-  });
-}
-
-export function isVolatilePlan(plan: QueryPlan): boolean {
-  if (plan.kind === "modify" || plan.kind === "lockRows") return true;
-  if (plan.kind === "functionScan" || plan.kind === "projectSet") {
-    const calls = plan.kind === "functionScan" ? plan.calls : plan.items;
-    for (const call of calls) {
-      if ("fn" in call && call.fn?.volatility === "volatile") return true;
-    }
-  }
-  let found = false;
-  mapOwnExpressions(plan, (expression) => {
-    if (isVolatile(expression)) found = true;
-    return expression;
-  });
-  return found || inputsOf(plan).some(isVolatilePlan);
 }
 
 /**

@@ -1,9 +1,10 @@
 import { indexesOf } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { JoinPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
+import { isVolatile, isVolatilePlan } from "#sql/bind/volatility.ts";
 import { isInteger, oids } from "#sql/types/builtin-types.ts";
 import { conjunctsOf } from "./conjuncts.ts";
-import { isVolatile, isVolatilePlan, readsOnly } from "./expression-facts.ts";
+import { readsOnly } from "./expression-facts.ts";
 import { withoutWidening } from "./key-parts.ts";
 
 /**

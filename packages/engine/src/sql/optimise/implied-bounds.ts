@@ -1,8 +1,9 @@
 import type { Call, Expression, Or, RowComparison } from "#sql/bind/expression.ts";
 import { sameExpression } from "#sql/bind/expression-walk.ts";
+import { isVolatile } from "#sql/bind/volatility.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { conjunctsOf } from "./conjuncts.ts";
-import { isVolatile, readsOnly } from "./expression-facts.ts";
+import { readsOnly } from "./expression-facts.ts";
 import { commuted, isComparison, keyComparison, keyValue } from "./key-comparisons.ts";
 import type { KeyComparison } from "./key-comparisons.ts";
 import { nearBound, type Side } from "./key-conversions.ts";

@@ -1,7 +1,8 @@
 import type { Expression } from "#sql/bind/expression.ts";
 import { sameExpression } from "#sql/bind/expression-walk.ts";
+import { isVolatile } from "#sql/bind/volatility.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
-import { hasSubquery, isVolatile, readsAny, readsOnly } from "./expression-facts.ts";
+import { hasSubquery, readsAny, readsOnly } from "./expression-facts.ts";
 
 const alternativesMax = 16;
 

@@ -1,8 +1,9 @@
 import { slotOf } from "#sql/bind/plan-steps.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
+import { isVolatile } from "#sql/bind/volatility.ts";
 import { conjunctsOf } from "./conjuncts.ts";
-import { hasSubquery, isVolatile } from "./expression-facts.ts";
+import { hasSubquery } from "./expression-facts.ts";
 import { lowered } from "./shift-outer.ts";
 
 /** `LATERAL (SELECT price * count AS total)` only gives an expression a name: it becomes a projection of the left row. */

@@ -1,9 +1,10 @@
 import type { Expression } from "#sql/bind/expression.ts";
 import { liftExpression, mapColumns } from "#sql/bind/expression-walk.ts";
 import { typeRef } from "#sql/bind/type-ref.ts";
+import { isVolatile } from "#sql/bind/volatility.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { bindCast } from "#sql/types/cast.ts";
-import { hasSubquery, isVolatile, readsAny, readsOnly } from "./expression-facts.ts";
+import { hasSubquery, readsAny, readsOnly } from "./expression-facts.ts";
 import { shiftOuter } from "./shift-outer.ts";
 
 /** An equality that ties the left row of a join to the right row. */

@@ -7,10 +7,11 @@ import type { Expression, SortKey } from "#sql/bind/expression.ts";
 import { sorted } from "#sql/bind/plan-steps.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { ProjectPlan, QueryPlan, SortPlan, WindowPlan } from "#sql/bind/query-plan.ts";
+import { isVolatile } from "#sql/bind/volatility.ts";
 import { isInteger } from "#sql/types/builtin-types.ts";
 import { conjunctsOf } from "./conjuncts.ts";
 import { keysBelow } from "./elide-sorts.ts";
-import { hasSubquery, isVolatile } from "./expression-facts.ts";
+import { hasSubquery } from "./expression-facts.ts";
 import { commuted, isComparison } from "./key-comparisons.ts";
 import { isFixed, rowCount, rowsTaken } from "./row-counts.ts";
 

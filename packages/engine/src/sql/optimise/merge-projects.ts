@@ -2,7 +2,8 @@ import type { Expression } from "#sql/bind/expression.ts";
 import { mapColumns } from "#sql/bind/expression-walk.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { ProjectPlan, QueryPlan } from "#sql/bind/query-plan.ts";
-import { isVolatile, visitSlots } from "./expression-facts.ts";
+import { isVolatile } from "#sql/bind/volatility.ts";
+import { visitSlots } from "./expression-facts.ts";
 
 /** Makes one projection of two, and none of one that changes nothing. */
 export function mergeProjects(plan: QueryPlan): QueryPlan {

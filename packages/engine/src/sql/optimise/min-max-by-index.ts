@@ -3,9 +3,9 @@ import type { AggregateCall, Expression, SortKey } from "#sql/bind/expression.ts
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { AggregatePlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import { boolType, int8Type } from "#sql/bind/type-ref.ts";
+import { isVolatilePlan } from "#sql/bind/volatility.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import { provideOrder } from "./elide-sorts.ts";
-import { isVolatilePlan } from "./expression-facts.ts";
 import { withoutWidening } from "./key-parts.ts";
 import { append } from "./split-alternatives.ts";
 

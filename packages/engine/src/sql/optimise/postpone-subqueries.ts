@@ -1,7 +1,8 @@
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { LimitPlan, ProjectPlan, QueryPlan } from "#sql/bind/query-plan.ts";
+import { isVolatile } from "#sql/bind/volatility.ts";
 import { keysBelow } from "./elide-sorts.ts";
-import { hasSubquery, isVolatile } from "./expression-facts.ts";
+import { hasSubquery } from "./expression-facts.ts";
 
 /** Runs the subqueries of a select list for the rows that LIMIT leaves, not for all that are sorted or skipped. */
 export function postponeSubqueries(plan: QueryPlan): QueryPlan {

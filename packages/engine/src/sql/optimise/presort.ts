@@ -12,11 +12,12 @@ import type {
   WindowPlan,
 } from "#sql/bind/query-plan.ts";
 import { typeOfColumn } from "#sql/bind/type-ref.ts";
+import { isVolatile } from "#sql/bind/volatility.ts";
 import { givesRowsEarly, windowOrder } from "#sql/bind/window-reach.ts";
 import { costOfScans } from "./choose-scan.ts";
 import { keysBelow, provideOrder } from "./elide-sorts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
-import { hasSubquery, isVolatile } from "./expression-facts.ts";
+import { hasSubquery } from "./expression-facts.ts";
 import { manyRowsMin } from "./read-cost.ts";
 
 /** With fewer values of the keys that an index has in order, the rows of one value cost as much as all of the table. */

@@ -10,7 +10,8 @@ import {
   pushesLeftRow,
 } from "#sql/bind/plan-walk.ts";
 import type { JoinPlan, OutputColumn, QueryPlan } from "#sql/bind/query-plan.ts";
-import { isVolatile, visitSlots } from "./expression-facts.ts";
+import { isVolatile } from "#sql/bind/volatility.ts";
+import { visitSlots } from "./expression-facts.ts";
 import { keepsLeftRows } from "./idle-joins.ts";
 
 /** A plan with fewer columns, and where those that stayed now stand. */

@@ -2,9 +2,10 @@ import type { Expression } from "#sql/bind/expression.ts";
 import { mapColumns, takesLocks } from "#sql/bind/expression-walk.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { JoinPlan, QueryPlan } from "#sql/bind/query-plan.ts";
+import { isVolatile } from "#sql/bind/volatility.ts";
 import { carriedConditions, isMadeWhole } from "./carry-conditions.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
-import { failsOften, isVolatile, readsOnly, rejectsNulls, visitSlots } from "./expression-facts.ts";
+import { failsOften, readsOnly, rejectsNulls, visitSlots } from "./expression-facts.ts";
 import { impliedByAlternatives } from "./implied-by-alternatives.ts";
 import { shiftOuter } from "./shift-outer.ts";
 

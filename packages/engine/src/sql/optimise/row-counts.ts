@@ -7,10 +7,10 @@ import type { Expression } from "#sql/bind/expression.ts";
 import { someExpression } from "#sql/bind/expression-walk.ts";
 import type { LimitPlan } from "#sql/bind/query-plan.ts";
 import { typeRef } from "#sql/bind/type-ref.ts";
+import { isVolatile } from "#sql/bind/volatility.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { ScalarFunction } from "#sql/types/function.ts";
-import { isVolatile } from "./expression-facts.ts";
 
 const countMax = 2n ** 63n - 1n;
 

@@ -1,9 +1,10 @@
 import type { Expression, Or } from "#sql/bind/expression.ts";
 import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { boolType } from "#sql/bind/type-ref.ts";
+import { isVolatile } from "#sql/bind/volatility.ts";
 import { indexMatches, useIndex, withNullSearch } from "./choose-index.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
-import { hasSubquery, isVolatile } from "./expression-facts.ts";
+import { hasSubquery } from "./expression-facts.ts";
 
 /** Each further alternative also has to leave out the rows of all before it. */
 const alternativesMax = 16;

@@ -1,11 +1,12 @@
 import type { IndexDescriptor } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { ScanPlan, TermSearch } from "#sql/bind/query-plan.ts";
+import { variesWithin } from "#sql/bind/volatility.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { termClass, type TermClass, type TermOperator } from "#sql/types/index-terms.ts";
 import { getType } from "#sql/types/type.ts";
 import { conjunctsOf } from "./conjuncts.ts";
-import { readsOnly, variesWithin } from "./expression-facts.ts";
+import { readsOnly } from "./expression-facts.ts";
 import { hasAllRows } from "./index-conditions.ts";
 import { keyParts, type KeyParts } from "./key-parts.ts";
 

@@ -13,16 +13,11 @@ import type {
   QueryPlan,
 } from "#sql/bind/query-plan.ts";
 import { boolType } from "#sql/bind/type-ref.ts";
+import { isVolatilePlan } from "#sql/bind/volatility.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
-import {
-  failsOften,
-  hasSubquery,
-  isVolatilePlan,
-  readsAny,
-  readsOnly,
-} from "./expression-facts.ts";
+import { failsOften, hasSubquery, readsAny, readsOnly } from "./expression-facts.ts";
 import { keepsLeftRows } from "./idle-joins.ts";
 import { joinKey } from "./join-keys.ts";
 import { withoutWidening } from "./key-parts.ts";

@@ -4,9 +4,10 @@ import { visitOuterColumns, visitOuterOfExpression } from "#sql/bind/outer-colum
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { JoinPlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import { typeOfColumn, typeRef } from "#sql/bind/type-ref.ts";
+import { isVolatile, isVolatilePlan } from "#sql/bind/volatility.ts";
 import { getType, isTrueArrayType } from "#sql/types/type.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
-import { hasSubquery, isVolatile, isVolatilePlan } from "./expression-facts.ts";
+import { hasSubquery } from "./expression-facts.ts";
 import { isColumnNeverNull, isNeverNull } from "./never-null.ts";
 import { shiftOuter, shiftOuterPlan } from "./shift-outer.ts";
 
