@@ -1,6 +1,8 @@
 import { addMs, isBefore, type Timestamp } from "#base/hlc.ts";
 import type { NodeId, RangeId } from "#base/ids.ts";
+import { encodeThresholdCommand } from "#range/command.ts";
 import type { HlcClock } from "#range/hlc-clock.ts";
+import { placeCommand } from "#range/propose.ts";
 import type { Replica } from "#range/replica.ts";
 import type { NodeReplicas } from "#range/node-replicas.ts";
 import type { Runtime } from "#runtime/ports.ts";
@@ -80,7 +82,7 @@ export class GarbageCollector {
       const threshold = protections.limit(this.#wanted(), records);
       if (!replica.isLeaseholder || !isBefore(replica.gcThreshold, threshold)) continue;
       protections.willPropose(threshold);
-      replica.moveGcThreshold(threshold);
+      placeCommand(replica, (place) => encodeThresholdCommand(place, threshold));
     }
   }
 

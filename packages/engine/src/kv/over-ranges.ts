@@ -1,3 +1,4 @@
+import { assert } from "#base/assert.ts";
 import { compareBytes, keyAfter } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
@@ -118,6 +119,12 @@ export async function overRanges<Item, Answer extends object>(
   const only = parts.length === 1 ? parts[0] : undefined;
   if (only !== undefined) return await answersOf(only);
   return (await Promise.all(parts.map(answersOf))).flat();
+}
+
+export function firstOf<Item>(items: readonly Item[]): Item {
+  const [first] = items;
+  assert(first !== undefined, "nothing to send");
+  return first;
 }
 
 export function isMoved(answer: object): answer is Moved {

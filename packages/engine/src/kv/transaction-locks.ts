@@ -183,6 +183,14 @@ export class TransactionLocks {
     }
   }
 
+  /** Waits for as long as it takes. */
+  async lockAll(keys: readonly Uint8Array[], strength: LockOptions["strength"]): Promise<void> {
+    const options = { strength, conflict: "wait", timeoutMs: 0 } as const;
+    for (let left = keys; left.length > 0;) {
+      left = left.slice((await this.lockSome(left, options)).values.length);
+    }
+  }
+
   /** From now on the keys must not change. For transactions whose reads are not validated. */
   expect(keys: readonly Uint8Array[], strength: LockOptions["strength"], since: Timestamp): void {
     const held = strength === "keyShare" ? this.#kept : this.#unchanged;

@@ -1,4 +1,4 @@
-import { assert, InvariantViolation } from "#base/assert.ts";
+import { InvariantViolation } from "#base/assert.ts";
 import { hex, keyAfter } from "#base/bytes.ts";
 import type { SqlError } from "#base/errors.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
@@ -32,7 +32,7 @@ import { DistinctKeys } from "./distinct-keys.ts";
 import { getFromRanges, getFromRangesNow, locationOfAll } from "./get-from-ranges.ts";
 import { IgnoredTransactions } from "./ignored-transactions.ts";
 import { leaseholderTimes } from "./leaseholder-times.ts";
-import { isEmptySpan, isMoved, partsInOrder } from "./over-ranges.ts";
+import { firstOf, isEmptySpan, isMoved, partsInOrder } from "./over-ranges.ts";
 import { rowsAmongOwnWrites, withOwnWrites } from "./own-writes.ts";
 import { firstChunkWithRows, joinRest, withOwnRest } from "./scan-rest.ts";
 import type { Moved, RangeAnswer, Router } from "./router.ts";
@@ -587,12 +587,6 @@ function valueBytesOf(answer: RangeAnswer | Moved): number {
   if (answer.kind === "rows") for (const { value } of answer.rows) bytes += value.length;
   if (answer.kind === "values") for (const value of answer.values) bytes += value?.length ?? 0;
   return bytes;
-}
-
-function firstOf<Item>(items: readonly Item[]): Item {
-  const [first] = items;
-  assert(first !== undefined, "nothing to send");
-  return first;
 }
 
 function unexpected(answer: RangeAnswer): InvariantViolation {

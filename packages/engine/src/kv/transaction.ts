@@ -37,7 +37,7 @@ import { CommitDependencies } from "./commit-dependencies.ts";
 import type { CommitBasis, CommitPlan, CommitResult, TransactionNode } from "./commit-plan.ts";
 import { isCheckedForChanges } from "./expectations.ts";
 import { LockingReads } from "./locking-reads.ts";
-import { partsOfSpans } from "./over-ranges.ts";
+import { firstOf, partsOfSpans } from "./over-ranges.ts";
 import { OwnValues } from "./own-writes.ts";
 import { refreshBasis } from "./refresh.ts";
 import { SearchTime } from "./search-time.ts";
@@ -456,7 +456,7 @@ export class Transaction implements KvTransaction {
       sent: (sent) => this.#locks?.forgetExpected(sent, readTimestamp),
       plan: (last, firstKey) =>
         this.#commitPlan(last, () => commitBasis(this.#seen, firstKey, () => false)),
-      lock: (keys, strength) => this.#lockAll(keys, strength),
+      lock: (keys, strength) => this.#lockTable().lockAll(keys, strength),
     });
   }
 
@@ -577,15 +577,8 @@ export class Transaction implements KvTransaction {
       label: this.#writers.text(this.#label()),
       signal,
       trace,
-      lock: (keys, strength) => this.#lockAll(keys, strength),
+      lock: (keys, strength) => this.#lockTable().lockAll(keys, strength),
     };
-  }
-
-  async #lockAll(keys: readonly Uint8Array[], strength: LockOptions["strength"]): Promise<void> {
-    const options = { strength, conflict: "wait", timeoutMs: 0 } as const;
-    for (let left = keys; left.length > 0;) {
-      left = left.slice((await this.#lockTable().lockSome(left, options)).values.length);
-    }
   }
 
   get #seen(): Seen {
@@ -604,10 +597,4 @@ export class Transaction implements KvTransaction {
     const { label = "" } = this.#options;
     return (typeof label === "string" ? label : label()).slice(0, labelLengthMax);
   };
-}
-
-function firstOf<Item>(items: readonly Item[]): Item {
-  const [first] = items;
-  assert(first !== undefined, "nothing to send");
-  return first;
 }

@@ -9,8 +9,10 @@ import type { OrderedReader } from "#storage/ordered-store.ts";
 import { rangeRecordSpan, readRangeRecords } from "#storage/range-records.ts";
 import { DigestWalk, type SpanDigest } from "#storage/span-digest.ts";
 import type { Store } from "#storage/store.ts";
+import { encodeCompareCommand } from "./command.ts";
 import type { HlcClock } from "./hlc-clock.ts";
 import type { Mending } from "./mending.ts";
+import { placeCommand } from "./propose.ts";
 import type { Replica } from "./replica.ts";
 
 const digestMethod = "range.digest";
@@ -214,8 +216,12 @@ export class ReplicaComparison {
     const { rangeId, descriptor } = replica;
     this.#comparedAtMs.set(rangeId, runtime.clock.monotonicMs());
     const voters = (descriptor?.replicas ?? []).filter(({ role }) => role === "voter");
-    const index = replica.proposeComparison();
-    if (index === undefined) return;
+    if (!replica.isLeaseholder) return;
+    const now = this.#options.hlc.now();
+    // Each replica computes a digest of its data when it applies this entry.
+    const placed = placeCommand(replica, (place) => encodeCompareCommand(place, now));
+    if (placed.kind === "dropped") return;
+    const { index } = placed;
     const found = await Promise.all(
       voters.map(async (voter) => ({
         ...voter,

@@ -11,7 +11,6 @@ import { Applier, type Applied } from "./applier.ts";
 import type { ClosedPlace } from "./closed-place.ts";
 import type { RangeRequest } from "./range-requests.ts";
 import type { RangeOutage, RangeResponse } from "./range-responses.ts";
-import { encodeCompareCommand, encodeThresholdCommand } from "./command.ts";
 import type { Conflict } from "./conflict-history.ts";
 import type { LeasePosition } from "./closed-timestamp-frames.ts";
 import type { Lease } from "./lease.ts";
@@ -22,7 +21,6 @@ import { MemberNodes } from "./member-nodes.ts";
 import { decodeAbsorbed, type Freeze } from "./merge.ts";
 import { OutageGuard } from "./outage-guard.ts";
 import { Proposals } from "./proposals.ts";
-import { placeCommand } from "./propose.ts";
 import { QuickFollower } from "./quick-follower.ts";
 import { encodeRangeDescriptor, type RangeDescriptor } from "./range-descriptor.ts";
 import type { ReplicaBreakerView } from "./replica-breaker.ts";
@@ -172,24 +170,6 @@ export class Replica implements ServedReplica {
 
   get gcThreshold(): Timestamp {
     return this.#state?.gcThreshold ?? zeroTimestamp;
-  }
-
-  /** Proposes a new time below which nobody may read. Returns false if this replica cannot propose it now. */
-  moveGcThreshold(threshold: Timestamp): boolean {
-    if (!this.isLeaseholder) return false;
-    const placed = placeCommand(this, (place) => encodeThresholdCommand(place, threshold));
-    return placed.kind !== "dropped";
-  }
-
-  /**
-   * Makes all replicas compute a digest of their data. Returns the index at which they do, or undefined if
-   * this replica cannot propose it.
-   */
-  proposeComparison(): number | undefined {
-    if (!this.isLeaseholder) return undefined;
-    const now = this.#host.hlc.now();
-    const placed = placeCommand(this, (place) => encodeCompareCommand(place, now));
-    return placed.kind === "dropped" ? undefined : placed.index;
   }
 
   get raft(): RaftNode {
