@@ -105,13 +105,17 @@ test("a primary key has no nulls, though a job that looked for them was cancelle
 });
 
 test("a foreign key changes no rows until its job has found it valid", async () => {
+  slowJobsDown();
   const { time, run, connect } = await open(25);
   const client = await connect(2);
   const add =
     "ALTER TABLE orders ADD FOREIGN KEY (customer) REFERENCES customers ON DELETE CASCADE";
   await run("INSERT INTO orders VALUES (0, 1000, 1)");
   const answered = client(add);
-  while (!(await run("PAUSE JOB 1")).includes("PAUSE")) await time.runFor(20);
+  while (!(await run("PAUSE JOB 1")).includes("PAUSE")) {
+    expect(await run("SHOW JOBS")).not.toContain("failed");
+    await time.runFor(20);
+  }
   expect(await run("DELETE FROM customers WHERE id = 7")).toMatch(
     /ERROR: 23503 .*hint: A job is adding/s,
   );
