@@ -189,7 +189,6 @@ export class MemoryAccount {
     this.#bytes += bytes;
     if (this.#bytes >= this.#takenBytes + pieceBytes) this.#take();
     if (this.#bytes <= this.#peakBytes) return;
-    this.#peakBytes = this.#bytes;
     const { queryMemoryBytesMax } = this.#knobs;
     if (this.#bytes > queryMemoryBytesMax) {
       this.#transaction.node.refuse(
@@ -197,6 +196,8 @@ export class MemoryAccount {
         "Read fewer rows at a time, or raise HOLO_FUSION_QUERY_MEMORY_BYTES_MAX.",
       );
     }
+    // What was refused is to be refused again.
+    this.#peakBytes = this.#bytes;
   }
 
   /**

@@ -283,15 +283,21 @@ export async function collectRows(
 ): Promise<{ readonly rows: Row[]; readonly bytes: number }> {
   const rows: Row[] = [];
   let bytes = 0;
-  for await (const batch of operator.run(frame)) {
-    for (const row of batch) {
-      const cost = rowCost(row);
-      bytes += cost;
-      frame.run.memory.grow(cost);
-      rows.push(row);
+  try {
+    for await (const batch of operator.run(frame)) {
+      for (const row of batch) {
+        const cost = rowCost(row);
+        bytes += cost;
+        frame.run.memory.grow(cost);
+        rows.push(row);
+      }
+      const pause = frame.run.pacer.pace();
+      if (pause !== undefined) await pause;
     }
-    const pause = frame.run.pacer.pace();
-    if (pause !== undefined) await pause;
+  } catch (error) {
+    // The statement outlives the failure of a search in a wave.
+    frame.run.memory.shrink(bytes);
+    throw error;
   }
   return { rows, bytes };
 }

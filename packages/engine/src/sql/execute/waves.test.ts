@@ -6,8 +6,8 @@ import { runText, SqlClient } from "#testing/sql-client.ts";
 
 const cluster = new SimCluster(12);
 
-async function connect(nodeId: number) {
-  const session = await (await SqlClient.onNode(cluster, nodeId)).connect();
+async function connect(nodeId: number, knobs = {}) {
+  const session = await (await SqlClient.onNode(cluster, nodeId, knobs)).connect();
   return async (text: string) => {
     const { results, error } = await cluster.time.run(runText(session, text));
     return error?.code ?? results.at(-1)?.rows;
@@ -87,6 +87,21 @@ test.each([
   // The other one is for the new keys.
   expect(locks).toHaveBeenCalledTimes(2);
 });
+
+test.each(["cardinality(ARRAY(%s))", "(SELECT cardinality(array_agg(g)) FROM (%s) s)"])(
+  "searches that fit into memory one by one get no 53200 from a wave: %s",
+  async (use) => {
+    const rows = "SELECT generate_series(1, least(p.id - 1, 1) * 3000) g FROM c WHERE c.p = p.id";
+    const text = `SELECT ${use.replace("%s", `${rows} UNION ALL SELECT n FROM c WHERE c.p = p.id`)} FROM p WHERE id < 12`;
+    const [tight, tightFar] = [
+      await connect(1, { queryMemoryBytesMax: 2 ** 21 }),
+      await connect(4, { queryMemoryBytesMax: 2 ** 21 }),
+    ];
+    const expected = await tight(text);
+    expect(expected).toHaveLength(11);
+    expect(await tightFar(text)).toEqual(expected);
+  },
+);
 
 test("of several errors in a wave, that of the first row comes out", async () => {
   const failing = "CASE p.id WHEN 5 THEN 1 / (n - n) WHEN 6 THEN (n || 'x')::int END";
