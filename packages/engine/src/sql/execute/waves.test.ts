@@ -103,6 +103,19 @@ test.each(["cardinality(ARRAY(%s))", "(SELECT cardinality(array_agg(g)) FROM (%s
   },
 );
 
+test("aggregates and UPDATE get the result of each row's own subquery", async () => {
+  // The children of parent k are 3k, 3k + 1 and 3k + 2.
+  const sums = (first: number) =>
+    Array.from({ length: 40 }, (_, at) => 9 * (first + at) + 3).join();
+  const listed = `SELECT max(id), string_agg(${sum("id")}::text, ',' ORDER BY id), min(${sum("-id")}) FROM p`;
+  expect(await far(listed)).toEqual([["40", sums(1), "-363"]]);
+  const some = "WHERE id BETWEEN 2100 AND 2139";
+  await far(`UPDATE c p SET n = ${sum("id")} ${some}`);
+  expect(await near(`SELECT string_agg(n::text, ',' ORDER BY id) FROM c ${some}`)).toEqual([
+    [sums(2100)],
+  ]);
+});
+
 test("of several errors in a wave, that of the first row comes out", async () => {
   const failing = "CASE p.id WHEN 5 THEN 1 / (n - n) WHEN 6 THEN (n || 'x')::int END";
   expect((await watched(`SELECT ${sum(failing)} FROM p`)).result).toBe("22012");
