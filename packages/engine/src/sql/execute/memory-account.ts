@@ -181,10 +181,6 @@ export class MemoryAccount {
     return this.#knobs.queryMemoryBytesMax;
   }
 
-  get peakBytes(): number {
-    return this.#peakBytes;
-  }
-
   grow(bytes: number): void {
     this.#bytes += bytes;
     if (this.#bytes >= this.#takenBytes + pieceBytes) this.#take();
