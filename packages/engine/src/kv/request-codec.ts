@@ -79,7 +79,7 @@ const requestKinds = [
   "withhold",
 ] as const satisfies readonly RangeRequest["kind"][];
 
-/** Long values go along as they are. What later versions of the cluster add to a request stands at its end, or is absent. */
+/** Long values go along as they are. What later versions of the cluster add to one kind of request stands at its end, or is absent. */
 export function encodeRequest({ clock, rangeId, request, follower }: RequestEnvelope): Pieces {
   const writer = new ByteWriter(requestBytesExpected(request));
   writer.u8(formatVersion).timestamp(clock).varint(rangeId);
