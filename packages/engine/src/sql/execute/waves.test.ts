@@ -108,7 +108,7 @@ test("aggregates and UPDATE get the result of each row's own subquery", async ()
   const sums = (first: number) =>
     Array.from({ length: 40 }, (_, at) => 9 * (first + at) + 3).join();
   const listed = `SELECT max(id), string_agg(${sum("id")}::text, ',' ORDER BY id), min(${sum("-id")}) FROM p`;
-  expect(await far(listed)).toEqual([["40", sums(1), "-363"]]);
+  expect(await watched(listed)).toEqual({ result: [["40", sums(1), "-363"]], most: 32 });
   const some = "WHERE id BETWEEN 2100 AND 2139";
   await far(`UPDATE c p SET n = ${sum("id")} ${some}`);
   expect(await near(`SELECT string_agg(n::text, ',' ORDER BY id) FROM c ${some}`)).toEqual([
