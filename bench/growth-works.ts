@@ -18,10 +18,17 @@ export interface GrowthWork {
   /** The smaller of the two sizes, and what it counts. */
   readonly size: number;
   readonly unit: string;
-  /** Makes what it needs anew and resolves to milliseconds, one for each line. */
+  /** How often each size is measured on each database. */
+  readonly turns: number;
+  /** A turn leaves the nodes work in the background, for which the next one waits. */
+  readonly leavesWork?: true;
+  /** Makes what all turns of one size share. */
+  readonly prepare?: (session: Session, size: number) => Promise<unknown>;
+  /** One turn; resolves to milliseconds, one for each line. */
   readonly measure: (session: Session, size: number) => Promise<readonly number[]>;
 }
 
+/** Each size of a work has a schema of its own, which is the search path of the client and of the target's URL. */
 export interface Session {
   readonly client: pg.Client;
   readonly target: Target;
@@ -41,9 +48,9 @@ const rowColumns =
 
 /** A table of rows with an index, after whose making nothing is left to do. */
 async function makeRows(client: pg.Client, rows: number): Promise<void> {
-  await client.query("DROP TABLE IF EXISTS grown");
+  await client.query(`ALTER TABLE IF EXISTS grown RENAME TO ${newTableName("grown")}`);
   await client.query(`CREATE TABLE grown (${rowColumns})`);
-  await client.query("CREATE INDEX grown_customer ON grown (customer_id)");
+  await client.query("CREATE INDEX ON grown (customer_id)");
   await client.query(
     `INSERT INTO grown SELECT g, g / 10, g * 7919 % 1000, 'note ' || g, '2026-01-01'
      FROM generate_series(1::bigint, $1::bigint) g`,
@@ -54,48 +61,61 @@ async function makeRows(client: pg.Client, rows: number): Promise<void> {
   await client.query("ANALYZE grown");
 }
 
-async function measureLists({ client, calm }: Session, size: number): Promise<readonly number[]> {
-  const tableRows = 20_000;
-  await makeRows(client, tableRows);
-  await calm();
-  const keys = Array.from({ length: size }, (_, at) => 1 + ((at * 7_919) % tableRows));
+const listedRows = 1_000_000;
+
+/** Both sizes search one table, which is so large that neither database reads all of it. */
+async function prepareLists({ client }: Session): Promise<void> {
+  const { rowCount } = await client.query("SELECT WHERE to_regclass('public.grown') IS NULL");
+  await client.query("SET search_path = public");
+  if (rowCount === 1) await makeRows(client, listedRows);
+}
+
+async function measureLists({ client }: Session, size: number): Promise<readonly number[]> {
+  const keys = Array.from({ length: size }, (_, at) => 1 + ((at * 7_919) % listedRows));
   const parameters = keys.map((_, at) => `$${at + 1}`).join();
   const byParameters = `SELECT count(note) FROM grown WHERE id IN (${parameters})`;
   const byConstants = `SELECT count(note) FROM grown WHERE id IN (${keys.join()})`;
   return [
-    await medianMs(15, () => client.query(byParameters, keys)),
-    await medianMs(15, () => client.query(byConstants)),
+    await medianMs(3, () => client.query(byParameters, keys)),
+    await medianMs(3, () => client.query(byConstants)),
   ];
 }
 
-async function measureAlternatives(
-  { client, calm }: Session,
-  size: number,
-): Promise<readonly number[]> {
-  await makeRows(client, size);
-  await calm();
+async function measureAlternatives({ client }: Session, size: number): Promise<readonly number[]> {
   const texts = [
     `SELECT note FROM grown WHERE id = 5 OR id = ${size / 2}`,
     "SELECT note FROM grown WHERE id = 5 OR customer_id = 70",
   ];
   const tookMs: number[] = [];
-  for (const text of texts) tookMs.push(await medianMs(2_000, () => client.query(text)));
+  for (const text of texts) tookMs.push(await medianMs(200, () => client.query(text)));
   return tookMs;
 }
 
-/** Jobs go through a queue in order; then some more are taken, one at a time. */
-async function measureQueue({ client, calm }: Session, size: number): Promise<readonly number[]> {
-  const takenRows = 300;
-  await client.query("DROP TABLE IF EXISTS queue");
+const jobs = "SELECT g, 'job ' || g FROM generate_series($1::bigint, $2::bigint) g";
+
+/** No key is used twice. */
+let lastKey = 0;
+
+/** The first and the last of so many keys, above all earlier ones. */
+function nextKeys(count: number): [number, number] {
+  lastKey += count;
+  return [lastKey - count + 1, lastKey];
+}
+
+/** Jobs go through a queue in order. */
+async function prepareQueue({ client }: Session, size: number): Promise<void> {
   await client.query("CREATE TABLE queue (id bigint PRIMARY KEY, job text)");
-  const jobs = "SELECT g, 'job ' || g FROM generate_series($1::bigint, $2::bigint) g";
-  for (let first = 1; first <= size; first += 1_000) {
-    const span = [first, Math.min(size, first + 999)];
+  for (let done = 0; done < size; done += 1_000) {
+    const span = nextKeys(Math.min(1_000, size - done));
     await client.query(`INSERT INTO queue ${jobs}`, span);
     await client.query("DELETE FROM queue WHERE id BETWEEN $1 AND $2", span);
   }
-  await client.query(`INSERT INTO queue ${jobs}`, [size + 1, size + takenRows]);
-  await calm();
+}
+
+/** Some more are taken, one at a time. */
+async function measureQueue({ client }: Session): Promise<readonly number[]> {
+  const takenRows = 20;
+  await client.query(`INSERT INTO queue ${jobs}`, nextKeys(takenRows));
   const take = async (): Promise<void> => {
     await client.query("BEGIN");
     const { rows } = await client.query<{ id: string }>(
@@ -105,7 +125,7 @@ async function measureQueue({ client, calm }: Session, size: number): Promise<re
     await client.query("COMMIT");
   };
   const takeMs = await medianMs(takenRows, take);
-  const askMs = await medianMs(1_000, () =>
+  const askMs = await medianMs(100, () =>
     client.query("SELECT id FROM queue ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED"),
   );
   return [takeMs, askMs];
@@ -136,15 +156,10 @@ async function measureSchema({ client, calm }: Session, size: number): Promise<r
 
 /** The COMMIT of a block that was open for `size` milliseconds. */
 async function measureCommit({ client }: Session, size: number): Promise<readonly number[]> {
-  await makeRows(client, 1_000);
-  const tookMs: number[] = [];
-  for (let time = 1; time <= 9; time++) {
-    await client.query("BEGIN");
-    await client.query("UPDATE grown SET amount = amount + 1 WHERE id = $1", [time]);
-    await sleep(size);
-    tookMs.push(await timed(() => client.query("COMMIT")));
-  }
-  return [median(tookMs)];
+  await client.query("BEGIN");
+  await client.query("UPDATE grown SET amount = amount + 1 WHERE id = 1");
+  await sleep(size);
+  return [await timed(() => client.query("COMMIT"))];
 }
 
 async function measureChanges({ client }: Session, size: number): Promise<readonly number[]> {
@@ -185,39 +200,43 @@ async function measurePieces(
   }
 }
 
-/** A thousand statements of 16 clients, and one client's block, on a table of this size. */
-async function measurePoints(session: Session, size: number): Promise<readonly number[]> {
-  const { client, target, calm } = session;
-  await client.query(`ALTER TABLE IF EXISTS orders RENAME TO ${newTableName("orders")}`);
-  await seedOrders(target, size);
-  await calm();
-  const thousandMs = async (workload: string, protocol?: "simple"): Promise<number> => {
-    const options = { clients: 16, rows: size, seconds: 4, protocol };
-    return 1e6 / (await runWorkload(target, workload, options)).tps;
-  };
-  const block = async (time: number): Promise<void> => {
-    const key = [1 + ((time * 7_919) % size)];
-    await client.query("BEGIN");
-    await client.query("UPDATE orders SET total_cents = total_cents + 1 WHERE order_id = $1", key);
-    await client.query("SELECT total_cents FROM orders WHERE order_id = $1", key);
-    await client.query("INSERT INTO orders VALUES ($1, 1, 'new', 0, now())", [-1 - time]);
-    await client.query("END");
-  };
+/** Of a thousand statements of 16 clients. */
+async function thousandMs(
+  target: Target,
+  workload: string,
+  options: { readonly rows: number; readonly seconds: number; readonly protocol?: "simple" },
+): Promise<number> {
+  return 1e6 / (await runWorkload(target, workload, { clients: 16, ...options })).tps;
+}
+
+async function measureReads({ target }: Session, rows: number): Promise<readonly number[]> {
   return [
-    await thousandMs("select"),
-    await thousandMs("select", "simple"),
-    await medianMs(1_000, block),
-    await thousandMs("update"),
-    await thousandMs("upsert"),
+    await thousandMs(target, "select", { rows, seconds: 1 }),
+    await thousandMs(target, "select", { rows, seconds: 1, protocol: "simple" }),
   ];
 }
 
-async function measureBulk(session: Session, size: number): Promise<readonly number[]> {
-  const { client, target, calm } = session;
-  const table = newTableName("facts");
-  const fillMs = await timed(() => fillFacts(client, table, size));
+async function measureWrites({ client, target }: Session, rows: number): Promise<readonly number[]> {
+  const block = async (): Promise<void> => {
+    const [time] = nextKeys(1);
+    const key = [1 + ((time * 7_919) % rows)];
+    await client.query("BEGIN");
+    await client.query("UPDATE orders SET total_cents = total_cents + 1 WHERE order_id = $1", key);
+    await client.query("SELECT total_cents FROM orders WHERE order_id = $1", key);
+    await client.query("INSERT INTO orders VALUES ($1, 1, 'new', 0, now())", [-time]);
+    await client.query("END");
+  };
+  return [
+    await medianMs(200, block),
+    await thousandMs(target, "update", { rows, seconds: 2 }),
+    await thousandMs(target, "upsert", { rows, seconds: 2 }),
+  ];
+}
+
+async function measureLoads({ client, target, calm }: Session, size: number): Promise<readonly number[]> {
+  const fillMs = await timed(() => fillFacts(client, newTableName("facts"), size));
   await calm();
-  return [fillMs, ...(await scansMs(client, table)), await copyMs(target, size)];
+  return [fillMs, await copyMs(target, size)];
 }
 
 /** Rows of a series, so that no table has to be loaded first. */
@@ -232,6 +251,8 @@ export const growthWorks: readonly GrowthWork[] = [
     lines: ["id = 5 OR id = N / 2", "id = 5 OR customer_id = 70, both with an index"],
     size: 10_000,
     unit: "rows",
+    turns: 15,
+    prepare: ({ client }, size) => makeRows(client, size),
     measure: measureAlternatives,
   },
   {
@@ -239,6 +260,8 @@ export const growthWorks: readonly GrowthWork[] = [
     lines: ["id IN (…) of parameters", "id IN (…) of constants"],
     size: 1_000,
     unit: "keys",
+    turns: 15,
+    prepare: prepareLists,
     measure: measureLists,
   },
   {
@@ -246,6 +269,8 @@ export const growthWorks: readonly GrowthWork[] = [
     lines: ["COMMIT of one row after a while"],
     size: 60,
     unit: "ms",
+    turns: 15,
+    prepare: ({ client }) => makeRows(client, 1_000),
     measure: measureCommit,
   },
   {
@@ -253,6 +278,8 @@ export const growthWorks: readonly GrowthWork[] = [
     lines: ["take a job from a queue", "ask an empty queue"],
     size: 2_000,
     unit: "jobs before",
+    turns: 15,
+    prepare: prepareQueue,
     measure: measureQueue,
   },
   {
@@ -260,6 +287,8 @@ export const growthWorks: readonly GrowthWork[] = [
     lines: ["CREATE TABLE", "ALTER TABLE ADD COLUMN", "DROP TABLE", "DROP SCHEMA of all tables"],
     size: 100,
     unit: "tables",
+    turns: 3,
+    leavesWork: true,
     measure: measureSchema,
   },
   {
@@ -267,6 +296,7 @@ export const growthWorks: readonly GrowthWork[] = [
     lines: ["ORDER BY"],
     size: 200_000,
     unit: "rows",
+    turns: 3,
     measure: measureSeries(
       `SELECT g, note FROM (SELECT g, 'note ' || g AS note, g * 7919 % 1000003 AS amount
          FROM generate_series(1::bigint, $1::bigint) g) s
@@ -278,30 +308,48 @@ export const growthWorks: readonly GrowthWork[] = [
     lines: ["GROUP BY, each row a group"],
     size: 300_000,
     unit: "rows",
+    turns: 3,
     measure: measureSeries(
       `SELECT count(*) FROM (SELECT g, count(*), sum(g)
          FROM generate_series(1::bigint, $1::bigint) g GROUP BY g) s`,
     ),
   },
   {
-    name: "points",
-    lines: [
-      "1,000 prepared point selects",
-      "1,000 point selects with a literal",
-      "a block of UPDATE, SELECT and INSERT",
-      "1,000 updates",
-      "1,000 upserts",
-    ],
+    name: "reads",
+    lines: ["1,000 prepared point selects", "1,000 point selects with a literal"],
     size: 100_000,
     unit: "rows",
-    measure: measurePoints,
+    turns: 7,
+    prepare: ({ target }, size) => seedOrders(target, size),
+    measure: measureReads,
   },
   {
-    name: "bulk",
-    lines: ["INSERT … SELECT of nine columns", "group by", "filter", "count", "COPY"],
+    name: "writes",
+    lines: ["a block of UPDATE, SELECT and INSERT", "1,000 updates", "1,000 upserts"],
     size: 100_000,
     unit: "rows",
-    measure: measureBulk,
+    turns: 5,
+    leavesWork: true,
+    prepare: ({ target }, size) => seedOrders(target, size),
+    measure: measureWrites,
+  },
+  {
+    name: "scans",
+    lines: ["group by", "filter", "count"],
+    size: 100_000,
+    unit: "rows",
+    turns: 7,
+    prepare: ({ client }, size) => fillFacts(client, "facts", size),
+    measure: ({ client }) => scansMs(client, "facts"),
+  },
+  {
+    name: "loads",
+    lines: ["INSERT … SELECT of nine columns", "COPY"],
+    size: 100_000,
+    unit: "rows",
+    turns: 3,
+    leavesWork: true,
+    measure: measureLoads,
   },
   {
     name: "changes",
@@ -313,6 +361,8 @@ export const growthWorks: readonly GrowthWork[] = [
     ],
     size: 20_000,
     unit: "rows",
+    turns: 5,
+    leavesWork: true,
     measure: measureChanges,
   },
   {
@@ -320,6 +370,8 @@ export const growthWorks: readonly GrowthWork[] = [
     lines: ["COPY in pieces of 20,000 rows"],
     size: 20_000,
     unit: "rows",
+    turns: 5,
+    leavesWork: true,
     measure: measurePieces,
   },
 ];

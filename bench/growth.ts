@@ -1,7 +1,7 @@
 import { parseArgs } from "node:util";
 import pg from "pg";
 import { chosenWorks } from "./chosen-works.ts";
-import { growthWorks, type GrowthWork } from "./growth-works.ts";
+import { growthWorks, type GrowthWork, type Session } from "./growth-works.ts";
 import { grouped, median, table } from "./statistics.ts";
 import { calm, startHoloFusion, startPostgres, type HoloCluster, type Target } from "./targets.ts";
 
@@ -14,19 +14,21 @@ const marginMax = 1.3;
 const usage = `Usage: npm run bench -- growth [options]
 
 How many times as long work takes when there is ten times as much of it, or ten times as much beside it: on three nodes and
-on one PostgreSQL, in one run. Each piece of work is first done once to warm up.
+on one PostgreSQL, in one run. Each piece of work is first done once to warm up. Then the sizes and the databases take
+turns, since a machine's speed changes within seconds. A factor is the median of those of the turns.
 
   --only L       comma list of: ${growthWorks.map(({ name }) => name).join(", ")}
   --scale X      multiplies all sizes (default 1)
-  --rounds N     (default 1)
+  --rounds N     multiplies the turns (default 1)
   --port N       the first of 40 ports that it uses (default 26800)
   --enforce      exit 1 where a factor is above ${factorMax}, or above ${marginMax} times PostgreSQL's
 `;
 
-/** Milliseconds at both sizes. */
+/** Medians over the turns: of the milliseconds at both sizes, and of their quotients. */
 interface Times {
   readonly small: number;
   readonly large: number;
+  readonly factor: number;
 }
 
 interface Result {
@@ -36,59 +38,101 @@ interface Result {
   readonly theirs: Times;
 }
 
-function factorOf({ small, large }: Times): number {
-  return large / small;
-}
-
 /** Work that takes less time when there is more beside it takes as long, but for noise. */
 function limitFor(theirs: Times): number {
-  return Math.min(factorMax, marginMax * Math.max(1, factorOf(theirs)));
+  return Math.min(factorMax, marginMax * Math.max(1, theirs.factor));
 }
 
 /** A size that fails has no time, and so no factor that is small enough. */
 function isHeld({ ours, theirs }: Result): boolean {
-  return factorOf(ours) <= limitFor(theirs);
+  return ours.factor <= limitFor(theirs);
 }
 
-async function measureOnce(
-  work: GrowthWork,
-  target: Target,
-  { size, holo }: { readonly size: number; readonly holo: HoloCluster },
-): Promise<readonly number[]> {
-  const { name, url } = target;
-  await calm(holo);
-  const client = new pg.Client({ connectionString: url });
-  await client.connect();
-  try {
-    return await work.measure({ client, target, calm: () => calm(holo) }, size);
-  } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    process.stderr.write(`${work.name} with ${size} ${work.unit} fails on ${name}: ${reason}\n`);
-    return work.lines.map(() => NaN);
-  } finally {
-    await client.end();
+/** One size of a work on one database. Once it has failed, it has no times. */
+class Series {
+  readonly #work: GrowthWork;
+  readonly #size: number;
+  readonly #schema: string;
+  readonly #session: Session;
+  readonly #turns: (readonly number[])[] = [];
+  #hasFailed = false;
+
+  constructor(work: GrowthWork, size: number, { target, calm }: Omit<Session, "client">) {
+    this.#work = work;
+    this.#size = size;
+    this.#schema = `${work.name}_${size}`;
+    const url = `${target.url}?options=${encodeURIComponent(`-c search_path=${this.#schema}`)}`;
+    const client = new pg.Client({ connectionString: url });
+    this.#session = { client, target: { ...target, url }, calm };
   }
+
+  async prepare(): Promise<void> {
+    const { client, calm } = this.#session;
+    await client.connect();
+    await client.query(`CREATE SCHEMA ${this.#schema}`);
+    if (this.#work.prepare === undefined) return;
+    await this.#attempt(this.#work.prepare);
+    await calm();
+  }
+
+  async warmUp(): Promise<void> {
+    await this.takeTurn();
+    this.#turns.length = 0;
+  }
+
+  async takeTurn(): Promise<void> {
+    this.#turns.push((await this.#attempt(this.#work.measure)) ?? []);
+    if (this.#work.leavesWork) await this.#session.calm();
+  }
+
+  /** One for each turn. */
+  timesMs(line: number): readonly number[] {
+    return this.#turns.map((times) => (this.#hasFailed ? NaN : (times[line] ?? NaN)));
+  }
+
+  close(): Promise<void> {
+    return this.#session.client.end();
+  }
+
+  async #attempt<Value>(step: (session: Session, size: number) => Promise<Value>): Promise<Value | undefined> {
+    try {
+      return this.#hasFailed ? undefined : await step(this.#session, this.#size);
+    } catch (error) {
+      const { name, unit } = this.#work;
+      const reason = error instanceof Error ? error.message : String(error);
+      process.stderr.write(`${name} with ${this.#size} ${unit} fails on ${this.#session.target.name}: ${reason}\n`);
+      this.#hasFailed = true;
+      return undefined;
+    }
+  }
+}
+
+function timesOf([small, large]: readonly [Series, Series], line: number): Times {
+  const [smallMs, largeMs] = [small.timesMs(line), large.timesMs(line)];
+  const factors = largeMs.map((ms, turn) => ms / (smallMs[turn] ?? NaN));
+  return { small: median(smallMs), large: median(largeMs), factor: median(factors) };
 }
 
 async function measure(
   work: GrowthWork,
-  target: Target,
-  {
-    size,
-    rounds,
-    holo,
-  }: { readonly size: number; readonly rounds: number; readonly holo: HoloCluster },
-): Promise<readonly Times[]> {
-  const small: (readonly number[])[] = [];
-  const large: (readonly number[])[] = [];
-  await measureOnce(work, target, { size, holo });
-  for (let round = 1; round <= rounds; round++) {
-    small.push(await measureOnce(work, target, { size, holo }));
-    large.push(await measureOnce(work, target, { size: size * 10, holo }));
+  { holo, postgres }: { readonly holo: HoloCluster; readonly postgres: Target },
+  { size, rounds }: { readonly size: number; readonly rounds: number },
+): Promise<readonly Result[]> {
+  const bothSizes = (database: Omit<Session, "client">) =>
+    [new Series(work, size, database), new Series(work, 10 * size, database)] as const;
+  const ours = bothSizes({ target: holo, calm: () => calm(holo) });
+  const theirs = bothSizes({ target: postgres, calm: () => Promise.resolve() });
+  const all = [...ours, ...theirs];
+  try {
+    for (const series of all) await series.prepare();
+    for (const [small] of [ours, theirs]) await small.warmUp();
+    for (let turn = 0; turn < work.turns * rounds; turn++) {
+      for (const series of all) await series.takeTurn();
+    }
+  } finally {
+    await Promise.all(all.map((series) => series.close()));
   }
-  const middle = (figures: readonly (readonly number[])[], at: number): number =>
-    median(figures.map((figure) => figure[at] ?? NaN));
-  return work.lines.map((_, at) => ({ small: middle(small, at), large: middle(large, at) }));
+  return work.lines.map((line, at) => ({ work, line, ours: timesOf(ours, at), theirs: timesOf(theirs, at) }));
 }
 
 function shown(times: Times): string {
@@ -127,13 +171,8 @@ export async function growth(args: readonly string[]): Promise<number> {
       for (const work of chosen) {
         const startedAt = performance.now();
         const size = Math.max(1, Math.round(work.size * Number(values.scale)));
-        const options = { size, rounds: Number(values.rounds), holo };
-        const ours = await measure(work, holo, options);
-        const theirs = await measure(work, postgres, options);
-        for (const [at, line] of work.lines.entries()) {
-          const none = { small: NaN, large: NaN };
-          results.push({ work, line, ours: ours[at] ?? none, theirs: theirs[at] ?? none });
-        }
+        const rounds = Number(values.rounds);
+        results.push(...(await measure(work, { holo, postgres }, { size, rounds })));
         const tookSeconds = (performance.now() - startedAt) / 1_000;
         process.stderr.write(`${work.name}: measured in ${tookSeconds.toFixed(1)} s\n`);
       }
@@ -153,8 +192,8 @@ export async function growth(args: readonly string[]): Promise<number> {
           `${grouped(work.size * Number(values.scale))} ${work.unit}`,
           shown(ours),
           shown(theirs),
-          factorOf(ours).toFixed(1),
-          factorOf(theirs).toFixed(1),
+          ours.factor.toFixed(1),
+          theirs.factor.toFixed(1),
           limitFor(theirs).toFixed(1),
           isHeld(result) ? "" : "missed",
         ];
