@@ -54,8 +54,9 @@ export async function commitTransaction(
   node: TransactionNode,
   plan: CommitPlan,
 ): Promise<CommitResult> {
-  let current = plan;
-  for (let renewals = 0; ;) {
+  const isStale = plan.guard !== undefined && isBefore(plan.guard.until, node.hlc.present);
+  let current = isStale ? { ...plan, ...(await plan.renewBasis()) } : plan;
+  for (let renewals = isStale ? 1 : 0; ;) {
     const { key } = firstWrite(plan.writes);
     const location = node.router.find(key) ?? (await node.router.locate(key, plan.signal));
     const { span } = location.descriptor;
@@ -112,7 +113,7 @@ export async function commitDependent(
 }
 
 /**
- * Commits writes that are in their bytes, if one range holds them and all that is to be checked. The plan has their
+ * Commits writes that are in their bytes, if one range holds them. What is to be checked lies there too, or in other ranges of this node. The plan has their
  * samples. Undefined: it has not taken place in this way, and will not.
  */
 export async function commitPaged(
@@ -126,13 +127,15 @@ export async function commitPaged(
     const location = await router.locate(firstWrite(plan.writes).key, plan.signal);
     const { span } = location.descriptor;
     if (!liesWithin(plan, span, catalogSpan)) break;
-    if (renewals > 0 || !liesWithin(plan, span)) plan = { ...plan, ...(await plan.renewBasis()) };
+    // The statement has used up much of its promise, and the range would find that out only after all of its checks.
+    if (plan.guard !== undefined || !liesWithin(plan, span))
+      plan = { ...plan, ...(await plan.renewBasis()) };
     if (!liesWithin(plan, span)) break;
     const result = await commitInOneRange(node, plan);
-    if (result.kind === "moved" || result.kind === "pushed") break;
+    if (result.kind === "moved" || result.kind === "pushed") return undefined;
     if (result.kind !== "tooLate") return result;
   }
-  return undefined;
+  return commitAmongNeighbours(node, plan);
 }
 
 /** One attempt with parts that do not travel. The leaseholder on any other node finds it too late. */

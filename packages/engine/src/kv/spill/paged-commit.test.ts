@@ -1,6 +1,7 @@
 import { afterEach, expect, test, vi } from "vitest";
 import { isSqlError } from "#base/errors.ts";
-import { indexPrefix, prefixSpan } from "#base/keys.ts";
+import type { Span } from "#base/ids.ts";
+import { catalogSpan, indexPrefix, prefixSpan } from "#base/keys.ts";
 import type { Isolation, KvTransaction } from "#kv/api.ts";
 import { writeOverheadBytes } from "#kv/write-buffer.ts";
 import { Router } from "#kv/router.ts";
@@ -21,6 +22,7 @@ interface Large {
   readonly writes?: number;
   readonly how?: "put" | "insert";
   readonly writeMemoryBytesMax?: number;
+  readonly untracked?: Span;
 }
 
 afterEach(() => void vi.restoreAllMocks());
@@ -182,6 +184,50 @@ test.each([
   expect([pagedCount(), lay.mock.calls.length > 0]).toEqual([0, isStreamed]);
   expect(await written()).toBe(writes);
 });
+
+test.each([
+  { leaseholder: 1, isChanged: false },
+  { leaseholder: 1, isChanged: true },
+  { leaseholder: 2, isChanged: false },
+  { leaseholder: 2, isChanged: true },
+])(
+  "a read in another range, of node $leaseholder, is checked; changed: $isChanged",
+  async ({ leaseholder, isChanged }) => {
+    const { cluster, time, stores, begin, writeOne, written, split, pagedCount } = await open(9);
+    await split(key(50_000));
+    await writeOne(60_000);
+    if (leaseholder !== 1) stores.replica(2)?.transferLease(leaseholder);
+    expect(await time.runUntil(() => cluster.leaseholder(2) === leaseholder, 5_000)).toBe(true);
+    const lay = vi.spyOn(WriteAhead.prototype, "lay");
+    const transaction = await begin({ writes: 20_000, isolation: "serializable" });
+    await time.run(transaction.get(key(60_000)));
+    if (isChanged) await writeOne(60_000);
+    const outcome = await time.run(transaction.commit()).catch((error: unknown) => error);
+    expect(outcome).toMatchObject(
+      isChanged ? { condition: "serialization_failure" } : { kind: "committed" },
+    );
+    expect([pagedCount(), lay.mock.calls.length > 0]).toEqual(
+      leaseholder === 1 ? [1, false] : [0, true],
+    );
+    expect(await written()).toBe(isChanged ? 0 : 20_000);
+  },
+);
+
+test.each([1, count])(
+  "%i writes are sent once, though the promise on the catalog has run out",
+  async (writes) => {
+    const { cluster, time, begin, written, split } = await open(10);
+    await split(prefix);
+    const transaction = await begin({ writes, isolation: "serializable", untracked: catalogSpan });
+    transaction.watch(catalogSpan);
+    cluster.kv(1).promiseOn(catalogSpan, key(0), transaction);
+    await time.runFor(1_000);
+    const sent = vi.spyOn(Router.prototype, "execute");
+    expect(await time.run(transaction.commit())).toMatchObject({ kind: "committed" });
+    expect(sent.mock.calls.map(([, { kind }]) => kind)).toEqual(["promise", "commit"]);
+    expect(await written()).toBe(writes);
+  },
+);
 
 test("a batch across ranges has what the last one left resolved before it lays its intents among them", async () => {
   const { cluster, time, split, written } = await open(8);
