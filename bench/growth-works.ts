@@ -216,7 +216,10 @@ async function measureReads({ target }: Session, rows: number): Promise<readonly
   ];
 }
 
-async function measureWrites({ client, target }: Session, rows: number): Promise<readonly number[]> {
+async function measureWrites(
+  { client, target }: Session,
+  rows: number,
+): Promise<readonly number[]> {
   const block = async (): Promise<void> => {
     const [time] = nextKeys(1);
     const key = [1 + ((time * 7_919) % rows)];
@@ -233,7 +236,10 @@ async function measureWrites({ client, target }: Session, rows: number): Promise
   ];
 }
 
-async function measureLoads({ client, target, calm }: Session, size: number): Promise<readonly number[]> {
+async function measureLoads(
+  { client, target, calm }: Session,
+  size: number,
+): Promise<readonly number[]> {
   const fillMs = await timed(() => fillFacts(client, newTableName("facts"), size));
   await calm();
   return [fillMs, await copyMs(target, size)];

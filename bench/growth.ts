@@ -94,13 +94,17 @@ class Series {
     return this.#session.client.end();
   }
 
-  async #attempt<Value>(step: (session: Session, size: number) => Promise<Value>): Promise<Value | undefined> {
+  async #attempt<Value>(
+    step: (session: Session, size: number) => Promise<Value>,
+  ): Promise<Value | undefined> {
     try {
       return this.#hasFailed ? undefined : await step(this.#session, this.#size);
     } catch (error) {
       const { name, unit } = this.#work;
       const reason = error instanceof Error ? error.message : String(error);
-      process.stderr.write(`${name} with ${this.#size} ${unit} fails on ${this.#session.target.name}: ${reason}\n`);
+      process.stderr.write(
+        `${name} with ${this.#size} ${unit} fails on ${this.#session.target.name}: ${reason}\n`,
+      );
       this.#hasFailed = true;
       return undefined;
     }
@@ -132,7 +136,12 @@ async function measure(
   } finally {
     await Promise.all(all.map((series) => series.close()));
   }
-  return work.lines.map((line, at) => ({ work, line, ours: timesOf(ours, at), theirs: timesOf(theirs, at) }));
+  return work.lines.map((line, at) => ({
+    work,
+    line,
+    ours: timesOf(ours, at),
+    theirs: timesOf(theirs, at),
+  }));
 }
 
 function shown(times: Times): string {

@@ -315,7 +315,7 @@ export class Replica implements ServedReplica {
   /** Returns an answer without a promise if nothing is in the way, as for most reads. */
   execute(request: RangeRequest, signal?: Cancellation): RangeResponse | Promise<RangeResponse> {
     this.load.note(request);
-    this.origins.note();
+    this.origins.note(request);
     const refusal = this.#outages.refuse(request);
     if (refusal !== undefined) return refusal;
     const response = this.#server.execute(request, signal);

@@ -1,17 +1,23 @@
 import type { NodeId } from "#base/ids.ts";
+import type { RangeRequest } from "./range-requests.ts";
 
 /** A node has nearly all requests from this share on. */
 const mainShare = 0.9;
+/** So many writes take about as much longer through another node as one short request does. */
+const writesPerRequest = 32;
 
 /** Where a replica's requests come from, to find out which node would serve them best. */
 export class RequestOrigins {
   #all = 0;
+  #writes = 0;
   readonly #ofOthers = new Map<NodeId, number>();
   /** Before the last `take`, nearly all were for the clients of this node. */
   areOwn = false;
 
-  note(): void {
+  note(request: RangeRequest): void {
     this.#all++;
+    if (request.kind === "commit") this.#writes += (request.paged ?? request.writes).length;
+    else if (request.kind === "prewrite") this.#writes += request.writes.length;
   }
 
   /** The request was noted, or is about to be. */
@@ -19,7 +25,10 @@ export class RequestOrigins {
     this.#ofOthers.set(node, (this.#ofOthers.get(node) ?? 0) + 1);
   }
 
-  /** The requests since the last call, and the node whose clients nearly all of them were for, if there is one. */
+  /**
+   * The requests since the last call, and the node whose clients nearly all of them were for, if there is one. Large writes weigh
+   * more in the count, but not in the choice of that node: a load is not to take the lease from other clients.
+   */
   take(self: NodeId): { readonly count: number; readonly main: NodeId | undefined } {
     const all = this.#all;
     let own = all;
@@ -28,9 +37,11 @@ export class RequestOrigins {
       own -= count;
       if (count >= all * mainShare) main = node;
     }
+    const count = Math.max(all, this.#writes / writesPerRequest);
     this.#all = 0;
+    this.#writes = 0;
     this.#ofOthers.clear();
     this.areOwn = all > 0 && own >= all * mainShare;
-    return { count: all, main: this.areOwn ? self : main };
+    return { count, main: this.areOwn ? self : main };
   }
 }

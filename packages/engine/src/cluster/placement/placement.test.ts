@@ -439,6 +439,30 @@ test("a lease follows the clients that use its range, and stays while two nodes 
   expect(cluster.leaseholder(rangeId)).toBe(third);
 });
 
+test("a lease follows a few large writes a second, unless others use its range", async () => {
+  const cluster = new SimCluster(4713);
+  await cluster.bootstrap(3);
+  const { time } = cluster;
+  await time.run(operations(cluster, 1).splits.splitAt(key));
+  await time.runFor(30_000);
+  const holder = cluster.leaseholder(2) ?? 0;
+  const loader = (holder % 3) + 1;
+  const load = async (reader?: NodeId) => {
+    for (let batch = 0; batch < 10; batch++) {
+      const transaction = cluster.kv(loader).begin();
+      for (let row = 0; row < 3_000; row++)
+        transaction.put(Uint8Array.of(...key, row >> 8, row), key);
+      await time.run(transaction.commit());
+      if (reader !== undefined) await read(cluster, reader);
+      await time.runFor(400);
+    }
+  };
+  await load(holder);
+  expect(cluster.leaseholder(2)).toBe(holder);
+  await load();
+  expect(cluster.leaseholder(2)).toBe(loader);
+});
+
 /** Leases went to and fro: away, because the node had more than others, and back to its clients. */
 test("leases that one node's clients use stay there, however many they are", async () => {
   const cluster = new SimCluster(4713);
