@@ -6,6 +6,7 @@ export interface ThreadJob<Request, Answer> {
   /** The thread's program knows it by this. */
   readonly name: string;
   run(request: Request): Answer;
-  /** Buffers of an answer that are handed over instead of copied. */
-  buffersOf?(answer: Answer): readonly ArrayBuffer[];
+  /** Buffers that are handed over instead of copied. They are empty afterwards, also where no thread could do the job. */
+  buffersOfRequest?(request: Request): readonly ArrayBuffer[];
+  buffersOfAnswer?(answer: Answer): readonly ArrayBuffer[];
 }

@@ -20,12 +20,13 @@ export function jobThreads(program: URL, log: Log): Runtime["onThread"] {
   const start = () => new Worker(program, { resourceLimits: { stackSizeMb } });
   const pool = new ThreadPool({ start, threadsMax, idleMsMax });
   return async <Request, Answer>(
-    { name }: ThreadJob<Request, Answer>,
+    job: ThreadJob<Request, Answer>,
     request: Request,
     signal: AbortSignal,
   ) => {
     try {
-      const answer = await pool.ask([name, request] satisfies JobMessage, signal);
+      const message: JobMessage = [job.name, request];
+      const answer = await pool.ask(message, signal, job.buffersOfRequest?.(request));
       // To take in a long answer has held the event loop. What has arrived meanwhile is read in its next turn.
       await endOfTurn();
       await endOfTurn();
@@ -36,7 +37,7 @@ export function jobThreads(program: URL, log: Log): Runtime["onThread"] {
       if ((error as NodeJS.ErrnoException).code === "ERR_WORKER_OUT_OF_MEMORY") {
         throw new SqlError("out_of_memory", "out of memory", { cause: error });
       }
-      log.warn("a thread has failed, so its job holds the event loop", { job: name, error });
+      log.warn("a thread has failed, so its job holds the event loop", { job: job.name, error });
       return undefined;
     }
   };
@@ -50,6 +51,6 @@ export function serveJobs(jobs: readonly ThreadJob<unknown, unknown>[]): void {
     const job = jobs.find((one) => one.name === name);
     assert(job !== undefined, "there is no job %", name);
     const answer = job.run(request);
-    port.postMessage(answer, job.buffersOf?.(answer) ?? []);
+    port.postMessage(answer, job.buffersOfAnswer?.(answer) ?? []);
   });
 }

@@ -10,6 +10,7 @@ export interface ThreadPoolOptions {
 
 interface Request {
   readonly message: unknown;
+  readonly handedOver: readonly ArrayBuffer[];
   resolve(answer: unknown): void;
   reject(reason: unknown): void;
 }
@@ -36,11 +37,15 @@ export class ThreadPool {
   }
 
   /** Rejects with the signal's reason, or with what has ended the thread. */
-  ask(message: unknown, signal: AbortSignal): Promise<unknown> {
+  ask(
+    message: unknown,
+    signal: AbortSignal,
+    handedOver: readonly ArrayBuffer[] = [],
+  ): Promise<unknown> {
     const over = new AbortController();
     return new Promise((resolve, reject) => {
       signal.throwIfAborted();
-      const request: Request = { message, resolve, reject };
+      const request: Request = { message, handedOver, resolve, reject };
       signal.addEventListener("abort", () => this.#fail(request, signal.reason), {
         signal: over.signal,
       });
@@ -59,7 +64,7 @@ export class ThreadPool {
         thread.request = request;
         clearTimeout(thread.idle);
         thread.worker.ref();
-        thread.worker.postMessage(request.message, []);
+        thread.worker.postMessage(request.message, request.handedOver);
       } catch (error) {
         this.#fail(request, error);
       }

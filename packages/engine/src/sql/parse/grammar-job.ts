@@ -45,7 +45,7 @@ export const grammarJob: ThreadJob<GrammarRequest, GrammarAnswer> = {
         : { kind: "declined" };
     }
   },
-  buffersOf: (answer) =>
+  buffersOfAnswer: (answer) =>
     answer.kind === "json" ? answer.pieces.map(({ buffer }) => buffer as ArrayBuffer) : [],
 };
 

@@ -523,3 +523,12 @@ test("calls that are quick stay on the event loop", async () => {
   );
   expect(jobCount).toBe(0);
 });
+
+test("texts and bytes of megabytes reach a thread whole, and stay whole for the caller", async () => {
+  const text = `WITH w AS MATERIALIZED (SELECT chr(65279) || repeat('ä😀', 200000 * id) AS v FROM t WHERE id = 4),
+      b AS MATERIALIZED (SELECT v, convert_to(v, 'UTF8') AS bytes FROM w)
+    SELECT md5(quote_literal(v)), md5(encode(bytes, 'hex')), md5(bytes), md5(v) FROM b`;
+  const outcome = await outcomeOf(text);
+  expect([outcome, jobCount]).toEqual([await outcomeOf(text, threadless), 3]);
+  expect(outcome).toHaveLength(1);
+});

@@ -1,6 +1,6 @@
 import { errorOf, isSqlError, plainError, SqlError, type PlainError } from "#base/errors.ts";
 import type { ThreadJob } from "#base/thread-job.ts";
-import { pack, rowsOfRuns, runOf, unpack, type Parcel } from "./datum-parcel.ts";
+import { pack, packArgument, rowsOfRuns, runOf, unpack, type Parcel } from "./datum-parcel.ts";
 import { SqlArray, type Datum, type Row } from "./datum.ts";
 import { withDomainsInSteps } from "./domain-parts.ts";
 import type { FormatSettings } from "./format-settings.ts";
@@ -44,11 +44,13 @@ export const callJob: ThreadJob<CallRequest, CallAnswer> = {
       return declined;
     }
   },
-  buffersOf(answer) {
-    const parcel = answer.kind === "value" ? answer.value : answer;
-    return "runs" in parcel ? parcel.runs.map(({ buffer }) => buffer as ArrayBuffer) : [];
-  },
+  buffersOfRequest: ({ args }) => args.flatMap((parcel) => buffersOf(parcel)),
+  buffersOfAnswer: (answer) => buffersOf(answer.kind === "value" ? answer.value : answer),
 };
+
+function buffersOf(data: Parcel | CallAnswer): readonly ArrayBuffer[] {
+  return "runs" in data ? data.runs.map(({ buffer }) => buffer as ArrayBuffer) : [];
+}
 
 /**
  * The texts of an answer together, which is PostgreSQL's limit for one value. Parts of a text take no memory until they are
@@ -107,7 +109,7 @@ function* resultOnThread(
   const address = addressOf(fn);
   if (address === undefined) return undefined;
   const args: Parcel[] = [];
-  for (const value of values) args.push(yield* pack(value));
+  for (const value of values) args.push(yield* packArgument(value));
   const shown =
     fn.settingNames && new Map(fn.settingNames.map((name) => [name, settings?.show(name)]));
   const answer = yield* onThread(callJob, { address, args, format, shown });

@@ -5,10 +5,12 @@ import { parseJsonInSteps } from "./json-text.ts";
 import { largeTextSteps } from "./large-text.ts";
 import { readSpilledRow, writeSpilledRow } from "./spilled-datum.ts";
 import { stepLength, type Steps } from "./steps.ts";
+import { eachPiece } from "./text-steps.ts";
 
 /** A value as plain data, for another thread. One of many parts is packed and unpacked in steps. */
 export type Parcel =
   | { readonly kind: "plain"; readonly value: Exclude<Datum, object> | Uint8Array }
+  | { readonly kind: "pieces"; readonly isText: boolean; readonly runs: readonly Uint8Array[] }
   | { readonly kind: "document"; readonly text: string }
   | ({ readonly kind: "array"; readonly runs: readonly Uint8Array[] } & ArrayShape)
   | { readonly kind: "other"; readonly run: Uint8Array };
@@ -17,15 +19,26 @@ interface ArrayShape extends Pick<SqlArray, "elementTypeOid" | "dimensions"> {
   readonly length: number;
 }
 
-const longTextMin = 2 ** 20;
+const longValueMin = 2 ** 20;
 const runItems = 4 * stepLength;
 
+/**
+ * For the way to a thread. A message copies a long value twice in one go, so that goes in pieces, which are handed over. On the way back
+ * the event loop copies it once either way.
+ */
+export function* packArgument(datum: Datum): Steps<Parcel> {
+  const isText = typeof datum === "string";
+  if (!(isText || datum instanceof Uint8Array) || datum.length < longValueMin)
+    return yield* pack(datum);
+  const runs: Uint8Array[] = [];
+  const encoder = new TextEncoder();
+  yield* eachPiece(datum, (piece) => {
+    runs.push(typeof piece === "string" ? encoder.encode(piece) : new Uint8Array(piece));
+  });
+  return { kind: "pieces", isText, runs };
+}
+
 export function* pack(datum: Datum): Steps<Parcel> {
-  if (typeof datum === "string" && datum.length > longTextMin) {
-    // This makes V8 put a text of joined parts together, which takes as long as its copy for the thread.
-    datum.charCodeAt(0);
-    yield;
-  }
   if (datum === null || typeof datum !== "object") return { kind: "plain", value: datum };
   // All of the buffer that it is a view of would go along.
   if (datum instanceof Uint8Array) {
@@ -48,6 +61,10 @@ export function* pack(datum: Datum): Steps<Parcel> {
 
 export function* unpack(parcel: Parcel): Steps<Datum> {
   if (parcel.kind === "plain") return parcel.value;
+  if (parcel.kind === "pieces") {
+    const whole = Buffer.concat(parcel.runs);
+    return parcel.isText ? whole.toString() : whole;
+  }
   if (parcel.kind === "document") return new Jsonb(yield* parseJsonInSteps(parcel.text));
   if (parcel.kind === "other") return readSpilledRow(new ByteReader(parcel.run))[0] ?? null;
   // An array that grows is copied as a whole, again and again.
