@@ -5,7 +5,7 @@ import { SimNetwork } from "#runtime/sim/sim-network.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { adminTopology } from "#testing/admin-fixtures.ts";
 import { buildHeatmap, knownGrid, ratesOf, timeGrid } from "./heatmap.ts";
-import { bucketMs, RangeHistory, type RangeCounts } from "./range-history.ts";
+import { bucketMs, RangeHistory, seriesMax, type RangeCounts } from "./range-history.ts";
 
 /** Two nodes with counters that the test turns. */
 function start() {
@@ -149,4 +149,20 @@ test("a heatmap has at most so many rows and columns, and loses nothing by it", 
   const total = heatmap.rows.flatMap(({ values }) => values).reduce((sum, value) => sum + value, 0);
   expect(total * seconds).toBeCloseTo(550);
   expect(heatmap.valueMax).toBe(24 / 2);
+});
+
+test("of more active ranges than have room, those with a series keep it, and a busy one gets one", async () => {
+  const { runtime, histories, set } = start();
+  const last = seriesMax + 500;
+  for (let round = 1; round <= 6; round++) {
+    for (let rangeId = 1; rangeId <= last; rangeId++) set(1, rangeId, { writes: round });
+    if (round === 6) set(1, last, { writes: 105 });
+    await runtime.clock.time.runFor(bucketMs);
+  }
+  const { ranges } = histories[0]!.local({
+    ...timeGrid(hour, runtime.clock.wallMs() + bucketMs),
+    rangeId: undefined,
+  });
+  const sums = [...ranges.values()].map(([, writes]) => writes!.reduce((sum, each) => sum + each));
+  expect(sums).toEqual([...new Array<number>(seriesMax - 1).fill(6), 100]);
 });

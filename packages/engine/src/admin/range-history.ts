@@ -8,8 +8,10 @@ import type { LoadMeasure } from "@holo-fusion/admin-api/load";
 export const bucketMs = 10_000;
 /** An hour. */
 export const bucketCount = 360;
-/** Ranges with a series of their own, 5.8 KB each; those that were idle longest make room. */
-const seriesMax = 2_000;
+/** Ranges with a series of their own, 5.8 KB each; those that did least of late make room for busier ones. */
+export const seriesMax = 2_000;
+/** So much of a series' weight is left after each bucket. */
+const weightKept = 0.9;
 const formatVersion = 1;
 const historyMethod = "admin.rangeHistory";
 
@@ -34,6 +36,8 @@ interface Series {
   readonly counts: Float32Array;
   /** The latest bucket with anything in it. */
   activeBucket: number;
+  /** As of that bucket: the weights of all changes, the older the less. So ranges that are equally busy do not displace each other. */
+  weight: number;
 }
 
 /**
@@ -90,10 +94,16 @@ export class RangeHistory {
   sample(): void {
     const bucket = this.#bucket();
     const now = new Map<RangeId, RangeCounts>();
+    const withoutSeries: RangeCounts[] = [];
     for (const counts of this.#options.counts()) {
       now.set(counts.rangeId, counts);
-      this.#add(this.#last.get(counts.rangeId) ?? nothingYet, counts, bucket);
+      const change = changeOf(this.#last.get(counts.rangeId) ?? nothingYet, counts);
+      if (weightOf(change) === 0) continue;
+      const series = this.#series.get(counts.rangeId);
+      if (series === undefined) withoutSeries.push(change);
+      else add(series, change, bucket);
     }
+    this.#begin(withoutSeries, bucket);
     this.#last = now;
     this.#sampledBucket = bucket;
   }
@@ -120,38 +130,54 @@ export class RangeHistory {
     return Math.floor(this.#options.clock.wallMs() / bucketMs);
   }
 
-  #add(before: Readonly<Record<LoadMeasure, number>>, now: RangeCounts, bucket: number): void {
-    let series = this.#series.get(now.rangeId);
-    for (const [at, measure] of measures.entries()) {
-      // A counter that went back belongs to a replica that was made anew.
-      const change =
-        now[measure] >= before[measure] ? now[measure] - before[measure] : now[measure];
-      if (change === 0) continue;
-      series ??= this.#begin(now.rangeId, bucket);
-      advance(series, bucket);
-      const place = at * bucketCount + (bucket % bucketCount);
-      series.counts[place] = (series.counts[place] ?? 0) + change;
-    }
-  }
-
-  #begin(rangeId: RangeId, bucket: number): Series {
-    if (this.#series.size >= seriesMax) this.#makeRoom();
-    const series = {
-      counts: new Float32Array(measures.length * bucketCount),
-      activeBucket: bucket - bucketCount,
-    };
-    this.#series.set(rangeId, series);
-    return series;
-  }
-
-  #makeRoom(): void {
-    let oldest: { readonly rangeId: RangeId; readonly bucket: number } | undefined;
-    for (const [rangeId, { activeBucket }] of this.#series) {
-      if (oldest === undefined || activeBucket < oldest.bucket) {
-        oldest = { rangeId, bucket: activeBucket };
+  /** Gives series to the busiest of these ranges, as far as there is room. */
+  #begin(changes: readonly RangeCounts[], bucket: number): void {
+    let heaviestFirst: (readonly [RangeId, number])[] | undefined;
+    for (const change of changes.toSorted((a, b) => weightOf(b) - weightOf(a))) {
+      if (this.#series.size >= seriesMax) {
+        heaviestFirst ??= Array.from(
+          this.#series,
+          ([id, each]) => [id, weightAt(each, bucket)] as const,
+        ).sort(([, a], [, b]) => b - a);
+        const [rangeId = 0, weight = Infinity] = heaviestFirst.pop() ?? [];
+        if (weight >= weightOf(change)) return;
+        this.#series.delete(rangeId);
       }
+      const counts = new Float32Array(measures.length * bucketCount);
+      const series = { counts, activeBucket: bucket, weight: 0 };
+      add(series, change, bucket);
+      this.#series.set(change.rangeId, series);
     }
-    if (oldest !== undefined) this.#series.delete(oldest.rangeId);
+  }
+}
+
+function changeOf(before: typeof nothingYet, now: RangeCounts): RangeCounts {
+  // A counter that went back belongs to a replica that was made anew.
+  const of = (measure: LoadMeasure) =>
+    now[measure] - (now[measure] >= before[measure] ? before[measure] : 0);
+  return {
+    rangeId: now.rangeId,
+    reads: of("reads"),
+    writes: of("writes"),
+    bytes: of("bytes"),
+    conflicts: of("conflicts"),
+  };
+}
+
+function weightOf({ reads, writes, bytes, conflicts }: RangeCounts): number {
+  return reads + writes + conflicts + Math.sign(bytes);
+}
+
+function weightAt({ weight, activeBucket }: Series, bucket: number): number {
+  return weight * weightKept ** Math.max(0, bucket - activeBucket);
+}
+
+function add(series: Series, change: RangeCounts, bucket: number): void {
+  series.weight = weightAt(series, bucket) + weightOf(change);
+  advance(series, bucket);
+  for (const [at, measure] of measures.entries()) {
+    const place = at * bucketCount + (bucket % bucketCount);
+    series.counts[place] = (series.counts[place] ?? 0) + change[measure];
   }
 }
 
