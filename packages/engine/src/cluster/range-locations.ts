@@ -60,7 +60,7 @@ export class RangeLocations {
   readonly #byId = new Map<RangeId, KnownRange>();
   /** Those found last: each statement asks for the catalog's range and its own several times. */
   #recent: RangeLocation[] = [];
-  #foundCount = 0;
+  #nextPlace = 0;
   #spread: RangeSpread | undefined;
 
   constructor(locationsMax: number) {
@@ -96,10 +96,17 @@ export class RangeLocations {
 
   /** The range that holds the key. */
   holding(key: Uint8Array): RangeLocation | undefined {
-    for (const recent of this.#recent) if (containsKey(recent.descriptor.span, key)) return recent;
+    const recent = this.#recent;
+    for (let at = 0; at < recent.length; at++) {
+      const known = recent[at];
+      if (known === undefined || !containsKey(known.descriptor.span, key)) continue;
+      // The catalog's range stays, however many others come and go.
+      if (at === this.#nextPlace % recentMax) this.#nextPlace++;
+      return known;
+    }
     const found = this.find({ kind: "holding", key });
     if (found === undefined) return undefined;
-    this.#recent[this.#foundCount++ % recentMax] = found;
+    recent[this.#nextPlace++ % recentMax] = found;
     return found;
   }
 
@@ -166,7 +173,7 @@ export class RangeLocations {
   #remove(location: KnownRange): void {
     this.#recent = [];
     this.#spread = undefined;
-    this.#foundCount = 0;
+    this.#nextPlace = 0;
     this.#byId.delete(location.descriptor.rangeId);
     this.#byStart.delete(location.startText);
   }

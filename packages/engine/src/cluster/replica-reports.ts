@@ -30,7 +30,7 @@ export interface ReplicaReportsOptions {
 /** This node's replicas' accounts of themselves, and those of other nodes on request. */
 export class ReplicaReports {
   readonly #options: ReplicaReportsOptions;
-  readonly #rates = new Map<Replica, Rates>();
+  readonly #rates = new WeakMap<Replica, Rates>();
   #stop: Cancel | undefined;
 
   constructor(options: ReplicaReportsOptions) {
@@ -92,9 +92,6 @@ export class ReplicaReports {
 
   #sample(): void {
     const { stores } = this.#options;
-    for (const replica of this.#rates.keys()) {
-      if (replica.isClosed) this.#rates.delete(replica);
-    }
     const perSecond = 1_000 / sampleMs;
     for (const replica of stores.index.active()) {
       const { reads, writes } = replica.figures;

@@ -1,12 +1,6 @@
 import { ByteReader, MalformedBytes } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
-import {
-  compareTimestamps,
-  isBefore,
-  maxTimestamp,
-  zeroTimestamp,
-  type Timestamp,
-} from "#base/hlc.ts";
+import { isBefore, maxTimestamp, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { NodeId, ReplicaId } from "#base/ids.ts";
 
 /**
@@ -49,14 +43,24 @@ export function leaseExpiration(
   let expiration = maxTimestamp;
   for (const voters of voterSets) {
     if (voters.length === 0) continue;
-    const instants = voters
-      .map((peer) => (peer === self ? maxTimestamp : (supportedUntil(peer) ?? zeroTimestamp)))
-      .sort((a, b) => compareTimestamps(b, a));
-    const quorum = Math.floor(voters.length / 2) + 1;
-    const instant = instants[quorum - 1] ?? zeroTimestamp;
+    const instants = voters.map((peer) =>
+      peer === self ? maxTimestamp : (supportedUntil(peer) ?? zeroTimestamp),
+    );
+    const instant = latestOfMajority(instants);
     if (isBefore(instant, expiration)) expiration = instant;
   }
   return expiration;
+}
+
+/** A seldom used range needs this for each request, and a sort of three items takes longer than nine comparisons. */
+function latestOfMajority(instants: readonly Timestamp[]): Timestamp {
+  let latest = zeroTimestamp;
+  for (const instant of instants) {
+    let count = 0;
+    for (const other of instants) if (!isBefore(other, instant)) count++;
+    if (2 * count > instants.length && isBefore(latest, instant)) latest = instant;
+  }
+  return latest;
 }
 
 const formatVersion = 1;

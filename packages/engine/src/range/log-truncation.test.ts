@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { RangeLog } from "#storage/range-log.ts";
 import type { SharedLog } from "#storage/shared-log.ts";
-import { sharedLimits, truncateLog } from "./log-truncation.ts";
+import { LogTruncation, sharedLimits } from "./log-truncation.ts";
 import type { Replica } from "./replica.ts";
 
 const limits = { leaderBytesKept: 4_000, followerBytesKept: 8_000, bytesMax: 32_000 };
@@ -25,7 +25,12 @@ test.each([
     } as unknown as SharedLog;
     const raft = { role, appliedIndex: 100, isQuiescent: false, peers: () => [{ match }] };
     const replica = { rangeId: 1, raft } as unknown as Replica;
-    truncateLog(replica, { log, durableIndex: 90, limits, areAllUp: true });
+    new LogTruncation({
+      log,
+      store: { durableAppliedIndex: () => 90 },
+      liveness: { isLive: () => true },
+      replicas: { get: () => replica },
+    }).truncate(1, limits);
     expect(rangeLog.firstIndex).toBe(firstIndex);
   },
 );

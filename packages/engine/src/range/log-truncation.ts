@@ -1,5 +1,8 @@
+import type { RangeId } from "#base/ids.ts";
 import type { SharedLog } from "#storage/shared-log.ts";
-import type { Replica } from "./replica.ts";
+import type { Store } from "#storage/store.ts";
+import type { Replicas } from "./replicas.ts";
+import type { StoreLiveness } from "./store-liveness.ts";
 
 export interface LogLimits {
   /** A leader keeps a log of this size, so that a replica that was away briefly can catch up. */
@@ -13,7 +16,7 @@ export interface LogLimits {
 /** The logs of a node together have the limits of so many ranges. */
 const rangesPerNode = 8;
 
-export const defaultLogLimits: LogLimits = {
+const defaultLogLimits: LogLimits = {
   leaderBytesKept: 4 * 1024 * 1024,
   followerBytesKept: 8 * 1024 * 1024,
   bytesMax: 32 * 1024 * 1024,
@@ -38,33 +41,59 @@ export function sharedLimits(limits: LogLimits, sizes: readonly number[]): LogLi
   };
 }
 
+interface LogTruncationOptions {
+  readonly log: SharedLog;
+  readonly store: Pick<Store, "durableAppliedIndex">;
+  readonly liveness: Pick<StoreLiveness, "isLive">;
+  readonly replicas: Pick<Replicas, "get">;
+  readonly logLimits?: LogLimits;
+}
+
 /**
- * Drops the front of a replica's log. Keeps the entries that a restart would apply again and, on a leader,
+ * Drops the fronts of a node's logs. Each keeps the entries that a restart would apply again and, on a leader,
  * those that a follower still needs, unless that follower is too far behind.
  *
  * A sleeping range whose members are all up keeps nothing, because each of them has everything. The last
  * entries of thousands of idle ranges would otherwise fill the node's memory.
  */
-export function truncateLog(
-  replica: Replica,
-  options: {
-    readonly log: SharedLog;
-    readonly durableIndex: number;
-    readonly limits: LogLimits;
-    readonly areAllUp: boolean;
-  },
-): void {
-  const { raft, rangeId } = replica;
-  const { leaderBytesKept, followerBytesKept, bytesMax } = options.limits;
-  const rangeLog = options.log.rangeLog(rangeId);
-  const isLeader = raft.role === "leader";
-  const bytesKept = isLeader ? leaderBytesKept : followerBytesKept;
-  if (rangeLog.bytes <= (raft.isQuiescent && options.areAllUp ? 0 : bytesKept)) return;
-  const cutAt = (index: number): void => {
-    if (index >= rangeLog.firstIndex) options.log.truncate(rangeId, index);
-  };
-  const durableIndex = Math.min(options.durableIndex, raft.appliedIndex);
-  // What all have goes first: a large flush must not make followers seem far behind.
-  if (isLeader) cutAt(Math.min(durableIndex, ...Array.from(raft.peers(), ({ match }) => match)));
-  if (!isLeader || rangeLog.bytes > bytesMax) cutAt(durableIndex);
+export class LogTruncation {
+  readonly #options: LogTruncationOptions;
+  readonly #limits: LogLimits;
+
+  constructor(options: LogTruncationOptions) {
+    this.#options = options;
+    this.#limits = options.logLimits ?? defaultLogLimits;
+  }
+
+  afterFlush(flushed: readonly RangeId[]): void {
+    const sizes = this.#options.log.sizes();
+    const limits = sharedLimits(this.#limits, [...sizes.values()]);
+    const due = new Set(flushed);
+    // A range that nobody writes to any more may have grown under higher limits.
+    for (const [rangeId, bytes] of sizes) if (bytes > limits.leaderBytesKept) due.add(rangeId);
+    for (const rangeId of due) this.truncate(rangeId, limits);
+  }
+
+  truncate(
+    rangeId: RangeId,
+    { leaderBytesKept, followerBytesKept, bytesMax } = this.#limits,
+  ): void {
+    const { log, store, liveness, replicas } = this.#options;
+    const replica = replicas.get(rangeId);
+    if (replica === undefined || replica.isLogHeld) return;
+    const { raft, descriptor } = replica;
+    const rangeLog = log.rangeLog(rangeId);
+    const durableIndex = Math.min(store.durableAppliedIndex(rangeId), raft.appliedIndex);
+    if (durableIndex < rangeLog.firstIndex) return;
+    const areAllUp = (descriptor?.replicas ?? []).every(({ nodeId }) => liveness.isLive(nodeId));
+    const isLeader = raft.role === "leader";
+    const bytesKept = isLeader ? leaderBytesKept : followerBytesKept;
+    if (rangeLog.bytes <= (raft.isQuiescent && areAllUp ? 0 : bytesKept)) return;
+    const cutAt = (index: number): void => {
+      if (index >= rangeLog.firstIndex) log.truncate(rangeId, index);
+    };
+    // What all have goes first: a large flush must not make followers seem far behind.
+    if (isLeader) cutAt(Math.min(durableIndex, ...Array.from(raft.peers(), ({ match }) => match)));
+    if (!isLeader || rangeLog.bytes > bytesMax) cutAt(durableIndex);
+  }
 }

@@ -23,7 +23,8 @@ import { LeaseCount } from "./lease-count.ts";
 import { LockHandover } from "./lock-handover.ts";
 import { leaveLeases } from "./leave-leases.ts";
 import { lockRecords } from "./lock-records.ts";
-import { defaultLogLimits, sharedLimits, truncateLog, type LogLimits } from "./log-truncation.ts";
+import { LogTruncation, type LogLimits } from "./log-truncation.ts";
+import { FollowerChoices } from "./quick-follower.ts";
 import { Quiescence } from "./quiescence.ts";
 import { RaftTransport } from "./raft-transport.ts";
 import { spansOverlap, type RangeDescriptor } from "./range-descriptor.ts";
@@ -101,6 +102,7 @@ export class NodeReplicas {
   readonly #elections: StartElections;
   readonly #recount: StatisticsRecount;
   readonly #leaseCount: LeaseCount;
+  readonly #truncation: LogTruncation;
   #isClosed = false;
 
   private constructor(options: NodeReplicasOptions) {
@@ -125,12 +127,13 @@ export class NodeReplicas {
       },
     });
     this.#leaseCount = new LeaseCount({ ...options, index: this.#index });
+    this.#truncation = new LogTruncation({ ...options, replicas: this.#replicas });
     this.#quiescence = new Quiescence({
       ...options,
       clock: runtime.clock,
       index: this.#index,
       dozed: (replica) => {
-        this.#truncate(replica.rangeId);
+        this.#truncation.truncate(replica.rangeId);
       },
     });
     this.#recount = new StatisticsRecount({
@@ -219,6 +222,7 @@ export class NodeReplicas {
     this.#host = {
       ...options,
       memory: this.#memory,
+      followerChoices: new FollowerChoices(runtime.clock),
       send: (to, rangeId, message, mayWait) => {
         this.#transport.send(to, rangeId, message, mayWait);
       },
@@ -282,7 +286,7 @@ export class NodeReplicas {
     this.#transport.start();
     this.#handover.start();
     this.care.comparison.start();
-    store.onFlushed((rangeIds) => this.#truncateAfterFlush(rangeIds));
+    store.onFlushed((rangeIds) => this.#truncation.afterFlush(rangeIds));
     this.#stops.push(
       this.#closed.start(),
       this.#quiescence.start(),
@@ -566,32 +570,6 @@ export class NodeReplicas {
       if (spans.some((span) => spansOverlap(span, descriptor.span))) found.push(descriptor);
     }
     return found;
-  }
-
-  get #logLimits(): LogLimits {
-    return this.#options.logLimits ?? defaultLogLimits;
-  }
-
-  #truncateAfterFlush(flushed: readonly RangeId[]): void {
-    const sizes = this.#options.log.sizes();
-    const limits = sharedLimits(this.#logLimits, [...sizes.values()]);
-    const due = new Set(flushed);
-    // A range that nobody writes to any more may have grown under higher limits.
-    for (const [rangeId, bytes] of sizes) if (bytes > limits.leaderBytesKept) due.add(rangeId);
-    for (const rangeId of due) this.#truncate(rangeId, limits);
-  }
-
-  #truncate(rangeId: RangeId, limits = this.#logLimits): void {
-    const replica = this.#replicas.get(rangeId);
-    if (replica === undefined || replica.isLogHeld) return;
-    const { log, store, liveness } = this.#options;
-    const members = replica.descriptor?.replicas ?? [];
-    truncateLog(replica, {
-      areAllUp: members.every(({ nodeId }) => liveness.isLive(nodeId)),
-      log,
-      durableIndex: store.durableAppliedIndex(rangeId),
-      limits,
-    });
   }
 }
 

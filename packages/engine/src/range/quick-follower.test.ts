@@ -8,10 +8,14 @@ const rangeId = 1;
 /** What RaftTransport keeps a frame back for. All times here are simulated. */
 const waitMs = 5;
 
-/** Three nodes, of which one is a millisecond further from the leader. */
-async function start() {
-  const cluster = new SimCluster(4713);
+const keyOf = (key: number) => Buffer.concat([tablePrefix(100), Buffer.of(key)]);
+
+/** Three nodes, of which one is a millisecond further from the leader. So many keys have a range each, and are written in turn. */
+async function start(splitKeys = 0) {
+  const cluster = new SimCluster(4713, { knobs: { rebalanceEnabled: false } });
   await cluster.bootstrap(3);
+  for (let key = 0; key < splitKeys; key++)
+    await cluster.time.run(cluster.node(1).running.cluster.splits.splitAt(keyOf(key)));
   const leader = cluster.leaseholder(rangeId) ?? 0;
   const [near = 0, far = 0] = cluster.voters(rangeId).filter((nodeId) => nodeId !== leader);
   const delay = (to: number, ms: number): void => {
@@ -24,7 +28,7 @@ async function start() {
     carry.mock.calls.filter(([, to, channel]) => to === nodeId && channel === "raft").length;
   const commit = (key: number) => {
     const transaction = cluster.kv(leader).begin();
-    transaction.put(Buffer.concat([tablePrefix(100), Buffer.of(key)]), Buffer.of(1));
+    transaction.put(keyOf(key), Buffer.of(1));
     return transaction.commit();
   };
   /** Commits one after the other, and gives the milliseconds of each. */
@@ -33,7 +37,7 @@ async function start() {
     const tookMs: number[] = [];
     while (tookMs.length < count) {
       const startMs = cluster.time.nowMs;
-      await cluster.time.run(commit(0));
+      await cluster.time.run(commit(tookMs.length % Math.max(1, splitKeys)));
       tookMs.push(cluster.time.nowMs - startMs);
     }
     return tookMs;
@@ -85,4 +89,21 @@ test.each(["a burst of writes", "the transfer of the lease"])("%s ends the wait"
   } else
     expect(cluster.node(leader).running.stores.replica(rangeId)?.transferLease(far)).toBe(true);
   expect(await cluster.time.runUntil(() => lastIndexOn(far) >= wanted, waitMs / 2)).toBe(true);
+});
+
+test("ranges that are each written seldom share the choice", async () => {
+  const { cluster, near, far, framesTo, write } = await start(100);
+  await cluster.time.runFor(3_000);
+  await write(200);
+  expect(framesTo(far)).toBeLessThan(framesTo(near) / 2);
+});
+
+test("one write to a sleeping range takes two frames to a follower, which applies it and sleeps again", async () => {
+  const { cluster, far, framesTo, write } = await start(1);
+  await cluster.time.runFor(3_000);
+  const { raft } = cluster.node(far).running.stores.replica(2)!;
+  const { appliedIndex } = raft;
+  await write(1);
+  await cluster.time.runFor(1_000);
+  expect([framesTo(far), raft.appliedIndex, raft.isQuiescent]).toEqual([2, appliedIndex + 1, true]);
 });

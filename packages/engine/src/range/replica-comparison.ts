@@ -19,6 +19,8 @@ const digestMethod = "range.digest";
 const oddMethod = "range.odd";
 /** How often to look for a range to compare. Ranges are compared one at a time. */
 const lookMs = 1_000;
+/** A look passes all ranges. While none of those is due, it only serves to find new ones. */
+const idleLookMs = 30_000;
 /** Longest wait for a digest, and longest life of a view. */
 const digestMsMax = 120_000;
 /** Applying waits no longer than this for a flush. Otherwise the comparison is skipped this time. */
@@ -64,6 +66,7 @@ export class ReplicaComparison {
   >();
   /** When each range led here was last compared, or is assumed to have been. */
   readonly #comparedAtMs = new Map<RangeId, number>();
+  #lastLook = { atMs: -Infinity, oldestMs: Infinity };
   readonly #abort = new AbortController();
   #freeAtMs = 0;
   #comparedCount = 0;
@@ -188,8 +191,11 @@ export class ReplicaComparison {
     const { replicaCheckIntervalMs: intervalMs, storageFormat } = knobs;
     if (intervalMs === 0 || storageFormat < 2) return undefined;
     const nowMs = runtime.clock.monotonicMs();
-    let due: Replica | undefined;
-    let dueAtMs = nowMs - intervalMs;
+    const look = this.#lastLook;
+    const mayBeDue = nowMs - look.oldestMs >= intervalMs;
+    if (!mayBeDue && nowMs - look.atMs < Math.min(intervalMs / 2, idleLookMs)) return undefined;
+    let oldest: Replica | undefined;
+    let oldestMs = Infinity;
     const ledHere = new Set<RangeId>();
     for (const replica of led()) {
       const { rangeId, descriptor } = replica;
@@ -200,15 +206,16 @@ export class ReplicaComparison {
         atMs = nowMs - runtime.random.float() * intervalMs;
         this.#comparedAtMs.set(rangeId, atMs);
       }
-      if (atMs <= dueAtMs) {
-        due = replica;
-        dueAtMs = atMs;
+      if (atMs <= oldestMs) {
+        oldest = replica;
+        oldestMs = atMs;
       }
     }
     for (const rangeId of this.#comparedAtMs.keys()) {
       if (!ledHere.has(rangeId)) this.#comparedAtMs.delete(rangeId);
     }
-    return due;
+    this.#lastLook = { atMs: nowMs, oldestMs };
+    return nowMs - oldestMs >= intervalMs ? oldest : undefined;
   }
 
   async #compare(replica: Replica): Promise<void> {

@@ -7,6 +7,7 @@ import type { SharedLog } from "#storage/shared-log.ts";
 import type { Store } from "#storage/store.ts";
 import type { Applied } from "./applier.ts";
 import type { HlcClock } from "./hlc-clock.ts";
+import type { FollowerChoices } from "./quick-follower.ts";
 import type { RangeDescriptor } from "./range-descriptor.ts";
 import type { Replica } from "./replica.ts";
 import type { ServingMemory } from "./served-range.ts";
@@ -21,6 +22,7 @@ export interface ReplicaHost {
   readonly store: Store;
   readonly liveness: StoreLiveness;
   readonly memory: ServingMemory;
+  readonly followerChoices: FollowerChoices;
   readonly knobs: Pick<
     KnobValues,
     "breakersEnabled" | "proposalEntriesMax" | "proposalBytesMax" | "clusterVersion"

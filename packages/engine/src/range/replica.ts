@@ -13,6 +13,7 @@ import type { RangeRequest } from "./range-requests.ts";
 import type { RangeOutage, RangeResponse } from "./range-responses.ts";
 import type { Conflict } from "./conflict-history.ts";
 import type { LeasePosition } from "./closed-timestamp-frames.ts";
+import { IdleTicks } from "./idle-ticks.ts";
 import type { Lease } from "./lease.ts";
 import { LeaseKeeper } from "./lease-keeper.ts";
 import { LogWrites } from "./log-writes.ts";
@@ -73,10 +74,10 @@ export class Replica implements ServedReplica {
   readonly #writes: LogWrites;
   readonly #outages: OutageGuard;
   readonly #members: MemberNodes;
-  readonly #quick = new QuickFollower();
+  readonly #idle: IdleTicks;
+  readonly #quick: QuickFollower;
   #state: ReplicaState | undefined;
   #leaderSeen = 0;
-  #idleTicks = 0;
   #logHolds = 0;
   #isClosed = false;
   /** Created when the data is damaged, because hardly any ever is. */
@@ -90,6 +91,7 @@ export class Replica implements ServedReplica {
     this.replicaId = replicaId;
     this.load = new LoadSampler(rangeId);
     this.#members = new MemberNodes(replicaId, host.liveness);
+    this.#quick = new QuickFollower(host.followerChoices, this.#members);
     this.#state = loadReplicaState(host.store, rangeId);
     const rangeLog = host.log.rangeLog(rangeId);
     this.#raft = new RaftNode({
@@ -116,6 +118,7 @@ export class Replica implements ServedReplica {
       },
     });
     this.#lease = new LeaseKeeper(this.#raft, this.#members, host);
+    this.#idle = new IdleTicks(this.#raft, this.#members);
     this.#outages = new OutageGuard(this, host);
     this.#applier = new Applier({
       rangeId,
@@ -335,26 +338,19 @@ export class Replica implements ServedReplica {
   step(from: NodeId, message: Message): void {
     if (this.#isClosed) return;
     this.#members.learn(message.from, from);
-    this.#quick.observe(message, this.#raft.commitIndex);
+    this.#quick.observe(message, this.#raft);
     this.#raft.step(message);
     this.#host.schedule(this);
   }
 
   /** Call it at every tick while Raft is awake. */
   tick(): void {
-    const raft = this.#raft;
-    raft.tick();
-    this.#quick.forget();
-    this.#idleTicks = this.proposals.count > 0 ? 0 : this.#idleTicks + 1;
+    this.#idle.tick(this.proposals.count > 0);
     this.#outages.tick();
     // Also ends waits that began after the last tick.
     if (this.outage !== undefined) this.#serving?.endWaits();
-    if (this.#idleTicks > quiesceAfterTicks && raft.role === "leader") {
-      // Wait for a member that is only late, because no event wakes the group when it returns.
-      raft.quiesce((peer) => this.#members.isExpected(peer));
-    }
     // After a start thousands of replicas are awake, and most ticks have no effect.
-    if (raft.hasReady() || this.#outages.isOpen) this.#host.schedule(this);
+    if (this.#raft.hasReady() || this.#outages.isOpen) this.#host.schedule(this);
   }
 
   /** Wakes a sleeping leader whose lease may end before this time. */
@@ -366,7 +362,7 @@ export class Replica implements ServedReplica {
 
   /** Call it when a peer came back, or when a peer that was leading lost its support. */
   wake(): void {
-    this.#idleTicks = 0;
+    this.#idle.stayAwake();
     this.#raft.wake();
     this.#host.schedule(this);
   }
@@ -513,7 +509,7 @@ export class Replica implements ServedReplica {
   #send(message: Message): void {
     const to = this.#members.find(message.to);
     if (to === undefined) return;
-    const mayWait = this.#quick.mayWait(message, this.#raft.configuration);
+    const mayWait = this.#quick.mayWait(message, to, this.#raft.configuration);
     if (message.kind === "snapshot") this.#host.sendSnapshot(this, to, message);
     else this.#host.send(to, this.rangeId, message, mayWait);
   }
@@ -538,8 +534,7 @@ export class Replica implements ServedReplica {
         if (!this.#host.hasLocksOf(this.rangeId, applied.state.lease.sequence)) {
           this.#forgetLocks(applied.state.descriptor.span);
         }
-        // After a start, thousands of ranges get a lease at once, and may have no requests for a long time.
-        if (this.proposals.count === 0) this.#idleTicks = quiesceAfterTicks - idleTicksWithLease;
+        if (this.proposals.count === 0) this.#idle.sleepSoon();
         this.#host.changed(this);
         break;
       case "split":
@@ -589,9 +584,3 @@ export class Replica implements ServedReplica {
     }
   }
 }
-
-const quiesceAfterTicks = 10;
-/**
- * How many idle ticks remain before a range that has just got its lease, and has no requests, goes to sleep.
- */
-const idleTicksWithLease = 3;

@@ -10,6 +10,7 @@ const writesPerRequest = 32;
 export class RequestOrigins {
   #all = 0;
   #writes = 0;
+  /** Entries stay, since thousands of replicas would each make a new table every second. */
   readonly #ofOthers = new Map<NodeId, number>();
   /** Before the last `take`, nearly all were for the clients of this node. */
   areOwn = false;
@@ -31,17 +32,19 @@ export class RequestOrigins {
    */
   take(self: NodeId): { readonly count: number; readonly main: NodeId | undefined } {
     const all = this.#all;
+    this.areOwn = false;
+    if (all === 0) return { count: 0, main: undefined };
     let own = all;
     let main: NodeId | undefined;
     for (const [node, count] of this.#ofOthers) {
       own -= count;
-      if (count >= all * mainShare) main = node;
+      if (count > 0 && count >= all * mainShare) main = node;
+      this.#ofOthers.set(node, 0);
     }
     const count = Math.max(all, this.#writes / writesPerRequest);
     this.#all = 0;
     this.#writes = 0;
-    this.#ofOthers.clear();
-    this.areOwn = all > 0 && own >= all * mainShare;
+    this.areOwn = own >= all * mainShare;
     return { count, main: this.areOwn ? self : main };
   }
 }

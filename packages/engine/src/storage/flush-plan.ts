@@ -224,13 +224,18 @@ export class FlushPlan {
     for (const pack of this.#packs) batch.putPack(pack);
   }
 
+  changesStatisticsOf(rangeId: RangeId): boolean {
+    return this.#changes.has(rangeId);
+  }
+
   statistics(rangeId: RangeId, before: RangeStatistics): RangeStatistics {
     const change = this.#changes.get(rangeId);
+    if (change === undefined) return before;
     // After a split the figures before are an estimate until the range is counted.
     return {
-      ...before,
-      liveKeys: Math.max(0, before.liveKeys + (change?.liveKeys ?? 0)),
-      liveBytes: Math.max(0, before.liveBytes + (change?.liveBytes ?? 0)),
+      liveKeys: Math.max(0, before.liveKeys + change.liveKeys),
+      liveBytes: Math.max(0, before.liveBytes + change.liveBytes),
+      ...(before.isGuess !== undefined && { isGuess: before.isGuess }),
     };
   }
 

@@ -222,9 +222,12 @@ export class LayerFlusher {
     const { backend, ranges, flushed } = this.#parts;
     const isLast = ending !== undefined;
     const flushedTimestamp = laterTimestamp(flushed.timestamp, origin.maxTimestamp);
-    const changed = [...origin.applied].map(([rangeId, appliedIndex]) => {
+    const changed = [...origin.applied].flatMap(([rangeId, appliedIndex]) => {
       const record = ranges.get(rangeId);
       assert(record !== undefined, "a range without record is flushed");
+      // With thousands of ranges, their records would outnumber the rows of each part.
+      if (!isLast && record.partialIndex >= appliedIndex && !plan.changesStatisticsOf(rangeId))
+        return [];
       return {
         rangeId,
         record,

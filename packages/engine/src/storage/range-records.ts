@@ -86,7 +86,7 @@ export function putApplied(
     .varint(record.statistics.liveKeys)
     .varint(record.statistics.liveBytes)
     .u8(record.statistics.isGuess === true ? 1 : 0)
-    .finish();
+    .view();
   batch.put("range", key, value);
 }
 

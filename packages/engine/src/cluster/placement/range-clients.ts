@@ -59,11 +59,13 @@ export class RangeClients {
     for (const [rangeId, { seenAtMs }] of this.#clients) {
       if (nowMs - seenAtMs > keptMs) this.#clients.delete(rangeId);
     }
-    for (const { rangeId, raft, origins, leaderNode } of this.#stores.index.active()) {
+    for (const replica of this.#stores.index.active()) {
+      const { rangeId, raft, origins } = replica;
       const { count, main } = origins.take(this.#stores.nodeId);
       const perSecond = (count * 1_000) / (nowMs - lastMs);
+      if (perSecond < usedPerSecondMin && !this.#clients.has(rangeId)) continue;
       // A new range has no leader for a moment.
-      const mayLead = raft.role === "leader" || leaderNode === 0;
+      const mayLead = raft.role === "leader" || replica.leaderNode === 0;
       if (mayLead && perSecond < usedPerSecondMin) continue;
       const before = this.#clients.get(rangeId);
       this.#clients.delete(rangeId);
