@@ -135,7 +135,10 @@ export async function commitPaged(
     if (result.kind === "moved" || result.kind === "pushed") return undefined;
     if (result.kind !== "tooLate") return result;
   }
-  return commitAmongNeighbours(node, plan);
+  const result = await commitAmongNeighbours(node, plan);
+  if (result === undefined && plan.guard === undefined)
+    node.promises.missedByLargeCommit(catalogSpan);
+  return result;
 }
 
 /** One attempt with parts that do not travel. The leaseholder on any other node finds it too late. */

@@ -108,6 +108,11 @@ export class QuietSpans {
     held.skipsUntilMs = this.#runtime.clock.monotonicMs() + afterChange.ms;
   }
 
+  /** A large commit had to lay intents for want of a promise. Two of those lose more time than a change would wait for one. */
+  missedByLargeCommit(span: Span): void {
+    this.#heldOn(span).usesToSkip -= afterChange.uses / 2;
+  }
+
   /** Call it once for each change of the span that this node comes upon, whoever has made it. A single one has no effect. */
   sawChange(span: Span): void {
     const held = this.#heldOn(span);

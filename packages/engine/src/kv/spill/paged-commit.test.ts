@@ -229,6 +229,24 @@ test.each([1, count])(
   },
 );
 
+test("after a change of a catalog on another node, only two batches go without a promise", async () => {
+  const { cluster, time, stores, begin, split, pagedCount } = await open(11);
+  await split(prefix);
+  stores.replica(1)?.transferLease(2);
+  expect(await time.runUntil(() => cluster.leaseholder(1) === 2, 5_000)).toBe(true);
+  const change = cluster.kv(1).begin({ untracked: catalogSpan });
+  change.put(catalogSpan.start, Buffer.of(1));
+  await time.run(change.commit());
+  const counts: number[] = [];
+  while (counts.length < 4) {
+    const transaction = await begin({ isolation: "serializable", untracked: catalogSpan });
+    transaction.watch(catalogSpan);
+    await time.run(transaction.commit());
+    counts.push(Math.sign(pagedCount()));
+  }
+  expect(counts).toEqual([0, 0, 1, 1]);
+});
+
 test("a batch across ranges has what the last one left resolved before it lays its intents among them", async () => {
   const { cluster, time, split, written } = await open(8);
   await split(key(middle));
