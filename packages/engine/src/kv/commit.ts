@@ -136,8 +136,7 @@ export async function commitPaged(
     if (result.kind !== "tooLate") return result;
   }
   const result = await commitAmongNeighbours(node, plan);
-  if (result === undefined && plan.guard === undefined)
-    node.promises.missedByLargeCommit(catalogSpan);
+  if (result === undefined && plan.guard === undefined) node.promises.missedByLargeCommit();
   return result;
 }
 

@@ -109,8 +109,8 @@ export class QuietSpans {
   }
 
   /** A large commit had to lay intents for want of a promise. Two of those lose more time than a change would wait for one. */
-  missedByLargeCommit(span: Span): void {
-    this.#heldOn(span).usesToSkip -= afterChange.uses / 2;
+  missedByLargeCommit(): void {
+    for (const held of this.#held) held.usesToSkip -= afterChange.uses / 2;
   }
 
   /** Call it once for each change of the span that this node comes upon, whoever has made it. A single one has no effect. */

@@ -11,6 +11,7 @@ import { openSimSpill } from "#testing/sim-spill.ts";
 
 const prefix = indexPrefix(16_384, 1);
 const key = (number: number) => Buffer.concat([prefix, Buffer.of(number >> 8, number & 0xff)]);
+const schemaSpan = prefixSpan(Buffer.concat([catalogSpan.start, Buffer.of(1)]));
 const count = 6_000;
 /** No page begins or ends with it. */
 const middle = 2_345;
@@ -218,9 +219,9 @@ test.each([1, count])(
   async (writes) => {
     const { cluster, time, begin, written, split } = await open(10);
     await split(prefix);
-    const transaction = await begin({ writes, isolation: "serializable", untracked: catalogSpan });
-    transaction.watch(catalogSpan);
-    cluster.kv(1).promiseOn(catalogSpan, key(0), transaction);
+    const transaction = await begin({ writes, isolation: "serializable", untracked: schemaSpan });
+    transaction.watch(schemaSpan);
+    cluster.kv(1).promiseOn(schemaSpan, key(0), transaction);
     await time.runFor(1_000);
     const sent = vi.spyOn(Router.prototype, "execute");
     expect(await time.run(transaction.commit())).toMatchObject({ kind: "committed" });
@@ -234,13 +235,13 @@ test("after a change of a catalog on another node, only two batches go without a
   await split(prefix);
   stores.replica(1)?.transferLease(2);
   expect(await time.runUntil(() => cluster.leaseholder(1) === 2, 5_000)).toBe(true);
-  const change = cluster.kv(1).begin({ untracked: catalogSpan });
-  change.put(catalogSpan.start, Buffer.of(1));
+  const change = cluster.kv(1).begin({ untracked: schemaSpan });
+  change.put(schemaSpan.start, Buffer.of(1));
   await time.run(change.commit());
   const counts: number[] = [];
   while (counts.length < 4) {
-    const transaction = await begin({ isolation: "serializable", untracked: catalogSpan });
-    transaction.watch(catalogSpan);
+    const transaction = await begin({ isolation: "serializable", untracked: schemaSpan });
+    transaction.watch(schemaSpan);
     await time.run(transaction.commit());
     counts.push(Math.sign(pagedCount()));
   }
