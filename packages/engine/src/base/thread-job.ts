@@ -6,7 +6,11 @@ export interface ThreadJob<Request, Answer> {
   /** The thread's program knows it by this. */
   readonly name: string;
   run(request: Request): Answer;
-  /** Buffers that are handed over instead of copied. They are empty afterwards, also where no thread could do the job. */
-  buffersOfRequest?(request: Request): readonly ArrayBuffer[];
-  buffersOfAnswer?(answer: Answer): readonly ArrayBuffer[];
+  /**
+   * Lists in a request whose items are copied a few at a time. They are emptied for that. To hand a buffer over instead would make V8
+   * check each later use of any typed array on the event loop.
+   */
+  longListsOf?(request: Request): readonly unknown[][];
+  /** Buffers of an answer that are handed over instead of copied. */
+  buffersOf?(answer: Answer): readonly ArrayBuffer[];
 }

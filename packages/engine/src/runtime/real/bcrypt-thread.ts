@@ -21,6 +21,6 @@ export class BcryptThread {
   });
 
   async hash(password: string, salt: string, signal: AbortSignal): Promise<string> {
-    return String(await this.#pool.ask([password, salt], signal));
+    return String(await this.#pool.ask([[password, salt]], signal));
   }
 }

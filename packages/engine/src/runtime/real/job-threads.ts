@@ -13,7 +13,25 @@ const idleMsMax = 10_000;
 /** Twice what the event loop has: whatever fits there fits here, however it has been compiled. */
 const stackSizeMb = 2;
 
-type JobMessage = readonly [name: string, request: unknown];
+const itemsPerMessage = 32;
+
+/** Of one of the long lists of the next request. */
+interface SomeItems {
+  readonly list: number;
+  readonly items: readonly unknown[];
+}
+
+type JobMessage = SomeItems | readonly [name: string, request: unknown];
+
+function* messagesOf<Request>(
+  job: ThreadJob<Request, unknown>,
+  request: Request,
+): Generator<JobMessage> {
+  for (const [number, list] of (job.longListsOf?.(request) ?? []).entries()) {
+    while (list.length > 0) yield { list: number, items: list.splice(0, itemsPerMessage) };
+  }
+  yield [job.name, request];
+}
 
 /** `program` is a module that calls `serveJobs`. */
 export function jobThreads(program: URL, log: Log): Runtime["onThread"] {
@@ -25,8 +43,7 @@ export function jobThreads(program: URL, log: Log): Runtime["onThread"] {
     signal: AbortSignal,
   ) => {
     try {
-      const message: JobMessage = [job.name, request];
-      const answer = await pool.ask(message, signal, job.buffersOfRequest?.(request));
+      const answer = await pool.ask([...messagesOf(job, request)], signal);
       // To take in a long answer has held the event loop. What has arrived meanwhile is read in its next turn.
       await endOfTurn();
       await endOfTurn();
@@ -47,10 +64,18 @@ export function jobThreads(program: URL, log: Log): Runtime["onThread"] {
 export function serveJobs(jobs: readonly ThreadJob<unknown, unknown>[]): void {
   const port = parentPort;
   assert(port !== null, "jobs are served by a thread");
-  port.on("message", ([name, request]: JobMessage) => {
+  const early: SomeItems[] = [];
+  port.on("message", (message: JobMessage) => {
+    if ("items" in message) {
+      early.push(message);
+      return;
+    }
+    const [name, request] = message;
     const job = jobs.find((one) => one.name === name);
     assert(job !== undefined, "there is no job %", name);
+    const lists = job.longListsOf?.(request) ?? [];
+    for (const { list, items } of early.splice(0)) lists[list]?.push(...items);
     const answer = job.run(request);
-    port.postMessage(answer, job.buffersOfAnswer?.(answer) ?? []);
+    port.postMessage(answer, job.buffersOf?.(answer) ?? []);
   });
 }

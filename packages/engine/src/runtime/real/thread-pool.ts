@@ -1,7 +1,8 @@
+import { setImmediate as endOfTurn } from "node:timers/promises";
 import type { Worker } from "node:worker_threads";
 
 export interface ThreadPoolOptions {
-  /** Its program answers each message with one. */
+  /** Its program answers the last message of each request with one. */
   readonly start: () => Worker;
   readonly threadsMax: number;
   /** A thread that has had nothing to do for so long ends, and gives its memory back. */
@@ -9,8 +10,7 @@ export interface ThreadPoolOptions {
 }
 
 interface Request {
-  readonly message: unknown;
-  readonly handedOver: readonly ArrayBuffer[];
+  readonly messages: readonly unknown[];
   resolve(answer: unknown): void;
   reject(reason: unknown): void;
 }
@@ -36,16 +36,12 @@ export class ThreadPool {
     this.#options = options;
   }
 
-  /** Rejects with the signal's reason, or with what has ended the thread. */
-  ask(
-    message: unknown,
-    signal: AbortSignal,
-    handedOver: readonly ArrayBuffer[] = [],
-  ): Promise<unknown> {
+  /** Each message is copied in a turn of its own. Rejects with the signal's reason, or with what has ended the thread. */
+  ask(messages: readonly unknown[], signal: AbortSignal): Promise<unknown> {
     const over = new AbortController();
     return new Promise((resolve, reject) => {
       signal.throwIfAborted();
-      const request: Request = { message, handedOver, resolve, reject };
+      const request: Request = { messages, resolve, reject };
       signal.addEventListener("abort", () => this.#fail(request, signal.reason), {
         signal: over.signal,
       });
@@ -64,10 +60,18 @@ export class ThreadPool {
         thread.request = request;
         clearTimeout(thread.idle);
         thread.worker.ref();
-        thread.worker.postMessage(request.message, request.handedOver);
+        this.#send(thread, request).catch((error: unknown) => this.#fail(request, error));
       } catch (error) {
         this.#fail(request, error);
       }
+    }
+  }
+
+  async #send(thread: Thread, { messages }: Request): Promise<void> {
+    for (const [at, message] of messages.entries()) {
+      if (at > 0) await endOfTurn();
+      if (!this.#threads.has(thread)) return;
+      thread.worker.postMessage(message, []);
     }
   }
 

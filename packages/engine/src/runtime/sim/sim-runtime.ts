@@ -33,10 +33,7 @@ export function simRuntime(seed: number, options: SimRuntimeOptions = {}): SimRu
     metrics: new SimMetrics(),
     bcrypt: (password, salt) => Promise.resolve(hashSync(password, salt)),
     // The copies are those that real threads make.
-    onThread(job, request) {
-      const transfer = [...(job.buffersOfRequest?.(request) ?? [])];
-      return Promise.resolve(structuredClone(job.run(structuredClone(request, { transfer }))));
-    },
+    onThread: (job, request) => Promise.resolve(structuredClone(job.run(structuredClone(request)))),
     fatal(reason, cause) {
       options.onFatal?.(reason, cause);
       throw new SimulatedCrash(reason, { cause });

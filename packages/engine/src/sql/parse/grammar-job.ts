@@ -45,7 +45,7 @@ export const grammarJob: ThreadJob<GrammarRequest, GrammarAnswer> = {
         : { kind: "declined" };
     }
   },
-  buffersOfAnswer: (answer) =>
+  buffersOf: (answer) =>
     answer.kind === "json" ? answer.pieces.map(({ buffer }) => buffer as ArrayBuffer) : [],
 };
 

@@ -44,13 +44,15 @@ export const callJob: ThreadJob<CallRequest, CallAnswer> = {
       return declined;
     }
   },
-  buffersOfRequest: ({ args }) => args.flatMap((parcel) => buffersOf(parcel)),
-  buffersOfAnswer: (answer) => buffersOf(answer.kind === "value" ? answer.value : answer),
+  longListsOf: ({ args }) =>
+    args.map((parcel) =>
+      parcel.kind === "text" ? parcel.pieces : "runs" in parcel ? parcel.runs : [],
+    ),
+  buffersOf(answer) {
+    const parcel = answer.kind === "value" ? answer.value : answer;
+    return "runs" in parcel ? parcel.runs.map(({ buffer }) => buffer as ArrayBuffer) : [];
+  },
 };
-
-function buffersOf(data: Parcel | CallAnswer): readonly ArrayBuffer[] {
-  return "runs" in data ? data.runs.map(({ buffer }) => buffer as ArrayBuffer) : [];
-}
 
 /**
  * The texts of an answer together, which is PostgreSQL's limit for one value. Parts of a text take no memory until they are

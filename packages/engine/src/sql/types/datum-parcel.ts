@@ -10,9 +10,10 @@ import { eachPiece } from "./text-steps.ts";
 /** A value as plain data, for another thread. One of many parts is packed and unpacked in steps. */
 export type Parcel =
   | { readonly kind: "plain"; readonly value: Exclude<Datum, object> | Uint8Array }
-  | { readonly kind: "pieces"; readonly isText: boolean; readonly runs: readonly Uint8Array[] }
+  | { readonly kind: "text"; readonly pieces: string[] }
+  | { readonly kind: "bytes"; readonly runs: Uint8Array[] }
   | { readonly kind: "document"; readonly text: string }
-  | ({ readonly kind: "array"; readonly runs: readonly Uint8Array[] } & ArrayShape)
+  | ({ readonly kind: "array"; readonly runs: Uint8Array[] } & ArrayShape)
   | { readonly kind: "other"; readonly run: Uint8Array };
 
 interface ArrayShape extends Pick<SqlArray, "elementTypeOid" | "dimensions"> {
@@ -23,19 +24,20 @@ const longValueMin = 2 ** 20;
 const runItems = 4 * stepLength;
 
 /**
- * For the way to a thread. A message copies a long value twice in one go, so that goes in pieces, which are handed over. On the way back
+ * For the way to a thread. A message copies a long value twice in one go, so that goes in pieces. On the way back
  * the event loop copies it once either way.
  */
 export function* packArgument(datum: Datum): Steps<Parcel> {
   const isText = typeof datum === "string";
   if (!(isText || datum instanceof Uint8Array) || datum.length < longValueMin)
     return yield* pack(datum);
+  const pieces: string[] = [];
   const runs: Uint8Array[] = [];
-  const encoder = new TextEncoder();
   yield* eachPiece(datum, (piece) => {
-    runs.push(typeof piece === "string" ? encoder.encode(piece) : new Uint8Array(piece));
+    if (typeof piece === "string") pieces.push(piece);
+    else runs.push(new Uint8Array(piece));
   });
-  return { kind: "pieces", isText, runs };
+  return isText ? { kind: "text", pieces } : { kind: "bytes", runs };
 }
 
 export function* pack(datum: Datum): Steps<Parcel> {
@@ -61,10 +63,8 @@ export function* pack(datum: Datum): Steps<Parcel> {
 
 export function* unpack(parcel: Parcel): Steps<Datum> {
   if (parcel.kind === "plain") return parcel.value;
-  if (parcel.kind === "pieces") {
-    const whole = Buffer.concat(parcel.runs);
-    return parcel.isText ? whole.toString() : whole;
-  }
+  if (parcel.kind === "text") return parcel.pieces.join("");
+  if (parcel.kind === "bytes") return Buffer.concat(parcel.runs);
   if (parcel.kind === "document") return new Jsonb(yield* parseJsonInSteps(parcel.text));
   if (parcel.kind === "other") return readSpilledRow(new ByteReader(parcel.run))[0] ?? null;
   // An array that grows is copied as a whole, again and again.

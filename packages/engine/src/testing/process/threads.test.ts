@@ -13,6 +13,16 @@ test("the built node answers others while a thread works for a statement, and a 
   );
   expect(rows).toEqual([{ count: 200_000 }]);
 
+  // Each of these arguments takes several messages.
+  const numbers = Array.from({ length: 300_000 }, (_, at) => at);
+  const text = numbers.join("ä😀");
+  const long = await busy.query(
+    `SELECT format('%s-%s', $1::text, $2::text) = $1 || '-' || $2 AS texts, convert_from($3, 'UTF8') = $1 AS bytes,
+      array_to_string($4::int[], ',') = $2 AS items`,
+    [text, numbers.join(), Buffer.from(text), numbers],
+  );
+  expect(long.rows).toEqual([{ texts: true, bytes: true, items: true }]);
+
   let outcome: string | undefined;
   void busy.query("SELECT regexp_count(repeat('ab ', 20000000), '(a|b)+ c')").then(
     () => (outcome = "ended"),
