@@ -96,8 +96,8 @@ export async function startPortal(
   const plan = (): Promise<PlannedQuery> => queryOf(state, portal.statement);
   portal.execution = await startQuery(state, await plan(), portal.parameters, plan, {
     locksWrites: true,
-    // Drivers ask for one row where they want no other.
-    delivery: rowsMax === 1 ? undefined : "inParts",
+    // Drivers mostly ask for one row where they want no other. Only READ COMMITTED has to spare the rest a 40001.
+    delivery: rowsMax === 1 && !state.requireTransaction().isReadCommitted ? undefined : "inParts",
   });
   return portal.execution;
 }

@@ -3,7 +3,7 @@ import { SqlError } from "#base/errors.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 import { MemoryTransaction } from "#testing/memory-transaction.ts";
-import { runText, SqlClient } from "#testing/sql-client.ts";
+import { CollectingSink, runText, SqlClient } from "#testing/sql-client.ts";
 
 test("a query with its own snapshot polls the clocks only if rows may leave before all are read", async () => {
   const session = await (await SqlClient.open(new MemoryKv(), simRuntime(1), 1)).connect();
@@ -30,6 +30,25 @@ test("a query with its own snapshot polls the clocks only if rows may leave befo
   await doesPoll("BEGIN ISOLATION LEVEL READ COMMITTED");
   expect(await doesPoll("DECLARE few CURSOR FOR SELECT * FROM t WHERE id < 100")).toBe(true);
   expect(await doesPoll("DECLARE one CURSOR FOR SELECT * FROM t WHERE id = 1")).toBe(false);
+});
+
+test.each([
+  ["SELECT * FROM t WHERE id < 100", true],
+  ["SELECT * FROM t WHERE name IN ('a', 'b')", true],
+  ["SELECT generate_series(1, 2) FROM t WHERE id = 1", true],
+  ["SELECT * FROM t WHERE name = 'a'", false],
+  ["SELECT * FROM t LIMIT 1", false],
+  ["SELECT count(*) + 1 FROM t", false],
+])("under READ COMMITTED, a portal that gives %s row by row polls: %s", async (text, isPolled) => {
+  const session = await (await SqlClient.open(new MemoryKv(), simRuntime(1), 1)).connect();
+  await runText(session, "CREATE TABLE t (id int PRIMARY KEY, name text UNIQUE)");
+  await runText(session, "BEGIN ISOLATION LEVEL READ COMMITTED");
+  const polls = vi.spyOn(MemoryTransaction.prototype, "endUncertainty");
+  onTestFinished(() => polls.mockRestore());
+  await session.parse("", text, []);
+  await session.bind({ portal: "", statement: "", parameterFormats: [], parameters: [] });
+  await session.execute("", 1, new CollectingSink(session, session.describePortal("")));
+  expect(polls.mock.calls.length > 0).toBe(isPolled);
 });
 
 test.each(["TABLE t", "COPY t TO STDOUT"])(

@@ -1,5 +1,7 @@
 import { tableSpan } from "#base/keys.ts";
+import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import type { BoundStatement, Statement } from "#sql/bind/statement.ts";
+import { isByWholeKeys } from "#sql/optimise/estimate-keys.ts";
 import type { PlannedQuery } from "./planned-query.ts";
 import type { SessionState } from "./session-state.ts";
 import type { SqlTransaction } from "./sql-transaction.ts";
@@ -25,9 +27,31 @@ export function pollForQuery(
     isRestarted || transaction.isLaterAttempt
       ? onlyReads || readsOthers
       : query.givesMany ||
-        (isTakenInParts && onlyReads && query.tables.length > 0 && query.point === undefined) ||
+        (isTakenInParts && onlyReads && query.tables.length > 0 && mayGiveSeveral(query.plan)) ||
         (readsOthers && !onlyReads && query.insertsMany);
   return isWanted ? transaction.kv.endUncertainty() : undefined;
+}
+
+function mayGiveSeveral(plan: QueryPlan): boolean {
+  switch (plan.kind) {
+    case "project":
+    case "filter":
+      return mayGiveSeveral(plan.input);
+    case "aggregate":
+      return plan.groups.length > 0 || plan.groupingSets !== undefined;
+    case "limit": {
+      const { limit, tieKeys } = plan;
+      const isOne =
+        limit?.kind === "constant" && Number(limit.value) === 1 && tieKeys === undefined;
+      return !isOne && mayGiveSeveral(plan.input);
+    }
+    case "scan":
+      return (
+        !isByWholeKeys(plan) || (plan.constraint?.points ?? plan.constraint?.anyOf) !== undefined
+      );
+    default:
+      return true;
+  }
 }
 
 /** Call it before the statement takes a lock or reads. A second call does nothing. */
