@@ -51,8 +51,11 @@ export class TwoServedRanges {
   async serveFrom(rangeId: RangeId, nodeId: NodeId): Promise<void> {
     const { cluster } = this;
     const holder = cluster.leaseholder(rangeId) ?? nodeId;
-    if (holder !== nodeId)
-      cluster.node(holder).running.stores.replica(rangeId)?.transferLease(nodeId);
+    const replica = cluster.node(holder).running.stores.replica(rangeId);
+    // A new leader refuses until it has heard from the successor, which may be the slower follower.
+    let isOffered = holder === nodeId;
+    const offer = () => (isOffered ||= replica?.transferLease(nodeId) === true);
+    assert(offer() || (await cluster.time.runUntil(offer, 10)), "the transfer was refused");
     const isServed = () => cluster.leaseholder(rangeId) === nodeId;
     assert(await cluster.time.runUntil(isServed, 5_000), "the lease has not moved");
   }
