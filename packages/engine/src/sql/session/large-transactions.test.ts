@@ -179,7 +179,7 @@ describe("a transaction whose writes are on disk", () => {
     await query("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (-1)");
     vi.spyOn(Admission.prototype, "isBusy").mockReturnValue(true);
     const asked = vi.spyOn(KvOptions.prototype, "giveWay");
-    await query(`BEGIN; ${text}; INSERT INTO t SELECT generate_series(1, 3000)`);
+    await query(`BEGIN; ${text}; INSERT INTO t SELECT generate_series(1, 10500)`);
     expect(await query("COMMIT")).toBe("COMMIT");
     const ways = new Set(asked.mock.results.map(({ value }) => value));
     expect([...ways]).toEqual([rests ? "rests" : "smallSteps"]);
