@@ -38,7 +38,7 @@ export class RequestOrigins {
     let main: NodeId | undefined;
     for (const [node, count] of this.#ofOthers) {
       own -= count;
-      if (count > 0 && count >= all * mainShare) main = node;
+      if (count >= all * mainShare) main = node;
       this.#ofOthers.set(node, 0);
     }
     const count = Math.max(all, this.#writes / writesPerRequest);

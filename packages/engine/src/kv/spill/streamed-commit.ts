@@ -77,7 +77,7 @@ export async function commitStreamed(
     const plan = transaction.plan(samples, firstWrite(samples).key);
     const result = await commitPaged(node, plan, paged);
     if (result !== undefined) return result;
-    // The checks lie in other ranges, so intents are needed either way.
+    // That mostly fails for checks on another node, which need intents either way.
     isFew &&= writes.count < streamedWritesMin;
   }
   const last = await gather(node, transaction, isFew ? wholeSpan : systemSpan);
