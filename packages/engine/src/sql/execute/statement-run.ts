@@ -276,6 +276,7 @@ export class StatementRun {
     this.#keyChanges ??= new KeyChanges(this.context, this.memory);
     return this.#keyChanges.of(
       this.checksForeignKeys ? references : { ...references, incoming: [], outgoing: [] },
+      this.transaction,
     );
   }
 

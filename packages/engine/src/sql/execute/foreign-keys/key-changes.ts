@@ -1,4 +1,5 @@
 import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
+import type { KvTransaction } from "#kv/api.ts";
 import { isWantOfRoom, type SpillSpace } from "#runtime/spill-space.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
@@ -133,8 +134,8 @@ export class KeyChanges {
     this.#spilled?.close().catch(() => undefined);
   }
 
-  of(references: TableReferences): TableChanges {
-    return new TableChanges(this, references);
+  of(references: TableReferences, transaction: KvTransaction): TableChanges {
+    return new TableChanges(this, references, transaction);
   }
 
   childHas(reference: Reference, row: EncodedRow, isSent = false): void {
@@ -202,10 +203,12 @@ export class KeyChanges {
 export class TableChanges {
   readonly #changes: KeyChanges;
   readonly #references: TableReferences;
+  readonly #transaction: KvTransaction;
 
-  constructor(changes: KeyChanges, references: TableReferences) {
+  constructor(changes: KeyChanges, references: TableReferences, transaction: KvTransaction) {
     this.#changes = changes;
     this.#references = references;
+    this.#transaction = transaction;
   }
 
   /** Otherwise `inserted` does nothing. */
@@ -230,11 +233,14 @@ export class TableChanges {
       if (!differs(before.row, after.row, reference.parentSlots)) continue;
       this.#changes.parentLost(reference, before.row, after.row);
     }
-    // A deferred check looks for the row where it was inserted.
-    const isMoved = before.primary.name !== after.primary.name;
+    // A check looks for its row by the primary key. One may still be due for any row that the transaction has written: it is deferred, or
+    // comes after the action that moves the row.
+    const mayEscapeCheck =
+      outgoing.length > 0 &&
+      before.primary.name !== after.primary.name &&
+      this.#transaction.ownWrite(before.primary.key) !== undefined;
     for (const reference of outgoing) {
-      const isOpen = isMoved && reference.key.deferrable;
-      if (isOpen || differs(before.row, after.row, reference.childSlots)) {
+      if (mayEscapeCheck || differs(before.row, after.row, reference.childSlots)) {
         this.#changes.childHas(reference, after);
       }
     }

@@ -85,3 +85,38 @@ INSERT INTO r VALUES (30);
 BEGIN;
 DELETE FROM p WHERE id = 30;
 ROLLBACK;
+
+-- A row that gets another primary key is checked only if it was waiting for a check.
+CREATE TABLE shelves (id int PRIMARY KEY);
+CREATE TABLE boxes (id int PRIMARY KEY, shelf int);
+INSERT INTO shelves VALUES (1);
+INSERT INTO boxes VALUES (1, 1), (2, 9);
+ALTER TABLE boxes ADD FOREIGN KEY (shelf) REFERENCES shelves DEFERRABLE INITIALLY DEFERRED NOT VALID;
+UPDATE boxes SET id = id + 10;
+BEGIN;
+UPDATE boxes SET id = id + 10;
+ALTER TABLE boxes ADD COLUMN label text;
+COMMIT;
+BEGIN;
+INSERT INTO boxes VALUES (3, 8);
+SAVEPOINT inserted;
+INSERT INTO shelves VALUES (8);
+SET CONSTRAINTS ALL IMMEDIATE;
+ROLLBACK TO inserted;
+UPDATE boxes SET id = 4 WHERE id = 3;
+UPDATE boxes SET id = 5 WHERE id = 4;
+COMMIT;
+BEGIN;
+INSERT INTO boxes VALUES (3, 1);
+UPDATE boxes SET id = id + 10;
+COMMIT;
+SELECT * FROM boxes ORDER BY id;
+
+-- A cascade moves a row before the statement has checked it.
+CREATE TABLE trays (owner int, id int UNIQUE, shelf int, PRIMARY KEY (owner, id), FOREIGN KEY (owner) REFERENCES trays (id) ON UPDATE CASCADE, CONSTRAINT on_shelf FOREIGN KEY (shelf) REFERENCES shelves);
+INSERT INTO trays VALUES (1, 1, 1);
+UPDATE trays SET id = 2, shelf = 7;
+SELECT * FROM trays;
+ALTER TABLE trays ALTER CONSTRAINT on_shelf DEFERRABLE INITIALLY DEFERRED;
+UPDATE trays SET id = 3, shelf = 6;
+SELECT * FROM trays;
