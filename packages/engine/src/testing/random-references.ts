@@ -10,22 +10,30 @@ const actions = ["NO ACTION", "RESTRICT", "CASCADE", "SET NULL", "SET DEFAULT"];
  */
 export class RandomReferences {
   readonly #random: SimRandom;
+  /** Primary keys include a reference, so that actions move rows. */
+  readonly #movesRows: boolean;
   #isInBlock = false;
 
-  constructor(seed: number) {
+  constructor(seed: number, { movesRows = false } = {}) {
+    this.#movesRows = movesRows;
     this.#random = new SimRandom(seed);
   }
 
   *setup(): Iterable<string> {
     for (let table = 0; table < tableCount; table++) {
-      yield `CREATE TABLE t${table} (id int PRIMARY KEY, u int UNIQUE, a int DEFAULT 1, b int, v int)`;
+      const keys = this.#movesRows ? "PRIMARY KEY (a, id), UNIQUE (id)" : "PRIMARY KEY (id)";
+      yield `CREATE TABLE t${table} (id int, u int UNIQUE, a int DEFAULT 1, b int, v int, ${keys})`;
+      if (this.#movesRows)
+        yield `INSERT INTO t${table} SELECT g, g, g, g, 0 FROM generate_series(1, ${keysMax / 2}) g`;
     }
     for (let table = 0; table < tableCount; table++) {
       for (const column of ["a", "b"]) {
         const parent = this.#random.integer(tableCount);
-        const target = this.#random.chance(0.3) ? " (u)" : "";
+        const target = this.#random.chance(0.3) ? "u" : "id";
         const when = this.#random.chance(0.3) ? " DEFERRABLE INITIALLY DEFERRED" : "";
-        yield `ALTER TABLE t${table} ADD FOREIGN KEY (${column}) REFERENCES t${parent}${target} ON DELETE ${this.#random.pick(actions)} ON UPDATE ${this.#random.pick(actions)}${when}`;
+        const [onDelete, onUpdate] = [this.#random.pick(actions), this.#random.pick(actions)];
+        const follows = this.#movesRows && (column === "a" || this.#random.chance(0.5));
+        yield `ALTER TABLE t${table} ADD FOREIGN KEY (${column}) REFERENCES t${parent} (${target}) ON DELETE ${onDelete} ON UPDATE ${follows ? "CASCADE" : onUpdate}${when}`;
         if (this.#random.chance(0.5)) yield `CREATE INDEX ON t${table} (${column})`;
       }
     }
@@ -45,6 +53,8 @@ export class RandomReferences {
       return `INSERT INTO ${table} VALUES (${key()}, ${key()}, ${reference()}, ${reference()}, 0)`;
     }
     if (choice < 7) return `DELETE FROM ${table} WHERE id = ${key()}`;
+    if (this.#movesRows && random.chance(0.5))
+      return `UPDATE ${table} SET ${random.pick(["id", "u"])} = ${key()}, b = ${key()} WHERE id = ${key()}`;
     const column = this.#random.pick(["id", "u", "a", "b", "v"]);
     return `UPDATE ${table} SET ${column} = ${column === "id" ? key() : reference()} WHERE id = ${key()}`;
   }

@@ -34,13 +34,18 @@ test.skipIf(oracleUrl === undefined).for(cases)(
   },
 );
 
-test.skipIf(oracleUrl === undefined).for([1, 2, 3, 4, 5, 6])(
-  "random references of seed %i end as with PostgreSQL",
+const randomRuns = [
+  ...[1, 2, 3, 4, 5, 6].map((seed) => ({ seed, movesRows: false })),
+  ...[26, 34, 63].map((seed) => ({ seed, movesRows: true })),
+];
+
+test.skipIf(oracleUrl === undefined).for(randomRuns)(
+  "random references of seed $seed end as with PostgreSQL",
   { timeout: 60_000 },
-  async (seed) => {
+  async ({ seed, movesRows }) => {
     const schema = `holo_references_${seed}`;
     const sides = [await postgres(schema), await holoFusion(schema)] as const;
-    const statements = new RandomReferences(seed);
+    const statements = new RandomReferences(seed, { movesRows });
     const log: string[] = [];
     const compare = async (text: string) => {
       if (text !== statements.state) log.push(text);

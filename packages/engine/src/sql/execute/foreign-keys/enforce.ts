@@ -196,6 +196,9 @@ interface Violation {
 async function enforceWave(run: StatementRun, events: readonly ReferenceEvent[]): Promise<void> {
   let first: Violation | undefined;
   for (const group of groupsOf(events)) {
+    // An action behind the violation would work in vain, and might fail with an error of its own.
+    const [place = 0] = group.events.values();
+    if (first !== undefined && first.place < place) break;
     const violation = await enforceGroup(run, group);
     if (violation === undefined) continue;
     if (first === undefined || violation.place < first.place) first = violation;
