@@ -70,6 +70,8 @@ export async function failover(args: readonly string[]): Promise<number> {
     const setUp = new pg.Client({ connectionString: cluster.url });
     await setUp.connect();
     await setUp.query("CREATE TABLE failover (id bigint PRIMARY KEY)");
+    // Otherwise the lease follows the writers to their node, and the kill hits a follower.
+    await setUp.query("SET CLUSTER SETTING placement_frozen = true");
     await setUp.end();
     const pauses: number[] = [];
     const lines = [["round", "killed node", "pause ms"]];
@@ -82,12 +84,14 @@ export async function failover(args: readonly string[]): Promise<number> {
         write(url, round * 10_000_000 + writer * 1_000_000, stop.signal),
       );
       await sleep(2_000);
+      const hadLease = (await leaseholderOf(cluster)) === victim;
       const pid = Number(readFileSync(join(cluster.folder, `holo_fusion/pids/node${victim}.pid`)));
       const killedAt = performance.now();
       process.kill(pid, "SIGKILL");
       await sleep(12_000);
       stop.abort();
       const moments = (await Promise.all(writers)).flat().filter((at) => at > killedAt);
+      if (!hadLease) throw new Error(`the lease had left node ${victim} before its kill`);
       const sorted = [killedAt, ...moments.sort((a, b) => a - b)];
       const pause =
         moments.length === 0
