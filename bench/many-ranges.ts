@@ -14,7 +14,7 @@ a scrape of /metrics and the idle cluster cost, and how long a stopped one takes
   --ranges N    ranges of the table; a split takes some ms, and longer the more there are (default 5000)
   --rows N      its rows (default 50000)
   --ops N       statements of each kind on each cluster, after as many to warm up (default 4000)
-  --settle N    seconds without load after the splits (default 30)
+  --settle N    seconds without load after the splits; then it waits until the leases are even (default 30)
   --calm N      seconds without load before the idle cluster is observed: V8 takes a minute and a half to give
                 back the room that a load took (default 120)
   --seconds N   length of that observation (default 20)
@@ -125,14 +125,38 @@ interface ScrapeCost {
   readonly sliceMsMax: number;
 }
 
+async function readMetrics(port: number): Promise<string> {
+  return (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
+}
+
+function valueOf(metrics: string, name: string): number {
+  return Number(new RegExp(`^${name} (.+)$`, "m").exec(metrics)?.[1]);
+}
+
+/** Leases move until no node has over 5 % more than the mean. That is 8 % more than each of two others. */
+const evenFactor = 1.09;
+
+/** Splits leave all leases on one node. While they spread, a statement may first ask the wrong one. */
+async function waitForEvenLeases({ healthPorts }: HoloCluster): Promise<void> {
+  const startedAt = performance.now();
+  for (;;) {
+    const counts: number[] = [];
+    for (const port of healthPorts) counts.push(valueOf(await readMetrics(port), "lease_count"));
+    const isEven = Math.max(...counts) <= evenFactor * Math.min(...counts) + 2;
+    const waitedSec = (performance.now() - startedAt) / 1_000;
+    if (isEven || waitedSec > 300) {
+      console.log(`leases after ${waitedSec.toFixed(0)} s more: ${counts.join(", ")}`);
+      return;
+    }
+    await sleep(5_000);
+  }
+}
+
 /** As the node itself has measured it. */
 async function scrape(port: number, times = 20): Promise<ScrapeCost> {
-  const read = async () => (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
-  const valueOf = (text: string, name: string): number =>
-    Number(new RegExp(`^${name} (.+)$`, "m").exec(text)?.[1]);
-  const first = await read();
-  for (let done = 1; done < times; done++) await read();
-  const last = await read();
+  const first = await readMetrics(port);
+  for (let done = 1; done < times; done++) await readMetrics(port);
+  const last = await readMetrics(port);
   const busy = "metrics_scrape_busy_seconds";
   return {
     bytes: last.length,
@@ -180,8 +204,8 @@ export async function manyRanges(args: readonly string[]): Promise<number> {
     const splitAt = performance.now();
     const made = await split.splitInto(ranges);
     console.log(`${made} ranges after ${((performance.now() - splitAt) / 1_000).toFixed(1)} s`);
-    // Until leases are even again, as they were before.
     await sleep(settleMs);
+    await waitForEvenLeases(cluster);
     const { one, many } = await besideOneRange(split, { rows, ops });
     await split.disconnect();
     console.log(
@@ -201,7 +225,9 @@ export async function manyRanges(args: readonly string[]): Promise<number> {
         ],
       ]),
     );
-    const scrapes = await Promise.all(cluster.healthPorts.map((port) => scrape(port)));
+    // Nodes time their slices by the clock, so they must not compete for the processors.
+    const scrapes: ScrapeCost[] = [];
+    for (const port of cluster.healthPorts) scrapes.push(await scrape(port));
 
     await sleep(Number(values.calm) * 1_000);
     const pids = [...cluster.pids().values()];
