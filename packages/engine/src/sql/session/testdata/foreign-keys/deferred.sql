@@ -86,7 +86,7 @@ BEGIN;
 DELETE FROM p WHERE id = 30;
 ROLLBACK;
 
--- A row that gets another primary key is checked only if it was waiting for a check.
+-- A row that gets another primary key is checked again only if its transaction has written it.
 CREATE TABLE shelves (id int PRIMARY KEY);
 CREATE TABLE boxes (id int PRIMARY KEY, shelf int);
 INSERT INTO shelves VALUES (1);
