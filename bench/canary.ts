@@ -2,6 +2,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import pg from "pg";
+import { metricsText } from "./observe.ts";
 import { root } from "./process.ts";
 import { closeGates, judgeP95, milliseconds, type Judged } from "./release-gates.ts";
 import { addSalesFacts, countSalesFacts, createSalesFacts } from "./sales-batch.ts";
@@ -132,8 +133,8 @@ async function keepEvidence(cluster: HoloCluster, out: string, name: string): Pr
   const topology = await cluster.holoctl(["topology"]);
   writeFileSync(join(out, `${name}-topology.json`), `${JSON.stringify(topology, undefined, 1)}\n`);
   for (const [index, port] of cluster.healthPorts.entries()) {
-    const metrics = await fetch(`http://127.0.0.1:${port}/metrics`);
-    writeFileSync(join(out, `${name}-node${index + 1}.metrics.txt`), await metrics.text());
+    const metrics = await metricsText(port);
+    writeFileSync(join(out, `${name}-node${index + 1}.metrics.txt`), metrics);
   }
 }
 

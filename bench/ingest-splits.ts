@@ -1,5 +1,6 @@
 import { parseArgs } from "node:util";
 import pg from "pg";
+import { metricsText } from "./observe.ts";
 import { grouped, percentile, table } from "./statistics.ts";
 import { startHoloFusion, type HoloCluster } from "./targets.ts";
 
@@ -92,7 +93,7 @@ async function probe(
 async function splitCount(cluster: HoloCluster): Promise<number> {
   let count = 0;
   for (const port of cluster.healthPorts) {
-    const text = await fetch(`http://127.0.0.1:${port}/metrics`).then((answer) => answer.text());
+    const text = await metricsText(port);
     const [, value = "0"] = /^(?:\w+_)?range_splits(?:_total)? (\d+)/m.exec(text) ?? [];
     count += Number(value);
   }

@@ -1,6 +1,6 @@
 import { parseArgs } from "node:util";
 import pg from "pg";
-import { cpuSeconds, readyMs, residentMb, sleep } from "./observe.ts";
+import { cpuSeconds, metricsText, readyMs, residentMb, sleep } from "./observe.ts";
 import { execute, root } from "./process.ts";
 import { median, table } from "./statistics.ts";
 import { startHoloFusion, type HoloCluster } from "./targets.ts";
@@ -125,26 +125,23 @@ interface ScrapeCost {
   readonly sliceMsMax: number;
 }
 
-async function readMetrics(port: number): Promise<string> {
-  return (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
-}
-
 function valueOf(metrics: string, name: string): number {
   return Number(new RegExp(`^${name} (.+)$`, "m").exec(metrics)?.[1]);
 }
 
-/** Leases move until no node has over 5 % more than the mean. That is 8 % more than each of two others. */
+/** Leases move until no node has over 5 % more than the mean. That is 8 % more than each of two others, and this is just above it. */
 const evenFactor = 1.09;
+const spreadSecMax = 300;
 
 /** Splits leave all leases on one node. While they spread, a statement may first ask the wrong one. */
 async function waitForEvenLeases({ healthPorts }: HoloCluster): Promise<void> {
   const startedAt = performance.now();
   for (;;) {
     const counts: number[] = [];
-    for (const port of healthPorts) counts.push(valueOf(await readMetrics(port), "lease_count"));
+    for (const port of healthPorts) counts.push(valueOf(await metricsText(port), "lease_count"));
     const isEven = Math.max(...counts) <= evenFactor * Math.min(...counts) + 2;
     const waitedSec = (performance.now() - startedAt) / 1_000;
-    if (isEven || waitedSec > 300) {
+    if (isEven || waitedSec > spreadSecMax) {
       console.log(`leases after ${waitedSec.toFixed(0)} s more: ${counts.join(", ")}`);
       return;
     }
@@ -154,9 +151,9 @@ async function waitForEvenLeases({ healthPorts }: HoloCluster): Promise<void> {
 
 /** As the node itself has measured it. */
 async function scrape(port: number, times = 20): Promise<ScrapeCost> {
-  const first = await readMetrics(port);
-  for (let done = 1; done < times; done++) await readMetrics(port);
-  const last = await readMetrics(port);
+  const first = await metricsText(port);
+  for (let done = 1; done < times; done++) await metricsText(port);
+  const last = await metricsText(port);
   const busy = "metrics_scrape_busy_seconds";
   return {
     bytes: last.length,

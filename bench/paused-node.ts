@@ -1,6 +1,6 @@
 import { parseArgs } from "node:util";
 import pg from "pg";
-import { sleep } from "./observe.ts";
+import { metricsText, sleep } from "./observe.ts";
 import { table } from "./statistics.ts";
 import { serveFrom, startHoloFusion, type HoloCluster } from "./targets.ts";
 
@@ -72,8 +72,7 @@ async function createServedBy(
 type Metrics = ReadonlyMap<string, number>;
 
 async function readMetrics(cluster: HoloCluster): Promise<Metrics> {
-  const port = cluster.healthPorts[gateway - 1];
-  const text = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
+  const text = await metricsText(cluster.healthPorts[gateway - 1] ?? 0);
   const values = new Map<string, number>();
   for (const [, name = "", value] of text.matchAll(/^([a-z_0-9]+)(?:\{.*\})? (\S+)$/gm)) {
     values.set(name, (values.get(name) ?? 0) + Number(value));
