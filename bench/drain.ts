@@ -10,7 +10,7 @@ const basePort = 26_000;
 
 const usage = `Usage: npm run bench -- drain [options]
 
-Takes the node that holds the leases out of service while clients write and read through the others, and
+Takes the node that serves a table out of service while clients write and read through the others, and
 counts what they notice: failed statements, and the longest time that one statement took.
 
   --how drain|stop  holoctl drain and undrain, or SIGTERM and a new start (default stop)
@@ -59,16 +59,20 @@ async function work(
   await client.end();
 }
 
-/** The node that holds the most leases. */
-async function busiestNode(cluster: HoloCluster): Promise<number> {
-  const { ranges } = (await cluster.holoctl(["topology"])) as {
-    ranges: { leaseholder: number }[];
-  };
-  const leases = new Map<number, number>();
-  for (const { leaseholder } of ranges) leases.set(leaseholder, (leases.get(leaseholder) ?? 0) + 1);
-  const [busiest] = [...leases].sort(([, a], [, b]) => b - a)[0] ?? [];
-  if (busiest === undefined || busiest === 0) throw new Error("no node names a leaseholder");
-  return busiest;
+/** The node that serves the clients' table. */
+async function leaseholderOf(cluster: HoloCluster): Promise<number> {
+  const client = new pg.Client({ connectionString: cluster.url });
+  await client.connect();
+  try {
+    const { rows } = await client.query<{ lease_holder: unknown }>(
+      "SHOW RANGES FROM TABLE drained",
+    );
+    const node = Number(rows.at(-1)?.lease_holder);
+    if (!(node > 0)) throw new Error("the table has no leaseholder");
+    return node;
+  } finally {
+    await client.end();
+  }
 }
 
 /** Measures each round; resolves to the exit code. */
@@ -98,11 +102,13 @@ export async function drain(args: readonly string[]): Promise<number> {
     const setUp = new pg.Client({ connectionString: cluster.url });
     await setUp.connect();
     await setUp.query("CREATE TABLE drained (id bigint PRIMARY KEY)");
+    // Otherwise the lease may follow the clients, and the node that leaves is only a follower.
+    await setUp.query("SET CLUSTER SETTING placement_frozen = true");
     await setUp.end();
     const lines = [["round", "node", "statements", "failed", "slowest ms"]];
     let isWithinLimit = true;
     for (let round = 1; round <= Number(values.rounds); round++) {
-      const victim = await busiestNode(cluster);
+      const victim = await leaseholderOf(cluster);
       const noticed: Noticed = { failed: 0, codes: new Set(), slowestMs: 0, statements: 0 };
       const stop = new AbortController();
       const gateways = [1, 2, 3].filter((node) => values.how === "drain" || node !== victim);
@@ -115,10 +121,12 @@ export async function drain(args: readonly string[]): Promise<number> {
       // What comes before is not the node's leaving.
       await sleep(2_000);
       noticed.slowestMs = 0;
+      const isServing = (await leaseholderOf(cluster)) === victim;
       await leave(cluster, victim, values.how);
       await sleep(3_000);
       stop.abort();
       await Promise.all(clients);
+      if (!isServing) throw new Error(`the lease left node ${victim} before it was taken out`);
       await comeBack(cluster, victim, values.how);
       isWithinLimit &&= noticed.failed === 0 && noticed.slowestMs <= limitMs;
       lines.push([
