@@ -216,10 +216,7 @@ async function measureReads({ target }: Session, rows: number): Promise<readonly
   ];
 }
 
-async function measureWrites(
-  { client, target }: Session,
-  rows: number,
-): Promise<readonly number[]> {
+async function measureBlocks({ client }: Session, rows: number): Promise<readonly number[]> {
   const block = async (): Promise<void> => {
     const [time] = nextKeys(1);
     const key = [1 + ((time * 7_919) % rows)];
@@ -229,8 +226,11 @@ async function measureWrites(
     await client.query("INSERT INTO orders VALUES ($1, 1, 'new', 0, now())", [-time]);
     await client.query("END");
   };
+  return [await medianMs(50, block)];
+}
+
+async function measureWrites({ target }: Session, rows: number): Promise<readonly number[]> {
   return [
-    await medianMs(200, block),
     await thousandMs(target, "update", { rows, seconds: 2 }),
     await thousandMs(target, "upsert", { rows, seconds: 2 }),
   ];
@@ -330,8 +330,17 @@ export const growthWorks: readonly GrowthWork[] = [
     measure: measureReads,
   },
   {
+    name: "blocks",
+    lines: ["a block of UPDATE, SELECT and INSERT"],
+    size: 100_000,
+    unit: "rows",
+    turns: 41,
+    prepare: ({ target }, size) => seedOrders(target, size),
+    measure: measureBlocks,
+  },
+  {
     name: "writes",
-    lines: ["a block of UPDATE, SELECT and INSERT", "1,000 updates", "1,000 upserts"],
+    lines: ["1,000 updates", "1,000 upserts"],
     size: 100_000,
     unit: "rows",
     turns: 5,
