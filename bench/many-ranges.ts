@@ -3,22 +3,23 @@ import pg from "pg";
 import { cpuSeconds, metricsText, readyMs, residentMb, sleep } from "./observe.ts";
 import { execute, root } from "./process.ts";
 import { median, table } from "./statistics.ts";
-import { startHoloFusion, type HoloCluster } from "./targets.ts";
+import { serveFrom, startHoloFusion, type HoloCluster } from "./targets.ts";
 
 const usage = `Usage: npm run bench -- many-ranges [options]
 
-Splits a table into many ranges on three nodes. Point reads and writes take turns with those of a second cluster, where the
-table has one range. They go through all nodes in turn, so that two thirds of them go to another node in either case. Then: what
-a scrape of /metrics and the idle cluster cost, and how long a stopped one takes from start to ready. Linux only.
+Splits a table into many ranges on three nodes. Point reads and writes take turns with those of a second cluster. They go through all
+nodes in turn, so that two thirds of them go to another node in either case. The comparisons tell the cost of ranges from that of
+leaseholders: first one node keeps all leases, beside one range; then they are spread, beside one range and beside one on each node.
+Then: what a scrape of /metrics and the idle cluster cost, and how long a stopped one takes from start to ready. Linux only.
 
   --ranges N    ranges of the table; a split takes some ms, and longer the more there are (default 5000)
   --rows N      its rows (default 50000)
-  --ops N       statements of each kind on each cluster, after as many to warm up (default 4000)
-  --settle N    seconds without load after the splits; then it waits until the leases are even (default 30)
+  --ops N       statements of each kind, cluster and comparison, after as many to warm up (default 4000)
+  --settle N    seconds without load after the splits (default 30)
   --calm N      seconds without load before the idle cluster is observed: V8 takes a minute and a half to give
                 back the room that a load took (default 120)
   --seconds N   length of that observation (default 20)
-  --enforce     exit 1 when reads or writes cost more than 1.15 times as much, the nodes together use
+  --enforce     exit 1 when reads or writes cost more than 1.15 times as much in any comparison, the nodes together use
                 more than 5 % of a core or one of them 300 MB, or one is not ready after 10 s
 `;
 
@@ -67,6 +68,10 @@ class Table {
     return shown.rows.length;
   }
 
+  async freezePlacement(isFrozen: boolean): Promise<void> {
+    await this.#client(0).query(`SET CLUSTER SETTING placement_frozen = ${isFrozen}`);
+  }
+
   /** Times statements one after the other, each through the next node. */
   async takeTurn(): Promise<void> {
     for (let op = 0; op < opsPerTurn; op++) {
@@ -82,9 +87,12 @@ class Table {
     }
   }
 
-  /** The medians of the later half of the turns: the earlier one has warmed the nodes up. */
-  cost(): Cost {
-    const late = (times: readonly number[]) => median(times.slice(times.length / 2));
+  /** The medians of the later half of the turns since the last call: the earlier one has warmed the nodes up. */
+  takeCost(): Cost {
+    const late = (times: number[]) => {
+      const all = times.splice(0);
+      return median(all.slice(all.length / 2));
+    };
     return { readMs: late(this.#readsMs), writeMs: late(this.#writesMs) };
   }
 
@@ -99,23 +107,68 @@ class Table {
   }
 }
 
-/** What statements cost on the split table, and on a twin with one range that exists for that time. */
-async function besideOneRange(
+interface Comparison {
+  /** How many nodes serve the many ranges. */
+  readonly leaseholders: number;
+  readonly fewRanges: number;
+  readonly few: Cost;
+  readonly many: Cost;
+}
+
+/** What statements cost on the split table, whose leases have not moved yet, and on a twin that exists for that time. */
+async function besideFewRanges(
+  cluster: HoloCluster,
   split: Table,
   { rows, ops }: { readonly rows: number; readonly ops: number },
-): Promise<{ readonly one: Cost; readonly many: Cost }> {
-  const twin = await startHoloFusion(26_600);
+): Promise<readonly Comparison[]> {
+  const twinCluster = await startHoloFusion(26_600);
   try {
-    const whole = await Table.create(twin, rows);
-    for (let done = 0; done < 2 * ops; done += opsPerTurn) {
-      await whole.takeTurn();
-      await split.takeTurn();
+    const twin = await Table.create(twinCluster, rows);
+    await twin.freezePlacement(true);
+    const compare = async (leaseholders: number, fewRanges: number): Promise<Comparison> => {
+      for (let done = 0; done < 2 * ops; done += opsPerTurn) {
+        await twin.takeTurn();
+        await split.takeTurn();
+      }
+      return { leaseholders, fewRanges, few: twin.takeCost(), many: split.takeCost() };
+    };
+    const comparisons = [await compare(1, 1)];
+    await split.freezePlacement(false);
+    await waitForEvenLeases(cluster);
+    comparisons.push(await compare(3, 1));
+    for (const node of [2, 3]) {
+      const firstKey = Math.ceil(((node - 1) * rows) / 3);
+      await serveFrom(twinCluster, { table: "many_ranges", firstKey, node });
     }
-    await whole.disconnect();
-    return { one: whole.cost(), many: split.cost() };
+    comparisons.push(await compare(3, 3));
+    await twin.disconnect();
+    return comparisons;
   } finally {
-    await twin.stop();
+    await twinCluster.stop();
   }
+}
+
+function showComparisons(comparisons: readonly Comparison[]): string {
+  const cells = (fewMs: number, manyMs: number) => [
+    `${fewMs.toFixed(3)} → ${manyMs.toFixed(3)}`,
+    (manyMs / fewMs).toFixed(2),
+  ];
+  return table([
+    [
+      "leaseholders",
+      "beside ranges",
+      "point read, p50 ms",
+      "ratio",
+      "point write, p50 ms",
+      "ratio",
+    ],
+    ...comparisons.map(({ leaseholders, fewRanges, few, many }) => [
+      String(leaseholders),
+      String(fewRanges),
+      ...cells(few.readMs, many.readMs),
+      ...cells(few.writeMs, many.writeMs),
+    ]),
+  ]);
 }
 
 interface ScrapeCost {
@@ -198,30 +251,14 @@ export async function manyRanges(args: readonly string[]): Promise<number> {
   const cluster = await startHoloFusion(26_300, { HOLO_FUSION_READY_TIMEOUT_SEC: "180" });
   try {
     const split = await Table.create(cluster, rows);
+    await split.freezePlacement(true);
     const splitAt = performance.now();
     const made = await split.splitInto(ranges);
     console.log(`${made} ranges after ${((performance.now() - splitAt) / 1_000).toFixed(1)} s`);
     await sleep(settleMs);
-    await waitForEvenLeases(cluster);
-    const { one, many } = await besideOneRange(split, { rows, ops });
+    const comparisons = await besideFewRanges(cluster, split, { rows, ops });
     await split.disconnect();
-    console.log(
-      table([
-        ["statement", "p50 ms, 1 range", `p50 ms, ${made}`, "ratio"],
-        [
-          "point read",
-          one.readMs.toFixed(3),
-          many.readMs.toFixed(3),
-          ratio(one.readMs, many.readMs),
-        ],
-        [
-          "point write",
-          one.writeMs.toFixed(3),
-          many.writeMs.toFixed(3),
-          ratio(one.writeMs, many.writeMs),
-        ],
-      ]),
-    );
+    console.log(showComparisons(comparisons));
     // Nodes time their slices by the clock, so they must not compete for the processors.
     const scrapes: ScrapeCost[] = [];
     for (const port of cluster.healthPorts) scrapes.push(await scrape(port));
@@ -260,8 +297,9 @@ export async function manyRanges(args: readonly string[]): Promise<number> {
     const cpu = nodes.reduce((sum, node) => sum + node.cpu, 0);
     console.log(`idle in all: ${(cpu * 100).toFixed(2)} % of a core`);
     const isBreached =
-      many.readMs > one.readMs * 1.15 ||
-      many.writeMs > one.writeMs * 1.15 ||
+      comparisons.some(
+        ({ few, many }) => many.readMs > few.readMs * 1.15 || many.writeMs > few.writeMs * 1.15,
+      ) ||
       cpu > 0.05 ||
       nodes.some(({ mb }) => mb > 300) ||
       scrapes.some(({ busyMs, sliceMsMax }) => busyMs > 50 || sliceMsMax > 5) ||
@@ -270,8 +308,4 @@ export async function manyRanges(args: readonly string[]): Promise<number> {
   } finally {
     await cluster.stop();
   }
-}
-
-function ratio(one: number, many: number): string {
-  return (many / one).toFixed(2);
 }
