@@ -22,6 +22,11 @@ export function canReferTo(typeOid: number, keyTypeOid: number): boolean {
   );
 }
 
+/** Whether texts that differ only by the spaces at their ends are several values of the one type, and one key of the other. */
+export function ignoresPadding(typeOid: number, keyTypeOid: number): boolean {
+  return keyTypeOid === oids.bpchar && (typeOid === oids.text || typeOid === oids.varchar);
+}
+
 /** The equal value of another type; undefined if that has none, as int4 has none for 3000000000. */
 export type EqualValue = (datum: Datum, context: EvalContext) => Datum | undefined;
 

@@ -1,8 +1,7 @@
-import { SqlError } from "#base/errors.ts";
 import type { ForeignKeyAction } from "#catalog/descriptor.ts";
 import type { BoundTableExpressions } from "#sql/bind/table-expressions.ts";
-import type { Datum, Row } from "#sql/types/datum.ts";
-import { formatType } from "#sql/types/type.ts";
+import { findCast } from "#sql/types/cast.ts";
+import type { Datum } from "#sql/types/datum.ts";
 import { compileScalar } from "#sql/execute/compile-plan.ts";
 import { Frame } from "#sql/execute/frame.ts";
 import { evaluateOne } from "#sql/execute/operator.ts";
@@ -11,7 +10,7 @@ import { KeyView, TableWriter } from "#sql/execute/table-writer.ts";
 import type { EncodedRow } from "#sql/execute/table-writer.ts";
 import { typmodCoercion } from "#sql/types/typmod.ts";
 import type { ReferringRow } from "./child-search.ts";
-import type { ParentEvent } from "./key-changes.ts";
+import { keepsKey, type ParentEvent } from "./key-changes.ts";
 import { missingParent } from "./key-violation.ts";
 import type { Reference } from "./reference.ts";
 
@@ -82,22 +81,21 @@ const noDefaults: BoundTableExpressions["defaults"] = new Map();
 function followParent(
   row: readonly Datum[],
   reference: Reference,
-  { after = [], parentKey }: ParentEvent,
+  event: ParentEvent,
   { context }: StatementRun,
 ): Datum[] {
-  const { child, childSlots } = reference;
-  const values = reference.childValues(after, context);
-  if (values === undefined) {
-    const types = childSlots.map((slot) => formatType(child.columns[slot]?.type.oid ?? 0));
-    throw new SqlError("numeric_value_out_of_range", `${types.join(", ")} out of range`);
-  }
-  const fitted = values.map((value, at) => {
+  const { child, childSlots, parentTypes } = reference;
+  const fitted = (event.after ?? []).map((value, at) => {
     const type = child.columns[childSlots[at] ?? 0]?.type;
-    return (type && typmodCoercion(type.oid, type.typmod, false))?.(value) ?? value;
+    if (value === null || type === undefined) return null;
+    const cast = findCast(parentTypes[at] ?? 0, type.oid, "assignment");
+    const converted = cast?.convert?.(value, context) ?? value;
+    return typmodCoercion(type.oid, type.typmod, false)?.(converted) ?? converted;
   });
   // A value that is rounded to what it was would pass for unchanged, and not be checked.
-  const isLost = (key: Row) => reference.parentKey(key, context)?.name === parentKey.name;
-  if (isLost(fitted) && !isLost(values)) throw missingParent(reference, fitted, context);
+  if (reference.parentKey(fitted, context)?.name === event.parentKey.name && !keepsKey(event)) {
+    throw missingParent(reference, fitted, context);
+  }
   const changed = [...row];
   for (const [at, slot] of childSlots.entries()) changed[slot] = fitted[at] ?? null;
   return changed;

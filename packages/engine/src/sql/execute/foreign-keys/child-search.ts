@@ -59,7 +59,8 @@ export async function* referringRows(
   const isWhole = childIndex === undefined || !run.mayWatch(byKey.size);
   // The commit finds rows that came after the snapshot, so a change of anything else that was read is no reason to fail.
   if (isWhole && run.locksWrites) await run.lockForWrites(child);
-  const isExact = childIndex?.places.length === reference.childSlots.length;
+  const isExact =
+    childIndex?.places.length === reference.childSlots.length && !childIndex.endsPadded;
   const search = { run, reference, byKey, rowsMax: onlyOne && isExact ? 1 : 1_024 };
   const memory = new KeptBytes(run);
   let found: ReferringRow[] = [];

@@ -12,6 +12,7 @@ import { allReferringRows, findStillReferred, referringRows } from "./child-sear
 import { requireDistinct } from "./distinct-keys.ts";
 import {
   eventBytes,
+  keepsKey,
   type ChildEvent,
   type KeyChanges,
   type KeyEvent,
@@ -338,7 +339,9 @@ async function findReferred(
 ): Promise<ParentEvent | undefined> {
   const lost: ParentEvent[] = [];
   for (const event of events) {
-    if (!mayBeReplaced || run.transaction.ownWrite(event.parentKey.key) !== true) lost.push(event);
+    const isThere =
+      mayBeReplaced && (run.transaction.ownWrite(event.parentKey.key) === true || keepsKey(event));
+    if (!isThere) lost.push(event);
     const pause = run.pacer.paceAfter(rowTicks);
     if (pause !== undefined) await pause;
   }

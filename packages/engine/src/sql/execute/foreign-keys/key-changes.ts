@@ -25,7 +25,7 @@ export interface ChildEvent {
   hasOtherRows: boolean;
 }
 
-/** The parent no longer has these values, unless another row has them now. */
+/** The parent no longer has these values, unless another row has them now, or this one in another spelling. */
 export interface ParentEvent {
   readonly kind: "parent";
   readonly reference: Reference;
@@ -33,6 +33,11 @@ export interface ParentEvent {
   readonly parentKey: NamedKey;
   /** What an UPDATE has made of them; undefined: the row is deleted. */
   readonly after: Row | undefined;
+}
+
+/** Whether the row has only got another spelling of its key. */
+export function keepsKey({ reference, parentKey, after }: ParentEvent): boolean {
+  return after !== undefined && reference.keyOfParent(after).name === parentKey.name;
 }
 
 /** A row has got these values in a UNIQUE constraint that is looked at afterwards. None of them is null. */
@@ -183,11 +188,9 @@ export class KeyChanges {
     const parentKey = reference.keyOfParent(values);
     const valuesAfter = after && valuesAt(after, reference.parentSlots);
     if (valuesAfter !== undefined && reference.keyOfParent(valuesAfter).name === parentKey.name) {
-      // A citext in other letters is the same key, and a cascade still copies it.
-      const isRespelt = values.some(
-        (value, at) => typeof value === "string" && value !== valuesAfter[at],
-      );
-      if (!isRespelt || reference.key.onUpdate !== "cascade") return;
+      // As in PostgreSQL, another spelling of the same key is a change for all but NO ACTION.
+      if (reference.key.onUpdate === "noAction") return;
+      if (!reference.isRespelt(values, valuesAfter, this.#context)) return;
     }
     this.#grow(eventBytes + parentKey.name.length * 2);
     this.#events.push({ kind: "parent", reference, values, parentKey, after: valuesAfter });
@@ -259,5 +262,5 @@ function valuesAt(row: Row, slots: readonly number[]): Row {
 
 /** Whether any of the values may be another: unchanged ones are the same objects. */
 function differs(before: Row, after: Row, slots: readonly number[]): boolean {
-  return slots.some((slot) => before[slot] !== after[slot]);
+  return slots.some((slot) => !Object.is(before[slot], after[slot]));
 }

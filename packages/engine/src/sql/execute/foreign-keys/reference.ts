@@ -1,5 +1,5 @@
 import { assert } from "#base/assert.ts";
-import { keyString } from "#base/bytes.ts";
+import { compareBytes, keyString } from "#base/bytes.ts";
 import { KeyWriter } from "#base/key-encoding.ts";
 import { prefixSpan } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
@@ -11,12 +11,14 @@ import type {
 import { indexesOf } from "#catalog/descriptor.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
-import { equalValueIn, type EqualValue } from "#sql/types/equal-value.ts";
+import { equalValueIn, ignoresPadding, type EqualValue } from "#sql/types/equal-value.ts";
 import type { EvalContext } from "#sql/types/function.ts";
+import { formatText } from "#sql/types/text-format.ts";
 import { writeKeyColumn } from "#sql/execute/key-datum.ts";
 import { tableCodec } from "#sql/execute/row-codec.ts";
 import type { IndexCodec } from "#sql/execute/row-codec.ts";
 import type { NamedKey } from "#sql/execute/statement-writes.ts";
+
 const noSuffix = new Uint8Array(0);
 
 /** How to find the rows of the child by the leading columns of an index. */
@@ -24,6 +26,8 @@ interface ChildIndex {
   readonly codec: IndexCodec;
   /** Places in the foreign key of the index's first columns. */
   readonly places: readonly number[];
+  /** The last of them is a text that may have any number of spaces at its end. */
+  readonly endsPadded: boolean;
 }
 
 /**
@@ -38,6 +42,7 @@ export class Reference {
   /** Places of the key's columns in rows of the two tables. */
   readonly childSlots: readonly number[];
   readonly parentSlots: readonly number[];
+  readonly parentTypes: readonly number[];
   /** The index of the child with the most leading columns from the key; undefined: there is none. */
   readonly childIndex: ChildIndex | undefined;
   readonly #parentIndex: IndexDescriptor;
@@ -51,7 +56,6 @@ export class Reference {
     this.parent = parent;
     this.childSlots = slotsOf(child, key.columnIds);
     this.parentSlots = slotsOf(parent, key.parentColumnIds);
-    this.childIndex = findChildIndex(child, key);
     const index = indexesOf(parent).find(({ oid }) => oid === key.parentIndexOid);
     assert(index !== undefined, `foreign key ${key.name} names no index of ${parent.name}`);
     this.#parentIndex = index;
@@ -59,7 +63,12 @@ export class Reference {
       slots.map((slot) => table.columns[slot]?.type.oid ?? 0);
     const childTypes = typesOf(child, this.childSlots);
     const parentTypes = typesOf(parent, this.parentSlots);
-    this.#toParent = childTypes.map((oid, at) => equalValueIn(oid, parentTypes[at] ?? 0));
+    const arePadded = childTypes.map((oid, at) => ignoresPadding(oid, parentTypes[at] ?? 0));
+    this.parentTypes = parentTypes;
+    this.childIndex = findChildIndex(child, key, arePadded);
+    this.#toParent = childTypes.map((oid, at) =>
+      arePadded[at] === true ? (text) => text : equalValueIn(oid, parentTypes[at] ?? 0),
+    );
     this.#toChild = parentTypes.map((oid, at) => equalValueIn(oid, childTypes[at] ?? 0));
   }
 
@@ -93,13 +102,34 @@ export class Reference {
     return this.parentKey(left, context)?.name === this.parentKey(right, context)?.name;
   }
 
+  /** Of two equal keys of the parent, whether one is written in another way: 1.0 and 1.00, or a citext in other letters. */
+  isRespelt(before: Row, after: Row, context: EvalContext): boolean {
+    return this.parentTypes.some((oid, at) => {
+      const textIn = (values: Row) => formatText(oid, values[at] ?? null, context);
+      return textIn(before) !== textIn(after);
+    });
+  }
+
   /** Values of a parent's key as the child has them; undefined: no row of it can. */
   childValues(parentValues: Row, context: EvalContext): Row | undefined {
     return convert(parentValues, this.#toChild, context);
   }
 
   /** Where an index of the child has the rows with these values, and perhaps others. */
-  childSpan({ codec, places }: ChildIndex, childValues: Row): Span {
+  childSpan(index: ChildIndex, childValues: Row): Span {
+    const exact = this.#exactSpan(index, childValues);
+    if (!index.endsPadded) return exact;
+    const place = index.places.at(-1) ?? 0;
+    const text = childValues[place];
+    assert(typeof text === "string", "a padded key is a text");
+    // "!" is the character behind the space. The index may be descending.
+    const beyond = this.#exactSpan(index, childValues.with(place, `${text}!`));
+    return compareBytes(exact.start, beyond.start) < 0
+      ? { start: exact.start, end: beyond.start }
+      : { start: beyond.start, end: exact.end };
+  }
+
+  #exactSpan({ codec, places }: ChildIndex, childValues: Row): Span {
     const writer = this.#writer.reset(codec.prefix);
     for (const [at, place] of places.entries()) {
       const column = codec.columns[at];
@@ -131,6 +161,7 @@ function convert(values: Row, steps: readonly EqualValue[], context: EvalContext
 function findChildIndex(
   child: TableDescriptor,
   { columnIds }: ForeignKeyDescriptor,
+  arePadded: readonly boolean[],
 ): ChildIndex | undefined {
   const codec = tableCodec(child);
   let best: ChildIndex | undefined;
@@ -144,9 +175,11 @@ function findChildIndex(
       const place = columnIds.indexOf(id);
       if (place === -1) break;
       places.push(place);
+      if (arePadded[place] === true) break;
     }
     if (places.length > (best?.places.length ?? 0)) {
-      best = { codec: codec.indexCodec(index.id), places };
+      const endsPadded = places.some((place) => arePadded[place]);
+      best = { codec: codec.indexCodec(index.id), places, endsPadded };
     }
   }
   return best;

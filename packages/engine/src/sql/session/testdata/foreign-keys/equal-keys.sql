@@ -1,0 +1,47 @@
+-- Another spelling of the same key is a change for all but NO ACTION.
+CREATE TABLE p (id int PRIMARY KEY, n numeric UNIQUE, f float8 UNIQUE, i interval UNIQUE, j jsonb UNIQUE, a numeric[] UNIQUE);
+CREATE TABLE follows (id int PRIMARY KEY, n numeric REFERENCES p (n) ON UPDATE CASCADE, f float8 REFERENCES p (f) ON UPDATE CASCADE, i interval REFERENCES p (i) ON UPDATE CASCADE, j jsonb REFERENCES p (j) ON UPDATE CASCADE, a numeric[] REFERENCES p (a) ON UPDATE CASCADE);
+CREATE TABLE others (id int PRIMARY KEY, stays numeric REFERENCES p (n), cleared numeric REFERENCES p (n) ON UPDATE SET NULL, reset numeric DEFAULT 1.0000 REFERENCES p (n) ON UPDATE SET DEFAULT, holds numeric REFERENCES p (n) ON UPDATE RESTRICT);
+INSERT INTO p VALUES (1, 1.0, 0, '1 day', '{"a": 1.0}', '{1.0}');
+INSERT INTO follows SELECT * FROM p;
+INSERT INTO others VALUES (1, 1, 1, 1, 1);
+UPDATE p SET n = 1.0, f = 0, i = '1 day', j = '{"a": 1.0}', a = '{1.0}';
+SELECT * FROM others;
+UPDATE p SET n = 1.00;
+UPDATE others SET holds = NULL;
+UPDATE p SET n = 1.00, f = '-0', i = '24:00', j = '{"a": 1}', a = '{1.00}';
+SELECT follows::text FROM follows;
+SELECT * FROM others;
+CREATE TABLE loops (id numeric PRIMARY KEY REFERENCES loops ON UPDATE CASCADE);
+INSERT INTO loops VALUES (1);
+UPDATE loops SET id = 1.0;
+SELECT * FROM loops;
+-- A cascade casts as an assignment does.
+CREATE TABLE whole (id int PRIMARY KEY, n int REFERENCES p (n) ON UPDATE CASCADE);
+INSERT INTO p (id, n) VALUES (2, 2), (3, 3);
+INSERT INTO whole VALUES (1, 2);
+UPDATE p SET n = 7.5 WHERE id = 2;
+UPDATE p SET n = 1e20 WHERE id = 2;
+UPDATE p SET n = NULL WHERE id = 2;
+SELECT * FROM whole;
+-- Drivers read a char with its padding, and write it so into a varchar.
+CREATE TABLE codes (code char(4) PRIMARY KEY, n int DEFAULT 1, UNIQUE (code, n));
+INSERT INTO codes VALUES (''), ('a'), ('a b'), ('a!'), ('b'), ('c');
+CREATE TABLE unindexed (id int PRIMARY KEY, code varchar(8) REFERENCES codes ON UPDATE CASCADE ON DELETE CASCADE);
+CREATE TABLE ascending (id int PRIMARY KEY, code text REFERENCES codes ON UPDATE CASCADE ON DELETE CASCADE);
+CREATE INDEX ON ascending (code);
+CREATE TABLE descending (id int PRIMARY KEY, code text, n int DEFAULT 1, FOREIGN KEY (code, n) REFERENCES codes (code, n) ON UPDATE CASCADE ON DELETE CASCADE);
+CREATE INDEX ON descending (code DESC, n);
+INSERT INTO unindexed VALUES (1, 'a'), (2, 'a   '), (3, 'a      '), (4, 'a b '), (5, 'a!'), (6, 'b  '), (7, '  ');
+INSERT INTO unindexed VALUES (8, ' a');
+INSERT INTO ascending SELECT * FROM unindexed;
+INSERT INTO descending SELECT * FROM unindexed;
+DELETE FROM codes WHERE code IN ('', 'a');
+UPDATE codes SET code = 'd' WHERE code = 'b';
+SELECT * FROM unindexed ORDER BY id;
+SELECT * FROM ascending ORDER BY id;
+SELECT * FROM descending ORDER BY id;
+CREATE TABLE later (code text PRIMARY KEY);
+INSERT INTO later VALUES ('c   ');
+ALTER TABLE later ADD FOREIGN KEY (code) REFERENCES codes;
+DELETE FROM codes WHERE code = 'c';
