@@ -171,8 +171,14 @@ export class DistributedKv implements KvClient {
     return new Transaction(this.#node, options);
   }
 
-  promiseOn(span: Span, besides: Uint8Array, { statementTimestamp }: KvTransaction) {
-    return this.#promises.find(span, besides, statementTimestamp);
+  promiseOn(span: Span, besides: Uint8Array, transaction: KvTransaction) {
+    // A block may be idle for long before its first read, which then sees what has happened meanwhile.
+    const hasRead = transaction.readTimestamp !== undefined;
+    return this.#promises.find(
+      span,
+      besides,
+      hasRead ? transaction.statementTimestamp : this.#hlc.present,
+    );
   }
 
   sawChange(span: Span): void {

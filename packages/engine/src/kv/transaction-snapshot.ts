@@ -170,6 +170,7 @@ export class TransactionSnapshot {
     mayStay = false,
   ): Promise<boolean> {
     try {
+      if (this.#outlivesPromise(answer.timestamp)) await this.#prolongPromise(answer.timestamp);
       const { timestamp } = this.#time;
       if (timestamp === undefined) {
         this.#adopt(location, answer);
@@ -213,7 +214,7 @@ export class TransactionSnapshot {
     if (timestamp !== undefined) {
       return !isBefore(timestamp, answer.writtenAt) && !this.isPast(answer.timestamp);
     }
-    if (this.#reads.watched.brokenAt(answer.timestamp) !== undefined) return false;
+    if (this.#outlivesPromise(answer.timestamp)) return false;
     this.#adopt(location, answer);
     return true;
   }
@@ -243,6 +244,7 @@ export class TransactionSnapshot {
       mayShorten: true,
     });
     if (answer?.kind !== "values" || answer.values.length < keys.length) return undefined;
+    if (this.#outlivesPromise(answer.timestamp)) return undefined;
     this.#adopt(location, answer);
     return answer.values;
   }
@@ -315,7 +317,9 @@ export class TransactionSnapshot {
     );
     // Where a range has intents, its leaseholder's clock may be behind their commit.
     if (!areAllCertain && this.#time.timestamp === undefined) await this.endUncertainty();
-    if (this.#time.timestamp !== undefined || latest === undefined || !this.#time.wantsPoll) return;
+    if (latest === undefined) return;
+    if (this.#outlivesPromise(latest.timestamp)) await this.#prolongPromise(latest.timestamp);
+    if (this.#time.timestamp !== undefined || !this.#time.wantsPoll) return;
     this.#adopt(latest.location, { timestamp: latest.timestamp, isCertain: false });
     this.#time.chosenTogether(certain);
   }
@@ -347,7 +351,7 @@ export class TransactionSnapshot {
       task: undefined,
       ...this.#snapshotFor(location),
     });
-    if (found?.kind !== "rows") return undefined;
+    if (found?.kind !== "rows" || this.#outlivesPromise(found.timestamp)) return undefined;
     this.#options.trace?.add("scan", startMs, found.rows.length);
     this.#adopt(location, found);
     this.#countChunk(found);
@@ -444,6 +448,9 @@ export class TransactionSnapshot {
         this.remoteReads.count++;
         this.remoteReads.bytes += valueBytesOf(answer);
       }
+      const isRead = answer.kind === "values" || answer.kind === "rows";
+      if (isRead && this.#outlivesPromise(answer.timestamp))
+        await this.#prolongPromise(answer.timestamp);
       if (this.#moving !== undefined) await this.#moving;
       // Another read, of another range, has chosen or moved the snapshot meanwhile.
       if (this.#time.timestamp !== timestamp) {
@@ -461,6 +468,7 @@ export class TransactionSnapshot {
           startMs = clock.monotonicMs();
           // Without a snapshot yet, this becomes the snapshot if a transaction agrees to commit above it.
           const above = timestamp ?? this.#hlc.now();
+          if (this.#outlivesPromise(above)) await this.#prolongPromise(above);
           await this.#node.resolver.resolveIntents(
             answer.intents,
             { kind: "reader", timestamp },
@@ -517,11 +525,14 @@ export class TransactionSnapshot {
     await this.#moving;
   }
 
-  async #moveSnapshotTo(to: Timestamp): Promise<void> {
-    const from = this.#time.timestamp;
+  async #requireUnchanged(from: Timestamp | undefined, to: Timestamp): Promise<void> {
     const reader = { own: this.#ownIntents(), label: this.#label(), signal: this.#options.signal };
     const changed = await findChangedRead(this.#node, this.#reads, { from, to }, reader);
     if (changed !== undefined) throw this.conflict(changed);
+  }
+
+  async #moveSnapshotTo(to: Timestamp): Promise<void> {
+    await this.#requireUnchanged(this.#time.timestamp, to);
     this.#ignored.clear();
     // If there was no snapshot before, another read may have chosen a later one meanwhile.
     if (!this.#time.isPast(to)) this.#time.moveTo(to);
@@ -536,6 +547,16 @@ export class TransactionSnapshot {
       return { timestamp, uncertaintyLimit, mayFollow: true, ...ignored };
     }
     return { timestamp, uncertaintyLimit, ...ignored };
+  }
+
+  /** The transaction has relied on a promise before its first read, and that read comes too late for it. */
+  #outlivesPromise(first: Timestamp): boolean {
+    return this.#time.timestamp === undefined && this.#reads.watched.brokenAt(first) !== undefined;
+  }
+
+  /** 40001 if the promised span has changed by then. */
+  #prolongPromise(until: Timestamp): Promise<void> {
+    return this.#requireUnchanged(undefined, until);
   }
 
   /** The timestamp of the first answer becomes the snapshot. */
