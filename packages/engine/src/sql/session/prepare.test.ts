@@ -2,6 +2,7 @@ import { expect, test, vi } from "vitest";
 import { CatalogStore } from "#catalog/store.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
+import { oids } from "#sql/types/builtin-types.ts";
 import { openSplitTable } from "#testing/split-table.ts";
 import { CollectingSink, runText, showResult, SqlClient } from "#testing/sql-client.ts";
 
@@ -98,3 +99,43 @@ test("a prepared statement follows the search path, as schemas for each tenant n
     }
   }
 });
+
+test.for(["SERIALIZABLE", "READ COMMITTED"])(
+  "so are those of a %s block, also after it has been idle",
+  async (level) => {
+    const { cluster, time, run } = await openSplitTable({
+      seed: 1,
+      statements: ["CREATE TABLE t (id int PRIMARY KEY, v int)", "INSERT INTO t VALUES (1), (2)"],
+    });
+    const client = await SqlClient.onNode(cluster, 2);
+    const session = await client.connect();
+    const send = (text: string) => time.run(runText(session, text));
+    const describe = async (text: string, meanwhile?: string) => {
+      await send(`BEGIN ISOLATION LEVEL ${level}`);
+      if (meanwhile !== undefined) expect(await run(meanwhile)).toBe("ALTER TABLE");
+      await time.run(session.parse("", text, []));
+      const description = session.describeStatement("");
+      await send("ROLLBACK");
+      return description;
+    };
+    const countReads = async () => {
+      const reads = vi.spyOn(CatalogStore.prototype, "at");
+      await time.runFor(5_000);
+      for (let count = 0; count < 100; count++) {
+        await describe("SELECT * FROM t");
+        await time.runFor(5);
+      }
+      const { length } = reads.mock.calls;
+      reads.mockRestore();
+      return length;
+    };
+    expect(await countReads()).toBeLessThan(20);
+    expect((await describe("SELECT * FROM t", "ALTER TABLE t ADD w int")).columns).toHaveLength(3);
+    expect(await countReads()).toBeLessThan(20);
+    const insert = await describe(
+      "INSERT INTO t VALUES (3, $1)",
+      "ALTER TABLE t ALTER v TYPE text",
+    );
+    expect(insert.parameterTypeOids).toEqual([oids.text]);
+  },
+);

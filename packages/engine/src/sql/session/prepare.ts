@@ -51,7 +51,7 @@ export async function prepareStatement(
   }
   const planned = await planStatement(state, parsed, request.parameterTypeOids);
   if (planned.kind === "query") {
-    const query = await withKnownShape(state, parsed, request.parameterTypeOids, planned.query);
+    const query = await withKnownShape(state, parsed, request, planned.query);
     return prepared("query", query, query);
   }
   const { bound } = planned;
@@ -66,17 +66,19 @@ export async function prepareStatement(
 async function withKnownShape(
   state: SessionState,
   parsed: ParsedStatement,
-  parameterTypeOids: readonly number[],
+  { name, parameterTypeOids }: PrepareRequest,
   query: PlannedQuery,
 ): Promise<PlannedQuery> {
-  const { catalog, kv, isBlock } = state.requireTransaction();
+  const { catalog, kv, isBlock, isReadCommitted } = state.requireTransaction();
   if (!query.readsCatalog || catalog.isVerified) return query;
   const hasRows = query.columns !== undefined;
   const infers = query.parameterTypeOids.some((oid, at) => oid !== parameterTypeOids[at]);
   if (!hasRows && !infers) return query;
+  // A named statement may run much later. If the block has its snapshot by then, no schema change gives it other columns.
+  const needsSnapshot = isBlock && !isReadCommitted && hasRows && name !== "";
   // Most drivers prepare each query anew. A promise saves them a request to the catalog's range.
   const [table] = query.tables;
-  const isPresent = !(isBlock && hasRows) && kv.readTimestamp === undefined && table !== undefined;
+  const isPresent = !needsSnapshot && kv.readTimestamp === undefined && table !== undefined;
   if (isPresent && catalog.presumes(tablePrefix(table.id))) return query;
   await catalog.reload();
   if (catalog.snapshot.version === query.catalogVersion) return query;
