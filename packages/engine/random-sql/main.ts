@@ -1,6 +1,7 @@
 import { setMaxListeners } from "node:events";
 import { statSync } from "node:fs";
 import { parseArgs } from "node:util";
+import { clusterSubject } from "#testing/random-sql/cluster-subject.ts";
 import { runMigrations } from "#testing/random-sql/migration-run.ts";
 import { runMutants, type MutantFinding } from "#testing/random-sql/mutants.ts";
 import { compareProgram } from "#testing/random-sql/random-comparison.ts";
@@ -9,7 +10,7 @@ import { slowCalls } from "#testing/random-sql/slow-calls.ts";
 import { filesBelow } from "#testing/random-sql/suite-statements.ts";
 
 /** npm run random-sql: random statements beside PostgreSQL, and mutated ones on their own. */
-const help = `Usage: npm run random-sql -- compare|sessions [--seeds N] [--from SEED] [--statements N]
+const help = `Usage: npm run random-sql -- compare|sessions [--seeds N] [--from SEED] [--statements N] [--cluster]
        npm run random-sql -- migrations [--seeds N] [--from SEED]
        npm run random-sql -- mutate [--seed N] [--mutants N] [--from N] FILE|FOLDER...
        npm run random-sql -- calls [--seed N]
@@ -28,6 +29,7 @@ calls       Calls each function and operator with arguments of some 60 kB, and s
   --seeds N        how many seeds to compare (default 10)
   --from N         the first seed, or the first file (default 1)
   --statements N   for each seed, after its schema and rows (default 160)
+  --cluster        on three simulated nodes, with pauses, splits, merges and moving leases between the statements
   --seed N         draws of the mutations and arguments (default 1)
   --mutants N      of each statement (default 3)
   --minutes N      begin nothing new after this time (default 5)
@@ -50,6 +52,7 @@ function readOptions() {
       seeds: { type: "string", default: "10" },
       from: { type: "string", default: "1" },
       statements: { type: "string", default: "160" },
+      cluster: { type: "boolean", default: false },
       seed: { type: "string", default: "1" },
       mutants: { type: "string", default: "3" },
       minutes: { type: "string", default: "5" },
@@ -59,6 +62,7 @@ function readOptions() {
   const [command, ...paths] = positionals;
   return {
     help: values.help,
+    cluster: values.cluster,
     command,
     paths,
     seeds: positive("seeds", values.seeds),
@@ -92,7 +96,7 @@ function shown(counts: ReadonlyMap<string, number>): string {
 }
 
 async function compare(
-  { seeds, from, statements, untilMs }: Options,
+  { seeds, from, statements, cluster, untilMs }: Options,
   compareSeed: typeof compareProgram,
 ): Promise<number> {
   const url = process.env["HOLO_TEST_POSTGRES_URL"];
@@ -102,7 +106,7 @@ async function compare(
   let differenceCount = 0;
   let seed = from;
   for (; seed < from + seeds && performance.now() < untilMs; seed++) {
-    const result = await compareSeed(url, seed, statements);
+    const result = await compareSeed(url, seed, statements, cluster ? clusterSubject : undefined);
     count += result.statements;
     differenceCount += result.differences.length;
     add(codes, result.codes);

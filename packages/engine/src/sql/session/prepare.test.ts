@@ -101,7 +101,7 @@ test("a prepared statement follows the search path, as schemas for each tenant n
 });
 
 test.for(["SERIALIZABLE", "READ COMMITTED"])(
-  "so are those of a %s block, also after it has been idle",
+  "a %s block describes by the promised catalog, but not by one from before its pause",
   async (level) => {
     const { cluster, time, run } = await openSplitTable({
       seed: 1,

@@ -1,10 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
-import { simRuntime } from "#runtime/sim/sim-runtime.ts";
-import { MemoryKv } from "#testing/memory-kv.ts";
-import { SqlClient } from "#testing/sql-client.ts";
 import { answerOf, comparable } from "#testing/statement-comparison.ts";
 import { StatementOracle, type OracleAnswer } from "#testing/statement-oracle.ts";
 import { RandomProgram } from "./random-program.ts";
+import { memorySubject, type OpenSubject } from "./subject.ts";
 
 export interface Difference {
   readonly sql: string;
@@ -23,21 +21,24 @@ export async function compareProgram(
   url: string,
   seed: number,
   count: number,
+  open: OpenSubject = memorySubject,
 ): Promise<ProgramResult> {
-  const client = await SqlClient.open(new MemoryKv(), simRuntime(seed));
-  const session = await client.connect();
+  const subject = await open(seed);
+  const session = await subject.connect(1);
+  const send = (text: string) => subject.run(answerOf(session, text));
   const schema = `holo_random_${seed}`;
   const oracle = await StatementOracle.open(url, schema);
   // Definitions have the schema's name.
-  await answerOf(session, `CREATE SCHEMA ${schema}; SET search_path = ${schema}`);
+  await send(`CREATE SCHEMA ${schema}; SET search_path = ${schema}`);
   const differences: Difference[] = [];
   const codes = new Map<string, number>();
   let statements = 0;
   try {
     for (const { sql, isOrdered, isChange, onDone } of new RandomProgram(seed).statements(count)) {
       statements++;
+      await subject.disturb();
       const expected = await oracle.run(sql);
-      const actual = await answerOf(session, sql);
+      const actual = await send(sql);
       const code = expected.code ?? "00000";
       codes.set(code, (codes.get(code) ?? 0) + 1);
       if (!areEqual(sql, isOrdered, expected, actual)) {
@@ -50,11 +51,11 @@ export async function compareProgram(
       }
       if (expected.code === undefined) onDone?.();
       // Every second program is planned by statistics, which are mostly out of date.
-      if (seed % 2 === 0 && statements % 20 === 0) await answerOf(session, "ANALYZE");
+      if (seed % 2 === 0 && statements % 20 === 0) await send("ANALYZE");
     }
   } finally {
     await oracle.close();
-    await client.close();
+    await subject.close();
   }
   return { statements, codes, differences };
 }

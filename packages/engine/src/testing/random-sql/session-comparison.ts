@@ -1,13 +1,12 @@
 import { isSqlError } from "#base/errors.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
-import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import type { Session } from "#sql/session/protocol.ts";
-import { MemoryKv } from "#testing/memory-kv.ts";
-import { CollectingSink, runText, SqlClient, type TextResult } from "#testing/sql-client.ts";
+import { CollectingSink, runText, type TextResult } from "#testing/sql-client.ts";
 import { answerOf } from "#testing/statement-comparison.ts";
 import { StatementOracle, type BoundValues, type OracleAnswer } from "#testing/statement-oracle.ts";
 import { areEqual, show, type Difference, type ProgramResult } from "./random-comparison.ts";
 import { SessionStatements, setup } from "./session-statements.ts";
+import { memorySubject, type OpenSubject, type Subject } from "./subject.ts";
 
 const begin = "BEGIN ISOLATION LEVEL {SERIALIZABLE|REPEATABLE READ|READ COMMITTED}";
 
@@ -58,13 +57,15 @@ class SessionComparison implements ProgramResult {
   statements = 0;
   readonly codes = new Map<string, number>();
   readonly differences: Difference[] = [];
+  readonly #subject: Subject;
   readonly #random: SimRandom;
   readonly #texts: SessionStatements;
   readonly #schemaPrefix: string;
   readonly #history: string[] = [];
   readonly #names = new Map<string, string>();
 
-  constructor(seed: number, schemaPrefix: string) {
+  constructor(subject: Subject, seed: number, schemaPrefix: string) {
+    this.#subject = subject;
     this.#random = new SimRandom(seed);
     this.#texts = new SessionStatements(this.#random);
     this.#schemaPrefix = schemaPrefix;
@@ -90,6 +91,8 @@ class SessionComparison implements ProgramResult {
   /** Whether it has succeeded. After the first difference nothing is run: the states differ. */
   async run(pair: Pair, template: string): Promise<boolean> {
     if (this.differences.length > 0) return false;
+    const subject = this.#subject;
+    for (const event of await subject.disturb()) this.#history.push(`-- ${event}`);
     const { text, bound } = this.#send(template.replaceAll("@", this.#schemaPrefix));
     // PostgreSQL does not notice by itself that a new table hides the one that a plan has.
     if (bound !== undefined) await pair.oracle.run("DISCARD PLANS");
@@ -100,12 +103,14 @@ class SessionComparison implements ProgramResult {
     const way = bound === undefined ? "text" : `prepared "${bound.name}"`;
     this.#history.push(`${template}; -- node ${pair.nodeId}, ${way}, ${code}`);
     if (refusedThere.includes(code)) {
-      await runText(pair.session, "SELECT 1 / 0");
+      await subject.run(runText(pair.session, "SELECT 1 / 0"));
       return false;
     }
-    const actual = await answerOf(pair.session, text, bound && (() => runBound(pair, text, bound)));
+    const actual = await subject.run(
+      answerOf(pair.session, text, bound && (() => runBound(pair, text, bound))),
+    );
     if (isEitherRight(expected, actual)) {
-      await runText(pair.session, "SELECT 1 / 0");
+      await subject.run(runText(pair.session, "SELECT 1 / 0"));
     } else if (!areEqual(text, true, expected, actual)) {
       const sql = this.#history.join("\n");
       this.differences.push({
@@ -134,18 +139,17 @@ export async function compareSessions(
   url: string,
   seed: number,
   count: number,
+  open: OpenSubject = memorySubject,
 ): Promise<ProgramResult> {
-  const [kv, runtime, prefix] = [new MemoryKv(), simRuntime(seed), `holo_sessions_${seed}_`];
-  const comparison = new SessionComparison(seed, prefix);
-  const clients: SqlClient[] = [];
+  const [subject, prefix] = [await open(seed), `holo_sessions_${seed}_`];
+  const comparison = new SessionComparison(subject, seed, prefix);
   const pairs: Pair[] = [];
   try {
     for (const [at, tenant] of ["a", "b"].entries()) {
       const nodeId = at + 1;
-      const client = await SqlClient.open(kv, runtime, nodeId);
-      clients.push(client);
+      const session = await subject.connect(nodeId);
       const oracle = await StatementOracle.open(url, prefix + tenant);
-      const pair = { nodeId, session: await client.connect(), oracle, prepared: new Set<string>() };
+      const pair = { nodeId, session, oracle, prepared: new Set<string>() };
       pairs.push(pair);
       await comparison.run(pair, setup(tenant));
       await comparison.run(pair, "SET search_path = @a");
@@ -156,7 +160,7 @@ export async function compareSessions(
   } finally {
     for (const { oracle } of pairs) await oracle.run("ROLLBACK");
     for (const { oracle } of pairs) await oracle.close();
-    for (const client of clients) await client.close();
+    await subject.close();
   }
   return comparison;
 }
