@@ -525,14 +525,14 @@ export class TransactionSnapshot {
     await this.#moving;
   }
 
-  async #requireUnchanged(from: Timestamp | undefined, to: Timestamp): Promise<void> {
+  #findChange(from: Timestamp | undefined, to: Timestamp): ReturnType<typeof findChangedRead> {
     const reader = { own: this.#ownIntents(), label: this.#label(), signal: this.#options.signal };
-    const changed = await findChangedRead(this.#node, this.#reads, { from, to }, reader);
-    if (changed !== undefined) throw this.conflict(changed);
+    return findChangedRead(this.#node, this.#reads, { from, to }, reader);
   }
 
   async #moveSnapshotTo(to: Timestamp): Promise<void> {
-    await this.#requireUnchanged(this.#time.timestamp, to);
+    const changed = await this.#findChange(this.#time.timestamp, to);
+    if (changed !== undefined) throw this.conflict(changed);
     this.#ignored.clear();
     // If there was no snapshot before, another read may have chosen a later one meanwhile.
     if (!this.#time.isPast(to)) this.#time.moveTo(to);
@@ -554,9 +554,14 @@ export class TransactionSnapshot {
     return this.#time.timestamp === undefined && this.#reads.watched.brokenAt(first) !== undefined;
   }
 
-  /** 40001 if the promised span has changed by then. */
-  #prolongPromise(until: Timestamp): Promise<void> {
-    return this.#requireUnchanged(undefined, until);
+  /** If the promised span has changed by then, the promise's end becomes the snapshot. A statement with a snapshot of its own gets 40001, to begin again. */
+  async #prolongPromise(first: Timestamp): Promise<void> {
+    const changed = await this.#findChange(undefined, first);
+    if (changed === undefined || this.#time.timestamp !== undefined) return;
+    const end = this.#reads.watched.brokenAt(first)?.until;
+    if (end === undefined || this.#options.isolation === "readCommitted")
+      throw this.conflict(changed);
+    this.#time.choose(end, undefined);
   }
 
   /** The timestamp of the first answer becomes the snapshot. */

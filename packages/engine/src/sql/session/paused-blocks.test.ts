@@ -69,6 +69,28 @@ describe.for(cases)("a $level block on node $nodeId", ({ level, nodeId }) => {
     expect(await runHere("COMMIT")).toBe("COMMIT");
   });
 
+  test("does not mind another's new table between a statement without reads and the next", async () => {
+    const { run, runHere, begin } = await open(nodeId, level);
+    for (const [at, next] of [
+      "SELECT sum(v) FROM t",
+      "UPDATE t SET v = 1 WHERE id = 1",
+    ].entries()) {
+      await begin();
+      await runHere("INSERT INTO log VALUES (1)");
+      await run(`CREATE TABLE other_${at} ()`);
+      expect(await runHere(next)).not.toContain("ERROR");
+      expect(await runHere("COMMIT")).toBe("COMMIT");
+    }
+  });
+
+  test("that has read nothing commits beside another's new table", async () => {
+    const { run, runHere, begin } = await open(nodeId, level);
+    await begin();
+    await runHere("INSERT INTO log VALUES (1)");
+    await run("CREATE TABLE other ()");
+    expect(await runHere("COMMIT")).toBe("COMMIT");
+  });
+
   test("does not pass a constraint that has come during its pause", async () => {
     const { run, runHere, begin } = await open(nodeId, level);
     await begin();
