@@ -57,6 +57,17 @@ export class PeerClocks {
       ?.reduce((best, sample) => (sample.roundTripMs < best.roundTripMs ? sample : best));
   }
 
+  /** To the farthest peer that answers, at its quickest of late. That is distance, and hardly load. */
+  get farthestRoundTripMs(): number {
+    const nowMs = this.#clock.monotonicMs();
+    let farthestMs = 0;
+    for (const [peer, { answeredAtMs }] of this.#readings) {
+      if (nowMs - answeredAtMs > ageMsMax) continue;
+      farthestMs = Math.max(farthestMs, this.bestSample(peer)?.roundTripMs ?? 0);
+    }
+    return farthestMs;
+  }
+
   dropSamples(peer: NodeId): void {
     this.#samples.delete(peer);
   }

@@ -6,17 +6,26 @@ const fastMs = 40;
 /** After a slower answer, the next batch is smaller. */
 const slowMs = 150;
 const shareMin = 1 / 16;
+/** One to the leaseholder, one for consensus, and two for the clean-up of earlier transactions that it may wait behind. */
+const roundTripsPerBatch = 4;
 
 /**
  * The size of write requests to one node: the knobs' limits, or less while the node is slow. A slow or failed
  * batch halves it; a fast one raises it by a quarter. (Additive increase would take minutes here.)
+ *
+ * The time on the way does not count. Between distant nodes, smaller batches would only take more round trips.
  */
 export class BatchSize {
   readonly #knobs: Pick<KnobValues, "writeBatchEntriesMax" | "writeBatchBytesMax">;
+  readonly #roundTripMs: () => number;
   #share = 1;
 
-  constructor(knobs: Pick<KnobValues, "writeBatchEntriesMax" | "writeBatchBytesMax">) {
+  constructor(
+    knobs: Pick<KnobValues, "writeBatchEntriesMax" | "writeBatchBytesMax">,
+    roundTripMs = () => 0,
+  ) {
     this.#knobs = knobs;
+    this.#roundTripMs = roundTripMs;
   }
 
   get rowsMax(): number {
@@ -31,7 +40,8 @@ export class BatchSize {
   observed(size: WriteSize, tookMs: number): void {
     // The speed of a small batch says nothing about large ones.
     if (size.rows * 2 < this.rowsMax && size.bytes * 2 < this.bytesMax) return;
-    if (tookMs > slowMs) this.#share = Math.max(shareMin, this.#share / 2);
-    else if (tookMs < fastMs) this.#share = Math.min(1, this.#share * 1.25);
+    const workedMs = tookMs - roundTripsPerBatch * this.#roundTripMs();
+    if (workedMs > slowMs) this.#share = Math.max(shareMin, this.#share / 2);
+    else if (workedMs < fastMs) this.#share = Math.min(1, this.#share * 1.25);
   }
 }

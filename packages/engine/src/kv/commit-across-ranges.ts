@@ -20,6 +20,8 @@ import type { WriteAhead } from "./write-ahead.ts";
 /** How long a transaction may take from its first intent to its record. */
 const expirationMs = 5_000;
 const expirationMsPerWrite = 0.2;
+/** Slow nodes get a sixteenth of the writes in each request. A commit of many that runs out of time there is tried once more, with this much. */
+const slowNodes = { writesMin: 1_000, msPerWrite: 4, msMax: 60_000 } as const;
 /** At worst, each takes a request of its own. */
 const expirationMsPerExpectation = 1;
 
@@ -34,7 +36,9 @@ export async function commitAcrossRanges(
 ): Promise<CommitResult> {
   const { signal, trace } = plan;
   const { targets, knobs } = node;
+  const writeCount = plan.writes.length;
   let { id } = plan;
+  let extraMs = 0;
   for (;;) {
     const intents = new IntentWriter(node, {
       signal,
@@ -45,7 +49,8 @@ export async function commitAcrossRanges(
     });
     const allowedMs =
       expirationMs +
-      Math.ceil(expirationMsPerWrite * plan.writes.length) +
+      extraMs +
+      Math.ceil(expirationMsPerWrite * writeCount) +
       expirationMsPerExpectation * plan.expected.length;
     const transaction: TransactionMeta = {
       id,
@@ -60,8 +65,10 @@ export async function commitAcrossRanges(
       transaction: () => transaction,
       last: transaction,
     }).run();
-    if (result.kind !== "blocked") return result;
-    await lockBlocked(plan, result.keys);
+    if (result.kind === "blocked") await lockBlocked(plan, result.keys);
+    else if (result.kind === "expired" && extraMs === 0 && writeCount >= slowNodes.writesMin) {
+      extraMs = Math.min(slowNodes.msMax, slowNodes.msPerWrite * writeCount);
+    } else return result;
     id = withNewAttempt(id);
   }
 }

@@ -19,10 +19,11 @@ export type TargetKnobs = Pick<
   | "writeBatchBytesMax"
 >;
 
-/** The part of the liveness table that tells whether a node is heard from. */
+/** The part of the liveness table that tells whether nodes are heard from, and how far away they are. */
 export interface HeartbeatAge {
   /** How long nothing has been heard from the node. */
   silentMs(node: NodeId): number;
+  readonly clocks: { readonly farthestRoundTripMs: number };
 }
 
 export interface TargetContext {
@@ -92,7 +93,10 @@ export class TargetNode {
     this.nodeId = nodeId;
     this.#context = context;
     this.budget = new InflightBudget(context.knobs);
-    this.batchSize = new BatchSize(context.knobs);
+    this.batchSize = new BatchSize(
+      context.knobs,
+      () => context.heartbeats.clocks.farthestRoundTripMs,
+    );
     this.#breaker = new Breaker(context.knobs, context.runtime.clock.monotonicMs());
   }
 
