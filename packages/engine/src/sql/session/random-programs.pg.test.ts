@@ -1,7 +1,8 @@
-import { compareSessions } from "#testing/random-sql/session-comparison.ts";
 import { expect, test } from "vitest";
 import { oracleUrl } from "#testing/postgres-oracle.ts";
+import { clusterSubject } from "#testing/random-sql/cluster-subject.ts";
 import { compareProgram } from "#testing/random-sql/random-comparison.ts";
+import { compareSessions } from "#testing/random-sql/session-comparison.ts";
 
 /** `npm run random-sql -- compare` runs more. */
 test.skipIf(oracleUrl === undefined).for([1, 2, 3])(
@@ -20,6 +21,16 @@ test.skipIf(oracleUrl === undefined).for([58, 67])(
   { timeout: 60_000 },
   async (seed) => {
     const { differences, codes } = await compareSessions(oracleUrl ?? "", seed, 300);
+    expect(differences).toEqual([]);
+    expect(codes.get("00000")).toBeGreaterThan(150);
+  },
+);
+
+test.skipIf(oracleUrl === undefined)(
+  "two clients notice no pauses, splits or moving leases",
+  { timeout: 60_000 },
+  async () => {
+    const { differences, codes } = await compareSessions(oracleUrl ?? "", 4, 300, clusterSubject);
     expect(differences).toEqual([]);
     expect(codes.get("00000")).toBeGreaterThan(150);
   },
