@@ -159,7 +159,11 @@ export class TransactionCatalog {
 
   /** Checks what was read at versionKey. Throws StaleCatalog when the assumption was wrong. */
   verify(version: Uint8Array | undefined): void {
-    if (readVersion(version) !== this.#base.version) throw new StaleCatalog();
+    if (readVersion(version) !== this.#base.version) {
+      // The outdated plan may have read dropped rows, whose removal would be a conflict.
+      if (!this.#isVerified && !this.isChanged) this.#transaction.discardReads();
+      throw new StaleCatalog();
+    }
     this.#isVerified = true;
     this.#store.seen(this.#base.version, this.#transaction);
   }

@@ -508,6 +508,8 @@ export interface KvTransaction {
 
   /** The same at any level, for a transaction that has written nothing and shown nobody what it has read. Its locks stay. */
   forgetReads(): void;
+  /** Nobody has seen what was read so far, so nothing has to check it. The snapshot stays. Without effect once there are writes. */
+  discardReads(): void;
 
   /** The caller reads the untracked keys again before it relies on them; see `BeginOptions.outdatedAt`. */
   forgetOutdated(): void;

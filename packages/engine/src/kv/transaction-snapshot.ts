@@ -148,6 +148,10 @@ export class TransactionSnapshot {
     this.#time.restart({ beganAt: this.#hlc.now(), present: this.#hlc.present });
   }
 
+  discardReads(): void {
+    this.#reads.forget();
+  }
+
   copyFrom(spans: readonly Span[] | undefined): void {
     this.#reads.copyFrom(spans);
   }

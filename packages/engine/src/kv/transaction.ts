@@ -336,6 +336,10 @@ export class Transaction implements KvTransaction {
     this.#snapshot.renew();
   }
 
+  discardReads(): void {
+    if (this.writeCount === 0) this.#snapshot.discardReads();
+  }
+
   copyFrom(spans: readonly Span[] | undefined): void {
     this.#snapshot.copyFrom(spans);
   }

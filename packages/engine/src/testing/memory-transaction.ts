@@ -315,6 +315,14 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
 
   forgetReads(): void {
     this.#readSequence = undefined;
+    this.#clearReads();
+  }
+
+  discardReads(): void {
+    if (this.writeCount === 0) this.#clearReads();
+  }
+
+  #clearReads(): void {
     this.#points.clear();
     this.#spans.length = 0;
     this.#untrackedReads.length = 0;

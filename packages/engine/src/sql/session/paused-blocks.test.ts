@@ -91,6 +91,16 @@ describe.for(cases)("a $level block on node $nodeId", ({ level, nodeId }) => {
     expect(await runHere("COMMIT")).toBe("COMMIT");
   });
 
+  test("does not mind the removal of rows that an outdated plan has read", async () => {
+    const { time, run, runHere } = await open(nodeId, level);
+    await run("INSERT INTO t SELECT id, 0 FROM generate_series(3, 3000) id");
+    await runHere("SELECT v FROM t WHERE id = 3000");
+    await run("TRUNCATE t");
+    await runHere(`BEGIN ISOLATION LEVEL ${level}; SELECT v FROM t WHERE id = 3000`);
+    await time.runFor(5_000);
+    expect(await runHere("INSERT INTO t VALUES (1); COMMIT")).not.toContain("ERROR");
+  });
+
   test("does not pass a constraint that has come during its pause", async () => {
     const { run, runHere, begin } = await open(nodeId, level);
     await begin();
