@@ -465,8 +465,8 @@ export interface KvTransaction {
    */
   lock(keys: readonly Uint8Array[], options: LockOptions): Promise<LockedKeys>;
   /**
-   * Like `lock`, but only if this node holds the lease, nobody is in the way, and the snapshot can stay. Otherwise returns
-   * undefined, perhaps with the key locked; use `lock` then.
+   * Like `lock`, but only if this node holds the lease or has lately got the same lock, nobody is in the way, and the snapshot can
+   * stay. Otherwise returns undefined, perhaps with the key locked; use `lock` then.
    */
   lockNow(key: Uint8Array, options: Omit<LockOptions, "timeoutMs">): LockedKeys | undefined;
   /** Waits for the commits from which locks have taken values, see `takesPending`. 40001 if one of them is lost. */

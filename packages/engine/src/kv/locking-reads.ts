@@ -1,6 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { compareBytes } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
+import type { HlcClock } from "#range/hlc-clock.ts";
 import type { Isolation, LockedKeys, LockOptions } from "./api.ts";
 import type { CommitDependencies } from "./commit-dependencies.ts";
 import { someValue } from "./get-from-ranges.ts";
@@ -10,6 +11,7 @@ import type { TransactionSnapshot } from "./transaction-snapshot.ts";
 
 export interface LockingReadsParts {
   readonly isolation: Isolation;
+  readonly hlc: Pick<HlcClock, "now">;
   readonly locks: TransactionLocks;
   readonly snapshot: TransactionSnapshot;
   readonly buffer: WriteStack;
@@ -94,7 +96,7 @@ export class LockingReads {
     if (options.skipsChanged === true || options.isPassing === true) return undefined;
     if (own !== undefined && !dependencies.isSettled) return undefined;
     const part = locks.lockNow(key, options);
-    if (part === undefined) return undefined;
+    if (part === undefined) return this.#lockAgain(key, options);
     const { location, answer } = part;
     const keys = [key];
     const onlyExistence = options.onlyExistence === true;
@@ -111,6 +113,33 @@ export class LockingReads {
       skipped: noPlaces,
       isStale: false,
     };
+  }
+
+  /** Undefined unless another node has granted the lock already, and the snapshot goes with its answer. */
+  #lockAgain(key: Uint8Array, options: Omit<LockOptions, "timeoutMs">): LockedKeys | undefined {
+    const { isolation, hlc, locks, snapshot, buffer } = this.#parts;
+    const grant = locks.findGrant(key, options);
+    if (grant === undefined) return undefined;
+    const keys = [key];
+    const onlyExistence = options.onlyExistence === true;
+    const own = buffer.find(key);
+    if (!onlyExistence) {
+      // A snapshot that is later than the grant shows its value only if the lock has lasted. READ COMMITTED checks that at the
+      // commit, so the value must go into a write and nowhere else.
+      const isUnseen =
+        own !== undefined || (options.takesPending === true && grant.values[0] !== undefined);
+      const mayBeLater = isolation === "readCommitted" && isUnseen;
+      if (!mayBeLater && snapshot.timestamp === undefined) return undefined;
+      const timestamp = mayBeLater ? hlc.now() : grant.timestamp;
+      const seen = { timestamp, writtenAt: grant.writtenAt, isCertain: false };
+      if (!snapshot.seeNow(grant.location, seen)) return undefined;
+      snapshot.trackKeys(keys);
+    }
+    if (isolation !== "serializable" || onlyExistence) {
+      locks.expect(keys, options.strength, grant.timestamp);
+    }
+    const values = own === undefined ? grant.values : [own.value];
+    return { values, skipped: noPlaces, isStale: false };
   }
 
   /** The values of a part as the transaction sees them from now on. */

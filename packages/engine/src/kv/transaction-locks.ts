@@ -18,6 +18,7 @@ import { containsKey, containsSpan } from "#range/range-descriptor.ts";
 import type { BeginOptions, LockOptions } from "./api.ts";
 import type { TransactionNode } from "./commit-plan.ts";
 import { expectationsOf, isCheckedForChanges, type Seen } from "./expectations.ts";
+import { GrantedLocks, type Grant } from "./granted-locks.ts";
 import type { LockingTransaction } from "./lock-waits.ts";
 import { spanCovering, isMoved, overRanges, partsOfSpans } from "./over-ranges.ts";
 import type { SearchTime } from "./search-time.ts";
@@ -76,6 +77,7 @@ export class TransactionLocks {
   #releasing: Promise<void> | undefined;
   /** For each range where locks were requested, the span of their keys. */
   readonly #asked = new Map<RangeId, Span>();
+  #granted: GrantedLocks | undefined;
 
   constructor(
     node: TransactionNode,
@@ -118,6 +120,12 @@ export class TransactionLocks {
       takesPending,
     });
     return answer?.kind === "locked" ? { location, answer } : undefined;
+  }
+
+  /** What another node has answered when it granted this lock, or a stronger one. */
+  findGrant(key: Uint8Array, options: Omit<LockOptions, "timeoutMs">): Grant | undefined {
+    const location = this.#granted && this.#node.router.find(key);
+    return location && this.#granted?.find(location, key, options);
   }
 
   /** Locks the first of the keys, which must be in order. Errors as for KvTransaction.lock. `knownAt`: as in LockRequest. */
@@ -164,6 +172,10 @@ export class TransactionLocks {
         if (isMoved(answer)) continue;
         switch (answer.kind) {
           case "locked":
+            if (!router.isHere(location)) {
+              this.#granted ??= new GrantedLocks(this.#node.runtime.clock);
+              this.#granted.add(location, request, answer);
+            }
             // A range on this node answers in the same turn, and a shortened answer has a megabyte.
             if (answer.values.length < wanted.length) await this.#node.runtime.clock.yield();
             return partOf(location, all, wanted, answer);
@@ -237,6 +249,7 @@ export class TransactionLocks {
     }
     if (this.#savepointsAsked < savepoints) return;
     this.#savepointsAsked = savepoints - 1;
+    this.#granted = undefined;
     const before = this.#releasing;
     this.#releasing = this.#unlock(this.#askedSpans(), savepoints).then(() => before);
   }

@@ -528,6 +528,7 @@ export class Transaction implements KvTransaction {
   #lockingReads(): LockingReads {
     return (this.#locking ??= new LockingReads({
       isolation: this.#isolation,
+      hlc: this.#node.hlc,
       locks: this.#lockTable(),
       snapshot: this.#snapshot,
       buffer: this.#buffer,

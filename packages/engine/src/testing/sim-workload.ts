@@ -351,6 +351,16 @@ export class SimWorkload {
       timeoutMs: random.pick([0, 0, 300, 2_000]),
     };
     await this.#lockKeys(node, transaction, record, { names, options, random });
+    if (options.strength !== "update" || options.timeoutMs > 0) return;
+    // SELECT … FOR UPDATE, and then the UPDATE.
+    record.endStatement(transaction);
+    transaction.beginStatement();
+    const update = { strength: "noKeyUpdate", conflict: "wait", timeoutMs: 0 } as const;
+    await this.#lockKeys(node, transaction, record, {
+      names: names.slice(-1),
+      options: update,
+      random,
+    });
   }
 
   async #lockKeys(
@@ -370,6 +380,7 @@ export class SimWorkload {
     const { strength, conflict } = wanted;
     // As an UPDATE of one row does.
     const takesPending = names.length === 1 && strength === "noKeyUpdate" && conflict === "wait";
+    const isUpdateOfHeld = takesPending && names.some((name) => record.locked.has(name));
     const options = { ...wanted, takesPending };
     const keys = names.map(encodeKey);
     for (let runs = 1; ; runs++) {
@@ -392,7 +403,12 @@ export class SimWorkload {
         record.lock(key, strength, transaction);
       }
       const [first] = names.filter((_, at) => !skipped.has(at));
-      if (first !== undefined && strength !== "keyShare" && random.chance(0.7)) {
+      // What an UPDATE takes from an earlier lock of its own is checked by the commit of its write.
+      if (
+        first !== undefined &&
+        strength !== "keyShare" &&
+        (random.chance(0.7) || isUpdateOfHeld)
+      ) {
         transaction.put(encodeKey(first), record.nextValue(first));
       }
       return;

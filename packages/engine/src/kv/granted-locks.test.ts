@@ -1,0 +1,91 @@
+import { describe, expect, test } from "vitest";
+import { SimCluster } from "#testing/sim-cluster.ts";
+import type { Isolation, LockOptions } from "./api.ts";
+
+const key = (name: string) => Buffer.concat([Uint8Array.of(2, 0x80), Buffer.from(name)]);
+const forUpdate: LockOptions = { strength: "update", conflict: "wait", timeoutMs: 0 };
+const forReference = { strength: "keyShare", onlyExistence: true } as const;
+
+/** A transaction on node 2. Node 1 has the lease of the keys a and b, which are "1". */
+async function open(isolation: Isolation) {
+  const cluster = new SimCluster(1);
+  const { time } = cluster;
+  await cluster.bootstrap(3);
+  const write = (name: string, value: string | undefined) => {
+    const other = cluster.kv(1).begin();
+    if (value === undefined) other.remove(key(name));
+    else other.put(key(name), Buffer.from(value));
+    return time.run(other.commit());
+  };
+  for (const name of "ab") await write(name, "1");
+  const transaction = cluster.kv(2).begin({ isolation });
+  const lock = (name: string, options: Partial<LockOptions> = {}) =>
+    time.run(transaction.lock([key(name)], { ...forUpdate, ...options }));
+  /** As the next UPDATE would. Undefined: it would ask the leaseholder. */
+  const lockAgain = (name: string, options: Partial<LockOptions> = {}) => {
+    transaction.beginStatement();
+    const locked = transaction.lockNow(key(name), { ...forUpdate, takesPending: true, ...options });
+    return locked?.values.map((value) => value && Buffer.from(value).toString());
+  };
+  const loseLocks = async () => {
+    const transactionId = Buffer.from(transaction.id, "hex");
+    const spans = [{ start: key("a"), end: key("z") }];
+    const request = { kind: "unlock", transactionId, spans, savepoints: 0 } as const;
+    await cluster.node(1).running.stores.execute(1, request);
+  };
+  return { time, transaction, write, lock, lockAgain, loseLocks };
+}
+
+describe.for<Isolation>(["serializable", "repeatableRead", "readCommitted"])(
+  "under %s, a lock from another node",
+  (isolation) => {
+    test("is not asked for again, unless it is too weak or too old", async () => {
+      const { time, transaction, lock, lockAgain } = await open(isolation);
+      await lock("a", { strength: "noKeyUpdate" });
+      expect(lockAgain("a", { strength: "noKeyUpdate" })).toEqual(["1"]);
+      expect(lockAgain("a")).toBeUndefined();
+      expect(lockAgain("b")).toBeUndefined();
+      transaction.put(key("a"), Buffer.from("2"));
+      expect(lockAgain("a", { strength: "share" })).toEqual(["2"]);
+      await time.runFor(1_100);
+      expect(lockAgain("a", { strength: "share" })).toBeUndefined();
+    });
+
+    test("for a reference tells only that its key is still there", async () => {
+      const { lock, lockAgain } = await open(isolation);
+      for (const name of "ax") await lock(name, forReference);
+      expect(lockAgain("a", forReference)).toHaveLength(1);
+      expect(lockAgain("a", { strength: "keyShare" })).toBeUndefined();
+      expect(lockAgain("x", forReference)).toBeUndefined();
+    });
+
+    test("goes with its savepoint", async () => {
+      const { transaction, lock, lockAgain } = await open(isolation);
+      const savepoint = transaction.savepoint();
+      await lock("a");
+      transaction.rollbackTo(savepoint);
+      expect(lockAgain("a")).toBeUndefined();
+    });
+
+    test.for([
+      { what: "an update", value: "9", options: {}, written: "a" },
+      { what: "a parent", value: undefined, options: forReference, written: "b" },
+    ])("that is lost does not lose $what", async ({ value, options, written }) => {
+      const { time, transaction, write, lock, lockAgain, loseLocks } = await open(isolation);
+      await lock("a");
+      await loseLocks();
+      await write("a", value);
+      await time.runFor(5);
+      expect(lockAgain("a", options)).toEqual(["1"]);
+      transaction.put(key(written), Buffer.from("2"));
+      await expect(time.run(transaction.commit())).rejects.toMatchObject({ code: "40001" });
+    });
+  },
+);
+
+test("a later snapshot asks again for a value that its client would see", async () => {
+  const { lock, lockAgain } = await open("readCommitted");
+  for (const name of "ax") await lock(name);
+  expect(lockAgain("a", { takesPending: false })).toBeUndefined();
+  expect(lockAgain("x")).toBeUndefined();
+});
