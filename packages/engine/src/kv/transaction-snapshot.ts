@@ -1,6 +1,5 @@
 import { InvariantViolation } from "#base/assert.ts";
-import { hex, keyAfter } from "#base/bytes.ts";
-import type { SqlError } from "#base/errors.ts";
+import { keyAfter } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { layoutKeeper } from "#base/layout-keeper.ts";
@@ -24,19 +23,18 @@ import type {
   SpanPart,
   QuietSpan,
 } from "./api.ts";
-import { findChangedRead } from "./changed-reads.ts";
 import { ClosedRanges } from "./closed-ranges.ts";
-import { conflictError, isConflict } from "./commit-errors.ts";
-import type { CommitBasis, Conflict, TransactionNode } from "./commit-plan.ts";
+import { isConflict } from "./commit-errors.ts";
+import type { CommitBasis, TransactionNode } from "./commit-plan.ts";
 import { DistinctKeys } from "./distinct-keys.ts";
 import { getFromRanges, getFromRangesNow, locationOfAll } from "./get-from-ranges.ts";
 import { IgnoredTransactions } from "./ignored-transactions.ts";
-import { leaseholderTimes } from "./leaseholder-times.ts";
 import { firstOf, isEmptySpan, isMoved, partsInOrder } from "./over-ranges.ts";
 import { rowsAmongOwnWrites, withOwnWrites } from "./own-writes.ts";
 import { firstChunkWithRows, joinRest, withOwnRest } from "./scan-rest.ts";
 import type { Moved, RangeAnswer, Router } from "./router.ts";
 import type { SearchTime } from "./search-time.ts";
+import { SnapshotChoice } from "./snapshot-choice.ts";
 import { SnapshotTime } from "./snapshot-time.ts";
 import type { WriteStack } from "./spill/write-stack.ts";
 import { TransactionReads } from "./transaction-reads.ts";
@@ -58,6 +56,7 @@ const keepLayout = layoutKeeper();
  * Reads for a transaction, or for its present statement, at one snapshot.
  *
  *   SnapshotTime          when it reads, and which later versions are uncertain
+ *   SnapshotChoice        how it comes to that time, and moves on from it
  *   TransactionReads      what it has read, and so relies on
  *   IgnoredTransactions   whose intents it need not wait for
  *
@@ -67,20 +66,17 @@ const keepLayout = layoutKeeper();
  *   again if it has changed.
  */
 export class TransactionSnapshot {
+  readonly choice: SnapshotChoice;
   readonly #node: TransactionNode;
   readonly #hlc: HlcClock;
   readonly #router: Router;
   readonly #options: BeginOptions;
-  readonly #searchTime: SearchTime;
   readonly #buffer: WriteStack;
   readonly #ownIntents: () => TransactionId | undefined;
-  readonly #label: () => string;
   readonly #time: SnapshotTime;
   readonly #reads: TransactionReads;
   readonly #ignored = new IgnoredTransactions();
   readonly #closed: ClosedRanges;
-  /** Set while the snapshot is being moved. */
-  #moving: Promise<void> | undefined;
   scannedRowCount = 0;
   readonly remoteReads = { count: 0, bytes: 0 };
 
@@ -107,10 +103,8 @@ export class TransactionSnapshot {
     this.#hlc = node.hlc;
     this.#router = node.router;
     this.#options = options;
-    this.#searchTime = searchTime;
     this.#buffer = buffer;
     this.#ownIntents = ownIntents;
-    this.#label = label;
     this.#closed = new ClosedRanges(node, options, searchTime);
     this.#reads = new TransactionReads(new WatchedSpans(node.promises, options.untracked), options);
     const { present } = node.hlc;
@@ -119,6 +113,16 @@ export class TransactionSnapshot {
       present,
       owesFrom: options.firstAttempt?.statementTimestamp ?? present,
       asOf: options.asOf,
+    });
+    this.choice = new SnapshotChoice({
+      node,
+      options,
+      searchTime,
+      ownIntents,
+      label,
+      time: this.#time,
+      reads: this.#reads,
+      ignored: this.#ignored,
     });
     keepLayout(this);
   }
@@ -174,13 +178,14 @@ export class TransactionSnapshot {
     mayStay = false,
   ): Promise<boolean> {
     try {
-      if (this.#outlivesPromise(answer.timestamp)) await this.#prolongPromise(answer.timestamp);
+      if (this.choice.outlivesPromise(answer.timestamp))
+        await this.choice.prolongPromise(answer.timestamp);
       const { timestamp } = this.#time;
       if (timestamp === undefined) {
-        this.#adopt(location, answer);
+        this.choice.adopt(location, answer);
         this.#closed.answered(location, answer);
       } else if (isBefore(timestamp, answer.writtenAt)) {
-        await this.#moveSnapshot(answer.writtenAt, answer.timestamp);
+        await this.choice.movePast(answer.writtenAt, answer.timestamp);
       }
       return true;
     } catch (error) {
@@ -191,35 +196,18 @@ export class TransactionSnapshot {
     }
   }
 
-  /** The node's clock is above every timestamp that it was told of, so the snapshot shows all of those writes. */
-  catchUp(): Promise<void> {
-    return this.#moveSnapshot(this.#hlc.now());
-  }
-
-  /** See KvTransaction. */
-  endUncertainty(): Promise<void> | undefined {
-    const polling = this.#time.wantsPoll ? this.#node.clockPoll.run() : undefined;
-    return polling?.then(async (hasWorked) => {
-      if (hasWorked) this.#time.polled(this.#hlc.now());
-      if (!hasWorked || this.#time.timestamp === undefined) return;
-      await this.catchUp().catch((error: unknown) => {
-        if (!isConflict(error)) throw error;
-      });
-    });
-  }
-
   /** Like `see`, where the snapshot need not move. False otherwise. */
   seeNow(
     location: RangeLocation,
     answer: Pick<LockedResponse, keyof SnapshotAnswer | "writtenAt">,
   ): boolean {
     const { timestamp } = this.#time;
-    if (this.#moving !== undefined) return false;
+    if (this.choice.moving !== undefined) return false;
     if (timestamp !== undefined) {
       return !isBefore(timestamp, answer.writtenAt) && !this.isPast(answer.timestamp);
     }
-    if (this.#outlivesPromise(answer.timestamp)) return false;
-    this.#adopt(location, answer);
+    if (this.choice.outlivesPromise(answer.timestamp)) return false;
+    this.choice.adopt(location, answer);
     return true;
   }
 
@@ -228,7 +216,7 @@ export class TransactionSnapshot {
     keys: readonly Uint8Array[],
     options?: ReadOptions,
   ): readonly (Uint8Array | undefined)[] | undefined {
-    if (this.#moving !== undefined) return undefined;
+    if (this.choice.moving !== undefined) return undefined;
     const location = locationOfAll(keys, this.#router);
     const values =
       location === undefined
@@ -248,8 +236,8 @@ export class TransactionSnapshot {
       mayShorten: true,
     });
     if (answer?.kind !== "values" || answer.values.length < keys.length) return undefined;
-    if (this.#outlivesPromise(answer.timestamp)) return undefined;
-    this.#adopt(location, answer);
+    if (this.choice.outlivesPromise(answer.timestamp)) return undefined;
+    this.choice.adopt(location, answer);
     return answer.values;
   }
 
@@ -294,40 +282,6 @@ export class TransactionSnapshot {
     });
   }
 
-  /**
-   * Chooses the latest clock of all leaseholders of these spans as the snapshot. Each leaseholder's clock is
-   * above everything it wrote before, so commits acknowledged before this transaction began lie below the
-   * snapshot.
-   */
-  expectScans(spans: readonly Span[]): Promise<void> | undefined {
-    const [first] = spans;
-    if (this.#time.timestamp !== undefined || first === undefined || !this.#time.wantsPoll)
-      return undefined;
-    const known = this.#router.find(first.start)?.descriptor.span;
-    const isOneRange = known !== undefined && spans.every((span) => containsSpan(known, span));
-    return isOneRange ? undefined : this.#chooseTogether(first, spans);
-  }
-
-  async #chooseTogether(first: Span, spans: readonly Span[]): Promise<void> {
-    const { signal, trace } = this.#options;
-    const start = await this.#router.locate(first.start, signal);
-    if (spans.every((span) => containsSpan(start.descriptor.span, span))) return;
-    const options = { signal, trace, searchTime: this.#searchTime };
-    const { latest, certain, areAllCertain } = await leaseholderTimes(
-      this.#router,
-      spans,
-      this.#time.beganAt,
-      options,
-    );
-    // Where a range has intents, its leaseholder's clock may be behind their commit.
-    if (!areAllCertain && this.#time.timestamp === undefined) await this.endUncertainty();
-    if (latest === undefined) return;
-    if (this.#outlivesPromise(latest.timestamp)) await this.#prolongPromise(latest.timestamp);
-    if (this.#time.timestamp !== undefined || !this.#time.wantsPoll) return;
-    this.#adopt(latest.location, { timestamp: latest.timestamp, isCertain: false });
-    this.#time.chosenTogether(certain);
-  }
-
   divide(span: Span): Promise<readonly SpanPart[]> {
     return partsInOrder(this.#router, span, this.#options.signal);
   }
@@ -340,7 +294,8 @@ export class TransactionSnapshot {
   /** The first chunk, if the span lies in one range, the transaction has not written there, and this node can read it at once. */
   scanNow(span: Span, options: ShortScanOptions): ScanChunk | undefined {
     const location = this.#router.find(span.start);
-    if (location === undefined || this.#moving !== undefined || isEmptySpan(span)) return undefined;
+    if (location === undefined || this.choice.moving !== undefined || isEmptySpan(span))
+      return undefined;
     if (!containsSpan(location.descriptor.span, span)) return undefined;
     if (this.#buffer.hasWithin(span)) return undefined;
     const { rowsMax = 0, reverse = false } = options;
@@ -355,9 +310,9 @@ export class TransactionSnapshot {
       task: undefined,
       ...this.#snapshotFor(location),
     });
-    if (found?.kind !== "rows" || this.#outlivesPromise(found.timestamp)) return undefined;
+    if (found?.kind !== "rows" || this.choice.outlivesPromise(found.timestamp)) return undefined;
     this.#options.trace?.add("scan", startMs, found.rows.length);
-    this.#adopt(location, found);
+    this.choice.adopt(location, found);
     this.#countChunk(found);
     const { rows, rest } = withOwnRest(found, span, reverse);
     this.#reads.addSpan(coveredSpan(span, rest, reverse), options);
@@ -453,9 +408,9 @@ export class TransactionSnapshot {
         this.remoteReads.bytes += valueBytesOf(answer);
       }
       const isRead = answer.kind === "values" || answer.kind === "rows";
-      if (isRead && this.#outlivesPromise(answer.timestamp))
-        await this.#prolongPromise(answer.timestamp);
-      if (this.#moving !== undefined) await this.#moving;
+      if (isRead && this.choice.outlivesPromise(answer.timestamp))
+        await this.choice.prolongPromise(answer.timestamp);
+      if (this.choice.moving !== undefined) await this.choice.moving;
       // Another read, of another range, has chosen or moved the snapshot meanwhile.
       if (this.#time.timestamp !== timestamp) {
         if (answer.kind === "rows") this.#node.scans.duplicateRows += rowCountOf(answer);
@@ -465,14 +420,14 @@ export class TransactionSnapshot {
         case "uncertain":
           restarts++;
           if (this.#reads.holds(spansOf(wanted))) isCertain = true;
-          else await this.#moveSnapshot(answer.timestamp);
+          else await this.choice.movePast(answer.timestamp);
           break;
         case "intents": {
           trace?.add(wanted.kind === "scan" ? "scan" : "read", startMs);
           startMs = clock.monotonicMs();
           // Without a snapshot yet, this becomes the snapshot if a transaction agrees to commit above it.
           const above = timestamp ?? this.#hlc.now();
-          if (this.#outlivesPromise(above)) await this.#prolongPromise(above);
+          if (this.choice.outlivesPromise(above)) await this.choice.prolongPromise(above);
           await this.#node.resolver.resolveIntents(
             answer.intents,
             { kind: "reader", timestamp },
@@ -499,7 +454,7 @@ export class TransactionSnapshot {
         case "rows":
           if (answer.kind === "rows") trace?.add("scan", startMs, rowCountOf(answer));
           else trace?.add("read", startMs, answer.values.length);
-          this.#adopt(location, answer);
+          this.choice.adopt(location, answer);
           this.#closed.answered(location, answer);
           accept(answer);
           return answer;
@@ -507,39 +462,14 @@ export class TransactionSnapshot {
           return answer;
       }
     }
-    throw this.conflict({ key, timestamp: this.#time.beganAt, other: "" });
+    throw this.choice.conflict({ key, timestamp: this.#time.beganAt, other: "" });
   }
 
   /** Another read may have chosen or moved the snapshot beyond what was agreed. */
   #ignoreLater(id: TransactionId, above: Timestamp, location: RangeLocation): void {
-    this.#adopt(location, { timestamp: above, isCertain: false });
+    this.choice.adopt(location, { timestamp: above, isCertain: false });
     const { timestamp } = this.#time;
     if (timestamp !== undefined) this.#ignored.addLater(id, above, timestamp);
-  }
-
-  /** What was read so far must be the same at the new snapshot. One move at a time. */
-  async #moveSnapshot(past: Timestamp, to?: Timestamp): Promise<void> {
-    while (this.#moving !== undefined) await this.#moving;
-    const { timestamp } = this.#time;
-    if (timestamp !== undefined && !isBefore(timestamp, past)) return;
-    this.#hlc.forward(past);
-    this.#moving = this.#moveSnapshotTo(to ?? this.#hlc.now()).finally(() => {
-      this.#moving = undefined;
-    });
-    await this.#moving;
-  }
-
-  #findChange(from: Timestamp | undefined, to: Timestamp): ReturnType<typeof findChangedRead> {
-    const reader = { own: this.#ownIntents(), label: this.#label(), signal: this.#options.signal };
-    return findChangedRead(this.#node, this.#reads, { from, to }, reader);
-  }
-
-  async #moveSnapshotTo(to: Timestamp): Promise<void> {
-    const changed = await this.#findChange(this.#time.timestamp, to);
-    if (changed !== undefined) throw this.conflict(changed);
-    this.#ignored.clear();
-    // If there was no snapshot before, another read may have chosen a later one meanwhile.
-    if (!this.#time.isPast(to)) this.#time.moveTo(to);
   }
 
   #snapshotFor({ descriptor }: RangeLocation): SnapshotRead {
@@ -551,31 +481,6 @@ export class TransactionSnapshot {
       return { timestamp, uncertaintyLimit, mayFollow: true, ...ignored };
     }
     return { timestamp, uncertaintyLimit, ...ignored };
-  }
-
-  /** The transaction has relied on a promise before its first read, and that read comes too late for it. */
-  #outlivesPromise(first: Timestamp): boolean {
-    return this.#time.timestamp === undefined && this.#reads.watched.brokenAt(first) !== undefined;
-  }
-
-  /** If the promised span has changed by then, the promise's end becomes the snapshot. A statement with a snapshot of its own gets 40001, to begin again. */
-  async #prolongPromise(first: Timestamp): Promise<void> {
-    const changed = await this.#findChange(undefined, first);
-    if (changed === undefined || this.#time.timestamp !== undefined) return;
-    const end = this.#reads.watched.brokenAt(first)?.until;
-    if (end === undefined || this.#options.isolation === "readCommitted")
-      throw this.conflict(changed);
-    this.#time.choose(end, undefined);
-  }
-
-  /** The timestamp of the first answer becomes the snapshot. */
-  #adopt(location: RangeLocation, { timestamp, isCertain }: SnapshotAnswer): void {
-    if (this.#time.timestamp !== undefined) return;
-    const broken = this.#reads.watched.brokenAt(timestamp);
-    if (broken !== undefined) {
-      throw this.conflict({ key: broken.span.start, timestamp, other: "" });
-    }
-    this.#time.choose(timestamp, isCertain ? location.descriptor : undefined);
   }
 
   trackKeys(keys: readonly Uint8Array[]): void {
@@ -595,15 +500,6 @@ export class TransactionSnapshot {
   /** What every other commit must validate: only what the transaction watches. */
   watchedToCheck(firstWritten: Uint8Array): Pick<CommitBasis, "expected" | "guard"> {
     return this.#reads.watchedForCommit(firstWritten, this.#time.timestamp);
-  }
-
-  #describeKey(key: Uint8Array): string {
-    return this.#options.describeKey?.(key) ?? `Key \\x${hex(key)}`;
-  }
-
-  conflict({ key, timestamp, other }: Omit<Conflict, "kind">): SqlError {
-    const snapshot = this.#time.timestamp ?? this.#time.beganAt;
-    return conflictError({ what: this.#describeKey(key), timestamp, other, snapshot });
   }
 }
 

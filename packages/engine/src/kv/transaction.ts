@@ -174,11 +174,11 @@ export class Transaction implements KvTransaction {
 
   expectScans(spans: readonly Span[]): Promise<void> | undefined {
     this.#expectOpen();
-    return this.#snapshot.expectScans(spans);
+    return this.#snapshot.choice.expectScans(spans);
   }
 
   endUncertainty(): Promise<void> | undefined {
-    return this.#snapshot.endUncertainty();
+    return this.#snapshot.choice.endUncertainty();
   }
 
   async divide(span: Span): Promise<readonly SpanPart[]> {
@@ -297,7 +297,7 @@ export class Transaction implements KvTransaction {
       return { value: values[0], timestamp: seen.timestamp };
     } catch (error) {
       if (!isCut || !isSqlError(error) || error.condition !== "lock_not_available") throw error;
-      throw this.#snapshot.conflict({ key, timestamp: undefined, other: "" });
+      throw this.#snapshot.choice.conflict({ key, timestamp: undefined, other: "" });
     }
   }
 
@@ -317,7 +317,7 @@ export class Transaction implements KvTransaction {
 
   async catchUp(): Promise<void> {
     this.#expectOpen();
-    await this.#snapshot.catchUp();
+    await this.#snapshot.choice.catchUp();
   }
 
   nameNextWriter(): void {
@@ -380,13 +380,17 @@ export class Transaction implements KvTransaction {
         const { signal } = this.#options;
         const options = { to, holds: undefined, own: this.#idBytes, label: this.#label(), signal };
         const changed = await refreshBasis(this.#node, this.#basis(laid.key), options);
-        if (changed !== undefined) throw this.#snapshot.conflict(changed);
+        if (changed !== undefined) throw this.#snapshot.choice.conflict(changed);
         return laid;
       }
       case "conflict":
-        throw this.#snapshot.conflict(laid);
+        throw this.#snapshot.choice.conflict(laid);
       case "blocked":
-        throw this.#snapshot.conflict({ key: firstOf(laid.keys), timestamp: undefined, other: "" });
+        throw this.#snapshot.choice.conflict({
+          key: firstOf(laid.keys),
+          timestamp: undefined,
+          other: "",
+        });
       case "expired":
       case "stopped":
         throw tookTooLong();
@@ -419,7 +423,7 @@ export class Transaction implements KvTransaction {
         case "keyExists":
           return result;
         case "conflict":
-          throw this.#snapshot.conflict(result);
+          throw this.#snapshot.choice.conflict(result);
         case "expired":
           throw tookTooLong();
         default:
