@@ -429,9 +429,10 @@ export interface KvTransaction {
 
   /**
    * Makes the commit fail with 40001 if anything in the span has changed since the snapshot. For data that
-   * comes from a cache instead of a read, such as a table descriptor.
+   * comes from a cache instead of a read, such as a table descriptor. `isUndoable`: `rollbackTo` an earlier savepoint ends it, unless the
+   * transaction is serializable.
    */
-  watch(span: Span): void;
+  watch(span: Span, options?: { readonly isUndoable: boolean }): void;
 
   /**
    * Makes the commit fail with 40001 if one of these keys, which were read with `isUnchecked`, has been removed since
@@ -571,6 +572,7 @@ export type WrittenAhead =
 export interface KvSavepoint {
   readonly writes: number;
   readonly locks: number;
+  readonly watches: number;
 }
 
 export type CommitOutcome =

@@ -40,10 +40,12 @@ export class TransactionReads {
   /** Some of the checked spans are only watched and were never read. */
   #watchesUnread = false;
   /**
-   * Watched spans among the tracked keys, by their start, if the commit does not check all reads. They stay
+   * Watched spans among the tracked keys, by their bounds, if the commit does not check all reads. They stay
    * when a statement forgets its reads.
    */
   #kept: Map<string, Seen> | undefined;
+  /** The names of those that a savepoint takes back, in their order. */
+  #undoable: string[] | undefined;
   /** What must not be read or watched; see `BeginOptions.outdatedAt`. */
   #outdated: readonly Span[] | undefined;
   readonly #options: BeginOptions;
@@ -92,15 +94,26 @@ export class TransactionReads {
   }
 
   /** The span must not change after this time until the commit, whatever the isolation. */
-  watch(span: Span, since: Timestamp): void {
+  watch(span: Span, since: Timestamp, isUndoable = false): void {
     this.#requireCurrent(span);
     if (this.watched.add(span, since)) return;
     this.#watchesUnread = true;
     this.#checked.add(span);
     if (this.#isSerializable) return;
-    const name = keyString(span.start);
+    const { start, end } = span;
+    const name = `${isUndoable} ${start.length} ${keyString(start)}${end ? keyString(end) : ""}`;
     this.#kept ??= new Map();
-    if (!this.#kept.has(name)) this.#kept.set(name, { span, since });
+    if (this.#kept.has(name)) return;
+    this.#kept.set(name, { span, since });
+    if (isUndoable) (this.#undoable ??= []).push(name);
+  }
+
+  savepoint(): number {
+    return this.#undoable?.length ?? 0;
+  }
+
+  rollbackTo(savepoint: number): void {
+    for (const name of this.#undoable?.splice(savepoint) ?? []) this.#kept?.delete(name);
   }
 
   /** Forgets what was read, together with its snapshot. Watched spans stay. */

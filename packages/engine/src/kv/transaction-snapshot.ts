@@ -137,8 +137,16 @@ export class TransactionSnapshot {
     return this.#time.presentAtBegin;
   }
 
-  watch(span: Span): void {
-    this.#reads.watch(span, this.#time.timestamp ?? this.#time.beganAt);
+  watch(span: Span, isUndoable = false): void {
+    this.#reads.watch(span, this.#time.timestamp ?? this.#time.beganAt, isUndoable);
+  }
+
+  savepoint(): number {
+    return this.#reads.savepoint();
+  }
+
+  rollbackTo(savepoint: number): void {
+    this.#reads.rollbackTo(savepoint);
   }
 
   relyOn(promise: QuietSpan): void {

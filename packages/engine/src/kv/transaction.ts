@@ -229,9 +229,9 @@ export class Transaction implements KvTransaction {
     return mayStream && spill?.isOpen === true ? spill : undefined;
   }
 
-  watch(span: Span): void {
+  watch(span: Span, options?: { readonly isUndoable: boolean }): void {
     this.#expectOpen();
-    this.#snapshot.watch(span);
+    this.#snapshot.watch(span, options?.isUndoable);
   }
 
   keep(keys: readonly Uint8Array[]): void {
@@ -350,13 +350,15 @@ export class Transaction implements KvTransaction {
 
   savepoint(): KvSavepoint {
     this.#expectOpen();
-    return { writes: this.#buffer.savepoint(), locks: this.#locks?.savepoint() ?? 0 };
+    const watches = this.#snapshot.savepoint();
+    return { writes: this.#buffer.savepoint(), locks: this.#locks?.savepoint() ?? 0, watches };
   }
 
-  rollbackTo({ writes, locks }: KvSavepoint): void {
+  rollbackTo({ writes, locks, watches }: KvSavepoint): void {
     assert(this.#state === "open", "the transaction is %", this.#state);
     this.#buffer.rollbackTo(writes);
     this.#locks?.rollbackTo(locks);
+    this.#snapshot.rollbackTo(watches);
   }
 
   releaseAfter(savepoint: KvSavepoint | undefined): void {

@@ -83,7 +83,7 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
   readonly #spans: Omit<Seen, "since">[] = [];
   /** Reads that only hold the snapshot where it is. */
   readonly #untrackedReads: Omit<Seen, "since">[] = [];
-  readonly #watched: Seen[] = [];
+  readonly #watched: (Seen & { readonly isUndoable: boolean })[] = [];
   /** Where its writes are not checked. */
   readonly #overruled: { start: string; end: string | undefined }[] = [];
   /** Keys that must not be removed, with the number of writes before. */
@@ -234,8 +234,9 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
     return [...this.#buffer.entries(start, end)].length > 0;
   }
 
-  watch(span: Span): void {
-    this.#watched.push({ ...spanText(span), since: this.#snapshot() });
+  watch(span: Span, options?: { readonly isUndoable: boolean }): void {
+    const isUndoable = options?.isUndoable === true && this.#isolation !== "serializable";
+    this.#watched.push({ ...spanText(span), since: this.#snapshot(), isUndoable });
   }
 
   keep(keys: readonly Uint8Array[]): void {
@@ -375,13 +376,18 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
   }
 
   savepoint(): KvSavepoint {
-    return { writes: this.#log.length, locks: this.#kv.locks.takenBy(this) };
+    return {
+      writes: this.#log.length,
+      locks: this.#kv.locks.takenBy(this),
+      watches: this.#watched.length,
+    };
   }
 
   /** Its log is all that it has, so it keeps it. */
   releaseAfter(): void {}
 
-  rollbackTo({ writes, locks }: KvSavepoint): void {
+  rollbackTo({ writes, locks, watches }: KvSavepoint): void {
+    this.#watched.push(...this.#watched.splice(watches).filter(({ isUndoable }) => !isUndoable));
     this.#kv.locks.undo(this, locks);
     this.#kept = this.#kept.filter((each) => each.writes <= writes);
     while (this.#log.length > writes) {

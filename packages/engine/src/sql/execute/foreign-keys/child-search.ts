@@ -24,6 +24,8 @@ export interface ReferringRow {
 const searchesAtOnce = 16;
 /** Rows that an action changes at a time. */
 const pieceRows = 1_000;
+/** A statement that has waited for one of the rows is undone and run again, and must not then fail for what it has waited for. */
+const undoable = { isUndoable: true };
 
 /** Where rows may be that refer to one of the events' keys, or to any if there is no event. */
 interface Place {
@@ -84,14 +86,14 @@ export async function* referringRows(
         await run.pacer.pace();
         chunk = await searchChunk(search, { span: rest, event: place.event });
       }
-      if (!isWhole) run.transaction.watch(span);
+      if (!isWhole) run.transaction.watch(span, undoable);
     }
     if (onlyOne && (hasYielded || found.length > 0)) break;
     const pause = run.pacer.pace();
     if (pause !== undefined) await pause;
   }
-  if (isWhole)
-    run.transaction.watch(indexSpan(child.id, (childIndex?.codec.index ?? child.primaryIndex).id));
+  const index = childIndex?.codec.index ?? child.primaryIndex;
+  if (isWhole) run.transaction.watch(indexSpan(child.id, index.id), undoable);
   if (found.length > 0) yield found;
   memory.release();
 }

@@ -46,7 +46,7 @@ export async function requireDistinct(
       some.map(async ({ key }) => {
         const span = prefixSpan(key);
         const { rows } = await run.scan(span, { rowsMax: 2 });
-        run.transaction.watch(span);
+        run.transaction.watch(span, { isUndoable: true });
         return rows.length;
       }),
     );
