@@ -48,7 +48,10 @@ interface Node {
   readonly columns: readonly OutputColumn[];
 }
 
-/** One bound of a key column prefix. Values are constants, parameters or outer columns. */
+/**
+ * One bound of a key column prefix. Values are constants, parameters or outer columns. A bound of several values is inclusive, and
+ * ends before a later one that is null; the scan's filter has its condition, too.
+ */
 export interface KeyBound {
   readonly values: readonly Expression[];
   readonly inclusive: boolean;

@@ -249,12 +249,12 @@ export class RangeMaker {
     return distinct;
   }
 
-  /** Order with null is never true, so a null leaves nothing to read: undefined. */
+  /** Order with null is never true, so a null in the first place leaves nothing to read: undefined. */
   #bounds(frame: Frame): Eventual<Bounds | undefined> {
     return andThen(this.#lower?.values.make(frame.row, frame), (lower) => {
-      if (lower?.includes(null) === true) return undefined;
+      if (lower?.[0] === null) return undefined;
       return andThen(this.#upper?.values.make(frame.row, frame), (upper) =>
-        upper?.includes(null) === true ? undefined : { lower, upper },
+        upper?.[0] === null ? undefined : { lower: upToNull(lower), upper: upToNull(upper) },
       );
     });
   }
@@ -313,6 +313,10 @@ export class RangeMaker {
     }
     return writer;
   }
+}
+
+function upToNull(values: readonly Datum[] | undefined): readonly Datum[] | undefined {
+  return values?.includes(null) === true ? values.slice(0, values.indexOf(null)) : values;
 }
 
 /** As many as a double has exactly. */

@@ -146,6 +146,17 @@ function unusable(index: IndexDescriptor): IndexMatch {
   };
 }
 
+/** The columns behind this place, as far as they are stored in its direction. */
+function columnsInLine(index: IndexDescriptor, place: number): readonly number[] {
+  const { columnIds, storesOrder, columnOrders } = index;
+  const isDescending = (at: number) =>
+    storesOrder === true && columnOrders?.[at]?.descending === true;
+  const turn = columnIds.findIndex(
+    (_, at) => at > place && isDescending(at) !== isDescending(place),
+  );
+  return columnIds.slice(place + 1, turn === -1 ? undefined : turn);
+}
+
 function matchIndex(index: IndexDescriptor, comparisons: readonly KeyComparison[]): IndexMatch {
   const answered = new Set<Expression | undefined>();
   let alternatives: readonly (readonly Expression[])[] = [[]];
@@ -177,10 +188,11 @@ function matchIndex(index: IndexDescriptor, comparisons: readonly KeyComparison[
       equalityCount++;
       continue;
     }
-    for (const { operator, values, condition } of own) {
+    for (const { operator, values, condition, continuedIn } of own) {
       const isLower = lower === undefined && [">", ">=", "="].includes(operator);
       const isUpper = upper === undefined && ["<", "<=", "="].includes(operator);
-      const bound = { values, inclusive: operator.endsWith("=") };
+      const further = continuedIn?.(columnsInLine(index, equalityCount)) ?? [];
+      const bound = { values: [...values, ...further], inclusive: operator.endsWith("=") };
       if (isLower) lower = bound;
       if (isUpper) upper = bound;
       // The keys of a very long array are read without the bounds.

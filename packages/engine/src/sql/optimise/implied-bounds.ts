@@ -18,6 +18,10 @@ interface Bound {
   readonly columnId: number;
   readonly side: Side;
   readonly value: Expression;
+  /** No such row is at the value. */
+  readonly isStrict?: boolean;
+  /** Each such row keeps to all bounds of one of these lists. */
+  readonly alternatives?: readonly (readonly Bound[])[];
 }
 
 const sidesOf: Readonly<Record<string, readonly Side[]>> = {
@@ -35,12 +39,33 @@ const sidesOf: Readonly<Record<string, readonly Side[]>> = {
 export function impliedBounds(condition: Expression, parts: KeyParts): readonly KeyComparison[] {
   const bounds = boundsOf(condition, parts);
   if (bounds.length === 0 || isVolatile(condition)) return [];
-  return bounds.map(({ columnId, side, value }) => ({
-    columnId,
-    operator: side === "lower" ? ">=" : "<=",
-    values: [value],
+  return bounds.map((bound) => ({
+    columnId: bound.columnId,
+    operator: bound.side === "lower" ? ">=" : "<=",
+    values: [bound.value],
     condition: undefined,
+    continuedIn: (columnIds) => continuation(bound, columnIds),
   }));
+}
+
+/** Further parts of the key matter only to the alternatives that may be at the bound in all parts so far. */
+function continuation(first: Bound, columnIds: readonly number[]): readonly Expression[] {
+  const { side } = first;
+  const values: Expression[] = [];
+  let open = first.alternatives ?? [];
+  let before = first.columnId;
+  for (const columnId of columnIds) {
+    open = open.filter((bounds) => boundOn(bounds, before, side)?.isStrict !== true);
+    const value = commonValue(open, columnId, side);
+    if (value === undefined) break;
+    values.push(value);
+    before = columnId;
+  }
+  return values;
+}
+
+function boundOn(bounds: readonly Bound[], columnId: number, side: Side): Bound | undefined {
+  return bounds.find((one) => one.columnId === columnId && one.side === side);
 }
 
 function boundsOf(condition: Expression, parts: KeyParts): readonly Bound[] {
@@ -81,11 +106,24 @@ function ofPattern({ text, pattern, prefixOf }: PatternTest, parts: KeyParts): r
   return [lower, { columnId, side: "upper", value: { ...pattern, value: behind } }];
 }
 
-/** `(a, b) > (1, 2)` has `a >= 1`. */
-function ofRows(condition: RowComparison, parts: KeyParts): readonly Bound[] {
-  const [[left], [right]] = [condition.left, condition.right];
-  if (left === undefined || right === undefined) return [];
-  return ofPair(left, condition.operator, right, parts);
+/** `(a, b) > (1, 2)` has `a >= 1`, and means `a > 1 OR (a = 1 AND b > 2)`. */
+function ofRows({ left, operator, right }: RowComparison, parts: KeyParts): readonly Bound[] {
+  const ofPlace = (at: number, comparison: string): readonly Bound[] => {
+    const [one, other] = [left[at], right[at]];
+    return one && other ? ofPair(one, comparison, other, parts) : [];
+  };
+  if (operator === "<>") return [];
+  if (operator === "=") return ofPlace(0, operator);
+  const strict = operator.charAt(0);
+  const alternatives: (readonly Bound[])[] = [];
+  let before: readonly Bound[] = [];
+  for (let at = 0; at < Math.min(left.length, alternativesMax); at++) {
+    alternatives.push([...before, ...ofPlace(at, strict)]);
+    before = [...before, ...ofPlace(at, `${strict}=`)];
+  }
+  // This one is for equal rows, and for those that differ only in further places.
+  alternatives.push(before);
+  return ofPlace(0, `${strict}=`).map((bound) => ({ ...bound, alternatives }));
 }
 
 function ofPair(
@@ -109,8 +147,10 @@ function ofColumn(
   const typeOid = columnId === undefined ? undefined : parts.typeOf(columnId);
   if (columnId === undefined || typeOid === undefined || !readsOnly(other, () => false)) return [];
   return (sidesOf[operator] ?? []).flatMap((side) => {
-    const value = keyValue(other, parts, columnId, false) ?? nearBound(other, typeOid, side);
-    return value === undefined ? [] : [{ columnId, side, value }];
+    const exact = keyValue(other, parts, columnId, false);
+    const value = exact ?? nearBound(other, typeOid, side);
+    const isStrict = exact !== undefined && !operator.endsWith("=");
+    return value === undefined ? [] : [{ columnId, side, value, isStrict }];
   });
 }
 
@@ -120,26 +160,30 @@ function ofColumn(
  */
 function ofAlternatives({ args }: Or, parts: KeyParts): readonly Bound[] {
   if (args.length > alternativesMax) return [];
-  const [first = [], ...others] = args.map((arg) =>
-    conjunctsOf(arg).flatMap((one) => boundsOf(one, parts)),
-  );
-  const common = first.flatMap(({ columnId, side, value }): Bound[] => {
-    const values = [value];
-    for (const bounds of others) {
-      const same = bounds.find((one) => one.columnId === columnId && one.side === side);
-      if (same === undefined) return [];
-      if (!values.some((one) => sameExpression(one, same.value))) values.push(same.value);
-    }
-    return [{ columnId, side, value: outermost(value, values, side) }];
+  const alternatives = args.map((arg) => conjunctsOf(arg).flatMap((one) => boundsOf(one, parts)));
+  const common = (alternatives[0] ?? []).flatMap(({ columnId, side }): Bound[] => {
+    const value = commonValue(alternatives, columnId, side);
+    return value === undefined ? [] : [{ columnId, side, value, alternatives }];
   });
   return common.filter(
     ({ columnId, side }) => !common.some((one) => one.columnId === columnId && one.side !== side),
   );
 }
 
-/** LEAST and GREATEST pass over nulls, whose alternatives are never true. */
-function outermost(first: Expression, values: readonly Expression[], side: Side): Expression {
-  if (values.length === 1) return first;
+/** The outermost of the alternatives' bounds, if all have one. LEAST and GREATEST pass over nulls, whose alternatives are never true. */
+function commonValue(
+  alternatives: readonly (readonly Bound[])[],
+  columnId: number,
+  side: Side,
+): Expression | undefined {
+  const values: Expression[] = [];
+  for (const bounds of alternatives) {
+    const value = boundOn(bounds, columnId, side)?.value;
+    if (value === undefined) return undefined;
+    if (!values.some((one) => sameExpression(one, value))) values.push(value);
+  }
+  const [first, second] = values;
+  if (first === undefined || second === undefined) return first;
   const which = side === "lower" ? "least" : "greatest";
   return { kind: "minMax", which, args: values, result: first.result };
 }

@@ -28,6 +28,11 @@ export interface KeyComparison {
   readonly values: readonly Expression[];
   /** The condition that need not be checked again once the index has answered it. None for a bound that one only implies. */
   readonly condition: Expression | undefined;
+  /**
+   * Of a bound that is only implied: values for some first ones of these further parts of a key. Invariant: the rows that satisfy
+   * the condition lie at or within that longer bound, in the order of all its parts.
+   */
+  readonly continuedIn?: ((columnIds: readonly number[]) => readonly Expression[]) | undefined;
 }
 
 export const commuted = { "=": "=", "<": ">", "<=": ">=", ">": "<", ">=": "<=" } as const;

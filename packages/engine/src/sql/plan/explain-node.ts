@@ -422,9 +422,10 @@ class PlanDescriber {
     const arrayWidth = constraint.anyOf === undefined ? 0 : 1;
     const fixed = (constraint.points?.[0] ?? constraint.equalities).length + arrayWidth;
     const bound = (values: readonly Expression[], operator: string): void => {
-      values.forEach((value, position) => {
-        parts.push(`(${column(fixed + position)} ${operator} ${this.#show(value)})`);
-      });
+      const together = (texts: readonly string[]): string =>
+        texts.length > 1 ? `ROW(${texts.join(", ")})` : texts.join("");
+      const columns = together(values.map((_, position) => column(fixed + position)));
+      parts.push(`(${columns} ${operator} ${together(values.map((value) => this.#show(value)))})`);
     };
     const { lower, upper, isNull } = constraint;
     if (isNull === true) parts.push(`(${column(fixed)} IS NULL)`);

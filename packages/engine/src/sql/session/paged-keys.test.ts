@@ -1,0 +1,83 @@
+import { expect, test } from "vitest";
+import { SimRandom } from "#runtime/sim/sim-random.ts";
+import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import { MemoryKv } from "#testing/memory-kv.ts";
+import { runText, SqlClient } from "#testing/sql-client.ts";
+
+async function openSession(): Promise<(text: string) => Promise<readonly unknown[]>> {
+  const client = await SqlClient.open(new MemoryKv(), simRuntime(1));
+  const session = await client.connect();
+  return async (text) => {
+    const { results, error } = await runText(session, text);
+    if (error !== undefined) throw error;
+    return results.at(-1)?.rows ?? [];
+  };
+}
+
+const values = ["0", "1", "2", "3", "1", "2", "NULL::int", "1.5", "2::int8", "3000000000"];
+const operators = ["<", "<=", ">", ">="];
+
+function randomCondition(random: SimRandom): string {
+  const columns = random.pick([
+    ["a", "b"],
+    ["a", "b", "c"],
+    ["b", "c"],
+    ["a", "c"],
+    ["b", "a"],
+  ]);
+  const bounds = columns.map(() => random.pick(values));
+  const operator = random.pick(operators);
+  const rows = [`(${columns.join()})`, `(${bounds.join()})`];
+  if (random.chance(0.4)) return (random.chance(0.8) ? rows : rows.reverse()).join(` ${operator} `);
+  // As written out by hand, and with the mistakes of that.
+  const test = (at: number, usual: string): string => {
+    const bound = random.chance(0.15) ? random.pick(values) : bounds[at];
+    return `${columns[at]} ${random.chance(0.15) ? random.pick(operators) : usual} ${bound}`;
+  };
+  const alternatives = columns.map((_, last) =>
+    columns
+      .slice(0, last + 1)
+      .map((_, at) => test(at, at < last ? "=" : operator.charAt(0)))
+      .join(" AND "),
+  );
+  return (random.chance(0.5) ? alternatives : alternatives.reverse()).join(" OR ");
+}
+
+test.for([
+  "a, b, c",
+  "a DESC, b DESC, c DESC",
+  "a, b DESC, c",
+  "a NULLS FIRST, b NULLS FIRST, c",
+  "a DESC NULLS LAST, b DESC NULLS LAST, c",
+])("an index on (%s) gives the page that a table without one gives", async (columns) => {
+  const rowsOf = await openSession();
+  await rowsOf(`CREATE TABLE plain (id serial PRIMARY KEY, a int, b int8, c int2);
+    WITH v (n) AS (VALUES (0), (1), (2), (3), (NULL))
+    INSERT INTO plain (a, b, c) SELECT * FROM v a, v b, v c;
+    CREATE TABLE indexed AS TABLE plain;
+    CREATE INDEX ON indexed (${columns})`);
+  const random = new SimRandom(columns.length);
+  for (let count = 0; count < 200; count++) {
+    const start = random.pick(["", "", "a = 1 AND ", "a IN (0, 2) AND "]);
+    const end = random.chance(0.2) ? ` AND (${randomCondition(random)})` : "";
+    const where = `WHERE ${start}(${randomCondition(random)})${end} ORDER BY id`;
+    const expected = await rowsOf(`SELECT id FROM plain ${where}`);
+    expect(await rowsOf(`SELECT id FROM indexed ${where}`), where).toEqual(expected);
+  }
+});
+
+test.for([
+  "(tenant, id) > ($1, $2)",
+  "(tenant, id) >= ($1, $2)",
+  "tenant > $1 OR (tenant = $1 AND id > $2)",
+  "(tenant = $3 AND id > $2) OR tenant > $1",
+])("the page after %s reads none of the rows before it", async (condition) => {
+  const rowsOf = await openSession();
+  await rowsOf(`CREATE TABLE events (tenant int, id int8, PRIMARY KEY (tenant, id));
+    INSERT INTO events SELECT 1, g FROM generate_series(1, 1000) g;
+    PREPARE page (int, int8, int) AS SELECT * FROM events WHERE ${condition} ORDER BY tenant, id LIMIT 5`);
+  expect(await rowsOf("EXECUTE page (1, 900, 1)")).toHaveLength(5);
+  const [read] = await rowsOf("SELECT idx_tup_read FROM pg_stat_user_indexes");
+  expect(Number(read)).toBeGreaterThanOrEqual(5);
+  expect(Number(read)).toBeLessThan(50);
+});
