@@ -16,6 +16,7 @@ import { relationNames, relationsMs, seedRelations } from "./relation-works.ts";
 import { besideReports, reportNames, reportsMs, seedSold } from "./report-works.ts";
 import { median } from "./statistics.ts";
 import { serveFrom, type HoloCluster, type Target } from "./targets.ts";
+import { textNames, textsMs } from "./text-works.ts";
 
 export const clients = 16;
 const orderRows = 100_000;
@@ -173,6 +174,13 @@ export const works: readonly Work[] = [
     beside: "single",
     prepare: seedRelations,
     measure: relationsMs,
+  },
+  {
+    name: "texts",
+    lines: textNames.map((name) => ({ name, unit: "ms" })),
+    beside: "single",
+    prepare: seedRelations,
+    measure: textsMs,
   },
   {
     name: "scan",

@@ -6,6 +6,7 @@ import type { HoloCluster, Target } from "./targets.ts";
 
 const teams = 400;
 const teamSize = 50;
+export const authorCount = teams * teamSize;
 
 /** How ORMs load the 250 posts of a team's 50 authors. The last two give the authors, and some 16 rows. */
 const queries = {
@@ -27,15 +28,15 @@ export const relationNames = ["", ", through another node"].flatMap((way) =>
 );
 
 export async function seedRelations(target: Target): Promise<void> {
-  const authors = teams * teamSize;
   await inSession(target, async (client) => {
     for (const text of [
+      "DROP TABLE IF EXISTS authors, posts",
       "CREATE TABLE authors (id int PRIMARY KEY, name text, team int)",
       "CREATE TABLE posts (id bigint PRIMARY KEY, author_id int, title text, score int)",
       "CREATE INDEX ON authors (team)",
       "CREATE INDEX ON posts (author_id)",
-      `INSERT INTO authors SELECT g, 'author ' || g, g / ${teamSize} FROM generate_series(0, ${authors - 1}) g`,
-      `INSERT INTO posts SELECT g, g * 7919 % ${authors}, 'post ' || g, g % 100 FROM generate_series(1, ${5 * authors}) g`,
+      `INSERT INTO authors SELECT g, 'author ' || g, g / ${teamSize} FROM generate_series(0, ${authorCount - 1}) g`,
+      `INSERT INTO posts SELECT g, g * 7919 % ${authorCount}, 'post ' || g, g % 100 FROM generate_series(1, ${5 * authorCount}) g`,
       "ANALYZE authors, posts",
     ]) {
       await client.query(text);

@@ -43,6 +43,16 @@ const constants = {
     "'$1'",
     "'--'",
   ],
+  array: [
+    "'{1,2}'",
+    "'{3}'",
+    "'{}'",
+    "'{4,NULL}'",
+    "'{{1},{5}}'",
+    "'{a}'",
+    "'{70000}'",
+    "'[2:2]={6}'",
+  ],
   date: [
     "'2024-01-31'",
     "'2024-02-30'",
@@ -163,6 +173,27 @@ const templates: readonly string[] = [
   "INSERT INTO o (id, a, b, c) VALUES ({small}, {small}, {small}, {text}), ({small}, {small}, {large}, {text})",
   "INSERT INTO o (a, b) VALUES ({small}, {small}) RETURNING a, b, c, day",
   "INSERT INTO o (a) SELECT a + {small} FROM t WHERE id = {small}",
+  "SELECT a FROM t WHERE id = {small} AND h <> {small}::smallint",
+  "SELECT id FROM t WHERE id = {small} AND m = {text}",
+  "SELECT id FROM t WHERE id = {small} AND upper(c) = upper({text}) AND j @> {number}",
+  "SELECT id FROM t WHERE id = {small} AND j ->> {text} IS DISTINCT FROM {text}",
+  "SELECT id FROM ahead WHERE a = ANY ({array}) ORDER BY id",
+  "SELECT id FROM o WHERE a = {small} AND c <> ALL ({array}) ORDER BY id",
+  "SELECT id FROM o WHERE id = ANY (ARRAY[10{small}, {number}]) ORDER BY id",
+  "SELECT id FROM o WHERE a = ANY (ARRAY[{small}, {small}]::smallint[]) ORDER BY id",
+  "SELECT id FROM ahead WHERE (a, b) > ({small}, {number}) ORDER BY a, b, id LIMIT 3",
+  "SELECT id FROM o WHERE (a, b) IN (({small}, {small}), ({small}, {large})) ORDER BY id",
+  "SELECT EXISTS (SELECT FROM ahead WHERE a = {small} AND 10 / (b - {small}) > 1)",
+  "SELECT count(*) FROM (SELECT a, {small} AS n FROM o WHERE a = {small}) s WHERE n > {small}",
+  "SELECT id, (SELECT count(*) FROM o WHERE o.a = t.id AND b > {small}) FROM t WHERE id = {small}",
+  "SELECT o.id, q.a FROM o FULL JOIN q ON q.id = o.a AND q.a = {small} ORDER BY 1, 2",
+  "SELECT a + {small} FROM o WHERE a + {small} > {small} GROUP BY a + {small} ORDER BY 1",
+  "WITH RECURSIVE r AS (SELECT id FROM q WHERE id = {small} UNION SELECT q.id FROM q JOIN r ON q.id = r.id + {small}) TABLE r",
+  "WITH gone AS (DELETE FROM k WHERE name = {text} AND number = {small} RETURNING v) SELECT sum(v) FROM gone WHERE v > {small}",
+  "INSERT INTO t (id, a) VALUES ({small}, 1) ON CONFLICT (id) DO UPDATE SET h = {small} WHERE t.a < {small}",
+  "INSERT INTO t (id, c, a) VALUES ({small}, {text}, 5) ON CONFLICT (c) WHERE a = {small} DO NOTHING",
+  "UPDATE t SET n = {array} WHERE id = {small} RETURNING n",
+  "UPDATE t SET n = ARRAY[{small}, {number}] WHERE id = {small} RETURNING n",
   "UPDATE t SET a = {small} WHERE id = {small}; SELECT a FROM t WHERE id = {small}",
 ];
 
@@ -180,9 +211,10 @@ const changes: readonly (readonly [string, string])[] = [
   ["CREATE TEMPORARY TABLE k (name text, number int, v text)", "DROP TABLE pg_temp.k"],
 ];
 
+/** How much is read of `ahead` may differ: a plan that has run before knows how far to read for a limit. */
 const counters: readonly string[] = [
-  "SELECT relname, seq_scan, idx_scan, n_tup_ins, n_tup_upd, n_tup_del FROM pg_stat_user_tables ORDER BY 1, 2, 3",
-  "SELECT indexrelname, idx_scan, idx_tup_read FROM pg_stat_user_indexes ORDER BY 1, 2, 3",
+  "SELECT relname, seq_scan, idx_scan, n_tup_ins, n_tup_upd, n_tup_del FROM pg_stat_user_tables WHERE relname <> 'ahead' ORDER BY 1, 2, 3",
+  "SELECT indexrelname, idx_scan, idx_tup_read FROM pg_stat_user_indexes WHERE relname <> 'ahead' ORDER BY 1, 2, 3",
   "SELECT xact_commit, xact_rollback FROM pg_stat_database WHERE datname = current_database()",
 ];
 
@@ -193,7 +225,7 @@ export class RandomLiterals {
     "CREATE DOMAIN positive AS int CHECK (value > 2)",
     "CREATE TYPE mood AS ENUM ('a', 'b', 'new')",
     `CREATE TABLE t (id int PRIMARY KEY, a int DEFAULT 1, b bigint, c text, d varchar(5), e numeric(6,2), f date,
-      h smallint, j jsonb, s timestamptz, p positive, m mood, CHECK (a <> 6))`,
+      h smallint, j jsonb, s timestamptz, p positive, m mood, n smallint[], CHECK (a <> 6))`,
     "CREATE TABLE k2 (id int PRIMARY KEY)",
     "INSERT INTO k2 SELECT generate_series(0, 100)",
     "CREATE UNIQUE INDEX t_c ON t (c) WHERE a = 5",
@@ -202,6 +234,8 @@ export class RandomLiterals {
       day date DEFAULT '2024-01-31')`,
     "CREATE INDEX o_a ON o (a, b)",
     "INSERT INTO o (id, a, b) SELECT 100 + g, g % 8, g % 5 FROM generate_series(1, 40) g",
+    "CREATE TABLE ahead AS TABLE o",
+    "CREATE INDEX ahead_a ON ahead (a, b)",
     "CREATE TABLE q (id int PRIMARY KEY, a int)",
     "CREATE UNIQUE INDEX q_some ON q (id) WHERE id > 3",
     "INSERT INTO q SELECT g, g FROM generate_series(1, 8) g",

@@ -1,4 +1,4 @@
-import type { A_Const, Node, ResTarget, SelectStmt } from "./ast.ts";
+import type { A_Const, A_Expr, InsertStmt, Node, ResTarget, SelectStmt } from "./ast.ts";
 import type { ParsedStatement } from "./parser.ts";
 import type { TextLiterals } from "./text-literals.ts";
 
@@ -16,32 +16,63 @@ export interface FreedStatement {
   readonly free: readonly FreeLiteral[];
 }
 
-const comparisons: ReadonlySet<string> = new Set(["=", "<>", "!=", "<", "<=", ">", ">="]);
+const statementKinds = ["SelectStmt", "InsertStmt", "UpdateStmt", "DeleteStmt"];
+/** Of objects and arrays in a tree. Each operator is asked whether any below it reads a column. */
+const depthMax = 200;
+
+const comparisons: ReadonlySet<string> = new Set("= <> != < <= > >= @> <@ &&".split(" "));
+const accessors: ReadonlySet<string> = new Set(["->", "->>", "#>", "#>>"]);
+/** The kinds of operators that have a list, an array or another value on their right. */
+const comparingKinds: ReadonlySet<A_Expr["kind"]> = new Set([
+  "AEXPR_IN",
+  "AEXPR_BETWEEN",
+  "AEXPR_NOT_BETWEEN",
+  "AEXPR_OP_ANY",
+  "AEXPR_OP_ALL",
+  "AEXPR_DISTINCT",
+  "AEXPR_NOT_DISTINCT",
+] as const);
+/** ORMs put these around both sides to ignore the case. */
+const caseFunctions: ReadonlySet<string> = new Set(["lower", "upper"]);
 const computations: ReadonlySet<string> = new Set(["+", "-", "*", "/", "%", "||"]);
 
 /**
  * Finds the constants of a statement that are nothing but values:
  *
  * - what INSERT … VALUES gives to a column, or UPDATE sets one to;
- * - what a condition of WHERE compares with a column, or with something computed from one;
+ * - what a condition of WHERE or ON compares with a column, or with something computed from one;
  * - what is computed with a column in these places.
  *
- * There nothing can be concluded from the value before a row is read. All others (LIMIT 1, ORDER BY 1, numeric(10, 2),
- * arguments of functions …) stay as they are. The answer depends on the text's shape alone.
+ * That holds in subqueries and WITH queries, too. There nothing can be concluded from the value before a row is read. All others (LIMIT 1, ORDER BY 1, numeric(10, 2),
+ * arguments of functions …) stay as they are. The answer depends on the text's shape alone. `only`: the places of
+ * the constants that are to become parameters, if not all.
  */
-export function freeLiterals(parsed: ParsedStatement, literals: TextLiterals): FreedStatement {
-  const taker = new LiteralTaker(literals);
-  const node = taker.ofStatement(parsed.node);
-  return { node, free: taker.free };
+export function freeLiterals(
+  { node }: ParsedStatement,
+  literals: TextLiterals,
+  only?: ReadonlySet<number>,
+): FreedStatement {
+  if (!statementKinds.some((kind) => kind in node) || !isShallow(node, depthMax)) {
+    return { node, free: [] };
+  }
+  const taker = new LiteralTaker(literals, only);
+  return { node: taker.within(node), free: taker.free };
+}
+
+function isShallow(part: unknown, depth: number): boolean {
+  if (typeof part !== "object" || part === null) return true;
+  return depth > 0 && Object.values(part).every((inner) => isShallow(inner, depth - 1));
 }
 
 class LiteralTaker {
   readonly free: FreeLiteral[] = [];
   readonly #literals: TextLiterals;
+  readonly #only: ReadonlySet<number> | undefined;
   /** By the byte where they begin, as the tree counts. */
   readonly #atByte = new Map<number, number>();
 
-  constructor(literals: TextLiterals) {
+  constructor(literals: TextLiterals, only: ReadonlySet<number> | undefined) {
+    this.#only = only;
     this.#literals = literals;
     const { text, starts } = literals;
     let unit = 0;
@@ -53,21 +84,43 @@ class LiteralTaker {
     }
   }
 
-  ofStatement(node: Node): Node {
-    if ("SelectStmt" in node) return { SelectStmt: this.#withWhere(node.SelectStmt) };
+  /** A copy of any part of a tree, with parameters in all statements and joins that it has. */
+  within<Part>(part: Part): Part {
+    if (Array.isArray(part)) return part.map((item: unknown) => this.within(item)) as Part;
+    if (typeof part !== "object" || part === null) return part;
+    const entries = Object.entries(part).map(([name, inner]) => [name, this.within(inner)]);
+    return this.#ofNode(Object.fromEntries(entries) as Node) as Part;
+  }
+
+  #ofNode(node: Node): Node {
+    if ("SelectStmt" in node) return { SelectStmt: this.#query(node.SelectStmt) };
     if ("DeleteStmt" in node) return { DeleteStmt: this.#withWhere(node.DeleteStmt) };
-    if ("UpdateStmt" in node) {
-      const { targetList = [] } = node.UpdateStmt;
-      const assigned = targetList.map((target) => this.#assignment(target));
-      return { UpdateStmt: this.#withWhere({ ...node.UpdateStmt, targetList: assigned }) };
+    if ("UpdateStmt" in node) return { UpdateStmt: this.#change(node.UpdateStmt) };
+    if ("InsertStmt" in node) return { InsertStmt: this.#insert(node.InsertStmt) };
+    if (!("JoinExpr" in node) || node.JoinExpr.quals === undefined) return node;
+    return { JoinExpr: { ...node.JoinExpr, quals: this.#condition(node.JoinExpr.quals) } };
+  }
+
+  /** The sides of a set operation have no tag of their own. */
+  #query(query: SelectStmt): SelectStmt {
+    const { larg, rarg } = query;
+    if (larg === undefined || rarg === undefined) return this.#withWhere(query);
+    return { ...query, larg: this.#query(larg), rarg: this.#query(rarg) };
+  }
+
+  #insert(insert: InsertStmt): InsertStmt {
+    const { selectStmt, onConflictClause } = insert;
+    const freed = { ...insert };
+    if (selectStmt !== undefined && "SelectStmt" in selectStmt) {
+      freed.selectStmt = { SelectStmt: this.#rows(selectStmt.SelectStmt) };
     }
-    if ("InsertStmt" in node) {
-      const { selectStmt } = node.InsertStmt;
-      if (selectStmt === undefined || !("SelectStmt" in selectStmt)) return node;
-      const values = { SelectStmt: this.#rows(selectStmt.SelectStmt) };
-      return { InsertStmt: { ...node.InsertStmt, selectStmt: values } };
-    }
-    return node;
+    if (onConflictClause !== undefined) freed.onConflictClause = this.#change(onConflictClause);
+    return freed;
+  }
+
+  #change<Change extends { targetList?: Node[]; whereClause?: Node }>(change: Change): Change {
+    const targetList = change.targetList?.map((target) => this.#assignment(target));
+    return this.#withWhere(targetList === undefined ? change : { ...change, targetList });
   }
 
   #withWhere<Statement extends { whereClause?: Node }>(statement: Statement): Statement {
@@ -102,20 +155,37 @@ class LiteralTaker {
     return this.#listBeside(node) ?? this.#besideColumn(node, comparisons);
   }
 
-  /** `column IN (1, 2)` and `column BETWEEN 1 AND 5`; undefined if the node is something else. */
+  /** `column IN (1, 2)`, `column = ANY (…)` and their like; undefined if the node is something else. */
   #listBeside(node: Node): Node | undefined {
     if (!("A_Expr" in node)) return undefined;
     const { kind, lexpr, rexpr } = node.A_Expr;
-    if (kind !== "AEXPR_IN" && kind !== "AEXPR_BETWEEN") return undefined;
-    if (lexpr === undefined || !readsColumn(lexpr)) return undefined;
-    if (rexpr === undefined || !("List" in rexpr)) return undefined;
-    const items = (rexpr.List.items ?? []).map((item) => this.#value(item));
-    return { A_Expr: { ...node.A_Expr, rexpr: { List: { items } } } };
+    if (!comparingKinds.has(kind) || lexpr === undefined || rexpr === undefined) return undefined;
+    if (!readsColumn(lexpr)) return undefined;
+    return { A_Expr: { ...node.A_Expr, rexpr: this.#value(rexpr) } };
   }
 
-  /** A constant, or something computed from a column. */
+  /** A constant, several of them, or something computed from a column. */
   #value(node: Node): Node {
-    return this.#constant(node) ?? this.#besideColumn(node, computations);
+    return this.#constant(node) ?? this.#several(node) ?? this.#besideColumn(node, computations);
+  }
+
+  #several(node: Node): Node | undefined {
+    const values = (items: readonly Node[] = []) => items.map((item) => this.#value(item));
+    if ("List" in node) return { List: { items: values(node.List.items) } };
+    if ("RowExpr" in node) return { RowExpr: { ...node.RowExpr, args: values(node.RowExpr.args) } };
+    if ("A_ArrayExpr" in node) {
+      return { A_ArrayExpr: { ...node.A_ArrayExpr, elements: values(node.A_ArrayExpr.elements) } };
+    }
+    if (
+      "TypeCast" in node &&
+      node.TypeCast.arg !== undefined &&
+      "A_ArrayExpr" in node.TypeCast.arg
+    ) {
+      return { TypeCast: { ...node.TypeCast, arg: this.#value(node.TypeCast.arg) } };
+    }
+    if (!("FuncCall" in node) || !caseFunctions.has(onlyName(node.FuncCall.funcname)))
+      return undefined;
+    return { FuncCall: { ...node.FuncCall, args: values(node.FuncCall.args) } };
   }
 
   /** Frees the constants of an operator whose other side has a column. */
@@ -144,7 +214,7 @@ class LiteralTaker {
   #take({ location = 0 }: A_Const): Node | undefined {
     const own = this.#atByte.get(location);
     const at = own ?? this.#negatedAt(location);
-    if (at === undefined) return undefined;
+    if (at === undefined || this.#only?.has(at) === false) return undefined;
     this.free.push({ at, isNegated: own === undefined });
     return { ParamRef: { number: this.free.length, location } };
   }
@@ -167,11 +237,16 @@ function operatorSides(
   operators: ReadonlySet<string>,
 ): { readonly left: Node; readonly right: Node } | undefined {
   if (!("A_Expr" in node)) return undefined;
-  const { kind = "AEXPR_OP", name = [], lexpr, rexpr } = node.A_Expr;
-  const [operator] = name;
+  const { kind = "AEXPR_OP", name, lexpr, rexpr } = node.A_Expr;
   if (kind !== "AEXPR_OP" || lexpr === undefined || rexpr === undefined) return undefined;
-  if (name.length !== 1 || operator === undefined || !("String" in operator)) return undefined;
-  return operators.has(operator.String.sval ?? "") ? { left: lexpr, right: rexpr } : undefined;
+  return operators.has(onlyName(name)) ? { left: lexpr, right: rexpr } : undefined;
+}
+
+/** Empty for a name with a schema. */
+function onlyName([name, ...more]: readonly Node[] = []): string {
+  return name !== undefined && "String" in name && more.length === 0
+    ? (name.String.sval ?? "")
+    : "";
 }
 
 /** Whether it is a column or computed from one: no value of a constant beside it makes it one itself. */
@@ -179,6 +254,7 @@ function readsColumn(node: Node): boolean {
   if ("ColumnRef" in node) return true;
   if ("TypeCast" in node) return node.TypeCast.arg !== undefined && readsColumn(node.TypeCast.arg);
   if ("FuncCall" in node) return node.FuncCall.args?.some(readsColumn) === true;
-  const sides = operatorSides(node, computations);
+  if ("RowExpr" in node) return node.RowExpr.args?.every(readsColumn) === true;
+  const sides = operatorSides(node, computations) ?? operatorSides(node, accessors);
   return sides !== undefined && (readsColumn(sides.left) || readsColumn(sides.right));
 }

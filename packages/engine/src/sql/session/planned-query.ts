@@ -1,10 +1,8 @@
 import { isSqlError } from "#base/errors.ts";
 import { layoutKeeper } from "#base/layout-keeper.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
-import { someExpression } from "#sql/bind/expression-walk.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { parametersOf } from "#sql/bind/parameter-values.ts";
-import { inputsOf, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type { BoundStatement, QueryStatement } from "#sql/bind/statement.ts";
 import type { ModifyPlan, OutputColumn, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { compileParts, compilePlan, type CompiledParts } from "#sql/execute/compile-plan.ts";
@@ -22,6 +20,7 @@ import { findSwitches } from "#sql/optimise/parameter-switches.ts";
 import { recognisePointStatement } from "#sql/optimise/recognise-point-statement.ts";
 import type { PatternTest } from "#sql/optimise/text-prefixes.ts";
 import { guessedScans, isWrongGuess, type GuessedScan } from "#sql/optimise/wrong-guesses.ts";
+import { visitNodes } from "#sql/plan/visit-nodes.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import { allSteps } from "#sql/types/steps.ts";
@@ -315,15 +314,9 @@ function countOf<Kind extends QueryPlan["kind"]>(
 ): number {
   const isOfKind = (node: QueryPlan): node is Extract<QueryPlan, { readonly kind: Kind }> =>
     node.kind === kind;
-  let count = isOfKind(plan) && counts(plan) ? 1 : 0;
-  const countInner = (expression: Expression): boolean => {
-    if (expression.kind === "subquery") count += countOf(expression.plan, kind, counts);
-    return false;
-  };
-  mapOwnExpressions(plan, (expression) => {
-    someExpression(expression, countInner);
-    return expression;
+  let count = 0;
+  visitNodes(plan, (node) => {
+    if (isOfKind(node) && counts(node)) count++;
   });
-  for (const input of inputsOf(plan)) count += countOf(input, kind, counts);
   return count;
 }

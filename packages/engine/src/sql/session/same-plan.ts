@@ -1,20 +1,40 @@
-import type { Constant, Expression } from "#sql/bind/expression.ts";
-import { mapChildren, sameExpression } from "#sql/bind/expression-walk.ts";
+import type { Constant } from "#sql/bind/expression.ts";
+import { sameExpression } from "#sql/bind/expression-walk.ts";
+import { withParameterValues } from "#sql/bind/parameter-values.ts";
 import { mapPlanExpressions } from "#sql/bind/plan-walk.ts";
-import type { QueryPlan } from "#sql/bind/query-plan.ts";
+import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
+import { visitNodes } from "#sql/plan/visit-nodes.ts";
 import type { Row } from "#sql/types/datum.ts";
 
 /** What is larger is taken for different. */
 const partsMax = 50_000;
 
-/** The plan with constants for its parameters. Those inside subqueries stay. */
+/** The plan with constants for its parameters. */
 export function withValues(plan: QueryPlan, values: Row): QueryPlan {
-  const replace = (expression: Expression): Expression => {
-    if (expression.kind !== "parameter") return mapChildren(expression, replace);
-    const { index, result, position } = expression;
-    return { kind: "constant", value: values[index - 1] ?? null, result, position };
-  };
-  return mapPlanExpressions(plan, 0, replace);
+  return mapPlanExpressions(plan, 0, (expression) => withParameterValues(expression, values));
+}
+
+/** Whether two optimised plans read the same indexes in the same way, and join and sort alike. */
+export function readsAlike(one: QueryPlan, other: QueryPlan): boolean {
+  return outlineOf(one) === outlineOf(other);
+}
+
+function outlineOf(plan: QueryPlan): string {
+  const lines: string[] = [];
+  visitNodes(plan, (node) => {
+    if (node.kind === "scan") lines.push(outlineOfScan(node));
+    else if (node.kind === "join") lines.push(`${node.type} ${node.algorithm}`);
+    else if (node.kind !== "project" && node.kind !== "filter") lines.push(node.kind);
+  });
+  return lines.join("\n");
+}
+
+/** A list of constants becomes single keys, and one of parameters may stay an array. */
+function outlineOfScan({ table, indexId, reverse, constraint }: ScanPlan): string {
+  const { equalities = [], points = [equalities], anyOf, lower, upper, terms } = constraint ?? {};
+  const fixedCount = (points[0]?.length ?? 0) + (anyOf === undefined ? 0 : 1);
+  const bounds = [lower?.values.length, upper?.values.length, terms?.length];
+  return [table.id, indexId, reverse, fixedCount, ...bounds].join();
 }
 
 /**

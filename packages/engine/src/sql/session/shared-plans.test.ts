@@ -115,6 +115,10 @@ test.for([
   ],
   ["a division", ["1", "2", "0"].map((by) => `UPDATE t SET a = a / ${by} WHERE id = 1`)],
   [
+    "a cast that fails where no row is found",
+    ["1", "2", "70000"].map((a) => `SELECT 1 FROM t WHERE id = 9 AND a = ${a}::smallint`),
+  ],
+  [
     "a key that exists",
     ["3", "4", "4", "1"].map((id) => `INSERT INTO t VALUES (${id}, 1, 'it''s')`),
   ],
@@ -131,6 +135,71 @@ test("a shape has a plan from the third text on", async () => {
     shared.push(plans.shared);
   }
   expect(shared).toEqual([0, 0, 1, 2]);
+});
+
+const manyRows = [
+  "CREATE TYPE state AS ENUM ('new', 'paid')",
+  "CREATE TABLE users (id int8 PRIMARY KEY, name text UNIQUE, level smallint)",
+  "CREATE TABLE orders (id int8 PRIMARY KEY, user_id int8, state state, total int)",
+  "INSERT INTO users SELECT g, 'u' || g, g % 3 FROM generate_series(1, 100) g",
+  `INSERT INTO orders SELECT g, g % 100, CASE WHEN g % 50 = 0 THEN 'new' ELSE 'paid' END::state, g
+    FROM generate_series(1, 3000) g`,
+  "CREATE INDEX ON orders (user_id, id)",
+  "CREATE INDEX ON orders (total) WHERE state = 'new'",
+  "CREATE INDEX ON users (upper(name))",
+  "ANALYZE users, orders",
+];
+
+test("what ORMs send with constants shares its plan", async () => {
+  const { plans, compare } = await openPair(manyRows);
+  for (const text of [
+    "SELECT * FROM orders WHERE id > 1? ORDER BY id LIMIT 20",
+    "SELECT sum(total) FROM orders WHERE id BETWEEN 10? AND 20?",
+    "SELECT * FROM orders WHERE (user_id, id) > (9?, ?) ORDER BY user_id, id LIMIT 5",
+    "SELECT * FROM orders WHERE user_id = ANY ('{?,20}') ORDER BY id",
+    "SELECT * FROM orders WHERE user_id = ANY (ARRAY[?, 20]) ORDER BY id",
+    "SELECT * FROM orders WHERE state = 'new' AND total > ? ORDER BY total LIMIT 1",
+    "SELECT * FROM users WHERE upper(name) = upper('u?')",
+    "SELECT o.id, u.name FROM orders o JOIN users u ON u.id = o.user_id AND o.id = ?",
+    "SELECT count(*) FROM (SELECT * FROM orders WHERE user_id = ?) AS anon",
+    "SELECT EXISTS (SELECT FROM orders WHERE user_id = ? AND state = 'paid')",
+    "WITH own AS (SELECT * FROM orders WHERE user_id = ?) SELECT max(total) FROM own",
+    "UPDATE orders SET state = 'paid', total = ? WHERE user_id = ?",
+    "INSERT INTO users VALUES (?, 'x', 0) ON CONFLICT (id) DO UPDATE SET level = ?",
+  ]) {
+    const before = plans.shared;
+    for (const digit of "1234") await compare(text.replaceAll("?", digit));
+    expect(plans.shared - before, text).toBe(2);
+  }
+});
+
+test("a text that reads many rows is planned by itself", async () => {
+  const { plans, compare } = await openPair(manyRows);
+  const isShared = async (text: string): Promise<boolean> => {
+    const before = plans.shared;
+    await compare(text);
+    return plans.shared > before;
+  };
+  const ofRanges: boolean[] = [];
+  const ofFilters: boolean[] = [];
+  for (const bound of [10, 20, 30, 2_900, 40]) {
+    ofRanges.push(await isShared(`SELECT sum(total) FROM orders WHERE id < ${bound}`));
+    ofFilters.push(
+      await isShared(`SELECT id FROM orders WHERE total > ${bound} ORDER BY id LIMIT 1`),
+    );
+  }
+  expect(ofRanges).toEqual([false, false, true, false, true]);
+  expect(ofFilters).not.toContain(true);
+});
+
+test("a constant becomes a parameter when it turns out to vary", async () => {
+  const { plans, compare } = await openPair(aRow);
+  const shared: number[] = [];
+  for (const [id, b] of ["1x", "2x", "3x", "1y", "2z"]) {
+    await compare(`SELECT a FROM t WHERE id = ${id} AND b = '${b}'`);
+    shared.push(plans.shared);
+  }
+  expect(shared).toEqual([0, 0, 1, 1, 2]);
 });
 
 test.for([

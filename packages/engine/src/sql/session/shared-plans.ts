@@ -1,4 +1,4 @@
-import { freeLiterals, type FreedStatement } from "#sql/parse/free-literals.ts";
+import { freeLiterals } from "#sql/parse/free-literals.ts";
 import { isLongText, type ParsedStatement } from "#sql/parse/parser.ts";
 import { findLiterals, type TextLiterals } from "#sql/parse/text-literals.ts";
 import type { Row } from "#sql/types/datum.ts";
@@ -10,24 +10,32 @@ import type { SharedPlan } from "./shared-plan.ts";
 
 const shapesMax = 1_024;
 const plansMax = 1_024;
-/** A statement may have no plan to share only because of the constants that it came with. */
-const triesMax = 3;
 /** Of the texts of all shapes, and of those of all plans. A plan takes up to two hundred times the memory of its text. */
 const textsLengthMax = 512 * 1024;
 
+/** When further constants of a shape have turned out to vary so often, all that can are taken for parameters. */
+const wideningsMax = 3;
+
+/** Constants are named by their places among those of the text. */
 interface Shape {
   readonly number: number;
-  /** Constants that are parameters of the shared plan; none: the shape has no such plan. */
-  readonly free: FreedStatement["free"];
-  /** The other constants: a plan is for one value of each. */
+  /** The first text of the shape. */
+  readonly sample: TextLiterals;
+  /** The constants that could be parameters; none: the shape has no shared plan. */
+  readonly free: readonly number[];
+  /** Those of them that texts have differed in. The others may be of use to the optimiser, as for a partial index. */
+  readonly varying: ReadonlySet<number>;
+  /** All that are no parameters: a plan is for one value of each. */
   readonly fixed: readonly number[];
+  readonly widenings: number;
 }
 
 interface KnownPlan {
   readonly catalogVersion: number;
   /** Undefined: none was made under this catalog. */
   readonly plan: SharedPlan | undefined;
-  readonly tries: number;
+  /** The texts that were planned by themselves since, but for the first. */
+  tries: number;
   readonly textLength: number;
 }
 
@@ -48,11 +56,15 @@ export type FoundText =
 /**
  * Plans of a node for texts that differ only in their constants, so that these need not be parsed.
  *
- * A plan is made when a shape comes for the second time under a catalog, and kept if it does the same as the plan for the
- * constants themselves, whatever their values are.
+ * A plan is made when a shape comes for the second time under a catalog, and again when further constants turn out to vary. It is
+ * kept if it does the same as the plan for the constants themselves.
  */
 export class SharedPlans {
-  readonly #shapes = new LruCache<Shape>(shapesMax, textsLengthMax);
+  readonly #shapes = new LruCache<Shape>(
+    shapesMax,
+    textsLengthMax,
+    (key, { sample }) => key.length + sample.text.length,
+  );
   readonly #plans = new LruCache<KnownPlan>(
     plansMax,
     textsLengthMax,
@@ -79,18 +91,22 @@ export class SharedPlans {
 
   /** Call it when the statement was planned by itself, under the transaction's catalog. */
   learn(state: SessionState, parsed: ParsedStatement, literals: TextLiterals): void {
-    const shape = this.#shapes.get(literals.shape) ?? this.#newShape(parsed, literals);
+    const before = this.#shapes.get(literals.shape);
+    const shape = before ? this.#widened(before, literals) : this.#newShape(parsed, literals);
     const { version: catalogVersion } = state.scope.snapshot;
     if (shape.free.length === 0 || catalogVersion === undefined) return;
     const key = keyOf(state, shape, literals);
     const known = this.#plans.get(key);
     const textLength = literals.text.length;
-    if (known === undefined || !isCurrent(known, catalogVersion)) {
-      this.#plans.set(key, { catalogVersion, plan: undefined, tries: 0, textLength });
-    } else if (known.plan === undefined && known.tries < triesMax) {
-      const plan = makeSharedPlan(state, parsed, literals);
-      this.#plans.set(key, { catalogVersion, plan, tries: known.tries + 1, textLength });
-    }
+    const current = isCurrent(known, catalogVersion) ? known : undefined;
+    const tries = current?.tries ?? 0;
+    const isWider = before !== undefined && shape !== before;
+    if (current === undefined && !isWider) {
+      this.#plans.set(key, { catalogVersion, plan: undefined, tries, textLength });
+    } else if (current?.plan === undefined && isWorthTrying(tries)) {
+      const plan = makeSharedPlan(state, parsed, literals, shape.varying);
+      this.#plans.set(key, { catalogVersion, plan, tries: tries + 1, textLength });
+    } else if (current !== undefined) current.tries++;
   }
 
   clear(): void {
@@ -99,13 +115,37 @@ export class SharedPlans {
 
   #newShape(parsed: ParsedStatement, literals: TextLiterals): Shape {
     const isPlain = parsed.systemTime === undefined && parsed.keyClause === undefined;
-    const free = isPlain ? freeLiterals(parsed, literals).free : [];
-    const taken = new Set(free.map(({ at }) => at));
-    const fixed = [...literals.starts.keys()].filter((at) => !taken.has(at));
-    const shape = { number: ++this.#lastShape, free, fixed };
-    this.#shapes.set(literals.shape, shape);
+    const free = isPlain ? freeLiterals(parsed, literals).free.map(({ at }) => at) : [];
+    return this.#keep({ sample: literals, free, varying: new Set(), widenings: 0 });
+  }
+
+  /** The same shape, unless this text differs from the others in a further constant. */
+  #widened(shape: Shape, literals: TextLiterals): Shape {
+    const { sample, free, varying, widenings } = shape;
+    const differing = free.filter(
+      (at) => varying.has(at) || constantAt(literals, at) !== constantAt(sample, at),
+    );
+    if (differing.length === varying.size) return shape;
+    const wider = new Set(widenings < wideningsMax ? differing : free);
+    return this.#keep({ sample, free, varying: wider, widenings: widenings + 1 });
+  }
+
+  #keep(parts: Omit<Shape, "number" | "fixed">): Shape {
+    const { sample, free, varying, widenings } = parts;
+    const fixed = [...sample.starts.keys()].filter((at) => !varying.has(at));
+    const shape = { number: ++this.#lastShape, sample, free, varying, fixed, widenings };
+    this.#shapes.set(sample.shape, shape);
     return shape;
   }
+}
+
+/** A text may have no plan to share only because of the constants that it came with. So there are further tries, ever more seldom. */
+function isWorthTrying(tries: number): boolean {
+  return tries < 3 || Number.isInteger(Math.log2(tries) / 2);
+}
+
+function constantAt({ text, starts, ends }: TextLiterals, at: number): string {
+  return text.slice(starts[at], ends[at]);
 }
 
 function isCurrent(known: KnownPlan | undefined, catalogVersion: number | undefined): boolean {
@@ -117,8 +157,6 @@ function isCurrent(known: KnownPlan | undefined, catalogVersion: number | undefi
 /** Of everything besides the catalog that the plan depends on. */
 function keyOf(state: SessionState, { number, fixed }: Shape, literals: TextLiterals): string {
   let key = `${number}\n${planKey(state)}`;
-  for (const at of fixed) {
-    key += `\0${literals.text.slice(literals.starts[at], literals.ends[at])}`;
-  }
+  for (const at of fixed) key += `\0${constantAt(literals, at)}`;
   return key;
 }
