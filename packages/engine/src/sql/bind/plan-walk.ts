@@ -286,14 +286,14 @@ function mapConstraint(
   constraint: KeyConstraint,
   map: (expression: Expression) => Expression,
 ): KeyConstraint {
-  const mapBound = (bound: KeyBound | undefined): KeyBound | undefined => {
-    if (bound === undefined) return undefined;
+  const mapBound = <Bound extends KeyBound>(bound: Bound): Bound => {
     const values = mapList(bound.values, map);
     return values === bound.values ? bound : { ...bound, values };
   };
   const equalities = mapList(constraint.equalities, map);
-  const lower = mapBound(constraint.lower);
-  const upper = mapBound(constraint.upper);
+  const lower = constraint.lower && mapBound(constraint.lower);
+  const upper = constraint.upper && mapBound(constraint.upper);
+  const further = constraint.further && mapList(constraint.further, mapBound);
   const points =
     constraint.points === undefined
       ? undefined
@@ -310,11 +310,12 @@ function mapConstraint(
   return equalities === constraint.equalities &&
     lower === constraint.lower &&
     upper === constraint.upper &&
+    further === constraint.further &&
     points === constraint.points &&
     anyOf === constraint.anyOf &&
     terms === constraint.terms
     ? constraint
-    : { ...constraint, equalities, lower, upper, points, anyOf, terms };
+    : { ...constraint, equalities, lower, upper, further, points, anyOf, terms };
 }
 
 function mapModify(modify: ModifyPlan, map: (expression: Expression) => Expression): ModifyPlan {

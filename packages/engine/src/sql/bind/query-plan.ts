@@ -50,11 +50,17 @@ interface Node {
 
 /**
  * One bound of a key column prefix. Values are constants, parameters or outer columns. A bound of several values is inclusive, and
- * ends before a later one that is null; the scan's filter has its condition, too.
+ * ends before a later one that is null; the scan's filter has its condition, too. Its side is that of its first column.
  */
 export interface KeyBound {
   readonly values: readonly Expression[];
   readonly inclusive: boolean;
+}
+
+/** A bound whose values follow so many of the equalities. */
+export interface FurtherBound extends KeyBound {
+  readonly side: "lower" | "upper";
+  readonly place: number;
 }
 
 /**
@@ -69,6 +75,8 @@ export interface KeyConstraint {
   readonly equalities: readonly Expression[];
   readonly lower?: KeyBound | undefined;
   readonly upper?: KeyBound | undefined;
+  /** These narrow the keys, too. Which bound is the tightest is known only when the scan runs. */
+  readonly further?: readonly FurtherBound[] | undefined;
   readonly points?: readonly (readonly Expression[])[] | undefined;
   readonly anyOf?: Expression | undefined;
   /** The column after the equalities, or points, is null. No bounds and no `anyOf` go with it. */

@@ -5,7 +5,7 @@ import type { Span } from "#base/ids.ts";
 import { KeyWriter } from "#base/key-encoding.ts";
 import { prefixSpan } from "#base/keys.ts";
 import { sortSteps, sortStepsByNumber } from "#base/sort-steps.ts";
-import type { KeyBound, ScanPlan } from "#sql/bind/query-plan.ts";
+import type { FurtherBound, KeyBound, ScanPlan } from "#sql/bind/query-plan.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
@@ -39,6 +39,8 @@ export type ScanRange =
 interface Bounds {
   readonly lower: readonly Datum[] | undefined;
   readonly upper: readonly Datum[] | undefined;
+  /** The values of the constraint's further bounds. */
+  readonly further?: readonly (readonly Datum[])[];
 }
 
 const firstValueByte = 0x01;
@@ -53,6 +55,7 @@ export class RangeMaker {
   readonly #alternatives: readonly RowMaker[];
   readonly #lower: { readonly values: RowMaker; readonly inclusive: boolean } | undefined;
   readonly #upper: { readonly values: RowMaker; readonly inclusive: boolean } | undefined;
+  readonly #further: readonly { readonly bound: FurtherBound; readonly values: RowMaker }[];
   /** An array of values for the column after the equalities. */
   readonly #anyOf: Compiled | undefined;
   /** The column after the equalities is null. */
@@ -79,6 +82,10 @@ export class RangeMaker {
     this.#isNull = constraint?.isNull === true;
     this.#lower = bound(constraint?.lower);
     this.#upper = bound(constraint?.upper);
+    this.#further = (constraint?.further ?? []).map((one) => ({
+      bound: one,
+      values: maker(one.values),
+    }));
   }
 
   /** Whether each alternative gives every column of a unique index, and so finds at most one key. */
@@ -251,10 +258,32 @@ export class RangeMaker {
 
   /** Order with null is never true, so a null in the first place leaves nothing to read: undefined. */
   #bounds(frame: Frame): Eventual<Bounds | undefined> {
+    const first = this.#firstBounds(frame);
+    if (this.#further.length === 0) return first;
+    return andThen(first, (bounds) => bounds && this.#withFurther(bounds, [], frame));
+  }
+
+  #withFurther(
+    { lower, upper }: Bounds,
+    further: NonNullable<Bounds["further"]>,
+    frame: Frame,
+  ): Eventual<Bounds | undefined> {
+    const next = this.#further[further.length];
+    if (next === undefined) return { lower, upper, further };
+    return andThen(next.values.make(frame.row, frame), (values) =>
+      values[0] === null
+        ? undefined
+        : this.#withFurther({ lower, upper }, [...further, upToNull(values)], frame),
+    );
+  }
+
+  #firstBounds(frame: Frame): Eventual<Bounds | undefined> {
     return andThen(this.#lower?.values.make(frame.row, frame), (lower) => {
       if (lower?.[0] === null) return undefined;
       return andThen(this.#upper?.values.make(frame.row, frame), (upper) =>
-        upper?.[0] === null ? undefined : { lower: upToNull(lower), upper: upToNull(upper) },
+        upper?.[0] === null
+          ? undefined
+          : { lower: lower && upToNull(lower), upper: upper && upToNull(upper) },
       );
     });
   }
@@ -276,7 +305,7 @@ export class RangeMaker {
   #span(
     start: Uint8Array,
     equalities: readonly Datum[],
-    { lower, upper }: Bounds,
+    { lower, upper, further }: Bounds,
   ): Span | undefined {
     if (this.#isNull) return prefixSpan(this.#write(start, [...equalities, null]).finish());
     const prefix = this.#write(start, equalities).finish();
@@ -300,6 +329,18 @@ export class RangeMaker {
       const key = this.#write(start, [...equalities, ...last]).finish();
       span = { start: span.start, end: lastBound?.inclusive === true ? prefixEnd(key) : key };
     }
+    for (const [at, { bound }] of this.#further.entries()) {
+      const key = this.#write(start, [
+        ...equalities.slice(0, bound.place),
+        ...(further?.[at] ?? []),
+      ]);
+      const isStart = (bound.side === "lower") !== this.#codec.isDescending(bound.place);
+      const limit = bound.inclusive === isStart ? key.finish() : prefixEnd(key.finish());
+      assert(limit !== undefined, "keys of tables lie below others");
+      if (isStart && compareBytes(limit, span.start) > 0) span = { start: limit, end: span.end };
+      if (!isStart && (span.end === undefined || compareBytes(limit, span.end) < 0))
+        span = { start: span.start, end: limit };
+    }
     const isEmpty = span.end !== undefined && compareBytes(span.start, span.end) >= 0;
     return isEmpty ? undefined : span;
   }
@@ -315,8 +356,8 @@ export class RangeMaker {
   }
 }
 
-function upToNull(values: readonly Datum[] | undefined): readonly Datum[] | undefined {
-  return values?.includes(null) === true ? values.slice(0, values.indexOf(null)) : values;
+function upToNull(values: readonly Datum[]): readonly Datum[] {
+  return values.includes(null) ? values.slice(0, values.indexOf(null)) : values;
 }
 
 /** As many as a double has exactly. */

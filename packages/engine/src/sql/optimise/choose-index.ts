@@ -2,11 +2,11 @@ import { coversColumns } from "#catalog/covered-columns.ts";
 import { indexesOf } from "#catalog/descriptor.ts";
 import type { IndexDescriptor } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
-import type { KeyBound, KeyConstraint, ScanPlan } from "#sql/bind/query-plan.ts";
+import type { FurtherBound, KeyBound, KeyConstraint, ScanPlan } from "#sql/bind/query-plan.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
-import { comparisonsOf } from "./implied-bounds.ts";
+import { comparisonsOf, sidesOf } from "./implied-bounds.ts";
 import { hasAllRows, hasFewRows } from "./index-conditions.ts";
-import { pointsMax } from "./key-comparisons.ts";
+import { furtherBoundsMax, pointsMax } from "./key-comparisons.ts";
 import type { KeyComparison } from "./key-comparisons.ts";
 import { keyParts } from "./key-parts.ts";
 import type { KeyParts } from "./key-parts.ts";
@@ -146,15 +146,22 @@ function unusable(index: IndexDescriptor): IndexMatch {
   };
 }
 
-/** The columns behind this place, as far as they are stored in its direction. */
-function columnsInLine(index: IndexDescriptor, place: number): readonly number[] {
-  const { columnIds, storesOrder, columnOrders } = index;
+/** The bounds that a comparison gives to the column at this place, and to those behind it. */
+function boundsAt(
+  { columnIds, storesOrder, columnOrders }: IndexDescriptor,
+  place: number,
+  { operator, values, continuedIn, isOnlyToContinue }: KeyComparison,
+): readonly FurtherBound[] {
   const isDescending = (at: number) =>
     storesOrder === true && columnOrders?.[at]?.descending === true;
-  const turn = columnIds.findIndex(
-    (_, at) => at > place && isDescending(at) !== isDescending(place),
+  const more = continuedIn?.(
+    columnIds
+      .map((columnId, at) => ({ columnId, isTurned: isDescending(at) !== isDescending(place) }))
+      .slice(place + 1),
   );
-  return columnIds.slice(place + 1, turn === -1 ? undefined : turn);
+  if (isOnlyToContinue === true && more?.length === 0) return [];
+  const bound = { values: [...values, ...(more ?? [])], inclusive: operator.endsWith("="), place };
+  return (sidesOf[operator] ?? []).map((side) => ({ ...bound, side }));
 }
 
 function matchIndex(index: IndexDescriptor, comparisons: readonly KeyComparison[]): IndexMatch {
@@ -165,6 +172,7 @@ function matchIndex(index: IndexDescriptor, comparisons: readonly KeyComparison[
   let anyOf: Expression | undefined;
   let lower: KeyBound | undefined;
   let upper: KeyBound | undefined;
+  const further: FurtherBound[] = [];
   for (const columnId of index.columnIds) {
     const own = comparisons.filter((one) => one.columnId === columnId);
     const equality = own.find((one) => one.operator === "=");
@@ -177,6 +185,11 @@ function matchIndex(index: IndexDescriptor, comparisons: readonly KeyComparison[
         fixed.values.map((value) => [...prefix, value]),
       );
       hasList ||= fixed === list;
+      // `a = 1 AND (a, b) > (1, 2)`.
+      const bounds = own.flatMap((one) =>
+        one.continuedIn ? boundsAt(index, equalityCount, one) : [],
+      );
+      further.push(...bounds.filter(({ values }) => values.length > 1).slice(0, 2));
       answered.add(fixed.condition);
       equalityCount++;
       continue;
@@ -188,15 +201,15 @@ function matchIndex(index: IndexDescriptor, comparisons: readonly KeyComparison[
       equalityCount++;
       continue;
     }
-    for (const { operator, values, condition, continuedIn } of own) {
-      const isLower = lower === undefined && [">", ">=", "="].includes(operator);
-      const isUpper = upper === undefined && ["<", "<=", "="].includes(operator);
-      const further = continuedIn?.(columnsInLine(index, equalityCount)) ?? [];
-      const bound = { values: [...values, ...further], inclusive: operator.endsWith("=") };
-      if (isLower) lower = bound;
-      if (isUpper) upper = bound;
-      // The keys of a very long array are read without the bounds.
-      if ((isLower || isUpper) && anyOf === undefined) answered.add(condition);
+    for (const comparison of own) {
+      for (const bound of boundsAt(index, equalityCount, comparison)) {
+        if (bound.side === "lower" && lower === undefined) lower = bound;
+        else if (bound.side === "upper" && upper === undefined) upper = bound;
+        else if (further.length < furtherBoundsMax) further.push(bound);
+        else break;
+        // The keys of a very long array are read without the bounds.
+        if (anyOf === undefined) answered.add(comparison.condition);
+      }
     }
     break;
   }
@@ -210,6 +223,7 @@ function matchIndex(index: IndexDescriptor, comparisons: readonly KeyComparison[
           equalities: hasList ? [] : equalities,
           lower,
           upper,
+          further: further.length === 0 ? undefined : further,
           points: hasList ? alternatives : undefined,
           anyOf,
         };

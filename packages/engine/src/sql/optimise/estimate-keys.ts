@@ -9,7 +9,7 @@ import {
   guessedRange,
   guessedShare,
   itemsShare,
-  rangeShare,
+  tightestShare,
   type RangeEnd,
 } from "./selectivity.ts";
 import type { ValueShares } from "./value-shares.ts";
@@ -65,7 +65,15 @@ export function estimateKeys(
 ): KeysEstimate {
   const { constraint } = scan;
   if (constraint === undefined) return { share: 1, searches: 1, isKnown: true };
-  const { equalities, points = [equalities], anyOf, lower, upper, terms } = constraint;
+  const {
+    equalities,
+    points = [equalities],
+    anyOf,
+    lower,
+    upper,
+    further = [],
+    terms,
+  } = constraint;
   if (terms !== undefined) return { share: termShare ** terms.length, searches: 1, isKnown: false };
   const columns = indexOf(scan).columnIds.map((id) => {
     const shares = sharesOf(id);
@@ -94,7 +102,9 @@ export function estimateKeys(
     isKnown &&= shares !== undefined;
     share *= shares?.nulls ?? 1;
   } else if (lower !== undefined || upper !== undefined) {
-    const known = next && rangeShare(next, endOf(lower), endOf(upper), run);
+    const endsOn = (side: string, first: KeyBound | undefined) =>
+      [first, ...further.filter((one) => one.side === side && one.place === fixed)].map(endOf);
+    const known = next && tightestShare(next, endsOn("lower", lower), endsOn("upper", upper), run);
     isKnown &&= known !== undefined;
     share *= known ?? guessedRange(lower, upper);
   }

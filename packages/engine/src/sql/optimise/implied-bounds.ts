@@ -4,8 +4,8 @@ import { isVolatile } from "#sql/bind/volatility.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { conjunctsOf } from "./conjuncts.ts";
 import { readsOnly } from "./expression-facts.ts";
-import { commuted, isComparison, keyComparison, keyValue } from "./key-comparisons.ts";
-import type { KeyComparison } from "./key-comparisons.ts";
+import { commuted, isComparison, keyComparison, keyValue, negated } from "./key-comparisons.ts";
+import type { FurtherPart, KeyComparison } from "./key-comparisons.ts";
 import { nearBound, type Side } from "./key-conversions.ts";
 import type { KeyParts } from "./key-parts.ts";
 import { patternTest, type PatternTest } from "./text-prefixes.ts";
@@ -24,7 +24,7 @@ interface Bound {
   readonly alternatives?: readonly (readonly Bound[])[];
 }
 
-const sidesOf: Readonly<Record<string, readonly Side[]>> = {
+export const sidesOf: Readonly<Record<string, readonly Side[]>> = {
   "=": ["lower", "upper"],
   ">": ["lower"],
   ">=": ["lower"],
@@ -39,27 +39,34 @@ const sidesOf: Readonly<Record<string, readonly Side[]>> = {
 export function impliedBounds(condition: Expression, parts: KeyParts): readonly KeyComparison[] {
   const bounds = boundsOf(condition, parts);
   if (bounds.length === 0 || isVolatile(condition)) return [];
-  return bounds.map((bound) => ({
+  return bounds.map(asComparison);
+}
+
+function asComparison(bound: Bound): KeyComparison {
+  return {
     columnId: bound.columnId,
     operator: bound.side === "lower" ? ">=" : "<=",
     values: [bound.value],
     condition: undefined,
-    continuedIn: (columnIds) => continuation(bound, columnIds),
-  }));
+    continuedIn: (further) => continuation(bound, further),
+  };
 }
 
 /** Further parts of the key matter only to the alternatives that may be at the bound in all parts so far. */
-function continuation(first: Bound, columnIds: readonly number[]): readonly Expression[] {
-  const { side } = first;
+function continuation(first: Bound, further: readonly FurtherPart[]): readonly Expression[] {
   const values: Expression[] = [];
+  const otherSide = first.side === "lower" ? "upper" : "lower";
   let open = first.alternatives ?? [];
-  let before = first.columnId;
-  for (const columnId of columnIds) {
-    open = open.filter((bounds) => boundOn(bounds, before, side)?.isStrict !== true);
+  let before: Pick<Bound, "columnId" | "side"> = first;
+  for (const { columnId, isTurned } of further) {
+    open = open.filter(
+      (bounds) => boundOn(bounds, before.columnId, before.side)?.isStrict !== true,
+    );
+    const side = isTurned ? otherSide : first.side;
     const value = commonValue(open, columnId, side);
     if (value === undefined) break;
     values.push(value);
-    before = columnId;
+    before = { columnId, side };
   }
   return values;
 }
@@ -79,6 +86,8 @@ function boundsOf(condition: Expression, parts: KeyParts): readonly Bound[] {
       return ofRows(condition, parts);
     case "or":
       return ofAlternatives(condition, parts);
+    case "not":
+      return ofNegation(condition.arg, parts);
     default:
       return [];
   }
@@ -88,6 +97,14 @@ function boundsOf(condition: Expression, parts: KeyParts): readonly Bound[] {
 function ofOperator({ fn, args: [left, right] }: Call, parts: KeyParts): readonly Bound[] {
   if (left === undefined || right === undefined) return [];
   return ofPair(left, fn.name, right, parts);
+}
+
+/** `NOT (id < 1 OR id > 9)` has `id >= 1` and `id <= 9`. */
+function ofNegation(condition: Expression, parts: KeyParts): readonly Bound[] {
+  if (condition.kind === "or") return condition.args.flatMap((arg) => ofNegation(arg, parts));
+  if (condition.kind !== "call" || condition.syntax !== "operator") return [];
+  const [left, right] = condition.args;
+  return left && right ? ofPair(left, negated[condition.fn.name] ?? "", right, parts) : [];
 }
 
 /** `name LIKE 'ab%'` lies between 'ab' and 'ac': texts are ordered by their code points. */
@@ -160,14 +177,52 @@ function ofColumn(
  */
 function ofAlternatives({ args }: Or, parts: KeyParts): readonly Bound[] {
   if (args.length > alternativesMax) return [];
-  const alternatives = args.map((arg) => conjunctsOf(arg).flatMap((one) => boundsOf(one, parts)));
-  const common = (alternatives[0] ?? []).flatMap(({ columnId, side }): Bound[] => {
-    const value = commonValue(alternatives, columnId, side);
-    return value === undefined ? [] : [{ columnId, side, value, alternatives }];
-  });
+  const alternatives = args.map((arg) => ofAll(conjunctsOf(arg), parts));
+  const common = commonBounds(alternatives, alternatives[0] ?? []);
   return common.filter(
     ({ columnId, side }) => !common.some((one) => one.columnId === columnId && one.side !== side),
   );
+}
+
+/** `a >= 1 AND (a > 1 OR b > 2)` is that page, too. Its second alternative needs the bound beside it. */
+function besideAlternatives(conditions: readonly Expression[], parts: KeyParts): readonly Bound[] {
+  if (conditions.length > alternativesMax) return [];
+  const isChoice = (one: Expression): one is Or => one.kind === "or";
+  if (!conditions.some(isChoice)) return [];
+  const steady = conditions.filter((one) => !isVolatile(one));
+  const beside = ofAll(
+    steady.filter((one) => !isChoice(one)),
+    parts,
+  );
+  return steady.filter(isChoice).flatMap(({ args }) => {
+    if (args.length > alternativesMax) return [];
+    const own = args.map((arg) => ofAll(conjunctsOf(arg), parts));
+    const lacking = beside.filter(({ columnId, side }) => {
+      const count = own.filter((bounds) => boundOn(bounds, columnId, side) !== undefined).length;
+      return count > 0 && count < own.length;
+    });
+    return commonBounds(
+      own.map((bounds) => [...bounds, ...lacking]),
+      lacking,
+    );
+  });
+}
+
+function ofAll(conditions: readonly Expression[], parts: KeyParts): readonly Bound[] {
+  return conditions.flatMap((one) => boundsOf(one, parts));
+}
+
+/** What the alternatives have in common on the columns and sides of `wanted`. */
+function commonBounds(
+  alternatives: readonly (readonly Bound[])[],
+  wanted: readonly Bound[],
+): readonly Bound[] {
+  return wanted.flatMap((bound) => {
+    const { columnId, side } = bound;
+    const isFirst = boundOn(wanted, columnId, side) === bound;
+    const value = isFirst ? commonValue(alternatives, columnId, side) : undefined;
+    return value === undefined ? [] : [{ columnId, side, value, alternatives }];
+  });
 }
 
 /** The outermost of the alternatives' bounds, if all have one. LEAST and GREATEST pass over nulls, whose alternatives are never true. */
@@ -199,6 +254,9 @@ export function comparisonsOf(
     const comparison = keyComparison(condition, parts);
     if (comparison === undefined) implied.push(...impliedBounds(condition, parts));
     else exact.push(comparison);
+  }
+  for (const bound of besideAlternatives(conditions, parts)) {
+    implied.push({ ...asComparison(bound), isOnlyToContinue: true });
   }
   return [...exact, ...implied];
 }

@@ -13,6 +13,9 @@ import type { KeyParts } from "./key-parts.ts";
 /** Lists become separate keys up to this many; of longer ones the array is kept as a whole. */
 export const pointsMax = 1000;
 
+/** Beside the first bound on each side of a range. More of them are left to the filter. */
+export const furtherBoundsMax = 4;
+
 /** With more keys than this it is cheaper to pass over the table once. */
 const arrayKeysMax = 50_000;
 
@@ -32,7 +35,15 @@ export interface KeyComparison {
    * Of a bound that is only implied: values for some first ones of these further parts of a key. Invariant: the rows that satisfy
    * the condition lie at or within that longer bound, in the order of all its parts.
    */
-  readonly continuedIn?: ((columnIds: readonly number[]) => readonly Expression[]) | undefined;
+  readonly continuedIn?: ((parts: readonly FurtherPart[]) => readonly Expression[]) | undefined;
+  /** Without such values it says no more than another comparison. */
+  readonly isOnlyToContinue?: boolean | undefined;
+}
+
+export interface FurtherPart {
+  readonly columnId: number;
+  /** It is stored in the other direction than the first part of the bound. */
+  readonly isTurned: boolean;
 }
 
 export const commuted = { "=": "=", "<": ">", "<=": ">=", ">": "<", ">=": "<=" } as const;
@@ -63,7 +74,7 @@ export function keyComparison(condition: Expression, parts: KeyParts): KeyCompar
   return { columnId: found.columnId, operator: found.operator, values: found.values, condition };
 }
 
-const negated: Readonly<Record<string, string>> = {
+export const negated: Readonly<Record<string, string>> = {
   "<>": "=",
   "<": ">=",
   "<=": ">",

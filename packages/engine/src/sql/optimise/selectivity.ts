@@ -3,7 +3,7 @@ import type { Datum } from "#sql/types/datum.ts";
 import { conjunctsOf } from "./conjuncts.ts";
 import { visitSlots } from "./expression-facts.ts";
 import { impliedBounds } from "./implied-bounds.ts";
-import { keyComparison, type KeyComparison } from "./key-comparisons.ts";
+import { furtherBoundsMax, keyComparison, type KeyComparison } from "./key-comparisons.ts";
 import { withoutWidening, type KeyParts } from "./key-parts.ts";
 import { knownItems, knownValue, type KnownRun } from "./known-values.ts";
 import type { ValueShares } from "./value-shares.ts";
@@ -37,8 +37,8 @@ export interface RangeEnd {
 
 interface Range {
   readonly shares: ValueShares;
-  lower?: RangeEnd;
-  upper?: RangeEnd;
+  lowers?: RangeEnd[];
+  uppers?: RangeEnd[];
 }
 
 /** The share of rows that satisfy a condition. Different columns are taken to have nothing to do with each other. */
@@ -66,8 +66,8 @@ export function selectivity(
       if (!addEnd(ranges, comparison, shares)) share *= listShare(comparison, shares, run);
     }
   }
-  for (const { shares, lower, upper } of ranges.values()) {
-    share *= rangeShare(shares, lower, upper, run) ?? guessedRange(lower, upper);
+  for (const { shares, lowers = [undefined], uppers = [undefined] } of ranges.values()) {
+    share *= tightestShare(shares, lowers, uppers, run) ?? guessedRange(lowers[0], uppers[0]);
   }
   return share;
 }
@@ -80,8 +80,21 @@ function closeComparisons(condition: Expression, parts: KeyParts): readonly KeyC
   return isBound ? impliedBounds(condition, parts) : [];
 }
 
+/** Of the range within all of these ends. Undefined if no pair of them is known. */
+export function tightestShare(
+  shares: ValueShares,
+  lowers: readonly (RangeEnd | undefined)[],
+  uppers: readonly (RangeEnd | undefined)[],
+  run: KnownRun,
+): number | undefined {
+  const known = lowers.flatMap((lower) =>
+    uppers.flatMap((upper) => rangeShare(shares, lower, upper, run) ?? []),
+  );
+  return known.length === 0 ? undefined : Math.min(...known);
+}
+
 /** Undefined if the value of an end is not known. */
-export function rangeShare(
+function rangeShare(
   shares: ValueShares,
   lower: RangeEnd | undefined,
   upper: RangeEnd | undefined,
@@ -128,7 +141,8 @@ function addEnd(
   const isLower = operator === ">" || operator === ">=";
   if ((!isLower && operator !== "<" && operator !== "<=") || value === undefined) return false;
   const range = ranges.get(slot) ?? { shares };
-  range[isLower ? "lower" : "upper"] ??= { value, inclusive: operator.endsWith("=") };
+  const ends = (range[isLower ? "lowers" : "uppers"] ??= []);
+  if (ends.length < furtherBoundsMax) ends.push({ value, inclusive: operator.endsWith("=") });
   ranges.set(slot, range);
   return true;
 }

@@ -8,7 +8,7 @@ import { partsOf } from "#sql/bind/expression-parts.ts";
 import { sameExpression, someExpression } from "#sql/bind/expression-walk.ts";
 import { indexOperandText } from "#sql/bind/index-text.ts";
 import { inputsOf, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
-import type { JoinPlan, QueryPlan, ScanPlan, TermSearch } from "#sql/bind/query-plan.ts";
+import type { JoinPlan, KeyBound, QueryPlan, ScanPlan, TermSearch } from "#sql/bind/query-plan.ts";
 import type { ExplainOptions } from "#sql/bind/statement.ts";
 import { windowOrder } from "#sql/bind/window-reach.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
@@ -421,16 +421,18 @@ class PlanDescriber {
     }
     const arrayWidth = constraint.anyOf === undefined ? 0 : 1;
     const fixed = (constraint.points?.[0] ?? constraint.equalities).length + arrayWidth;
-    const bound = (values: readonly Expression[], operator: string): void => {
+    const bound = ({ values, inclusive }: KeyBound, side: string, place = fixed): void => {
+      const operator = (side === "lower" ? ">" : "<") + (inclusive ? "=" : "");
       const together = (texts: readonly string[]): string =>
         texts.length > 1 ? `ROW(${texts.join(", ")})` : texts.join("");
-      const columns = together(values.map((_, position) => column(fixed + position)));
+      const columns = together(values.map((_, position) => column(place + position)));
       parts.push(`(${columns} ${operator} ${together(values.map((value) => this.#show(value)))})`);
     };
-    const { lower, upper, isNull } = constraint;
+    const { lower, upper, further = [], isNull } = constraint;
     if (isNull === true) parts.push(`(${column(fixed)} IS NULL)`);
-    if (lower !== undefined) bound(lower.values, lower.inclusive ? ">=" : ">");
-    if (upper !== undefined) bound(upper.values, upper.inclusive ? "<=" : "<");
+    if (lower !== undefined) bound(lower, "lower");
+    if (upper !== undefined) bound(upper, "upper");
+    for (const one of further) bound(one, one.side, one.place);
     return parts.length === 1 ? parts[0] : `(${parts.join(" AND ")})`;
   }
 

@@ -29,15 +29,21 @@ function randomCondition(random: SimRandom): string {
   const operator = random.pick(operators);
   const rows = [`(${columns.join()})`, `(${bounds.join()})`];
   if (random.chance(0.4)) return (random.chance(0.8) ? rows : rows.reverse()).join(` ${operator} `);
+  if (random.chance(0.15)) return `${columns[0]} ${operator} ${bounds[0]}`;
+  if (random.chance(0.1))
+    return `NOT (a ${operator} ${bounds[0]} OR ${columns[0]} ${random.pick(operators)} ${bounds[1]})`;
   // As written out by hand, and with the mistakes of that.
   const test = (at: number, usual: string): string => {
     const bound = random.chance(0.15) ? random.pick(values) : bounds[at];
-    return `${columns[at]} ${random.chance(0.15) ? random.pick(operators) : usual} ${bound}`;
+    return `${columns[at]} ${random.chance(0.2) ? random.pick(operators) : usual} ${bound}`;
   };
+  const strict = operator.charAt(0);
+  if (random.chance(0.3))
+    return `${test(0, `${strict}=`)} AND (${test(0, strict)} OR ${test(1, random.pick(operators))})`;
   const alternatives = columns.map((_, last) =>
     columns
       .slice(0, last + 1)
-      .map((_, at) => test(at, at < last ? "=" : operator.charAt(0)))
+      .map((_, at) => test(at, at < last ? "=" : strict))
       .join(" AND "),
   );
   return (random.chance(0.5) ? alternatives : alternatives.reverse()).join(" OR ");
@@ -57,9 +63,16 @@ test.for([
     CREATE TABLE indexed AS TABLE plain;
     CREATE INDEX ON indexed (${columns})`);
   const random = new SimRandom(columns.length);
-  for (let count = 0; count < 200; count++) {
-    const start = random.pick(["", "", "a = 1 AND ", "a IN (0, 2) AND "]);
-    const end = random.chance(0.2) ? ` AND (${randomCondition(random)})` : "";
+  for (let count = 0; count < 250; count++) {
+    const start = random.pick([
+      "",
+      "",
+      "a = 1 AND ",
+      "a IN (0, 2) AND ",
+      "a > 0 AND ",
+      "a = 2 AND b <= 2 AND ",
+    ]);
+    const end = random.chance(0.4) ? ` AND (${randomCondition(random)})` : "";
     const where = `WHERE ${start}(${randomCondition(random)})${end} ORDER BY id`;
     const expected = await rowsOf(`SELECT id FROM plain ${where}`);
     expect(await rowsOf(`SELECT id FROM indexed ${where}`), where).toEqual(expected);
@@ -71,6 +84,11 @@ test.for([
   "(tenant, id) >= ($1, $2)",
   "tenant > $1 OR (tenant = $1 AND id > $2)",
   "(tenant = $3 AND id > $2) OR tenant > $1",
+  "tenant >= $3 AND (tenant > $1 OR id > $2)",
+  "tenant >= $3 AND (tenant, id) > ($1, $2)",
+  "tenant = $3 AND (tenant, id) > ($1, $2)",
+  "tenant = $1 AND id BETWEEN $3 AND 5000 AND id > $2",
+  "tenant = $1 AND NOT (id <= $2 OR id > 5000)",
 ])("the page after %s reads none of the rows before it", async (condition) => {
   const rowsOf = await openSession();
   await rowsOf(`CREATE TABLE events (tenant int, id int8, PRIMARY KEY (tenant, id));
