@@ -118,6 +118,22 @@ const queries = [
     pages.map((page) => `SELECT kind, id FROM ${both} ORDER BY ${order} ${page}`),
   ),
   `SELECT count(*), max(kind) FROM ${both}`,
+  `SELECT min(id), max(id) FROM ${both}`,
+  `SELECT min(day), max(id) FROM ${both} WHERE id > 1999`,
+  "SELECT min(user_id), max(user_id) FROM (SELECT user_id FROM posts UNION ALL SELECT id FROM users WHERE id < 0) b",
+  ...["JOIN", "LEFT JOIN", "RIGHT JOIN"].flatMap((join) =>
+    ["day > first", "first + 90 <= day", "user_id < first", "p.id < first AND score >= first"].map(
+      (bound) =>
+        `SELECT first, count(*), sum(p.id) FROM ${weeks} ${join} posts p ON ${bound} GROUP BY 1`,
+    ),
+  ),
+  ...["= 7", "= 10", "< 0", "IN (8, 9, 10)"].flatMap((ids) => [
+    `SELECT p.id FROM users u JOIN posts p ON p.id > u.team WHERE u.id ${ids} ORDER BY p.id LIMIT 9`,
+    `SELECT id FROM posts p WHERE EXISTS (SELECT FROM users u WHERE u.id ${ids} AND p.user_id <= u.team)`,
+    `SELECT id FROM users u WHERE u.id ${ids} AND NOT EXISTS (SELECT FROM posts WHERE user_id < u.team)`,
+  ]),
+  "SELECT id FROM posts, (SELECT max(score) - 1 AS top FROM posts) m WHERE score > top",
+  "SELECT id, (SELECT count(*) FROM posts p JOIN users v ON p.id < v.id + u.team WHERE v.id = 9) FROM users u WHERE id < 5",
   ...["n <= 5", "n < 0", "7 = n", "n BETWEEN 1500 AND 1503", "n > 2999", "n <= NULL"].map(
     (one) => `SELECT * FROM ${numbered} WHERE ${one}`,
   ),

@@ -78,7 +78,7 @@ function withInput(plan: ProjectPlan | SortPlan, input: QueryPlan): QueryPlan {
   return input === plan.input ? plan : { ...plan, input };
 }
 
-function limited(input: QueryPlan, limit: Expression): QueryPlan {
+export function limited(input: QueryPlan, limit: Expression): QueryPlan {
   return {
     kind: "limit",
     input,

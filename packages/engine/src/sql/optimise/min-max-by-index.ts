@@ -1,5 +1,6 @@
 import { hasNoNulls } from "#catalog/descriptor.ts";
 import type { AggregateCall, Expression, SortKey } from "#sql/bind/expression.ts";
+import { slotOf } from "#sql/bind/plan-steps.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { AggregatePlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import { boolType, int8Type } from "#sql/bind/type-ref.ts";
@@ -39,10 +40,30 @@ function endOf(input: QueryPlan, call: AggregateCall): QueryPlan | undefined {
   const arg = call.args[0] && withoutWidening(call.args[0]);
   if (arg?.kind !== "column") return undefined;
   const isMax = call.fn.name === "max";
-  const filtered = withoutNulls(input, arg.slot);
-  if (filtered === undefined) return undefined;
+  return endsOfBranches(input, arg.slot, isMax) ?? endOfRead(input, arg.slot, isMax);
+}
+
+/** The ends of all branches of a UNION ALL. Undefined if the plan is none, or an index does not help each. */
+function endsOfBranches(plan: QueryPlan, slot: number, isMax: boolean): QueryPlan | undefined {
+  if (plan.kind === "project") {
+    const source = plan.expressions[slot];
+    const input =
+      source?.kind === "column" ? endsOfBranches(plan.input, source.slot, isMax) : undefined;
+    return input && { ...plan, input };
+  }
+  if (plan.kind !== "setOperation" || plan.operation !== "union" || !plan.all) return undefined;
+  const [left, right] = [plan.left, plan.right].map(
+    (branch) => endsOfBranches(branch, slot, isMax) ?? endOfRead(branch, slot, isMax),
+  );
+  return left && right && { ...plan, left, right };
+}
+
+function endOfRead(input: QueryPlan, slot: number, isMax: boolean): QueryPlan | undefined {
+  const filtered = withoutNulls(input, slot);
+  const column = input.columns[slot];
+  if (filtered === undefined || column === undefined) return undefined;
   // Nulls are gone, so where they would stand does not matter.
-  const key: SortKey = { expression: arg, descending: isMax, nullsFirst: isMax };
+  const key: SortKey = { expression: slotOf(column, slot), descending: isMax, nullsFirst: isMax };
   const ordered =
     provideOrder(filtered, [key], true) ??
     provideOrder(filtered, [{ ...key, nullsFirst: !isMax }], true);

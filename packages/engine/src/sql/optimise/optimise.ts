@@ -2,6 +2,7 @@ import type { Subquery } from "#sql/bind/expression.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import type { Steps } from "#sql/types/steps.ts";
+import { boundsFromJoins } from "./bounds-from-joins.ts";
 import { choosePaths, type PathOptions } from "./choose-paths.ts";
 import { driveSemiJoins } from "./drive-semi-joins.ts";
 import { dropIdleSorts } from "./drop-idle-sorts.ts";
@@ -60,7 +61,7 @@ function* optimiseLevel(
     (input) => unnestAggregates(input, estimator, context.evalContext),
     pushFilters,
     (input) => lockable(mergeProjects(input)),
-    (input) => estimateCtes(input, estimator, ctes),
+    (input) => boundsFromJoins(estimateCtes(input, estimator, ctes), estimator),
     (input) => orderJoins(driveSemiJoins(dropKnownNotNull(input), estimator), estimator),
     pruneColumns,
     (input) => limitEarly(mergeProjects(input)),
