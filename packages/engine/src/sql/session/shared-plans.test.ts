@@ -1,8 +1,11 @@
 import { expect, test } from "vitest";
 import { defaultKnobValues } from "#base/knobs.ts";
+import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import { findLiterals } from "#sql/parse/text-literals.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 import { RandomLiterals } from "#testing/random-literals.ts";
+import { RandomQueries, randomQueryTables } from "#testing/random-queries.ts";
 import { runText, SqlClient } from "#testing/sql-client.ts";
 import { sampled } from "#testing/sampled.ts";
 import type { Session } from "./protocol.ts";
@@ -83,6 +86,40 @@ test.for(sampled([1, 2, 3, 4]))(
     for (let count = 0; count < 500; count++) await compare(texts.next());
 
     expect(plans.shared).toBeGreaterThan(50);
+  },
+);
+
+/** Gives texts of the same shape, with some constants exchanged for others of their class that have come before. */
+function newExchanger(seed: number): (text: string) => string {
+  const random = new SimRandom(seed);
+  const seen = new Map<string, string[]>();
+  return (text) => {
+    const { shape = "", starts = [], ends = [] } = findLiterals(text) ?? {};
+    const classes = shape.split("\0").map((part) => part.charAt(0));
+    return starts.reduceRight((changed, start, at) => {
+      const known = seen.get(classes[at + 1] ?? "") ?? [];
+      seen.set(classes[at + 1] ?? "", known);
+      known.push(text.slice(start, ends[at]));
+      const isCompared = /[=<>] *$|\b(IN \(|BETWEEN |AND )$/.test(text.slice(0, start));
+      if (!isCompared || random.chance(0.2)) return changed;
+      return changed.slice(0, start) + random.pick(known) + changed.slice(ends[at]);
+    }, text);
+  };
+}
+
+test.for(sampled([1, 2]))(
+  "random queries of seed %i give the same with other constants",
+  { timeout: 60_000 },
+  async (seed) => {
+    const analysis = seed % 2 === 0 ? ["ANALYZE a, b, c"] : [];
+    const { plans, compare } = await openPair([...randomQueryTables, ...analysis]);
+    const queries = new RandomQueries(seed);
+    const exchanged = newExchanger(seed);
+    for (let count = 0; count < 50; count++) {
+      const text = queries.next();
+      for (let again = 0; again < 5; again++) await compare(exchanged(text));
+    }
+    expect(plans.shared).toBeGreaterThan(30);
   },
 );
 
