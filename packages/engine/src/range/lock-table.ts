@@ -1,7 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { compareBytes, keyString } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
-import { tableIdOf } from "#base/keys.ts";
+import { keyMin, tableIdOf } from "#base/keys.ts";
 import { findWrite, type KeyWrite, type OrderedWrites } from "#storage/write-batch.ts";
 import { ExpiringMap } from "./expiring-map.ts";
 import { isTableLock } from "./lock-owner.ts";
@@ -275,8 +275,13 @@ export class LockTable {
       }
       return blocked;
     }
+    const [first, last] = [
+      writes.at(0)?.key ?? keyMin,
+      writes.at(writes.length - 1)?.key ?? keyMin,
+    ];
     for (const entry of this.#keys.values()) {
-      // Most locks are the transaction's own.
+      // Most locks are the transaction's own, or lie in other tables.
+      if (compareBytes(entry.key, first) < 0 || compareBytes(entry.key, last) > 0) continue;
       const write = isBlocked(entry, by, "update") ? findWrite(writes, entry.key) : undefined;
       if (write !== undefined) look(entry, write);
     }
