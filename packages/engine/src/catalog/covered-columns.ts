@@ -17,6 +17,12 @@ export function coversColumns(
   return wanted.every((id) => covered.includes(id));
 }
 
+/** Entries of a secondary index with equal keys lie in the order of these columns: the primary key, unless its buckets come first. */
+export function tieBreakerIds(table: TableDescriptor, index: IndexDescriptor): readonly number[] {
+  const { id, hashBuckets, storesOrder, columnIds } = table.primaryIndex;
+  return index.id === id || hashBuckets !== undefined || storesOrder === true ? [] : columnIds;
+}
+
 /**
  * The first columns of an index, as far as its keys give their values back as they were written. That ends at an expression, at a
  * column with an order of its own, and at a type like numeric, whose keys do not tell 1.5 from 1.50.

@@ -57,7 +57,7 @@ export interface KeyBound {
   readonly inclusive: boolean;
 }
 
-/** A bound whose values follow so many of the equalities. */
+/** A bound whose values follow so many of the equalities. Behind the columns of an index that is not unique come those of the primary key. */
 export interface FurtherBound extends KeyBound {
   readonly side: "lower" | "upper";
   readonly place: number;

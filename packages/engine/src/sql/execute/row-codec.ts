@@ -6,6 +6,7 @@ import { SqlError } from "#base/errors.ts";
 import { bucketBytes, bucketOf, setBucket } from "#base/key-bucket.ts";
 import { KeyReader, KeyWriter } from "#base/key-encoding.ts";
 import { indexPrefix, keyBytesMax } from "#base/keys.ts";
+import { tieBreakerIds } from "#catalog/covered-columns.ts";
 import { expressionAt, placeOfExpression } from "#catalog/descriptor.ts";
 import type { ColumnDescriptor, IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
@@ -69,6 +70,8 @@ export class IndexCodec {
     readonly typeOid: number;
     readonly codec: KeyDatum;
   }[];
+  /** How the parts of a key are written that a bound may have: the columns, and the primary key where that follows them in order. */
+  readonly boundParts: readonly KeyDatum[];
   /** Its entries have a copy of the key's columns and of those that it includes. */
   readonly covers: boolean;
   /** Of a GIN index, whose keys are made by this instead. */
@@ -105,6 +108,13 @@ export class IndexCodec {
       const typeOid = column.type.oid;
       return { slot, id, typeOid, codec: datumOf(typeOid, at) };
     });
+    const ties = tieBreakerIds(table, index).flatMap(
+      (id) => table.columns.find((column) => column.id === id) ?? [],
+    );
+    this.boundParts = [
+      ...this.columns.map(({ codec }) => codec),
+      ...ties.map(({ type }) => keyDatum(type.oid)),
+    ];
     this.terms = index.method === "gin" ? new TermEntries(index, this.columns) : undefined;
   }
 

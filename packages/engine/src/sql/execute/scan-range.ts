@@ -348,9 +348,9 @@ export class RangeMaker {
   #write(start: Uint8Array, values: readonly Datum[]): KeyWriter {
     const writer = this.#writer.reset(start);
     for (let at = 0; at < values.length; at++) {
-      const column = this.#codec.columns[at];
-      assert(column !== undefined, "index % has no key column %", this.#codec.index.name, at);
-      writeKeyColumn(writer, column.codec, values[at] ?? null);
+      const part = this.#codec.boundParts[at];
+      assert(part !== undefined, "index % has no key column %", this.#codec.index.name, at);
+      writeKeyColumn(writer, part, values[at] ?? null);
     }
     return writer;
   }

@@ -1,4 +1,4 @@
-import { coversColumns } from "#catalog/covered-columns.ts";
+import { coversColumns, tieBreakerIds } from "#catalog/covered-columns.ts";
 import { indexesOf } from "#catalog/descriptor.ts";
 import type { IndexDescriptor } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
@@ -62,6 +62,8 @@ export function indexMatches(
     .map((index) =>
       matchIndex(
         index,
+        // The keys of a unique index end with its own columns.
+        index.unique ? [] : tieBreakerIds(scan.table, index),
         index.expressions === undefined ? comparisons : comparisonsWith(keyParts(scan, index)),
       ),
     )
@@ -149,13 +151,15 @@ function unusable(index: IndexDescriptor): IndexMatch {
 /** The bounds that a comparison gives to the column at this place, and to those behind it. */
 function boundsAt(
   { columnIds, storesOrder, columnOrders }: IndexDescriptor,
+  tieIds: readonly number[],
   place: number,
   { operator, values, continuedIn, isOnlyToContinue }: KeyComparison,
 ): readonly FurtherBound[] {
   const isDescending = (at: number) =>
     storesOrder === true && columnOrders?.[at]?.descending === true;
+  const repeated = tieIds.findIndex((id) => columnIds.includes(id));
   const more = continuedIn?.(
-    columnIds
+    [...columnIds, ...tieIds.slice(0, repeated === -1 ? undefined : repeated)]
       .map((columnId, at) => ({ columnId, isTurned: isDescending(at) !== isDescending(place) }))
       .slice(place + 1),
   );
@@ -164,7 +168,35 @@ function boundsAt(
   return (sidesOf[operator] ?? []).map((side) => ({ ...bound, side }));
 }
 
-function matchIndex(index: IndexDescriptor, comparisons: readonly KeyComparison[]): IndexMatch {
+/** Where all columns of the index are fixed, its entries are in the order of the primary key: `status = 'open' AND id > 7`. */
+function boundsOfTies(
+  index: IndexDescriptor,
+  tieIds: readonly number[],
+  comparisons: readonly KeyComparison[],
+): readonly FurtherBound[] {
+  const place = index.columnIds.length;
+  const fixed: Expression[] = [];
+  const bounds: FurtherBound[] = [];
+  for (const [at, columnId] of tieIds.entries()) {
+    const own = comparisons.filter((one) => one.columnId === columnId);
+    const equality = own.find(({ operator }) => operator === "=");
+    if (equality === undefined) {
+      bounds.push(...own.flatMap((one) => boundsAt(index, tieIds, place + at, one)));
+      break;
+    }
+    fixed.push(...equality.values);
+  }
+  const open = sidesOf["="]?.filter((side) => bounds.every((bound) => bound.side !== side)) ?? [];
+  return [...(fixed.length > 0 ? open : []).map((side) => ({ side, values: [] })), ...bounds]
+    .slice(0, furtherBoundsMax)
+    .map(({ side, values }) => ({ side, place, values: [...fixed, ...values], inclusive: true }));
+}
+
+function matchIndex(
+  index: IndexDescriptor,
+  tieIds: readonly number[],
+  comparisons: readonly KeyComparison[],
+): IndexMatch {
   const answered = new Set<Expression | undefined>();
   let alternatives: readonly (readonly Expression[])[] = [[]];
   let hasList = false;
@@ -187,7 +219,7 @@ function matchIndex(index: IndexDescriptor, comparisons: readonly KeyComparison[
       hasList ||= fixed === list;
       // `a = 1 AND (a, b) > (1, 2)`.
       const bounds = own.flatMap((one) =>
-        one.continuedIn ? boundsAt(index, equalityCount, one) : [],
+        one.continuedIn ? boundsAt(index, tieIds, equalityCount, one) : [],
       );
       further.push(...bounds.filter(({ values }) => values.length > 1).slice(0, 2));
       answered.add(fixed.condition);
@@ -202,7 +234,7 @@ function matchIndex(index: IndexDescriptor, comparisons: readonly KeyComparison[
       continue;
     }
     for (const comparison of own) {
-      for (const bound of boundsAt(index, equalityCount, comparison)) {
+      for (const bound of boundsAt(index, tieIds, equalityCount, comparison)) {
         if (bound.side === "lower" && lower === undefined) lower = bound;
         else if (bound.side === "upper" && upper === undefined) upper = bound;
         else if (further.length < furtherBoundsMax) further.push(bound);
@@ -213,6 +245,8 @@ function matchIndex(index: IndexDescriptor, comparisons: readonly KeyComparison[
     }
     break;
   }
+  if (equalityCount === index.columnIds.length)
+    further.push(...boundsOfTies(index, tieIds, comparisons));
   const hasRange = lower !== undefined || upper !== undefined;
   if (equalityCount < index.columnIds.length && !isOrdered(index)) return unusable(index);
   const [equalities = []] = alternatives;

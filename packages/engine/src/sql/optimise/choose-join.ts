@@ -1,6 +1,6 @@
 import type { Expression } from "#sql/bind/expression.ts";
 import { mapColumns } from "#sql/bind/expression-walk.ts";
-import type { JoinPlan, ProjectPlan, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
+import type { JoinPlan, ProjectPlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
 import { asCatalogLookup, isOfFewObjects, readsCatalog } from "./catalog-lookups.ts";
 import { indexMatches, useIndex } from "./choose-index.ts";
@@ -10,7 +10,7 @@ import { isByWholeKeys } from "./estimate-keys.ts";
 import { cost, manyRowsMin } from "./read-cost.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
-import { hasSubquery, readsOnly } from "./expression-facts.ts";
+import { failsOften, hasSubquery, readsOnly } from "./expression-facts.ts";
 import { fromRight, joinKey } from "./join-keys.ts";
 import type { JoinKey } from "./join-keys.ts";
 import type { KeyComparison } from "./key-comparisons.ts";
@@ -183,11 +183,21 @@ function hashCost(join: JoinPlan, estimator: RowEstimator): number {
   const { left, right, type } = join;
   const isRightKept = mirrored[type] === undefined || estimator.rows(right) <= estimator.rows(left);
   const [kept, probing] = isRightKept ? [right, left] : [left, right];
-  const keepsOnlyKeys = mirrored[type] === undefined && keysOf(join).rest.length === 0;
+  const { keys, rest } = keysOf(join);
+  const keepsOnlyKeys = mirrored[type] === undefined && rest.length === 0;
   const work =
     estimator.rows(kept) * (keepsOnlyKeys ? cost.keptKey : cost.kept) +
     estimator.rows(probing) * (comesInColumns(probing) ? cost.columnProbe : cost.probe);
-  return sideCost(right, estimator) + work;
+  const tests = rest.length === 0 ? 0 : furtherPairs(join, keys, estimator) * cost.probe;
+  return sideCost(right, estimator) + work + tests;
+}
+
+/** Where both sides repeat their keys, the other conditions are tested for more pairs than either side has rows. */
+function furtherPairs(join: JoinPlan, keys: readonly JoinKey[], estimator: RowEstimator): number {
+  if (mirrored[join.type] === undefined) return 0;
+  const condition = allOf(keys.map((key) => key.condition));
+  const pairs = estimator.rows({ ...join, type: "inner", condition });
+  return Math.max(0, pairs - estimator.rows(join.left) - estimator.rows(join.right));
 }
 
 /** Scans and joins whose ways are not chosen yet are taken to. */
@@ -198,9 +208,13 @@ function comesInColumns(plan: QueryPlan): boolean {
 }
 
 /** Undefined: the table that is looked into has no statistics. */
-function lookupCost({ left, right }: JoinPlan, estimator: RowEstimator): number | undefined {
+function lookupCost(join: JoinPlan, estimator: RowEstimator): number | undefined {
+  const { type, left, right, condition } = join;
   const each = costOfScans(right, estimator);
-  return each && each.cost * estimator.rows(left);
+  const takesAll = right.kind === "scan" && (condition ?? right.filter) === undefined;
+  const isFirstEnough = takesAll && (type === "semi" || type === "anti");
+  const costMax = isFirstEnough ? cost.search + cost.fetch : Infinity;
+  return each && Math.min(each.cost, costMax) * estimator.rows(left);
 }
 
 function isLookupCheaper(
@@ -292,9 +306,16 @@ function asLookup(
     const args = [one, other].map((arg) => fromRight(arg, width));
     driven.set({ ...key.condition, args }, key);
   }
-  const correlated: ScanPlan = { ...scan, filter: allOf([...own, ...driven.keys()]) };
-  // A lookup goes by equalities alone; other conditions on the key stay in its filter.
-  const match = indexMatches(correlated, givesOneValue).find(
+  const bounds = movableConditions(
+    rest.filter((one) => !failsOften(one)),
+    join.left.columns.length,
+  );
+  const keyed = [...own, ...driven.keys()];
+  // Lists of values stay in the filter: each would multiply the searches.
+  const match = indexMatches(
+    { ...scan, filter: allOf([...keyed, ...bounds.values()]) },
+    isNoList,
+  ).find(
     (candidate) =>
       candidate.equalityCount > 0 &&
       // Looking into every bucket for each row would cost too much.
@@ -305,10 +326,28 @@ function asLookup(
   return {
     ...join,
     algorithm: "lookup",
-    right: useIndex(correlated, match),
-    condition: allOf(rest),
+    right: useIndex({ ...scan, filter: allOf(keyed) }, match),
+    condition: allOf(
+      rest.filter((one) => !bounds.has(one) || !match.answered.has(bounds.get(one))),
+    ),
     keys: [],
   };
+}
+
+/** The conditions of a join that its right side can test by itself, each as that side sees it. */
+function movableConditions(
+  conditions: readonly Expression[],
+  width: number,
+): ReadonlyMap<Expression, Expression> {
+  const moved = new Map<Expression, Expression>();
+  const isOfOneSide = (arg: Expression): boolean =>
+    readsOnly(arg, (slot) => slot < width) || readsOnly(arg, (slot) => slot >= width);
+  for (const one of conditions) {
+    if (one.kind !== "call" || isVolatile(one) || hasSubquery(one)) continue;
+    if (!one.args.every(isOfOneSide)) continue;
+    moved.set(one, { ...one, args: one.args.map((arg) => fromRight(arg, width)) });
+  }
+  return moved;
 }
 
 /** `e.at >= day AND e.at < day + 1`: reads a span of a large table for each left row. Undefined if no index has one. */
@@ -318,20 +357,10 @@ function asRangeLookup(
 ): { readonly plan: JoinPlan; readonly cost: number } | undefined {
   const { right: scan, type } = join;
   if (type === "right" || type === "full" || scan.kind !== "scan") return undefined;
-  const width = join.left.columns.length;
-  const driven: Expression[] = [];
-  const rest: Expression[] = [];
-  for (const condition of conjunctsOf(join.condition)) {
-    const isMovable =
-      condition.kind === "call" &&
-      !isVolatile(condition) &&
-      !hasSubquery(condition) &&
-      condition.args.every(
-        (arg) => readsOnly(arg, (slot) => slot < width) || readsOnly(arg, (slot) => slot >= width),
-      );
-    if (!isMovable) rest.push(condition);
-    else driven.push({ ...condition, args: condition.args.map((arg) => fromRight(arg, width)) });
-  }
+  const conditions = conjunctsOf(join.condition);
+  const moved = movableConditions(conditions, join.left.columns.length);
+  const driven = [...moved.values()];
+  const rest = conditions.filter((one) => !moved.has(one));
   if (driven.length < 2 || (estimator.tableRows(scan.table) ?? 0) < manyRowsMin) return undefined;
   // The scan's own conditions stay out of the match: their bounds would be the same for all left rows.
   const match = indexMatches({ ...scan, filter: allOf(driven) }).find(
@@ -347,6 +376,6 @@ function asRangeLookup(
   return { plan, cost: lookupCost(plan, estimator) ?? Infinity };
 }
 
-function givesOneValue({ operator, values }: KeyComparison): boolean {
-  return operator === "=" || (operator === "in" && values.length === 1);
+function isNoList({ operator, values }: KeyComparison): boolean {
+  return operator !== "any" && values.length === 1;
 }

@@ -1,4 +1,4 @@
-import { coversColumns } from "#catalog/covered-columns.ts";
+import { coversColumns, tieBreakerIds } from "#catalog/covered-columns.ts";
 import { hasNoNulls, indexesOf, type IndexDescriptor } from "#catalog/descriptor.ts";
 import type { Expression, SortKey } from "#sql/bind/expression.ts";
 import { sameExpression } from "#sql/bind/expression-walk.ts";
@@ -216,7 +216,7 @@ function direction(
   if (match.isUnique && match.alternatives === 1) return false;
   if (!match.isUnique && !isOrdered(match.index)) return undefined;
   const { columnIds } = match.index;
-  const sortedIds = [...columnIds, ...tieBreakers(scan, match.index)];
+  const sortedIds = [...columnIds, ...tieBreakerIds(scan.table, match.index)];
   // With several alternatives the fixed columns vary; the whole still comes in key order.
   const fixed = new Set(match.alternatives === 1 ? columnIds.slice(0, match.equalityCount) : []);
   let next = fixed.size;
@@ -239,12 +239,6 @@ function direction(
     next++;
   }
   return reverse ?? false;
-}
-
-/** Entries of a secondary index with equal keys lie in the order of the primary key, unless its buckets come first. */
-function tieBreakers({ table }: ScanPlan, index: IndexDescriptor): readonly number[] {
-  const { id, hashBuckets, storesOrder, columnIds } = table.primaryIndex;
-  return index.id === id || hashBuckets !== undefined || storesOrder === true ? [] : columnIds;
 }
 
 function areAllNotNull(scan: ScanPlan, columnIds: readonly number[]): boolean {

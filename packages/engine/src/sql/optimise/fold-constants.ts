@@ -18,6 +18,7 @@ import type { EvalContext, ScalarFunction } from "#sql/types/function.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { isArrayType } from "#sql/types/type.ts";
 import { ConstantCalls } from "./constant-calls.ts";
+import { asAlternatives, negation } from "./plain-conditions.ts";
 
 /**
  * Computes what does not depend on rows, parameters or settings. A computation that fails is
@@ -97,7 +98,7 @@ export function foldExpression(
     case "or":
       return foldJunction(folded);
     case "not":
-      if (folded.arg.kind !== "constant") return folded;
+      if (folded.arg.kind !== "constant") return negation(folded.arg) ?? folded;
       return constant(folded, folded.arg.value === null ? null : folded.arg.value !== true);
     case "nullTest":
       // Of a row it asks for the fields.
@@ -117,7 +118,7 @@ export function foldExpression(
       return foldMinMax(folded);
     case "in": {
       const found = holdsForAny(folded.equals, folded.arg, folded.items, true, context);
-      if (found === undefined) return folded;
+      if (found === undefined) return asAlternatives(folded) ?? folded;
       return constant(folded, found === null ? null : found !== folded.negated);
     }
     case "arrayComparison":

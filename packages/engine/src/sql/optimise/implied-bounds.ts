@@ -4,7 +4,7 @@ import { isVolatile } from "#sql/bind/volatility.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { conjunctsOf } from "./conjuncts.ts";
 import { readsOnly } from "./expression-facts.ts";
-import { commuted, isComparison, keyComparison, keyValue, negated } from "./key-comparisons.ts";
+import { commuted, isComparison, keyComparison, keyValue } from "./key-comparisons.ts";
 import type { FurtherPart, KeyComparison } from "./key-comparisons.ts";
 import { nearBound, type Side } from "./key-conversions.ts";
 import type { KeyParts } from "./key-parts.ts";
@@ -86,8 +86,6 @@ function boundsOf(condition: Expression, parts: KeyParts): readonly Bound[] {
       return ofRows(condition, parts);
     case "or":
       return ofAlternatives(condition, parts);
-    case "not":
-      return ofNegation(condition.arg, parts);
     default:
       return [];
   }
@@ -97,14 +95,6 @@ function boundsOf(condition: Expression, parts: KeyParts): readonly Bound[] {
 function ofOperator({ fn, args: [left, right] }: Call, parts: KeyParts): readonly Bound[] {
   if (left === undefined || right === undefined) return [];
   return ofPair(left, fn.name, right, parts);
-}
-
-/** `NOT (id < 1 OR id > 9)` has `id >= 1` and `id <= 9`. */
-function ofNegation(condition: Expression, parts: KeyParts): readonly Bound[] {
-  if (condition.kind === "or") return condition.args.flatMap((arg) => ofNegation(arg, parts));
-  if (condition.kind !== "call" || condition.syntax !== "operator") return [];
-  const [left, right] = condition.args;
-  return left && right ? ofPair(left, negated[condition.fn.name] ?? "", right, parts) : [];
 }
 
 /** `name LIKE 'ab%'` lies between 'ab' and 'ac': texts are ordered by their code points. */

@@ -74,7 +74,7 @@ export function keyComparison(condition: Expression, parts: KeyParts): KeyCompar
   return { columnId: found.columnId, operator: found.operator, values: found.values, condition };
 }
 
-export const negated: Readonly<Record<string, string>> = {
+const negated: Readonly<Record<string, string>> = {
   "<>": "=",
   "<": ">=",
   "<=": ">",

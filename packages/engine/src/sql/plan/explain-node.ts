@@ -395,7 +395,11 @@ class PlanDescriber {
   #indexCondition(plan: ScanPlan, index: IndexDescriptor | undefined): string | undefined {
     const { constraint } = plan;
     if (constraint === undefined || index === undefined) return undefined;
-    const column = (position: number): string => indexOperandText(plan.table, index, position);
+    const { length: width } = index.columnIds;
+    const column = (position: number): string =>
+      position < width
+        ? indexOperandText(plan.table, index, position)
+        : indexOperandText(plan.table, plan.table.primaryIndex, position - width);
     const equal = (values: readonly Expression[]): string[] =>
       values.map((value, position) => `(${column(position)} = ${this.#show(value)})`);
     const parts: string[] = [];
@@ -404,9 +408,8 @@ class PlanDescriber {
         const conditions = equal(point);
         return conditions.length === 1 ? (conditions[0] ?? "") : `(${conditions.join(" AND ")})`;
       });
-      const width = constraint.points[0]?.length ?? 0;
       parts.push(
-        width === 1
+        constraint.points[0]?.length === 1
           ? `(${column(0)} = ANY (ARRAY[${constraint.points.map((point) => point.map((value) => this.#show(value)).join(", ")).join(", ")}]))`
           : (constraint.lower ?? constraint.upper) === undefined
             ? points.join(" OR ")

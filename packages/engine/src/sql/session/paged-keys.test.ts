@@ -24,8 +24,10 @@ function randomCondition(random: SimRandom): string {
     ["b", "c"],
     ["a", "c"],
     ["b", "a"],
+    ["a", "id"],
+    ["id", "c"],
   ]);
-  const bounds = columns.map(() => random.pick(values));
+  const bounds = columns.map((name) => random.pick(values) + (name === "id" ? " * 30" : ""));
   const operator = random.pick(operators);
   const rows = [`(${columns.join()})`, `(${bounds.join()})`];
   if (random.chance(0.4)) return (random.chance(0.8) ? rows : rows.reverse()).join(` ${operator} `);
@@ -53,6 +55,8 @@ test.for([
   "a, b, c",
   "a DESC, b DESC, c DESC",
   "a, b DESC, c",
+  "a",
+  "a DESC",
   "a NULLS FIRST, b NULLS FIRST, c",
   "a DESC NULLS LAST, b DESC NULLS LAST, c",
 ])("an index on (%s) gives the page that a table without one gives", async (columns) => {
@@ -60,7 +64,8 @@ test.for([
   await rowsOf(`CREATE TABLE plain (id serial PRIMARY KEY, a int, b int8, c int2);
     WITH v (n) AS (VALUES (0), (1), (2), (3), (NULL))
     INSERT INTO plain (a, b, c) SELECT * FROM v a, v b, v c;
-    CREATE TABLE indexed AS TABLE plain;
+    CREATE TABLE indexed (LIKE plain, PRIMARY KEY (id));
+    INSERT INTO indexed TABLE plain;
     CREATE INDEX ON indexed (${columns})`);
   const random = new SimRandom(columns.length);
   for (let count = 0; count < 250; count++) {
@@ -98,4 +103,26 @@ test.for([
   const [read] = await rowsOf("SELECT idx_tup_read FROM pg_stat_user_indexes");
   expect(Number(read)).toBeGreaterThanOrEqual(5);
   expect(Number(read)).toBeLessThan(50);
+});
+
+test.for([
+  ["id", "kind = 0 AND state = 'open' AND id > 900 ORDER BY id"],
+  ["id", "kind = 0 AND (state, id) > ('open', 900) ORDER BY state, id"],
+  ["id", "kind = 0 AND state = 'open' AND id < 100 ORDER BY id DESC"],
+  ["tenant, id", "kind = 0 AND state = 'open' AND tenant = 1 AND id > 900 ORDER BY tenant, id"],
+  ["tenant, id", "kind = 0 AND state = 'open' AND (tenant, id) > (1, 900) ORDER BY tenant, id"],
+])("under the key (%s), an index on the state finds %s at once", async ([key, page]) => {
+  const rowsOf = await openSession();
+  await rowsOf(`CREATE TABLE jobs (tenant int, id int8, kind int, state text, PRIMARY KEY (${key}));
+    CREATE INDEX by_state ON jobs (kind, state);
+    INSERT INTO jobs SELECT g % 2, g, 0, 'open' FROM generate_series(1, 1000) g`);
+  const rows = await rowsOf(`SELECT id FROM jobs WHERE ${page} LIMIT 5`);
+  const [read] = await rowsOf(
+    "SELECT idx_tup_read FROM pg_stat_user_indexes WHERE indexrelname = 'by_state'",
+  );
+  expect(Number(read)).toBeGreaterThanOrEqual(5);
+  expect(Number(read)).toBeLessThan(50);
+  expect(rows).toEqual(
+    await rowsOf(`SELECT id FROM (TABLE jobs OFFSET 0) j WHERE ${page} LIMIT 5`),
+  );
 });
