@@ -264,7 +264,7 @@ export class ScanOperator implements Operator {
     }
     const skipped = this.#skipped && (await evaluateOne(this.#skipped, frame.row, frame));
     const skipping = { rows: this.#filter === undefined ? Number(skipped ?? 0) : 0 };
-    for (const span of spans) yield* this.#scan(span, rowsMax, skipping, frame);
+    for (const span of spans) yield* this.#scan(span, rowsMax, skipping, frame, limit);
   }
 
   #single(key: Eventual<Uint8Array | undefined>, frame: Frame): Eventual<readonly Row[]> {
@@ -445,18 +445,20 @@ export class ScanOperator implements Operator {
     }
   }
 
-  /** If the first rows are not enough, each read takes more than the one before. */
+  /** If the first rows are not enough, each read takes more than the one before, or as many as should give the `limit`. */
   async *#scan(
     span: Span,
     firstRows: number,
     skipping: { rows: number },
     frame: Frame,
+    limit = 0,
   ): AsyncGenerator<Batch> {
     const mayReadAhead = this.#isDrained && !this.#plan.reverse;
     // The entries of one value mostly come with the first read.
     const isNarrow = (this.#plan.constraint?.equalities.length ?? 0) > 0;
     let rest: Span | undefined = span;
-    for (let rowsMax = firstRows; rest !== undefined; rowsMax *= 8) {
+    const counts = { read: 0, kept: 0 };
+    for (let rowsMax = firstRows; rest !== undefined; rowsMax = nextRows(rowsMax, counts, limit)) {
       if (mayReadAhead && (rest !== span || !isNarrow)) {
         const options = { ...this.#reading, rowsMax: frame.run.pacer.readRows };
         for await (const { rows } of readAhead(frame.run, rest, options)) {
@@ -483,13 +485,18 @@ export class ScanOperator implements Operator {
       skipping.rows -= skipped;
       if (skipped > 0) yield await this.#keep(new Array<Row>(skipped).fill([]), frame);
       const entries = skipped > 0 ? chunk.rows.slice(skipped) : chunk.rows;
+      counts.read += entries.length;
       if (entries.length > Math.min(2 * sampleRows, run.pacer.batchRows)) {
-        yield* this.#keepEntries(entries, frame);
+        for await (const kept of this.#keepEntries(entries, frame)) {
+          counts.kept += kept.length;
+          yield kept;
+        }
         continue;
       }
       // These are one batch, which is not worth a generator.
       const keeping = this.#kept(entries, frame);
       const { kept, entryCount } = keeping instanceof Promise ? await keeping : keeping;
+      counts.kept += kept.length;
       if (kept.length > 0) yield kept;
       if (entryCount < entries.length) yield* this.#keepEntries(entries.slice(entryCount), frame);
       const pause = run.pacer.pace();
@@ -559,6 +566,17 @@ export class ScanOperator implements Operator {
       return kept;
     });
   }
+}
+
+function nextRows(
+  lastRows: number,
+  { read, kept }: { readonly read: number; readonly kept: number },
+  limit: number,
+): number {
+  const rows = kept < limit ? (1.5 * (limit - kept) * read) / kept : Infinity;
+  return rows < batchRowsMax
+    ? Math.min(8 * lastRows, Math.ceil(rows) + filteredRowsMore)
+    : 8 * lastRows;
 }
 
 async function rowsWanted(hint: Compiled, frame: Frame): Promise<number | undefined> {

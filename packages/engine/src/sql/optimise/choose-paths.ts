@@ -24,12 +24,13 @@ import { pushFilters } from "./push-filters.ts";
 import { cost, manyRowsMin } from "./read-cost.ts";
 import type { PatternTest } from "./text-prefixes.ts";
 import { chooseWideStep } from "./wide-steps.ts";
+import { guessOf, type Guess } from "./wrong-guesses.ts";
 
 export interface PathOptions {
   /** Whoever runs the plan asks for no more than its first row, as EXISTS does. */
   readonly wantsOneRow: boolean;
-  /** Told of each scan that is read to its end by an index, although it is not known how many rows that finds. */
-  readonly onGuess?: ((scan: ScanPlan) => void) | undefined;
+  /** Told of each scan whose index was chosen without knowing how many rows that one, or another, finds. */
+  readonly onGuess?: ((guess: Guess) => void) | undefined;
   /** Told of each pattern that would narrow a scan, if its value were known to begin with plain characters. */
   readonly onOpenPattern?: ((test: PatternTest) => void) | undefined;
   /** Told of each index that could serve a scan, if parameters were known to have certain values. */
@@ -103,14 +104,14 @@ class PathChooser {
   #scan(scan: ScanPlan, demand: Demand): QueryPlan {
     const estimator = this.#estimator;
     const chosen = chooseScan(scan, estimator, demand);
-    const { onOpenPattern, onOpenIndex } = this.#options;
+    const { onOpenPattern, onOpenIndex, onGuess } = this.#options;
     if (!(chosen.kind === "scan" && isByWholeKeys(chosen))) {
       if (onOpenPattern !== undefined) openPatterns(scan).forEach(onOpenPattern);
       if (onOpenIndex !== undefined) openIndexes(scan).forEach(onOpenIndex);
+      const guess =
+        onGuess && chosen.kind === "scan" ? guessOf(scan, chosen, estimator, demand) : undefined;
+      if (guess !== undefined) onGuess?.(guess);
     }
-    if (chosen.kind !== "scan" || chosen === scan || demand.share !== undefined) return chosen;
-    const isLarge = !isByWholeKeys(chosen) && (estimator.tableRows(scan.table) ?? 0) >= manyRowsMin;
-    if (isLarge && !estimator.keys(chosen).isKnown) this.#options.onGuess?.(chosen);
     return chosen;
   }
 

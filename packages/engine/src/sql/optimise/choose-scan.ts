@@ -1,10 +1,11 @@
 import { inputsOf } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { chooseIndex, indexMatches, useIndex, withNullSearch } from "./choose-index.ts";
+import { conjunctsOf } from "./conjuncts.ts";
 import { isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { manyRowsMin, readCost, type ReadCost } from "./read-cost.ts";
-import { splitAlternatives } from "./split-alternatives.ts";
+import { splitAlternatives, splitByIndexes } from "./split-alternatives.ts";
 
 /** What the nodes above a plan do with its rows. */
 export interface Demand {
@@ -47,15 +48,46 @@ export function chooseScan(scan: ScanPlan, estimator: RowEstimator, demand: Dema
     return usable.find(isShort) ?? ranked;
   }
   const chosen = cheapestOf(usable, ranked, estimator, demand);
-  const maySplit = chosen === scan && !demand.skipsLocked;
   const findsFew = (one: ScanPlan): boolean => {
     const read = readCost(one, estimator);
     return read?.isKnown === true && read.rows < manyRowsMin;
   };
-  const plan =
-    (maySplit && splitAlternatives(scan, demand.share === undefined, findsFew)) || chosen;
+  const split = () =>
+    chosen === scan
+      ? splitAlternatives(scan, demand.share === undefined, findsFew)
+      : splitIfCheaper(scan, chosen, estimator, demand);
+  const plan = (!demand.skipsLocked && split()) || chosen;
   const mayReadAll = !demand.isWriting && demand.share === undefined;
   return plan !== scan && mayReadAll && isWholeCheaper(scan, plan, estimator) ? scan : plan;
+}
+
+/** `tenant = 1 AND (name = 'a' OR parent = 7)`: the index on the tenant may narrow far less than those of the alternatives. */
+function splitIfCheaper(
+  scan: ScanPlan,
+  chosen: ScanPlan,
+  estimator: RowEstimator,
+  { share }: Demand,
+): QueryPlan | undefined {
+  const hasChoice = conjunctsOf(chosen.filter).some(({ kind }) => kind === "or");
+  const whole = hasChoice ? readCost(chosen, estimator) : undefined;
+  if (whole === undefined || whole.rows < manyRowsMin) return undefined;
+  const split = splitByIndexes(
+    scan,
+    (branch, matches) =>
+      matches
+        .filter(({ constraint }) => constraint !== undefined)
+        .map((match) => useIndex(branch, match))
+        .map((plan) => ({ plan, cost: readCost(plan, estimator)?.cost ?? Infinity }))
+        .toSorted((one, other) => one.cost - other.cost)[0]?.plan,
+  );
+  const read = split && costOfScans(split, estimator);
+  return read !== undefined && isFarCheaper(read, whole, share !== undefined) ? split : undefined;
+}
+
+/** Whether to read in another way than `first`. If the reader stops early, that one may be over after a few rows, since it has their order. */
+export function isFarCheaper(other: ReadCost, first: ReadCost, stopsEarly: boolean): boolean {
+  if (stopsEarly && other.rows >= manyRowsMin) return false;
+  return other.cost < Math.min(first.cost / 2, first.cost - savingMin);
 }
 
 function cheapestOf(
@@ -66,11 +98,10 @@ function cheapestOf(
 ): ScanPlan {
   const first = usable.length === 0 ? undefined : readCost(ranked, estimator);
   if (first === undefined) return ranked;
-  let best = { plan: ranked, cost: Math.min(first.cost / 2, first.cost - savingMin) };
+  let best = { plan: ranked, cost: Infinity };
   for (const plan of usable) {
     const read = readCost(plan, estimator);
-    // The first choice may be over after a few rows, because it has them in the order that is wanted.
-    if (read === undefined || (share !== undefined && read.rows >= manyRowsMin)) continue;
+    if (read === undefined || !isFarCheaper(read, first, share !== undefined)) continue;
     if (read.cost < best.cost) best = { plan, cost: read.cost };
   }
   return best.plan;

@@ -1,5 +1,5 @@
 import { coversColumns, tieBreakerIds } from "#catalog/covered-columns.ts";
-import { hasNoNulls, indexesOf, type IndexDescriptor } from "#catalog/descriptor.ts";
+import { hasNoNulls, indexesOf } from "#catalog/descriptor.ts";
 import type { Expression, SortKey } from "#sql/bind/expression.ts";
 import { sameExpression } from "#sql/bind/expression-walk.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";

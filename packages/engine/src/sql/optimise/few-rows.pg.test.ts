@@ -187,6 +187,11 @@ const queries = [
     `SELECT id, team IN (SELECT user_id FROM posts WHERE ${given}) FROM users WHERE id < 30`,
     `SELECT id, (id, team + 86) IN (SELECT user_id, day FROM posts WHERE ${given}) FROM users WHERE id < 200`,
   ]),
+  ...["day = 90", "day > 50 AND score > 1"].flatMap((wide) => [
+    `SELECT id FROM posts WHERE ${wide} AND (user_id = 7 OR id IN (1, 2, 301) OR title = 'ab1')`,
+    `SELECT id FROM posts WHERE ${wide} AND (user_id < 22 OR id > 2990) ORDER BY id DESC LIMIT 9`,
+  ]),
+  "SELECT id FROM posts WHERE id > 5 AND id % 3 = 0 ORDER BY id LIMIT 100",
   "CREATE INDEX ON posts (user_id, day DESC)",
   ...[
     "day > team",

@@ -20,18 +20,14 @@ import { isArrayType } from "#sql/types/type.ts";
 import { ConstantCalls } from "./constant-calls.ts";
 import { asAlternatives, negation } from "./plain-conditions.ts";
 
-/**
- * Computes what does not depend on rows, parameters or settings. A computation that fails is
- * left with its error, which belongs to the query if the call is still there when that is compiled.
- */
-export function foldConstants(plan: QueryPlan, context: EvalContext): QueryPlan {
-  return mapPlanExpressions(plan, 0, (expression) => foldExpression(expression, context));
-}
-
 /** Expressions that have nothing to compute are gone over in one step, up to this many. */
 const stepExpressions = 64;
 
-/** The same; a step ends with each part of a large expression, and each expression in which something was computed: that may have taken any time. */
+/**
+ * Computes what does not depend on rows, parameters or settings. A computation that fails is
+ * left with its error, which belongs to the query if the call is still there when that is compiled.
+ * A step ends with each part of a large expression, and each expression in which something was computed: that may have taken any time.
+ */
 export function* foldInSteps(
   plan: QueryPlan,
   context: EvalContext,

@@ -2,7 +2,7 @@ import type { Expression, Or } from "#sql/bind/expression.ts";
 import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { boolType } from "#sql/bind/type-ref.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
-import { indexMatches, useIndex, withNullSearch } from "./choose-index.ts";
+import { indexMatches, useIndex, withNullSearch, type IndexMatch } from "./choose-index.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import { hasSubquery } from "./expression-facts.ts";
 
@@ -20,6 +20,22 @@ export function splitAlternatives(
   takesRanges: boolean,
   findsFew: (scan: ScanPlan) => boolean,
 ): QueryPlan | undefined {
+  return splitByIndexes(scan, (own, matches) => {
+    const [match] = matches;
+    return match?.constraint !== undefined && (match.equalityCount > 0 || takesRanges)
+      ? useIndex(own, match)
+      : matches
+          .flatMap((one) => withNullSearch(own, one) ?? [])
+          .map((one) => useIndex(own, one))
+          .find(findsFew);
+  });
+}
+
+/** Gives the scan of one alternative its index; undefined if none will do. */
+type Narrow = (scan: ScanPlan, matches: readonly IndexMatch[]) => ScanPlan | undefined;
+
+/** The same with another choice of indexes. */
+export function splitByIndexes(scan: ScanPlan, narrow: Narrow): QueryPlan | undefined {
   const conditions = conjunctsOf(scan.filter);
   const choices = conditions.filter(
     (condition): condition is Or =>
@@ -31,7 +47,7 @@ export function splitAlternatives(
   }
   for (const condition of choices) {
     const others = conditions.filter((one) => one !== condition);
-    const scans = scansOf(scan, condition, others, takesRanges, findsFew);
+    const scans = scansOf(scan, condition, others, narrow);
     if (scans !== undefined) return scans.reduce(append);
   }
   return undefined;
@@ -41,22 +57,13 @@ function scansOf(
   scan: ScanPlan,
   { args }: Or,
   others: readonly Expression[],
-  takesRanges: boolean,
-  findsFew: (scan: ScanPlan) => boolean,
+  narrow: Narrow,
 ): readonly QueryPlan[] | undefined {
   const scans: QueryPlan[] = [];
   for (const [at, arg] of args.entries()) {
     const filter = allOf([...conjunctsOf(arg), ...others, ...args.slice(0, at).map(isNotTrue)]);
     const own: ScanPlan = { ...scan, filter };
-    const matches = indexMatches(own);
-    const [match] = matches;
-    const narrowed =
-      match?.constraint !== undefined && (match.equalityCount > 0 || takesRanges)
-        ? useIndex(own, match)
-        : matches
-            .flatMap((one) => withNullSearch(own, one) ?? [])
-            .map((one) => useIndex(own, one))
-            .find(findsFew);
+    const narrowed = narrow(own, indexMatches(own));
     if (narrowed === undefined) return undefined;
     scans.push(narrowed);
   }

@@ -1,36 +1,75 @@
+import { parametersOf } from "#sql/bind/parameter-values.ts";
 import { inputsOf } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
+import { indexMatches, useIndex } from "./choose-index.ts";
+import { isFarCheaper, type Demand } from "./choose-scan.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { cost, manyRowsMin, readCost } from "./read-cost.ts";
 
 /** A smaller table is read in about the time that planning takes. */
 const wholeRowsMin = 10_000;
 
-/** A scan whose rows depend on parameters. */
-export interface GuessedScan {
+/** A scan whose best index depends on parameters. */
+export interface Guess {
   readonly scan: ScanPlan;
+  /** It is read to its end, and how many rows its own index finds is not known. */
+  readonly isOpen: boolean;
+  readonly stopsEarly: boolean;
+  /** The same scan by other indexes, of which that is not known. */
+  readonly rivals: readonly ScanPlan[];
+}
+
+/** Undefined if the values make no difference. `chosen` is `written` with its index, which is none of whole keys. */
+export function guessOf(
+  written: ScanPlan,
+  chosen: ScanPlan,
+  estimator: RowEstimator,
+  { share }: Demand,
+): Guess | undefined {
+  const stopsEarly = share !== undefined;
+  const mayBeOpen = chosen !== written && !stopsEarly;
+  const mayHaveRivals = chosen.filter !== undefined && parametersOf([chosen.filter]).length > 0;
+  const others = (mayHaveRivals ? indexMatches(written) : []).filter(
+    ({ index, constraint }) => constraint !== undefined && index.id !== chosen.indexId,
+  );
+  if (!mayBeOpen && others.length === 0) return undefined;
+  if ((estimator.tableRows(chosen.table) ?? 0) < manyRowsMin) return undefined;
+  const isUnknown = (scan: ScanPlan): boolean => !estimator.keys(scan).isKnown;
+  const isOpen = mayBeOpen && isUnknown(chosen);
+  const rivals = others.map((match) => useIndex(written, match)).filter(isUnknown);
+  return isOpen || rivals.length > 0 ? { scan: chosen, isOpen, stopsEarly, rivals } : undefined;
+}
+
+export interface GuessedScan extends Guess {
   /** With fewer rows than this, searches may be cheaper than a table that the plan joins whole. */
   readonly rowsMin: number;
 }
 
 /** `estimator` is the one that the plan was made by, which knows no values. */
 export function guessedScans(
-  scans: readonly ScanPlan[],
+  scans: readonly Guess[],
   plan: QueryPlan,
   estimator: RowEstimator,
 ): readonly GuessedScan[] {
   const wholeRows = scans.length === 0 ? 0 : rowsJoinedWhole(plan, estimator, false);
   const searchesMax = wholeRows < wholeRowsMin ? 0 : (wholeRows * cost.wholeRow) / cost.fetch;
-  return scans.map((scan) => {
-    const guessedRows = searchesMax === 0 ? 0 : (readCost(scan, estimator)?.rows ?? 0);
-    return { scan, rowsMin: Math.min(guessedRows / 2, searchesMax) };
+  return scans.map((guess) => {
+    const guessedRows = searchesMax === 0 ? 0 : (readCost(guess.scan, estimator)?.rows ?? 0);
+    return { ...guess, rowsMin: Math.min(guessedRows / 2, searchesMax) };
   });
 }
 
-/** `estimator` knows the values of a run. In both cases, planning costs little beside what the present plan would read. */
-export function isWrongGuess({ scan, rowsMin }: GuessedScan, estimator: RowEstimator): boolean {
+/** `estimator` knows the values of a run. In each case, planning costs little beside what the present plan may read. */
+export function isWrongGuess(guess: GuessedScan, estimator: RowEstimator): boolean {
+  const { scan, isOpen, stopsEarly, rivals, rowsMin } = guess;
   const read = readCost(scan, estimator);
-  return read?.isKnown === true && (read.rows >= manyRowsMin || read.rows < rowsMin);
+  if (read === undefined) return false;
+  if (isOpen && read.isKnown && (read.rows >= manyRowsMin || read.rows < rowsMin)) return true;
+  if (read.rows < manyRowsMin) return false;
+  return rivals.some((rival) => {
+    const other = readCost(rival, estimator);
+    return other?.isKnown === true && isFarCheaper(other, read, stopsEarly);
+  });
 }
 
 /** Of the largest table that is read whole below a join. */

@@ -19,7 +19,12 @@ import type { OpenIndex } from "#sql/optimise/open-indexes.ts";
 import { findSwitches } from "#sql/optimise/parameter-switches.ts";
 import { recognisePointStatement } from "#sql/optimise/recognise-point-statement.ts";
 import type { PatternTest } from "#sql/optimise/text-prefixes.ts";
-import { guessedScans, isWrongGuess, type GuessedScan } from "#sql/optimise/wrong-guesses.ts";
+import {
+  guessedScans,
+  isWrongGuess,
+  type Guess,
+  type GuessedScan,
+} from "#sql/optimise/wrong-guesses.ts";
 import { visitNodes } from "#sql/plan/visit-nodes.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
@@ -128,7 +133,7 @@ export class PlannedQuery {
     catalogVersion: number | undefined,
     context: PlanningContext,
   ): Steps<PlannedQuery> {
-    const open: ScanPlan[] = [];
+    const open: Guess[] = [];
     const patterns: PatternTest[] = [];
     const indexes: OpenIndex[] = [];
     const parameterCount = context.parameters === undefined ? bound.parameterTypeOids.length : 0;
@@ -137,7 +142,7 @@ export class PlannedQuery {
       parameterCount === 0
         ? undefined
         : {
-            onGuess: (scan: ScanPlan) => void open.push(scan),
+            onGuess: (guess: Guess) => void open.push(guess),
             onOpenPattern: (test: PatternTest) => void patterns.push(test),
             onOpenIndex: hasVariants ? (index: OpenIndex) => void indexes.push(index) : undefined,
           };
@@ -177,7 +182,7 @@ export class PlannedQuery {
 
   /**
    * The plan to run with these parameters. A plan for any values has guessed how many rows its indexes find. Where these values
-   * find many, or so few that a join need not read a large table, planning once more may save most of the reading. The same holds
+   * find many, or far fewer in another index, or so few that a join need not read a large table, planning once more may save most of the reading. The same holds
    * where they make a pattern begin with plain characters; that plan is for these values alone. A variant of the query comes before both.
    */
   forValues(parameters: Row, scope: { context(): EvalContext }): PlannedQuery {
