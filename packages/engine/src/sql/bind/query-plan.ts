@@ -110,6 +110,8 @@ export interface ScanPlan extends Node {
   readonly reverse: boolean;
   /** Of a key USING HASH: its rows must come in the order of the key, so the buckets are merged. */
   readonly mergesBuckets?: boolean;
+  /** The optimiser has found a sort cheaper than any other index or direction. */
+  readonly givesNoOrder?: true;
   /** So many rows are likely to be enough; undefined: all are wanted. */
   readonly limitHint: Expression | undefined;
 }

@@ -1,4 +1,5 @@
 import type { Expression } from "#sql/bind/expression.ts";
+import { parametersOf } from "#sql/bind/parameter-values.ts";
 import { filtered } from "#sql/bind/plan-steps.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type {
@@ -19,12 +20,19 @@ import { mergeProjects } from "./merge-projects.ts";
 import { isMinOrMax, readEnds } from "./min-max-by-index.ts";
 import { openIndexes, type OpenIndex } from "./open-indexes.ts";
 import { orderJoins } from "./order-joins.ts";
-import { filterInOrder, firstScan, presort, presortWindow } from "./presort.ts";
+import {
+  filterInOrder,
+  firstScan,
+  presort,
+  presortWindow,
+  readWholeInstead,
+  withFirstKeys,
+} from "./presort.ts";
 import { pushFilters } from "./push-filters.ts";
 import { cost, manyRowsMin } from "./read-cost.ts";
 import type { PatternTest } from "./text-prefixes.ts";
 import { chooseWideStep } from "./wide-steps.ts";
-import { guessOf, type Guess } from "./wrong-guesses.ts";
+import { guessesOf, type Guess } from "./wrong-guesses.ts";
 
 export interface PathOptions {
   /** Whoever runs the plan asks for no more than its first row, as EXISTS does. */
@@ -108,9 +116,7 @@ class PathChooser {
     if (!(chosen.kind === "scan" && isByWholeKeys(chosen))) {
       if (onOpenPattern !== undefined) openPatterns(scan).forEach(onOpenPattern);
       if (onOpenIndex !== undefined) openIndexes(scan).forEach(onOpenIndex);
-      const guess =
-        onGuess && chosen.kind === "scan" ? guessOf(scan, chosen, estimator, demand) : undefined;
-      if (guess !== undefined) onGuess?.(guess);
+      if (onGuess !== undefined) guessesOf(scan, chosen, estimator, demand).forEach(onGuess);
     }
     return chosen;
   }
@@ -137,18 +143,45 @@ class PathChooser {
   }
 
   #sort(plan: SortPlan, demand: Demand): QueryPlan {
+    const chosen = this.#cheapestSort(plan, demand);
+    const keys = plan.keys.slice(0, chosen.presortedCount);
+    const input = this.#wholeInstead(plan.input, demand, () =>
+      provideOrder(chosen.input, keys, true),
+    );
+    return input === undefined ? chosen : { ...plan, input };
+  }
+
+  #cheapestSort(plan: SortPlan, demand: Demand): SortPlan {
     const { share } = demand;
+    const pays = (sort: SortPlan) => sort.presortedCount === undefined || this.#pays(sort, demand);
     const early = share && presort(plan, this.#estimator, (input) => this.choose(input, demand));
-    if (early !== undefined && (early.presortedCount === undefined || this.#pays(early, demand))) {
-      return early;
-    }
-    const whole = this.choose(plan.input, { ...demand, share: undefined });
-    const ordered = share && filterInOrder(plan, whole, this.#estimator, share());
-    if (ordered === undefined) return { ...plan, input: whole };
-    this.#settled.add(firstScan(ordered));
-    const input = this.choose(ordered, demand);
+    if (early !== undefined && pays(early)) return early;
+    const whole = { ...plan, input: this.choose(plan.input, { ...demand, share: undefined }) };
+    const ordered = share && filterInOrder(plan, whole.input, this.#estimator, share());
+    if (ordered === undefined) return whole;
+    this.#settled.add(firstScan(ordered.input));
     // A join may have turned its sides round, and lost the order.
-    return { ...plan, input: provideOrder(input, plan.keys, true) === undefined ? whole : input };
+    const chosen = withFirstKeys(plan, this.choose(ordered.input, demand), this.#estimator);
+    return chosen !== undefined && pays(chosen) ? chosen : whole;
+  }
+
+  /** `plan` has no paths yet. `inOrder` gives it as the later rules would have it read. */
+  #wholeInstead(
+    plan: QueryPlan,
+    { share, isWriting }: Demand,
+    inOrder: () => QueryPlan | undefined,
+  ): QueryPlan | undefined {
+    const scan = plan.kind === "project" ? plan.input : plan;
+    if (share === undefined || isWriting || scan.kind !== "scan" || scan.filter === undefined)
+      return undefined;
+    const ordered = inOrder();
+    // No listener hears of this trial.
+    const whole = ordered && choosePaths(plan, this.#estimator, { wantsOneRow: false });
+    const instead = ordered && whole && readWholeInstead(ordered, whole, this.#estimator, share);
+    if (instead !== undefined && parametersOf([scan.filter]).length > 0) {
+      this.#options.onGuess?.({ scan, isOpen: true, stopsEarly: false, rivals: [] });
+    }
+    return instead;
   }
 
   /** False if the limit would take so much of a plan that gives rows early that to read and sort all costs less. */
@@ -181,11 +214,18 @@ class PathChooser {
   }
 
   #aggregate(plan: AggregatePlan, demand: Demand): QueryPlan {
-    if (isMinOrMax(plan)) {
-      const share = (): number => 1 / this.#estimator.rows(plan.input);
-      const early = { ...plan, input: this.choose(plan.input, { ...demand, share }) };
-      if (readEnds(early) !== early) return early;
-    }
-    return { ...plan, input: this.choose(plan.input, { ...demand, share: undefined }) };
+    const below = (share: Demand["share"]): AggregatePlan => ({
+      ...plan,
+      input: this.choose(plan.input, { ...demand, share }),
+    });
+    if (!isMinOrMax(plan)) return below(undefined);
+    const share = (): number => 1 / this.#estimator.rows(plan.input);
+    const early = below(share);
+    const chosen = readEnds(early) === early ? below(undefined) : early;
+    const input = this.#wholeInstead(plan.input, { ...demand, share }, () => {
+      const end = readEnds(chosen).input;
+      return end.kind === "limit" ? end.input : undefined;
+    });
+    return input === undefined ? chosen : { ...plan, input };
   }
 }

@@ -107,7 +107,7 @@ export function provideOrder(
   if (keys.length === 0) return plan;
   switch (plan.kind) {
     case "scan":
-      return orderedScan(plan, keys, isLimited);
+      return plan.givesNoOrder === true ? undefined : orderedScan(plan, keys, isLimited);
     case "filter": {
       const input = provideOrder(plan.input, keys, isLimited);
       return input === undefined ? undefined : { ...plan, input };

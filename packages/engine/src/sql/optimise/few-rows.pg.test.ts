@@ -191,6 +191,11 @@ const queries = [
     `SELECT id FROM posts WHERE ${wide} AND (user_id = 7 OR id IN (1, 2, 301) OR title = 'ab1')`,
     `SELECT id FROM posts WHERE ${wide} AND (user_id < 22 OR id > 2990) ORDER BY id DESC LIMIT 9`,
   ]),
+  ...["user_id + 0 = 7", "id % 1000 = 0 AND id > 2"].flatMap((rare) => [
+    `SELECT id FROM posts WHERE ${rare} ORDER BY score DESC, id DESC LIMIT 20`,
+    `SELECT max(title) FROM posts WHERE ${rare}`,
+  ]),
+  "SELECT p.id, u.id FROM posts p LEFT JOIN users u ON u.id = user_id WHERE day > 0 ORDER BY title, u.id, p.id LIMIT 9",
   "SELECT id FROM posts WHERE id > 5 AND id % 3 = 0 ORDER BY id LIMIT 100",
   "CREATE INDEX ON posts (user_id, day DESC)",
   ...[

@@ -29,7 +29,7 @@ export function isMinOrMax(plan: AggregatePlan): boolean {
  * The aggregate over one row for each of its calls. Each of these is a row of the input, so none spoils another call's result.
  * The same plan unless indexes help all of them.
  */
-export function readEnds(plan: AggregatePlan): QueryPlan {
+export function readEnds(plan: AggregatePlan): AggregatePlan {
   if (!isMinOrMax(plan)) return plan;
   if (plan.aggregates.length > 1 && isVolatilePlan(plan.input)) return plan;
   const ends = plan.aggregates.flatMap((call) => endOf(plan.input, call) ?? []);

@@ -18,13 +18,15 @@ import { costOfScans } from "./choose-scan.ts";
 import { keysBelow, provideOrder } from "./elide-sorts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { hasSubquery } from "./expression-facts.ts";
-import { manyRowsMin } from "./read-cost.ts";
+import { manyRowsMin, readCost } from "./read-cost.ts";
 
 /** With fewer values of the keys that an index has in order, the rows of one value cost as much as all of the table. */
 const valuesMin = 25;
 
 const gainFactorMin = 5;
 const worstCaseFactorMax = 10;
+/** To read a large table for rows that were at hand after all is the worse mistake. */
+const wholeFactorMin = 1.5;
 
 /** Gives a plan the paths for a reader that stops early. */
 type ChooseEarly = (plan: QueryPlan) => QueryPlan;
@@ -36,18 +38,16 @@ export function presort(
   choose: ChooseEarly,
 ): SortPlan | undefined {
   const early = choose(sort.input);
-  if (provideOrder(early, sort.keys, true) !== undefined) return { ...sort, input: early };
-  for (let presortedCount = sort.keys.length - 1; presortedCount > 0; presortedCount--) {
-    const input = inOrder(early, sort.keys.slice(0, presortedCount), estimator);
-    if (input !== undefined) return { ...sort, input, presortedCount };
-  }
+  const ordered = withFirstKeys(sort, early, estimator);
+  if (ordered !== undefined)
+    return ordered.presortedCount === undefined ? { ...sort, input: early } : ordered;
   const [first] = sort.keys;
   const input = first && groupsInOrder(sort.input, first, estimator, choose);
   return input && { ...sort, input, presortedCount: 1 };
 }
 
 /**
- * The sort's input by an index that has its order, although another one answers its conditions; undefined where that may cost
+ * The sort over an index that has its order, or its first keys, although another one answers its conditions; undefined where that may cost
  * much more than `chosen`. The rows that pass may all lie at the far end, and statistics cannot tell. Only its first scan has its path yet.
  */
 export function filterInOrder(
@@ -55,8 +55,9 @@ export function filterInOrder(
   chosen: QueryPlan,
   estimator: RowEstimator,
   share: number,
-): QueryPlan | undefined {
-  const ordered = firstScan(sort.input) && provideOrder(sort.input, sort.keys, true);
+): SortPlan | undefined {
+  const early = firstScan(sort.input) && withFirstKeys(sort, sort.input, estimator);
+  const ordered = early?.input;
   const [all, sorting] = [ordered && firstScan(ordered), chosen].map(
     (plan) => plan && costOfScans(plan, estimator),
   );
@@ -65,7 +66,53 @@ export function filterInOrder(
   // Under a limit, a table is read in columns only forwards, and not from its start.
   const allCost = Math.max(all.cost, all.rows);
   const isSafe = allCost <= worstCaseFactorMax * sorting.cost;
-  return isSafe && allCost * share * gainFactorMin < sorting.cost ? ordered : undefined;
+  return isSafe && allCost * share * gainFactorMin < sorting.cost ? early : undefined;
+}
+
+/** The sort over this input in the order of all its keys, or of as many first ones as can be had. */
+export function withFirstKeys(
+  sort: SortPlan,
+  plan: QueryPlan,
+  estimator: RowEstimator,
+): SortPlan | undefined {
+  const ordered = provideOrder(plan, sort.keys, true);
+  if (ordered !== undefined) return { ...sort, input: ordered };
+  for (let presortedCount = sort.keys.length - 1; presortedCount > 0; presortedCount--) {
+    const input = inOrder(plan, sort.keys.slice(0, presortedCount), estimator);
+    if (input !== undefined) return { ...sort, input, presortedCount };
+  }
+  return undefined;
+}
+
+/**
+ * The plan with its one table read whole, if that is better than to search for its first rows in the order of `ordered`: where the
+ * filter leaves few, that search passes much of the table row by row. `whole` is the plan for all rows.
+ */
+export function readWholeInstead(
+  ordered: QueryPlan,
+  whole: QueryPlan,
+  estimator: RowEstimator,
+  share: () => number,
+): QueryPlan | undefined {
+  if (whole.kind === "project" && ordered.kind === "project") {
+    const input = readWholeInstead(ordered.input, whole.input, estimator, share);
+    return input && { ...whole, input };
+  }
+  if (whole.kind !== "scan" || ordered.kind !== "scan" || ordered.filter === undefined)
+    return undefined;
+  const { id } = whole.table.primaryIndex;
+  // Forwards by the primary key, a search goes on in columns by itself.
+  if (
+    whole.indexId !== id ||
+    whole.constraint !== undefined ||
+    (ordered.indexId === id && !ordered.reverse)
+  )
+    return undefined;
+  const [search, all] = [readCost(ordered, estimator), readCost(whole, estimator)];
+  if (search === undefined || all === undefined || search.rows < manyRowsMin) return undefined;
+  return Math.max(search.cost, search.rows) * share() > wholeFactorMin * all.cost
+    ? { ...whole, givesNoOrder: true }
+    : undefined;
 }
 
 /** The scan whose order the plan's rows can keep. */

@@ -3,6 +3,7 @@ import { inputsOf } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { indexMatches, useIndex } from "./choose-index.ts";
 import { isFarCheaper, type Demand } from "./choose-scan.ts";
+import { isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { cost, manyRowsMin, readCost } from "./read-cost.ts";
 
@@ -12,15 +13,29 @@ const wholeRowsMin = 10_000;
 /** A scan whose best index depends on parameters. */
 export interface Guess {
   readonly scan: ScanPlan;
-  /** It is read to its end, and how many rows its own index finds is not known. */
+  /** It is read to its end, and how many rows it finds is not known. */
   readonly isOpen: boolean;
   readonly stopsEarly: boolean;
   /** The same scan by other indexes, of which that is not known. */
   readonly rivals: readonly ScanPlan[];
 }
 
-/** Undefined if the values make no difference. `chosen` is `written` with its index, which is none of whole keys. */
-export function guessOf(
+/** `chosen` is `written` with its index, or with one for each of its alternatives. */
+export function guessesOf(
+  written: ScanPlan,
+  chosen: QueryPlan,
+  estimator: RowEstimator,
+  demand: Demand,
+): readonly Guess[] {
+  if (chosen.kind !== "scan") {
+    return inputsOf(chosen).flatMap((branch) => guessesOf(written, branch, estimator, demand));
+  }
+  const guess = isByWholeKeys(chosen) ? undefined : guessOf(written, chosen, estimator, demand);
+  return guess === undefined ? [] : [guess];
+}
+
+/** Undefined if the values make no difference. */
+function guessOf(
   written: ScanPlan,
   chosen: ScanPlan,
   estimator: RowEstimator,
