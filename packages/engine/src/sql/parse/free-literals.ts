@@ -43,9 +43,9 @@ const computations: ReadonlySet<string> = new Set(["+", "-", "*", "/", "%", "||"
  * - what a condition of WHERE or ON compares with a column, or with something computed from one;
  * - what is computed with a column in these places.
  *
- * That holds in subqueries and WITH queries, too. There nothing can be concluded from the value before a row is read. All others (LIMIT 1, ORDER BY 1, numeric(10, 2),
- * arguments of functions …) stay as they are. The answer depends on the text's shape alone. `only`: the places of
- * the constants that are to become parameters, if not all.
+ * There nothing can be concluded from the value before a row is read, in subqueries and WITH queries no more than outside. All others
+ * (LIMIT 1, ORDER BY 1, numeric(10, 2), most arguments of functions …) stay as they are. The answer depends on the text's shape alone.
+ * `only` has the places of the constants that are to become parameters, if not all are.
  */
 export function freeLiterals(
   { node }: ParsedStatement,
