@@ -60,6 +60,11 @@ export class EncodedWrites {
     return this.absences[index] === 1;
   }
 
+  /** The same writes, for keys that may have any value. */
+  overwriting(): EncodedWrites {
+    return new EncodedWrites(this.run, new Uint8Array(this.length));
+  }
+
   /** Undefined if all are removals. */
   firstValue(): CheckedWrite | undefined {
     for (let at = 0; at < this.length; at++) if (this.run.valueStart(at) !== 0) return this.at(at);

@@ -9,6 +9,7 @@ import { VirtualTables } from "#catalog/snapshot.ts";
 import { CatalogStore } from "#catalog/store.ts";
 import { JobRunner } from "#jobs/job-runner.ts";
 import type { KeyValue, ScanChunk } from "#kv/api.ts";
+import { retryTransaction } from "#kv/retry-transaction.ts";
 import { SimCluster } from "./sim-cluster.ts";
 import { openSimSpill } from "./sim-spill.ts";
 import { slowJobsDown } from "./slow-jobs.ts";
@@ -44,15 +45,20 @@ export async function openSplitTable({ seed, statements, knobs = {} }: SplitTabl
   const run = (text: string) => time.run(first(text));
   for (const text of statements) expect(await run(text)).not.toContain("ERROR");
 
+  // Dropped rows are removed meanwhile, which a scan of several chunks may meet.
   const read = async (span: Span) => {
-    const transaction = cluster.kv(1).begin();
-    const rows: KeyValue[] = [];
-    for (let left: Span | undefined = span; left !== undefined;) {
-      const chunk: ScanChunk = await time.run(transaction.scan(left));
-      rows.push(...chunk.rows);
-      left = chunk.rest;
-    }
-    return rows;
+    const { result } = await time.run(
+      retryTransaction(cluster.node(1).running.runtime, cluster.kv(1), async (transaction) => {
+        const rows: KeyValue[] = [];
+        for (let left: Span | undefined = span; left !== undefined;) {
+          const chunk: ScanChunk = await transaction.scan(left);
+          rows.push(...chunk.rows);
+          left = chunk.rest;
+        }
+        return rows;
+      }),
+    );
+    return result;
   };
   const rows = await read(indexSpan(splitTableId, 1));
   const { splits } = cluster.node(1).running.cluster;

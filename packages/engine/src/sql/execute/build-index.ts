@@ -10,6 +10,7 @@ import type { Datum, Row } from "#sql/types/datum.ts";
 import { keyText } from "./constraint-errors.ts";
 import { countKeys } from "./count-keys.ts";
 import { placeOfDeferrable } from "./index-place.ts";
+import type { PieceReading, ReadRows } from "./piece-reading.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { IndexCodec, RowDecoder, StoredRow, TableCodec } from "./row-codec.ts";
 import type { SortedEntries } from "./spill/sorted-entries.ts";
@@ -20,12 +21,6 @@ import { rowTicks } from "./ticks.ts";
 /** Rows that are read in one go. */
 const batchRows = 500;
 const noColumnId = -1;
-
-export interface ReadRows {
-  readonly rows: number;
-  /** Undefined: there are no more rows. */
-  readonly rest: Span | undefined;
-}
 
 /** Makes the entries that an index needs for rows from before it. */
 export class IndexFiller {
@@ -52,16 +47,15 @@ export class IndexFiller {
     this.#run = run;
   }
 
+  get indexIds(): readonly number[] {
+    return [this.index.id];
+  }
+
   /**
    * Adds the entries of the first rows in the span, as many as there is room for. The more there are, the closer they lie in
    * the index, and the less each costs to store.
    */
-  async read(
-    transaction: KvTransaction,
-    span: Span,
-    entries: SortedEntries,
-    onProgress: (rows: number) => void,
-  ): Promise<ReadRows> {
+  async read(span: Span, { transaction, entries, onProgress }: PieceReading): Promise<ReadRows> {
     const { pacer } = this.#run;
     let rows = 0;
     let rest: Span | undefined = span;

@@ -1,6 +1,6 @@
 import { andThen, type Eventual } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
-import { equalBytes, keyAfter } from "#base/bytes.ts";
+import { equalBytes } from "#base/bytes.ts";
 import type { SqlError } from "#base/errors.ts";
 import { indexSpan } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
@@ -17,11 +17,13 @@ import { referenceCheck } from "#sql/execute/foreign-keys/define-key.ts";
 import { Reference } from "#sql/execute/foreign-keys/reference.ts";
 import { termsPerStep, type IndexEntry } from "#sql/execute/index-entries.ts";
 import { inSteps } from "#sql/execute/pacer.ts";
-import { tableCodec, type RowDecoder } from "#sql/execute/row-codec.ts";
+import type { PieceReading, ReadRows } from "#sql/execute/piece-reading.ts";
+import { tableCodec, type RowDecoder, type StoredRow } from "#sql/execute/row-codec.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { containsNulls } from "#sql/execute/table-rewrite.ts";
 import { rowTicks } from "#sql/execute/ticks.ts";
 import type { Row } from "#sql/types/datum.ts";
+import { AscendingCopies } from "./ascending-copies.ts";
 import { TableCopies, type BrokenRule, type EncodedCopy } from "./table-copies.ts";
 
 /** Rows that are read, or keys that are looked up, in one go. */
@@ -29,23 +31,13 @@ const batchRows = 500;
 /** A piece of more bytes ends early. */
 const pieceBytes = 4 * 1024 * 1024;
 
-export interface FilledPiece {
-  readonly rows: number;
-  /** Undefined: there are no more rows. */
-  readonly rest: Span | undefined;
-}
-
-export interface FillOptions {
+interface CompletionOptions {
   readonly rowsMax: number;
-  /** Otherwise only the entries of new keys are looked for, and others are written over what is there. */
-  readonly looks: boolean;
   /** The transaction's. */
   readonly snapshot: CatalogSnapshot;
 }
 
-interface Copy extends Pick<EncodedCopy, "copy" | "entries" | "primaryKey"> {
-  readonly row: Row;
-}
+type Copy = Pick<EncodedCopy, "copy" | "entries">;
 
 /**
  * Writes the copies of rows that may have none yet, as `IndexFiller` does for the entries of an index. Each copy, and each of
@@ -77,11 +69,51 @@ export class CopyFiller {
     return this.#copies.successor.newKeyOids.length > 0;
   }
 
-  async fill(
+  get indexIds(): readonly number[] {
+    return copiedIndexes(this.table).map(({ id }) => id);
+  }
+
+  /** Makes the copies of the first rows in the span, with their entries. It does not notice two rows with one new key. */
+  async read(span: Span, piece: PieceReading): Promise<ReadRows> {
+    const { transaction, entries } = piece;
+    const { pacer } = this.#run;
+    const { codec, hasTerms } = this.#copies;
+    const references = this.#referenceChecks(transaction, piece.snapshot);
+    const ascending = new AscendingCopies();
+    const add = (entry: IndexEntry): void => {
+      if (entry.codec !== codec.primary || !ascending.take(entry)) entries.add(entry);
+    };
+    let rows = 0;
+    let rest: Span | undefined = span;
+    do {
+      const chunk = await transaction.scan(rest, { rowsMax: batchRows, isLong: rows > 0 });
+      for (const { row } of await this.#checked(chunk.rows, references)) {
+        const encoding = this.#encode(row);
+        const encoded = encoding instanceof Promise ? await encoding : encoding;
+        encoded.entries.forEach(add);
+        if (hasTerms) await inSteps(encoded.terms(add), pacer);
+        const pause = pacer.paceAfter(rowTicks);
+        if (pause !== undefined) await pause;
+      }
+      for (const writes of ascending.fullRequests()) await piece.sendEarly(writes);
+      rows += chunk.rows.length;
+      ({ rest } = chunk);
+      piece.onProgress(rows);
+    } while (
+      rest !== undefined &&
+      entries.hasRoomBeside(ascending.bytes) &&
+      (await entries.makeRoom())
+    );
+    for (const writes of ascending.lastRequests()) await piece.sendEarly(writes);
+    return { rows, rest };
+  }
+
+  /** Has the transaction write what is missing of that. Throws 23505 for two rows with one new key. */
+  async complete(
     transaction: KvTransaction,
     span: Span,
-    { rowsMax, looks, snapshot }: FillOptions,
-  ): Promise<FilledPiece> {
+    { rowsMax, snapshot }: CompletionOptions,
+  ): Promise<ReadRows> {
     const references = this.#referenceChecks(transaction, snapshot);
     const seen = new Set<string>();
     // A piece need not see what it has written: `seen` has its unique keys.
@@ -91,28 +123,21 @@ export class CopyFiller {
     while (rest !== undefined && rows < rowsMax && bytes < pieceBytes) {
       const chunk = await transaction.scan(rest, { rowsMax: Math.min(batchRows, rowsMax - rows) });
       const entries: { readonly copy: Copy; readonly entry: IndexEntry }[] = [];
-      const decoded = chunk.rows.map(({ key, value }) => ({
-        row: this.#decoder.decode(key, value),
-      }));
-      for (const check of references) await check(decoded);
-      for (const { row } of decoded) {
-        const copying = this.#copyOf(row, seen);
+      for (const { row } of await this.#checked(chunk.rows, references)) {
+        const copying = andThen(this.#encode(row), (encoded) => this.#withEntries(encoded, seen));
         const copy = copying instanceof Promise ? await copying : copying;
         for (const entry of copy.entries) entries.push({ copy, entry });
         const pause = this.#run.pacer.paceAfter(rowTicks);
         if (pause !== undefined) await pause;
       }
-      // A unique entry is looked for in any case. As an insert, it would go through after a writer has removed it.
-      const isAsked = ({ isUnique }: IndexEntry): boolean => looks || isUnique;
-      const asked = entries.map(({ entry }) => entry).filter(isAsked);
-      const found = (await valuesOf(asked, transaction)).values();
+      const found = await transaction.getMany(entries.map(({ entry }) => entry.key));
       for (const [at, { copy, entry }] of entries.entries()) {
         if (at % termsPerStep === 0) await this.#pace();
-        const there = isAsked(entry) ? found.next().value : undefined;
+        const there = found[at];
         if (there === undefined) {
           (spool ?? transaction).put(entry.key, entry.value);
           bytes += entry.key.length + entry.value.length;
-        } else if (entry.isUnique && !this.#isOwn(entry, there, copy)) {
+        } else if (entry.isUnique && !this.#isOwn(entry, there)) {
           throw this.#duplicate(entry, copy);
         }
       }
@@ -136,42 +161,50 @@ export class CopyFiller {
     });
   }
 
-  /** Throws what converting the row does, and 23502, 23514 or 23505 if it does not suit the table's constraints. */
-  #copyOf(row: Row, seen: Set<string>): Eventual<Copy> {
+  async #checked(
+    rows: readonly StoredRow[],
+    references: readonly RowCheck[],
+  ): Promise<readonly { readonly row: Row }[]> {
+    const decoded = rows.map(({ key, value }) => ({ row: this.#decoder.decode(key, value) }));
+    for (const check of references) await check(decoded);
+    return decoded;
+  }
+
+  /** Throws what converting the row does, and 23502 or 23514 if it does not suit the table's constraints. */
+  #encode(row: Row): Eventual<EncodedCopy> {
     const [copies, run] = [this.#copies, this.#run];
     const testing = copies.needPreparation ? copies.test(row, run, compileScalar) : undefined;
-    const copying = andThen(testing, (tested) =>
+    return andThen(testing, (tested) =>
       andThen(copies.copyOf(row, run), (copy) => {
         const broken = tested ?? copies.brokenRule(copy);
         if (broken !== undefined) throw this.#violation(broken);
         return copies.encode(copy, run);
       }),
     );
-    return andThen(copying, (encoded) => this.#withEntries(row, encoded, seen));
   }
 
-  #withEntries(row: Row, encoded: EncodedCopy, seen: Set<string>): Eventual<Copy> {
-    const { copy, primaryKey } = encoded;
-    const made = { copy, entries: encoded.entries, primaryKey, row };
+  #withEntries(encoded: EncodedCopy, seen: Set<string>): Eventual<Copy> {
     for (const entry of encoded.entries) {
       if (!entry.isUnique) continue;
-      if (seen.has(entry.name)) throw this.#duplicate(entry, made);
+      if (seen.has(entry.name)) throw this.#duplicate(entry, encoded);
       seen.add(entry.name);
     }
-    if (!this.#copies.hasTerms) return made;
+    if (!this.#copies.hasTerms) return encoded;
     const entries = [...encoded.entries];
     const terms = encoded.terms((entry) => entries.push(entry));
-    return inSteps(terms, this.#run.pacer).then(() => ({ ...made, entries }));
+    return inSteps(terms, this.#run.pacer).then(() => ({ copy: encoded.copy, entries }));
   }
 
-  /** Whether the value of a new key is that of the row itself. */
-  #isOwn({ codec, key }: IndexEntry, there: Uint8Array, { primaryKey, row }: Copy): boolean {
+  /** Whether the value that a new key has is one of the entry's row. */
+  #isOwn({ codec, key, value }: IndexEntry, there: Uint8Array): boolean {
     const { codec: copyCodec, successor } = this.#copies;
-    if (codec !== copyCodec.primary) {
-      return equalBytes(copyCodec.primaryKeyOfEntry(codec, there), primaryKey);
-    }
-    const [of] = copyCodec.decoder([successor.originColumnId ?? 0]).decode(key, there);
-    return of instanceof Uint8Array && equalBytes(of, this.#copies.originOf(row));
+    const rowOf = (stored: Uint8Array): Uint8Array => {
+      if (codec !== copyCodec.primary) return copyCodec.primaryKeyOfEntry(codec, stored);
+      const [origin] = copyCodec.decoder([successor.originColumnId ?? 0]).decode(key, stored);
+      assert(origin instanceof Uint8Array, "a copy under a new key names its row");
+      return origin;
+    };
+    return equalBytes(rowOf(value), rowOf(there));
   }
 
   /** Whether all indexes of the copies have as many entries as the rows need. Call it when each row can have a copy. */
@@ -230,21 +263,4 @@ export class CopyFiller {
       ? containsNulls(this.table, broken.column.name)
       : violatedCheck(this.table, broken.name);
   }
-}
-
-/**
- * What the entries' keys have now, in their order; it may end early where the rest have nothing. A new key mostly ascends with the
- * rows, into a span that one short scan finds empty.
- */
-async function valuesOf(
-  entries: readonly IndexEntry[],
-  transaction: KvTransaction,
-): Promise<readonly (Uint8Array | undefined)[]> {
-  const [first, last] = [entries[0], entries.at(-1)];
-  if (first === undefined || last === undefined) return [];
-  if (entries.every(({ name }, at) => at === 0 || (entries[at - 1]?.name ?? "") < name)) {
-    const span = { start: first.key, end: keyAfter(last.key) };
-    if ((await transaction.scan(span, { rowsMax: 1 })).rows.length === 0) return [];
-  }
-  return transaction.getMany(entries.map(({ key }) => key));
 }

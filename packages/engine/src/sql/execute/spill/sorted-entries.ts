@@ -38,6 +38,12 @@ export class SortedEntries {
     this.count++;
   }
 
+  /** Whether a piece may go on that has also written so much without sorting. */
+  hasRoomBeside(writtenBytes: number): boolean {
+    // Where nothing is sorted, a larger piece gains nothing.
+    return writtenBytes < this.#bytesMax * (this.count === 0 ? 1 : spillsMax + 1);
+  }
+
   /** To be asked after some entries. False: no more should be added. */
   async makeRoom(): Promise<boolean> {
     const { bytes } = this.#sorter;

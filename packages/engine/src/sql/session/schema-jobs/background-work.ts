@@ -107,12 +107,6 @@ export class BackgroundWork implements StatementPlace {
     return admission.jobs.tasks(runtime.clock.monotonicMs());
   }
 
-  /** No client of its node has statements run. */
-  get isAlone(): boolean {
-    const { admission, runtime } = this.engine;
-    return !admission.jobs.hasOthers(runtime.clock.monotonicMs());
-  }
-
   releaseWhile<Result>(_: unknown, wait: Promise<Result>): Promise<Result> {
     return wait;
   }

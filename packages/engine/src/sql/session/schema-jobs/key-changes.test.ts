@@ -1,5 +1,7 @@
 import { expect, onTestFinished, test, vi } from "vitest";
+import { indexSpan } from "#base/keys.ts";
 import { CopyFiller } from "#sql/execute/rewrite/copy-filler.ts";
+import { splitTableId } from "#testing/split-table.ts";
 import { openTwinTables } from "#testing/twin-tables.ts";
 import { sampled } from "#testing/sampled.ts";
 
@@ -186,14 +188,16 @@ test("the table can be emptied in either pass", async () => {
 test.each([1, 2])("another node goes on after a crash in pass %i", async (pass) => {
   const { cluster, time, run, connect, check, write } = await open(pass);
   const stop = write([1, 2]);
-  const pieces = vi.spyOn(CopyFiller.prototype, "fill");
+  const pieces = vi.spyOn(CopyFiller.prototype, "read");
   onTestFinished(() => pieces.mockRestore());
   const isOfPass = (filler: unknown) =>
     filler instanceof CopyFiller && (filler.table.successor?.next === undefined) === (pass === 2);
   void (await connect(3))("ALTER TABLE t DROP CONSTRAINT t_pkey, ADD y serial PRIMARY KEY");
-  expect(await time.runUntil(() => pieces.mock.contexts.filter(isOfPass).length > 1, 10_000)).toBe(
-    true,
-  );
+  expect(await time.runUntil(() => pieces.mock.contexts.some(isOfPass), 10_000)).toBe(true);
+  const { store } = cluster.node(3).running;
+  const { indexIds } = pieces.mock.contexts.find(isOfPass) as CopyFiller;
+  const copies = indexSpan(splitTableId, indexIds[0] ?? 0);
+  expect(await time.runUntil(() => store.hasVersionsIn(copies), 10_000)).toBe(true);
   cluster.crash(3);
   await time.runFor(1_000);
   await stop();

@@ -42,15 +42,15 @@ async function heldIn(change: string, before = "SELECT") {
   const expectThreads = watchCalls();
   let release = (): void => undefined;
   const held = new Promise<void>((resolve) => (release = resolve));
-  const fill = vi.spyOn(CopyFiller.prototype, "fill");
-  fill.mockImplementation(async function (this: CopyFiller, ...args) {
+  const read = vi.spyOn(CopyFiller.prototype, "read");
+  read.mockImplementation(async function (this: CopyFiller, ...args) {
     await held;
-    return this.fill(...args);
+    return this.read(...args);
   });
   const answered = (await connect(2))(`ALTER TABLE t ${change}`);
-  expect(await time.runUntil(() => fill.mock.calls.length > 0, 10_000)).toBe(true);
+  expect(await time.runUntil(() => read.mock.calls.length > 0, 10_000)).toBe(true);
   const finish = async (): Promise<void> => {
-    fill.mockRestore();
+    read.mockRestore();
     release();
     expect(await time.run(answered)).toBe("ALTER TABLE");
     expectThreads();

@@ -1,5 +1,6 @@
-import { expect, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { JobThrottle } from "#kv/admission/job-throttle.ts";
+import { ServingFills } from "#range/serving-fills.ts";
 import { CopyFiller } from "#sql/execute/rewrite/copy-filler.ts";
 import { openSplitTable } from "#testing/split-table.ts";
 import { openTwinTables as open, rowCount } from "#testing/twin-tables.ts";
@@ -117,17 +118,99 @@ test("what others do meanwhile cannot leave several changes half right", async (
   await check();
 });
 
-test("a row that is deleted while its piece is under way gets no copy", async () => {
+const [ascending, scattered] = ["g", "g * 37 % 151"];
+
+/** Gives 150 rows a key. `meanwhile` runs when the job has its snapshot, and has written nothing yet. */
+async function addKey(ids: string, meanwhile: readonly string[], before = "SELECT") {
   const { time, run, connect } = await openSplitTable({
     seed: 31,
-    statements: ["CREATE TABLE t (id int)", "INSERT INTO t SELECT generate_series(1, 150)"],
+    statements: [
+      "CREATE TABLE t (id int, v int)",
+      `INSERT INTO t SELECT ${ids}, 0 FROM generate_series(1, 150) g`,
+      before,
+    ],
     knobs: { schemaChangeJobRows: 100 },
   });
   const [client, other] = [await connect(2), await connect(3)];
-  const fill = vi.spyOn(CopyFiller.prototype, "fill");
-  fill.mockImplementationOnce(async function (this: CopyFiller, ...given) {
-    fill.mockRestore();
-    const piece = await this.fill(...given);
+  const read = vi.spyOn(CopyFiller.prototype, "read");
+  const transactions = vi.spyOn(CopyFiller.prototype, "complete");
+  onTestFinished(() => void vi.restoreAllMocks());
+  const answers: string[] = [];
+  read.mockImplementationOnce(async function (this: CopyFiller, ...given) {
+    read.mockRestore();
+    for (const text of meanwhile) answers.push(await other(text));
+    return this.read(...given);
+  });
+  const answer = await time.run(client("ALTER TABLE t ADD PRIMARY KEY (id)"));
+  expect(answers.join()).not.toContain("ERROR");
+  const sums = (await run("SELECT count(*), sum(id), sum(v) FROM t")).split("\n")[1];
+  return { answer, sums, tookTransactions: transactions.mock.calls.length > 0 };
+}
+
+describe.each([ascending, scattered])("with the keys %s", (ids) => {
+  test("what writers do to rows of a piece that is under way stays, and takes no transactions", async () => {
+    const changes = [
+      "DELETE FROM t WHERE id = 7",
+      "UPDATE t SET v = 5 WHERE id IN (1, 8, 150)",
+      "UPDATE t SET id = 1009 WHERE id = 9",
+    ];
+    expect(await addKey(ids, changes)).toEqual({
+      answer: "ALTER TABLE",
+      sums: "149 | 12318 | 15",
+      tookTransactions: false,
+    });
+  });
+
+  test("a key that passes to another row meanwhile is no duplicate", async () => {
+    const changes = ["DELETE FROM t WHERE id = 7", "INSERT INTO t VALUES (7, 5)"];
+    const outcome = await addKey(ids, changes);
+    expect(outcome).toMatchObject({ answer: "ALTER TABLE", sums: "150 | 11325 | 5" });
+  });
+
+  test("many rows with one key end the job before they are written one by one", async () => {
+    const sent = vi.spyOn(ServingFills.prototype, "fill");
+    const { answer } = await addKey(ids, [], "UPDATE t SET id = id % 3");
+    expect(answer).toContain("ERROR: 23505");
+    expect(sent.mock.calls.length).toBeLessThan(10);
+  });
+
+  test("of two rows with one key, the one that is left gets it", async () => {
+    const twin = "INSERT INTO t VALUES (7, 5)";
+    const outcome = await addKey(ids, ["DELETE FROM t WHERE id = 7 AND v = 0"], twin);
+    expect(outcome).toMatchObject({ answer: "ALTER TABLE", sums: "150 | 11325 | 5" });
+  });
+
+  test.each([
+    ["before the job", [], "INSERT INTO t VALUES (7, 0)"],
+    ["meanwhile", ["INSERT INTO t VALUES (7, 0)"], undefined],
+  ])("a row that equals another, written %s, is a duplicate", async (_, meanwhile, before) => {
+    const { answer, sums } = await addKey(ids, meanwhile, before);
+    expect(answer).toMatch(/^ERROR: 23505 .*Key \(id\)=\(7\) is duplicated/s);
+    expect(sums).toBe("151 | 11332 | 0");
+  });
+});
+
+test("a row that is deleted while a transaction copies it gets no copy", async () => {
+  const { time, run, connect } = await openSplitTable({
+    seed: 31,
+    statements: [
+      "CREATE TABLE t (id int, v int)",
+      "INSERT INTO t SELECT generate_series(1, 150)",
+      "INSERT INTO t VALUES (1, 1)",
+    ],
+    knobs: { schemaChangeJobRows: 100 },
+  });
+  const [client, other] = [await connect(2), await connect(3)];
+  const read = vi.spyOn(CopyFiller.prototype, "read");
+  read.mockImplementationOnce(async function (this: CopyFiller, ...given) {
+    read.mockRestore();
+    await other("DELETE FROM t WHERE v = 1");
+    return this.read(...given);
+  });
+  const complete = vi.spyOn(CopyFiller.prototype, "complete");
+  complete.mockImplementationOnce(async function (this: CopyFiller, ...given) {
+    complete.mockRestore();
+    const piece = await this.complete(...given);
     expect(await other("DELETE FROM t WHERE id = 7")).toBe("DELETE 1");
     return piece;
   });
@@ -136,6 +219,19 @@ test("a row that is deleted while its piece is under way gets no copy", async ()
   await time.runFor(5_000);
   expect(answer).toBe("ALTER TABLE");
   expect(await run("SELECT id FROM t")).toMatch(/\nSELECT 149$/);
+});
+
+test("rows go in several pieces where there is little room to sort", async () => {
+  const { run, check, write } = await open(41, { schemaChangeSortBytesMax: 1_024 });
+  const more = "SELECT g, g % 50, g, repeat('x', 60) FROM generate_series(1001, 1700) g";
+  for (const name of ["t", "u"]) await run(`INSERT INTO ${name} ${more}`);
+  const pieces = vi.spyOn(CopyFiller.prototype, "read");
+  onTestFinished(() => pieces.mockRestore());
+  const stop = write([2, 3]);
+  expect(await run("ALTER TABLE t ALTER v TYPE bigint")).toBe("ALTER TABLE");
+  expect(await stop()).toEqual([]);
+  expect(pieces.mock.calls.length).toBeGreaterThan(1);
+  await check();
 });
 
 test("a foreign key changes no rows until the job that adds it is over", async () => {

@@ -5,37 +5,30 @@ import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { JobKind } from "#jobs/job-runner.ts";
 import type { JobRun } from "#jobs/job-run.ts";
-import {
-  CopyFiller,
-  type FilledPiece,
-  type FillOptions,
-} from "#sql/execute/rewrite/copy-filler.ts";
+import type { ReadRows } from "#sql/execute/piece-reading.ts";
+import { CopyFiller } from "#sql/execute/rewrite/copy-filler.ts";
 import { giveUpSuccessor, succeed, type SucceededTable } from "#sql/execute/rewrite/succeed.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { SqlEngine } from "#sql/session/engine.ts";
 import { BackgroundWork, type SchemaTarget } from "./background-work.ts";
 import { FillProgress, RowsMoved, type Published } from "./fill-progress.ts";
+import { fillPieces, type FillEnd } from "./piece-fill.ts";
 import { estimateRows } from "./row-estimate.ts";
 
-/** A piece is one transaction: few enough that nobody waits long for it, and many enough for it to be worth one. */
-const pieceRows = 2_000;
-/** After a piece was refused, the next ones are smaller, so that they meet fewer writers. */
-const pieceRowsMin = 50;
-/** They grow with each that was written. */
-const pieceRowsFirst = 200;
-/** On a quiet node, the next piece is read while the last one commits. */
-const piecesUnderWayMax = 2;
-
-interface PieceUnderWay {
-  readonly from: Span;
-  /** Undefined: it was refused. */
-  readonly committed: Promise<FilledPiece | undefined>;
-}
+/** Rows of a transaction: few enough that nobody waits long for it, and many enough for it to be worth one. */
+const transactionRowsMax = 2_000;
+/** After one was refused, the next ones are smaller, so that they meet fewer writers. */
+const transactionRowsMin = 50;
+/** They grow with each that was committed. */
+const transactionRowsFirst = 200;
 
 /**
  * Copies the rows of a table to its successor, which writers keep up already, and then puts that in the table's place.
  *
  *   descriptor with successor ── pieces ── new keys: none is missing? ── the successor alone, and the job is over
+ *
+ * Pieces are filled in as those of an index are, but without a look at whose entry a new key has. So two rows with one key leave
+ * an entry too few. The job then goes through the rows again in transactions, which name the duplicate, or write what is missing.
  *
  * Where the successor has a next one, that follows in the same way. The descriptor says which of the two is under way.
  *
@@ -85,7 +78,7 @@ class RowCopying {
   readonly #progress: FillProgress;
   readonly #tableId: number;
   #filler: CopyFiller | undefined;
-  #rowsMax = pieceRowsFirst;
+  #rowsMax = transactionRowsFirst;
 
   constructor(work: BackgroundWork, job: JobRun) {
     this.#work = work;
@@ -97,68 +90,45 @@ class RowCopying {
 
   async run(): Promise<void> {
     await estimateRows(this.#work, this.#job);
-    for (let isAgain = false; ; this.#job.reached(0, undefined)) {
+    for (let lacksEntries = false; ; this.#job.reached(0, undefined)) {
       let outcome: Published = "incomplete";
       try {
-        await this.#fill(isAgain);
-        if (await this.#isComplete()) outcome = await this.#publish();
+        if (lacksEntries || (await this.#fill()) === "repeatedKey") await this.#complete();
+        lacksEntries = !(await this.#isComplete());
+        if (!lacksEntries) outcome = await this.#publish();
       } catch (error) {
         if (!(error instanceof RowsMoved)) throw error;
       }
       if (outcome === "over") return;
       if (outcome === "goesOn") this.#work.engine.garbageLeft();
-      isAgain = outcome === "incomplete";
     }
   }
 
   /** Writes what is left by the checkpoint. */
-  async #fill(isAgain: boolean): Promise<void> {
-    const filler = this.#fillerIn(await this.#work.presentCatalog());
-    const underWay: PieceUnderWay[] = [];
-    let looks = isAgain;
-    let unread = this.#progress.left(filler);
-    try {
-      for (;;) {
-        while (unread !== undefined && underWay.length < this.#piecesMax) {
-          unread = await this.#begin(unread, looks, underWay);
-        }
-        const oldest = underWay.shift();
-        if (oldest === undefined) return;
-        const piece = await oldest.committed;
-        // Others were in the way, perhaps with copies of their own: those stay.
-        looks = isAgain || piece === undefined;
-        if (piece === undefined) {
-          await Promise.all(underWay.splice(0).map(({ committed }) => committed));
-          unread = oldest.from;
-        } else this.#progress.reached(filler, piece.rest, this.#job.rowsDone + piece.rows);
-      }
-    } finally {
-      await Promise.allSettled(underWay.map(({ committed }) => committed));
-    }
-  }
-
-  get #piecesMax(): number {
-    return this.#work.isAlone ? piecesUnderWayMax : 1;
-  }
-
-  /** Adds a piece to those under way. Resolves when it is read: to the rows behind it, and to none if it was refused before that. */
-  #begin(from: Span, looks: boolean, underWay: PieceUnderWay[]): Promise<Span | undefined> {
-    return new Promise((resolve) => {
-      const options = { rowsMax: this.#rowsMax, looks };
-      const committed = this.#work.inTurn(() => this.#copy(from, options, resolve));
-      underWay.push({ from, committed });
-      // An error is thrown when it is this piece's turn.
-      const onEnd = () => resolve(undefined);
-      committed.then(onEnd, onEnd);
+  #fill(): Promise<FillEnd> {
+    return fillPieces({
+      work: this.#work,
+      job: this.#job,
+      run: this.#run,
+      progress: this.#progress,
+      fillerIn: (snapshot) => this.#fillerIn(snapshot),
     });
   }
 
+  /** The same in transactions, which take several times as long. */
+  async #complete(): Promise<void> {
+    const filler = this.#fillerIn(await this.#work.presentCatalog());
+    for (let left = this.#progress.left(filler); left !== undefined;) {
+      const span = left;
+      const copied = await this.#work.inTurn(() => this.#copy(span));
+      if (copied === undefined) continue;
+      this.#progress.reached(filler, copied.rest, this.#job.rowsDone + copied.rows);
+      left = copied.rest;
+    }
+  }
+
   /** Copies rows from the beginning of the span in one transaction. Undefined: others have changed some, or the table. */
-  async #copy(
-    span: Span,
-    options: Omit<FillOptions, "snapshot">,
-    onRead: (rest: Span | undefined) => void,
-  ): Promise<FilledPiece | undefined> {
+  async #copy(span: Span): Promise<ReadRows | undefined> {
     const { transaction, catalog } = this.#work.begin({
       isolation: "repeatableRead",
       spill: this.#work.engine.spill,
@@ -169,15 +139,14 @@ class RowCopying {
       const filler = this.#fillerIn(snapshot);
       this.#progress.requireRowsOf(filler.table);
       catalog.expectUnchanged(filler.table);
-      const piece = await filler.fill(transaction, span, { ...options, snapshot });
-      onRead(piece.rest);
+      const piece = await filler.complete(transaction, span, { rowsMax: this.#rowsMax, snapshot });
       if ((await transaction.commit()).kind !== "committed") return undefined;
-      this.#rowsMax = Math.min(pieceRows, this.#rowsMax + pieceRowsMin);
+      this.#rowsMax = Math.min(transactionRowsMax, this.#rowsMax + transactionRowsMin);
       return piece;
     } catch (error) {
       if (!isSqlError(error) || error.condition !== "serialization_failure") throw error;
       this.#work.signal.throwIfAborted();
-      this.#rowsMax = Math.max(pieceRowsMin, this.#rowsMax >> 1);
+      this.#rowsMax = Math.max(transactionRowsMin, this.#rowsMax >> 1);
       return undefined;
     } finally {
       transaction.rollback();
