@@ -249,7 +249,10 @@ export class ReadsAmongIntents {
 type Seen = "version" | "no" | "never" | "undecided" | Timestamp;
 type Sight = (intent: Laid) => Seen;
 /** An intent, or a run of them. */
-type Laid = Pick<Intent, "timestamp" | "transaction">;
+interface Laid {
+  readonly timestamp: Timestamp;
+  readonly transaction: { readonly id: TransactionId };
+}
 
 interface Slice {
   readonly timestamp: Timestamp;

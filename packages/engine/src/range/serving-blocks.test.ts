@@ -168,6 +168,67 @@ test("blocks and rows among intents show those of the transactions that have com
   expect([...ends].sort()).toEqual(["intents", "rows", "uncertain"]);
 });
 
+/** The rows that are counted in the span, or the kind of the answer that has none. */
+function countIn(blocks: ServingBlocks, whole: Span, time: number): number | string {
+  const limits = { rowsMax: 0, bytesMax: Infinity, uncertaintyLimit: at(time) };
+  const read = { kind: "scan", reverse: false, timestamp: at(time), ...limits } as const;
+  let count = 0;
+  for (let span: Span | undefined = whole; span !== undefined;) {
+    const request = { ...read, span, extractor: textExtractor([]) };
+    const answer: RangeResponse | undefined = blocks.scan(request, at(time));
+    if (answer?.kind !== "rows") return answer?.kind ?? "";
+    count += answer.block?.rowCount ?? answer.rows.length;
+    span = answer.rest;
+  }
+  return count;
+}
+
+test("a count right after a load reads none of its runs", async () => {
+  const { store, blocks, backend, flush } = await openWorld(4);
+  const writes = runOf(Array.from({ length: 800 }, (_, number) => [nameOf(number), "new"]));
+  store.apply({ rangeId: 1, appliedIndex: 1, run: { ...laidBy(0), writes } });
+  await flush();
+  backend.runsSeen = 0;
+  expect(countIn(blocks, everything, 3)).toBe(800);
+  expect(backend.runsSeen).toBeLessThan(3);
+});
+
+test("counts of any span are right while runs are cut and resolved", async () => {
+  for (let seed = 0; seed < 40; seed++) {
+    const random = new SimRandom(seed);
+    const { store, blocks, flush } = await openWorld(random.pick([3, 10]));
+    let appliedIndex = 0;
+    const apply = (what: Partial<Parameters<Store["apply"]>[0]>) =>
+      store.apply({ rangeId: 1, appliedIndex: ++appliedIndex, ...what });
+    /** By their numbers, the rows of transactions that commit, and when these do. */
+    const rows = new Map<number, number>();
+    const laid = [0, 80, 20, 60, 40].map((first) => {
+      const owner = random.pick([0, 0, 1, 2]);
+      const numbers = Array.from({ length: 20 }, (_, step) => first + step);
+      const writes = runOf(numbers.map((n) => [nameOf(n), random.chance(0.2) ? undefined : "v"]));
+      apply({ run: { ...laidBy(owner), writes } });
+      for (const [step, number] of numbers.entries()) {
+        if (owner < 2 && writes.valueAt(step) !== undefined) rows.set(number, 3 + 2 * owner);
+      }
+      return { owner, writes };
+    });
+    for (const { owner, writes } of laid) {
+      if (random.chance(0.5)) await flush();
+      const from = random.integer(15);
+      const part = writes.slice(from, from + 2 + random.integer(4)) ?? writes;
+      const runBatches = owner < 2 ? [{ timestamp: at(3 + 2 * owner), tag, writes: part }] : [];
+      if (random.chance(0.5)) apply({ removedRuns: [part], runBatches });
+      for (let round = 0; round < 8; round++) {
+        const [time, low] = [random.pick([1, 3, 5]), random.integer(100)];
+        const high = low + 1 + random.integer(60);
+        const span = { start: Buffer.from(nameOf(low)), end: Buffer.from(nameOf(high)) };
+        const seen = [...rows].filter(([n, since]) => n >= low && n < high && since <= time);
+        expect(countIn(blocks, span, time), `seed ${seed}`).toBe(seen.length);
+      }
+    }
+  }
+});
+
 test("kept blocks outlast single writes and intents, and show each reader its own time", async () => {
   const answers = { all: 0, kept: 0 };
   for (let seed = 0; seed < 30; seed++) {

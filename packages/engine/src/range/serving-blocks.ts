@@ -1,10 +1,12 @@
 import { compareBytes } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
+import type { Span } from "#base/ids.ts";
 import type { RowExtractor } from "#storage/block-columns.ts";
 import type { BlockRequest, BlockResult } from "#storage/block-scan.ts";
 import { isAmong, type TransactionId } from "#storage/intent.ts";
+import { keyOf } from "#storage/pack-directory.ts";
 import type { Store } from "#storage/store.ts";
-import type { WriteRun } from "#storage/write-run.ts";
+import { nameAfter, type WriteRun } from "#storage/write-run.ts";
 import type { ScanRequest } from "./range-requests.ts";
 import type { RangeResponse } from "./range-responses.ts";
 import type { ReadsAmongIntents } from "./reads-among-intents.ts";
@@ -36,7 +38,10 @@ export class ServingBlocks {
     const wanted = { span, timestamp, uncertaintyLimit: limit, extractor, isCut: false };
     const kept = this.#find(request, wanted);
     if (kept !== undefined) return kept;
-    const ofRuns = store.intentCount === 0 ? undefined : this.#scanRuns(request, wanted);
+    const ofRuns =
+      store.intentCount === 0
+        ? undefined
+        : (this.#countRuns(request, wanted) ?? this.#scanRuns(request, wanted));
     if (ofRuns !== undefined) return answer(request, timestamp, ofRuns);
     const [intent] = store.intentCount === 0 ? [] : store.intentsIn(span, 1);
     if (intent === undefined) return answer(request, timestamp, store.blocks.scan(wanted));
@@ -89,6 +94,27 @@ export class ServingBlocks {
     return endsBefore ? answer(request, wanted.timestamp, found) : this.#find(request, wanted);
   }
 
+  /** Counts the rows of committed runs by their outlines. Undefined unless the span begins with such runs, and has nothing under them. */
+  #countRuns(request: ScanRequest, wanted: BlockRequest): BlockResult | undefined {
+    const { span, timestamp, extractor } = wanted;
+    if (extractor.names.length > 0) return undefined;
+    const store = this.#store;
+    const isVersion = this.#amongIntents.versionsFor(request, timestamp);
+    const keysMax = store.blocks.runWritesMax(extractor);
+    let [rowCount, keyCount, last] = [0, 0, ""];
+    for (const outline of store.runOutlinesIn(span)) {
+      if (keyCount >= keysMax || !isVersion(outline)) break;
+      rowCount += outline.valueCount;
+      keyCount += outline.count;
+      ({ last } = outline);
+    }
+    if (keyCount === 0) return undefined;
+    const end = keyOf(nameAfter(last));
+    const part = { start: span.start, end };
+    if (store.hasVersionsIn(part) || store.singleIntentsIn(part, 1).length > 0) return undefined;
+    return { block: { rowCount, columns: [] }, rest: restFrom(end, span), uncertain: undefined };
+  }
+
   /**
    * After a large load its rows are intents for minutes. Those of transactions that have committed by the timestamp
    * are as good as versions, so a block with them is kept like any other. This makes it straight from their runs.
@@ -129,8 +155,7 @@ export class ServingBlocks {
       const block = { start: span.start, endKey, intentsOf, rowCount, timestamp };
       store.blocks.keep(block, extractor, columns);
     }
-    const isWhole = span.end !== undefined && compareBytes(endKey, span.end) >= 0;
-    return { ...found, rest: isWhole ? undefined : { start: endKey, end: span.end } };
+    return { ...found, rest: restFrom(endKey, span) };
   }
 
   /** The same for intents of any kind, row by row. */
@@ -164,6 +189,10 @@ export class ServingBlocks {
     const rest = isWhole || endKey === undefined ? undefined : { start: endKey, end: span.end };
     return { ...found, rows: [], rest, block: { rowCount: rows.length, columns } };
   }
+}
+
+function restFrom(start: Uint8Array, { end }: Span): Span | undefined {
+  return end !== undefined && compareBytes(start, end) >= 0 ? undefined : { start, end };
 }
 
 function answer(

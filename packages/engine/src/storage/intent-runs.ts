@@ -15,6 +15,8 @@ import {
 } from "./intent.ts";
 import { IntentHulls } from "./intent-hulls.ts";
 import type { OrderedReader } from "./ordered-store.ts";
+import { namedSpan } from "./pack-edits.ts";
+import { outlineOf, RunOutlines, type RunOutline } from "./run-outlines.ts";
 import { nameAfter, WriteRun } from "./write-run.ts";
 
 /** Intents that were laid together. */
@@ -88,6 +90,7 @@ export class IntentRuns {
   readonly #reader: OrderedReader;
   readonly #countMax: number;
   readonly #hulls = new IntentHulls();
+  readonly #outlines = new RunOutlines();
   /** By the name of the last key. They go before the table. */
   #changes = new OrderedMap<RunChange>();
   /** The run that was found last. Keys are mostly asked for in their order. */
@@ -137,6 +140,27 @@ export class IntentRuns {
           ? this.#lastBelow(writes.first, start, passedOver)
           : this.#from(nameAfter(writes.last), end, passedOver);
       }
+    }
+  }
+
+  /** Like `within`, and reads only runs that reach out of the span. It gives none while some run has no outline. */
+  *outlinesWithin(span: Span): Generator<RunOutline, undefined> {
+    if (this.#outlines.intentCount !== this.count) return;
+    const { start, end } = namedSpan(span);
+    for (const outline of this.#outlines.from(start)) {
+      if (end !== undefined && outline.first >= end) return;
+      if (outline.first >= start && (end === undefined || outline.last < end)) {
+        yield outline;
+        continue;
+      }
+      const run = this.around(outline.last);
+      assert(run !== undefined, "an outline has outlasted its run");
+      const { writes } = run;
+      const part = writes.slice(
+        writes.from(start),
+        end === undefined ? undefined : writes.from(end),
+      );
+      if (part !== undefined) yield outlineOf({ ...run, writes: part });
     }
   }
 
@@ -198,6 +222,7 @@ export class IntentRuns {
     const { transaction, writes } = decodeIntentRun(row);
     assert(writes.first >= keyString(start), "a run of intents lies in two ranges");
     this.#hulls.leave(transaction.id, writes.first, writes.count);
+    this.#outlines.replace(writes.last, undefined);
   }
 
   /** Call it when rows have gone from the table. */
@@ -228,6 +253,7 @@ export class IntentRuns {
   #change(change: RunChange, changes: RunChanges): void {
     this.#recent = undefined;
     this.#decoded.delete(change.name);
+    this.#outlines.replace(change.name, change.run);
     this.#changes.set(change.name, change);
     changes.setRun(change);
   }

@@ -27,6 +27,7 @@ import type { PackedReader } from "./packed-reader.ts";
 import { PackedStore } from "./packed-store.ts";
 import { newRangeRecord, readRangeRecords, type RangeRecord } from "./range-records.ts";
 import { isDiskFull, repeatUntilItFits } from "./room.ts";
+import type { RunOutline } from "./run-outlines.ts";
 import { byIndex } from "./scattered-writes.ts";
 import { finishInstallations } from "./snapshot-installation.ts";
 import { scanOverRuns } from "./runs-over.ts";
@@ -325,6 +326,11 @@ export class Store {
   /** The intents of the span that are in runs, in key order or against it. Nothing may be applied while they are walked. */
   intentRunsIn(span: Span, reverse = false): Iterable<IntentRun> {
     return this.#intents.runs.within(span, [], reverse);
+  }
+
+  /** Of the same runs, or of none. */
+  runOutlinesIn(span: Span): Iterable<RunOutline> {
+    return this.#intents.runs.outlinesWithin(span);
   }
 
   /** The first of the other intents of the span. Behind the value that passes `bytesMax`, some may be missing. */

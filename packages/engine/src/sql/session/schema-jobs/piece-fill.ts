@@ -85,26 +85,28 @@ async function fillPiece(span: Span, options: PieceFillOptions): Promise<Span | 
   };
   let begun: PieceWriter | undefined;
   try {
-    const { writer, rows, rest } = await work.readPresent(async ({ transaction, catalog, asOf }) => {
-      const snapshot = await catalog.reload();
-      const filler = options.fillerIn(snapshot);
-      progress.requireRowsOf(filler.table);
-      const pieceWriter = (begun = new PieceWriter(options, { filler, since: asOf, onWritten }));
-      const read = await filler.read(span, {
-        transaction,
-        snapshot,
-        entries,
-        sendEarly: (writes) => {
-          done.sentEarly += writes.length;
-          return pieceWriter.send(writes);
-        },
-        onProgress: (rowsRead) => {
-          done.rows = rowsRead;
-          report();
-        },
-      });
-      return { ...read, writer: pieceWriter };
-    });
+    const { writer, rows, rest } = await work.readPresent(
+      async ({ transaction, catalog, asOf }) => {
+        const snapshot = await catalog.reload();
+        const filler = options.fillerIn(snapshot);
+        progress.requireRowsOf(filler.table);
+        const pieceWriter = (begun = new PieceWriter(options, { filler, since: asOf, onWritten }));
+        const read = await filler.read(span, {
+          transaction,
+          snapshot,
+          entries,
+          sendEarly: (writes) => {
+            done.sentEarly += writes.length;
+            return pieceWriter.send(writes);
+          },
+          onProgress: (rowsRead) => {
+            done.rows = rowsRead;
+            report();
+          },
+        });
+        return { ...read, writer: pieceWriter };
+      },
+    );
     if (rest === undefined) job.expects(rowsBefore + rows);
     for await (const writes of entries.requests()) await writer.send(writes);
     await writer.finish();
