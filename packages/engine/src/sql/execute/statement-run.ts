@@ -69,6 +69,13 @@ export interface RowSource {
   explain(error: unknown, number: number, isStored: boolean): unknown;
 }
 
+/** Follows what a statement reads, and may end it by an error. */
+export interface ReadWatcher {
+  /** `keyCount`: 0 for a scan. */
+  beforeRead(keyCount: number): void;
+  scanned(chunk: ScanChunk): void;
+}
+
 export interface StatementRunOptions {
   readonly transaction: KvTransaction;
   readonly catalog: TransactionCatalog;
@@ -218,6 +225,7 @@ export class StatementRun {
   readonly lockTimeoutMs: number;
   /** See Waves. */
   searchesUnderWay = 0;
+  readWatcher: ReadWatcher | undefined;
   #keyChanges: KeyChanges | undefined;
   #watchedSpans = 0;
   #lockedTables: Set<number> | undefined;
@@ -396,6 +404,7 @@ export class StatementRun {
   }
 
   getMany(keys: readonly Uint8Array[], options?: ReadOptions): Eventual<Values> {
+    if (keys.length > 0) this.readWatcher?.beforeRead(keys.length);
     const only = keys.length === 1 ? keys[0] : undefined;
     if (only !== undefined) return this.getNow(only, options) ?? this.#getWaiting(keys, options);
     const isShort = this.catalog.isVerified && keys.length <= keysNowMax;
@@ -428,19 +437,20 @@ export class StatementRun {
     if (!catalog.isVerified && !catalog.presumes(span.start) && !this.#readVersionNow()) {
       return undefined;
     }
+    this.readWatcher?.beforeRead(0);
     const chunk = this.transaction.scanNow(span, options);
+    if (chunk !== undefined) this.readWatcher?.scanned(chunk);
     return chunk !== undefined && (catalog.isVerified || catalog.confirm()) ? chunk : undefined;
   }
 
   async scan(span: Span, options: ScanOptions): Promise<ScanChunk> {
-    if (this.catalog.isVerified) return this.transaction.scan(span, options);
-    if (this.catalog.presumes(span.start)) {
-      const chunk = await this.transaction.scan(span, options);
-      await this.#confirmCatalog();
-      return chunk;
-    }
-    await this.#readVersion();
-    return this.transaction.scan(span, options);
+    this.readWatcher?.beforeRead(0);
+    const isPresumed = !this.catalog.isVerified && this.catalog.presumes(span.start);
+    if (!this.catalog.isVerified && !isPresumed) await this.#readVersion();
+    const chunk = await this.transaction.scan(span, options);
+    if (isPresumed) await this.#confirmCatalog();
+    this.readWatcher?.scanned(chunk);
+    return chunk;
   }
 
   /**

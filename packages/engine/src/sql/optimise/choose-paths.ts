@@ -37,6 +37,8 @@ import { guessesOf, type Guess } from "./wrong-guesses.ts";
 export interface PathOptions {
   /** Whoever runs the plan asks for no more than its first row, as EXISTS does. */
   readonly wantsOneRow: boolean;
+  /** Nothing is taken to stop early, whatever limits there are. */
+  readonly readsAll?: boolean | undefined;
   /** Told of each scan whose index was chosen without knowing how many rows that one, or another, finds. */
   readonly onGuess?: ((guess: Guess) => void) | undefined;
   /** Told of each pattern that would narrow a scan, if its value were known to begin with plain characters. */
@@ -54,7 +56,8 @@ export function choosePaths(
   estimator: RowEstimator,
   options: PathOptions,
 ): QueryPlan {
-  const share = options.wantsOneRow ? () => 1 / estimator.rows(plan) : undefined;
+  const stopsEarly = options.wantsOneRow && options.readsAll !== true;
+  const share = stopsEarly ? () => 1 / estimator.rows(plan) : undefined;
   return new PathChooser(estimator, options).choose(plan, { ...fullDemand, share });
 }
 
@@ -118,7 +121,8 @@ class PathChooser {
       if (onOpenIndex !== undefined) openIndexes(scan).forEach(onOpenIndex);
       if (onGuess !== undefined) guessesOf(scan, chosen, estimator, demand).forEach(onGuess);
     }
-    return chosen;
+    const isWhole = chosen.kind === "scan" && chosen.constraint === undefined;
+    return isWhole && this.#options.readsAll === true ? { ...chosen, givesNoOrder: true } : chosen;
   }
 
   #replan(side: QueryPlan, condition: Expression, demand: Demand): QueryPlan | undefined {
@@ -205,6 +209,7 @@ class PathChooser {
   }
 
   #limit(plan: LimitPlan, demand: Demand): QueryPlan {
+    if (this.#options.readsAll === true) return { ...plan, input: this.choose(plan.input, demand) };
     const estimator = this.#estimator;
     const share = (): number =>
       Math.min(1, (estimator.wantedRows(plan) ?? Infinity) / estimator.rows(plan.input));
@@ -218,7 +223,7 @@ class PathChooser {
       ...plan,
       input: this.choose(plan.input, { ...demand, share }),
     });
-    if (!isMinOrMax(plan)) return below(undefined);
+    if (!isMinOrMax(plan) || this.#options.readsAll === true) return below(undefined);
     const share = (): number => 1 / this.#estimator.rows(plan.input);
     const early = below(share);
     const chosen = readEnds(early) === early ? below(undefined) : early;

@@ -31,7 +31,9 @@ export interface OptimiserContext extends EstimatorContext {
   /** Constants are folded under this; only immutable functions are. */
   readonly evalContext: EvalContext;
   /** Told of what depends on the values of parameters. */
-  readonly listeners?: Omit<PathOptions, "wantsOneRow"> | undefined;
+  readonly listeners?: Omit<PathOptions, "wantsOneRow" | "readsAll"> | undefined;
+  /** See PathOptions. */
+  readonly readsAll?: boolean;
   /** Told before a call on constants is made that takes too long for one step. */
   readonly onLongCall?: (() => void) | undefined;
 }
@@ -52,7 +54,7 @@ function* optimiseLevel(
   context: OptimiserContext,
   wantsOneRow = false,
 ): Steps<QueryPlan> {
-  const paths = { wantsOneRow, ...context.listeners };
+  const paths = { wantsOneRow, readsAll: context.readsAll, ...context.listeners };
   const passes: readonly ((input: QueryPlan) => QueryPlan)[] = [
     // The logical plan: fewer and simpler nodes with the same rows.
     (input) => inlineLaterals(dropIdleSorts(input)),

@@ -21,6 +21,7 @@ export function explainDocument(
   const document: Fields = {
     Plan: nodeGroup(root, undefined, options, figures),
   };
+  if (run?.isSecondPlan === true) document["Replanned"] = true;
   if (run !== undefined && options.summary) {
     document["Planning Time"] = rounded(run.planningMs);
     document["Execution ID"] = run.executionId;

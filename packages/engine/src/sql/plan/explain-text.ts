@@ -12,6 +12,8 @@ export function explainText(
   const { run } = figures;
   const lines: string[] = [];
   writeNode(lines, root, { indent: 0, isRoot: true, options, ...figures });
+  if (run?.isSecondPlan === true)
+    lines.push("Replanned: the first plan did not find its rows early");
   if (run !== undefined && options.summary) {
     lines.push(`Planning Time: ${run.planningMs.toFixed(3)} ms`);
     lines.push(`Execution ID: ${run.executionId}`);

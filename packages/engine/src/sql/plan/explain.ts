@@ -33,6 +33,8 @@ export interface ExplainRun {
   readonly executionId: string;
   readonly planningMs: number;
   readonly executionMs: number;
+  /** The plan is not the one that EXPLAIN alone shows: that did not find its rows early. Its time is part of `executionMs`. */
+  readonly isSecondPlan?: boolean;
   /** In the order in which they began. The commit of a statement on its own is yet to come. */
   readonly stages: readonly ExplainStage[];
   /** By plan node; nodes that never ran are absent. */

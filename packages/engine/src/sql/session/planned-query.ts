@@ -2,9 +2,12 @@ import { isSqlError } from "#base/errors.ts";
 import { layoutKeeper } from "#base/layout-keeper.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
+import { someExpression } from "#sql/bind/expression-walk.ts";
 import { parametersOf } from "#sql/bind/parameter-values.ts";
+import { mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type { BoundStatement, QueryStatement } from "#sql/bind/statement.ts";
 import type { ModifyPlan, OutputColumn, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
+import { isVolatilePlan } from "#sql/bind/volatility.ts";
 import { compileParts, compilePlan, type CompiledParts } from "#sql/execute/compile-plan.ts";
 import { refersToItself } from "#sql/execute/foreign-keys/reference.ts";
 import type { Operator } from "#sql/execute/operator.ts";
@@ -12,6 +15,7 @@ import { compilePointStatement } from "#sql/execute/point-program.ts";
 import type { PointProgram } from "#sql/execute/point-program.ts";
 import { isByWholeKeys } from "#sql/optimise/estimate-keys.ts";
 import { RowEstimator } from "#sql/optimise/estimate-rows.ts";
+import { fullCost } from "#sql/optimise/full-cost.ts";
 import { knownValue } from "#sql/optimise/known-values.ts";
 import { optimiseInSteps } from "#sql/optimise/optimise.ts";
 import type { OptimiserContext } from "#sql/optimise/optimise.ts";
@@ -49,15 +53,32 @@ const variedParametersMax = 1_000;
 const replannedStepsMax = 2_000;
 const manyRows = 1_000;
 
+interface Source {
+  readonly bound: BoundStatement;
+  readonly query: QueryStatement;
+}
+
+interface Planning extends Source, Pick<PlannedQuery, "plan" | "givesMany"> {
+  readonly mayFallBack: boolean;
+}
+
 /** What it takes to plan a query again, once the values are known that its scans had to guess at. */
-interface Guessed {
+interface Guessed extends Source {
   readonly scans: readonly GuessedScan[];
   readonly patterns: readonly PatternTest[];
   readonly switches: readonly Expression[];
   readonly indexes: readonly OpenIndex[];
-  readonly bound: BoundStatement;
-  readonly query: QueryStatement;
 }
+
+/** The plan that reads all rows, for one that has not found its first ones early. */
+export interface Fallback {
+  readonly query: PlannedQuery;
+  /** In the units of the optimiser. */
+  readonly cost: number;
+}
+
+/** A query is not begun anew for a smaller gain, by the estimates of both plans. */
+const fallbackGainMin = 3;
 
 const keepLayout = layoutKeeper();
 
@@ -88,6 +109,8 @@ export class PlannedQuery {
   readonly givesMany: boolean;
   readonly #statistics: PlanStatistics;
   readonly #guessed: Guessed | undefined;
+  /** Only of a query that may stop early, and can be run again unseen. */
+  readonly #source: Source | undefined;
   /** Shared by a query, its variants and theirs. `path`: the names that lead to this one. */
   #variants: { readonly plans: Map<string, PlannedQuery>; readonly path: string } | undefined;
   #parts: CompiledParts | undefined;
@@ -97,18 +120,14 @@ export class PlannedQuery {
 
   /** `plan` is the query's, optimised. */
   private constructor(
-    {
-      bound,
-      query,
-      plan,
-      givesMany,
-    }: Pick<Guessed, "bound" | "query"> & Pick<PlannedQuery, "plan" | "givesMany">,
+    { bound, query, plan, givesMany, mayFallBack }: Planning,
     catalogVersion: number | undefined,
     statistics: PlanStatistics,
     guessed: Guessed | undefined,
   ) {
     this.#statistics = statistics;
     this.#guessed = guessed;
+    this.#source = mayFallBack ? { bound, query } : undefined;
     this.command = query.command;
     this.isReadOnly = query.isReadOnly;
     this.lockingPhrase = query.lockingPhrase;
@@ -160,9 +179,12 @@ export class PlannedQuery {
       stepCount <= replannedStepsMax &&
       countOf(plan, "scan", mayBeLong) > 0 &&
       new RowEstimator(context).rows(plan) >= manyRows;
-    const parts = { bound, query, plan, givesMany };
-    // To plan again when a run begins is done in one go.
-    if (listeners === undefined || stepCount > replannedStepsMax || hasLongCall) {
+    // To plan again for a run is done in one go.
+    const isQuick = stepCount <= replannedStepsMax && !hasLongCall;
+    const mayFallBack =
+      isQuick && context.readsAll !== true && mayStopEarly(plan) && !isVolatilePlan(plan);
+    const parts = { bound, query, plan, givesMany, mayFallBack };
+    if (listeners === undefined || !isQuick) {
       return new PlannedQuery(parts, catalogVersion, statistics, undefined);
     }
     const switches = hasVariants ? findSwitches(query.plan) : [];
@@ -207,6 +229,25 @@ export class PlannedQuery {
       parametersOf(narrowing.map(({ pattern }) => pattern)),
     );
     return allSteps(PlannedQuery.inSteps(bound, { ...query, plan }, this.catalogVersion, context));
+  }
+
+  get mayFallBack(): boolean {
+    return this.#source !== undefined;
+  }
+
+  /** Undefined unless it costs far less than this plan would without an early stop. */
+  fallback(parameters: Row, scope: { context(): EvalContext }): Fallback | undefined {
+    if (this.#source === undefined) return undefined;
+    const { bound, query } = this.#source;
+    const statistics = this.#statistics;
+    const context = { statistics, evalContext: scope.context(), parameters, readsAll: true };
+    const whole = allSteps(PlannedQuery.inSteps(bound, query, this.catalogVersion, context));
+    const estimator = new RowEstimator(context);
+    const cost = fullCost(whole.plan, estimator);
+    if (cost === undefined || (fullCost(this.plan, estimator) ?? 0) < fallbackGainMin * cost) {
+      return undefined;
+    }
+    return { query: whole, cost };
   }
 
   #planOf(
@@ -296,6 +337,21 @@ function compiled<Result>(compile: () => Result): Result | undefined {
     if (isSqlError(error)) return undefined;
     throw error;
   }
+}
+
+function mayStopEarly(plan: QueryPlan): boolean {
+  let isFound = false;
+  visitNodes(plan, (node) => {
+    isFound ||= node.kind === "limit";
+    mapOwnExpressions(node, (expression) => {
+      isFound ||= someExpression(
+        expression,
+        (one) => one.kind === "subquery" && one.mode === "exists",
+      );
+      return expression;
+    });
+  });
+  return isFound;
 }
 
 function topModify(plan: QueryPlan): ModifyPlan | undefined {

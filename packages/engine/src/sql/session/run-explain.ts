@@ -43,21 +43,24 @@ export async function runExplain(
   // A constant that cannot be computed is an error here as well.
   void planned?.operator;
   let run: ExplainRun | undefined;
+  let shown = plan;
   if (options.analyze) {
     const planningMs = clock.monotonicMs() - startMs;
     state.trace.add("plan", startMs);
     run = await analyze(state, planningMs, async (measures) => {
-      if (planned !== undefined)
-        await dropRows(
-          await startQuery(state, planned, invocation.parameters, undefined, { measures }),
-        );
-      else {
+      if (planned !== undefined) {
+        const start = { measures, delivery: "whole" } as const;
+        const execution = await startQuery(state, planned, invocation.parameters, undefined, start);
+        shown = execution.planned.plan;
+        await dropRows(execution);
+      } else {
         admitSchemaStatement(state, { ...bound, statement: query });
         await runSchemaStatement(state, { ...query, plan }, invocation, measures);
       }
     });
+    if (shown !== plan) run = { ...run, isSecondPlan: true };
   }
-  const writing = explain(plan, options, { run, estimate }, state.inputContext);
+  const writing = explain(shown, options, { run, estimate }, state.inputContext);
   const lines = await inSteps(writing, state.newPacer());
   await sendRows(
     invocation,

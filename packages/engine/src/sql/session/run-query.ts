@@ -19,6 +19,7 @@ import { complete, sendWarnings } from "./notices.ts";
 import type { PlannedQuery } from "./planned-query.ts";
 import { prepareToWrite } from "./prepare-to-write.ts";
 import { mayComeFromSchema, QueryExecution } from "./query-execution.ts";
+import { AllowanceSpent, ReadAllowance } from "./read-allowance.ts";
 import type { SessionState } from "./session-state.ts";
 import type { SqlTransaction } from "./sql-transaction.ts";
 import { pollForQuery } from "./steady-snapshot.ts";
@@ -102,7 +103,8 @@ export function newRun(
 /**
  * Starts a query. If the catalog has changed, `replan` plans the query again under the transaction's own
  * catalog. Under READ COMMITTED, the query runs again with a new snapshot if it meets rows that have changed
- * since it began. Nothing has been sent by then. Without `replan`, a change of the query's tables is 40001.
+ * since it began. It also does, by another plan, if it has used up its ReadAllowance. Nothing has been sent by then.
+ * Without `replan`, a change of the query's tables is 40001.
  */
 export async function startQuery(
   state: SessionState,
@@ -130,6 +132,8 @@ export async function startQuery(
     const preparing = planned.isReadOnly ? undefined : prepareToWrite(state, planned.tables);
     if (preparing !== undefined) await preparing;
     const execution = new QueryExecution(planned, newRun(state, parameters, options));
+    const allowance = allowanceOf(planned, parameters, state);
+    execution.run.readWatcher = allowance;
     const startMs = engine.runtime.clock.monotonicMs();
     try {
       // READ COMMITTED instead continues with the rows that it has locked.
@@ -139,13 +143,15 @@ export async function startQuery(
       await execution.start();
       const gathering = options.delivery === "whole" ? execution.gather() : undefined;
       if (gathering !== undefined) await gathering;
+      allowance?.end();
     } catch (error) {
       await execution.close();
       transaction.notifications?.rollbackTo(notificationMark);
       const isUnseen =
         transaction.isReadCommitted || (isFirst && takesFirstJob(transaction, planned));
       const mayRestart = isUnseen && execution.run.bulk?.isStreaming !== true;
-      if (mayRestart && isConflict(error) && ++restarts <= restartsMax) {
+      if (error instanceof AllowanceSpent) planned = error.fallback;
+      else if (mayRestart && isConflict(error) && ++restarts <= restartsMax) {
         if (!transaction.isReadCommitted) transaction.kv.forgetReads();
         transaction.beginStatement();
         if (transaction.staged !== undefined) await transaction.staged.requireKept();
@@ -169,6 +175,14 @@ export async function startQuery(
     }
     return execution;
   }
+}
+
+function allowanceOf(
+  query: PlannedQuery,
+  parameters: Row,
+  { scope }: SessionState,
+): ReadAllowance | undefined {
+  return query.mayFallBack ? new ReadAllowance(() => query.fallback(parameters, scope)) : undefined;
 }
 
 /**
