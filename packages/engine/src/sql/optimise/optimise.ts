@@ -4,6 +4,7 @@ import type { EvalContext } from "#sql/types/function.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { boundsFromJoins } from "./bounds-from-joins.ts";
 import { choosePaths, type PathOptions } from "./choose-paths.ts";
+import { countApart } from "./count-apart.ts";
 import { driveSemiJoins } from "./drive-semi-joins.ts";
 import { dropIdleSorts } from "./drop-idle-sorts.ts";
 import { dropKnownNotNull } from "./drop-known-not-null.ts";
@@ -64,6 +65,7 @@ function* optimiseLevel(
     pushFilters,
     (input) => lockable(mergeProjects(input)),
     (input) => boundsFromJoins(estimateCtes(input, estimator, ctes), estimator),
+    (input) => countApart(input, estimator),
     (input) => orderJoins(driveSemiJoins(dropKnownNotNull(input), estimator), estimator),
     pruneColumns,
     (input) => limitEarly(mergeProjects(input)),
