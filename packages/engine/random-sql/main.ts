@@ -60,6 +60,9 @@ function readOptions() {
     },
   });
   const [command, ...paths] = positionals;
+  if (values.cluster && command !== "compare" && command !== "sessions") {
+    throw new WrongOption("--cluster is for compare and sessions");
+  }
   return {
     help: values.help,
     cluster: values.cluster,

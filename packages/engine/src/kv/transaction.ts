@@ -96,6 +96,10 @@ export class Transaction implements KvTransaction {
     return this.#snapshot.presentAtBegin;
   }
 
+  get #firstTimestamp(): Timestamp {
+    return (this.#options.firstAttempt ?? this).startTimestamp;
+  }
+
   get readTimestamp(): Timestamp | undefined {
     return this.#snapshot.timestamp;
   }
@@ -544,23 +548,22 @@ export class Transaction implements KvTransaction {
 
   #lockTable(): TransactionLocks {
     if (this.#locks === undefined) {
-      const { processId = 0, firstAttempt } = this.#options;
+      const { processId = 0 } = this.#options;
       const owner = {
         transactionId: this.#idAsBytes,
         nodeId: this.#node.coordinator.nodeId,
         processId,
         label: this.#label(),
       };
-      const transaction = { owner, firstTimestamp: (firstAttempt ?? this).startTimestamp };
+      const transaction = { owner, firstTimestamp: this.#firstTimestamp };
       this.#locks = new TransactionLocks(this.#node, transaction, this.#searchTime, this.#options);
     }
     return this.#locks;
   }
 
   #asWriter(label: string): WriteAheadOptions {
-    const { signal, trace, firstAttempt } = this.#options;
-    const firstTimestamp = (firstAttempt ?? this).startTimestamp;
-    return { id: this.#idAsBytes, firstTimestamp, label, signal, trace };
+    const { signal, trace } = this.#options;
+    return { id: this.#idAsBytes, firstTimestamp: this.#firstTimestamp, label, signal, trace };
   }
 
   #wholePlan(): CommitPlan {
@@ -570,12 +573,12 @@ export class Transaction implements KvTransaction {
   }
 
   #commitPlan(writes: readonly CommitWrite[], basis: () => CommitBasis): CommitPlan {
-    const { signal, trace, firstAttempt } = this.#options;
+    const { signal, trace } = this.#options;
     const { readTimestamp, readSpans, expected, guard } = basis();
     return {
       id: this.#idAsBytes,
       startTimestamp: this.#node.hlc.now(),
-      firstTimestamp: (firstAttempt ?? this).startTimestamp,
+      firstTimestamp: this.#firstTimestamp,
       readTimestamp,
       readSpans,
       expected,
