@@ -88,7 +88,8 @@ export class ServingBlocks {
     wanted: BlockRequest,
     firstIntent: Uint8Array,
   ): RangeResponse | undefined {
-    if (wanted.extractor.isPartial === true) return undefined;
+    const { isPartial, isTransient } = wanted.extractor;
+    if (isPartial === true || isTransient === true) return undefined;
     const found = this.#store.blocks.scan(wanted);
     const endsBefore = found.rest !== undefined && compareBytes(found.rest.start, firstIntent) <= 0;
     return endsBefore ? answer(request, wanted.timestamp, found) : this.#find(request, wanted);

@@ -22,6 +22,8 @@ export interface RowExtractor {
    * scans would cut a table into ever smaller ones.
    */
   readonly isPartial?: boolean;
+  /** Its columns are for this scan alone: it finds no kept block, and leaves none. */
+  readonly isTransient?: boolean;
   /** Begins a block with the columns at these places of `names`. */
   begin(places: readonly number[]): BlockBuilder;
   /** A new column of pieces of two others, for the name at this place. */

@@ -71,6 +71,7 @@ export class BlockScans {
   /** The block at the start of the span, if it is kept and readers at the timestamp see few other rows there. */
   find(request: BlockRequest): BlockResult | undefined {
     const { span, timestamp, extractor } = request;
+    if (extractor.isTransient === true) return undefined;
     const end = span.end === undefined ? undefined : keyString(span.end);
     const known = this.#kept.find(keyString(span.start), end);
     if (known === undefined || isAbove(known.newest, halvesOf(timestamp))) return undefined;
@@ -185,7 +186,7 @@ export class BlockScans {
     const start = keyString(startKey);
     const end = keyString(block.endKey);
     const { layers } = this.#reader;
-    if (start >= end) return;
+    if (start >= end || extractor.isTransient === true) return;
     if (block.keys === undefined && layers.some((layer) => hasKeysIn(layer, start, end))) return;
     // A reader of the past is not to take a block from those of the present.
     const mayReplace = (other: KeptBlock): boolean =>

@@ -2,12 +2,14 @@ import type { Span } from "#base/ids.ts";
 import { prefixSpan } from "#base/keys.ts";
 import type { ColumnDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { ColumnStatistics } from "#catalog/statistics.ts";
-import type { KvTransaction, ScanChunk } from "#kv/api.ts";
+import { rowCountOf, type KvTransaction, type ScanChunk } from "#kv/api.ts";
 import type { Random } from "#runtime/ports.ts";
 import type { MemoryAccount } from "#sql/execute/memory-account.ts";
 import { inSteps, type Pacer } from "#sql/execute/pacer.ts";
 import { tableCodec } from "#sql/execute/row-codec.ts";
+import { rowTicks } from "#sql/execute/ticks.ts";
 import { describeColumn } from "./describe-column.ts";
+import { drawnRowsOf, samplingExtractor } from "./drawn-rows.ts";
 import { RowSample } from "./row-sample.ts";
 
 /** As default_statistics_target has it at first. */
@@ -72,15 +74,18 @@ async function readInto(
   const codec = tableCodec(table);
   const decoder = codec.decoder(columns.map(({ id }) => id));
   const span = prefixSpan(codec.primary.prefix);
+  const extractor = samplingExtractor(sample);
   await transaction.expectScans([span]);
   for (let rest: Span | undefined = span; rest !== undefined;) {
     const options = { rowsMax: pacer.readRows, isUnchecked: true, isLong: rest !== span };
-    const chunk: ScanChunk = await transaction.scan(rest, options);
+    const chunk: ScanChunk = await transaction.scan(rest, { ...options, extractor });
     ({ rest } = chunk);
-    for (const { key, value } of chunk.rows) {
-      const place = sample.next();
-      if (place >= 0) sample.put(place, decoder.decode(key, value));
+    for (const { lot, key, value } of drawnRowsOf(chunk, sample)) {
+      sample.offer(lot, decoder.decode(key, value));
+      const turn = pacer.paceAfter(rowTicks);
+      if (turn !== undefined) await turn;
     }
+    sample.rowCount += rowCountOf(chunk);
     const pause = pacer.pace();
     if (pause !== undefined) await pause;
   }

@@ -18,8 +18,8 @@ function sampleOf(valueAt: (at: number) => Datum, bytesMax = Infinity) {
   };
   const sample = new RowSample({ rowsMax: 10_000, bytesMax, random: new SimRandom(1), memory });
   for (let at = 0; at < rowCount; at++) {
-    const place = sample.next();
-    if (place >= 0) sample.put(place, [valueAt(at)]);
+    const lot = sample.drawFor(++sample.rowCount);
+    if (lot !== undefined) sample.offer(lot, [valueAt(at)]);
   }
   return { sample, memory };
 }

@@ -30,7 +30,7 @@ interface SampleOptions {
  */
 export class RowSample {
   readonly rows: SampledRow[] = [];
-  /** Of all that have passed by. */
+  /** Of all that have passed by, as its reader counts them. */
   rowCount = 0;
   readonly #options: SampleOptions;
   #rowsMax: number;
@@ -41,15 +41,19 @@ export class RowSample {
     this.#rowsMax = options.rowsMax;
   }
 
-  /** Counts a row. If the sample wants it, the answer is the place to `put` it at, and -1 if not. */
-  next(): number {
-    this.rowCount++;
-    if (this.rows.length < this.#rowsMax) return this.rows.length;
-    const place = this.#draw(this.rowCount);
-    return place < this.#rowsMax ? place : -1;
+  /** The lot of the row with this number, counted from 1. Undefined: the sample will not want it. */
+  drawFor(number: number): number | undefined {
+    const lot = this.#draw(number);
+    return lot < this.#rowsMax ? lot : undefined;
   }
 
-  put(place: number, row: Row): void {
+  /** Rows come in their order. The sample may have shrunk since their lots were drawn. */
+  offer(lot: number, row: Row): void {
+    if (this.rows.length < this.#rowsMax) this.#put(this.rows.length, row);
+    else if (lot < this.#rowsMax) this.#put(lot, row);
+  }
+
+  #put(place: number, row: Row): void {
     const { rows } = this;
     const kept = row.map((datum) => {
       const bytes = datumBytes(datum);
