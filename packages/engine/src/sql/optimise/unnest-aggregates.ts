@@ -28,6 +28,9 @@ import { lowered, shiftOuterPlan } from "./shift-outer.ts";
 /** Cost of running a subquery once if an index answers its condition, in rows of a scan. */
 const indexedRunCostRows = 40;
 
+/** Of the inner rows. Beyond it, to group them all in columns takes less time than to search for these. */
+const foundShareMax = 1 / 2;
+
 /** Each join copies the row once more. */
 const joinsMax = 16;
 
@@ -320,8 +323,20 @@ function isWorthIt(
             predicate === undefined && columnIds[0] === scan.columnIds[inner.slot],
         ),
     );
-  const runCost = isIndexed ? Math.min(indexedRunCostRows, innerRows) : innerRows;
-  return outerRows * runCost > 2 * (outerRows + innerRows);
+  if (!isIndexed) return outerRows * innerRows > 2 * (outerRows + innerRows);
+  const searches = outerRows * Math.min(indexedRunCostRows, innerRows);
+  if (searches > 2 * (outerRows + innerRows)) return true;
+  if (innerRows < manyRowsMin) return false;
+  // Few outer rows may still reach most of the inner ones, and an index gives those one by one.
+  const on = keys.map(({ inner }) => inner);
+  const groups = estimator.rows({ kind: "distinct", input, on, columns: input.columns });
+  const foundRows = (outerRows * innerRows) / Math.max(1, groups);
+  return (
+    scan.kind === "scan" &&
+    estimator.tableRows(scan.table) !== undefined &&
+    foundRows >= manyRowsMin &&
+    foundRows > foundShareMax * innerRows
+  );
 }
 
 function planMentionsOuterRow(plan: QueryPlan): boolean {
