@@ -156,7 +156,8 @@ export function writeCopyResponse(
 
 export function writeCopyData(writer: MessageWriter, line: string | Uint8Array): void {
   writer.begin(backend.copyData);
-  writer.bytes(typeof line === "string" ? Buffer.from(line) : line);
+  if (typeof line === "string") writer.utf8(line);
+  else writer.bytes(line);
   writer.end();
 }
 

@@ -107,6 +107,14 @@ export class MessageWriter {
     this.#buffer[this.#at++] = 0;
   }
 
+  /** Text alone, whatever the client's encoding is. */
+  utf8(value: string): void {
+    if (this.#shortAscii(value)) return;
+    // Three bytes for each character would be much to reserve for a long one.
+    this.#reserve(value.length < chunkBytesMin ? value.length * 3 : Buffer.byteLength(value));
+    this.#at += this.#buffer.write(value, this.#at, "utf8");
+  }
+
   /** A 4-byte length and the text: a column's value in text form. */
   textValue(value: string): void {
     if (this.encoding !== undefined) {

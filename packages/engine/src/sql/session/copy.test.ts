@@ -9,7 +9,7 @@ import { CollectingSink, SqlClient, runText } from "#testing/sql-client.ts";
 import { PlainLines } from "./copy-plain-lines.ts";
 import { CopyReader } from "./copy-reader.ts";
 import type { CopyFields } from "./copy-reader.ts";
-import { copyLine } from "./copy-writer.ts";
+import { copyLineWriter } from "./copy-writer.ts";
 import type { Session } from "./protocol.ts";
 
 const text: CopyFormat = {
@@ -121,7 +121,7 @@ test.each([
   const rows = fc.array(fc.array(field, { minLength: 2, maxLength: 2 }));
   fc.assert(
     fc.property(rows, fc.integer({ min: 1, max: 7 }), (given, size) => {
-      const bytes = Buffer.from(given.map((row) => copyLine(row, format)).join(""));
+      const bytes = Buffer.from(given.map((row) => copyLineWriter(format)(row)).join(""));
       const pieces: Uint8Array[] = [];
       for (let at = 0; at < bytes.length; at += size) pieces.push(bytes.subarray(at, at + size));
       expect(readAll(format, pieces)).toEqual(given);

@@ -20,7 +20,7 @@ import { BinaryCopyInput, binaryCopyEnd, binaryCopyHeader, binaryCopyRow } from 
 import { placeCopyError } from "./copy-error.ts";
 import { TextCopyInput, type CopyInput } from "./copy-input.ts";
 import { CopyParts } from "./copy-parts.ts";
-import { copyHeader, copyLine } from "./copy-writer.ts";
+import { copyHeader, copyLineWriter } from "./copy-writer.ts";
 import type { Invocation } from "./invocation.ts";
 import { LineNumbers } from "./line-numbers.ts";
 import { prepareToWrite } from "./prepare-to-write.ts";
@@ -243,13 +243,15 @@ function textLine(
   texts: RowTexts,
 ): (row: Row) => string | Uint8Array {
   const formatters = columns.map(({ type }) => textFormatter(type.oid, state.inputContext));
+  const lineOf = copyLineWriter(format);
+  const fields = new Array<string | null>(columns.length);
   return (row) => {
-    const fields = formatters.map((formatter, place) => {
+    for (const [place, formatter] of formatters.entries()) {
       const datum = row[place] ?? null;
-      return datum === null ? null : (texts.of(place, datum) ?? formatter(datum));
-    });
+      fields[place] = datum === null ? null : (texts.of(place, datum) ?? formatter(datum));
+    }
     texts.clear();
-    return encoded(state, copyLine(fields, format), format);
+    return encoded(state, lineOf(fields), format);
   };
 }
 
