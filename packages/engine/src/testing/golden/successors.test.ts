@@ -3,7 +3,6 @@ import { expect, test } from "vitest";
 import { decodeTable, tableKey } from "#catalog/record.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
-import { slowJobsDown } from "#testing/slow-jobs.ts";
 import { keyText } from "#testing/sorted-strings.ts";
 import { runText, SqlClient } from "#testing/sql-client.ts";
 
@@ -36,8 +35,6 @@ const changesOfVersion6 = [
 
 /** The records of the table while jobs write its rows anew, as this code writes them. */
 async function writeRecords(texts: readonly string[]): Promise<readonly string[]> {
-  // Records have the time of their statement, and the files have those of jobs that took so long.
-  slowJobsDown();
   const kv = new MemoryKv();
   const runtime = simRuntime(1);
   const client = await SqlClient.open(kv, runtime, 1, { schemaChangeJobRows: 0 });
@@ -57,6 +54,11 @@ async function writeRecords(texts: readonly string[]): Promise<readonly string[]
     .filter((record) => /"(successor|isChecking)"/.test(record));
 }
 
+/** A record has the time of its statement, which depends on how long the jobs before it took. */
+function withoutTime(record: string): string {
+  return record.replaceAll(/"transactionTimestamp":"\d{15}"/g, '"transactionTimestamp":"…"');
+}
+
 /** Those of the file, which this code has to write, too. */
 async function successorsIn(name: string, texts: readonly string[]) {
   const file = new URL(name, import.meta.url);
@@ -65,7 +67,7 @@ async function successorsIn(name: string, texts: readonly string[]) {
     writeFileSync(file, `${JSON.stringify(written, undefined, 2)}\n`);
   }
   const golden = JSON.parse(readFileSync(file, "utf8")) as readonly string[];
-  expect(written).toEqual(golden);
+  expect(written.map(withoutTime)).toEqual(golden.map(withoutTime));
   return golden.map((record) => decodeTable(Buffer.from(record, "utf8")).successor);
 }
 
