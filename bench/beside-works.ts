@@ -14,6 +14,7 @@ import { execute, root } from "./process.ts";
 import { queriesMs, queryNames, seedPurchases } from "./query-works.ts";
 import { relationNames, relationsMs, seedRelations } from "./relation-works.ts";
 import { besideReports, reportNames, reportsMs, seedSold } from "./report-works.ts";
+import { restoreMs, restoreNames } from "./restore-works.ts";
 import { median } from "./statistics.ts";
 import { serveFrom, type HoloCluster, type Target } from "./targets.ts";
 import { textNames, textsMs } from "./text-works.ts";
@@ -249,6 +250,12 @@ export const works: readonly Work[] = [
     lines: batchNames.map((name) => ({ name, unit: "rows/s" })),
     beside: "sync",
     measure: batchRates,
+  },
+  {
+    name: "restore",
+    lines: restoreNames.map((name) => ({ name, unit: "ms" })),
+    beside: "sync",
+    measure: restoreMs,
   },
   {
     name: "queue",

@@ -24,6 +24,10 @@ const queries = {
   "the latest purchase of 2,000 buyers": `SELECT count(p.id) FROM buyers b, LATERAL (
       SELECT id FROM purchases WHERE buyer = b.id ORDER BY at DESC LIMIT 1
     ) p WHERE b.id <= 2000`,
+  "a page with the number of all rows":
+    "SELECT id, note, count(*) OVER () FROM purchases ORDER BY id DESC LIMIT 20",
+  "a page whose rows lie at the far end of its index":
+    "SELECT note FROM purchases WHERE id * 791 % 20000 < 2000 ORDER BY buyer DESC LIMIT 20",
   "buyers with five purchases each, as JSON": `SELECT json_agg(page) FROM (
       SELECT *, (SELECT json_agg(p) FROM (
         SELECT id, amount, at FROM purchases WHERE buyer = b.id ORDER BY id LIMIT 5
