@@ -183,8 +183,8 @@ class PieceWriter {
   }
 
   async #write(writes: EncodedWrites): Promise<void> {
-    const { engine, label, signal } = this.#options.work;
-    const { settle } = this.#options;
+    const { work, settle } = this.#options;
+    const { engine, label, signal } = work;
     const { since } = this.#piece;
     const parts = [settle === undefined ? writes.overwriting() : writes];
     for (let left = parts.pop(); left !== undefined; left = parts.pop()) {

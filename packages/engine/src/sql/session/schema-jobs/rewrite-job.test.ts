@@ -1,10 +1,10 @@
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { JobThrottle } from "#kv/admission/job-throttle.ts";
-import { ServingFills } from "#range/serving-fills.ts";
 import { CopyFiller } from "#sql/execute/rewrite/copy-filler.ts";
 import { openSplitTable } from "#testing/split-table.ts";
 import { openTwinTables as open, rowCount } from "#testing/twin-tables.ts";
 import { sampled } from "#testing/sampled.ts";
+import { BackgroundWork } from "./background-work.ts";
 
 test.each(
   sampled([
@@ -168,10 +168,10 @@ describe.each([ascending, scattered])("with the keys %s", (ids) => {
   });
 
   test("many rows with one key end the job before they are written one by one", async () => {
-    const sent = vi.spyOn(ServingFills.prototype, "fill");
+    const turns = vi.spyOn(BackgroundWork.prototype, "inTurn");
     const { answer } = await addKey(ids, [], "UPDATE t SET id = id % 3");
     expect(answer).toContain("ERROR: 23505");
-    expect(sent.mock.calls.length).toBeLessThan(10);
+    expect(turns.mock.calls.length).toBeLessThan(10);
   });
 
   test("of two rows with one key, the one that is left gets it", async () => {
