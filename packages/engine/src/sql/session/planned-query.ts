@@ -58,7 +58,7 @@ interface Source {
   readonly query: QueryStatement;
 }
 
-interface Planning extends Source, Pick<PlannedQuery, "plan" | "givesMany"> {
+interface Planning extends Source, Pick<PlannedQuery, "plan" | "givesMany" | "readsAll"> {
   readonly mayFallBack: boolean;
 }
 
@@ -107,6 +107,8 @@ export class PlannedQuery {
   readonly point: PointProgram | undefined;
   /** It is expected to send rows before it has read all, and so cannot be run again unseen. */
   readonly givesMany: boolean;
+  /** It is another plan's fallback. */
+  readonly readsAll: boolean;
   readonly #statistics: PlanStatistics;
   readonly #guessed: Guessed | undefined;
   /** Only of a query that may stop early, and can be run again unseen. */
@@ -120,7 +122,7 @@ export class PlannedQuery {
 
   /** `plan` is the query's, optimised. */
   private constructor(
-    { bound, query, plan, givesMany, mayFallBack }: Planning,
+    { bound, query, plan, givesMany, readsAll, mayFallBack }: Planning,
     catalogVersion: number | undefined,
     statistics: PlanStatistics,
     guessed: Guessed | undefined,
@@ -133,6 +135,7 @@ export class PlannedQuery {
     this.lockingPhrase = query.lockingPhrase;
     this.plan = plan;
     this.givesMany = givesMany;
+    this.readsAll = readsAll;
     this.tables = bound.tables;
     this.columns = bound.columns;
     this.parameterTypeOids = bound.parameterTypeOids;
@@ -181,9 +184,9 @@ export class PlannedQuery {
       new RowEstimator(context).rows(plan) >= manyRows;
     // To plan again for a run is done in one go.
     const isQuick = stepCount <= replannedStepsMax && !hasLongCall;
-    const mayFallBack =
-      isQuick && context.readsAll !== true && mayStopEarly(plan) && !isVolatilePlan(plan);
-    const parts = { bound, query, plan, givesMany, mayFallBack };
+    const { readsAll = false } = context;
+    const mayFallBack = isQuick && !readsAll && mayStopEarly(plan) && !isVolatilePlan(plan);
+    const parts = { bound, query, plan, givesMany, readsAll, mayFallBack };
     if (listeners === undefined || !isQuick) {
       return new PlannedQuery(parts, catalogVersion, statistics, undefined);
     }

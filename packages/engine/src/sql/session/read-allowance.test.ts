@@ -57,6 +57,14 @@ test("the searches end long before the table does", async () => {
   expect(scans.mock.calls.length).toBeLessThan(1_000);
 });
 
+test("a row that only the plan for all rows gets to causes no error", async () => {
+  const text = (divisor: string) =>
+    `SELECT id FROM orders WHERE 9000 / ${divisor} < 9999 AND ${isEmpty} ORDER BY id LIMIT 2`;
+  expect(await isReplanned(text("total"))).toBe(true);
+  expect(await valuesOf(text("(total - 7900)"))).toBe("4001,4002");
+  expect(await query(text("(total - 3900)"))).toContain("ERROR: 22012");
+});
+
 test("a prepared statement gives up for some values, and not for others", async () => {
   await query(`PREPARE page (int) AS
     SELECT id FROM orders WHERE id > $1 AND ${isEmpty} ORDER BY id LIMIT 1`);

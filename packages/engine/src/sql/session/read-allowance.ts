@@ -20,7 +20,7 @@ export class AllowanceSpent extends Error {
 /**
  * A plan under LIMIT, EXISTS or `min` counts on finding its rows early, and pays much for each row that it looks at. Statistics cannot tell
  * whether those rows lie at the far end, or exist at all. So it may read only as much as the plan for all rows would, which then takes over.
- * The query takes about twice the time of the better plan at worst, where it would have taken up to a hundred times.
+ * By the estimates, the query then takes twice the time of the better plan at worst.
  *
  * Invariant: no read is refused after `end` has returned, and none was before.
  */

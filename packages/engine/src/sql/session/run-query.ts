@@ -1,4 +1,4 @@
-import { SqlError } from "#base/errors.ts";
+import { isSqlError, SqlError } from "#base/errors.ts";
 import { tablePrefix } from "#base/keys.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import { StaleCatalog } from "#catalog/transaction-catalog.ts";
@@ -103,7 +103,7 @@ export function newRun(
 /**
  * Starts a query. If the catalog has changed, `replan` plans the query again under the transaction's own
  * catalog. Under READ COMMITTED, the query runs again with a new snapshot if it meets rows that have changed
- * since it began. It also does, by another plan, if it has used up its ReadAllowance. Nothing has been sent by then.
+ * since it began. One that has used up its ReadAllowance runs again by another plan. Nothing has been sent by then.
  * Without `replan`, a change of the query's tables is 40001.
  */
 export async function startQuery(
@@ -116,6 +116,8 @@ export async function startQuery(
   const { engine, trace } = state;
   let options = firstOptions;
   let planned = query.forValues(parameters, state.scope);
+  /** The plan that was given up for a fallback. */
+  let givenUp: PlannedQuery | undefined;
   const effects = markEffects(state);
   const notificationMark = state.requireTransaction().notifications?.mark() ?? 0;
   const isFirst = state.requireTransaction().hasRun !== "queries";
@@ -132,7 +134,7 @@ export async function startQuery(
     const preparing = planned.isReadOnly ? undefined : prepareToWrite(state, planned.tables);
     if (preparing !== undefined) await preparing;
     const execution = new QueryExecution(planned, newRun(state, parameters, options));
-    const allowance = allowanceOf(planned, parameters, state);
+    const allowance = givenUp === undefined ? allowanceOf(planned, parameters, state) : undefined;
     execution.run.readWatcher = allowance;
     const startMs = engine.runtime.clock.monotonicMs();
     try {
@@ -150,7 +152,8 @@ export async function startQuery(
       const isUnseen =
         transaction.isReadCommitted || (isFirst && takesFirstJob(transaction, planned));
       const mayRestart = isUnseen && execution.run.bulk?.isStreaming !== true;
-      if (error instanceof AllowanceSpent) planned = error.fallback;
+      if (error instanceof AllowanceSpent) [givenUp, planned] = [planned, error.fallback];
+      else if (givenUp !== undefined && planned.readsAll && mayBeAvoided(error)) planned = givenUp;
       else if (mayRestart && isConflict(error) && ++restarts <= restartsMax) {
         if (!transaction.isReadCommitted) transaction.kv.forgetReads();
         transaction.beginStatement();
@@ -183,6 +186,11 @@ function allowanceOf(
   { scope }: SessionState,
 ): ReadAllowance | undefined {
   return query.mayFallBack ? new ReadAllowance(() => query.fallback(parameters, scope)) : undefined;
+}
+
+/** A plan that stops early may never get to the row that has failed, and needs little memory. */
+function mayBeAvoided(error: unknown): boolean {
+  return mayComeFromSchema(error) || (isSqlError(error) && error.code.startsWith("53"));
 }
 
 /**
