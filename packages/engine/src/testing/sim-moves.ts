@@ -77,7 +77,14 @@ export function moves(cluster: SimCluster, nodesMax: number): readonly Reshaping
         nodeIdMax = Math.max(nodeIdMax, ...cluster.nodes.keys());
         if (nodeIdMax >= nodesMax) return "enough";
         const nodeId = ++nodeIdMax;
-        await cluster.startUp(nodeId);
+        const starting = cluster.startUp(nodeId);
+        const node = cluster.node(nodeId);
+        const { lives } = node;
+        await starting.catch((error: unknown) => {
+          // As on a full disk: its process ends, and it is started again when the faults are over.
+          if (node.lives === lives) cluster.crash(nodeId, { machineStays: true });
+          throw error;
+        });
         return `${nodeId} is up`;
       },
     },
