@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { sampleNode, sampleNowMs } from "@holo-fusion/admin-api/testing/samples";
-import { changesBetween } from "./changes.ts";
+import { changesBetween, ChangeTeller } from "./changes.ts";
 import {
   answering,
   evidence,
@@ -44,6 +44,14 @@ describe("what became different", () => {
     expect(changesBetween(well, heardByPeers)).toMatchObject([
       { kind: "conditionChanged", nodeId: 2, from: "ready", to: "unreachable" },
     ]);
+  });
+
+  test("a node that its peers hear by turns went once, until it has answered again", () => {
+    const heardByPeers = viewOf(evidence({ nodes: [answering(1), silent(2), answering(3)] }));
+    const views = [oneDown, heardByPeers, oneDown, well, oneDown];
+    const teller = new ChangeTeller();
+    const changes = views.flatMap((view, at) => teller.between(views[at - 1] ?? well, view));
+    expect(changes.map(({ kind }) => kind)).toEqual(["nodeDown", "nodeUp", "nodeDown"]);
   });
 
   test("the silence of all is one piece of news, and so is its end", () => {

@@ -113,6 +113,26 @@ export function changesBetween(before: ClusterView, after: ClusterView): Change[
   return changes;
 }
 
+/**
+ * Follows the views of a cluster. Peers may hear a silent node by turns, as while it starts on a busy machine. That it has
+ * stopped answering is told once for each silence.
+ */
+export class ChangeTeller {
+  readonly #toldDown = new Set<number>();
+
+  between(before: ClusterView, after: ClusterView): Change[] {
+    const told = this.#toldDown;
+    const changes = changesBetween(before, after).filter(
+      (change) => change.kind !== "nodeDown" || !told.has(change.nodeId),
+    );
+    for (const change of changes) if (change.kind === "nodeDown") told.add(change.nodeId);
+    for (const { nodeId, condition } of after.nodes) {
+      if (condition !== "down" && condition !== "unreachable") told.delete(nodeId);
+    }
+    return changes;
+  }
+}
+
 /** A lease that is away for a moment, as after a split, is no loss: it is one when it is a problem. */
 function availabilityIn(view: ClusterView, range: RangeView): Availability {
   const isMoment =

@@ -1,6 +1,6 @@
 import "server-only";
 import type { AdminClient } from "@holo-fusion/admin-api/client";
-import { changesBetween } from "../../cluster/changes.ts";
+import { ChangeTeller } from "../../cluster/changes.ts";
 import {
   rememberFigures,
   type Evidence,
@@ -52,6 +52,7 @@ export interface ClusterWatcherOptions {
  * Invariants: revisions grow; a view is never changed once published.
  */
 export class ClusterWatcher {
+  readonly #teller = new ChangeTeller();
   /** Of the rolling upgrade that is not over. It travels with every view. */
   signOfUpgrade: () => UpgradeSign | undefined = () => undefined;
   readonly #options: ClusterWatcherOptions;
@@ -304,7 +305,7 @@ export class ClusterWatcher {
   #publish(): void {
     const before = this.#view;
     const next = this.#look();
-    const changes = changesBetween(before, next);
+    const changes = this.#teller.between(before, next);
     const isNews = changes.length > 0 || essenceOf(before) !== essenceOf(next);
     if (!isNews && next.atMs - before.atMs < publishIntervalMs) return;
     if (changes.length > 0) this.#record(changes, next.atMs);
