@@ -298,8 +298,7 @@ test.describe("three real nodes", () => {
     await script("start_cluster.sh", "--resume");
     await expect(verdict(page)).toContainText("All 3 nodes are ready", { timeout: 30_000 });
     const changes = page.getByRole("group", { name: "Recorded changes" });
-    // On a busy machine, a node that has just started may miss the console's questions once more.
-    await expect(changes.getByText("Node 2 stopped answering").first()).toBeVisible();
-    await expect(changes.getByText("Node 2 answers again").first()).toBeVisible();
+    await expect(changes.getByText("Node 2 stopped answering")).toBeVisible();
+    await expect(changes.getByText("Node 2 answers again")).toBeVisible();
   });
 });
