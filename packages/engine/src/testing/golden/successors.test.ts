@@ -33,6 +33,12 @@ const changesOfVersion6 = [
   "ALTER TABLE t ALTER id ADD GENERATED ALWAYS AS IDENTITY, ADD CHECK (id > 0)",
 ];
 
+/** Records have the time of their statement. These are the ones in the files that are not 0. */
+const startsAtMs: ReadonlyMap<string, number> = new Map([
+  ["ALTER TABLE t ADD y uuid UNIQUE DEFAULT gen_random_uuid()", 500],
+  ["ALTER TABLE t ALTER id TYPE smallint", 1_000],
+]);
+
 /** The records of the table while jobs write its rows anew, as this code writes them. */
 async function writeRecords(texts: readonly string[]): Promise<readonly string[]> {
   const kv = new MemoryKv();
@@ -46,17 +52,16 @@ async function writeRecords(texts: readonly string[]): Promise<readonly string[]
   };
   await run("CREATE TABLE t (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, n int UNIQUE)");
   await run("INSERT INTO t (n) VALUES (1), (2)");
-  for (const text of texts) await run(text);
+  for (const text of texts) {
+    const waitMs = (startsAtMs.get(text) ?? 0) - runtime.clock.time.nowMs;
+    if (waitMs > 0) await runtime.clock.time.runFor(waitMs);
+    await run(text);
+  }
   const [found] = await run("SELECT 't'::regclass::oid");
   const versions = kv.versions.get(keyText(tableKey(Number(found?.rows[0]?.[0])))) ?? [];
   return versions
     .map(({ value }) => Buffer.from(value ?? []).toString("utf8"))
     .filter((record) => /"(successor|isChecking)"/.test(record));
-}
-
-/** A record has the time of its statement, which depends on how long the jobs before it took. */
-function withoutTime(record: string): string {
-  return record.replaceAll(/"transactionTimestamp":"\d{15}"/g, '"transactionTimestamp":"…"');
 }
 
 /** Those of the file, which this code has to write, too. */
@@ -67,7 +72,7 @@ async function successorsIn(name: string, texts: readonly string[]) {
     writeFileSync(file, `${JSON.stringify(written, undefined, 2)}\n`);
   }
   const golden = JSON.parse(readFileSync(file, "utf8")) as readonly string[];
-  expect(written.map(withoutTime)).toEqual(golden.map(withoutTime));
+  expect(written).toEqual(golden);
   return golden.map((record) => decodeTable(Buffer.from(record, "utf8")).successor);
 }
 
