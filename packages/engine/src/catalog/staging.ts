@@ -154,7 +154,7 @@ export class Staging implements StagedIds {
   /** The first of these keys that was filled. */
   findFilled(keys: readonly Uint8Array[]): Promise<Uint8Array | undefined> {
     return this.#reading(async (transaction) => {
-      const values = await transaction.getMany(keys);
+      const values = await transaction.getMany(keys, { onlyExistence: true });
       return keys.find((_, at) => values[at] !== undefined);
     });
   }

@@ -162,6 +162,8 @@ export interface LockOptions {
   readonly isUnderTableLock?: boolean;
   /** The caller has read the keys at the snapshot, and does not look at the values of the answer. */
   readonly isWithoutValues?: boolean;
+  /** As in ReadOptions. */
+  readonly mayWithhold?: boolean;
 }
 
 export interface TableLockOptions extends Pick<LockOptions, "timeoutMs" | "mayStay"> {
@@ -290,6 +292,8 @@ export interface ReadOptions {
   readonly mayShorten?: boolean;
   /** Of keys: it matters only whether they exist, so values may come without their bytes. */
   readonly onlyExistence?: boolean;
+  /** Of keys: once the answer has some megabytes, further long values come as `someValue`, without their bytes. */
+  readonly mayWithhold?: boolean;
 }
 
 export interface ScanOptions extends ReadOptions {

@@ -5,12 +5,10 @@ import type { Clock } from "#runtime/ports.ts";
 import type { ReadOptions } from "./api.ts";
 import { isMoved, overRanges, partsOfKeys } from "./over-ranges.ts";
 import type { Moved, RangeAnswer, Router } from "./router.ts";
+import { ValueAllowance } from "./value-allowance.ts";
 
 /** A read that `mayShorten` asks no range again once it has so much. */
 export const shortenedBytes = 2 * 1024 * 1024;
-
-/** Stands for a value of which only the existence matters. */
-export const someValue: Uint8Array = new Uint8Array(0);
 
 /** The transaction's side of `getFromRanges`. */
 export interface KeyReader {
@@ -72,11 +70,12 @@ export function locationOfAll(
 /** The values of keys in any ranges, in the order of the keys. Ranges are asked at the same time once there is a snapshot. */
 export async function getFromRanges(
   keys: readonly Uint8Array[],
-  { mayShorten = false, onlyExistence = false }: ReadOptions,
+  options: ReadOptions,
   reader: KeyReader,
 ): Promise<Values> {
   const values: (Uint8Array | undefined)[] = keys.map(() => undefined);
   let bytes = 0;
+  const allowance = new ValueAllowance(options);
   let firstUnread = keys.length;
   const keyAt = (place: number): Uint8Array => {
     const key = keys[place];
@@ -94,7 +93,7 @@ export async function getFromRanges(
       const answered = asked.slice(0, answer.values.length);
       for (const [at, place] of answered.entries()) {
         const value = answer.values[at];
-        values[place] = onlyExistence ? value && someValue : value;
+        values[place] = allowance.keep(value);
         bytes += value?.length ?? 0;
       }
       done += answer.values.length;
@@ -102,7 +101,7 @@ export async function getFromRanges(
       if (next === undefined) return answer;
       // A range on this node answers in the same turn, and that was a megabyte.
       await reader.clock.yield();
-      if (!mayShorten || bytes < shortenedBytes) continue;
+      if (options.mayShorten !== true || bytes < shortenedBytes) continue;
       firstUnread = Math.min(firstUnread, next);
       return answer;
     }

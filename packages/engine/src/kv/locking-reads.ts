@@ -4,10 +4,10 @@ import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { HlcClock } from "#range/hlc-clock.ts";
 import type { Isolation, LockedKeys, LockOptions } from "./api.ts";
 import type { CommitDependencies } from "./commit-dependencies.ts";
-import { someValue } from "./get-from-ranges.ts";
 import type { WriteStack } from "./spill/write-stack.ts";
 import type { LockedPart, TransactionLocks } from "./transaction-locks.ts";
 import type { TransactionSnapshot } from "./transaction-snapshot.ts";
+import { ValueAllowance } from "./value-allowance.ts";
 
 export interface LockingReadsParts {
   readonly isolation: Isolation;
@@ -55,9 +55,10 @@ export class LockingReads {
   async #lock(keys: readonly Uint8Array[], options: LockOptions): Promise<LockedKeys> {
     const { isolation, locks, snapshot, buffer, dependencies } = this.#parts;
     const knownAt = options.isWithoutValues === true ? snapshot.timestamp : undefined;
-    const needsBytes = options.onlyExistence !== true && options.isWithoutValues !== true;
-    const kept = (value: Uint8Array | undefined) => (needsBytes ? value : value && someValue);
-    const values = keys.map((key) => kept(buffer.find(key)?.value));
+    const allowance = new ValueAllowance(
+      options.isWithoutValues === true ? { onlyExistence: true } : options,
+    );
+    const values = keys.map((key) => allowance.keep(buffer.find(key)?.value));
     const hasOwn = values.some((value) => value !== undefined);
     if (hasOwn && !dependencies.isSettled) await dependencies.settle();
     const skipsChanged = options.skipsChanged === true && isolation !== "repeatableRead";
@@ -82,7 +83,8 @@ export class LockingReads {
         const place = left[at];
         assert(place !== undefined, "more keys were locked than asked for");
         if (part.skipped.has(at)) skipped.add(place);
-        else if (buffer.find(keyAt(keys, place)) === undefined) values[place] = kept(value);
+        else if (buffer.find(keyAt(keys, place)) === undefined)
+          values[place] = allowance.keep(value);
       }
       left = left.slice(part.values.length);
     }

@@ -3,7 +3,8 @@ import type { Span } from "#base/ids.ts";
 import { containsKey } from "#range/range-descriptor.ts";
 import { coveredSpan, overlay } from "#range/row-overlay.ts";
 import type { ReadOptions, ScanChunk } from "./api.ts";
-import { shortenedBytes, someValue } from "./get-from-ranges.ts";
+import { shortenedBytes } from "./get-from-ranges.ts";
+import { ValueAllowance } from "./value-allowance.ts";
 import type { WriteStack } from "./spill/write-stack.ts";
 
 /** A chunk has room for so many writes and bytes besides what the range has answered with. */
@@ -51,6 +52,7 @@ export class OwnValues {
   readonly #values: (Uint8Array | undefined)[] = [];
 
   constructor(keys: readonly Uint8Array[], writes: WriteStack, options: ReadOptions | undefined) {
+    const allowance = new ValueAllowance(options);
     let bytes = 0;
     for (const key of keys) {
       // Writes that wait on disk are copied from there.
@@ -61,7 +63,7 @@ export class OwnValues {
         this.#missingPlaces.push(this.#values.length);
       }
       const value = own?.value;
-      this.#values.push(options?.onlyExistence === true ? value && someValue : value);
+      this.#values.push(allowance.keep(value));
       bytes += value?.length ?? 0;
     }
   }

@@ -14,6 +14,10 @@ export class GatedSessions implements SessionFactory {
       : this.#factory.open(options);
   }
 
+  hasRoomForMessage(): boolean {
+    return this.#factory?.hasRoomForMessage() ?? false;
+  }
+
   initialParameterStatus(session: Session): readonly (readonly [name: string, value: string])[] {
     return this.#factory?.initialParameterStatus(session) ?? [];
   }

@@ -13,7 +13,9 @@ import { ClusterLocks } from "#kv/cluster-locks.ts";
 import type { PgServer } from "#pgwire/server.ts";
 import { HeapWatch } from "#runtime/heap-watch.ts";
 import { expiryMsOf } from "#runtime/real/certificates.ts";
+import { V8Buffers } from "#runtime/real/v8-heap.ts";
 import { SpillSpace } from "#runtime/spill-space.ts";
+import { bufferBytesMax } from "#sql/execute/memory-account.ts";
 import { createSessionFactory } from "#sql/session/session-factory.ts";
 import { storeFileName } from "#storage/lmdb-store.ts";
 import { watchCertificate } from "./certificate-watch.ts";
@@ -160,6 +162,7 @@ async function open(context: StartContext, signal: AbortSignal): Promise<Node> {
     }),
     heapFraction: () => meter.heap.fraction,
     heapWatch: new HeapWatch(meter.heap, runtime.clock),
+    bufferWatch: new HeapWatch(new V8Buffers(() => bufferBytesMax(values)), runtime.clock),
     spill: await SpillSpace.open({
       disk: world.disk,
       knobs: values,

@@ -1,5 +1,5 @@
 import { serialize } from "pg-protocol";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { InvariantViolation } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
 import { settled } from "#runtime/real/event-loop.ts";
@@ -440,6 +440,39 @@ test("CancelRequest with the right secret ends the statement with 57014; a wrong
     { code: "57014", message: "canceling statement due to user request" },
     { name: "readyForQuery" },
   ]);
+});
+
+test("a long message gets 53200 while the node has no room for it, and the connection goes on", async () => {
+  const { connect, sessions } = start({ messageBytesMax: 2 ** 22 });
+  const client = await connect();
+  const bind = serialize.bind({ values: ["x".repeat(2 ** 21)] });
+  const send = async (afterHead: () => void) => {
+    await client.send(serialize.parse({ text: "select $1" }), bind.subarray(0, 100));
+    afterHead();
+    await client.send(bind.subarray(100, 200));
+    await client.send(bind.subarray(200), serialize.execute(), serialize.sync());
+    const messages = client.take();
+    return [...fields(messages, "code"), ...fields(messages, "text")];
+  };
+  expect(await send(() => (sessions.hasRoom = false))).toEqual(["SELECT 1"]);
+  expect(await send(() => (sessions.hasRoom = true))).toEqual(["53200"]);
+  expect(await send(() => {})).toEqual(["SELECT 1"]);
+});
+
+test("a client that has not logged in may send no long message", async () => {
+  const passwords = new Map([["ada", "sésame"]]);
+  const { dial } = start({
+    authenticator: new PasswordAuthenticator(simRuntime(2).random, {
+      passwords,
+      trustLoopback: false,
+    }),
+  });
+  const client = dial();
+  await client.send(serialize.startup({ user: "ada", database: "datafusion" }));
+  await vi.waitFor(() => expect(client.takeNames()).toEqual(["authenticationSASL"]));
+  await client.send(serialize.password("x".repeat(70_000)).subarray(0, 100));
+  expect(fields(client.take(), "code")).toEqual(["08P01"]);
+  expect(client.isClosed).toBe(true);
 });
 
 test("a statement that is too long gets 54000 and the connection goes on", async () => {

@@ -22,6 +22,7 @@ import { MalformedMessage, MessageReader } from "./message-reader.ts";
 import { sendNotifications } from "./notifications.ts";
 import { Output } from "./output.ts";
 import { ResultWriter } from "./result-writer.ts";
+import { messageTooLong, noRoomForMessage } from "./refused-messages.ts";
 import { toSqlError } from "./to-sql-error.ts";
 import type { StatementCounts } from "./statement-counts.ts";
 import {
@@ -55,6 +56,9 @@ export interface PgConnectionOwner {
 
 /** How long a socket stays open after its last message, for the client to read it. */
 const lingerMs = 2_000;
+
+/** Until a client has said who it is. PostgreSQL has this bound on the messages of an authentication. */
+const strangerLimits = { messageBytesMax: 65_535 };
 
 const knownTypes = new Set<number>(Object.values(frontend));
 const copyTypes = new Set<number>([frontend.copyData, frontend.copyDone, frontend.copyFail]);
@@ -109,7 +113,7 @@ export class PgConnection {
     this.#sessions = sessions;
     this.#owner = owner;
     this.#options = options;
-    this.#reader = new MessageReader({ messageBytesMax: options.messageBytesMax });
+    this.#reader = new MessageReader(strangerLimits);
     this.#input = new Input(this.#reader, connection);
     this.#output = new Output(owner.turns, connection);
     this.#results = new ResultWriter(this.#output, {
@@ -190,7 +194,7 @@ export class PgConnection {
       while (!this.#isClosed) {
         const outcome = this.#input.next();
         if (outcome === "none") return this.#owner.turns.handled(this.#pump);
-        const step = outcome === "tooLong" ? this.#refuseTooLong() : this.#handle();
+        const step = outcome === "message" ? this.#handle() : this.#refuse(outcome);
         if (step !== undefined) await step;
         if (this.#output.isBehind) await this.#output.drained();
       }
@@ -311,6 +315,8 @@ export class PgConnection {
       return;
     }
     this.#session = session;
+    const { messageBytesMax } = this.#options;
+    this.#reader.limits = { messageBytesMax, hasRoom: () => this.#sessions.hasRoomForMessage() };
     this.#adoptEncoding();
     for (const [name, value] of this.#sessions.initialParameterStatus(session)) {
       writeParameterStatus(writer, name, value);
@@ -326,7 +332,7 @@ export class PgConnection {
     this.#output.flush();
     const outcome = await this.#input.nextOfExchange();
     if (outcome === "closed") return undefined;
-    if (outcome === "tooLong") throw new MalformedMessage("invalid message length");
+    if (outcome !== "message") throw new MalformedMessage("invalid message length");
     if (this.#reader.messageType !== frontend.password) {
       const type = this.#reader.messageType;
       throw new MalformedMessage(`expected SASL response, got message type ${type}`);
@@ -342,6 +348,7 @@ export class PgConnection {
       if (outcome === "tooLong") {
         throw new SqlError("program_limit_exceeded", "a message of COPY is too long");
       }
+      if (outcome === "noRoom") throw noRoomForMessage();
       const piece = readCopyMessage(this.#reader);
       if (piece === "terminate") {
         this.#end(undefined);
@@ -468,16 +475,12 @@ export class PgConnection {
     return this.#endBatch();
   }
 
-  #refuseTooLong(): Promise<void> | undefined {
+  #refuse(reason: "tooLong" | "noRoom"): Promise<void> | undefined {
     const type = this.#reader.messageType;
     if (this.#isSkippingToSync) return undefined;
     this.#isBusy = true;
-    const limit = this.#options.messageBytesMax;
-    this.#report(
-      new SqlError("program_limit_exceeded", "statement is too long", {
-        detail: `A message may have at most ${limit} bytes.`,
-      }),
-    );
+    const { messageBytesMax } = this.#options;
+    this.#report(reason === "noRoom" ? noRoomForMessage() : messageTooLong(messageBytesMax));
     if (type === frontend.query) return this.#endBatch();
     this.#isSkippingToSync = true;
     this.#output.flushSoon();

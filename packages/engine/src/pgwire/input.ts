@@ -1,5 +1,5 @@
 import type { Connection } from "#runtime/ports.ts";
-import type { MessageReader } from "./message-reader.ts";
+import type { MessageReader, NextMessage } from "./message-reader.ts";
 
 /** A client that sends faster than it is served is read no further than this. */
 const inputBytesMax = 256 * 1024;
@@ -39,14 +39,14 @@ export class Input {
   }
 
   /** As MessageReader has it. */
-  next(): "message" | "tooLong" | "none" {
+  next(): NextMessage {
     const outcome = this.#reader.next();
     if (this.#isPaused) this.#resumeWhenServed();
     return outcome;
   }
 
   /** Waits for a message in the middle of an exchange; rejects with the signal's reason. */
-  async nextOfExchange(signal?: AbortSignal): Promise<"message" | "tooLong" | "closed"> {
+  async nextOfExchange(signal?: AbortSignal): Promise<Exclude<NextMessage, "none"> | "closed"> {
     for (;;) {
       signal?.throwIfAborted();
       if (!this.#isOpen) return "closed";

@@ -19,21 +19,34 @@ const largeTypes = new Set([..."QPBdp"].map((letter) => letter.charCodeAt(0)));
 const smallMessageBytesMax = 30_000;
 /** When so much of a message is here, there is room made for all of it. */
 const wholeMessageBytesMin = 32_768;
+/** A message of more bytes is taken in only if the node has the memory. */
+const freeMessageBytesMax = 1024 * 1024;
 const nameBytes = 16;
 /** A connection may be idle for hours, so it lets go of more room than this once all of it is read. */
 const idleBytesMax = 128 * 1024;
 const noBytes = Buffer.alloc(0);
+
+/** `tooLong`, `noRoom`: the message is refused, and its body is dropped as it arrives. */
+export type NextMessage = "message" | "tooLong" | "noRoom" | "none";
+
+export interface MessageLimits {
+  readonly messageBytesMax: number;
+  /** Asked once for each long message that has begun to arrive. Absent: yes. */
+  readonly hasRoom?: () => boolean;
+}
 
 /**
  * Cuts a stream of bytes into frontend messages and reads their fields. After `next` returned
  * "message", the field methods read that message's body; `end` checks that all of it was read.
  *
  * - Bytes given out by `bytes` stay valid: memory is never written over once it was consumed.
- * - A message longer than `messageBytesMax` is reported once and its body dropped as it arrives,
+ * - A message beyond the limits is reported once and its body dropped as it arrives,
  *   so that one statement that is too long costs no memory and not the connection.
  */
 export class MessageReader {
-  readonly #messageBytesMax: number;
+  limits: MessageLimits;
+  /** There was room for the message that is arriving. */
+  #isAdmitted = false;
   #buffer: Buffer = noBytes;
   /** Whether #buffer's tail past #end is ours to fill. */
   #ownsTail = false;
@@ -47,8 +60,8 @@ export class MessageReader {
   /** Of text; undefined: UTF-8. */
   encoding: ClientEncoding | undefined;
 
-  constructor(options: { readonly messageBytesMax: number }) {
-    this.#messageBytesMax = options.messageBytesMax;
+  constructor(limits: MessageLimits) {
+    this.limits = limits;
   }
 
   /** Code of the message's first byte. */
@@ -102,7 +115,7 @@ export class MessageReader {
     const doubled = Math.max(2 * bytes, 1024);
     if (this.#end - this.#at < wholeMessageBytesMin) return doubled;
     const messageBytes = uint32At(this.#buffer, this.#at + 1) + 1;
-    const isLong = messageBytes > bytes && messageBytes <= this.#messageBytesMax;
+    const isLong = messageBytes > bytes && messageBytes <= this.limits.messageBytesMax;
     // The next message may begin in the chunk that ends this one.
     return isLong ? messageBytes + wholeMessageBytesMin * 2 : doubled;
   }
@@ -124,7 +137,7 @@ export class MessageReader {
   }
 
   /** Moves to the next whole message. Throws MalformedMessage when the frame makes no sense. */
-  next(): "message" | "tooLong" | "none" {
+  next(): NextMessage {
     const available = this.#end - this.#at;
     if (available === 0 && this.#buffer.length > idleBytesMax) this.#startWith(noBytes);
     if (available < 5) return "none";
@@ -135,18 +148,29 @@ export class MessageReader {
       throw new MalformedMessage("invalid message length");
     }
     this.#messageType = type;
-    if (length - 4 > this.#messageBytesMax) {
-      this.#at += 5;
-      const dropped = Math.min(length - 4, available - 5);
-      this.#at += dropped;
-      this.#skipBytes = length - 4 - dropped;
+    if (length - 4 > this.limits.messageBytesMax) {
+      this.#drop(length + 1);
       return "tooLong";
     }
-    if (available < length + 1) return "none";
+    if (available < length + 1) {
+      if (length <= freeMessageBytesMax || this.#isAdmitted) return "none";
+      this.#isAdmitted = this.limits.hasRoom?.() ?? true;
+      if (this.#isAdmitted) return "none";
+      this.#drop(length + 1);
+      return "noRoom";
+    }
+    this.#isAdmitted = false;
     this.#cursor = this.#at + 5;
     this.#bodyEnd = this.#at + 1 + length;
     this.#at = this.#bodyEnd;
     return "message";
+  }
+
+  /** Passes over so many bytes, also those that are still to come. */
+  #drop(bytes: number): void {
+    const dropped = Math.min(bytes, this.#end - this.#at);
+    this.#at += dropped;
+    this.#skipBytes = bytes - dropped;
   }
 
   /** Moves to a start-up packet, which has a length and no type. */
@@ -206,7 +230,7 @@ export class MessageReader {
     while (end + 5 <= this.#end && buffer[end] === this.#messageType) {
       const length = uint32At(buffer, end + 1) - 4;
       const isWhole = length >= 0 && end + 5 + length <= this.#end;
-      if (!isWhole || length > this.#messageBytesMax || total + length > bytesMax) break;
+      if (!isWhole || length > this.limits.messageBytesMax || total + length > bytesMax) break;
       end += 5 + length;
       total += length;
     }

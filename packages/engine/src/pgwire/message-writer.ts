@@ -1,8 +1,16 @@
 import { assert } from "#base/assert.ts";
+import { SqlError } from "#base/errors.ts";
 import type { ClientEncoding } from "#sql/types/client-encoding.ts";
 
 const chunkBytesMin = 4 * 1024;
 const chunkBytesMax = 64 * 1024;
+/** PostgreSQL's bound. The length of a message has 31 bits. */
+const messageBytesMax = 0x3fff_ffff;
+
+/** Three bytes for each character would be much to reserve for a long text. */
+function roomForText(text: string): number {
+  return text.length < chunkBytesMin ? text.length * 3 : Buffer.byteLength(text);
+}
 
 /**
  * Builds backend messages one after another in one buffer.
@@ -102,7 +110,7 @@ export class MessageWriter {
       this.uint8(0);
       return;
     }
-    this.#reserve(clean.length * 3 + 1);
+    this.#reserve(roomForText(clean) + 1);
     this.#at += this.#buffer.write(clean, this.#at, "utf8");
     this.#buffer[this.#at++] = 0;
   }
@@ -110,8 +118,7 @@ export class MessageWriter {
   /** Text alone, whatever the client's encoding is. */
   utf8(value: string): void {
     if (this.#shortAscii(value)) return;
-    // Three bytes for each character would be much to reserve for a long one.
-    this.#reserve(value.length < chunkBytesMin ? value.length * 3 : Buffer.byteLength(value));
+    this.#reserve(roomForText(value));
     this.#at += this.#buffer.write(value, this.#at, "utf8");
   }
 
@@ -123,7 +130,7 @@ export class MessageWriter {
       this.bytes(bytes);
       return;
     }
-    this.#reserve(4 + value.length * 3);
+    this.#reserve(4 + roomForText(value));
     const lengthAt = this.#at;
     this.#at += 4;
     if (!this.#shortAscii(value)) this.#at += this.#buffer.write(value, this.#at, "utf8");
@@ -198,14 +205,26 @@ export class MessageWriter {
   #reserve(bytes: number): void {
     if (this.#at + bytes <= this.#buffer.length) return;
     const pending = this.pendingBytes;
+    if (this.#lengthAt !== -1 && pending - this.#lengthAt + bytes > messageBytesMax) {
+      this.rewind(this.#lengthAt - 1);
+      throw new SqlError("program_limit_exceeded", "a row of the result is too large", {
+        detail: `A message may have at most ${messageBytesMax} bytes.`,
+      });
+    }
     const old = this.#buffer;
     const from = this.#start;
     const doubled = Math.min(2 * old.length, chunkBytesMax);
     const needed = pending + bytes;
     // A message that outgrows a chunk doubles, so that copying stays linear in its size.
-    this.#use(Math.max(chunkBytesMin, doubled, needed > doubled ? 2 * needed : needed));
+    const grown = Math.min(Math.max(2 * pending, needed + chunkBytesMin), this.#roomMax);
+    this.#use(Math.max(chunkBytesMin, doubled, needed > doubled ? grown : needed));
     old.copy(this.#buffer, 0, from, from + pending);
     this.#at = pending;
+  }
+
+  /** With no more room, the open message cannot pass its limit unnoticed. */
+  get #roomMax(): number {
+    return this.#lengthAt === -1 ? Infinity : this.#lengthAt + messageBytesMax;
   }
 
   #use(bytes: number): void {

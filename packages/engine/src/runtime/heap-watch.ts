@@ -1,6 +1,6 @@
 import type { Clock } from "./ports.ts";
 
-/** The heap of the process. When it is full, the process ends. */
+/** The heap of the process, or the room for its buffers. When it is full, the process ends. */
 export interface Heap {
   /** Of what it may grow to, garbage included. */
   readonly fraction: number;

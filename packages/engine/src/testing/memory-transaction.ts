@@ -20,9 +20,13 @@ import type {
   SpanPart,
   WrittenAhead,
 } from "#kv/api.ts";
+import { ValueAllowance } from "#kv/value-allowance.ts";
 import type { LockOwner, MemoryLocks } from "./memory-locks.ts";
 import { visible, visibleRows, type Version } from "./memory-versions.ts";
 import { keyBytes, keyText, SortedStringMap } from "./sorted-strings.ts";
+
+/** So small that ordinary rows are withheld. */
+const smallAllowance = { totalBytes: 2_000, shortBytes: 100 };
 
 /** What the transactions of one MemoryKv share. */
 export interface SharedMemory {
@@ -156,9 +160,10 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
       const values: (Uint8Array | undefined)[] = [];
       // So few that ordinary rows make for shortened answers.
       let bytesLeft = options?.mayShorten === true ? 2_000 : Infinity;
+      const allowance = new ValueAllowance(options, smallAllowance);
       for (const key of keys) {
         const value = this.#read(keyText(key), options);
-        values.push(options?.onlyExistence === true ? value?.subarray(0, 0) : value);
+        values.push(allowance.keep(value));
         if ((bytesLeft -= value?.length ?? 0) <= 0) break;
       }
       return values;
@@ -271,10 +276,11 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
     }
     const snapshot = this.#snapshot();
     for (const key of locked) if (!this.#isUntracked(key)) this.#points.add(key);
+    const allowance = new ValueAllowance(options, smallAllowance);
     const values = texts.map((key, place) => {
       if (skipped.has(place)) return undefined;
       const own = this.#buffer.get(key);
-      return own === undefined ? visible(this.#kv.versions.get(key), snapshot) : own.value;
+      return allowance.keep(own ? own.value : visible(this.#kv.versions.get(key), snapshot));
     });
     return { values, skipped, isStale };
   }

@@ -40,6 +40,7 @@ export function column(name: string, typeOid: number): OutputColumn {
 
 /** Answers statement texts by a table instead of an engine, for tests of what stands above sessions. */
 export class ScriptedSessions implements SessionFactory {
+  hasRoom = true;
   readonly #statements: ReadonlyMap<string, ScriptedStatement>;
   /** Every call that reached a session, in order. */
   readonly calls: string[] = [];
@@ -58,6 +59,10 @@ export class ScriptedSessions implements SessionFactory {
     }
     this.opened.push(options);
     return Promise.resolve(new ScriptedSession(this));
+  }
+
+  hasRoomForMessage(): boolean {
+    return this.hasRoom;
   }
 
   initialParameterStatus(): readonly (readonly [string, string])[] {

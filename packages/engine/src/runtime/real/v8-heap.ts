@@ -1,3 +1,4 @@
+import { totalmem } from "node:os";
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import type { Heap } from "#runtime/heap-watch.ts";
@@ -5,10 +6,11 @@ import type { Heap } from "#runtime/heap-watch.ts";
 /** V8's limit is on pages of 256 kB, and two texts of 86 kB leave a third of one empty. */
 const pageWasteMax = 1.5;
 
-/** Lives as long as the process. */
-export class V8Heap implements Heap {
+let gc: ((options?: { readonly type: "minor" }) => void) | undefined;
+
+/** Memory that only a full collection frees for certain. It lives as long as the process. */
+abstract class CollectedMemory implements Heap {
   #survivedFraction = 0;
-  #collect: (() => void) | undefined;
   /** Only a full collection finalises an object. An observer of collections would be called for each small one, too. */
   readonly #collections = new FinalizationRegistry<undefined>(() => {
     this.#survivedFraction = this.fraction;
@@ -20,6 +22,25 @@ export class V8Heap implements Heap {
   }
 
   /** Costs a microsecond or two. */
+  abstract get fraction(): number;
+
+  get survivedFraction(): number {
+    return this.#survivedFraction;
+  }
+
+  collect(): void {
+    if (gc === undefined) {
+      setFlagsFromString("--expose-gc");
+      gc = runInNewContext("gc") as NonNullable<typeof gc>;
+    }
+    gc();
+    // Another thread frees the buffers, and the next collection waits for it.
+    gc({ type: "minor" });
+    this.#survivedFraction = this.fraction;
+  }
+}
+
+export class V8Heap extends CollectedMemory {
   get fraction(): number {
     const {
       used_heap_size: used,
@@ -28,17 +49,20 @@ export class V8Heap implements Heap {
     } = getHeapStatistics();
     return Math.min(pages, pageWasteMax * used) / limit;
   }
+}
 
-  get survivedFraction(): number {
-    return this.#survivedFraction;
+/** The bytes of buffers, which lie outside the heap. V8 sets them no limit, so the system would end the process. */
+export class V8Buffers extends CollectedMemory {
+  readonly #bytesMax: () => number;
+  /** Node.js reports no limit of a container as 0, or as 2^64. */
+  readonly #systemBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity);
+
+  constructor(bytesMax: () => number) {
+    super();
+    this.#bytesMax = bytesMax;
   }
 
-  collect(): void {
-    if (this.#collect === undefined) {
-      setFlagsFromString("--expose-gc");
-      this.#collect = runInNewContext("gc") as () => void;
-    }
-    this.#collect();
-    this.#survivedFraction = this.fraction;
+  get fraction(): number {
+    return getHeapStatistics().external_memory / Math.min(this.#bytesMax(), this.#systemBytes);
   }
 }

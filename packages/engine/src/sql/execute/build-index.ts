@@ -13,6 +13,7 @@ import { placeOfDeferrable } from "./index-place.ts";
 import type { PieceReading, ReadRows } from "./piece-reading.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { IndexCodec, RowDecoder, StoredRow, TableCodec } from "./row-codec.ts";
+import { rowsByKey } from "./rows-by-key.ts";
 import type { SortedEntries } from "./spill/sorted-entries.ts";
 import type { StatementRun } from "./statement-run.ts";
 import { termsPerStep } from "./index-entries.ts";
@@ -165,13 +166,13 @@ export class IndexFiller {
         [last, isSuspect] = [place, isSame];
       }
       // Values with a null in them may repeat. One row tells for all that have the same.
-      const values = suspects.length === 0 ? [] : await transaction.getMany(suspects);
-      for (const [at, key] of suspects.entries()) {
-        const value = values[at];
-        assert(value !== undefined, "an entry names a row that is there");
-        const row = codec.rowDecoder.decode(key, value);
-        if (placeOfDeferrable(table, index, row) === undefined) continue;
-        throw duplicatedKey(table, index, keyText(table, index, row, this.#run));
+      for await (const stored of rowsByKey(transaction, suspects)) {
+        for (const { key, value } of stored) {
+          assert(value !== undefined, "an entry names a row that is there");
+          const row = codec.rowDecoder.decode(key, value);
+          if (placeOfDeferrable(table, index, row) === undefined) continue;
+          throw duplicatedKey(table, index, keyText(table, index, row, this.#run));
+        }
       }
       ({ rest } = chunk);
       await this.#run.pacer.pace();

@@ -1,25 +1,19 @@
 import { andThen, type Eventual } from "#base/and-then.ts";
-import { assert } from "#base/assert.ts";
-import { keyString } from "#base/bytes.ts";
-import { SqlError } from "#base/errors.ts";
 import { tablePrefix } from "#base/keys.ts";
 import { isRowId } from "#catalog/descriptor.ts";
-import type { InsertPlan, OnConflict } from "#sql/bind/query-plan.ts";
+import type { InsertPlan } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
+import { batchBytesMax, leastBytes } from "./batch-bytes.ts";
 import type { BulkInsert } from "./bulk-insert.ts";
+import { CheckedInsert, lockedRowsMax, ProposedRows, type RowPlace } from "./checked-insert.ts";
 import type { Frame } from "./frame.ts";
-import { statementContext } from "./statement-context.ts";
 import { evaluateOne } from "./operator.ts";
 import type { Batch, Compiled, Operator, RowMaker, RunSingle } from "./operator.ts";
 import type { PlanCompiler } from "./compile-plan.ts";
 import { areVacant, KeyFrontier } from "./key-frontier.ts";
-import { showsNothing } from "./row-change.ts";
 import { SpoolWriter } from "./spool-writer.ts";
 import type { StatementRun } from "./statement-run.ts";
-import type { NamedKey } from "./statement-writes.ts";
-import { KeyView, TableWriter } from "./table-writer.ts";
-import type { IndexEntry } from "./index-entries.ts";
-import type { EncodedRow } from "./table-writer.ts";
+import { TableWriter, type EncodedRow } from "./table-writer.ts";
 import { rowTicks } from "./ticks.ts";
 
 /** Where the value of one column of a new row comes from. */
@@ -29,27 +23,21 @@ type ColumnSource =
   | { readonly kind: "rowId" }
   | { readonly kind: "null" };
 
-/** The row that is being worked on, for errors: how many came before it, and whether it is being stored. */
-interface RowPlace {
-  number: number;
-  isStored: boolean;
+/** What became of the first rows of a batch. Defaults may make rows much longer than they came, so no more than `batchBytesMax` are made at a time. */
+interface Inserted {
+  /** So many of the batch have been taken. */
+  readonly count: number;
+  /** Those that were inserted or, by ON CONFLICT, updated, as RETURNING sees them. */
+  readonly rows: readonly Row[];
+  /** Unless it is done, some that were taken are still to be stored. */
+  readonly proposed: ProposedRows | undefined;
 }
 
 /** Of rows that are encoded before others get their turn. */
 const longBatchBytes = 256 * 1024;
 
-/** A plain insert locks the keys of no more rows. Locks would take most of a load's time and memory. */
-const lockedRowsMax = 10_000;
 /** Fewer keys are as quickly looked for one by one as with a scan between the first and the last. */
 const scannedRowsMin = 100;
-
-interface CompiledUpdate {
-  readonly slots: readonly number[];
-  readonly values: RowMaker;
-  readonly where: Compiled | undefined;
-  /** See LockOptions. */
-  readonly takesPending: boolean;
-}
 
 export class InsertOperator implements Operator {
   readonly #plan: InsertPlan;
@@ -58,9 +46,7 @@ export class InsertOperator implements Operator {
   readonly #columns: readonly ColumnSource[];
   /** The source has just the table's columns, in their order. */
   readonly #isSame: boolean;
-  /** A proposed row need not be one of the view unless it is inserted. */
-  readonly #checksViewsLast: boolean;
-  readonly #update: CompiledUpdate | undefined;
+  readonly #checkedInsert: CheckedInsert;
   readonly #returning: RowMaker | undefined;
   readonly #prefix: Uint8Array;
   readonly runSingle: RunSingle | undefined;
@@ -69,8 +55,6 @@ export class InsertOperator implements Operator {
     this.#plan = plan;
     this.#source = source;
     this.#writer = new TableWriter(plan.table, plan.checks, compiler.expression);
-    this.#checksViewsLast =
-      plan.onConflict !== undefined && plan.checks.some(({ isOfView }) => isOfView === true);
     this.#columns = plan.table.columns.map((column): ColumnSource => {
       // Carriers are filled by the writer, which leaves LASTVAL alone.
       if (column.hidden) return { kind: isRowId(column) ? "rowId" : "null" };
@@ -84,10 +68,10 @@ export class InsertOperator implements Operator {
     this.#isSame =
       plan.columnIds.length === this.#columns.length &&
       this.#columns.every((column, at) => column.kind === "source" && column.slot === at);
-    this.#update = compileUpdate(plan, compiler);
+    const { runSingle } = source;
+    this.#checkedInsert = new CheckedInsert(plan, compiler, this.#writer, runSingle !== undefined);
     this.#returning = plan.returning === undefined ? undefined : compiler.maker(plan.returning);
     this.#prefix = tablePrefix(plan.table.id);
-    const { runSingle } = source;
     this.runSingle = runSingle && ((frame) => this.#insertSingle(runSingle, frame));
   }
 
@@ -102,7 +86,7 @@ export class InsertOperator implements Operator {
     const finding = run.verifyCatalog(this.#prefix)?.then(() => source(frame)) ?? source(frame);
     const place = { number: 0, isStored: false };
     const inserting = andThen(finding, (rows) => this.#insert(rows, isBlind, frame, place));
-    return andThen(inserting, (rows) => {
+    return andThen(inserting, ({ rows }) => {
       run.countAffected(this.#plan, rows.length);
       return this.#returning?.makeBatch(rows, frame) ?? [];
     });
@@ -147,15 +131,18 @@ export class InsertOperator implements Operator {
                   writer: (spoolWriter ??= new SpoolWriter(this.#writer)),
                 })
               : this.#insert(batch, isBlind, frame, place, frontier);
-          const rows = await explained(inserting, run, place);
-          from += batch.length;
-          place.number = before + batch.length;
+          const { count, rows: first, proposed } = await explained(inserting, run, place);
+          from += count;
           // A bulk insert rests by itself, between its chunks.
-          if (bulk === undefined && place.number >= lockedRowsMax) run.pacer.restFor(run.company);
-          run.countAffected(this.#plan, rows.length);
-          if (this.#returning !== undefined && rows.length > 0) {
-            yield await this.#returning.makeBatch(rows, frame);
+          if (bulk === undefined && before + count >= lockedRowsMax) run.pacer.restFor(run.company);
+          for (let rows = first; ;) {
+            run.countAffected(this.#plan, rows.length);
+            if (this.#returning !== undefined) yield* this.#returning.makeParts(rows, frame);
+            if (proposed === undefined || proposed.isDone) break;
+            await run.makeRoom();
+            rows = await this.#checkedInsert.storeSome(proposed, frame, place);
           }
+          place.number = before + count;
         }
         const pause = run.pacer.pace();
         if (pause !== undefined) await pause;
@@ -200,17 +187,20 @@ export class InsertOperator implements Operator {
     frame: Frame,
     place: RowPlace,
     { frontier, writer }: { readonly frontier: KeyFrontier; readonly writer: SpoolWriter },
-  ): Promise<readonly Row[]> {
+  ): Promise<Inserted> {
     const { run } = frame;
     const rows: Row[] = [];
     const first = place.number;
+    let bytes = 0;
     place.isStored = false;
     for (const source of batch) {
       const making = this.#checkedRow(source, frame);
-      rows.push(making instanceof Promise ? await making : making);
+      const row = making instanceof Promise ? await making : making;
+      rows.push(row);
       place.number++;
       const pause = run.pacer.paceAfter(rowTicks);
       if (pause !== undefined) await pause;
+      if ((bytes += leastBytes(row)) >= batchBytesMax) break;
     }
     place.number = first;
     const span = writer.spanOf(rows);
@@ -218,14 +208,23 @@ export class InsertOperator implements Operator {
       span !== undefined &&
       frontier.advanceOver(span) &&
       (isBlind || (await areVacant([span], run)));
-    if (!isNew) return this.#insert(rows, isBlind, frame, place, frontier, true);
+    const inserted = { count: rows.length, rows, proposed: undefined };
+    if (!isNew) {
+      // Rows may be longer than `leastBytes` can tell.
+      for (let left: Batch = rows; left.length > 0;) {
+        const { count } = await this.#insert(left, isBlind, frame, place, frontier, true);
+        left = left.slice(count);
+        if (left.length > 0) await run.makeRoom();
+      }
+      return inserted;
+    }
     for (const row of rows) {
       const writing = writer.insert(row, isBlind, run);
       if (writing !== undefined) await writing;
       place.number++;
     }
     run.usage.table(this.#plan.table.id).inserted += rows.length;
-    return rows;
+    return inserted;
   }
 
   /** A new row with its generated columns, which satisfies its domains and checks. */
@@ -236,11 +235,12 @@ export class InsertOperator implements Operator {
   }
 
   #checked(row: Datum[], frame: Frame): Eventual<Row> {
-    const checking = this.#writer.completeAndCheck(row, frame, undefined, !this.#checksViewsLast);
+    const withViews = !this.#checkedInsert.checksViewsLast;
+    const checking = this.#writer.completeAndCheck(row, frame, undefined, withViews);
     return checking?.then(() => row) ?? row;
   }
 
-  /** The rows that were inserted or, by ON CONFLICT, updated. `areChecked`: the batch has rows from `#checkedRow`. */
+  /** `areChecked`: the batch has rows from `#checkedRow`. */
   async #insert(
     batch: Batch,
     isBlind: boolean,
@@ -248,10 +248,11 @@ export class InsertOperator implements Operator {
     place: RowPlace,
     frontier?: KeyFrontier,
     areChecked = false,
-  ): Promise<readonly Row[]> {
+  ): Promise<Inserted> {
     const encoded: EncodedRow[] = [];
     const first = place.number;
     let bytes = 0;
+    let pacedBytes = 0;
     place.isStored = false;
     for (const source of batch) {
       const row = areChecked ? source : this.#checkedRow(source, frame);
@@ -260,10 +261,11 @@ export class InsertOperator implements Operator {
       encoded.push(one);
       place.number++;
       bytes += one.primary.value.length;
-      if (bytes < longBatchBytes) continue;
-      bytes = 0;
+      if (bytes < pacedBytes + longBatchBytes) continue;
+      pacedBytes = bytes;
       const pause = frame.run.pacer.pace();
       if (pause !== undefined) await pause;
+      if (bytes >= batchBytesMax) break;
     }
     place.number = first;
     place.isStored = true;
@@ -284,12 +286,13 @@ export class InsertOperator implements Operator {
         place.number++;
       }
     }
+    const proposed = isBlind || isNew ? undefined : new ProposedRows(encoded, frame.run);
     const rows =
-      isBlind || isNew
-        ? encoded.map((one) => this.#returned(one.row, 0))
-        : await this.#insertChecked(encoded, frame, place);
+      proposed === undefined
+        ? encoded.map((one) => this.#checkedInsert.returned(one.row, 0))
+        : await this.#checkedInsert.storeSome(proposed, frame, place);
     frame.run.bulk?.added(encoded);
-    return rows;
+    return { count: encoded.length, rows, proposed };
   }
 
   #newRow(source: Row, frame: Frame): Datum[] | Promise<Datum[]> {
@@ -331,136 +334,6 @@ export class InsertOperator implements Operator {
     row.push(await value);
     return this.#fillRow(row, source, frame);
   }
-
-  async #insertChecked(
-    encoded: readonly EncodedRow[],
-    frame: Frame,
-    place: RowPlace,
-  ): Promise<readonly Row[]> {
-    const { run } = frame;
-    const { onConflict } = this.#plan;
-    const { table } = this.#plan;
-    const view = new KeyView(run);
-    const keys = this.#writer.uniqueKeys(encoded);
-    const loading = this.#load(keys, view, run, place);
-    if (loading !== undefined) await loading;
-    if (this.#update !== undefined && encoded.length > 1)
-      await view.load(this.#keysNamedByEntries(encoded, view), table);
-    const rows: Row[] = [];
-    const changes = run.changesOf(table);
-    for (const proposed of encoded) {
-      const conflict =
-        onConflict === undefined
-          ? undefined
-          : findConflict(proposed, table.primaryIndex.id, onConflict, view);
-      if (conflict === undefined) {
-        if (this.#checksViewsLast) await this.#writer.checkViews(proposed.row, frame);
-        const writing = this.#writer.insert(proposed, view, run);
-        if (writing !== undefined) await writing;
-        changes?.inserted(proposed);
-        place.number++;
-        rows.push(this.#returned(proposed.row, 0));
-        continue;
-      }
-      if (this.#update === undefined) continue;
-      const primaryKey =
-        conflict.entry === undefined
-          ? proposed.primary.key
-          : this.#writer.codec.primaryKeyOfEntry(conflict.entry.codec, conflict.value);
-      const named: NamedKey = { key: primaryKey, name: keyString(primaryKey) };
-      if (run.writes.has(named)) throw secondChange();
-      const updated = await this.#updateExisting(named, proposed, view, frame);
-      // A row that WHERE has left as it is may be proposed again.
-      if (updated === undefined) continue;
-      rows.push(
-        this.#returned(updated.row, this.#plan.returnsXmax === true ? transactionId(frame) : 0),
-      );
-    }
-    return rows;
-  }
-
-  /** Of the rows that these conflict with in another index than the primary one. Each would take a request of its own. */
-  #keysNamedByEntries(proposed: readonly EncodedRow[], view: KeyView): readonly NamedKey[] {
-    const { table, onConflict } = this.#plan;
-    const keys = new Map<string, NamedKey>();
-    for (const row of proposed) {
-      const conflict = onConflict && findConflict(row, table.primaryIndex.id, onConflict, view);
-      if (conflict?.entry === undefined) continue;
-      const key = this.#writer.codec.primaryKeyOfEntry(conflict.entry.codec, conflict.value);
-      const name = keyString(key);
-      keys.set(name, { key, name });
-    }
-    return [...keys.values()];
-  }
-
-  /** Reads the keys of proposed rows. Their locks make a second insert of one wait, and get 23505 instead of 40001. */
-  #load(
-    keys: readonly NamedKey[],
-    view: KeyView,
-    run: StatementRun,
-    place: RowPlace,
-  ): Eventual<void> {
-    const { table, onConflict } = this.#plan;
-    const only = keys.length === 1 && this.runSingle !== undefined ? keys[0] : undefined;
-    if (this.#update !== undefined) {
-      if (only === undefined) return view.load(keys, table);
-      return view.loadToChange(only, table, this.#update.takesPending);
-    }
-    // Each of these keys is written, and so checked. Very many reads would count as those of all keys between them.
-    if (onConflict === undefined && place.number >= lockedRowsMax) {
-      return view.look(keys, { isUnchecked: true });
-    }
-    if (run.hasManyLocks) return view.look(keys);
-    if (!run.locksWrites || onConflict === undefined) return view.load(keys, table);
-    // DO NOTHING lets rows be that are there: only keys that are free are locked.
-    return andThen(view.look(keys), () => view.load(keys, table));
-  }
-
-  /** What RETURNING sees. */
-  #returned(row: Row, xmax: number): Row {
-    return this.#plan.returnsXmax === true ? [...row, xmax] : row;
-  }
-
-  /** Undefined when WHERE lets the existing row be. */
-  async #updateExisting(
-    primaryKey: NamedKey,
-    proposed: EncodedRow,
-    view: KeyView,
-    frame: Frame,
-  ): Promise<EncodedRow | undefined> {
-    const { run } = frame;
-    const update = this.#update;
-    assert(update !== undefined, "DO NOTHING updates nothing");
-    const loading = view.load([primaryKey], this.#plan.table);
-    if (loading !== undefined) await loading;
-    const value = view.find(primaryKey);
-    assert(value !== undefined, "a unique entry names a row that is there");
-    const existing = this.#writer.decode({ key: primaryKey.key, value });
-    const pair = [...existing, ...proposed.row];
-    if (update.where !== undefined && (await evaluateOne(update.where, pair, frame)) !== true) {
-      return undefined;
-    }
-    const making = update.values.make(pair, frame);
-    const values = making instanceof Promise ? await making : making;
-    const row = [...existing];
-    for (let at = 0; at < values.length; at++) {
-      const slot = update.slots[at];
-      if (slot !== undefined) row[slot] = values[at] ?? null;
-    }
-    const checking = this.#writer.completeAndCheck(row, frame, existing);
-    if (checking !== undefined) await checking;
-    const keying = this.#writer.encodeKeys(existing, run);
-    const before = keying instanceof Promise ? await keying : keying;
-    const encoding = this.#writer.encode(row, run);
-    const after = encoding instanceof Promise ? await encoding : encoding;
-    const uniqueKeys = this.#writer.changedUniqueKeys(before, after);
-    if (uniqueKeys.length > 0) await view.load(uniqueKeys, this.#plan.table);
-    if (run.writes.hasChanged(primaryKey)) return undefined;
-    const writing = this.#writer.update(before, after, view, run);
-    if (writing !== undefined) await writing;
-    run.changesOf(this.#plan.table)?.updated(before, after);
-    return after;
-  }
 }
 
 /** Whether a scan between the keys of the batch may take the place of their reads, or of their locks. */
@@ -478,54 +351,4 @@ function explained<Result>(
   return work.catch((error: unknown) => {
     throw rowSource.explain(error, place.number, place.isStored);
   });
-}
-
-function compileUpdate(plan: InsertPlan, compiler: PlanCompiler): CompiledUpdate | undefined {
-  const action = plan.onConflict?.action;
-  if (action?.kind !== "update") return undefined;
-  return {
-    slots: action.assignments.map((assignment) =>
-      plan.table.columns.findIndex((column) => column.id === assignment.columnId),
-    ),
-    values: compiler.maker(action.assignments.map((assignment) => assignment.value)),
-    where: action.where === undefined ? undefined : compiler.expression(action.where),
-    takesPending:
-      action.where === undefined && showsNothing({ ...plan, assignments: action.assignments }),
-  };
-}
-
-/** The first unique index whose key already exists; an undefined entry stands for the primary key. */
-function findConflict(
-  proposed: EncodedRow,
-  primaryIndexId: number,
-  onConflict: OnConflict,
-  view: KeyView,
-): { readonly entry: IndexEntry | undefined; readonly value: Uint8Array } | undefined {
-  const isArbiter = (indexId: number): boolean =>
-    onConflict.indexIds.length === 0 || onConflict.indexIds.includes(indexId);
-  if (isArbiter(primaryIndexId)) {
-    const value = view.find(proposed.primary);
-    if (value !== undefined) return { entry: undefined, value };
-  }
-  for (const entry of proposed.entries) {
-    if (!entry.isUnique || !isArbiter(entry.codec.index.id)) continue;
-    const value = view.find(entry);
-    if (value !== undefined) return { entry, value };
-  }
-  return undefined;
-}
-
-/** Never 0, and an `integer`: applications ask `xmax::text::int > 0` to tell an update from an insert. */
-function transactionId({ context }: Frame): number {
-  return Number(BigInt.asUintN(31, statementContext(context).transactionNumber())) || 1;
-}
-
-function secondChange(): SqlError {
-  return new SqlError(
-    "cardinality_violation",
-    "ON CONFLICT DO UPDATE command cannot affect row a second time",
-    {
-      hint: "Ensure that no rows proposed for insertion within the same command have duplicate constrained values.",
-    },
-  );
 }

@@ -14,6 +14,7 @@ const heapLimits = {
   caches: 0.4,
   sessions: 0.5,
   spilling: 0.6,
+  longMessages: 0.7,
   largeStatements: 0.75,
   shortStatements: 0.85,
 } as const;
@@ -26,6 +27,23 @@ const largerHeap = "start the node with a larger heap (NODE_OPTIONS=--max-old-sp
 /** From this share of a limit on, operators that can go on without their rows put them on disk. */
 const roomyFraction = 0.75;
 
+export interface MemoryWatches {
+  /** Absent: nothing in the heap is garbage. */
+  readonly heapWatch?: HeapWatch | undefined;
+  /** Absent: there is always room for buffers. */
+  readonly bufferWatch?: HeapWatch | undefined;
+}
+
+/** What the log, unflushed writes, caches and messages may have in buffers, with room to spare. */
+const otherBufferBytes = 1024 * 1024 * 1024;
+
+/** The room for buffers: a node that keeps to its limits uses about half of it. */
+export function bufferBytesMax(
+  knobs: Pick<KnobValues, "statementMemoryBytesMax" | "columnBytesMax">,
+): number {
+  return 2 * (knobs.statementMemoryBytesMax + knobs.columnBytesMax) + otherBufferBytes;
+}
+
 /**
  * Approximate memory of all statements of a node, with their common limit. If the process may use less than
  * that, or if the estimates are wrong, the heap itself is the limit.
@@ -34,6 +52,7 @@ export class NodeMemory {
   readonly #knobs: Pick<KnobValues, "statementMemoryBytesMax">;
   readonly #heapFraction: () => number;
   readonly #heap: Pick<HeapWatch, "isFullerThan" | "hasJustExceeded">;
+  readonly #buffers: Pick<HeapWatch, "isFullerThan"> | undefined;
   #bytes = 0;
   /** Statements that got 53200. */
   refusals = 0;
@@ -41,8 +60,9 @@ export class NodeMemory {
   constructor(
     knobs: Pick<KnobValues, "statementMemoryBytesMax">,
     heapFraction: () => number,
-    heapWatch?: HeapWatch,
+    { heapWatch, bufferWatch }: MemoryWatches = {},
   ) {
+    this.#buffers = bufferWatch;
     this.#knobs = knobs;
     this.#heapFraction = heapFraction;
     this.#heap = heapWatch ?? {
@@ -77,13 +97,27 @@ export class NodeMemory {
     this.#bytes += bytes;
   }
 
-  /** 53200 when the heap is too full for these. It catches what no estimate has counted. */
+  /** 53200 when the heap, or the room for buffers, is too full for these. It catches what no estimate has counted. */
   requireHeapFor(work: "largeStatements" | "shortStatements"): void {
+    if (this.#buffers?.isFullerThan(heapLimits[work]) === true) {
+      this.refuse(
+        "The node's process has nearly as many bytes in buffers as it may.",
+        "Try again when others have ended, or raise HOLO_FUSION_STATEMENT_MEMORY_BYTES_MAX if the machine has the memory.",
+      );
+    }
     if (!this.#heap.isFullerThan(heapLimits[work])) return;
     this.refuse(
       "The memory of the node's process is nearly used up.",
       `Try again when others have ended, or ${largerHeap}.`,
     );
+  }
+
+  /** Whether a long message of a client may arrive. The statements that are here already come first, since they give memory back. */
+  takesMessage(): boolean {
+    const limit = heapLimits.longMessages;
+    const isFull = this.#buffers?.isFullerThan(limit) === true || this.#heap.isFullerThan(limit);
+    if (isFull) this.refusals++;
+    return !isFull;
   }
 
   /** True once whenever a collection has found the heap too full for caches. */

@@ -1,14 +1,16 @@
 import { andThen, type Eventual } from "#base/and-then.ts";
 import type { DeletePlan, ModifyPlan, QueryPlan, UpdatePlan } from "#sql/bind/query-plan.ts";
 import { unreachable } from "#base/assert.ts";
+import { batchBytesMax } from "./batch-bytes.ts";
 import type { Frame } from "./frame.ts";
 import type { PlanCompiler } from "./compile-plan.ts";
 import { InsertOperator } from "./insert-operator.ts";
+import { KeyView } from "./key-view.ts";
 import type { Batch, Operator, RowMaker } from "./operator.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { changedColumnIds, hasKeyAmong, hasReferenceAmong, showsNothing } from "./row-change.ts";
 import { SpoolWriter } from "./spool-writer.ts";
-import { KeyView, TableWriter } from "./table-writer.ts";
+import { storedBytes, TableWriter } from "./table-writer.ts";
 import type { EncodedRow } from "./table-writer.ts";
 import type { LockRequest, StatementRun } from "./statement-run.ts";
 import type { NamedKey } from "./statement-writes.ts";
@@ -35,8 +37,19 @@ interface Found {
   readonly encoded: EncodedRow;
 }
 
-/** Changes rows that are locked if need be, and returns the rows of RETURNING. */
-type Change = (found: readonly Found[], frame: Frame) => Promise<readonly Row[]>;
+interface Changed {
+  /** So many of the found rows have been dealt with, one at least. */
+  readonly count: number;
+  /** What RETURNING sees; none for a statement without it. */
+  readonly rows: readonly Row[];
+}
+
+/** How a statement changes rows that are locked if need be. */
+interface Change {
+  /** Changes the first ones. New rows may be much longer than these, so it stops once they have `batchBytesMax`. */
+  readonly apply: (found: readonly Found[], frame: Frame) => Promise<Changed>;
+  readonly returning: RowMaker | undefined;
+}
 
 /** The same for rows of the source, by a SpoolWriter. Only for a statement that returns nothing. */
 interface SpooledChange {
@@ -75,7 +88,7 @@ class TargetRows {
     this.#mayRepeat = !findsRowsOnce(plan.source);
   }
 
-  /** The operator that gives the found rows to `change`, and gives what that returns. */
+  /** The operator that has the found rows changed, and gives those of RETURNING. */
   operator(change: Change, spooled: SpooledChange | undefined): Operator {
     const { runSingle } = this.#source;
     return {
@@ -114,8 +127,12 @@ class TargetRows {
         seen?.add(primary.name);
         found.push(one);
       }
-      const returned = await change(await this.#locked(found, run), frame);
-      if (returned.length > 0) yield returned;
+      for (let left = await this.#locked(found, run); left.length > 0;) {
+        const { count, rows } = await change.apply(left, frame);
+        if (change.returning !== undefined) yield* change.returning.makeParts(rows, frame);
+        left = left.slice(count);
+        if (left.length > 0) await run.makeRoom();
+      }
       const pause = run.pacer.pace();
       if (pause !== undefined) await pause;
     }
@@ -126,7 +143,9 @@ class TargetRows {
     const locking = andThen(this.#found(source, frame.run), (one) =>
       this.#locked([one], frame.run),
     );
-    return andThen(locking, (found) => change(found, frame));
+    return andThen(locking, (found) =>
+      change.apply(found, frame).then(({ rows }) => change.returning?.makeBatch(rows, frame) ?? []),
+    );
   }
 
   #found(source: Row, run: StatementRun): Eventual<Found> {
@@ -160,7 +179,6 @@ class RowUpdate {
   readonly #slots: readonly number[];
   readonly #values: RowMaker;
   readonly #goesInWaves: boolean;
-  readonly #returning: RowMaker | undefined;
 
   constructor(plan: UpdatePlan, compiler: PlanCompiler) {
     this.#plan = plan;
@@ -172,20 +190,20 @@ class RowUpdate {
       isPossible: () => this.#writer.changesValuesOnly && !hasReferenceAmong(plan.table, changed),
       change: (sources, writer, frame) => this.#replace(sources, writer, frame),
     };
-    this.operator = targets.operator(
-      (found, frame) => this.#change(found, frame),
-      plan.returning === undefined ? spooled : undefined,
-    );
     this.#slots = plan.assignments.map((assignment) =>
       plan.table.columns.findIndex((column) => column.id === assignment.columnId),
     );
     this.#values = compiler.maker(plan.assignments.map((assignment) => assignment.value));
     this.#goesInWaves =
       this.#values.suspends && plan.assignments.every(({ value }) => mayRunAhead(value));
-    this.#returning = plan.returning === undefined ? undefined : compiler.maker(plan.returning);
+    const returning = plan.returning && compiler.maker(plan.returning);
+    this.operator = targets.operator(
+      { apply: (found, frame) => this.#change(found, frame), returning },
+      returning === undefined ? spooled : undefined,
+    );
   }
 
-  async #change(found: readonly Found[], frame: Frame): Promise<readonly Row[]> {
+  async #change(found: readonly Found[], frame: Frame): Promise<Changed> {
     const { run } = frame;
     const { table } = this.#plan;
     let changes: { before: EncodedRow; after: EncodedRow; source: Row }[] = [];
@@ -196,6 +214,7 @@ class RowUpdate {
           frame,
         )
       : undefined;
+    let bytes = 0;
     for (const { target, source, encoded } of found) {
       const making = ahead?.() ?? this.#values.make(source, frame);
       const row = this.#newRow(target, making instanceof Promise ? await making : making);
@@ -205,7 +224,9 @@ class RowUpdate {
       const after = encoding instanceof Promise ? await encoding : encoding;
       changes.push({ before: encoded, after, source });
       uniqueKeys.push(...this.#writer.changedUniqueKeys(encoded, after));
+      if ((bytes += storedBytes(after)) >= batchBytesMax) break;
     }
+    const count = changes.length;
     const view = new KeyView(run);
     if (uniqueKeys.length > 0) await view.load(uniqueKeys, table);
     // Only now: a subquery among the values may have run another part of the statement.
@@ -218,10 +239,10 @@ class RowUpdate {
       keyChanges?.updated(before, after);
     }
     run.countAffected(this.#plan, changes.length);
-    if (this.#returning === undefined) return [];
+    if (this.#plan.returning === undefined) return { count, rows: [] };
     const width = table.columns.length;
     const rows = changes.map(({ after, source }) => [...after.row, ...source.slice(width)]);
-    return this.#returning.makeBatch(rows, frame);
+    return { count, rows };
   }
 
   async #replace(sources: Batch, writer: SpoolWriter, frame: Frame): Promise<void> {
@@ -234,7 +255,9 @@ class RowUpdate {
       const checking = this.#writer.completeAndCheck(row, frame, target);
       if (checking !== undefined) await checking;
       const writing = writer.replace(row, run);
-      if (writing !== undefined) await writing;
+      if (writing === undefined) continue;
+      await writing;
+      await run.makeRoom();
     }
     run.usage.table(this.#plan.table.id).updated += sources.length;
     run.countAffected(this.#plan, sources.length);
@@ -273,7 +296,6 @@ class RowDeletion {
   readonly operator: Operator;
   readonly #plan: DeletePlan;
   readonly #writer: TableWriter;
-  readonly #returning: RowMaker | undefined;
 
   constructor(plan: DeletePlan, compiler: PlanCompiler) {
     this.#plan = plan;
@@ -288,11 +310,11 @@ class RowDeletion {
         ),
       change: (sources, writer, frame) => this.#removeSpooled(sources, writer, frame),
     };
+    const returning = plan.returning && compiler.maker(plan.returning);
     this.operator = targets.operator(
-      (found, frame) => this.#remove(found, frame),
-      plan.returning === undefined ? spooled : undefined,
+      { apply: (found, frame) => this.#remove(found, frame), returning },
+      returning === undefined ? spooled : undefined,
     );
-    this.#returning = plan.returning === undefined ? undefined : compiler.maker(plan.returning);
   }
 
   async #removeSpooled(sources: Batch, writer: SpoolWriter, { run }: Frame): Promise<void> {
@@ -307,7 +329,7 @@ class RowDeletion {
     run.countAffected(this.#plan, sources.length);
   }
 
-  async #remove(seen: readonly Found[], frame: Frame): Promise<readonly Row[]> {
+  async #remove(seen: readonly Found[], frame: Frame): Promise<Changed> {
     const { run } = frame;
     const found = seen.filter(({ encoded }) => !run.writes.hasChanged(encoded.primary));
     const { table } = this.#plan;
@@ -325,7 +347,6 @@ class RowDeletion {
       keyChanges?.removed(encoded.row);
     }
     run.countAffected(this.#plan, found.length);
-    const rows = found.map(({ source }) => source);
-    return this.#returning?.makeBatch(rows, frame) ?? [];
+    return { count: seen.length, rows: found.map(({ source }) => source) };
   }
 }

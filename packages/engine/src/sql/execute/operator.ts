@@ -10,6 +10,12 @@ import { Waves } from "./waves.ts";
 /** Rows between two operators: never empty, and never changed once handed on. */
 export type Batch = readonly Row[];
 
+/** Rows beside what they are grouped, or joined, by. */
+export interface KeyedBatch {
+  readonly rows: Batch;
+  readonly keys: readonly Row[];
+}
+
 /** Most rows of a batch that an operator makes. */
 export const batchRowsMax = 1_024;
 
@@ -193,6 +199,7 @@ export class RowMaker {
     return made;
   }
 
+  /** For few rows: a thousand may make gigabytes. */
   makeBatch(batch: Batch, frame: Frame): Eventual<Datum[][]> {
     const made: Datum[][] = [];
     for (const row of batch) {
@@ -227,6 +234,20 @@ export class RowMaker {
     return this.#makeMore([], 0, batch, frame, waves);
   }
 
+  /** For all rows, in the parts of `makeSome`. */
+  async *makeParts(rows: Batch, frame: Frame): AsyncGenerator<Batch> {
+    for await (const { keys } of this.keyed(rows, frame)) yield keys;
+  }
+
+  /** The same parts, each with the rows that it is made of. */
+  async *keyed(rows: Batch, frame: Frame): AsyncGenerator<KeyedBatch> {
+    for (let left = rows; left.length > 0;) {
+      const keys = await this.makeSome(left, frame);
+      yield { rows: keys.length === left.length ? left : left.slice(0, keys.length), keys };
+      left = left.slice(keys.length);
+    }
+  }
+
   #makeMore(
     made: Datum[][],
     madeBytes: number,
@@ -256,17 +277,15 @@ export class RowMaker {
     made.push(row);
     return this.#makeMore(made, madeBytes + leastBytes(row), batch, frame, waves);
   }
+}
 
-  /** For any number of rows. Lets other work run in between. */
-  async makeAll(rows: readonly Row[], frame: Frame): Promise<Datum[][]> {
-    const made: Datum[][] = [];
-    for (const batch of batchesOf(rows)) {
-      for (const each of await this.makeBatch(batch, frame)) made.push(each);
-      const pause = frame.run.pacer.pace();
-      if (pause !== undefined) await pause;
-    }
-    return made;
-  }
+/** The batches with their keys. Where those are long, a batch comes in several parts. */
+export async function* keyed(
+  batches: AsyncIterable<Batch>,
+  keys: RowMaker,
+  frame: Frame,
+): AsyncGenerator<KeyedBatch> {
+  for await (const rows of batches) yield* keys.keyed(rows, frame);
 }
 
 const rowOf = (value: Datum): Datum[] => [value];

@@ -285,3 +285,15 @@ test("so is a row that is too long for one message between nodes", () => {
     /row size \d+ exceeds maximum 16777216/,
   );
 });
+
+test.each([200_000, 3_000_000])(
+  "a row with a text of %i characters in each of many columns is given up early",
+  (length) => {
+    const columns = Array.from({ length: 1_500 }, (_, at) => column(at + 2, oids.text));
+    const codec = new TableCodec(table([column(1, oids.int4), ...columns], [1]));
+    const row = [1, ...new Array<string>(columns.length).fill("x".repeat(length))];
+    expect(() => [...(codec.valueSteps(row) ?? codec.value(row))]).toThrowError(
+      "row size exceeds maximum 16777216",
+    );
+  },
+);

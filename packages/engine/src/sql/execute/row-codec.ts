@@ -28,6 +28,8 @@ export const rowFormat = 1;
  * else, and beyond what one message may have, the stream between them breaks.
  */
 const rowBytesMax = 16 * 1024 * 1024;
+/** A row is not written further just to learn its size. With one long value in many columns, that would take gigabytes. */
+const hopelessBytes = 2 * rowBytesMax;
 
 const emptyValue: Uint8Array = new Uint8Array(0);
 
@@ -294,6 +296,7 @@ export class TableCodec {
       const tag = (column.id - previousId) * 8;
       if (datum === null) writer.varint(tag + wire.null);
       else column.stored.write(writer, tag, datum);
+      if (writer.length > hopelessBytes) throw rowTooLarge(this.table);
       previousId = column.id;
     }
   }
@@ -320,6 +323,7 @@ export class TableCodec {
       else if (stored.writeSteps === undefined || !isLongDatum(datum)) {
         stored.write(writer, tag, datum);
       } else yield* stored.writeSteps(writer, tag, datum);
+      if (writer.length > hopelessBytes) throw rowTooLarge(this.table);
       previousId = id;
     }
     return this.#finishValue(writer);
@@ -331,13 +335,7 @@ export class TableCodec {
   }
 
   #requireValueFits(writer: ByteWriter): void {
-    if (writer.length > rowBytesMax) {
-      throw new SqlError(
-        "program_limit_exceeded",
-        `row size ${writer.length} exceeds maximum ${rowBytesMax} for table "${this.table.name}"`,
-        { hint: "Divide large values over several rows." },
-      );
-    }
+    if (writer.length > rowBytesMax) throw rowTooLarge(this.table, writer.length);
   }
 
   /**
@@ -444,8 +442,18 @@ function bytesExpected(row: Row): number {
   for (const datum of row) {
     if (typeof datum === "string") bytes += Buffer.byteLength(datum) + 8;
     else if (datum instanceof Uint8Array) bytes += datum.length + 8;
+    if (bytes > hopelessBytes) return hopelessBytes;
   }
   return bytes;
+}
+
+function rowTooLarge({ name }: TableDescriptor, bytes?: number): SqlError {
+  const size = bytes === undefined ? "row size" : `row size ${bytes}`;
+  return new SqlError(
+    "program_limit_exceeded",
+    `${size} exceeds maximum ${rowBytesMax} for table "${name}"`,
+    { hint: "Divide large values over several rows." },
+  );
 }
 
 /** Reads the wanted columns of rows of one table version. */

@@ -6,7 +6,7 @@ import { asBatches } from "./columns/block.ts";
 import { distinctRows } from "./distinct-rows.ts";
 import type { Frame } from "./frame.ts";
 import { KeptBytes } from "./kept-bytes.ts";
-import { batchRowsMax } from "./operator.ts";
+import { batchRowsMax, keyed } from "./operator.ts";
 import type { Batch, Operator, RowMaker } from "./operator.ts";
 import type { RowHash } from "./row-hash.ts";
 import { RowKey, RowTable } from "./row-table.ts";
@@ -46,8 +46,11 @@ export class DistinctOnOperator implements Operator {
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
     let previous: RowHash | undefined;
-    for await (const batch of this.#input.run(frame)) {
-      const keyRows = await this.#keys.makeBatch(batch, frame);
+    for await (const { rows: batch, keys: keyRows } of keyed(
+      this.#input.run(frame),
+      this.#keys,
+      frame,
+    )) {
       const fresh: Row[] = [];
       for (let at = 0; at < batch.length; at++) {
         const keys = keyRows[at] ?? [];

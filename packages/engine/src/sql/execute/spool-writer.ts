@@ -68,7 +68,7 @@ export class SpoolWriter {
     const { key, value } = this.#row;
     codec.writeRow(row, this.#row);
     run.writes.spoolCopy(codec.primary.lend(key), value.lend());
-    return run.pacer.paceAfter(rowTicks);
+    return run.pacer.paceAfter(rowTicks + (value.length >> 4));
   }
 
   async #replaceLong(row: Row, run: StatementRun): Promise<void> {

@@ -135,7 +135,13 @@ export interface StatementRunOptions {
 /** How a statement locks a row. */
 export interface LockRequest extends Pick<
   LockOptions,
-  "strength" | "conflict" | "onlyExistence" | "takesPending" | "skipsChanged" | "isWithoutValues"
+  | "strength"
+  | "conflict"
+  | "onlyExistence"
+  | "takesPending"
+  | "skipsChanged"
+  | "isWithoutValues"
+  | "mayWithhold"
 > {
   readonly table: TableDescriptor;
   /** The keys are locked only because the statement writes them. */
@@ -490,6 +496,7 @@ export class StatementRun {
       takesPending,
       skipsChanged,
       isWithoutValues: request.isWithoutValues === true,
+      mayWithhold: request.mayWithhold === true,
       isPassing,
       isUnderTableLock: isPassing && this.#lockedTables?.has(table.id) === true,
     };

@@ -15,6 +15,7 @@ import { JobInTheWay } from "./rewrite/rewrite-by-job.ts";
 import { StagedEntries, type StagedEntriesOptions } from "./rewrite/staged-entries.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { IndexCodec, StoredEntry } from "./row-codec.ts";
+import { rowsByKey } from "./rows-by-key.ts";
 import type { SchemaChangeOptions } from "./schema-change.ts";
 import type { StatementRun } from "./statement-run.ts";
 import { isLarger, passOver, type PassWork, type Size, type TableRow } from "./table-rows.ts";
@@ -132,15 +133,15 @@ async function* stagedCopies(
   for await (const rows of batches) {
     const keys: Uint8Array[] = [];
     for (const { row } of rows) keys.push(codec.primaryKey(await convert(row)));
-    const values = await reader.getMany(keys);
-    yield keys.map((key, at) => {
-      const value = values[at];
-      if (value !== undefined) return { key, row: codec.rowDecoder.decode(key, value) };
-      throw new SqlError(
-        "serialization_failure",
-        `could not serialize access: the copy of a changed row of "${table.name}" is gone`,
-      );
-    });
+    for await (const stored of rowsByKey(reader, keys)) {
+      yield stored.map(({ key, value }) => {
+        if (value !== undefined) return { key, row: codec.rowDecoder.decode(key, value) };
+        throw new SqlError(
+          "serialization_failure",
+          `could not serialize access: the copy of a changed row of "${table.name}" is gone`,
+        );
+      });
+    }
   }
 }
 

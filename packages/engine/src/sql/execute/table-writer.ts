@@ -2,7 +2,6 @@ import { andThen, type Eventual } from "#base/and-then.ts";
 import { equalBytes, keyString } from "#base/bytes.ts";
 import { readsColumn } from "#catalog/descriptor.ts";
 import type { ColumnDescriptor, IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
-import type { ReadOptions } from "#kv/api.ts";
 import type { TableCheck } from "#sql/bind/query-plan.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
@@ -18,6 +17,7 @@ import { evaluateOne } from "./operator.ts";
 import type { Compiled } from "./operator.ts";
 import { GeneratedColumns } from "./generated-columns.ts";
 import { IndexEntries, termsPerStep, type IndexEntry } from "./index-entries.ts";
+import type { KeyView } from "./key-view.ts";
 import { inSteps } from "./pacer.ts";
 import { tableCodec } from "./row-codec.ts";
 import type { IndexCodec, StoredRow, TableCodec } from "./row-codec.ts";
@@ -50,74 +50,6 @@ export function storedBytes({ primary, entries, terms }: StoredKeys): number {
   for (const { key, value } of entries) bytes += key.length + value.length;
   for (const { key, value } of terms) bytes += key.length + value.length;
   return bytes;
-}
-
-/** Values of keys as the statement sees them: its own writes over what was read. */
-export class KeyView {
-  readonly #run: StatementRun;
-  #read: Map<string, Uint8Array> | undefined;
-
-  constructor(run: StatementRun) {
-    this.#run = run;
-  }
-
-  /**
-   * Reads the keys that the statement has not written and that are not here yet, in one request; locks
-   * them, if the statement does that, so that another transaction's row is waited for.
-   */
-  load(keys: readonly NamedKey[], table: TableDescriptor): Eventual<void> {
-    const run = this.#run;
-    if (!run.locksWrites) return this.look(keys);
-    return this.#load(keys, (wanted) =>
-      andThen(
-        run.lock(wanted, { strength: "update", conflict: "wait", table, isImplicit: true }),
-        ({ values }) => values,
-      ),
-    );
-  }
-
-  /** Like `load`, for the only key of a row that is changed if it is there. Where others have locked that, it queues behind them. */
-  loadToChange(key: NamedKey, table: TableDescriptor, takesPending: boolean): Eventual<void> {
-    const run = this.#run;
-    if (!run.locksWrites && !run.transaction.isContended(key.key)) return this.look([key]);
-    const request = {
-      strength: "update",
-      conflict: "wait",
-      table,
-      takesPending,
-      isImplicit: true,
-    } as const;
-    return this.#load([key], (wanted) =>
-      andThen(run.lock(wanted, request), ({ values }) => values),
-    );
-  }
-
-  /** Like `load`, for keys whose value is needed only if they exist. */
-  look(keys: readonly NamedKey[], options?: ReadOptions): Eventual<void> {
-    return this.#load(keys, (wanted) => this.#run.getMany(wanted, options));
-  }
-
-  #load(
-    keys: readonly NamedKey[],
-    read: (keys: readonly Uint8Array[]) => Eventual<readonly (Uint8Array | undefined)[]>,
-  ): Eventual<void> {
-    const wanted = keys.filter(
-      (key) => this.#read?.has(key.name) !== true && !this.#run.writes.has(key),
-    );
-    if (wanted.length === 0) return undefined;
-    return andThen(read(wanted.map(({ key }) => key)), (values) => {
-      for (let at = 0; at < wanted.length; at++) {
-        const value = values[at];
-        if (value !== undefined) (this.#read ??= new Map()).set(wanted[at]?.name ?? "", value);
-      }
-    });
-  }
-
-  /** A key that was loaded, or written by the statement. */
-  find(key: NamedKey): Uint8Array | undefined {
-    const pending = this.#run.writes.find(key);
-    return pending === null ? this.#read?.get(key.name) : pending;
-  }
 }
 
 /** Checks rows and turns changes of rows into writes of the primary and all secondary indexes. */
@@ -349,9 +281,9 @@ export class TableWriter {
    * returns a promise only where terms are still to be written.
    */
   insert(encoded: EncodedRow, view: KeyView, run: StatementRun): Promise<void> | undefined {
-    if (view.find(encoded.primary) !== undefined) throw this.#violation(encoded, undefined, run);
+    if (view.has(encoded.primary)) throw this.#violation(encoded, undefined, run);
     for (const entry of encoded.entries) {
-      if (entry.isUnique && view.find(entry) !== undefined) {
+      if (entry.isUnique && view.has(entry)) {
         throw this.#violation(encoded, entry, run);
       }
     }
@@ -404,7 +336,7 @@ export class TableWriter {
   ): Promise<void> | undefined {
     const keepsKey = sameKey(before.primary, after.primary);
     if (!keepsKey) {
-      if (view.find(after.primary) !== undefined) throw this.#violation(after, undefined, run);
+      if (view.has(after.primary)) throw this.#violation(after, undefined, run);
       run.writes.remove(before.primary);
     }
     put(run, after.primary);
@@ -416,7 +348,7 @@ export class TableWriter {
       const keepsValue = !codec.covers || (keepsEntry && equalBytes(old.value, entry.value));
       if (keepsEntry && keepsKey && keepsValue) continue;
       if (!keepsEntry) {
-        if (entry?.isUnique === true && view.find(entry) !== undefined) {
+        if (entry?.isUnique === true && view.has(entry)) {
           throw this.#violation(after, entry, run);
         }
         if (old !== undefined) run.writes.remove(old);
@@ -433,7 +365,7 @@ export class TableWriter {
     const isOwn = (name: string): boolean => before.copies.some((entry) => entry.name === name);
     for (const entry of removed) run.writes.remove(entry);
     for (const entry of written) {
-      if (entry.isUnique && !isOwn(entry.name) && view.find(entry) !== undefined) {
+      if (entry.isUnique && !isOwn(entry.name) && view.has(entry)) {
         throw this.#violation(after, entry, run);
       }
       put(run, entry);

@@ -158,4 +158,6 @@ export interface SessionFactory {
   open(options: SessionOptions): Promise<Session>;
   /** Settings reported to the client at start-up, in order. */
   initialParameterStatus(session: Session): readonly (readonly [name: string, value: string])[];
+  /** Whether the node has the memory to take in another message of megabytes. */
+  hasRoomForMessage(): boolean;
 }

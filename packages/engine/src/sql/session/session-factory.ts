@@ -1,4 +1,3 @@
-import type { HeapWatch } from "#runtime/heap-watch.ts";
 import { noRangeSizes } from "#sql/execute/relation-size.ts";
 import { SqlError, isSqlError } from "#base/errors.ts";
 import { defaultKnobValues } from "#base/knobs.ts";
@@ -19,7 +18,7 @@ import { RetryGovernor } from "#kv/retry-governor.ts";
 import type { Cancel, Runtime } from "#runtime/ports.ts";
 import { TableExpressions } from "#sql/bind/table-expressions.ts";
 import { IngestJobs, type IngestJob } from "#sql/execute/ingest-jobs.ts";
-import { NodeMemory } from "#sql/execute/memory-account.ts";
+import { NodeMemory, type MemoryWatches } from "#sql/execute/memory-account.ts";
 import { RowIds } from "#sql/execute/row-ids.ts";
 import { noLockView } from "#sql/execute/lock-view.ts";
 import type { LockView } from "#sql/execute/lock-view.ts";
@@ -68,7 +67,7 @@ import { TableChanges } from "./statistics/table-changes.ts";
 
 const garbagePeriodMs = 600_000;
 
-export interface SessionFactoryOptions {
+export interface SessionFactoryOptions extends MemoryWatches {
   readonly kv: KvClient;
   readonly runtime: Runtime;
   /** Absent: one of its own, with every knob at its default. */
@@ -86,8 +85,6 @@ export interface SessionFactoryOptions {
   readonly clusterSettings?: KnobPort | undefined;
   /** How much of the heap that the process may have is used. Absent: next to nothing. */
   readonly heapFraction?: () => number;
-  /** Absent: none of that is garbage. */
-  readonly heapWatch?: HeapWatch;
   /** Absent: sorts that memory does not hold get 53200. */
   readonly spill?: SpillSpace;
   readonly statementLengthMax?: number;
@@ -157,7 +154,7 @@ class SqlSessions implements SqlSessionFactory {
   constructor(options: SessionFactoryOptions) {
     const { runtime, kv, knobs = defaultKnobValues() } = options;
     const storage = options.storagePressure ?? (() => ({ unflushedBytes: 0, syncAgeMs: 0 }));
-    this.memory = new NodeMemory(knobs, options.heapFraction ?? (() => 0), options.heapWatch);
+    this.memory = new NodeMemory(knobs, options.heapFraction ?? (() => 0), options);
     this.admission = new Admission({
       clock: runtime.clock,
       metrics: runtime.metrics,
@@ -395,6 +392,10 @@ class SqlSessions implements SqlSessionFactory {
         hint: "Use a connection pool, or raise HOLO_FUSION_PG_MAX_CONNECTIONS_PER_ROLE.",
       });
     }
+  }
+
+  hasRoomForMessage(): boolean {
+    return this.memory.takesMessage();
   }
 
   initialParameterStatus(session: Session): readonly (readonly [string, string])[] {

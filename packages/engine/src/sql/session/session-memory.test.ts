@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { HeapWatch } from "#runtime/heap-watch.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 import { runText, SqlClient } from "#testing/sql-client.ts";
@@ -49,6 +50,23 @@ test.each<[string, Keep]>([
     await keep(modest, "more");
   },
 );
+
+test("a statement that makes long values gets 53200 while the room for buffers is full", async () => {
+  const runtime = simRuntime(1);
+  const buffers = { fraction: 0.9, survivedFraction: 0.9, collect() {} };
+  const parts = { kv: new MemoryKv(), runtime, nodeId: 1, version: "0.1.0" };
+  const bufferWatch = new HeapWatch(buffers, runtime.clock);
+  const node = new SqlClient(await createSessionFactory({ ...parts, bufferWatch }));
+  const session = await node.connect();
+  const text = "SELECT length(repeat('ab', 2000000 * g)::bytea) FROM generate_series(1, 1) g";
+  expect((await runText(session, text)).error).toMatchObject({
+    code: "53200",
+    fields: { detail: expect.stringContaining("buffers") },
+  });
+  expect((await runText(session, "SELECT 1")).error).toBeUndefined();
+  buffers.fraction = buffers.survivedFraction = 0.3;
+  expect((await runText(session, text)).results[0]?.rows).toEqual([["4000000"]]);
+});
 
 test("an idle session keeps only the beginning of a long text", async () => {
   const node = await openNode(() => 0);

@@ -10,6 +10,7 @@ import {
 } from "#sql/execute/columns/compute/compile-columns.ts";
 import type { Frame } from "#sql/execute/frame.ts";
 import {
+  keyed,
   RowMaker,
   type Batch,
   type Compiled,
@@ -112,8 +113,7 @@ export class AggregateOperator implements Operator {
     let grouping = new Grouping(set, frame);
     let previous: Row | undefined;
     try {
-      for await (const rows of this.#input.run(frame)) {
-        const keys = await this.#groups.makeBatch(rows, frame);
+      for await (const { rows, keys } of keyed(this.#input.run(frame), this.#groups, frame)) {
         const [first, last] = [previous ?? keys[0], keys.at(-1)];
         if (first === undefined || last === undefined) continue;
         previous = last;
@@ -160,9 +160,12 @@ export class AggregateOperator implements Operator {
         assert(this.#blockKeys !== undefined, "blocks come that nobody has asked for");
         const keys = await this.#blockKeys(part.block, part.selection, frame);
         for (const grouping of groupings) await grouping.addBlock(part, keys);
+      } else if (this.#groups.width === 0) {
+        for (const grouping of groupings) await grouping.add({ rows: part, keys: [] });
       } else {
-        const keys = this.#groups.width === 0 ? [] : await this.#groups.makeBatch(part, frame);
-        for (const grouping of groupings) await grouping.add({ rows: part, keys });
+        for await (const some of this.#groups.keyed(part, frame)) {
+          for (const grouping of groupings) await grouping.add(some);
+        }
       }
     }
   }

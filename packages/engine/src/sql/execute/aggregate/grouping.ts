@@ -10,9 +10,9 @@ import type { Datum, Row } from "#sql/types/datum.ts";
 import type { Frame } from "#sql/execute/frame.ts";
 import { KeptBytes } from "#sql/execute/kept-bytes.ts";
 import { datumBytes, rowBytes } from "#sql/execute/memory-account.ts";
-import { batchRowsMax, type Batch } from "#sql/execute/operator.ts";
+import { batchRowsMax, type Batch, type KeyedBatch } from "#sql/execute/operator.ts";
 import { RowTable, type RowKey } from "#sql/execute/row-table.ts";
-import { Partitions, type KeyedBatch } from "#sql/execute/spill/partitions.ts";
+import { Partitions } from "#sql/execute/spill/partitions.ts";
 import type { CompiledAggregate } from "./compiled-aggregate.ts";
 import { RunningAggregate } from "./running-aggregate.ts";
 

@@ -140,7 +140,8 @@ export function referenceCheck(
       found.set(parentKey.name, { key: parentKey.key, values });
     }
     const wanted = [...found.values()];
-    const stored = await run.getMany(wanted.map((one) => one.key));
+    const keys = wanted.map((one) => one.key);
+    const stored = await run.getMany(keys, { onlyExistence: true });
     for (const [at, { values }] of wanted.entries()) {
       if (stored[at] === undefined) throw missingParent(reference, values, run.context);
     }

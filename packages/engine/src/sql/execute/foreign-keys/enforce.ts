@@ -5,6 +5,7 @@ import type {
   TableDescriptor,
 } from "#catalog/descriptor.ts";
 import { tableCodec } from "#sql/execute/row-codec.ts";
+import { rowsByKey } from "#sql/execute/rows-by-key.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { rowTicks } from "#sql/execute/ticks.ts";
 import { deleteReferring, updateReferring } from "./child-actions.ts";
@@ -320,14 +321,15 @@ async function hasRowsLeft(
 ): Promise<boolean> {
   if (run.bulk?.isStreaming === true) return true;
   const { rowDecoder } = tableCodec(reference.child);
-  const rows = await run.getMany(rowKeys, { isUnchecked: true });
-  return rows.some((value, at) => {
-    const key = rowKeys[at];
-    if (value === undefined || key === undefined) return false;
-    const row = rowDecoder.decode(key, value);
-    const present = reference.childSlots.map((slot) => row[slot] ?? null);
-    return reference.isSameChildKey(present, values, run.context);
-  });
+  for await (const stored of rowsByKey(run, rowKeys, { isUnchecked: true })) {
+    for (const { key, value } of stored) {
+      if (value === undefined) continue;
+      const row = rowDecoder.decode(key, value);
+      const present = reference.childSlots.map((slot) => row[slot] ?? null);
+      if (reference.isSameChildKey(present, values, run.context)) return true;
+    }
+  }
+  return false;
 }
 
 /** The first lost key that rows refer to. It is not lost if another row has it now, unless that may not be. */

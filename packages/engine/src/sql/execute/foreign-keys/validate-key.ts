@@ -4,6 +4,7 @@ import { indexSpan } from "#base/keys.ts";
 import { indexesOf, type TableDescriptor } from "#catalog/descriptor.ts";
 import { checkRows, type RowCheck } from "#sql/execute/existing-rows.ts";
 import { tableCodec } from "#sql/execute/row-codec.ts";
+import { rowsByKey } from "#sql/execute/rows-by-key.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { rowsBy, tableRows, type TableRow } from "#sql/execute/table-rows.ts";
 import type { RowChanges } from "#sql/execute/unlocked/row-changes.ts";
@@ -38,7 +39,7 @@ export async function validateForeignKey(
   if (unlocked?.has(parent) === true) return validateBesideParent(reference, unlocked, run);
   const check = referenceCheck(reference, {
     context: run.context,
-    getMany: (keys) => run.transaction.getMany(keys, { onlyExistence: true }),
+    getMany: (keys, options) => run.transaction.getMany(keys, options),
   });
   const index = indexesOf(parent).find(({ oid }) => oid === key.parentIndexOid);
   const watch = (): void => run.transaction.watch(indexSpan(parent.id, index?.id ?? 0));
@@ -64,7 +65,10 @@ async function validateBesideParent(
 ): Promise<void> {
   const { child, parent } = reference;
   const { context } = run;
-  const check = referenceCheck(reference, { context, getMany: (keys) => unlocked.getMany(keys) });
+  const check = referenceCheck(reference, {
+    context,
+    getMany: (keys, options) => unlocked.getMany(keys, options),
+  });
   if (!unlocked.has(child)) {
     await run.lockTable(child);
     await unlocked.catchUp(run);
@@ -97,7 +101,8 @@ async function* goneKeys(
     const keys = rows
       .map(({ row }) => reference.parentSlots.map((slot) => row[slot] ?? null))
       .filter((values) => !values.includes(null));
-    const found = await parents.getMany(keys.map((values) => reference.keyOfParent(values).key));
+    const wanted = keys.map((values) => reference.keyOfParent(values).key);
+    const found = await parents.getMany(wanted, { onlyExistence: true });
     yield* keys.filter((_, at) => found[at] === undefined);
   }
 }
@@ -122,12 +127,12 @@ async function* childrenOf(
     const keys = entries.map(({ key, value }) =>
       isPrimary ? key : codec.primaryKeyOfEntry(childIndex.codec, value),
     );
-    const stored = await reader.getMany(keys);
-    yield keys.map((key, at) => {
-      const value = stored[at];
-      assert(value !== undefined, "an entry names a row that is there");
-      return { key, row: codec.rowDecoder.decode(key, value) };
-    });
+    for await (const stored of rowsByKey(reader, keys)) {
+      yield stored.map(({ key, value }) => {
+        assert(value !== undefined, "an entry names a row that is there");
+        return { key, row: codec.rowDecoder.decode(key, value) };
+      });
+    }
     span = rest;
   }
 }

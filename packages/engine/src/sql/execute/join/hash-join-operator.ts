@@ -5,12 +5,12 @@ import { projectBlocks, withFewRepeats } from "#sql/execute/columns/block-operat
 import type { BlockMaker } from "#sql/execute/columns/compute/compile-columns.ts";
 import type { Frame } from "#sql/execute/frame.ts";
 import { KeptBytes } from "#sql/execute/kept-bytes.ts";
-import { evaluateNow, joinedRow } from "#sql/execute/operator.ts";
-import type { Batch, Operator, RowMaker } from "#sql/execute/operator.ts";
+import { evaluateNow, joinedRow, keyed } from "#sql/execute/operator.ts";
+import type { Batch, KeyedBatch, Operator, RowMaker } from "#sql/execute/operator.ts";
 import { slotOrder } from "#sql/execute/row-order.ts";
 import { RowSorter } from "#sql/execute/row-sorter.ts";
 import type { RowKey } from "#sql/execute/row-table.ts";
-import { Partitions, type KeyedBatch, type Partition } from "#sql/execute/spill/partitions.ts";
+import { Partitions, type Partition } from "#sql/execute/spill/partitions.ts";
 import type { SpillSpace } from "#runtime/spill-space.ts";
 import { ticksOfRow } from "#sql/execute/ticks.ts";
 import { BlockProbe, type BlockJoin } from "./block-probe.ts";
@@ -297,14 +297,6 @@ export class HashJoinOperator implements Operator {
       await sorter.close();
     }
   }
-}
-
-async function* keyed(
-  side: AsyncIterable<Batch>,
-  keys: RowMaker,
-  frame: Frame,
-): AsyncGenerator<KeyedBatch> {
-  for await (const rows of side) yield { rows, keys: await keys.makeBatch(rows, frame) };
 }
 
 async function* withoutRows(batches: AsyncIterable<Batch>): AsyncGenerator<KeyedBatch> {

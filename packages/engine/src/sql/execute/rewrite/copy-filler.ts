@@ -7,7 +7,7 @@ import type { Span } from "#base/ids.ts";
 import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import { copiedIndexes, referencesToTest } from "#catalog/successor.ts";
-import type { KvTransaction } from "#kv/api.ts";
+import type { KvTransaction, ScanChunk } from "#kv/api.ts";
 import { duplicatedKey } from "#sql/execute/build-index.ts";
 import { compileScalar } from "#sql/execute/compile-plan.ts";
 import { keyText } from "#sql/execute/constraint-errors.ts";
@@ -28,7 +28,7 @@ import { TableCopies, type BrokenRule, type EncodedCopy } from "./table-copies.t
 
 /** Rows that are read, or keys that are looked up, in one go. */
 const batchRows = 500;
-/** A piece of more bytes ends early. */
+/** A piece of more bytes ends early. So does a batch, whose copies may be much longer than its rows. */
 const pieceBytes = 4 * 1024 * 1024;
 
 interface CompletionOptions {
@@ -80,14 +80,20 @@ export class CopyFiller {
     const { codec, hasTerms } = this.#copies;
     const references = this.#referenceChecks(transaction, piece.snapshot);
     const ascending = new AscendingCopies();
+    let madeBytes = 0;
     const add = (entry: IndexEntry): void => {
+      madeBytes += entry.value.length;
       if (entry.codec !== codec.primary || !ascending.take(entry)) entries.add(entry);
     };
     let rows = 0;
     let rest: Span | undefined = span;
     do {
       const chunk = await transaction.scan(rest, { rowsMax: batchRows, isLong: rows > 0 });
+      let count = 0;
+      madeBytes = 0;
       for (const { row } of await this.#checked(chunk.rows, references)) {
+        if (madeBytes >= pieceBytes) break;
+        count++;
         const encoding = this.#encode(row);
         const encoded = encoding instanceof Promise ? await encoding : encoding;
         encoded.entries.forEach(add);
@@ -96,8 +102,8 @@ export class CopyFiller {
         if (pause !== undefined) await pause;
       }
       for (const writes of ascending.fullRequests()) await piece.sendEarly(writes);
-      rows += chunk.rows.length;
-      ({ rest } = chunk);
+      rows += count;
+      rest = restBehind(chunk, count, span);
       piece.onProgress(rows);
     } while (
       rest !== undefined &&
@@ -123,10 +129,16 @@ export class CopyFiller {
     while (rest !== undefined && rows < rowsMax && bytes < pieceBytes) {
       const chunk = await transaction.scan(rest, { rowsMax: Math.min(batchRows, rowsMax - rows) });
       const entries: { readonly copy: Copy; readonly entry: IndexEntry }[] = [];
+      let [count, madeBytes] = [0, 0];
       for (const { row } of await this.#checked(chunk.rows, references)) {
+        if (madeBytes >= pieceBytes) break;
+        count++;
         const copying = andThen(this.#encode(row), (encoded) => this.#withEntries(encoded, seen));
         const copy = copying instanceof Promise ? await copying : copying;
-        for (const entry of copy.entries) entries.push({ copy, entry });
+        for (const entry of copy.entries) {
+          entries.push({ copy, entry });
+          madeBytes += entry.value.length;
+        }
         const pause = this.#run.pacer.paceAfter(rowTicks);
         if (pause !== undefined) await pause;
       }
@@ -141,8 +153,8 @@ export class CopyFiller {
           throw this.#duplicate(entry, copy);
         }
       }
-      rows += chunk.rows.length;
-      ({ rest } = chunk);
+      rows += count;
+      rest = restBehind(chunk, count, span);
     }
     await spool?.publish(() => this.#run.pacer.pace());
     return { rows, rest };
@@ -152,7 +164,7 @@ export class CopyFiller {
   #referenceChecks(transaction: KvTransaction, snapshot: CatalogSnapshot): readonly RowCheck[] {
     const reader = {
       context: this.#run.context,
-      getMany: (keys: readonly Uint8Array[]) => transaction.getMany(keys, { onlyExistence: true }),
+      getMany: transaction.getMany.bind(transaction),
     };
     return referencesToTest(this.table).map((key) => {
       const parent = snapshot.findTableById(key.parentId);
@@ -263,4 +275,10 @@ export class CopyFiller {
       ? containsNulls(this.table, broken.column.name)
       : violatedCheck(this.table, broken.name);
   }
+}
+
+/** What is left of the span behind the first rows of the chunk. */
+function restBehind({ rows, rest }: ScanChunk, count: number, { end }: Span): Span | undefined {
+  const next = rows[count];
+  return next === undefined ? rest : { start: next.key, end };
 }

@@ -9,7 +9,7 @@ import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { NewEntries } from "./new-entries.ts";
 
-/** Entries as writes of the transaction, which wait in memory for its commit. 54000 beyond `rowsMax`. */
+/** Entries as writes of the transaction, which wait for its commit. 54000 beyond `rowsMax`. */
 export class KeptEntries implements NewEntries {
   readonly #table: TableDescriptor;
   readonly #run: StatementRun;
@@ -17,6 +17,8 @@ export class KeptEntries implements NewEntries {
   /** Keys that no other row may have. */
   readonly #claimed = new Set<string>();
   #rows = 0;
+  /** Of the entries that the transaction has in memory. New rows may be much longer than the old ones. */
+  #bytes = 0;
 
   constructor(table: TableDescriptor, run: StatementRun, rowsMax: number) {
     this.#table = table;
@@ -37,10 +39,12 @@ export class KeptEntries implements NewEntries {
       run.memory.grow(64 + claim.length);
     }
     run.transaction.put(key, value);
+    this.#bytes += key.length + value.length;
+    run.memory.grow(key.length + value.length);
   }
 
-  endRow(): undefined {
-    if (++this.#rows <= this.#rowsMax) return undefined;
+  endRow(): Promise<void> | undefined {
+    if (++this.#rows <= this.#rowsMax) return this.#makeRoom();
     throw new SqlError(
       "program_limit_exceeded",
       `table "${this.#table.name}" has more than ${this.#rowsMax} rows, the most that one schema change may rewrite`,
@@ -50,5 +54,13 @@ export class KeptEntries implements NewEntries {
 
   finish(): Promise<void> {
     return Promise.resolve();
+  }
+
+  #makeRoom(): Promise<void> | undefined {
+    return this.#run.transaction.makeRoom()?.then((hasSpilled) => {
+      if (!hasSpilled) return;
+      this.#run.memory.shrink(this.#bytes);
+      this.#bytes = 0;
+    });
   }
 }

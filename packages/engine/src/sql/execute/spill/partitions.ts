@@ -1,17 +1,11 @@
 import type { Row } from "#sql/types/datum.ts";
-import { batchRowsMax, type Batch } from "#sql/execute/operator.ts";
+import { batchRowsMax, type Batch, type KeyedBatch } from "#sql/execute/operator.ts";
 import { mix } from "#sql/execute/row-table.ts";
 import type { SpillFile, SpillSpace } from "#runtime/spill-space.ts";
 import { readSpilledRow } from "#sql/types/spilled-datum.ts";
 import { SpilledRows } from "./spilled-rows.ts";
 
 const partitionCount = 32;
-
-/** Rows beside what they are grouped, or joined, by. */
-export interface KeyedBatch {
-  readonly rows: Batch;
-  readonly keys: readonly Row[];
-}
 
 /** Some of the rows, in their order. They can be read any number of times. */
 export class Partition {

@@ -69,8 +69,9 @@ export class RowChanges {
     let [count, bytes] = [0, 0];
     for (let rest: Span | undefined = this.#span; rest !== undefined;) {
       const part = await kv.writtenKeys(rest, { from: from.asOf, to: to.asOf, signal });
-      for (let at = 0; at < part.keys.length; at += batchRows) {
-        const changes = await this.#changesAt(part.keys.slice(at, at + batchRows));
+      for (let at = 0; at < part.keys.length;) {
+        const { changes, keyCount } = await this.#changesAt(part.keys.slice(at, at + batchRows));
+        at += keyCount;
         count += changes.length;
         for (const change of changes) bytes += bytesOf(change);
         if (bytes <= keptBytesMax) kept.push(changes);
@@ -83,15 +84,22 @@ export class RowChanges {
     if (bytes <= keptBytesMax) this.#kept = kept;
   }
 
-  /** Some of the keys may have been written only later, or back to what they had. */
-  async #changesAt(keys: readonly Uint8Array[]): Promise<readonly Change[]> {
+  /** Of the first `keyCount` keys, which are few if rows are long. Some may have been written only later, or back to what they had. */
+  async #changesAt(
+    keys: readonly Uint8Array[],
+  ): Promise<{ readonly changes: readonly Change[]; readonly keyCount: number }> {
     const { from, to } = this.#options;
-    const [befores, afters] = await Promise.all([from.getMany(keys), to.getMany(keys)]);
-    return keys.flatMap((key, at) => {
+    const [befores, afters] = await Promise.all([
+      from.getMany(keys, { mayShorten: true }),
+      to.getMany(keys, { mayShorten: true }),
+    ]);
+    const keyCount = Math.min(befores.length, afters.length);
+    const changes = keys.slice(0, keyCount).flatMap((key, at) => {
       const [before, after] = [befores[at], afters[at]];
       const isSame = before && after ? equalBytes(before, after) : before === after;
       return isSame ? [] : { key, before, after };
     });
+    return { changes, keyCount };
   }
 }
 

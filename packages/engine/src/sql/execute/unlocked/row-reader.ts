@@ -1,11 +1,13 @@
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
-import type { KvClient, KvTransaction, ScanChunk } from "#kv/api.ts";
+import type { KvClient, KvTransaction, ReadOptions, ScanChunk } from "#kv/api.ts";
+
+type Values = readonly (Uint8Array | undefined)[];
 
 /** What a pass over rows reads with. */
 export interface RowReader {
   /** Keys of one index. */
-  getMany(keys: readonly Uint8Array[]): Promise<readonly (Uint8Array | undefined)[]>;
+  getMany(keys: readonly Uint8Array[], options?: ReadOptions): Promise<Values>;
   scan(span: Span, options: { readonly rowsMax: number }): Promise<ScanChunk>;
 }
 
@@ -28,8 +30,8 @@ export class PastReader implements RowReader {
     });
   }
 
-  getMany(keys: readonly Uint8Array[]): Promise<readonly (Uint8Array | undefined)[]> {
-    return this.#transaction.getMany(keys);
+  getMany(keys: readonly Uint8Array[], options?: ReadOptions): Promise<Values> {
+    return this.#transaction.getMany(keys, options);
   }
 
   scan(span: Span, { rowsMax }: { readonly rowsMax: number }): Promise<ScanChunk> {

@@ -7,7 +7,7 @@ import { indexPrefix, indexPrefixOf, indexSpan, tableSpan } from "#base/keys.ts"
 import { indexesOf, type TableDescriptor } from "#catalog/descriptor.ts";
 import { hasOpenParts } from "#catalog/successor.ts";
 import { concurrentChange } from "#catalog/transaction-catalog.ts";
-import type { KvClient } from "#kv/api.ts";
+import type { KvClient, ReadOptions } from "#kv/api.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { hasMoreRows } from "#sql/execute/table-rows.ts";
 import type { PassMarks } from "./checkpoints.ts";
@@ -169,9 +169,9 @@ export class UnlockedTables implements RowReader {
     if (this.#locksAfterStatement) await this.lockAll(run);
   }
 
-  getMany(keys: readonly Uint8Array[]): Promise<readonly (Uint8Array | undefined)[]> {
+  getMany(keys: readonly Uint8Array[], options?: ReadOptions): ReturnType<RowReader["getMany"]> {
     const [first] = keys;
-    return first === undefined ? Promise.resolve([]) : this.readerAt(first).getMany(keys);
+    return first === undefined ? Promise.resolve([]) : this.readerAt(first).getMany(keys, options);
   }
 
   scan(span: Span, options: { readonly rowsMax: number }) {

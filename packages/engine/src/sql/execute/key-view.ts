@@ -1,0 +1,115 @@
+import { andThen, type Eventual } from "#base/and-then.ts";
+import type { TableDescriptor } from "#catalog/descriptor.ts";
+import type { ReadOptions } from "#kv/api.ts";
+import { someValue } from "#kv/value-allowance.ts";
+import type { StatementRun } from "./statement-run.ts";
+import type { NamedKey } from "./statement-writes.ts";
+
+type Values = readonly (Uint8Array | undefined)[];
+
+const checked: ReadOptions = { mayWithhold: true };
+const unchecked: ReadOptions = { mayWithhold: true, isUnchecked: true };
+
+/**
+ * Values of keys as the statement sees them: its own writes over what was read. It knows of each loaded key whether it exists,
+ * but keeps only some megabytes of long values. The others are read again for whoever needs them.
+ */
+export class KeyView {
+  readonly #run: StatementRun;
+  #read: Map<string, Uint8Array> | undefined;
+  /** Keys whose values came without their bytes, in the order of their loading. */
+  #withheld: NamedKey[] | undefined;
+  /** Those of them that were read again last. */
+  #readAgain: ReadonlyMap<string, Uint8Array | undefined> | undefined;
+
+  constructor(run: StatementRun) {
+    this.#run = run;
+  }
+
+  /**
+   * Reads the keys that the statement has not written and that are not here yet, in one request; locks
+   * them, if the statement does that, so that another transaction's row is waited for.
+   */
+  load(keys: readonly NamedKey[], table: TableDescriptor): Eventual<void> {
+    return this.#run.locksWrites ? this.#lock(keys, table, false) : this.look(keys);
+  }
+
+  /** Like `load`, for the only key of a row that is changed if it is there. Where others have locked that, it queues behind them. */
+  loadToChange(key: NamedKey, table: TableDescriptor, takesPending: boolean): Eventual<void> {
+    const run = this.#run;
+    if (!run.locksWrites && !run.transaction.isContended(key.key)) return this.look([key]);
+    return this.#lock([key], table, takesPending);
+  }
+
+  /** Like `load`, without locks. `isUnchecked`: as in ReadOptions. */
+  look(keys: readonly NamedKey[], isUnchecked = false): Eventual<void> {
+    const options = isUnchecked ? unchecked : checked;
+    return this.#load(keys, (wanted) => this.#run.getMany(wanted, options));
+  }
+
+  /** Of a key that was loaded, or written by the statement. */
+  has(key: NamedKey): boolean {
+    return this.#find(key) !== undefined;
+  }
+
+  /** The value of such a key; undefined if it has none, or if that would have to be read again. */
+  valueAtHand(key: NamedKey): Uint8Array | undefined {
+    const value = this.#find(key);
+    return value === someValue ? undefined : value;
+  }
+
+  /** The value of such a key; undefined if it has none. */
+  value(key: NamedKey): Eventual<Uint8Array | undefined> {
+    const value = this.#find(key);
+    if (value !== someValue) return value;
+    return this.#readAgain?.get(key.name) ?? this.#readFrom(key);
+  }
+
+  #find(key: NamedKey): Uint8Array | undefined {
+    const pending = this.#run.writes.find(key);
+    return pending === null ? this.#read?.get(key.name) : pending;
+  }
+
+  #lock(keys: readonly NamedKey[], table: TableDescriptor, takesPending: boolean): Eventual<void> {
+    const request = {
+      strength: "update",
+      conflict: "wait",
+      table,
+      takesPending,
+      mayWithhold: true,
+      isImplicit: true,
+    } as const;
+    return this.#load(keys, (wanted) =>
+      andThen(this.#run.lock(wanted, request), ({ values }) => values),
+    );
+  }
+
+  #load(
+    keys: readonly NamedKey[],
+    read: (keys: readonly Uint8Array[]) => Eventual<Values>,
+  ): Eventual<void> {
+    const wanted = keys.filter(
+      (key) => this.#read?.has(key.name) !== true && !this.#run.writes.has(key),
+    );
+    if (wanted.length === 0) return undefined;
+    return andThen(read(wanted.map(({ key }) => key)), (values) => {
+      for (let at = 0; at < wanted.length; at++) {
+        const key = wanted[at];
+        const value = values[at];
+        if (key === undefined || value === undefined) continue;
+        (this.#read ??= new Map()).set(key.name, value);
+        if (value === someValue) (this.#withheld ??= []).push(key);
+      }
+    });
+  }
+
+  /** Keys are mostly asked for in the order of their loading, so the next ones come along. */
+  async #readFrom({ name }: NamedKey): Promise<Uint8Array | undefined> {
+    const withheld = this.#withheld ?? [];
+    const wanted = withheld.slice(withheld.findIndex((key) => key.name === name));
+    const keys = wanted.map(({ key }) => key);
+    const values = await this.#run.getMany(keys, { mayShorten: true });
+    this.#readAgain = new Map(values.map((value, at) => [wanted[at]?.name ?? "", value]));
+    return values[0];
+  }
+}
