@@ -35,8 +35,10 @@ const pow10Cached: readonly bigint[] = Array.from(
   (_, power) => 10n ** BigInt(power),
 );
 
-/** All that a double has exactly. */
-const exactPowersOfTen = Array.from({ length: 23 }, (_, exponent) => Number(`1e${exponent}`));
+/** All that a double has exactly. `**` is not exact. */
+export const exactPowersOfTen: readonly number[] = Array.from({ length: 23 }, (_, exponent) =>
+  Number(`1e${exponent}`),
+);
 
 /** For each multiple of 80 up to the largest scale, once it was needed: one value may be compared with millions. */
 const largePowers = new Map<number, bigint>();

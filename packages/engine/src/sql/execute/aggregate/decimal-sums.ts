@@ -1,25 +1,32 @@
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { NumericSum } from "#sql/types/functions-aggregate.ts";
-import { finiteNumeric, type Numeric } from "#sql/types/numeric.ts";
+import {
+  exactPowersOfTen,
+  finiteNumeric,
+  truncateToScale,
+  type Numeric,
+} from "#sql/types/numeric.ts";
 import type { GroupStates, NumberRows, PartialStates } from "./group-states.ts";
 
 /** Two numbers up to this size add up exactly. */
 const exactMax = 2 ** 52;
 
-/** Sums of numerics: in a double while they have one scale and it is exact, in a `NumericSum` beyond. */
+/** Sums of numerics: in a double while that is exact, in a `NumericSum` beyond. */
 export class DecimalSums implements GroupStates {
-  readonly groupBytes = 160;
+  readonly groupBytes = 168;
   readonly #finish: (sum: Numeric, count: number) => Datum;
   readonly #counts: number[] = [];
   readonly #small: number[] = [];
   /** Of `small`; -1: it has nothing. */
   readonly #scales: number[] = [];
+  /** Digits behind the point that the sum shows: the most that one of its values did. */
+  readonly #shownScales: number[] = [];
   readonly #large: (NumericSum | undefined)[] = [];
   readonly parts: PartialStates = {
     of: (group) => [this.#sumOf(group), this.#counts[group] ?? 0],
     add: (group, [sum, count]) => {
       this.#counts[group] = (this.#counts[group] ?? 0) + count;
-      if (count > 0) this.#largeOf(group).add(sum as Numeric);
+      if (count > 0) this.#addLarge(group, sum as Numeric);
     },
   };
 
@@ -31,6 +38,7 @@ export class DecimalSums implements GroupStates {
     this.#counts.push(0);
     this.#small.push(0);
     this.#scales.push(-1);
+    this.#shownScales.push(0);
     this.#large.push(undefined);
   }
 
@@ -39,27 +47,39 @@ export class DecimalSums implements GroupStates {
     if (value === null) return;
     const coefficient = Number(value.coefficient);
     if (value.kind === "finite" && Math.abs(coefficient) <= exactMax) {
-      this.#addDecimal(group, coefficient, value.scale);
+      this.#addDecimal(group, coefficient, value.scale, value.scale);
       return;
     }
     this.#counts[group] = (this.#counts[group] ?? 0) + 1;
-    this.#largeOf(group).add(value);
+    this.#addLarge(group, value);
   }
 
-  addNumbers({ rows, count, groupOf, values, scale }: NumberRows): void {
+  addNumbers({ rows, count, groupOf, values, scale, shownScales }: NumberRows): void {
     for (let at = 0; at < count; at++) {
       const row = rows[at] ?? 0;
-      this.#addDecimal(groupOf[row] ?? 0, values[row] ?? 0, scale);
+      const shownScale = shownScales === undefined ? scale : (shownScales[row] ?? 0);
+      this.#addDecimal(groupOf[row] ?? 0, values[row] ?? 0, scale, shownScale);
     }
   }
 
-  #addDecimal(group: number, coefficient: number, scale: number): void {
+  #addDecimal(group: number, coefficient: number, scale: number, shownScale: number): void {
     this.#counts[group] = (this.#counts[group] ?? 0) + 1;
-    if (this.#scales[group] !== scale || Math.abs(this.#small[group] ?? 0) > exactMax) {
+    if (shownScale > (this.#shownScales[group] ?? 0)) this.#shownScales[group] = shownScale;
+    const ownScale = this.#scales[group] ?? -1;
+    let value = coefficient;
+    if (ownScale !== scale)
+      value *= ownScale > scale ? (exactPowersOfTen[ownScale - scale] ?? NaN) : NaN;
+    if (!(Math.abs(value) <= exactMax && Math.abs(this.#small[group] ?? 0) <= exactMax)) {
       this.#moveSmall(group);
       this.#scales[group] = scale;
+      value = coefficient;
     }
-    this.#small[group] = (this.#small[group] ?? 0) + coefficient;
+    this.#small[group] = (this.#small[group] ?? 0) + value;
+  }
+
+  #addLarge(group: number, value: Numeric): void {
+    this.#shownScales[group] = Math.max(this.#shownScales[group] ?? 0, value.scale);
+    this.#largeOf(group).add(value);
   }
 
   result(group: number): Datum {
@@ -69,7 +89,7 @@ export class DecimalSums implements GroupStates {
 
   #sumOf(group: number): Numeric {
     this.#moveSmall(group);
-    return this.#largeOf(group).total;
+    return truncateToScale(this.#largeOf(group).total, this.#shownScales[group] ?? 0);
   }
 
   #moveSmall(group: number): void {

@@ -19,6 +19,8 @@ export interface NumberRows {
   readonly values: Int32Array | Float64Array;
   /** Of numerics, whose values are their coefficients. */
   readonly scale: number;
+  /** As a DecimalColumn has them. */
+  readonly shownScales?: Uint8Array | undefined;
 }
 
 /**

@@ -3,16 +3,18 @@ import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { PostgresComparison } from "#testing/postgres-comparison.ts";
 import { oracleUrl } from "#testing/postgres-oracle.ts";
 
-/** The facts fill several blocks. The last has values that numbers cannot stand for, and `n` has another scale in each. */
+/** The facts fill several blocks. The last has values that numbers cannot stand for, `n` has another scale in each, and `v` in each row. */
 const tables = [
-  `CREATE TABLE facts (id int PRIMARY KEY, s int2, i int4, b int8, m numeric(20, 2), n numeric, f float8, d date, t text, c char(3), u uuid)`,
+  `CREATE TABLE facts (id int PRIMARY KEY, s int2, i int4, b int8, m numeric(20, 2), n numeric, f float8, d date, t text, c char(3), u uuid,
+     w numeric(65, 30), v numeric)`,
   `INSERT INTO facts SELECT g, nullif(g % 19 - 9, 4), nullif(g * 7919 % 301 - 50, 7),
      CASE WHEN g > 2290 THEN 9007199254740993 + g % 3 WHEN g > 1990 THEN 4503599627370496 - g % 5 ELSE nullif(g % 211, 3) END,
      CASE WHEN g = 2300 THEN 'NaN' WHEN g % 23 > 0 THEN (g * 31 % 400 - 200) / 4.0 END,
      CASE WHEN g <= 1024 THEN g % 30 WHEN g <= 2100 THEN g % 30 * 0.1 ELSE g % 30 * 1.000 END,
      CASE g WHEN 2298 THEN 'NaN' WHEN 2299 THEN 'Infinity' ELSE nullif(g % 41 - 20, 9) / (4 - g % 2 * 8)::float8 END,
      CASE WHEN g > 2295 THEN 'infinity' WHEN g % 29 > 0 THEN '1999-11-01'::date + g % 170 END,
-     nullif('t' || g % 37, 't5'), 'c' || g % 3, md5(nullif(g % 50, 1)::text)::uuid
+     nullif('t' || g % 37, 't5'), 'c' || g % 3, md5(nullif(g % 50, 1)::text)::uuid,
+     CASE WHEN g = 2297 THEN 1 / 3.0 ELSE nullif(g * 13 % 500 - 100, 4) / 8.0 END, round(nullif(g % 23 - 5, 2) / 4.0, g % 4 * 3)
    FROM generate_series(1, 2300) g`,
   "CREATE TABLE kinds AS SELECT * FROM facts WHERE id < 19 OR id = 2299",
   "CREATE TABLE parts AS SELECT * FROM facts WHERE id % 20 = 0 AND id < 1990",
@@ -54,14 +56,14 @@ class Expressions {
     const random = this.#random;
     if (depth === 0) {
       return random.chance(0.8)
-        ? this.column("ssiimmn")
+        ? this.column("ssiimmnwv")
         : random.pick(["0", "(-3)", "2.5", "0.001"]);
     }
     const inner = (): string => this.number(random.integer(depth));
     return random.pick([
       inner,
       () => `(${inner()} ${random.pick(["+", "-"])} ${inner()})`,
-      () => `(${inner()} * ${this.column("smn")})`,
+      () => `(${inner()} * ${this.column("smnwv")})`,
       () => `(${this.column("sib")} ${random.pick(["/", "%"])} nullif(${this.column("si")}, 0))`,
       () => `(${this.column("b")} ${random.pick(["+", "-", "*"])} ${this.column("smn")})`,
       () => `CASE WHEN ${this.condition(depth - 1)} THEN ${inner()} ELSE ${inner()} END`,
@@ -96,9 +98,9 @@ class Expressions {
   /** Equal values of it look the same. */
   key(): string {
     return this.#random.pick([
-      () => this.column("sibmdtcu"),
+      () => this.column("sibmdtcuw"),
       () => this.column("stc"),
-      () => `(${this.column("nf")})::text`,
+      () => `(${this.column("nfvw")})::text`,
       () => `date_trunc('month', ${this.column("d")})`,
       () => `${this.column("ib")} % 4`,
       () => `CASE WHEN ${this.condition(0)} THEN 'yes' ELSE ${this.column("t")} END`,

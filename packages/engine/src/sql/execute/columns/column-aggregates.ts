@@ -145,7 +145,7 @@ export class AggregateColumn {
   }
 
   #addNumbers(
-    { values, nulls, scale }: ScaledNumbers,
+    { values, nulls, scale, shownScales }: ScaledNumbers,
     selection: Selection,
     groupOf: Uint32Array,
   ): void {
@@ -155,7 +155,7 @@ export class AggregateColumn {
       own.keepWhere(nulls, "zero");
     }
     const { rows, count } = nulls === undefined ? selection : own;
-    this.states.addNumbers?.({ rows, count, groupOf, values, scale });
+    this.states.addNumbers?.({ rows, count, groupOf, values, scale, shownScales });
   }
 
   /** Most rows are no new extreme. Where a comparison cannot tell, as with NaN, the accumulator does. */

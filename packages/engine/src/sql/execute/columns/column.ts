@@ -2,7 +2,7 @@ import { ByteReader } from "#base/byte-reader.ts";
 import { bigintOf } from "#base/int64.ts";
 import type { BlockColumn } from "#kv/api.ts";
 import type { Datum } from "#sql/types/datum.ts";
-import { finiteNumeric } from "#sql/types/numeric.ts";
+import { finiteNumeric, truncateToScale } from "#sql/types/numeric.ts";
 import { ShortTexts, shortTextBytesMax } from "./short-texts.ts";
 
 /**
@@ -29,11 +29,13 @@ export interface CodedColumn {
   readonly codes: Uint16Array | Uint32Array;
 }
 
-/** Numerics of one scale, as a column with a declared one has them. */
+/** Numerics as whole multiples of one power of ten. */
 export interface DecimalColumn {
   readonly kind: "decimals";
   readonly coefficients: NumberColumn;
   readonly scale: number;
+  /** For each row, its digits behind the point, of which those beyond `scale` are zeros, and the other way round. Undefined: all have `scale`. */
+  readonly shownScales: Uint8Array | undefined;
 }
 
 /** Values of all other types as they are stored, one behind the other. */
@@ -66,7 +68,10 @@ export function datumAt(column: Column, row: number): Datum {
       return column.dictionary[column.codes[row] ?? 0] ?? null;
     case "decimals": {
       const { values, nulls } = column.coefficients;
-      return nulls?.[row] === 1 ? null : finiteNumeric(bigintOf(values[row] ?? 0), column.scale);
+      if (nulls?.[row] === 1) return null;
+      const numeric = finiteNumeric(bigintOf(values[row] ?? 0), column.scale);
+      const shownScale = column.shownScales?.[row];
+      return shownScale === undefined ? numeric : truncateToScale(numeric, shownScale);
     }
     case "stored": {
       const { payloads, ends, nulls } = column;
@@ -160,6 +165,12 @@ export class NumberBuilder implements ColumnBuilder {
 
   bytes(): void {
     throw new TypeError("a number is stored as text");
+  }
+
+  /** All values so far. The products must be exact. */
+  multiply(factor: number): void {
+    const values = this.#values;
+    for (let row = 0; row < this.count; row++) values[row] = (values[row] ?? 0) * factor;
   }
 
   finish(): BuiltColumn {

@@ -10,7 +10,8 @@ export function pickRows(column: Column, places: Uint32Array): Column {
       return pickNumbers(column, places);
     case "decimals": {
       const coefficients = pickNumbers(column.coefficients, places);
-      return { kind: "decimals", coefficients, scale: column.scale };
+      const shownScales = column.shownScales && pickBytes(column.shownScales, places);
+      return { kind: "decimals", coefficients, scale: column.scale, shownScales };
     }
     case "coded": {
       const codes = new Uint32Array(places.length);
@@ -33,13 +34,15 @@ export function pickRows(column: Column, places: Uint32Array): Column {
 
 function pickNumbers(column: NumberColumn, places: Uint32Array): NumberColumn {
   const values = new Float64Array(places.length);
-  const nulls = column.nulls && new Uint8Array(places.length);
-  for (let at = 0; at < values.length; at++) {
-    const place = places[at] ?? 0;
-    values[at] = column.values[place] ?? 0;
-    if (nulls !== undefined) nulls[at] = column.nulls?.[place] ?? 0;
-  }
+  for (let at = 0; at < values.length; at++) values[at] = column.values[places[at] ?? 0] ?? 0;
+  const nulls = column.nulls && pickBytes(column.nulls, places);
   return { kind: "numbers", form: column.form, values, nulls };
+}
+
+function pickBytes(bytes: Uint8Array, places: Uint32Array): Uint8Array {
+  const picked = new Uint8Array(places.length);
+  for (let at = 0; at < picked.length; at++) picked[at] = bytes[places[at] ?? 0] ?? 0;
+  return picked;
 }
 
 /** Of the longest selected value, by the measure of `leastBytes`. */

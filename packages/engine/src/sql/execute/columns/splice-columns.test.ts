@@ -19,6 +19,16 @@ const kinds: readonly (readonly [string, () => ColumnBuilder, readonly Datum[]])
     [finiteNumeric(5n, 2), finiteNumeric(2n ** 40n, 2), finiteNumeric(5n, 0), numericNaN],
   ],
   [
+    "numerics that show many zeros",
+    () => new DecimalBuilder(),
+    [
+      finiteNumeric(125n * 10n ** 29n, 30),
+      finiteNumeric(-(10n ** 27n), 30),
+      finiteNumeric(0n, 40),
+      finiteNumeric(2n ** 51n, 0),
+    ],
+  ],
+  [
     "bytes",
     () => new StoredBuilder(oids.bytea, "bytes"),
     [[1], [], [2, 3], [4, 5, 6]].map((bytes) => Uint8Array.from(bytes)),

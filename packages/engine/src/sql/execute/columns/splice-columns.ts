@@ -1,10 +1,12 @@
 import type { Splice } from "#kv/api.ts";
 import { datumBytes } from "#sql/execute/memory-account.ts";
-import { datumAt } from "./column.ts";
+import { exactPowersOfTen } from "#sql/types/numeric.ts";
+import { datumAt, exactMax } from "./column.ts";
 import type {
   BuiltColumn,
   CodedColumn,
   ColumnBuilder,
+  DecimalColumn,
   NumberColumn,
   StoredValues,
 } from "./column.ts";
@@ -24,13 +26,9 @@ export function spliceColumns(
   if (old.kind === "numbers" && fresh.kind === "numbers") return ofNumbers(old, fresh, splice);
   if (old.kind === "coded" && fresh.kind === "coded") return ofCodes(old, fresh, splice);
   if (old.kind === "stored" && fresh.kind === "stored") return ofStored(old, fresh, splice);
-  if (old.kind === "decimals" && fresh.kind === "decimals") {
-    const { values, nulls } = fresh.coefficients;
-    if (old.scale === fresh.scale || values.every((_, row) => nulls?.[row] === 1)) {
-      const coefficients = ofNumbers(old.coefficients, fresh.coefficients, splice);
-      return { kind: "decimals", coefficients, scale: old.scale, bytes: coefficients.bytes };
-    }
-  }
+  const isDecimal = old.kind === "decimals" && fresh.kind === "decimals";
+  const decimals = isDecimal ? ofDecimals(old, fresh, splice) : undefined;
+  if (decimals !== undefined) return decimals;
   const builder = newBuilder();
   for (const { source, from, to } of splice.pieces) {
     for (let row = from; row < to; row++) builder.datum(datumAt(splice[source], row));
@@ -49,6 +47,37 @@ function ofNumbers(
   const nulls = nullsOf(old, fresh, layout);
   const bytes = 200 + values.byteLength + (nulls?.byteLength ?? 0);
   return { kind: "numbers", form: old.form, values, nulls, bytes };
+}
+
+/** Undefined if the fresh values do not fit the scale of the old ones. */
+function ofDecimals(
+  old: DecimalColumn,
+  fresh: DecimalColumn,
+  layout: Layout,
+): BuiltColumn | undefined {
+  const { scale } = old;
+  const { values: before, nulls } = fresh.coefficients;
+  const power = exactPowersOfTen[Math.abs(scale - fresh.scale)] ?? NaN;
+  const values =
+    scale === fresh.scale
+      ? before
+      : Float64Array.from(before, (value) => (scale > fresh.scale ? value * power : value / power));
+  if (!values.every((value) => Number.isInteger(value) && Math.abs(value) <= exactMax)) {
+    return undefined;
+  }
+  const coefficients = ofNumbers(old.coefficients, { ...fresh.coefficients, values }, layout);
+  const freshScales = shownScalesOf(fresh);
+  const isPlain =
+    old.shownScales === undefined &&
+    freshScales.every((shown, row) => shown === scale || nulls?.[row] === 1);
+  const shownScales = isPlain ? undefined : new Uint8Array(layout.rowCount);
+  if (shownScales !== undefined) copyPieces(shownScalesOf(old), freshScales, layout, shownScales);
+  const bytes = coefficients.bytes + (shownScales?.length ?? 0);
+  return { kind: "decimals", coefficients, scale, shownScales, bytes };
+}
+
+function shownScalesOf({ coefficients, scale, shownScales }: DecimalColumn): Uint8Array {
+  return shownScales ?? new Uint8Array(coefficients.values.length).fill(scale);
 }
 
 function ofCodes(old: CodedColumn & BuiltColumn, fresh: CodedColumn, layout: Layout): BuiltColumn {

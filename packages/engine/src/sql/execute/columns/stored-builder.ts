@@ -51,7 +51,7 @@ export class StoredBuilder implements ColumnBuilder {
   }
 
   bytes(bytes: Uint8Array, start: number, end: number): void {
-    this.#ends.push(this.#writer.raw(bytes.subarray(start, end)).length);
+    this.#ends.push(this.#writer.rawPart(bytes, start, end).length);
   }
 
   finish(): BuiltColumn {

@@ -168,7 +168,11 @@ export class ValueCache {
         return (this.#numbers ??= new PairCache()).begin(column.values, column.nulls);
       case "decimals": {
         const { values, nulls } = column.coefficients;
-        return (this.#numbers ??= new PairCache()).begin(values, nulls, 2 * column.scale);
+        const cache = (this.#numbers ??= new PairCache());
+        if (column.shownScales === undefined) return cache.begin(values, nulls, 2 * column.scale);
+        // 1.0 and 1.00 are not the very same value.
+        const tags = column.shownScales.map((shown, row) => 2 * shown + (nulls?.[row] ?? 0));
+        return cache.begin(values, tags, 256 * (column.scale + 1));
       }
       case "coded":
         return (this.#codes ??= new CodeCache()).begin(column.dictionary, column.codes);

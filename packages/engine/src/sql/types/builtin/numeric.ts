@@ -1,6 +1,7 @@
 import type { ByteReader } from "#base/byte-reader.ts";
 import type { ByteWriter } from "#base/byte-writer.ts";
 import { SqlError } from "#base/errors.ts";
+import { bigintOf } from "#base/int64.ts";
 import type { BinaryReader } from "#sql/types/binary-reader.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import {
@@ -20,7 +21,8 @@ import { invalidSyntax } from "#sql/types/scalar-text.ts";
 import { defineType } from "#sql/types/sql-type.ts";
 import type { TypeModifier } from "#sql/types/sql-type.ts";
 import { numericTypmod, varlenaHeaderBytes } from "#sql/types/typmod-packing.ts";
-import { isSmall, smallBigint, smallNumber, writeBigint } from "./bigint-forms.ts";
+import { isSmall, smallBigint, writeBigint } from "./bigint-forms.ts";
+import { specialHeads } from "./short-numeric.ts";
 
 const signs = {
   positive: 0x0000,
@@ -125,7 +127,7 @@ export function storeNumeric(writer: ByteWriter, value: Numeric): void {
       writer.varint(2);
       return;
     case "finite":
-      writer.varint(value.scale + specials.length);
+      writer.varint(value.scale + specialHeads);
       break;
   }
   const { coefficient } = value;
@@ -141,38 +143,35 @@ export function storeNumeric(writer: ByteWriter, value: Numeric): void {
     .bytes(Buffer.from(digits.length % 2 === 0 ? digits : `0${digits}`, "hex"));
 }
 
-/** Reads what `storeNumeric` wrote without making a value. False unless it is finite, with a small scale and coefficient. */
-export function readSmallNumeric(
-  bytes: Uint8Array,
-  start: number,
-  end: number,
-  into: { coefficient: number; scale: number },
-): boolean {
-  const head = bytes[start] ?? 0;
-  if (head < specials.length || head >= 0x80 || bytes[start + 1] === 0) return false;
-  let zigzag = 0;
-  for (let at = end - 1; at > start; at--) zigzag = zigzag * 0x80 + ((bytes[at] ?? 0) & 0x7f);
-  into.coefficient = smallNumber(zigzag);
-  into.scale = head - specials.length;
-  return true;
-}
-
 export function readStoredNumeric(reader: ByteReader): Numeric {
   const head = reader.varint();
   const special = specials[head];
   if (special !== undefined) return special;
-  const scale = head - specials.length;
+  const scale = head - specialHeads;
   const zigzag = reader.varint();
   if (zigzag !== 0) {
     return finiteNumeric(smallBigint(zigzag), scale);
   }
   const negative = reader.boolean();
-  const magnitude = BigInt(`0x${Buffer.from(reader.bytes()).toString("hex")}`);
+  const magnitude = bigintOfBytes(reader.bytes());
   return finiteNumeric(negative ? -magnitude : magnitude, scale);
 }
 
+/** The most significant byte comes first. A few steps of six bytes take a third of the time of the way through a text. */
+function bigintOfBytes(bytes: Uint8Array): bigint {
+  const { length } = bytes;
+  if (length > 30) return BigInt(`0x${Buffer.from(bytes).toString("hex")}`);
+  let value = 0n;
+  for (let at = 0, end = length % 6 || 6; at < length; end += 6) {
+    let part = 0;
+    while (at < end) part = part * 256 + (bytes[at++] ?? 0);
+    value = (value << 48n) | bigintOf(part);
+  }
+  return value;
+}
+
 export function skipStoredNumeric(reader: ByteReader): void {
-  if (reader.varint() < specials.length || reader.varint() !== 0) return;
+  if (reader.varint() < specialHeads || reader.varint() !== 0) return;
   reader.skip(1);
   reader.skip(reader.varint());
 }

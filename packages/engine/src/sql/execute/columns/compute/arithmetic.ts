@@ -1,8 +1,10 @@
 import type { Call } from "#sql/bind/expression.ts";
 import { exactMax, type Column, type NumberColumn } from "#sql/execute/columns/column.ts";
 import type { Selection } from "#sql/execute/columns/selection.ts";
+import { shortScaleMax } from "#sql/types/builtin/short-numeric.ts";
 import { isInteger, oids } from "#sql/types/builtin-types.ts";
-import { nullsOfBoth, powersOfTen, rescaled, type ScaledNumbers } from "./scaled-numbers.ts";
+import { exactPowersOfTen } from "#sql/types/numeric.ts";
+import { nullsOfBoth, rescaled, type ScaledNumbers } from "./scaled-numbers.ts";
 
 /**
  * Makes a call for all selected rows at once. It never fails: where a result might be inexact or an error, it gives undefined, and
@@ -81,11 +83,35 @@ export function kernelOf({ fn, syntax, args, chain }: Call): Kernel | undefined 
     const scale = isProduct ? one.scale + other.scale : Math.max(one.scale, other.scale);
     const left = isProduct ? one : rescaled(one, scale, selection);
     const right = isProduct ? other : rescaled(other, scale, selection);
-    if (left === undefined || right === undefined || scale >= powersOfTen.length) return undefined;
+    if (left === undefined || right === undefined || scale >= exactPowersOfTen.length)
+      return undefined;
     const values = new Float64Array(left.values.length);
     loop(left.values, right.values, values, selection);
-    return wholeColumn({ values, nulls: nullsOfBoth(left, right), scale }, returnType, selection);
+    const isPlain = one.shownScales === undefined && other.shownScales === undefined;
+    const shownScales = isPlain ? undefined : shownByBoth(one, other, isProduct, selection);
+    if (!isPlain && shownScales === undefined) return undefined;
+    const nulls = nullsOfBoth(left, right);
+    return wholeColumn({ values, nulls, scale, shownScales }, returnType, selection);
   };
+}
+
+/** A product shows the digits of both factors, and a sum those of the longer term. Undefined if they are too many. */
+function shownByBoth(
+  one: ScaledNumbers,
+  other: ScaledNumbers,
+  isProduct: boolean,
+  { rows, count }: Selection,
+): Uint8Array | undefined {
+  const scales = new Uint8Array(one.values.length);
+  for (let at = 0; at < count; at++) {
+    const row = rows[at] ?? 0;
+    const left = one.shownScales?.[row] ?? one.scale;
+    const right = other.shownScales?.[row] ?? other.scale;
+    const scale = isProduct ? left + right : Math.max(left, right);
+    if (scale > shortScaleMax) return undefined;
+    scales[row] = scale;
+  }
+  return scales;
 }
 
 function floatKernel(loop: Loop): Kernel {
@@ -122,7 +148,7 @@ function castKernel(from: number | undefined, to: number): Kernel | undefined {
 
 /** The quotient of two exact doubles is the nearest one, as the cast gives it. */
 const decimalsToFloats: Kernel = ([numbers], { rows, count }) => {
-  const divisor = numbers && powersOfTen[numbers.scale];
+  const divisor = numbers && exactPowersOfTen[numbers.scale];
   if (numbers === undefined || divisor === undefined) return undefined;
   const { values: coefficients, nulls } = numbers;
   const values = new Float64Array(coefficients.length);
@@ -151,8 +177,10 @@ function wholeColumn(
   return columnOf(numbers, typeOid);
 }
 
-function columnOf({ values, nulls, scale }: ScaledNumbers, typeOid: number): Column {
+function columnOf({ values, nulls, scale, shownScales }: ScaledNumbers, typeOid: number): Column {
   const form = typeOid === oids.int8 || typeOid === oids.numeric ? "bigint" : "number";
   const column: NumberColumn = { kind: "numbers", form, values, nulls };
-  return typeOid === oids.numeric ? { kind: "decimals", coefficients: column, scale } : column;
+  return typeOid === oids.numeric
+    ? { kind: "decimals", coefficients: column, scale, shownScales }
+    : column;
 }

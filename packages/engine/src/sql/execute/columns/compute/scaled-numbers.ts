@@ -7,17 +7,14 @@ import {
 } from "#sql/execute/columns/column.ts";
 import type { Selection } from "#sql/execute/columns/selection.ts";
 import type { Datum } from "#sql/types/datum.ts";
-import { Numeric } from "#sql/types/numeric.ts";
+import { exactPowersOfTen, Numeric } from "#sql/types/numeric.ts";
 
 /** Each stands exactly for its value times ten to the `scale`. Only numerics have a scale above 0. */
 export interface ScaledNumbers extends Pick<NumberColumn, "values" | "nulls"> {
   readonly scale: number;
+  /** As a DecimalColumn has them. */
+  readonly shownScales?: Uint8Array | undefined;
 }
-
-/** All that a double has exactly. `**` is not exact. */
-export const powersOfTen: readonly number[] = Array.from({ length: 23 }, (_, at) =>
-  Number(`1e${at}`),
-);
 
 /** Undefined if a double cannot hold one of the selected values, or if their scales differ. */
 export function scaledNumbers(
@@ -30,7 +27,7 @@ export function scaledNumbers(
       return { values: column.values, nulls: column.nulls, scale: 0 };
     case "decimals": {
       const { values, nulls } = column.coefficients;
-      return { values, nulls, scale: column.scale };
+      return { values, nulls, scale: column.scale, shownScales: column.shownScales };
     }
     case "stored":
       return undefined;
@@ -73,14 +70,14 @@ function numberOf(datum: Datum): number {
   return Math.abs(value) <= exactMax ? value : NaN;
 }
 
-/** The same values with a scale that is no smaller. Undefined if they would not be exact. */
+/** The same values with a scale that is no smaller, and without what they show. Undefined if they would not be exact. */
 export function rescaled(
   numbers: ScaledNumbers,
   scale: number,
   { rows, count }: Selection,
 ): ScaledNumbers | undefined {
   if (numbers.scale === scale) return numbers;
-  const factor = powersOfTen[scale - numbers.scale];
+  const factor = exactPowersOfTen[scale - numbers.scale];
   if (factor === undefined) return undefined;
   const { values: before, nulls } = numbers;
   const values = new Float64Array(before.length);
