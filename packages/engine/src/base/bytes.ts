@@ -94,6 +94,8 @@ export function setUint32At(bytes: Uint8Array, at: number, value: number): void 
 }
 
 export function hex(bytes: Uint8Array): string {
+  // To copy a short array is quicker than to ask for its buffer; see `keyString`.
+  if (bytes.length <= 64) return Buffer.from(bytes).toString("hex");
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("hex");
 }
 

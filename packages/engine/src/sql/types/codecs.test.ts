@@ -18,6 +18,7 @@ import { arrayOf } from "./array-text.ts";
 import { jsonObject } from "./json-text.ts";
 import { findEqualValueDecoder, findKeyColumnDecoder, keyColumnEncoder } from "./key-codec.ts";
 import { Numeric, numericInfinity, numericNaN, numericNegativeInfinity } from "./numeric.ts";
+import { orderNumbersFor } from "./order-numbers.ts";
 import { formatText, parseText } from "./text-format.ts";
 import { getType } from "./type.ts";
 import { valueCodecFor } from "./value-codec.ts";
@@ -207,6 +208,21 @@ describe.each(types)("%s", (_name, typeOid, arbitrary) => {
           const sameHash = new Set([hash(left), hash(right)]).size === 1;
           expect(sameHash).toBe(order === 0);
           expect(Math.sign(compare(left, left))).toBe(0);
+        }),
+      );
+    },
+  );
+
+  test.skipIf(getType(typeOid).order === undefined || orderNumbersFor(typeOid) === undefined)(
+    "a value with a smaller number for sorts comes first",
+    () => {
+      const compare = comparatorFor(typeOid);
+      fc.assert(
+        fc.property(arbitrary, arbitrary, (one, other) => {
+          const numbers = orderNumbersFor(typeOid)?.();
+          for (const value of [one, other]) numbers?.learn(value);
+          const order = Math.sign((numbers?.numberOf(one) ?? 0) - (numbers?.numberOf(other) ?? 0));
+          expect([0, NaN, Math.sign(compare(one, other))]).toContainEqual(order + 0);
         }),
       );
     },

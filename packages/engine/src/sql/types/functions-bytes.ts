@@ -10,7 +10,8 @@ import { uuidOfVersion } from "./uuid-bytes.ts";
 
 /** Byte strings: encodings, hashes, single bits; and uuids. */
 
-const base64LineLength = 76;
+/** They make 76 characters. */
+const base64LineBytes = 57;
 
 const backslash = 92;
 
@@ -26,15 +27,24 @@ function escaped(bytes: Uint8Array): string {
   return out.toString("latin1", 0, length);
 }
 
+/** Each full line ends with a line feed, also the last one. */
+function base64Lines(buffer: Buffer): string {
+  const digits = buffer.toString("base64");
+  const lineLength = (base64LineBytes / 3) * 4;
+  const lines: string[] = [];
+  for (let at = 0; at <= buffer.length; at += base64LineBytes) {
+    lines.push(digits.slice(lines.length * lineLength, (lines.length + 1) * lineLength));
+  }
+  return lines.join("\n");
+}
+
 function encode(bytes: Uint8Array, format: string): string {
   const buffer = Buffer.from(bytes);
   switch (format.toLowerCase()) {
     case "hex":
       return buffer.toString("hex");
     case "base64":
-      return buffer
-        .toString("base64")
-        .replace(new RegExp(`.{${base64LineLength}}(?=.)`, "g"), "$&\n");
+      return base64Lines(buffer);
     case "escape":
       return escaped(buffer);
     default:

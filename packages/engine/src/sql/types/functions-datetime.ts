@@ -438,8 +438,9 @@ const makers: readonly ScalarFunction[] = [
     }
     if (seconds === Infinity) return timestampInfinity;
     if (seconds === -Infinity) return -timestampInfinity;
-    const rounded = roundHalfEven(seconds * 1e6);
-    const micros = Number.isFinite(rounded) ? BigInt(rounded) + unixEpochMicros : undefined;
+    // PostgreSQL moves to its own epoch first, and that may round the last microsecond.
+    const rounded = roundHalfEven((seconds + Number(unixEpochMicros) / 1e6) * 1e6);
+    const micros = Number.isFinite(rounded) ? BigInt(rounded) : undefined;
     if (micros === undefined || !isTimestampInRange(micros)) {
       throw new SqlError(
         "datetime_field_overflow",

@@ -30,7 +30,8 @@ export const formatFunctions: readonly ScalarFunction[] = [
     "to_char",
     [timestamp, text],
     text,
-    (micros, pattern) => (isInfiniteTimestamp(micros) ? null : showTimestamp(pattern, micros)),
+    (micros, pattern) =>
+      isInfiniteTimestamp(micros) || pattern === "" ? null : showTimestamp(pattern, micros),
     stable,
   ),
   scalar(
@@ -38,7 +39,7 @@ export const formatFunctions: readonly ScalarFunction[] = [
     [timestamptz, text],
     text,
     (micros, pattern, context) => {
-      if (isInfiniteTimestamp(micros)) return null;
+      if (isInfiniteTimestamp(micros) || pattern === "") return null;
       const zone = getTimeZone(context.format.timeZone);
       const seconds = secondsOfMicros(micros);
       const offset = zone.offsetAt(seconds);
@@ -53,7 +54,7 @@ export const formatFunctions: readonly ScalarFunction[] = [
     "to_char",
     [interval, text],
     text,
-    (value, pattern) => showInterval(pattern, value),
+    (value, pattern) => (pattern === "" ? null : showInterval(pattern, value)),
     stable,
   ),
   scalar(

@@ -16,17 +16,16 @@ export function bitsMaxOf({ bytes }: Pick<NetworkAddress, "bytes">): number {
  * with a length that needs no more of it, as 10.1/16.
  */
 export function parseNetworkAddress(text: string, isCidr: boolean): NetworkAddress {
-  const type = isCidr ? "cidr" : "inet";
-  const [, address = "", length] = /^([^/]+)(?:\/(\d{1,3}))?$/.exec(text) ?? [];
-  const given = length === undefined ? undefined : Number(length);
-  const writtenBytes = address.split(".").length;
-  const mayBeShort = isCidr || (given !== undefined && Math.floor(given / 8) <= writtenBytes);
-  const parsed = address.includes(":")
-    ? parseVersion6(address)
-    : parseVersion4(address, mayBeShort);
-  if (parsed === undefined) throw invalidSyntax(type, text);
-  const bits = given ?? parsed.bits;
-  if (bits > bitsMaxOf(parsed)) throw invalidSyntax(type, text);
+  const slash = text.indexOf("/");
+  const end = slash === -1 ? text.length : slash;
+  const given = slash === -1 ? undefined : shortDecimal(text, slash + 1, text.length);
+  const parsed = text.includes(":")
+    ? parseVersion6(text, end)
+    : parseVersion4(text, end, isCidr ? 0 : (given ?? 32));
+  const bits = given ?? parsed?.bits ?? -1;
+  if (parsed === undefined || bits < 0 || bits > bitsMaxOf(parsed)) {
+    throw invalidSyntax(isCidr ? "cidr" : "inet", text);
+  }
   const result = { bytes: parsed.bytes, bits };
   if (isCidr && !isNetwork(result)) {
     throw new SqlError("invalid_text_representation", `invalid cidr value: "${text}"`, {
@@ -36,58 +35,107 @@ export function parseNetworkAddress(text: string, isCidr: boolean): NetworkAddre
   return result;
 }
 
-function parseVersion4(text: string, mayBeShort: boolean): NetworkAddress | undefined {
-  const parts = text.split(".");
-  const isValid = parts.every((part) => /^\d{1,3}$/.test(part) && Number(part) < 256);
-  if (!isValid || parts.length > 4 || (parts.length < 4 && !mayBeShort)) return undefined;
-  const bytes = Uint8Array.from({ length: 4 }, (_, at) => Number(parts[at] ?? 0));
+const [dot, colon, zero] = [0x2e, 0x3a, 0x30];
+
+/** -1 unless the text has one to three digits there. */
+function shortDecimal(text: string, start: number, end: number): number {
+  let value = end > start && end <= start + 3 ? 0 : -1;
+  for (let at = start; at < end && value >= 0; at++) {
+    const digit = text.charCodeAt(at) - zero;
+    value = digit >= 0 && digit <= 9 ? 10 * value + digit : -1;
+  }
+  return value;
+}
+
+/** Reads up to four numbers with dots between them into the bytes from `to` on. Returns how many; 0 if the text is none such. */
+function readDotted(text: string, start: number, end: number, bytes: Uint8Array, to = 0): number {
+  for (let count = 0, from = start; count < 4;) {
+    let stop = from;
+    while (stop < end && text.charCodeAt(stop) !== dot) stop++;
+    const value = shortDecimal(text, from, stop);
+    if (value < 0 || value > 255) return 0;
+    bytes[to + count++] = value;
+    if (stop === end) return count;
+    from = stop + 1;
+  }
+  return 0;
+}
+
+/** The whole bytes of `writtenBits` have to be written. */
+function parseVersion4(text: string, end: number, writtenBits: number): NetworkAddress | undefined {
+  const bytes = new Uint8Array(4);
+  const count = readDotted(text, 0, end, bytes);
+  if (count === 4) return { bytes, bits: 32 };
+  if (count === 0 || count < Math.floor(writtenBits / 8)) return undefined;
   // What is left out is not part of the network; of what is there, classes decide as they once did.
   const [first = 0] = bytes;
   const byClass = first >= 240 ? 32 : first >= 224 ? 8 : first >= 192 ? 24 : first >= 128 ? 16 : 8;
-  const bits = parts.length === 4 ? 32 : Math.max(byClass, parts.length * 8);
+  const bits = Math.max(byClass, count * 8);
   // All of multicast is one network.
   return { bytes, bits: bits === 8 && first === 224 ? 4 : bits };
 }
 
-function parseVersion6(text: string): NetworkAddress | undefined {
-  const halves = text.split("::");
-  if (halves.length > 2) return undefined;
-  const [head, tail] = halves.map((half) => (half === "" ? [] : groupsOf(half.split(":"))));
-  if (head === undefined || (halves.length === 2 && tail === undefined)) return undefined;
-  const missing = 8 - head.length - (tail?.length ?? 0);
-  if (halves.length === 2 ? missing < 1 : missing !== 0) return undefined;
-  const groups = [...head, ...Array.from({ length: missing }, () => 0), ...(tail ?? [])];
-  const bytes = Uint8Array.from(groups.flatMap((group) => [group >> 8, group & 0xff]));
+/** Groups of up to four hexadecimal digits. `::` stands for one or more of zeros, and the last two may be an address of IPv4. */
+function parseVersion6(text: string, end: number): NetworkAddress | undefined {
+  const bytes = new Uint8Array(16);
+  let length = 0;
+  let gap = text.startsWith("::") ? 0 : -1;
+  for (let at = gap === 0 ? 2 : 0; at < end;) {
+    const start = at;
+    let group = 0;
+    for (let digit; at < end && (digit = hexDigit(text.charCodeAt(at))) >= 0; at++) {
+      group = 16 * group + digit;
+    }
+    if (at < end && text.charCodeAt(at) === dot) {
+      if (length > 12 || readDotted(text, start, end, bytes, length) !== 4) return undefined;
+      length += 4;
+      break;
+    }
+    if (at === start || at > start + 4 || length === 16) return undefined;
+    bytes[length++] = group >> 8;
+    bytes[length++] = group;
+    if (at === end) break;
+    if (text.charCodeAt(at++) !== colon || at === end) return undefined;
+    if (text.charCodeAt(at) !== colon) continue;
+    if (gap !== -1) return undefined;
+    gap = length;
+    at++;
+  }
+  if ((gap === -1) !== (length === 16)) return undefined;
+  for (let at = length - 1; gap !== -1 && at >= gap; at--) {
+    bytes[at + 16 - length] = bytes[at] ?? 0;
+    bytes[at] = 0;
+  }
   return { bytes, bits: 128 };
 }
 
-/** The last two may be written as an address of IPv4. */
-function groupsOf(parts: readonly string[]): readonly number[] | undefined {
-  const groups: number[] = [];
-  for (const [at, part] of parts.entries()) {
-    if (at === parts.length - 1 && part.includes(".")) {
-      const version4 = parseVersion4(part, false);
-      if (version4 === undefined) return undefined;
-      const [a = 0, b = 0, c = 0, d = 0] = version4.bytes;
-      groups.push(a * 256 + b, c * 256 + d);
-    } else if (/^[\da-f]{1,4}$/i.test(part)) groups.push(Number.parseInt(part, 16));
-    else return undefined;
-  }
-  return groups;
+/** -1 if it is none. */
+function hexDigit(code: number): number {
+  if (code >= zero && code <= zero + 9) return code - zero;
+  const letter = (code | 0x20) - 0x61;
+  return letter >= 0 && letter < 6 ? letter + 10 : -1;
 }
 
 /** Without the length of the network. */
 export function formatAddress(bytes: Uint8Array): string {
-  if (bytes.length === 4) return bytes.join(".");
-  const groups = Array.from({ length: 8 }, (_, at) => {
-    return (bytes[at * 2] ?? 0) * 256 + (bytes[at * 2 + 1] ?? 0);
-  });
+  if (bytes.length === 4) return dotted(bytes, 0);
+  const groups: number[] = [];
+  for (let at = 0; at < 16; at += 2) groups.push((bytes[at] ?? 0) * 256 + (bytes[at + 1] ?? 0));
   const { start, length } = longestZeros(groups);
-  const hex = (part: readonly number[]) => part.map((group) => group.toString(16)).join(":");
-  if (length < 2) return hex(groups);
+  if (length < 2) return hexGroups(groups, 0, 8);
   const isVersion4 = start === 0 && (length === 6 || (length === 5 && groups[5] === 0xffff));
-  if (isVersion4) return `::${length === 5 ? "ffff:" : ""}${bytes.subarray(12).join(".")}`;
-  return `${hex(groups.slice(0, start))}::${hex(groups.slice(start + length))}`;
+  if (isVersion4) return `::${length === 5 ? "ffff:" : ""}${dotted(bytes, 12)}`;
+  return `${hexGroups(groups, 0, start)}::${hexGroups(groups, start + length, 8)}`;
+}
+
+function dotted(bytes: Uint8Array, at: number): string {
+  return `${bytes[at]}.${bytes[at + 1]}.${bytes[at + 2]}.${bytes[at + 3]}`;
+}
+
+function hexGroups(groups: readonly number[], from: number, to: number): string {
+  let text = "";
+  for (let at = from; at < to; at++) text += `${at > from ? ":" : ""}${groups[at]?.toString(16)}`;
+  return text;
 }
 
 function longestZeros(groups: readonly number[]): { start: number; length: number } {
@@ -100,29 +148,42 @@ function longestZeros(groups: readonly number[]): { start: number; length: numbe
   return longest;
 }
 
+/** The bits of the byte at this place that lie behind the first `bits` of an address. */
+function hostMask(bits: number, at: number): number {
+  return 0xff >> Math.min(8, Math.max(0, bits - at * 8));
+}
+
 /** The bytes with all bits from this one on set to 0, or to 1. */
 export function withHostBits(bytes: Uint8Array, bits: number, areSet: boolean): Uint8Array {
-  return bytes.map((byte, at) => {
-    const host = 0xff >> Math.min(8, Math.max(0, bits - at * 8));
-    return areSet ? byte | host : byte & ~host;
-  });
+  const changed = new Uint8Array(bytes.length);
+  for (let at = 0; at < bytes.length; at++) {
+    const host = hostMask(bits, at);
+    changed[at] = areSet ? (bytes[at] ?? 0) | host : (bytes[at] ?? 0) & ~host;
+  }
+  return changed;
 }
 
 export function isNetwork({ bytes, bits }: NetworkAddress): boolean {
-  return Buffer.compare(bytes, withHostBits(bytes, bits, false)) === 0;
+  return bytes.every((byte, at) => (byte & hostMask(bits, at)) === 0);
+}
+
+/** Of two addresses of one family, by their first bits. */
+function compareFirstBits(left: Uint8Array, right: Uint8Array, bits: number): number {
+  for (let at = 0; 8 * at < bits; at++) {
+    const mask = ~hostMask(bits, at);
+    const order = ((left[at] ?? 0) & mask) - ((right[at] ?? 0) & mask);
+    if (order !== 0) return order;
+  }
+  return 0;
 }
 
 /** IPv4 first; then by network, the larger one first, and by address. */
 export function compareAddresses(left: NetworkAddress, right: NetworkAddress): number {
-  if (left.bytes.length !== right.bytes.length) return left.bytes.length - right.bytes.length;
-  const shared = Math.min(left.bits, right.bits);
   return (
-    Buffer.compare(
-      withHostBits(left.bytes, shared, false),
-      withHostBits(right.bytes, shared, false),
-    ) ||
+    left.bytes.length - right.bytes.length ||
+    compareFirstBits(left.bytes, right.bytes, Math.min(left.bits, right.bits)) ||
     left.bits - right.bits ||
-    Buffer.compare(left.bytes, right.bytes)
+    compareFirstBits(left.bytes, right.bytes, bitsMaxOf(left))
   );
 }
 
@@ -131,10 +192,7 @@ export function isWithin(inner: NetworkAddress, outer: NetworkAddress): boolean 
   return (
     inner.bytes.length === outer.bytes.length &&
     inner.bits >= outer.bits &&
-    Buffer.compare(
-      withHostBits(inner.bytes, outer.bits, false),
-      withHostBits(outer.bytes, outer.bits, false),
-    ) === 0
+    compareFirstBits(inner.bytes, outer.bytes, outer.bits) === 0
   );
 }
 

@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { assert } from "#base/assert.ts";
+import { citextType } from "./builtin/citext.ts";
 import { oids } from "./builtin-types.ts";
 import { comparatorFor } from "./compare.ts";
 import type { Datum } from "./datum.ts";
@@ -55,7 +56,13 @@ test("what all texts begin with does not keep their numbers from telling them ap
 });
 
 test("texts that are not compared by their characters have no numbers", () => {
-  expect(orderNumbersFor(oids.bpchar)).toBeUndefined();
+  expect(orderNumbersFor(citextType.oid)).toBeUndefined();
+});
+
+test("the spaces at the end of a padded text have no part in its number", () => {
+  const texts = ["a", "a  ", "a\x01", "a b", `a${" ".repeat(300)}b`, "", " "];
+  expectInOrder(oids.bpchar, texts);
+  expect(new Set(numbersOf(oids.bpchar, ["a ", "b "])).size).toBe(2);
 });
 
 const coefficients = fc

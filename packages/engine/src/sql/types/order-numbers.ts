@@ -1,8 +1,11 @@
+import { compareBytes, keyString } from "#base/bytes.ts";
+import { KeyWriter } from "#base/key-encoding.ts";
 import { oids } from "./builtin-types.ts";
 import { comparatorFor } from "./compare.ts";
 import type { Datum } from "./datum.ts";
 import { numericToNumber, pow10, type Numeric } from "./numeric.ts";
-import { compareText } from "./text-order.ts";
+import { comparePaddedText, compareText, trimTrailingSpaces } from "./text-order.ts";
+import { getType } from "./type.ts";
 
 /**
  * Numbers by which the values of one sort are mostly put in order, without a look at the values themselves.
@@ -31,7 +34,30 @@ const numberTypes: ReadonlySet<number> = new Set([
 export function orderNumbersFor(typeOid: number): (() => OrderNumbers) | undefined {
   if (numberTypes.has(typeOid)) return () => ofNumbers;
   if (typeOid === oids.numeric) return () => ofNumerics;
-  return comparatorFor(typeOid) === compareText ? () => new TextNumbers() : undefined;
+  const textOf = orderTextFor(typeOid);
+  return textOf && (() => new TextNumbers(textOf));
+}
+
+const keyWriter = new KeyWriter();
+
+/** Of two values, the one whose text comes first does so, too. Undefined where values may be too long to make one of each. */
+function orderTextFor(typeOid: number): ((value: Datum) => string) | undefined {
+  const compare = comparatorFor(typeOid);
+  if (compare === compareText) return (value) => value as string;
+  if (compare === comparePaddedText) return (value) => trimTrailingSpaces(value as string);
+  if (compare === compareBytes) {
+    return (value) => {
+      const bytes = value as Uint8Array;
+      return keyString(bytes.length > prefixLengthMax ? bytes.subarray(0, prefixLengthMax) : bytes);
+    };
+  }
+  const { key, length, category } = getType(typeOid);
+  const isNetwork = category === "I";
+  if (key === undefined || (length <= 0 && !isNetwork)) return undefined;
+  return (value) => {
+    key.write(keyWriter.reset(), value);
+    return keyWriter.viewString();
+  };
 }
 
 /** Whether the number of a value does not depend on what was learnt. */
@@ -74,10 +100,15 @@ const highCode = 0x7f00;
 
 /** The first characters behind what all texts begin with, as URLs, paths and numbered names do. */
 class TextNumbers implements OrderNumbers {
+  readonly #textOf: (value: Datum) => string;
   #prefix: string | undefined;
 
+  constructor(textOf: (value: Datum) => string) {
+    this.#textOf = textOf;
+  }
+
   learn(value: Datum): void {
-    const text = value as string;
+    const text = this.#textOf(value);
     const prefix = (this.#prefix ??= text.slice(0, prefixLengthMax));
     let shared = 0;
     while (shared < prefix.length && text.charCodeAt(shared) === prefix.charCodeAt(shared))
@@ -87,7 +118,7 @@ class TextNumbers implements OrderNumbers {
 
   /** ASCII takes one byte and other characters two, the first of which is above all of ASCII. */
   numberOf(value: Datum): number {
-    const text = value as string;
+    const text = this.#textOf(value);
     let number = 0;
     let bytes = 0;
     for (let at = this.#prefix?.length ?? 0; at < text.length && bytes < numberBytes; at++) {

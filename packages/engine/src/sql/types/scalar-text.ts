@@ -241,18 +241,40 @@ export function formatFloat8(value: number, extraFloatDigits = 1): string {
   return layOutDigits(trimmedExponential(value, digits), digits);
 }
 
+/** Half-way to a neighbour is not enough. */
+function standsForFloat4(read: number, value: number): boolean {
+  const mirrored = 2 * read - value;
+  return Math.fround(read) === value && (read === value || Math.fround(mirrored) !== mirrored);
+}
+
+/**
+ * The number with the fewest digits that stands for a real of usual size. No text is made to try them: a real times
+ * a power of ten up to the twelfth is exact in a double. Only at these sizes can two such numbers be equally near.
+ */
+function shortestUsualFloat4(magnitude: number): number | undefined {
+  if (magnitude < 1e-4 || magnitude >= 2 ** 24) return undefined;
+  for (let power = 1; power <= 1e12; power *= 10) {
+    const scaled = magnitude * power;
+    const above = Math.round(scaled);
+    // Of those two, PostgreSQL takes the even one.
+    const read = (above - scaled === 0.5 ? above - (above % 2) : above) / power;
+    if (standsForFloat4(read, magnitude)) return read;
+  }
+  return undefined;
+}
+
 export function formatFloat4(value: number, extraFloatDigits = 1): string {
   if (!Number.isFinite(value)) return specialFloat(value);
   if (value === 0) return Object.is(value, -0) ? "-0" : "0";
   if (extraFloatDigits > 0) {
+    const short = shortestUsualFloat4(Math.abs(value));
+    if (short !== undefined) {
+      const signed = value < 0 ? -short : short;
+      return short < 1e6 ? String(signed) : layOutDigits(signed.toExponential(), 6);
+    }
     for (let digits = 1; digits < 9; digits++) {
       const text = value.toExponential(digits - 1);
-      const read = Number(text);
-      // Half-way to a neighbour is not enough.
-      const isHalfway = read !== value && Math.fround(2 * read - value) === 2 * read - value;
-      if (Math.fround(read) === value && !isHalfway) {
-        return layOutDigits(text.replace(/\.?0*e/, "e"), 6);
-      }
+      if (standsForFloat4(Number(text), value)) return layOutDigits(text.replace(/\.?0*e/, "e"), 6);
     }
     return layOutDigits(trimmedExponential(value, 9), 6);
   }

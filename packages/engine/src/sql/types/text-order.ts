@@ -3,8 +3,12 @@ const pieceLength = 512;
 
 /** Orders strings by their UTF-8 bytes, which is by code point: the "C" collation. */
 export function compareText(left: string, right: string): number {
-  if (left === right) return 0;
-  const shared = Math.min(left.length, right.length);
+  return left === right ? 0 : compareBeginnings(left, left.length, right, right.length);
+}
+
+/** Of two different texts. */
+function compareBeginnings(left: string, leftEnd: number, right: string, rightEnd: number): number {
+  const shared = Math.min(leftEnd, rightEnd);
   for (let at = shared > pieceLength ? equalPieces(left, right) : 0; at < shared; at++) {
     let a = left.charCodeAt(at);
     let b = right.charCodeAt(at);
@@ -16,7 +20,7 @@ export function compareText(left: string, right: string): number {
     }
     return a - b;
   }
-  return left.length - right.length;
+  return leftEnd - rightEnd;
 }
 
 /** Where the first piece begins in which two different texts differ. */
@@ -26,15 +30,21 @@ function equalPieces(left: string, right: string): number {
   return at;
 }
 
-export function trimTrailingSpaces(text: string): string {
+function trimmedLength(text: string): number {
   let end = text.length;
   while (end > 0 && text.charCodeAt(end - 1) === 32) end--;
+  return end;
+}
+
+export function trimTrailingSpaces(text: string): string {
+  const end = trimmedLength(text);
   return end === text.length ? text : text.slice(0, end);
 }
 
 /** char(n) ignores trailing spaces. */
 export function comparePaddedText(left: string, right: string): number {
-  return compareText(trimTrailingSpaces(left), trimTrailingSpaces(right));
+  if (left === right) return 0;
+  return compareBeginnings(left, trimmedLength(left), right, trimmedLength(right));
 }
 
 export function utf8Length(text: string): number {

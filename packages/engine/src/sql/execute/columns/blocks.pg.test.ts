@@ -90,6 +90,9 @@ class Expressions {
       () => `${this.column("d")} + ${this.column("s")} ${symbol} ${this.column("d")}`,
       () => `${this.column("d")} ${symbol} timestamp '2000-01-05 10:00'`,
       () => `${this.column("t")} ${symbol} 't2'`,
+      // PostgreSQL 15 does not sort the groups of a CUBE by a column that WHERE has fixed.
+      () => `'c1 ' ${symbol} ${this.column(symbol === "=" ? "t" : "ct")}`,
+      () => `${this.column("u")} ${symbol} md5('${random.integer(50)}')::uuid`,
       () => `${this.column("sib")} IN (1, 2, 8, 100)`,
       () => `${this.column()} IS ${random.pick(["", "NOT "])}NULL`,
     ])();
@@ -175,7 +178,7 @@ describe.skipIf(oracleUrl === undefined)("blocks give what PostgreSQL gives", ()
       const places = keys.map((_, at) => at + 1).join();
       const aggregates = `count(*), ${of.aggregate()}, ${of.aggregate()}`;
       const ids = aliases.map((alias) => `${alias}.id`).join();
-      const first = `${random.pick([of.number(1), of.column("fdt")])} ${random.pick(["", "DESC", "NULLS FIRST"])}`;
+      const first = `${random.pick([of.number(1), of.column("fdtu")])} ${random.pick(["", "DESC", "NULLS FIRST"])}`;
       return random.pick([
         `SELECT ${aggregates} FROM ${from}`,
         `SELECT ${keys.join()}, ${aggregates} FROM ${from} GROUP BY ${places} ORDER BY ${places}`,
@@ -241,7 +244,13 @@ describe.skipIf(oracleUrl === undefined)("blocks give what PostgreSQL gives", ()
       `EXECUTE members ('a', '{"é": 1}')`,
       `EXECUTE members ('é', '{"b": {"a": 1}}')`,
     ];
-    expect(await comparison.runAll([...queries, ...withParameters])).toEqual([]);
+    const ofBytes = symbols.flatMap((symbol) =>
+      ["''", "'x'", "'xa'", "NULL"].flatMap((value) => [
+        `SELECT count(*) FROM documents WHERE y ${symbol} ${value}`,
+        `SELECT count(*) FROM documents WHERE ${value} ${symbol} y`,
+      ]),
+    );
+    expect(await comparison.runAll([...queries, ...withParameters, ...ofBytes])).toEqual([]);
   });
 
   test("for each row of an outer query anew", async () => {

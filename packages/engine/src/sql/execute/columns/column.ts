@@ -46,6 +46,8 @@ export interface StoredValues {
   readonly ends: Uint32Array;
   readonly nulls: Uint8Array | undefined;
   readonly read: (reader: ByteReader, length: number) => Datum;
+  /** The payload of a value, where payloads compare as their values do. */
+  readonly orderedBytes: ((datum: Datum) => Uint8Array) | undefined;
 }
 
 /** Numbers that no double has exactly, and values that came in rows. */

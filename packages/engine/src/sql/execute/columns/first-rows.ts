@@ -86,6 +86,7 @@ class Leaders {
     const last = this.#values[this.#count - 1];
     const hasNumbers =
       keys.kind === "decimals" ||
+      keys.kind === "stored" ||
       (keys.kind === "numbers" && isOrderedAsNumbers(expression.result.type.oid));
     if (last === undefined || !hasNumbers) return;
     const later = selection.copy();

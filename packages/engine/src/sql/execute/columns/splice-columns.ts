@@ -116,6 +116,7 @@ function ofStored(old: StoredValues, fresh: StoredValues, layout: Layout): Built
     ends,
     nulls: nullsOf(old, fresh, layout),
     read: old.read,
+    orderedBytes: old.orderedBytes,
     bytes: 300 + payloads.length + 5 * row,
   };
 }

@@ -1,16 +1,19 @@
 import { ByteWriter } from "#base/byte-writer.ts";
+import { oids } from "#sql/types/builtin-types.ts";
 import type { Datum } from "#sql/types/datum.ts";
+import { bytesOfUuid } from "#sql/types/uuid-bytes.ts";
 import { readValue, valueCodecFor, type ValueCodec } from "#sql/types/value-codec.ts";
 import type { BuiltColumn, ColumnBuilder, StoredValues } from "./column.ts";
 
 /** Values that are longer on average would push many other columns out of memory, and save little. */
 const keptBytesMax = 256;
 
-type ColumnCodec = Pick<ValueCodec, "write"> & Pick<StoredValues, "read">;
+type ColumnCodec = Pick<ValueCodec, "write"> & Pick<StoredValues, "read" | "orderedBytes">;
 
 const rawBytes: ColumnCodec = {
   write: (writer, datum) => void writer.raw(datum as Uint8Array),
   read: (reader, length) => Uint8Array.from(reader.raw(length)),
+  orderedBytes: (datum) => datum as Uint8Array,
 };
 
 function nestedCodec(typeOid: number): ColumnCodec {
@@ -18,6 +21,7 @@ function nestedCodec(typeOid: number): ColumnCodec {
   return {
     write: (writer, datum) => codec.write(writer, datum),
     read: (reader, length) => readValue(codec, reader, length),
+    orderedBytes: typeOid === oids.uuid ? (datum) => bytesOfUuid(datum as string) : undefined,
   };
 }
 
@@ -61,13 +65,14 @@ export class StoredBuilder implements ColumnBuilder {
     const payloads = Buffer.allocUnsafeSlow(this.#writer.length);
     payloads.set(this.#writer.view());
     const isKept = payloads.length <= keptBytesMax * count;
-    const { read } = this.#codec;
+    const { read, orderedBytes } = this.#codec;
     return {
       kind: "stored",
       payloads,
       ends: Uint32Array.from(this.#ends),
       nulls,
       read,
+      orderedBytes,
       bytes: isKept ? 300 + payloads.length + 5 * count : Infinity,
     };
   }

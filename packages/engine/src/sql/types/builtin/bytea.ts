@@ -1,4 +1,4 @@
-import { compareBytes } from "#base/bytes.ts";
+import { compareBytes, keyString } from "#base/bytes.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { formatBytea, parseBytea } from "#sql/types/scalar-text.ts";
 import { defineType } from "#sql/types/sql-type.ts";
@@ -23,7 +23,7 @@ export const bytea = defineType<Uint8Array>({
   },
   binary: { read: (reader) => Uint8Array.from(reader.rest()), write: (datum) => datum },
   order: { compare: compareBytes, operators: "compare", hasExtremes: false },
-  hash: { key: (datum) => Buffer.from(datum).toString("latin1") },
+  hash: { key: keyString },
   key: {
     write: (writer, datum) => {
       writer.bytes(datum);

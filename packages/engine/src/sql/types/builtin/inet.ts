@@ -42,8 +42,8 @@ function networkOf({ bytes, bits }: NetworkAddress): NetworkAddress {
 
 /** An address that is not said to be part of a network stands alone. */
 function showInet(datum: string): string {
-  const { bytes, bits } = addressOf(datum);
-  return bits === bytes.length * 8 ? formatAddress(bytes) : datum;
+  const whole = datum.includes(":") ? "/128" : "/32";
+  return datum.endsWith(whole) ? datum.slice(0, -whole.length) : datum;
 }
 
 /** `10.1/16`: without the bytes that a network of IPv4 leaves open. */
@@ -91,7 +91,8 @@ function defineAddress(
       },
     },
     order: {
-      compare: (left, right) => compareAddresses(addressOf(left), addressOf(right)),
+      compare: (left, right) =>
+        left === right ? 0 : compareAddresses(addressOf(left), addressOf(right)),
       operators: isCidr ? "none" : "compare",
       hasExtremes: !isCidr,
     },
@@ -213,7 +214,7 @@ export const inetType = defineAddress(inet, "inet", {
     }),
   ],
   functions: [
-    scalar("host", [inet], text, (datum) => formatAddress(addressOf(datum).bytes)),
+    scalar("host", [inet], text, (datum) => datum.slice(0, datum.indexOf("/"))),
     scalar("text", [inet], text, String),
     scalar("abbrev", [inet], text, showInet),
     scalar("family", [inet], int4, (datum) => (addressOf(datum).bytes.length === 4 ? 4 : 6)),

@@ -3,8 +3,10 @@ import { columnAt, type ColumnBlock } from "#sql/execute/columns/block.ts";
 import { onlyValueOf } from "#sql/execute/columns/column.ts";
 import type { Selection } from "#sql/execute/columns/selection.ts";
 import { oids } from "#sql/types/builtin-types.ts";
+import { comparatorFor, type Comparator } from "#sql/types/compare.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { compareNumeric, Numeric, truncateToScale } from "#sql/types/numeric.ts";
+import { ordersBeside } from "./orders-beside.ts";
 import { nullsOfBoth, rescaled, scaledNumbers, type ScaledNumbers } from "./scaled-numbers.ts";
 
 type Test = (numbers: ScaledNumbers, limit: number, selection: Selection) => void;
@@ -106,18 +108,43 @@ export function isComparedAsNumbers({ syntax, fn }: Call): boolean {
   );
 }
 
-/** Leaves the rows for which the block's two columns compare so. False, with no row removed, if numbers cannot tell. */
-export function compareColumns(symbol: string, block: ColumnBlock, selection: Selection): boolean {
+/** A column of these is compared with one value by its stored bytes, or by its dictionary. */
+const sequenceTypes: readonly number[] = [oids.uuid, oids.bytea, oids.text, oids.bpchar];
+
+/** Undefined unless the call compares two values of such a type. */
+export function sequenceComparator({ syntax, fn }: Call): Comparator | undefined {
+  const [left = 0, right] = fn.argTypes;
+  const isComparison = syntax === "operator" && fn.name in tests && left === right;
+  return isComparison && sequenceTypes.includes(left) ? comparatorFor(left) : undefined;
+}
+
+/** Leaves the rows for which the block's two columns compare so. False, with no row removed, if that takes a call for each. `compare`: see `sequenceComparator`. */
+export function compareColumns(
+  symbol: string,
+  block: ColumnBlock,
+  selection: Selection,
+  compare?: Comparator,
+): boolean {
   const [left, right] = [columnAt(block, 0), columnAt(block, 1)];
   const isMirrored = onlyValueOf(left) !== undefined;
-  const numbers = scaledNumbers(isMirrored ? right : left, selection, block.rowCount);
-  if (numbers === undefined) return false;
+  const column = isMirrored ? right : left;
   const value = onlyValueOf(isMirrored ? left : right);
+  const test = tests[isMirrored ? (mirrored[symbol] ?? "") : symbol];
+  if (test === undefined) return false;
+  if (column.kind === "stored" || compare !== undefined) {
+    const isValue = value !== undefined && value !== null;
+    const orders = isValue ? ordersBeside(column, value, selection, compare) : undefined;
+    if (orders === undefined) return false;
+    if (orders.nulls !== undefined) selection.keepWhere(orders.nulls, "zero");
+    test(orders, 0, selection);
+    return true;
+  }
+  const numbers = scaledNumbers(column, selection, block.rowCount);
+  if (numbers === undefined) return false;
   const other = value === undefined ? scaledNumbers(right, selection, block.rowCount) : undefined;
   const tested = value === undefined ? other && differences(numbers, other, selection) : numbers;
   const limit = value === undefined ? 0 : (atScale(value, numbers.scale) ?? exactNumber(value));
-  const test = tests[isMirrored ? (mirrored[symbol] ?? "") : symbol];
-  if (tested === undefined || limit === undefined || test === undefined) return false;
+  if (tested === undefined || limit === undefined) return false;
   if (tested.nulls !== undefined) selection.keepWhere(tested.nulls, "zero");
   test(tested, limit, selection);
   return true;

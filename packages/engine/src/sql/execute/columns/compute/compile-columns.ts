@@ -10,9 +10,10 @@ import { evaluateOne, type Compiled } from "#sql/execute/operator.ts";
 import { isHeavy, rowWorkOf } from "#sql/execute/row-work.ts";
 import { isOfAnySize } from "#sql/execute/ticks.ts";
 import { oids } from "#sql/types/builtin-types.ts";
+import type { Comparator } from "#sql/types/compare.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { kernelOf, type Kernel } from "./arithmetic.ts";
-import { compareColumns, isComparedAsNumbers } from "./comparisons.ts";
+import { compareColumns, isComparedAsNumbers, sequenceComparator } from "./comparisons.ts";
 import { RowByRow, slotsOf } from "./row-by-row.ts";
 import { scaledNumbers } from "./scaled-numbers.ts";
 
@@ -87,6 +88,10 @@ function filterOf(condition: Expression, compile: Compile): ColumnFilter {
   if (condition.kind === "call" && isComparedAsNumbers(condition) && condition.args.some(isQuick)) {
     return comparison(condition, compile);
   }
+  if (condition.kind === "call" && isOfColumnAndValue(condition)) {
+    const compare = sequenceComparator(condition);
+    if (compare !== undefined) return comparison(condition, compile, compare);
+  }
   const byRows = filterByRows(condition, compile);
   if (condition.kind !== "nullTest" || condition.arg.kind !== "column") return byRows;
   const { negated, arg } = condition;
@@ -127,12 +132,17 @@ async function takePassing(
   return passing;
 }
 
-function comparison(call: Call, compile: Compile): ColumnFilter {
+function isOfColumnAndValue({ args }: Call): boolean {
+  return args.some(isFixed) && args.some((arg) => withoutRelabel(arg).kind === "column");
+}
+
+function comparison(call: Call, compile: Compile, compare?: Comparator): ColumnFilter {
   const argsOf = compileBlockMaker(call.args, compile);
   const byRows = once(() => filterByRows(overArguments(call), compile));
   return async (block, selection, frame) => {
     const args = await argsOf(block, selection, frame);
-    if (!compareColumns(call.fn.name, args, selection)) await byRows()(args, selection, frame);
+    if (!compareColumns(call.fn.name, args, selection, compare))
+      await byRows()(args, selection, frame);
   };
 }
 
