@@ -3,6 +3,7 @@ import { oids } from "./builtin-types.ts";
 import type { Datum, Interval, Jsonb, SqlArray, SqlRange, SqlRecord } from "./datum.ts";
 import type {
   Accumulator,
+  AccumulatorParts,
   AggregateFunction,
   CallTypes,
   EvalContext,
@@ -233,11 +234,13 @@ function makePolymorphic(
 export function accumulator<const A extends ArgTypes>(
   add: (...args: [...NullableDatumsOf<A>, EvalContext]) => void,
   result: (context: EvalContext) => Datum,
+  parts?: AccumulatorParts,
 ): Accumulator {
   const call = add as unknown as (...args: readonly unknown[]) => void;
   return {
     add: (args, context) => call(...args, context),
     result,
+    parts,
   };
 }
 

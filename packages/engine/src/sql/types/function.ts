@@ -115,6 +115,15 @@ export interface Accumulator {
   result(context: EvalContext): Datum;
   /** The same in steps, where it takes long; undefined: it does not. */
   readonly resultSteps?: () => Steps<Datum> | undefined;
+  /** Absent: the result cannot be put together exactly from those of parts of the rows. */
+  readonly parts?: AccumulatorParts | undefined;
+}
+
+/** To add the states of parts of the rows, in their order, gives the same result as to add the rows. */
+export interface AccumulatorParts<State = unknown> {
+  /** Never undefined. Later rows do not change it. */
+  state(): State;
+  add(state: State): void;
 }
 
 /** The rows of one group in the order of WITHIN GROUP, each with its values of that ORDER BY. */

@@ -54,6 +54,7 @@ function newCount(): Accumulator {
       count++;
     },
     result: () => BigInt(count),
+    parts: { state: () => count, add: (more: number) => void (count += more) },
   };
 }
 
@@ -72,8 +73,9 @@ class IntegerSum {
     }
   }
 
-  addBig(value: bigint): void {
-    this.count++;
+  /** `count`: of the values whose sum it is. */
+  addBig(value: bigint, count = 1): void {
+    this.count += count;
     this.#large += value;
   }
 
@@ -82,45 +84,25 @@ class IntegerSum {
   }
 }
 
-function newIntegerSum(): Accumulator {
-  const sum = new IntegerSum();
-  return accumulator<[ArgType<number>]>(
-    (value) => {
-      if (value !== null) sum.add(value);
-    },
-    () => (sum.count === 0 ? null : checkInt8(sum.total)),
-  );
+function newIntegerSum(finish: (sum: bigint, count: number) => Datum): () => Accumulator {
+  return () => {
+    const sum = new IntegerSum();
+    return accumulator<[ArgType<number | bigint>]>(
+      (value) => {
+        if (typeof value === "number") sum.add(value);
+        else if (value !== null) sum.addBig(value);
+      },
+      () => (sum.count === 0 ? null : finish(sum.total, sum.count)),
+      {
+        state: () => [sum.total, sum.count],
+        add: ([total, count]: [bigint, number]) => sum.addBig(total, count),
+      },
+    );
+  };
 }
 
-function newIntegerAverage(): Accumulator {
-  const sum = new IntegerSum();
-  return accumulator<[ArgType<number>]>(
-    (value) => {
-      if (value !== null) sum.add(value);
-    },
-    () => (sum.count === 0 ? null : average(numericFromBigint(sum.total), sum.count)),
-  );
-}
-
-function newBigintSum(): Accumulator {
-  const sum = new IntegerSum();
-  return accumulator<[ArgType<bigint>]>(
-    (value) => {
-      if (value !== null) sum.addBig(value);
-    },
-    () => (sum.count === 0 ? null : numericFromBigint(sum.total)),
-  );
-}
-
-function newBigintAverage(): Accumulator {
-  const sum = new IntegerSum();
-  return accumulator<[ArgType<bigint>]>(
-    (value) => {
-      if (value !== null) sum.addBig(value);
-    },
-    () => (sum.count === 0 ? null : average(numericFromBigint(sum.total), sum.count)),
-  );
-}
+const newSmallSum = newIntegerSum(checkInt8);
+const newIntegerAverage = newIntegerSum((sum, count) => average(numericFromBigint(sum), count));
 
 export function average(sum: Numeric, count: number): Numeric {
   return divideNumeric(sum, numericFromBigint(BigInt(count)));
@@ -133,8 +115,9 @@ export class NumericSum {
   #scale = 0;
   #special: Numeric | undefined;
 
-  add(value: Numeric): void {
-    this.count++;
+  /** `count`: of the values whose sum it is. */
+  add(value: Numeric, count = 1): void {
+    this.count += count;
     if (value.kind !== "finite") {
       this.#special = this.#special === undefined ? value : addNumeric(this.#special, value);
       return;
@@ -159,6 +142,10 @@ function newNumericSum(finish: (sum: NumericSum) => Datum): () => Accumulator {
         if (value !== null) sum.add(value);
       },
       () => (sum.count === 0 ? null : finish(sum)),
+      {
+        state: () => [sum.total, sum.count],
+        add: ([total, count]: [Numeric, number]) => sum.add(total, count),
+      },
     );
   };
 }
@@ -207,14 +194,21 @@ function newIntervalSum(finish: (sum: Interval, count: number) => Interval): () 
         count++;
       },
       () => (count === 0 ? null : finish(sum, count)),
+      {
+        state: () => [sum, count],
+        add: ([total, more]: [Interval, number]) => {
+          sum = addIntervals(sum, total);
+          count += more;
+        },
+      },
     );
   };
 }
 
 const sums: readonly AggregateFunction[] = [
-  aggregate("sum", [int2], int8, newIntegerSum),
-  aggregate("sum", [int4], int8, newIntegerSum),
-  aggregate("sum", [int8], numeric, newBigintSum),
+  aggregate("sum", [int2], int8, newSmallSum),
+  aggregate("sum", [int4], int8, newSmallSum),
+  aggregate("sum", [int8], numeric, newIntegerSum(numericFromBigint)),
   aggregate(
     "sum",
     [numeric],
@@ -241,7 +235,7 @@ const sums: readonly AggregateFunction[] = [
   ),
   aggregate("avg", [int2], numeric, newIntegerAverage),
   aggregate("avg", [int4], numeric, newIntegerAverage),
-  aggregate("avg", [int8], numeric, newBigintAverage),
+  aggregate("avg", [int8], numeric, newIntegerAverage),
   aggregate(
     "avg",
     [numeric],
@@ -268,20 +262,25 @@ const sums: readonly AggregateFunction[] = [
   ),
 ];
 
+/** For an aggregate that joins two of its values into one. It has the first that is not null to begin with. */
+function newFold<T extends Datum>(join: (earlier: T, later: T) => T): () => Accumulator {
+  return () => {
+    let state: T | null = null;
+    const add = (value: T | null): void => {
+      if (value !== null) state = state === null ? value : join(state, value);
+    };
+    return {
+      add: (args) => add((args[0] ?? null) as T | null),
+      result: () => state,
+      parts: { state: () => state, add },
+    };
+  };
+}
+
 /** Keeps the first of the values that sort first (sign -1) or last (sign 1). */
 function newExtreme(typeOid: number, sign: -1 | 1): () => Accumulator {
   const compare = comparatorFor(typeOid);
-  return () => {
-    let best: Datum = null;
-    return {
-      add: (args) => {
-        const value = args[0] ?? null;
-        if (value === null) return;
-        if (best === null || compare(value, best) * sign > 0) best = value;
-      },
-      result: () => best,
-    };
-  };
+  return newFold((best, value) => (compare(value, best) * sign > 0 ? value : best));
 }
 
 const extremes: readonly AggregateFunction[] = [
@@ -297,20 +296,8 @@ const extremes: readonly AggregateFunction[] = [
   polymorphicAggregate("max", [anyarray], anyarray, (call) => newExtreme(call.returnType, 1)),
 ];
 
-function newBoolean(join: (a: boolean, b: boolean) => boolean): () => Accumulator {
-  return () => {
-    let state: boolean | null = null;
-    return accumulator<[ArgType<boolean>]>(
-      (value) => {
-        if (value !== null) state = state === null ? value : join(state, value);
-      },
-      () => state,
-    );
-  };
-}
-
-const both = newBoolean((a, b) => a && b);
-const either = newBoolean((a, b) => a || b);
+const both = newFold<boolean>((a, b) => a && b);
+const either = newFold<boolean>((a, b) => a || b);
 
 const booleans: readonly AggregateFunction[] = [
   aggregate("bool_and", [bool], bool, both),
@@ -318,30 +305,18 @@ const booleans: readonly AggregateFunction[] = [
   aggregate("bool_or", [bool], bool, either),
 ];
 
-function newBits(join: (a: bigint, b: bigint) => bigint, isBig: boolean): () => Accumulator {
-  return () => {
-    let state: bigint | undefined;
-    return {
-      add: (args) => {
-        const value = args[0] ?? null;
-        if (typeof value !== "number" && typeof value !== "bigint") return;
-        const big = BigInt(value);
-        state = state === undefined ? big : join(state, big);
-      },
-      result: () => (state === undefined ? null : isBig ? state : Number(state)),
-    };
-  };
-}
-
 const bits: readonly AggregateFunction[] = [
   ["bit_and", (a: bigint, b: bigint) => a & b] as const,
   ["bit_or", (a: bigint, b: bigint) => a | b] as const,
   ["bit_xor", (a: bigint, b: bigint) => a ^ b] as const,
-].flatMap(([name, join]) => [
-  aggregate(name, [int2], int2, newBits(join, false)),
-  aggregate(name, [int4], int4, newBits(join, false)),
-  aggregate(name, [int8], int8, newBits(join, true)),
-]);
+].flatMap(([name, join]) => {
+  const ofNumbers = newFold<number>((a, b) => Number(join(BigInt(a), BigInt(b))));
+  return [
+    aggregate(name, [int2], int2, ofNumbers),
+    aggregate(name, [int4], int4, ofNumbers),
+    aggregate(name, [int8], int8, newFold(join)),
+  ];
+});
 
 function newStringAggregate(): Accumulator {
   let joined: string | undefined;

@@ -49,6 +49,14 @@ function newNumericSpread(spread: Spread, basis: Basis): () => Accumulator {
         const variance = divideNumeric(numerator, numericFromBigint(BigInt(divisor)));
         return spread === "variance" ? variance : rootAt(variance, variance.scale);
       },
+      parts: {
+        state: () => [count, sum, squares],
+        add: ([moreCount, moreSum, moreSquares]: [number, Numeric, Numeric]) => {
+          count += moreCount;
+          sum = addNumeric(sum, moreSum);
+          squares = addNumeric(squares, moreSquares);
+        },
+      },
     };
   };
 }

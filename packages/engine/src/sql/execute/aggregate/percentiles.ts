@@ -1,4 +1,4 @@
-import type { AggregateCall } from "#sql/bind/expression.ts";
+import type { AggregateCall, Expression } from "#sql/bind/expression.ts";
 import { columnAt, type SelectedRows } from "#sql/execute/columns/block.ts";
 import { compileBlockMaker, fitsBlock } from "#sql/execute/columns/compute/compile-columns.ts";
 import type { BlockMaker, Compile } from "#sql/execute/columns/compute/compile-columns.ts";
@@ -7,7 +7,7 @@ import type { Frame } from "#sql/execute/frame.ts";
 import { KeptBytes } from "#sql/execute/kept-bytes.ts";
 import { batchesOf, type Batch } from "#sql/execute/operator.ts";
 import { oids } from "#sql/types/builtin-types.ts";
-import type { Row } from "#sql/types/datum.ts";
+import { SqlArray, type Row } from "#sql/types/datum.ts";
 import { RankedNumbers } from "./ranked-numbers.ts";
 
 const numberTypes: readonly number[] = [oids.int2, oids.int4, oids.float4, oids.float8];
@@ -15,17 +15,33 @@ const bytes = { ofValue: 12, ofGroup: 400 } as const;
 /** The sorter that takes over needs room, too. */
 const memoryShareMax = 0.25;
 
-/** Makes the values of a single percentile of numbers. Undefined for any other aggregate. */
+/** Each is searched for without a pause. */
+const fractionsMax = 128;
+
+/** Makes the values of a few percentiles of numbers. Undefined for any other aggregate. */
 export function compilePercentile(
-  { fn, orderBy, filter }: AggregateCall,
+  { fn, args: [fractions], orderBy, filter }: AggregateCall,
   compile: Compile,
 ): BlockMaker | undefined {
   const value = orderBy[0]?.expression;
-  const isSingle = fn.name.startsWith("percentile_") && fn.argTypes[0] === oids.float8;
-  if (!isSingle || value === undefined || filter !== undefined) return undefined;
+  const areFew = fractions !== undefined && countOf(fractions) <= fractionsMax;
+  if (!fn.name.startsWith("percentile_") || !areFew || value === undefined || filter !== undefined)
+    return undefined;
   return numberTypes.includes(value.result.type.oid) && fitsBlock(value)
     ? compileBlockMaker([value], compile)
     : undefined;
+}
+
+/** How many values it has, or has in its array. Infinity if that does not show. */
+function countOf(expression: Expression): number {
+  if (expression.result.type.elementOid === 0) return 1;
+  if (expression.kind === "array")
+    return expression.items.reduce((sum, item) => sum + countOf(item), 0);
+  if (expression.kind === "constant") {
+    return expression.value instanceof SqlArray ? expression.value.items.length : 0;
+  }
+  const [inner] = expression.kind === "call" && expression.syntax === "cast" ? expression.args : [];
+  return inner === undefined || inner.result.type.elementOid === 0 ? Infinity : countOf(inner);
 }
 
 /** The values of such a percentile in all groups of a run, as long as memory holds them. */

@@ -119,6 +119,8 @@ class Expressions {
       () => `count(${random.pick(["", "DISTINCT "])}${this.column()})${filter}`,
       () => `count(DISTINCT ${this.number(1)})${filter}`,
       () => `percentile_disc(0.3) WITHIN GROUP (ORDER BY ${this.column("sibmd")} DESC)${filter}`,
+      () =>
+        `percentile_disc(ARRAY[0.99, NULL, 0, 0.5]) WITHIN GROUP (ORDER BY ${this.column("si")})`,
       () => `percentile_cont(0.75) WITHIN GROUP (ORDER BY ${this.column("imnf")}) + 0`,
     ])();
   }

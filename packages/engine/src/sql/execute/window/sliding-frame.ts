@@ -1,14 +1,13 @@
 import { assert } from "#base/assert.ts";
-import type { WindowCall } from "#sql/bind/expression.ts";
-import { newGroupStates } from "#sql/execute/aggregate/group-states.ts";
-import type { GroupStates, PartialState } from "#sql/execute/aggregate/group-states.ts";
-import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { areLong } from "#sql/execute/ticks.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
-import type { AggregateFunction } from "#sql/types/function.ts";
+import type {
+  Accumulator,
+  AccumulatorParts,
+  AggregateFunction,
+  EvalContext,
+} from "#sql/types/function.ts";
 import { stepLength, type Steps } from "#sql/types/steps.ts";
-
-type SlidingCall = Pick<WindowCall, "result"> & { readonly fn: AggregateFunction };
 
 /**
  * An aggregate over a frame whose start moves on, in a time that does not depend on the frame's width. The frame is cut in two
@@ -16,67 +15,50 @@ type SlidingCall = Pick<WindowCall, "result"> & { readonly fn: AggregateFunction
  * the start passes the pivot, the end becomes the next one. So each row is added twice at most, and none is ever taken out.
  */
 export class SlidingFrame {
-  readonly #call: SlidingCall;
-  readonly #run: StatementRun;
+  readonly #fn: AggregateFunction;
+  readonly #context: EvalContext;
   #pivot = 0;
   #end = 0;
   /** By the number of rows before the pivot that are in the state. */
-  #heads: PartialState[] = [];
-  #tail: GroupStates;
+  #heads: unknown[] = [];
+  #tail: Accumulator;
 
-  /** The aggregate has partial states. */
-  constructor(call: SlidingCall, run: StatementRun) {
-    this.#call = call;
-    this.#run = run;
-    this.#tail = this.#newState();
+  /** The aggregate's accumulators have parts. */
+  constructor(fn: AggregateFunction, context: EvalContext) {
+    this.#fn = fn;
+    this.#context = context;
+    this.#tail = fn.newAccumulator();
   }
 
   /** Over the rows from `start` to before `end`. `argsAt` gives nothing for a row that does not count. */
   *result(start: number, end: number, argsAt: (row: number) => Row | undefined): Steps<Datum> {
+    const fn = this.#fn;
     if (this.#heads[this.#pivot - start] === undefined || end < this.#end) {
       this.#pivot = this.#end = end;
-      this.#tail = this.#newState();
-      this.#heads = [partOf(this.#tail)];
+      this.#tail = fn.newAccumulator();
+      this.#heads = [partsOf(this.#tail).state()];
       for (let row = end - 1; row >= start; row--) {
         const args = argsAt(row);
         if (row % stepLength === 0 || areLong(args)) yield;
-        const state = this.#newState();
-        this.#add(state, args);
-        addPart(state, this.#heads.at(-1));
-        this.#heads.push(partOf(state));
+        const head = fn.newAccumulator();
+        if (args !== undefined) head.add(args, this.#context);
+        partsOf(head).add(this.#heads.at(-1));
+        this.#heads.push(partsOf(head).state());
       }
     }
     for (; this.#end < end; this.#end++) {
       const args = argsAt(this.#end);
       if (this.#end % stepLength === 0 || areLong(args)) yield;
-      this.#add(this.#tail, args);
+      if (args !== undefined) this.#tail.add(args, this.#context);
     }
-    const whole = this.#newState();
-    addPart(whole, this.#heads[this.#pivot - start]);
-    addPart(whole, partOf(this.#tail));
-    const result = whole.result(0, this.#run);
-    assert(!(result instanceof Promise), "an aggregate with partial states does not wait");
-    return result;
-  }
-
-  #add(state: GroupStates, args: Row | undefined): void {
-    if (args !== undefined) state.add(0, args, this.#run.context);
-  }
-
-  /** With one group. */
-  #newState(): GroupStates {
-    const state = newGroupStates(this.#call);
-    state.addGroup();
-    return state;
+    const whole = fn.newAccumulator();
+    partsOf(whole).add(this.#heads[this.#pivot - start]);
+    partsOf(whole).add(partsOf(this.#tail).state());
+    return whole.result(this.#context);
   }
 }
 
-function partOf({ parts }: GroupStates): PartialState {
+function partsOf({ parts }: Accumulator): AccumulatorParts {
   assert(parts !== undefined, "an aggregate has no partial states");
-  return parts.of(0);
-}
-
-function addPart({ parts }: GroupStates, part: PartialState | undefined): void {
-  assert(parts !== undefined && part !== undefined, "a partial state is missing");
-  parts.add(0, part);
+  return parts;
 }

@@ -1,6 +1,5 @@
 import type { FrameBound, WindowCall } from "#sql/bind/expression.ts";
 import { reachOf, type FrameOffsets, type Reach } from "#sql/bind/window-reach.ts";
-import { newGroupStates } from "#sql/execute/aggregate/group-states.ts";
 import type { Frame } from "#sql/execute/frame.ts";
 import type { KeptBytes } from "#sql/execute/kept-bytes.ts";
 import { datumBytes } from "#sql/execute/memory-account.ts";
@@ -47,7 +46,7 @@ interface Running {
 }
 
 /** Frames that have fewer rows in common with the one before are sooner computed anew. */
-const sharedRowsMin = 64;
+const sharedRowsMin = 16;
 
 /** One call in one run of its window. It is asked for the rows in their order. */
 export class CallRun {
@@ -148,9 +147,8 @@ export class CallRun {
       const end = Math.max(start, dropped + bounds.end);
       let running = frame.exclude === "no others" ? this.#running : undefined;
       if (running?.partition === partition && start > running.start) {
-        if (running.sliding === undefined && running.end - start >= sharedRowsMin) {
-          const own = { fn, result: call.result };
-          if (newGroupStates(own).parts !== undefined) running.sliding = new SlidingFrame(own, run);
+        if (running.accumulator.parts !== undefined && running.end - start >= sharedRowsMin) {
+          running.sliding ??= new SlidingFrame(fn, context);
         }
         if (running.sliding !== undefined) {
           if (++this.#addedCount % stepLength === 0) yield;

@@ -30,6 +30,9 @@ const calls = [
   ].map(
     (frame) => `avg(v + g) OVER (p ROWS BETWEEN ${frame}), max(v) OVER (p ROWS BETWEEN ${frame})`,
   ),
+  ...["sum(v * interval '61 min')", "bool_and(v > 0)", "bit_xor(v)", "stddev(v / 4.0)"].map(
+    (call) => `${call} FILTER (WHERE small <> 7) OVER (p ROWS 40 PRECEDING)`,
+  ),
   "first_value(v) OVER (p ROWS 4 PRECEDING), last_value(v) OVER (p ROWS BETWEEN 1 FOLLOWING AND 2 FOLLOWING)",
   // These need their whole partitions, which are small enough.
   "count(*) OVER (PARTITION BY small), ntile(4) OVER (PARTITION BY small ORDER BY g), cume_dist() OVER (PARTITION BY small ORDER BY v)",
