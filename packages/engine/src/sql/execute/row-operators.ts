@@ -8,7 +8,7 @@ import type { FilterPlan } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { SqlRecord } from "#sql/types/datum.ts";
 import type { SetReturningFunction } from "#sql/types/function.ts";
-import { batchBytesMax } from "./batch-bytes.ts";
+import { batchBytesMax, leastBytes } from "./batch-bytes.ts";
 import type { Blocks } from "./columns/block.ts";
 import { filterBlocks, projectBlocks } from "./columns/block-operators.ts";
 import {
@@ -44,12 +44,15 @@ export class ValuesOperator implements Operator {
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
     let rows: Row[] = [];
+    let bytes = 0;
     for (const maker of this.#rows) {
       const making = maker.make(frame.row, frame);
-      rows.push(making instanceof Promise ? await making : making);
-      if (rows.length < batchRowsMax) continue;
+      const row = making instanceof Promise ? await making : making;
+      bytes += leastBytes(row);
+      if (rows.push(row) < batchRowsMax && bytes < batchBytesMax) continue;
       yield rows;
       rows = [];
+      bytes = 0;
       const pause = frame.run.pacer.pace();
       if (pause !== undefined) await pause;
     }

@@ -2,6 +2,7 @@ import { afterEach, describe, expect, test, vi } from "vitest";
 import { Transaction } from "#kv/transaction.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { RowMaker } from "#sql/execute/operator.ts";
+import { KeptBatches } from "#sql/execute/spill/kept-batches.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import { openSimSpill } from "#testing/sim-spill.ts";
@@ -84,6 +85,17 @@ test.each([
   const makeBatch = vi.spyOn(RowMaker.prototype, "makeBatch");
   expect(await query(text)).toEqual(["3"]);
   expect(makeBatch.mock.calls.filter(([rows]) => rows.length > 60)).toEqual([]);
+});
+
+test.each([
+  `SELECT ARRAY[${long} || id] AS body FROM t`,
+  `SELECT ROW(${long} || id) AS body FROM t`,
+  `VALUES ${Array.from({ length: 100 }, () => `(${long} || random())`).join()}`,
+])("a batch ends where long values fill it, wherever they lie (%#)", async (rows) => {
+  const query = await open();
+  const add = vi.spyOn(KeptBatches.prototype, "add");
+  await query(`WITH s AS MATERIALIZED (${rows}) SELECT count(s) FROM s`);
+  expect(Math.max(...add.mock.calls.map(([batch]) => batch.length))).toBe(56);
 });
 
 describe("values that an answer withholds", () => {

@@ -32,6 +32,7 @@ test.each<[string, Keep]>([
       await session.bind({ portal, statement: "", parameterFormats: [], parameters: [] });
     },
   ],
+  ["advisory locks", byText("SELECT pg_try_advisory_lock_shared(hashtext('?'))")],
   ["savepoints", byText("SAVEPOINT ?")],
   ["settings of its own", byText("SELECT set_config('app.?', 'on', false)")],
 ])(

@@ -99,6 +99,7 @@ export class SessionState {
       databaseId: scopeId,
       locks: engine.server.locks,
       signal: () => this.signal,
+      requireRoom: (count) => engine.memory.requireHeapToKeep("advisory locks", count),
     });
     this.notifications = new SessionNotifications(
       engine.notifications,

@@ -45,6 +45,8 @@ export interface AdvisoryLocksOptions {
   readonly locks: LockView;
   /** Of the present statement. */
   readonly signal: () => AbortSignal;
+  /** Throws unless a session with so many locks may have another. */
+  readonly requireRoom: (count: number) => void;
 }
 
 /**
@@ -76,6 +78,7 @@ export class AdvisoryLocks {
     const name = keyString(key);
     const strength = mode === "shared" ? "share" : "update";
     let held = this.#held.get(name);
+    if (held === undefined) this.#options.requireRoom(this.#held.size);
     if (held === undefined || (strength === "update" && held.strength !== "update")) {
       const transaction = held?.transaction ?? this.#begin();
       try {
