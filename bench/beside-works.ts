@@ -18,6 +18,7 @@ import { restoreMs, restoreNames } from "./restore-works.ts";
 import { median } from "./statistics.ts";
 import { serveFrom, type HoloCluster, type Target } from "./targets.ts";
 import { textNames, textsMs } from "./text-works.ts";
+import { seedPayments, typeNames, typesMs } from "./type-works.ts";
 
 export const clients = 16;
 const orderRows = 100_000;
@@ -204,6 +205,13 @@ export const works: readonly Work[] = [
     beside: "single",
     prepare: seedPurchases,
     measure: queriesMs,
+  },
+  {
+    name: "types",
+    lines: typeNames.map((name) => ({ name, unit: "ms" })),
+    beside: "single",
+    prepare: seedPayments,
+    measure: typesMs,
   },
   {
     name: "reports",

@@ -119,7 +119,7 @@ export async function beside(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
     args: [...args],
     options: {
-      only: { type: "string" },
+      only: { type: "string", multiple: true },
       rounds: { type: "string", default: "3" },
       seconds: { type: "string", default: "10" },
       enforce: { type: "boolean", default: false },

@@ -157,7 +157,7 @@ export async function growth(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
     args: [...args],
     options: {
-      only: { type: "string" },
+      only: { type: "string", multiple: true },
       scale: { type: "string", default: "1" },
       rounds: { type: "string", default: "1" },
       port: { type: "string", default: "26800" },
