@@ -21,7 +21,7 @@ import type { TableLockMode } from "#sql/bind/statement.ts";
 import type { Clock } from "#runtime/ports.ts";
 import type { ModifyPlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import type { BoundTableExpressions } from "#sql/bind/table-expressions.ts";
-import type { Row } from "#sql/types/datum.ts";
+import type { Datum, Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import type { AdvisoryLocks } from "./advisory/advisory-locks.ts";
 import type { BulkInsert } from "./bulk-insert.ts";
@@ -45,8 +45,20 @@ import type { UnlockedTables } from "./unlocked/unlocked-tables.ts";
 import type { Usage } from "./usage/usage.ts";
 import type { SeenUsage } from "./usage/usage-view.ts";
 
+/** What a scan's filter wants a column to equal. */
+export interface WantedValue {
+  readonly slot: number;
+  readonly value: Datum;
+}
+
 /** Where virtual tables get their rows. */
 export interface VirtualRows {
+  /** Some rows, among which are all that have these values. Undefined: a search in `rows` is the better way. */
+  rowsAround(
+    wanted: readonly WantedValue[],
+    table: VirtualTableDescriptor,
+    run: StatementRun,
+  ): Promise<readonly Row[]> | undefined;
   /** The same array for each scan of a statement, unless the statement itself can change the rows. */
   rows(table: VirtualTableDescriptor, run: StatementRun): Promise<readonly Row[]>;
 }

@@ -5,6 +5,7 @@ import type { Datum, Row } from "#sql/types/datum.ts";
 import type { Frame } from "./frame.ts";
 import { batchesOf, filterBatch } from "./operator.ts";
 import type { Batch, Compiled, Operator } from "./operator.ts";
+import type { WantedValue } from "./statement-run.ts";
 
 /** A column that the filter wants to have one value, which is known before the scan. */
 interface Search {
@@ -39,8 +40,15 @@ export class VirtualScanOperator implements Operator {
   async *run(frame: Frame): AsyncGenerator<Batch> {
     const { run } = frame;
     await run.verifyCatalog();
-    const all = await run.virtualRows.rows(this.#plan.table, run);
-    for (const batch of batchesOf(this.#candidates(all, frame))) {
+    const { table } = this.#plan;
+    const wanted = this.#searches.map(({ slot, value }) => ({
+      slot,
+      value: value.evaluate([], frame),
+    }));
+    const rows =
+      (await run.virtualRows.rowsAround(wanted, table, run)) ??
+      candidates(await run.virtualRows.rows(table, run), wanted);
+    for (const batch of batchesOf(rows)) {
       const kept =
         this.#filter === undefined ? batch : await filterBatch(this.#filter, batch, frame);
       if (kept.length > 0) yield kept;
@@ -48,23 +56,23 @@ export class VirtualScanOperator implements Operator {
       if (pause !== undefined) await pause;
     }
   }
+}
 
-  #candidates(all: readonly Row[], frame: Frame): readonly Row[] {
-    const bySlot = indexes.get(all);
-    if (bySlot === undefined) {
-      // For one scan, an index would cost more than it saves.
-      indexes.set(all, new Map());
-      return all;
-    }
-    let fewest = all;
-    for (const { slot, value } of this.#searches) {
-      const index = bySlot.get(slot) ?? rowsByValue(all, slot);
-      bySlot.set(slot, index);
-      const found = index.get(value.evaluate([], frame)) ?? [];
-      if (found.length < fewest.length) fewest = found;
-    }
-    return fewest;
+function candidates(all: readonly Row[], wanted: readonly WantedValue[]): readonly Row[] {
+  const bySlot = indexes.get(all);
+  if (bySlot === undefined) {
+    // For one scan, an index would cost more than it saves.
+    indexes.set(all, new Map());
+    return all;
   }
+  let fewest = all;
+  for (const { slot, value } of wanted) {
+    const index = bySlot.get(slot) ?? rowsByValue(all, slot);
+    bySlot.set(slot, index);
+    const found = index.get(value) ?? [];
+    if (found.length < fewest.length) fewest = found;
+  }
+  return fewest;
 }
 
 function rowsByValue(rows: readonly Row[], slot: number): RowsByValue {

@@ -5,10 +5,8 @@ import { rowTypeOid } from "#sql/types/user-type.ts";
 import { domainOf } from "./domain-rows.ts";
 import type { NamedRow, RelationRows, RowSource } from "./virtual-relation.ts";
 
-export function compositeTypes({
-  snapshot,
-}: Pick<RowSource, "snapshot">): readonly CompositeDescriptor[] {
-  return snapshot.types.filter((type) => type.kind === "composite");
+export function compositeTypes({ types }: RowSource): readonly CompositeDescriptor[] {
+  return types.filter((type) => type.kind === "composite");
 }
 
 /** In pg_class: the relation that such a type is as well. */

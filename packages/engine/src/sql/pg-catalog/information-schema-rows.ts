@@ -51,7 +51,7 @@ function* tableRows(source: RowSource): Generator<NamedRow> {
     if (table.materialized === undefined) yield row(table.schemaName, table.name, false);
   }
   yield* viewTableRows(source);
-  for (const table of source.snapshot.virtualTables.all) {
+  for (const table of source.virtualTables) {
     yield row(table.schemaName, table.name, table.isView);
   }
 }
@@ -210,7 +210,7 @@ function* columnRows(source: RowSource): Generator<NamedRow> {
       is_updatable: yesNo(isUpdatable),
     };
   }
-  for (const table of source.snapshot.virtualTables.all) {
+  for (const table of source.virtualTables) {
     for (const [at, column] of table.columns.entries()) {
       yield columnRow(source.snapshot, table.schemaName, table.name, at + 1, column);
     }
@@ -407,7 +407,7 @@ function* routineRows(source: RowSource): Generator<NamedRow> {
 
 function* privilegeRows(source: RowSource): Generator<NamedRow> {
   const tables = source.tables.filter(({ materialized }) => materialized === undefined);
-  for (const table of [...tables, ...source.snapshot.views]) {
+  for (const table of [...tables, ...source.views]) {
     for (const privilege of [
       "INSERT",
       "SELECT",

@@ -126,7 +126,7 @@ function* classRows(source: RowSource, summaries: Summaries): Generator<NamedRow
       relnatts: 3,
     };
   }
-  for (const table of source.snapshot.virtualTables.all) {
+  for (const table of source.virtualTables) {
     yield {
       oid: table.id,
       ...classCommon,
@@ -259,7 +259,7 @@ function* attributeRows(source: RowSource): Generator<NamedRow> {
       }
     }
   }
-  for (const { id, columns } of source.snapshot.views) {
+  for (const { id, columns } of source.views) {
     for (const column of columns) {
       const atthasdef = column.defaultSql !== undefined;
       yield { ...attribute(id, column.id, { ...column, notNull: false }), atthasdef };
@@ -273,7 +273,7 @@ function* attributeRows(source: RowSource): Generator<NamedRow> {
     yield* systemAttributesOf(sequence.id);
     yield* virtualAttributes(sequenceRelation(sequence));
   }
-  for (const table of source.snapshot.virtualTables.all) {
+  for (const table of source.virtualTables) {
     if (!table.isView) yield* systemAttributesOf(table.id);
     yield* virtualAttributes(table);
   }
@@ -494,7 +494,7 @@ function* tableViewRows(source: RowSource): Generator<NamedRow> {
       rowsecurity: false,
     };
   }
-  for (const table of source.snapshot.virtualTables.all) {
+  for (const table of source.virtualTables) {
     if (table.isView) continue;
     yield {
       schemaname: table.schemaName,

@@ -14,7 +14,7 @@ import { supportFunctionOid } from "#sql/types/support-functions.ts";
 import { postgresOperator } from "#sql/types/postgres-operators.ts";
 import type { FunctionRegistry } from "#sql/types/registry.ts";
 import { createdExtensions } from "#catalog/extension.ts";
-import { builtinTypes, findType, itemTypeOf } from "#sql/types/type.ts";
+import { findType, itemTypeOf } from "#sql/types/type.ts";
 import { plpgsqlLanguage, schemasOfFunctions } from "./extension-rows.ts";
 import { operatorClassOid } from "./operator-class-rows.ts";
 import { typeRow } from "./type-row.ts";
@@ -66,19 +66,19 @@ function* shownFunctionRows(): Generator<NamedRow> {
 }
 
 function* typeRows(source: RowSource): Generator<NamedRow> {
-  for (const type of builtinTypes) {
+  for (const type of source.builtinTypes) {
     if (type.extension === undefined) yield typeRow(type);
   }
   for (const { schema, extension } of createdExtensions(source.snapshot)) {
-    for (const type of builtinTypes) {
+    for (const type of source.builtinTypes) {
       if (type.extension === extension.name) yield { ...typeRow(type), typnamespace: schema.id };
     }
   }
   yield* userTypeRows(source);
-  for (const { id, name, schemaId } of [...source.tables, ...source.snapshot.views]) {
+  for (const { id, name, schemaId } of [...source.tables, ...source.views]) {
     yield* rowTypeRows(id, name, schemaId);
   }
-  for (const table of source.snapshot.virtualTables.all) {
+  for (const table of source.virtualTables) {
     const schema = source.snapshot.findSchema(table.schemaName);
     yield* rowTypeRows(table.id, table.name, schema?.id ?? 0);
   }

@@ -7,8 +7,8 @@ import { arrayNameOf, typeRow } from "./type-row.ts";
 import type { NamedRow, RelationRows, RowSource } from "./virtual-relation.ts";
 
 /** In pg_type: each type, and that of arrays of it. */
-export function* userTypeRows({ snapshot }: RowSource): Generator<NamedRow> {
-  for (const type of snapshot.types) {
+export function* userTypeRows({ types }: RowSource): Generator<NamedRow> {
+  for (const type of types) {
     const { kind, id, name, schemaId } = type;
     if (kind === "composite") {
       yield* rowTypeRows(id, name, schemaId);

@@ -16,9 +16,9 @@ function viewName({ schemaName, name }: ViewDescriptor): NamedRow {
 }
 
 /** Views in information_schema.tables. */
-export function* viewTableRows({ snapshot, context }: RowSource): Generator<NamedRow> {
+export function* viewTableRows({ views, context }: RowSource): Generator<NamedRow> {
   const catalog = bindCatalogOf(context);
-  for (const view of snapshot.views) {
+  for (const view of views) {
     yield {
       ...viewName(view),
       table_type: "VIEW",
@@ -29,13 +29,13 @@ export function* viewTableRows({ snapshot, context }: RowSource): Generator<Name
 }
 
 /** The columns of views, each with whether it can be changed. */
-export function* viewColumns({ snapshot, context }: RowSource): Generator<{
+export function* viewColumns({ views, context }: RowSource): Generator<{
   readonly view: ViewDescriptor;
   readonly column: ViewColumn;
   readonly isUpdatable: boolean;
 }> {
   const catalog = bindCatalogOf(context);
-  for (const view of snapshot.views) {
+  for (const view of views) {
     const { columnIds } = changesThrough(catalog, view);
     for (const column of view.columns) {
       yield { view, column, isUpdatable: columnIds.includes(column.id) };
@@ -43,7 +43,7 @@ export function* viewColumns({ snapshot, context }: RowSource): Generator<{
   }
 }
 
-function* viewRows({ snapshot, context }: RowSource): Generator<NamedRow> {
+function* viewRows({ views, virtualTables, context }: RowSource): Generator<NamedRow> {
   const triggers = {
     is_trigger_updatable: "NO",
     is_trigger_deletable: "NO",
@@ -51,7 +51,7 @@ function* viewRows({ snapshot, context }: RowSource): Generator<NamedRow> {
   };
   const catalog = bindCatalogOf(context);
   const { update, insert, delete: remove } = changeBits;
-  for (const view of snapshot.views) {
+  for (const view of views) {
     const { bits } = changesThrough(catalog, view);
     const needed = update + remove;
     yield {
@@ -63,7 +63,7 @@ function* viewRows({ snapshot, context }: RowSource): Generator<NamedRow> {
       ...triggers,
     };
   }
-  for (const table of snapshot.virtualTables.all) {
+  for (const table of virtualTables) {
     if (!table.isView) continue;
     yield {
       table_catalog: databaseName,

@@ -14,8 +14,8 @@ import { arrayValue } from "./virtual-relation.ts";
 import type { NamedRow, RelationRows, RowSource } from "./virtual-relation.ts";
 
 /** Of views in pg_class, without what all relations have in common. */
-export function* viewClassRows({ snapshot }: RowSource): Generator<NamedRow> {
-  for (const view of snapshot.views) {
+export function* viewClassRows({ snapshot, views }: RowSource): Generator<NamedRow> {
+  for (const view of views) {
     yield {
       oid: view.id,
       relname: view.name,
@@ -37,8 +37,8 @@ function reloptions({ checkOption, options = [] }: ViewDescriptor): NamedRow[str
 }
 
 /** Of the defaults that columns of views have for INSERT. */
-export function* viewDefaultRows({ snapshot }: RowSource): Generator<NamedRow> {
-  for (const view of snapshot.views) {
+export function* viewDefaultRows({ views }: RowSource): Generator<NamedRow> {
+  for (const view of views) {
     for (const column of view.columns) {
       if (column.defaultSql === undefined) continue;
       yield {
@@ -127,8 +127,8 @@ async function rewriteRows({ snapshot, context, run }: RowSource): Promise<Itera
   return rows;
 }
 
-function* viewViewRows({ context, snapshot }: RowSource): Generator<NamedRow> {
-  for (const view of snapshot.views) {
+function* viewViewRows({ context, views, virtualTables }: RowSource): Generator<NamedRow> {
+  for (const view of views) {
     yield {
       schemaname: view.schemaName,
       viewname: view.name,
@@ -136,7 +136,7 @@ function* viewViewRows({ context, snapshot }: RowSource): Generator<NamedRow> {
       definition: viewDefinition(view, false, context),
     };
   }
-  for (const table of snapshot.virtualTables.all) {
+  for (const table of virtualTables) {
     if (!table.isView) continue;
     yield {
       schemaname: table.schemaName,

@@ -1,20 +1,31 @@
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { SequenceDescriptor } from "#catalog/sequence.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
+import type { TypeDescriptor } from "#catalog/user-type.ts";
+import type { ViewDescriptor } from "#catalog/view.ts";
 import type { VirtualColumn, VirtualTableDescriptor } from "#catalog/virtual-table.ts";
 import type { StatementContext } from "#sql/execute/statement-context.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { SqlArray } from "#sql/types/datum.ts";
-import { findType, findTypeByName } from "#sql/types/type.ts";
+import { findType, findTypeByName, type SqlType } from "#sql/types/type.ts";
 import { relationLayouts } from "./relation-layouts.ts";
 
-/** What the rows of catalog relations are made from. */
-export interface RowSource {
+/** Those of a snapshot that rows are wanted of: all of them, or a few (`few-objects.ts`). */
+export interface CatalogObjects {
+  readonly tables: readonly TableDescriptor[];
+  readonly sequences: readonly SequenceDescriptor[];
+  readonly views: readonly ViewDescriptor[];
+  readonly virtualTables: readonly VirtualTableDescriptor[];
+  readonly types: readonly TypeDescriptor[];
+  readonly builtinTypes: readonly SqlType[];
+}
+
+/** What the rows of catalog relations are made from. What a row says of other objects comes from the snapshot. */
+export interface RowSource extends CatalogObjects {
   readonly context: StatementContext;
   readonly snapshot: CatalogSnapshot;
-  readonly tables: readonly TableDescriptor[];
   /** Without those of columns that a job is still adding: a dump would give them to a column that is not there. */
   readonly sequences: readonly SequenceDescriptor[];
   readonly run: Pick<

@@ -7,6 +7,7 @@ import { analysisRows, countedRows, readSummaries } from "./analysis-rows.ts";
 import { conversionRelationRows } from "./conversion-rows.ts";
 import { dependRelationRows } from "./depend-rows.ts";
 import { extensionRelationRows } from "./extension-rows.ts";
+import { allObjects, objectsWith } from "./few-objects.ts";
 import { informationSchemaRows } from "./information-schema-rows.ts";
 import { lockRelationRows } from "./lock-rows.ts";
 import { operatorClassRelationRows } from "./operator-class-rows.ts";
@@ -18,7 +19,7 @@ import { typeRelationRows } from "./type-rows.ts";
 import { userTypeRelationRows } from "./user-type-rows.ts";
 import { viewRelationRows } from "./view-rows.ts";
 import { placeRows, virtualDescriptors } from "./virtual-relation.ts";
-import type { RelationRows, RowSource } from "./virtual-relation.ts";
+import type { CatalogObjects, RelationRows, RowSource } from "./virtual-relation.ts";
 
 export const virtualTableDescriptors: readonly VirtualTableDescriptor[] = virtualDescriptors();
 
@@ -44,13 +45,39 @@ const changing: ReadonlySet<string> = new Set(["pg_locks", "pg_settings", "pg_se
 interface MadeRows {
   readonly snapshot: CatalogSnapshot;
   readonly byTable: Map<number, readonly Row[]>;
+  /** By relation, how often rows were made of a few objects. */
+  readonly searchCounts: Map<number, number>;
 }
+
+/** After so many searches in a relation, a statement makes all of its rows. */
+const searchesMax = 64;
 
 /** A subquery may read a relation once for each outer row. */
 const madeRows = new WeakMap<StatementRun, MadeRows>();
 
+function madeBy(run: StatementRun): MadeRows {
+  const { snapshot } = run.catalog;
+  let made = madeRows.get(run);
+  if (made?.snapshot !== snapshot) {
+    made = { snapshot, byTable: new Map(), searchCounts: new Map() };
+    madeRows.set(run, made);
+  }
+  return made;
+}
+
 /** Rows of pg_catalog and information_schema. A relation nothing is said of has none: no triggers, no views. */
 export const virtualRows: VirtualRows = {
+  rowsAround(wanted, table, run) {
+    const { snapshot, byTable, searchCounts } = madeBy(run);
+    const count = searchCounts.get(table.id) ?? 0;
+    const isSequence = snapshot.findSequenceById(table.id) !== undefined;
+    if (isSequence || byTable.has(table.id) || count >= searchesMax) return undefined;
+    const objects = objectsWith(wanted, table, snapshot);
+    if (objects === undefined) return undefined;
+    searchCounts.set(table.id, count + 1);
+    return makeRows(table, run, objects);
+  },
+
   async rows(table, run) {
     const { snapshot } = run.catalog;
     const sequence = snapshot.findSequenceById(table.id);
@@ -59,11 +86,7 @@ export const virtualRows: VirtualRows = {
       return states.map(({ last, isCalled }) => [last, 0n, isCalled]);
     }
     if (changing.has(table.name)) return makeRows(table, run);
-    let made = madeRows.get(run);
-    if (made?.snapshot !== snapshot) {
-      made = { snapshot, byTable: new Map() };
-      madeRows.set(run, made);
-    }
+    const made = madeBy(run);
     const rows = made.byTable.get(table.id) ?? (await keptRows(table, run));
     made.byTable.set(table.id, rows);
     return rows;
@@ -113,20 +136,31 @@ async function keptRows(table: VirtualTableDescriptor, run: StatementRun): Promi
   return rows;
 }
 
-async function makeRows(table: VirtualTableDescriptor, run: StatementRun): Promise<readonly Row[]> {
+async function makeRows(
+  table: VirtualTableDescriptor,
+  run: StatementRun,
+  objects?: CatalogObjects,
+): Promise<readonly Row[]> {
   const all = table.schemaName === "pg_catalog" ? pgCatalogRows : informationSchemaRows;
   const maker = all[table.name];
   if (maker === undefined) return [];
-  const source = sourceOf(run);
-  return [...placeRows(table, await maker(source), source.snapshot.database.name)];
+  const source = sourceOf(run, objects);
+  const rows: Row[] = [];
+  for (const row of placeRows(table, await maker(source), source.snapshot.database.name)) {
+    rows.push(row);
+    // One row may take long, as that of a view whose query is bound for it.
+    const pause = run.pacer.pace();
+    if (pause !== undefined) await pause;
+  }
+  return rows;
 }
 
-function sourceOf(run: StatementRun): RowSource {
+function sourceOf(run: StatementRun, objects = allObjects(run.catalog.snapshot)): RowSource {
   const { snapshot } = run.catalog;
   const context = statementContext(run.context);
-  const sequences = snapshot.sequences.filter(({ ownedBy }) => {
+  const sequences = objects.sequences.filter(({ ownedBy }) => {
     const owner = ownedBy && snapshot.findTableById(ownedBy.tableId);
     return owner?.columns.some(({ id }) => id === ownedBy?.columnId) !== false;
   });
-  return { context, snapshot, tables: snapshot.tables, sequences, run };
+  return { context, snapshot, run, ...objects, sequences };
 }
