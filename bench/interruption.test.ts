@@ -2,11 +2,15 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { expect, test } from "vitest";
 
-/** Ends three things by itself or when it is interrupted; the second one cannot be ended. */
+/** Ends four things by itself or when it is interrupted. The second one cannot be ended, and the end of the third makes something else fail. */
 const program = `
 import { endAllWhenInterrupted, endedAnyway } from "./interruption.ts";
 const first = endedAnyway(() => console.log("first ended"));
 endedAnyway(() => { throw new Error("no such process"); });
+endedAnyway(() => {
+  setImmediate(() => { throw new Error("a client has lost its node"); });
+  return new Promise((resolve) => setImmediate(resolve));
+});
 const last = endedAnyway(() => console.log("last ended"));
 endAllWhenInterrupted();
 if (process.argv.includes("--done")) await last();

@@ -30,6 +30,8 @@ export function endAllWhenInterrupted(): void {
       // A terminal tells everybody, and npm tells its script once more.
       if (isInterrupted) return;
       isInterrupted = true;
+      // Clients and timers fail as the nodes go. That must not end this process before the folders are removed.
+      process.on("uncaughtException", () => undefined);
       process.stderr.write("bench: interrupted; ending what it has started\n");
       void endAll().then(() => process.exit(128 + constants.signals[signal]));
     });
