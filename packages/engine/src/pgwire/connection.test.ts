@@ -1,108 +1,13 @@
 import { serialize } from "pg-protocol";
-import { expect, test, vi } from "vitest";
-import { InvariantViolation } from "#base/assert.ts";
-import { SqlError } from "#base/errors.ts";
+import { expect, test } from "vitest";
 import { settled } from "#runtime/real/event-loop.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { oids } from "#sql/types/builtin-types.ts";
-import {
-  column,
-  numberedColumns,
-  numberedRows,
-  ScriptedSessions,
-  type ScriptedStatement,
-} from "#testing/scripted-sessions.ts";
-import { WireClient } from "#testing/wire-client.ts";
+import { fields, startServer } from "#testing/scripted-server.ts";
 import { PasswordAuthenticator } from "./authentication.ts";
-import { PgServer, type PgServerOptions } from "./server.ts";
-
-const statements: Readonly<Record<string, ScriptedStatement>> = {
-  "select 1": { columns: [column("one", oids.int4)], rows: [[1]] },
-  "select 5 rows": { columns: numberedColumns, rows: numberedRows(5) },
-  "select many": { columns: numberedColumns, rows: numberedRows(20_000) },
-  "select types": {
-    columns: [
-      column("a", oids.int4),
-      column("b", oids.int8),
-      column("c", oids.text),
-      column("d", oids.timestamptz),
-      column("e", oids.bool),
-      column("f", oids.int8),
-    ],
-    rows: [
-      [-2_147_483_648, 9_007_199_254_740_993n, "grün €", 0n, true, -7n],
-      [0, -1n, "", 1_000_000n, false, null],
-    ],
-  },
-  insert: { tag: "INSERT 0 1" },
-  begin: { tag: "BEGIN", transactionStatus: "T" },
-  commit: { tag: "COMMIT", transactionStatus: "I" },
-  "select $1": {
-    columns: [column("v", oids.text)],
-    rows: [["x"]],
-    parameterTypeOids: [oids.text],
-  },
-  fail: {
-    error: new SqlError("division_by_zero", "division by zero", {
-      detail: "d",
-      hint: "h",
-      position: 8,
-      schema: "public",
-      table: "t",
-      column: "c",
-      dataType: "int4",
-      constraint: "k",
-      where: "w",
-    }),
-  },
-  "fail late": {
-    columns: numberedColumns,
-    rows: numberedRows(3),
-    error: new SqlError("serialization_failure", "restart"),
-  },
-  bug: { failure: new TypeError("x is not a function") },
-  "broken promise": { failure: new InvariantViolation("a value has no form") },
-  sleep: { isEndless: true },
-};
-
-function start(options: Partial<PgServerOptions> = {}) {
-  const runtime = simRuntime(1);
-  const sessions = new ScriptedSessions(statements);
-  const server = new PgServer(runtime, sessions, {
-    host: "127.0.0.1",
-    port: 0,
-    authenticator: new PasswordAuthenticator(runtime.random, {
-      passwords: new Map([["ada", "sésame"]]),
-      trustLoopback: true,
-    }),
-    tls: undefined,
-    nodeId: 1,
-    connectionsMax: () => 3,
-    startupTimeoutMs: 1_000,
-    messageBytesMax: 100_000,
-    ...options,
-  });
-  const dial = (address?: string): WireClient => {
-    const client = new WireClient(runtime.clock.time, address);
-    server.accept(client);
-    return client;
-  };
-  const connect = async (): Promise<WireClient> => {
-    const client = dial();
-    await client.send(serialize.startup({ user: "datafusion", database: "datafusion" }));
-    expect(client.takeNames()).toContain("readyForQuery");
-    return client;
-  };
-  return { runtime, sessions, server, dial, connect };
-}
-
-/** The named field of each message that has it. */
-function fields(messages: readonly object[], name: string): readonly unknown[] {
-  return messages.flatMap((message) => (name in message ? [Reflect.get(message, name)] : []));
-}
 
 test("start-up on loopback trusts and reports settings, key and readiness", async () => {
-  const { dial, sessions } = start();
+  const { dial, sessions } = startServer();
   const client = dial();
   await client.send(
     serialize.startup({ user: "datafusion", database: "datafusion", application_name: "psql" }),
@@ -119,7 +24,7 @@ test("start-up on loopback trusts and reports settings, key and readiness", asyn
 });
 
 test("SSLRequest and GSSENCRequest are declined with one byte each when there is no TLS", async () => {
-  const { dial } = start();
+  const { dial } = startServer();
   const client = dial();
   client.expectRaw(2);
   await client.send(serialize.requestSsl(), Buffer.from([0, 0, 0, 8, 4, 210, 22, 48]));
@@ -129,7 +34,7 @@ test("SSLRequest and GSSENCRequest are declined with one byte each when there is
 });
 
 test("a client of protocol 3.2 with unknown options is told what this server speaks", async () => {
-  const { dial } = start();
+  const { dial } = startServer();
   const client = dial();
   const packet = Buffer.from("\0\0\0\0\0\x03\0\x02user\0x\0_pq_.shiny\0on\0\0", "latin1");
   packet.writeUInt32BE(packet.length, 0);
@@ -143,7 +48,7 @@ test("a client of protocol 3.2 with unknown options is told what this server spe
 });
 
 test("an unknown database, a missing user and an old protocol end the connection with their code", async () => {
-  const { dial } = start();
+  const { dial } = startServer();
   const wrong = Buffer.from([0, 0, 0, 8, 0, 2, 0, 0]);
   for (const [packet, code] of [
     [serialize.startup({ user: "datafusion", database: "missing" }), "3D000"],
@@ -161,7 +66,7 @@ test("an unknown database, a missing user and an old protocol end the connection
 });
 
 test("one client more than allowed gets 53300; when one leaves, the next one gets in", async () => {
-  const { dial, connect } = start();
+  const { dial, connect } = startServer();
   const first = await connect();
   await connect();
   await connect();
@@ -180,7 +85,7 @@ test("one client more than allowed gets 53300; when one leaves, the next one get
 });
 
 test("a client that does not start up in time is closed", async () => {
-  const { dial, runtime } = start();
+  const { dial, runtime } = startServer();
   const client = dial();
   await client.send(Buffer.from([0, 0]));
   await runtime.clock.time.runFor(1_001);
@@ -188,7 +93,7 @@ test("a client that does not start up in time is closed", async () => {
 });
 
 test("simple queries: rows, several statements, no statement, errors with every field", async () => {
-  const { connect } = start();
+  const { connect } = startServer();
   const client = await connect();
   await client.send(serialize.query("select 1; insert"));
   const messages = client.take();
@@ -230,7 +135,7 @@ test("simple queries: rows, several statements, no statement, errors with every 
 });
 
 test("text and binary formats, one per column", async () => {
-  const { connect } = start();
+  const { connect } = startServer();
   const client = await connect();
   await client.send(serialize.query("select types"));
   const rows = fields(client.take(), "fields").slice(1);
@@ -257,7 +162,7 @@ test("text and binary formats, one per column", async () => {
 });
 
 test("extended protocol: parse, describe, bind with parameters, execute, close", async () => {
-  const { connect, sessions } = start();
+  const { connect, sessions } = startServer();
   const client = await connect();
   await client.send(
     serialize.parse({ name: "s1", text: "select $1", types: [oids.text] }),
@@ -283,7 +188,7 @@ test("extended protocol: parse, describe, bind with parameters, execute, close",
 });
 
 test("a portal with a row limit is suspended and goes on where it stopped", async () => {
-  const { connect } = start();
+  const { connect } = startServer();
   const client = await connect();
   await client.send(
     serialize.parse({ text: "select 5 rows" }),
@@ -302,7 +207,7 @@ test("a portal with a row limit is suspended and goes on where it stopped", asyn
 });
 
 test("a pipeline of many batches in one chunk is answered in order with one write", async () => {
-  const { connect } = start();
+  const { connect } = startServer();
   const client = await connect();
   client.writes.length = 0;
   const batch = [
@@ -317,7 +222,7 @@ test("a pipeline of many batches in one chunk is answered in order with one writ
 });
 
 test("bytes may arrive in any pieces", async () => {
-  const { dial } = start();
+  const { dial } = startServer();
   const client = dial();
   const all = Buffer.concat([
     serialize.startup({ user: "datafusion" }),
@@ -332,7 +237,7 @@ test("bytes may arrive in any pieces", async () => {
 });
 
 test("Flush sends what there is without ending the batch", async () => {
-  const { connect } = start();
+  const { connect } = startServer();
   const client = await connect();
   await client.send(serialize.parse({ text: "select 1" }));
   expect(client.takeNames()).toEqual([]);
@@ -341,7 +246,7 @@ test("Flush sends what there is without ending the batch", async () => {
 });
 
 test("an error leaves at once: clients that ask with Flush send Sync when they have seen it", async () => {
-  const { connect } = start();
+  const { connect } = startServer();
   const client = await connect();
   await client.send(serialize.parse({ text: "no such statement" }), serialize.flush());
   expect(client.takeNames()).toEqual(["error"]);
@@ -352,7 +257,7 @@ test("an error leaves at once: clients that ask with Flush send Sync when they h
 });
 
 test("after an error everything up to Sync is dropped, simple queries too", async () => {
-  const { connect, sessions } = start();
+  const { connect, sessions } = startServer();
   const client = await connect();
   await client.send(
     serialize.parse({ text: "no such statement" }),
@@ -374,7 +279,7 @@ test("after an error everything up to Sync is dropped, simple queries too", asyn
 });
 
 test("the transaction status follows the session, and an error in a block fails it", async () => {
-  const { connect } = start();
+  const { connect } = startServer();
   const client = await connect();
   await client.send(serialize.query("begin"));
   await client.send(serialize.query("fail"));
@@ -383,7 +288,7 @@ test("the transaction status follows the session, and an error in a block fails 
 });
 
 test("rows written before an error are followed by the error, never by half a row", async () => {
-  const { connect } = start();
+  const { connect } = startServer();
   const client = await connect();
   await client.send(serialize.query("fail late"));
   expect(client.takeNames().slice(-2)).toEqual(["error", "readyForQuery"]);
@@ -392,7 +297,7 @@ test("rows written before an error are followed by the error, never by half a ro
 test.each(["bug", "broken promise"])(
   "a statement that fails on our own %s gets XX000, and the connection and the node go on",
   async (statement) => {
-    const { connect } = start();
+    const { connect } = startServer();
     const client = await connect();
     await client.send(serialize.query(statement), serialize.query("insert"));
     const messages = client.take();
@@ -403,7 +308,7 @@ test.each(["bug", "broken promise"])(
 );
 
 test("the function call protocol is refused by name, COPY data without a COPY is dropped", async () => {
-  const { connect } = start();
+  const { connect } = startServer();
   const client = await connect();
   await client.send(Buffer.from("F\0\0\0\x0e\0\0\0\0\0\0\0\0\0\0", "latin1"));
   expect(client.take()).toMatchObject([
@@ -420,7 +325,7 @@ test("the function call protocol is refused by name, COPY data without a COPY is
 });
 
 test("CancelRequest with the right secret ends the statement with 57014; a wrong one does nothing", async () => {
-  const { dial } = start();
+  const { dial } = startServer();
   const client = dial();
   await client.send(serialize.startup({ user: "datafusion" }));
   const key = client.take().find((message) => message.name === "backendKeyData");
@@ -442,60 +347,8 @@ test("CancelRequest with the right secret ends the statement with 57014; a wrong
   ]);
 });
 
-test("a long message gets 53200 while the node has no room for it, and the connection goes on", async () => {
-  const { connect, sessions } = start({ messageBytesMax: 2 ** 22 });
-  const client = await connect();
-  const bind = serialize.bind({ values: ["x".repeat(2 ** 21)] });
-  const send = async (afterHead: () => void) => {
-    await client.send(serialize.parse({ text: "select $1" }), bind.subarray(0, 100));
-    afterHead();
-    await client.send(bind.subarray(100, 200));
-    await client.send(bind.subarray(200), serialize.execute(), serialize.sync());
-    const messages = client.take();
-    return [...fields(messages, "code"), ...fields(messages, "text")];
-  };
-  expect(await send(() => (sessions.hasRoom = false))).toEqual(["SELECT 1"]);
-  expect(await send(() => (sessions.hasRoom = true))).toEqual(["53200"]);
-  expect(await send(() => {})).toEqual(["SELECT 1"]);
-});
-
-test("a client that has not logged in may send no long message", async () => {
-  const passwords = new Map([["ada", "sésame"]]);
-  const { dial } = start({
-    authenticator: new PasswordAuthenticator(simRuntime(2).random, {
-      passwords,
-      trustLoopback: false,
-    }),
-  });
-  const client = dial();
-  await client.send(serialize.startup({ user: "ada", database: "datafusion" }));
-  await vi.waitFor(() => expect(client.takeNames()).toEqual(["authenticationSASL"]));
-  await client.send(serialize.password("x".repeat(70_000)).subarray(0, 100));
-  expect(fields(client.take(), "code")).toEqual(["08P01"]);
-  expect(client.isClosed).toBe(true);
-});
-
-test("a statement that is too long gets 54000 and the connection goes on", async () => {
-  const { connect } = start();
-  const client = await connect();
-  await client.send(serialize.query(`select '${"x".repeat(200_000)}'`), serialize.query("insert"));
-  expect(fields(client.take(), "code")).toEqual(["54000"]);
-  await client.send(
-    serialize.parse({ text: "y".repeat(150_000) }),
-    serialize.bind(),
-    serialize.sync(),
-    serialize.query("insert"),
-  );
-  const messages = client.take();
-  expect(fields(messages, "code")).toEqual(["54000"]);
-  expect(messages.map((message) => message.name).slice(-2)).toEqual([
-    "commandComplete",
-    "readyForQuery",
-  ]);
-});
-
 test("a slow reader stops the session; what it has read lets it go on", async () => {
-  const { connect, sessions, runtime } = start();
+  const { connect, sessions, runtime } = startServer();
   const client = await connect();
   client.isReading = false;
   await client.send(serialize.query("select many"), serialize.query("insert"));
@@ -510,7 +363,7 @@ test("a slow reader stops the session; what it has read lets it go on", async ()
 });
 
 test("a client that sends faster than it is served is paused", async () => {
-  const { connect } = start();
+  const { connect } = startServer();
   const client = await connect();
   await client.send(serialize.query("sleep"));
   await client.send(Buffer.concat(Array.from({ length: 40_000 }, () => serialize.query("insert"))));
@@ -518,7 +371,7 @@ test("a client that sends faster than it is served is paused", async () => {
 });
 
 test("a client that goes away ends its statement and its session", async () => {
-  const { connect, sessions, server } = start();
+  const { connect, sessions, server } = startServer();
   const client = await connect();
   await client.send(serialize.query("sleep"));
   client.hangUp();
@@ -528,7 +381,7 @@ test("a client that goes away ends its statement and its session", async () => {
 });
 
 test("shutdown: idle clients at once, a transaction when it ends, a statement after the grace", async () => {
-  const { connect, server, runtime } = start();
+  const { connect, server, runtime } = startServer();
   const idle = await connect();
   const inBlock = await connect();
   const busy = await connect();
@@ -567,7 +420,7 @@ interface SaslClient {
 
 test("SCRAM: pg's own client logs in; a wrong password gets 28P01; far away without TLS gets 28000", async () => {
   const sasl = (await import("pg/lib/crypto/sasl.js")).default as SaslClient;
-  const { dial } = start({
+  const { dial } = startServer({
     authenticator: new PasswordAuthenticator(simRuntime(2).random, {
       passwords: new Map([["ada", "sésame"]]),
       trustLoopback: false,
@@ -612,32 +465,4 @@ test("SCRAM: pg's own client logs in; a wrong password gets 28P01; far away with
   const far = dial("192.0.2.7");
   await far.send(serialize.startup({ user: "ada" }));
   expect(fields(far.take(), "code")).toEqual(["28000"]);
-});
-
-test("frames that make no sense end the connection with 08P01", async () => {
-  const { connect } = start();
-  for (const bytes of [
-    Buffer.from("Q\0\0\0\x03", "latin1"),
-    Buffer.from("Q\xff\xff\xff\xff", "latin1"),
-    Buffer.from("?\0\0\0\x04", "latin1"),
-    Buffer.from("Q\0\0\0\x08abcd", "latin1"),
-    Buffer.from("E\0\0\0\x05\0", "latin1"),
-    Buffer.from("D\0\0\0\x06X\0", "latin1"),
-    Buffer.from("S\0\0\0\x05\0", "latin1"),
-    Buffer.from("p\0\0\0\x05\0", "latin1"),
-  ]) {
-    const client = await connect();
-    await client.send(bytes);
-    expect(client.take()).toMatchObject([{ severity: "FATAL", code: "08P01" }]);
-    expect(client.isClosed).toBe(true);
-  }
-});
-
-test("text that is not UTF-8 gets 22021 and the connection goes on", async () => {
-  const { connect } = start();
-  const client = await connect();
-  await client.send(Buffer.from("Q\0\0\0\x07\xff\xfe\0", "latin1"), serialize.query("insert"));
-  const messages = client.take();
-  expect(fields(messages, "code")).toEqual(["22021"]);
-  expect(messages.at(-1)?.name).toBe("readyForQuery");
 });
