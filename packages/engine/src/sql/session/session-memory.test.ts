@@ -69,6 +69,24 @@ test("a statement that makes long values gets 53200 while the room for buffers i
   expect((await runText(session, text)).results[0]?.rows).toEqual([["4000000"]]);
 });
 
+test.each(["heapWatch", "bufferWatch"])(
+  "long messages are refused from seven tenths of the memory on: %s",
+  async (watch) => {
+    const runtime = simRuntime(1);
+    const memory = { fraction: 0.69, survivedFraction: 0.69, collect() {} };
+    const parts = { kv: new MemoryKv(), runtime, nodeId: 1, version: "0.1.0" };
+    const sessions = await createSessionFactory({
+      ...parts,
+      [watch]: new HeapWatch(memory, runtime.clock),
+    });
+    expect(sessions.hasRoomForMessage()).toBe(true);
+    memory.fraction = memory.survivedFraction = 0.71;
+    expect(sessions.hasRoomForMessage()).toBe(false);
+    memory.fraction = memory.survivedFraction = 0.3;
+    expect(sessions.hasRoomForMessage()).toBe(true);
+  },
+);
+
 test("an idle session keeps only the beginning of a long text", async () => {
   const node = await openNode(() => 0);
   const [idle, other] = [await node.connect(), await node.connect()];
