@@ -81,6 +81,22 @@ async function measureLists({ client }: Session, size: number): Promise<readonly
   ];
 }
 
+/** The second column of each pair is in no index beside the first. */
+async function measurePairs({ client }: Session, size: number): Promise<readonly number[]> {
+  const keys = Array.from({ length: size }, (_, at) => 1 + ((at * 7_919) % listedRows));
+  const pairs = keys.map((key) => `(${key}, 'note ${key}')`).join();
+  const ranges = keys.map((key) => `id BETWEEN ${key} AND ${key + 2}`).join(" OR ");
+  const branches = keys.map((key, at) => `WHEN id = ${key} THEN ${at}`).join(" ");
+  const texts = [
+    `SELECT count(amount) FROM grown WHERE (id, note) IN (${pairs})`,
+    `SELECT count(amount) FROM grown WHERE ${ranges}`,
+    `SELECT sum(CASE ${branches} END) FROM grown WHERE id IN (${keys.join()})`,
+  ];
+  const tookMs: number[] = [];
+  for (const text of texts) tookMs.push(await medianMs(3, () => client.query(text)));
+  return tookMs;
+}
+
 async function measureAlternatives({ client }: Session, size: number): Promise<readonly number[]> {
   const texts = [
     `SELECT note FROM grown WHERE id = 5 OR id = ${size / 2}`,
@@ -269,6 +285,15 @@ export const growthWorks: readonly GrowthWork[] = [
     turns: 15,
     prepare: prepareLists,
     measure: measureLists,
+  },
+  {
+    name: "pairs",
+    lines: ["(id, note) IN (…)", "ranges of id, joined by OR", "CASE with a branch for each row"],
+    size: 300,
+    unit: "keys",
+    turns: 7,
+    prepare: prepareLists,
+    measure: measurePairs,
   },
   {
     name: "commit",

@@ -46,7 +46,7 @@ export function bindStatement(
 }
 
 /** Nodes of expressions that are bound in one go: a few milliseconds. */
-const nodesAtOnce = 2_048;
+const nodesAtOnce = 1_024;
 
 /** The same; long lists of values, the expressions and subqueries of long queries and the views of short ones are bound in steps, all else in the last one. */
 export function* bindInSteps(

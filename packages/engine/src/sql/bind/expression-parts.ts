@@ -13,10 +13,10 @@ export function partsOf(expression: Expression): readonly Expression[] {
   const parts: Expression[] = [];
   const nodesLeft = (node: Expression): number => {
     const children = childrenOf(node);
-    const sizes = children.map(nodesLeft);
-    const size = sizes.reduce((sum, one) => sum + one, 1);
+    let size = 1;
+    for (const child of children) size += nodesLeft(child);
     if (size <= stepNodes) return size;
-    for (const [at, child] of children.entries()) if (sizes[at] !== 1) parts.push(child);
+    for (const child of children) if (childrenOf(child).length > 0) parts.push(child);
     return Math.min(stepNodes, children.length + 1);
   };
   nodesLeft(expression);

@@ -19,7 +19,7 @@ interface Visit {
 }
 
 /** A query without any expression takes about as long to bind as so many nodes of one. */
-const queryNodes = 4;
+const queryNodes = 8;
 
 interface QueryVisit {
   /** The last attempt that came here. */

@@ -286,6 +286,10 @@ function mapConstraint(
   constraint: KeyConstraint,
   map: (expression: Expression) => Expression,
 ): KeyConstraint {
+  if (constraint.alternatives !== undefined) {
+    const alternatives = mapList(constraint.alternatives, (one) => mapConstraint(one, map));
+    return alternatives === constraint.alternatives ? constraint : { ...constraint, alternatives };
+  }
   const mapBound = <Bound extends KeyBound>(bound: Bound): Bound => {
     const values = mapList(bound.values, map);
     return values === bound.values ? bound : { ...bound, values };

@@ -67,7 +67,7 @@ export interface FurtherBound extends KeyBound {
  * Which keys of an index to read. `equalities` fix the first key columns; then at most one
  * column has bounds (each bound's values continue after the equalities). `points` lists whole
  * alternatives instead (IN lists): each is a full set of equalities. `anyOf` is an array whose
- * elements are each an alternative for the column after the equalities. Bounds hold for each
+ * elements are each an alternative for the column after the equalities, or points. Bounds hold for each
  * alternative; behind `anyOf` they may be ignored, so the scan's filter has their conditions, too.
  * Of a GIN index there are only `terms`.
  */
@@ -81,6 +81,8 @@ export interface KeyConstraint {
   readonly anyOf?: Expression | undefined;
   /** The column after the equalities, or points, is null. No bounds and no `anyOf` go with it. */
   readonly isNull?: true;
+  /** The keys of any of these, which may overlap and have no alternatives of their own. Nothing else goes with it, and the index has no buckets. */
+  readonly alternatives?: readonly KeyConstraint[] | undefined;
   /** What the rows must all satisfy. They may be too many: the scan's filter has the conditions, too. */
   readonly terms?: readonly TermSearch[] | undefined;
 }

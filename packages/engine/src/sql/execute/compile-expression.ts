@@ -18,6 +18,7 @@ import type { Datum } from "#sql/types/datum.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { SqlRecord } from "#sql/types/datum.ts";
 import { completeRecord } from "#sql/types/record-fields.ts";
+import { compileBranchLookup, type BranchLookup } from "./branch-lookup.ts";
 import { compileArrayComparison, compileLongArrayComparison } from "./compile-array-comparison.ts";
 import { compileArrayConstructor, compileSubscript } from "./compile-array.ts";
 import {
@@ -109,9 +110,13 @@ export function compileExpression(
       return compiler.keepsVolatile?.() === true ? onceForRow(call) : onceForAttempts(call);
     }
     case "and":
-      return compileAnd(expression.args.map(compile));
-    case "or":
-      return compileOr(expression.args.map(compile));
+    case "or": {
+      const isOr = expression.kind === "or";
+      const args = expression.args.map(compile);
+      const inTurn = isOr ? compileOr(args) : compileAnd(args);
+      const lookup = compileBranchLookup(expression.args, isOr ? "=" : "<>", compile);
+      return lookup === undefined ? inTurn : compileLookedUp(args, isOr, lookup, inTurn);
+    }
     case "not": {
       const argument = compile(expression.arg);
       return (row, frame) => {
@@ -238,6 +243,26 @@ function compileOr(args: readonly Evaluator[]): Evaluator {
   };
 }
 
+/** AND or OR. `decisive` is the value of an argument that decides about the whole. */
+function compileLookedUp(
+  args: readonly Evaluator[],
+  decisive: boolean,
+  lookup: BranchLookup,
+  inTurn: Evaluator,
+): Evaluator {
+  return (row, frame) => {
+    const places = lookup(row, frame);
+    if (places === undefined) return inTurn(row, frame);
+    let result: Datum = !decisive;
+    for (const place of places) {
+      const value = args[place]?.(row, frame);
+      if (value === decisive) return decisive;
+      if (value === null) result = null;
+    }
+    return result;
+  };
+}
+
 /** A record IS NULL when all its fields are, and IS NOT NULL when none is: the two are not opposites. */
 function compileNullTest(
   { arg, negated, isOfWhole }: NullTest,
@@ -285,9 +310,21 @@ function compileCase(expression: Case, compile: (part: Expression) => Evaluator)
     then: compile(branch.then),
   }));
   const otherwise = compile(expression.otherwise);
-  return (row, frame) => {
+  const inTurn: Evaluator = (row, frame) => {
     for (const branch of branches) {
       if (branch.when(row, frame) === true) return branch.then(row, frame);
+    }
+    return otherwise(row, frame);
+  };
+  const conditions = expression.branches.map(({ when }) => when);
+  const lookup = compileBranchLookup(conditions, "=", compile);
+  if (lookup === undefined) return inTurn;
+  return (row, frame) => {
+    const places = lookup(row, frame);
+    if (places === undefined) return inTurn(row, frame);
+    for (const place of places) {
+      const branch = branches[place];
+      if (branch?.when(row, frame) === true) return branch.then(row, frame);
     }
     return otherwise(row, frame);
   };

@@ -11,7 +11,7 @@ import { inSteps } from "./pacer.ts";
 import type { StatementRun } from "./statement-run.ts";
 
 /** Shorter lists are compared one by one. */
-const hashedListMin = 9;
+export const hashedListMin = 9;
 
 /** Items that are made into a set at once; of more, others have their turn meanwhile. */
 const itemsAtOnce = 16_384;
@@ -96,7 +96,7 @@ function makeItemSet(array: SqlArray, isLong: boolean, frame: Frame): ItemSet {
 }
 
 /** Computes a result once per run if it is the same for every row, and only once if it never changes. */
-function oncePerRun<Result extends ItemSet | Datum>(
+export function oncePerRun<Result extends object | Datum>(
   isForAll: boolean,
   make: (frame: Frame) => Result,
 ): (frame: Frame) => Result {

@@ -104,8 +104,10 @@ function* compileInner(plan: QueryPlan, parts: CompiledParts): Steps<void> {
     ahead.push(...(next.kind === "with" ? [next.body] : inputsOf(next)));
   }
   for (const expression of expressions) {
+    const large = partsOf(expression);
+    if (large.length > 0) yield;
     someExpression(expression, noteSubquery);
-    for (const part of partsOf(expression)) {
+    for (const part of large) {
       compileAhead(part, parts.evaluators);
       yield;
     }

@@ -4,6 +4,7 @@ import { compareBytes, equalBytes, prefixEnd } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { KeyWriter } from "#base/key-encoding.ts";
 import { prefixSpan } from "#base/keys.ts";
+import { once } from "#base/once.ts";
 import { sortSteps, sortStepsByNumber } from "#base/sort-steps.ts";
 import type { FurtherBound, KeyBound, ScanPlan } from "#sql/bind/query-plan.ts";
 import type { Expression } from "#sql/bind/expression.ts";
@@ -16,9 +17,12 @@ import type { IndexCodec } from "./row-codec.ts";
 import { RowMaker, evaluateOne } from "./operator.ts";
 import type { Compiled } from "./operator.ts";
 import { inSteps } from "./pacer.ts";
+import { rowTicks } from "./ticks.ts";
 
 /** With more values than this, the density of the rows decides whether to look up each value. */
 const lookupsMax = 16_384;
+
+const compiledAtOnceMax = 1_000;
 
 /**
  * The part of an index that a scan reads: single keys, in key order without duplicates; all keys with one of
@@ -52,7 +56,9 @@ export class RangeMaker {
   /** The buckets are read one by one: for a part of each, or to have their rows in one order. */
   readonly #readsBuckets: boolean;
   /** Each alternative is a list of equalities; without `points` there is one. */
-  readonly #alternatives: readonly RowMaker[];
+  readonly #alternatives: readonly (() => RowMaker)[];
+  /** Of each of those lists. */
+  readonly #width: number;
   readonly #lower: { readonly values: RowMaker; readonly inclusive: boolean } | undefined;
   readonly #upper: { readonly values: RowMaker; readonly inclusive: boolean } | undefined;
   readonly #further: readonly { readonly bound: FurtherBound; readonly values: RowMaker }[];
@@ -60,14 +66,22 @@ export class RangeMaker {
   readonly #anyOf: Compiled | undefined;
   /** The column after the equalities is null. */
   readonly #isNull: boolean;
-  readonly #writer = new KeyWriter();
+  /** One for each of the constraint's `alternatives`. */
+  readonly #parts: readonly (() => RangeMaker)[] | undefined;
+  readonly #writer: KeyWriter;
 
   constructor(
     codec: IndexCodec,
     { constraint, mergesBuckets }: Pick<ScanPlan, "constraint" | "mergesBuckets">,
     compile: (expression: Expression) => Compiled,
+    writer = new KeyWriter(),
   ) {
     this.#codec = codec;
+    this.#writer = writer;
+    const parts = constraint?.alternatives;
+    this.#parts =
+      parts &&
+      compileEach(parts, (part) => new RangeMaker(codec, { constraint: part }, compile, writer));
     this.#readsBuckets = codec.buckets > 0 && (constraint !== undefined || mergesBuckets === true);
     const maker = (expressions: readonly Expression[]): RowMaker =>
       new RowMaker(expressions.map(compile));
@@ -77,7 +91,9 @@ export class RangeMaker {
       keyBound === undefined
         ? undefined
         : { values: maker(keyBound.values), inclusive: keyBound.inclusive };
-    this.#alternatives = (constraint?.points ?? [constraint?.equalities ?? []]).map(maker);
+    const points = constraint?.points ?? [constraint?.equalities ?? []];
+    this.#alternatives = compileEach(points, maker);
+    this.#width = points[0]?.length ?? 0;
     this.#anyOf = constraint?.anyOf === undefined ? undefined : compile(constraint.anyOf);
     this.#isNull = constraint?.isNull === true;
     this.#lower = bound(constraint?.lower);
@@ -92,15 +108,12 @@ export class RangeMaker {
   get isPoints(): boolean {
     const { index, columns } = this.#codec;
     const arrayWidth = this.#anyOf === undefined ? 0 : 1;
-    return (
-      index.unique &&
-      this.#alternatives.every((values) => values.width + arrayWidth === columns.length)
-    );
+    return index.unique && this.#width + arrayWidth === columns.length;
   }
 
   /** Where there is one key that needs no subquery, what makes it. That gives none if one of its values is null. */
   get singleKey(): ((frame: Frame) => Eventual<Uint8Array | undefined>) | undefined {
-    const [only] = this.#alternatives;
+    const only = this.#alternatives[0]?.();
     const isSingle = this.isPoints && this.#alternatives.length === 1 && this.#anyOf === undefined;
     if (!isSingle || only === undefined || only.suspends) return undefined;
     const keyOf = (values: readonly Datum[]) => this.#keyOf(values);
@@ -113,7 +126,8 @@ export class RangeMaker {
   }
 
   make(frame: Frame): Eventual<ScanRange> {
-    const only = this.#alternatives.length === 1 ? this.#alternatives[0] : undefined;
+    if (this.#parts !== undefined) return this.#makeUnion(this.#parts, frame);
+    const only = this.#alternatives.length === 1 ? this.#alternatives[0]?.() : undefined;
     if (only === undefined || this.#anyOf !== undefined) return this.#makeAny(frame);
     if (this.isPoints) {
       return andThen(only.make(frame.row, frame), (values): ScanRange => {
@@ -135,17 +149,16 @@ export class RangeMaker {
     const lists = await this.#lists(frame);
     const items = this.#anyOf === undefined ? undefined : await this.#items(frame);
     const areWholeKeys = this.isPoints;
-    if (items !== undefined && items.length > lookupsMax && this.#codec.buckets === 0) {
+    if (
+      items !== undefined &&
+      lists.length * items.length > lookupsMax &&
+      this.#codec.buckets === 0
+    ) {
       const prefixes = await inSteps(this.#prefixSteps(lists, items), frame.run.pacer);
       return { kind: "prefixes", prefixes, areWholeKeys };
     }
     if (areWholeKeys) return { kind: "points", keys: await this.#keys(lists, items, frame) };
-    // An array gives one list per element. Equality with null is never true.
-    const equalities = (
-      items === undefined
-        ? lists
-        : lists.flatMap((values) => items.map((item) => [...values, item]))
-    ).filter((values) => !values.includes(null));
+    const equalities = withItems(lists, items);
     const bounds = equalities.length === 0 ? undefined : await this.#bounds(frame);
     if (bounds === undefined) return { kind: "spans", spans: [] };
     if (!this.#readsBuckets) {
@@ -158,12 +171,36 @@ export class RangeMaker {
     return { kind: "buckets", buckets: buckets.filter((spans) => spans.length > 0) };
   }
 
+  async #makeUnion(parts: readonly (() => RangeMaker)[], frame: Frame): Promise<ScanRange> {
+    const { pacer } = frame.run;
+    const spans: Span[] = [];
+    for (const partOf of parts) {
+      const part = partOf();
+      const lists = await part.#lists(frame);
+      const items = part.#anyOf === undefined ? [undefined] : await part.#items(frame);
+      const bounds = await part.#bounds(frame);
+      if (bounds === undefined) continue;
+      for (const item of items) {
+        for (const values of withItems(lists, item === undefined ? undefined : [item])) {
+          const span = part.#span(this.#codec.prefix, values, bounds);
+          if (span !== undefined) spans.push(span);
+        }
+        const pause = pacer.paceAfter(rowTicks * lists.length);
+        if (pause !== undefined) await pause;
+      }
+    }
+    const sorting = sortSteps(spans, (one, other) => compareBytes(one.start, other.start));
+    return { kind: "spans", spans: joined(await inSteps(sorting, pacer)) };
+  }
+
   /** The values of each alternative. */
   async #lists(frame: Frame): Promise<readonly (readonly Datum[])[]> {
     const lists: (readonly Datum[])[] = [];
     for (const alternative of this.#alternatives) {
-      const making = alternative.make(frame.row, frame);
+      const making = alternative().make(frame.row, frame);
       lists.push(making instanceof Promise ? await making : making);
+      const pause = frame.run.pacer.paceAfter(rowTicks);
+      if (pause !== undefined) await pause;
     }
     return lists;
   }
@@ -200,6 +237,7 @@ export class RangeMaker {
         add([...values, item]);
         if (keys.length % stepLength === 0) yield;
       }
+      if (keys.length % stepLength === stepLength - 1) yield;
     }
     if (keys.length < 2) return keys;
     // In the order of the columns, whatever bucket they fall into.
@@ -354,6 +392,37 @@ export class RangeMaker {
     }
     return writer;
   }
+}
+
+/** Very many are compiled when a run comes to them, since that can pause between them. */
+function compileEach<Item, Result>(
+  items: readonly Item[],
+  compile: (item: Item) => Result,
+): readonly (() => Result)[] {
+  if (items.length > compiledAtOnceMax) return items.map((item) => once(() => compile(item)));
+  return items.map(compile).map((result) => () => result);
+}
+
+/** Each list, or each with each of the items after it. Equality with null is never true, so such lists are left out. */
+function withItems(
+  lists: readonly (readonly Datum[])[],
+  items: readonly Datum[] | undefined,
+): readonly (readonly Datum[])[] {
+  const all = items ? lists.flatMap((values) => items.map((item) => [...values, item])) : lists;
+  return all.filter((values) => !values.includes(null));
+}
+
+/** Of spans in the order of their starts, those that overlap or touch become one. */
+function joined(sorted: readonly Span[]): readonly Span[] {
+  const spans: Span[] = [];
+  for (const span of sorted) {
+    const last = spans.at(-1);
+    if (last !== undefined && last.end === undefined) break;
+    if (last?.end === undefined || compareBytes(last.end, span.start) < 0) spans.push(span);
+    else if (span.end === undefined || compareBytes(last.end, span.end) < 0)
+      spans[spans.length - 1] = { start: last.start, end: span.end };
+  }
+  return spans;
 }
 
 function upToNull(values: readonly Datum[]): readonly Datum[] {

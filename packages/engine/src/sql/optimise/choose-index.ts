@@ -1,39 +1,21 @@
 import { coversColumns, tieBreakerIds } from "#catalog/covered-columns.ts";
-import { indexesOf } from "#catalog/descriptor.ts";
-import type { IndexDescriptor } from "#catalog/descriptor.ts";
+import { indexesOf, type IndexDescriptor } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
-import type { FurtherBound, KeyBound, KeyConstraint, ScanPlan } from "#sql/bind/query-plan.ts";
+import { inputsOf } from "#sql/bind/plan-walk.ts";
+import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
+import { allSteps, type Steps } from "#sql/types/steps.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
-import { comparisonsOf, sidesOf } from "./implied-bounds.ts";
+import { comparisonsOf } from "./implied-bounds.ts";
 import { hasAllRows, hasFewRows } from "./index-conditions.ts";
-import { furtherBoundsMax, pointsMax } from "./key-comparisons.ts";
 import type { KeyComparison } from "./key-comparisons.ts";
 import { keyParts } from "./key-parts.ts";
-import type { KeyParts } from "./key-parts.ts";
+import { matchAlternatives } from "./match-alternatives.ts";
+import { isOrdered, matchIndex, matchNull, type IndexMatch } from "./match-index.ts";
 import { isFixed } from "./row-counts.ts";
-import { arrayLengthGuess } from "./selectivity.ts";
 import { searchTerms } from "./term-searches.ts";
 import { patternTest, type PatternTest } from "./text-prefixes.ts";
 
-/**
- * A key USING HASH is read in each of its buckets unless all its columns are given. With more buckets than
- * this the table is read as it lies instead.
- */
-const bucketsReadMax = 256;
-
-/** What one index can do for a scan. */
-export interface IndexMatch {
-  readonly index: IndexDescriptor;
-  readonly constraint: KeyConstraint | undefined;
-  /** Leading key columns fixed to one value (per alternative). */
-  readonly equalityCount: number;
-  readonly hasRange: boolean;
-  /** At most one row per alternative. */
-  readonly isUnique: boolean;
-  readonly alternatives: number;
-  /** Conditions that the constraint answers. */
-  readonly answered: ReadonlySet<Expression | undefined>;
-}
+const longChoiceMin = 256;
 
 /** Reads the scan through the index that its conditions narrow most, given its `indexMatches`. */
 export function chooseIndex(scan: ScanPlan, [best]: readonly IndexMatch[]): ScanPlan {
@@ -46,28 +28,59 @@ export function chooseIndex(scan: ScanPlan, [best]: readonly IndexMatch[]): Scan
 }
 
 /**
- * The indexes of the scan's table, the most useful first. Without GIN indexes, which have no order. `isWanted` says which
- * comparisons may become keys.
+ * The indexes of the scan's table, the most useful first. Without GIN indexes, which have no order. Without `takesLists`, IN, ANY
+ * and OR stay in the filter, so that each match is one search.
  */
-export function indexMatches(
-  scan: ScanPlan,
-  isWanted: (comparison: KeyComparison) => boolean = () => true,
-): readonly IndexMatch[] {
+export function indexMatches(scan: ScanPlan, { takesLists = true } = {}): readonly IndexMatch[] {
+  const ahead = takesLists && scan.filter !== undefined ? matchedAhead.get(scan.filter) : undefined;
+  const isSameScan = ahead?.scan.table === scan.table && ahead.scan.columnIds === scan.columnIds;
+  return isSameScan ? ahead.matches : allSteps(matchInSteps(scan, takesLists));
+}
+
+/** By the filters of their scans. */
+const matchedAhead = new WeakMap<
+  Expression,
+  { readonly scan: ScanPlan; readonly matches: readonly IndexMatch[] }
+>();
+
+/** Paths are chosen in one go. So the scans with very many alternatives get their `indexMatches` before that, in steps. */
+export function* matchAhead(plan: QueryPlan): Steps<void> {
+  const isLong = (one: Expression): boolean => one.kind === "or" && one.args.length > longChoiceMin;
+  const ahead = [plan];
+  for (let next = ahead.pop(); next !== undefined; next = ahead.pop()) {
+    for (const input of inputsOf(next)) ahead.push(input);
+    if (next.kind !== "scan" || next.filter === undefined) continue;
+    if (!conjunctsOf(next.filter).some(isLong)) continue;
+    matchedAhead.set(next.filter, { scan: next, matches: yield* matchInSteps(next, true) });
+    yield;
+  }
+}
+
+function* matchInSteps(scan: ScanPlan, takesLists: boolean): Steps<readonly IndexMatch[]> {
   const conditions = conjunctsOf(scan.filter);
-  const comparisonsWith = (parts: KeyParts): readonly KeyComparison[] =>
-    comparisonsOf(conditions, parts).filter(isWanted);
-  const comparisons = comparisonsWith(keyParts(scan));
-  return indexesOf(scan.table)
-    .filter((index) => index.method !== "gin" && hasAllRows(scan, index))
-    .map((index) =>
-      matchIndex(
-        index,
-        // The keys of a unique index end with its own columns.
-        index.unique ? [] : tieBreakerIds(scan.table, index),
-        index.expressions === undefined ? comparisons : comparisonsWith(keyParts(scan, index)),
-      ),
-    )
-    .toSorted((one, other) => rank(scan, other) - rank(scan, one));
+  const comparisonsFor = (index?: IndexDescriptor): readonly KeyComparison[] =>
+    comparisonsOf(conditions, keyParts(scan, index)).filter((one) => takesLists || isNoList(one));
+  const ofColumns = comparisonsFor();
+  const hasChoice = takesLists && conditions.some(isChoice);
+  const matches: IndexMatch[] = [];
+  for (const index of indexesOf(scan.table)) {
+    if (index.method === "gin" || !hasAllRows(scan, index)) continue;
+    const comparisons = index.expressions === undefined ? ofColumns : comparisonsFor(index);
+    // The keys of a unique index end with its own columns.
+    const tieIds = index.unique ? [] : tieBreakerIds(scan.table, index);
+    const plain = matchIndex(index, tieIds, comparisons);
+    const filter = hasChoice && { conditions, comparisons, parts: keyParts(scan, index) };
+    matches.push((filter && (yield* matchAlternatives(plain, filter))) || plain);
+  }
+  return matches.sort((one, other) => rank(scan, other) - rank(scan, one));
+}
+
+function isNoList({ operator, values }: KeyComparison): boolean {
+  return operator !== "any" && values.length === 1;
+}
+
+function isChoice({ kind }: Expression): boolean {
+  return kind === "or";
 }
 
 export function useIndex(scan: ScanPlan, match: IndexMatch): ScanPlan {
@@ -80,26 +93,25 @@ export function useIndex(scan: ScanPlan, match: IndexMatch): ScanPlan {
 }
 
 /**
- * The match, narrowed to the rows that have null in the next column of its index; undefined if no condition asks for that.
- * Only statistics can speak for it: `deleted_at IS NULL` holds for nearly all rows.
+ * The match, narrowed by a search for null in the next column of its index; undefined if no condition asks for that, alone or as an
+ * alternative. Only statistics can speak for it: `deleted_at IS NULL` holds for nearly all rows.
  */
 export function withNullSearch(scan: ScanPlan, match: IndexMatch): IndexMatch | undefined {
-  const { index, constraint = { equalities: [] }, equalityCount } = match;
-  const columnId = index.columnIds[equalityCount];
-  const isOpen = !match.hasRange && constraint.anyOf === undefined && isOrdered(index);
-  if (columnId === undefined || !isOpen) return undefined;
-  const test = conjunctsOf(scan.filter).find(
-    (one) =>
-      one.kind === "nullTest" &&
-      !one.negated &&
-      // A row of nulls is null for this test, but not in the index.
-      one.arg.result.type.category !== "C" &&
-      one.arg.result.type.category !== "P" &&
-      keyParts(scan, index).idOf(one.arg) === columnId,
+  const conditions = conjunctsOf(scan.filter);
+  const parts = keyParts(scan, match.index);
+  const alone = matchNull(match, conditions, parts);
+  if (alone !== undefined || !conditions.some(mayWantNull)) return alone;
+  const comparisons = comparisonsOf(
+    conditions.filter((one) => !mayWantNull(one)),
+    parts,
   );
-  if (test === undefined) return undefined;
-  const answered = new Set([...match.answered, test]);
-  return { ...match, constraint: { ...constraint, isNull: true }, answered };
+  return allSteps(matchAlternatives(match, { conditions, comparisons, parts, takesNulls: true }));
+}
+
+function mayWantNull(condition: Expression): boolean {
+  const hasTest = (one: Expression): boolean =>
+    one.kind === "and" || one.kind === "or" ? one.args.some(hasTest) : one.kind === "nullTest";
+  return condition.kind === "or" && condition.args.length <= longChoiceMin && hasTest(condition);
 }
 
 /** The tests with patterns that are still to come, of a text that is the next part of the keys of some index. */
@@ -129,145 +141,4 @@ function rank(scan: ScanPlan, match: IndexMatch): number {
     (coversColumns(scan.table, match.index, scan.columnIds) ? 2 : 0) +
     (isPrimary ? 1 : 0)
   );
-}
-
-/** Its entries can be had in the order of its columns. */
-export function isOrdered(index: IndexDescriptor): boolean {
-  return (index.hashBuckets ?? 0) <= bucketsReadMax;
-}
-
-function unusable(index: IndexDescriptor): IndexMatch {
-  return {
-    index,
-    constraint: undefined,
-    equalityCount: 0,
-    hasRange: false,
-    isUnique: false,
-    alternatives: 1,
-    answered: new Set(),
-  };
-}
-
-/** The bounds that a comparison gives to the column at this place, and to those behind it. */
-function boundsAt(
-  { columnIds, storesOrder, columnOrders }: IndexDescriptor,
-  tieIds: readonly number[],
-  place: number,
-  { operator, values, continuedIn, isOnlyToContinue }: KeyComparison,
-): readonly FurtherBound[] {
-  const isDescending = (at: number) =>
-    storesOrder === true && columnOrders?.[at]?.descending === true;
-  const repeated = tieIds.findIndex((id) => columnIds.includes(id));
-  const more = continuedIn?.(
-    [...columnIds, ...tieIds.slice(0, repeated === -1 ? undefined : repeated)]
-      .map((columnId, at) => ({ columnId, isTurned: isDescending(at) !== isDescending(place) }))
-      .slice(place + 1),
-  );
-  if (isOnlyToContinue === true && more?.length === 0) return [];
-  const bound = { values: [...values, ...(more ?? [])], inclusive: operator.endsWith("="), place };
-  return (sidesOf[operator] ?? []).map((side) => ({ ...bound, side }));
-}
-
-/** Where all columns of the index are fixed, its entries are in the order of the primary key: `status = 'open' AND id > 7`. */
-function boundsOfTies(
-  index: IndexDescriptor,
-  tieIds: readonly number[],
-  comparisons: readonly KeyComparison[],
-): readonly FurtherBound[] {
-  const place = index.columnIds.length;
-  const fixed: Expression[] = [];
-  const bounds: FurtherBound[] = [];
-  for (const [at, columnId] of tieIds.entries()) {
-    const own = comparisons.filter((one) => one.columnId === columnId);
-    const equality = own.find(({ operator }) => operator === "=");
-    if (equality === undefined) {
-      bounds.push(...own.flatMap((one) => boundsAt(index, tieIds, place + at, one)));
-      break;
-    }
-    fixed.push(...equality.values);
-  }
-  const open = sidesOf["="]?.filter((side) => bounds.every((bound) => bound.side !== side)) ?? [];
-  return [...(fixed.length > 0 ? open : []).map((side) => ({ side, values: [] })), ...bounds]
-    .slice(0, furtherBoundsMax)
-    .map(({ side, values }) => ({ side, place, values: [...fixed, ...values], inclusive: true }));
-}
-
-function matchIndex(
-  index: IndexDescriptor,
-  tieIds: readonly number[],
-  comparisons: readonly KeyComparison[],
-): IndexMatch {
-  const answered = new Set<Expression | undefined>();
-  let alternatives: readonly (readonly Expression[])[] = [[]];
-  let hasList = false;
-  let equalityCount = 0;
-  let anyOf: Expression | undefined;
-  let lower: KeyBound | undefined;
-  let upper: KeyBound | undefined;
-  const further: FurtherBound[] = [];
-  for (const columnId of index.columnIds) {
-    const own = comparisons.filter((one) => one.columnId === columnId);
-    const equality = own.find((one) => one.operator === "=");
-    const list = own.find(
-      (one) => one.operator === "in" && alternatives.length * one.values.length <= pointsMax,
-    );
-    const fixed = anyOf === undefined ? (equality ?? list) : undefined;
-    if (fixed !== undefined) {
-      alternatives = alternatives.flatMap((prefix) =>
-        fixed.values.map((value) => [...prefix, value]),
-      );
-      hasList ||= fixed === list;
-      // `a = 1 AND (a, b) > (1, 2)`.
-      const bounds = own.flatMap((one) =>
-        one.continuedIn ? boundsAt(index, tieIds, equalityCount, one) : [],
-      );
-      further.push(...bounds.filter(({ values }) => values.length > 1).slice(0, 2));
-      answered.add(fixed.condition);
-      equalityCount++;
-      continue;
-    }
-    const array = own.find((one) => one.operator === "any");
-    if (array !== undefined && !hasList && anyOf === undefined) {
-      [anyOf] = array.values;
-      answered.add(array.condition);
-      equalityCount++;
-      continue;
-    }
-    for (const comparison of own) {
-      for (const bound of boundsAt(index, tieIds, equalityCount, comparison)) {
-        if (bound.side === "lower" && lower === undefined) lower = bound;
-        else if (bound.side === "upper" && upper === undefined) upper = bound;
-        else if (further.length < furtherBoundsMax) further.push(bound);
-        else break;
-        // The keys of a very long array are read without the bounds.
-        if (anyOf === undefined) answered.add(comparison.condition);
-      }
-    }
-    break;
-  }
-  if (equalityCount === index.columnIds.length)
-    further.push(...boundsOfTies(index, tieIds, comparisons));
-  const hasRange = lower !== undefined || upper !== undefined;
-  if (equalityCount < index.columnIds.length && !isOrdered(index)) return unusable(index);
-  const [equalities = []] = alternatives;
-  const constraint: KeyConstraint | undefined =
-    equalityCount === 0 && !hasRange
-      ? undefined
-      : {
-          equalities: hasList ? [] : equalities,
-          lower,
-          upper,
-          further: further.length === 0 ? undefined : further,
-          points: hasList ? alternatives : undefined,
-          anyOf,
-        };
-  return {
-    index,
-    constraint,
-    equalityCount,
-    hasRange,
-    isUnique: index.unique && equalityCount === index.columnIds.length,
-    alternatives: anyOf === undefined ? alternatives.length : arrayLengthGuess,
-    answered,
-  };
 }

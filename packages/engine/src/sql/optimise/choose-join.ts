@@ -13,7 +13,6 @@ import type { RowEstimator } from "./estimate-rows.ts";
 import { failsOften, hasSubquery, readsOnly } from "./expression-facts.ts";
 import { fromRight, joinKey } from "./join-keys.ts";
 import type { JoinKey } from "./join-keys.ts";
-import type { KeyComparison } from "./key-comparisons.ts";
 import { shiftOuter } from "./shift-outer.ts";
 import { typeOfColumn } from "#sql/bind/type-ref.ts";
 
@@ -314,7 +313,7 @@ function asLookup(
   // Lists of values stay in the filter: each would multiply the searches.
   const match = indexMatches(
     { ...scan, filter: allOf([...keyed, ...bounds.values()]) },
-    isNoList,
+    { takesLists: false },
   ).find(
     (candidate) =>
       candidate.equalityCount > 0 &&
@@ -374,8 +373,4 @@ function asRangeLookup(
   const right = useIndex({ ...scan, filter: allOf([...own, ...driven]) }, match);
   const plan: JoinPlan = { ...join, algorithm: "lookup", right, condition: allOf(rest), keys: [] };
   return { plan, cost: lookupCost(plan, estimator) ?? Infinity };
-}
-
-function isNoList({ operator, values }: KeyComparison): boolean {
-  return operator !== "any" && values.length === 1;
 }

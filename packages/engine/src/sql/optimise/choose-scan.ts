@@ -4,7 +4,7 @@ import { chooseIndex, indexMatches, useIndex, withNullSearch } from "./choose-in
 import { conjunctsOf } from "./conjuncts.ts";
 import { isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
-import { manyRowsMin, readCost, type ReadCost } from "./read-cost.ts";
+import { cost, manyRowsMin, readCost, type ReadCost } from "./read-cost.ts";
 import { splitAlternatives, splitByIndexes } from "./split-alternatives.ts";
 
 /** What the nodes above a plan do with its rows. */
@@ -52,13 +52,23 @@ export function chooseScan(scan: ScanPlan, estimator: RowEstimator, demand: Dema
     const read = readCost(one, estimator);
     return read?.isKnown === true && read.rows < manyRowsMin;
   };
-  const split = () =>
-    chosen === scan
-      ? splitAlternatives(scan, demand.share === undefined, findsFew)
+  const byRank = () => splitAlternatives(scan, demand.share === undefined, findsFew);
+  const split = (): QueryPlan | undefined => {
+    if (chosen === scan) return byRank();
+    // One index serves all alternatives of `(a = 1 AND id = 2) OR (a = 3 AND name = 'x')`, but each has a better one.
+    const apart = chosen === ranked && matches[0]?.isLooseChoice === true ? byRank() : undefined;
+    return apart !== undefined && readsOtherIndex(apart, chosen.indexId)
+      ? apart
       : splitIfCheaper(scan, chosen, estimator, demand);
+  };
   const plan = (!demand.skipsLocked && split()) || chosen;
   const mayReadAll = !demand.isWriting && demand.share === undefined;
   return plan !== scan && mayReadAll && isWholeCheaper(scan, plan, estimator) ? scan : plan;
+}
+
+function readsOtherIndex(plan: QueryPlan, indexId: number): boolean {
+  if (plan.kind === "scan") return plan.indexId !== indexId;
+  return inputsOf(plan).some((input) => readsOtherIndex(input, indexId));
 }
 
 /** `tenant = 1 AND (name = 'a' OR parent = 7)`: the index on the tenant may narrow far less than those of the alternatives. */
@@ -111,7 +121,13 @@ function cheapestOf(
 function isWholeCheaper(whole: ScanPlan, plan: QueryPlan, estimator: RowEstimator): boolean {
   const byIndex = costOfScans(plan, estimator);
   if (byIndex?.isKnown !== true || byIndex.rows < manyRowsMin) return false;
-  return (readCost(whole, estimator)?.cost ?? Infinity) + savingMin < byIndex.cost;
+  const read = readCost(whole, estimator);
+  // Each row of the table would be tested for each range.
+  const tests = (plan.kind === "scan" && plan.constraint?.alternatives?.length) || 0;
+  return (
+    read !== undefined &&
+    read.cost + read.rows * tests * cost.columnProbe + savingMin < byIndex.cost
+  );
 }
 
 /** Of what `chooseScan` has made of a scan; undefined if the table has no statistics. */

@@ -5,7 +5,10 @@ import { boolType } from "#sql/bind/type-ref.ts";
 export function conjunctsOf(condition: Expression | undefined): readonly Expression[] {
   if (condition === undefined) return [];
   if (condition.kind === "constant" && condition.value === true) return [];
-  return condition.kind === "and" ? condition.args.flatMap(conjunctsOf) : [condition];
+  if (condition.kind !== "and") return [condition];
+  const { args } = condition;
+  const isFlat = args.every(({ kind }) => kind !== "and" && kind !== "constant");
+  return isFlat ? args : args.flatMap(conjunctsOf);
 }
 
 /** All of them at once; undefined for none. */
@@ -13,4 +16,11 @@ export function allOf(conditions: readonly Expression[]): Expression | undefined
   const [only] = conditions;
   if (conditions.length <= 1) return only;
   return { kind: "and", args: conditions, result: boolType };
+}
+
+/** The conditions of which one must hold for the expression to hold. */
+export function alternativesOf(condition: Expression): readonly Expression[] {
+  if (condition.kind !== "or") return [condition];
+  const { args } = condition;
+  return args.some(({ kind }) => kind === "or") ? args.flatMap(alternativesOf) : args;
 }

@@ -10,8 +10,9 @@ import { hasSubquery } from "./expression-facts.ts";
 import { keyParts } from "./key-parts.ts";
 import { rowsTaken } from "./row-counts.ts";
 import { arrayLengthGuess } from "./selectivity.ts";
-import { indexMatches, isOrdered, useIndex } from "./choose-index.ts";
-import type { IndexMatch } from "./choose-index.ts";
+import { indexMatches, useIndex } from "./choose-index.ts";
+import { sharedWidth } from "./estimate-keys.ts";
+import { isOrdered, type IndexMatch } from "./match-index.ts";
 
 /**
  * Removes sorts whose order an index already gives. Tells the remaining sorts how many rows are needed, and
@@ -193,8 +194,8 @@ function currentMatch(scan: ScanPlan): IndexMatch | undefined {
   const index = indexesOf(scan.table).find(({ id }) => id === scan.indexId);
   if (index === undefined || scan.constraint === undefined) return undefined;
   if (index.method === "gin") return undefined;
-  const { points, equalities, lower, upper, anyOf } = scan.constraint;
-  const alternatives = anyOf === undefined ? (points?.length ?? 1) : arrayLengthGuess;
+  const { points, equalities, lower, upper, anyOf, alternatives: several } = scan.constraint;
+  const alternatives = anyOf === undefined ? ((points ?? several)?.length ?? 1) : arrayLengthGuess;
   const equalityCount = (points?.[0] ?? equalities).length + (anyOf === undefined ? 0 : 1);
   return {
     index,
@@ -217,8 +218,8 @@ function direction(
   if (!match.isUnique && !isOrdered(match.index)) return undefined;
   const { columnIds } = match.index;
   const sortedIds = [...columnIds, ...tieBreakerIds(scan.table, match.index)];
-  // With several alternatives the fixed columns vary; the whole still comes in key order.
-  const fixed = new Set(match.alternatives === 1 ? columnIds.slice(0, match.equalityCount) : []);
+  // Columns that differ between the searches are not fixed; the whole still comes in key order.
+  const fixed = new Set(match.constraint && columnIds.slice(0, sharedWidth(match.constraint)));
   let next = fixed.size;
   let reverse: boolean | undefined;
   const parts = keyParts(scan, match.index);

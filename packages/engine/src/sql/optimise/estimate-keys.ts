@@ -1,7 +1,9 @@
 import { indexesOf, type IndexDescriptor } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
+import { sameExpression } from "#sql/bind/expression-walk.ts";
 import type { KeyBound, KeyConstraint, ScanPlan } from "#sql/bind/query-plan.ts";
-import { impliedBounds } from "./implied-bounds.ts";
+import { conjunctsOf } from "./conjuncts.ts";
+import { comparisonsOf, impliedBounds } from "./implied-bounds.ts";
 import { keyParts } from "./key-parts.ts";
 import { knownItems, knownValue, type KnownRun } from "./known-values.ts";
 import {
@@ -18,6 +20,9 @@ import type { ValueShares } from "./value-shares.ts";
 const termShare = 0.02;
 /** Of a further column of a key, after the first has been fixed. */
 const nextColumnShare = 0.1;
+
+/** Of more searches than these, only some are looked up in the statistics. */
+const sampledMax = 1_000;
 
 /** What a key constraint leaves of an index. */
 export interface KeysEstimate {
@@ -44,6 +49,11 @@ export function isByWholeKeys(scan: ScanPlan): boolean {
 /** Whether a condition of the scan's filter has narrowed its keys already, and so leaves nearly all that is read. */
 export function givesBounds(condition: Expression, scan: ScanPlan): boolean {
   const { constraint } = scan;
+  if (condition.kind === "or" && (constraint?.points ?? constraint?.alternatives) !== undefined) {
+    const { columnIds } = indexOf(scan);
+    const ofFirst = comparisonsOf(conjunctsOf(condition.args[0]), keyParts(scan, indexOf(scan)));
+    if (ofFirst.some(({ columnId }) => columnIds.includes(columnId))) return true;
+  }
   if (constraint === undefined || (constraint.lower ?? constraint.upper) === undefined)
     return false;
   if (constraint.anyOf !== undefined) return false;
@@ -52,9 +62,25 @@ export function givesBounds(condition: Expression, scan: ScanPlan): boolean {
   return impliedBounds(condition, keyParts(scan, index)).some((one) => one.columnId === bounded);
 }
 
+/** Of a constraint without `alternatives`. */
 export function searchCount({ points, anyOf }: KeyConstraint, run: KnownRun): number {
-  if (anyOf === undefined) return points?.length ?? 1;
-  return knownItems(anyOf, run)?.length ?? arrayLengthGuess;
+  return (points?.length ?? 1) * (anyOf === undefined ? 1 : itemCount(anyOf, run));
+}
+
+function itemCount(array: Expression, run: KnownRun): number {
+  return knownItems(array, run)?.length ?? arrayLengthGuess;
+}
+
+/** How many leading columns have the same value in all keys that are read. */
+export function sharedWidth(constraint: KeyConstraint): number {
+  const { alternatives = [constraint] } = constraint;
+  const first = alternatives[0]?.points?.[0] ?? alternatives[0]?.equalities ?? [];
+  const differing = first.findIndex((value, at) =>
+    alternatives.some(({ equalities, points = [equalities] }) =>
+      points.some((point) => point[at] === undefined || !sameExpression(point[at], value)),
+    ),
+  );
+  return differing === -1 ? first.length : differing;
 }
 
 /** `sharesOf` takes the ids of an index's `columnIds`. */
@@ -65,6 +91,19 @@ export function estimateKeys(
 ): KeysEstimate {
   const { constraint } = scan;
   if (constraint === undefined) return { share: 1, searches: 1, isKnown: true };
+  if (constraint.alternatives !== undefined) {
+    const { alternatives } = constraint;
+    const sum = { share: 0, searches: 0, isKnown: true };
+    const stride = Math.ceil(alternatives.length / sampledMax);
+    for (let at = 0; at < alternatives.length; at += stride) {
+      const one = estimateKeys({ ...scan, constraint: alternatives[at] }, sharesOf, run);
+      const weight = Math.min(stride, alternatives.length - at);
+      sum.share = Math.min(1, sum.share + one.share * weight);
+      sum.searches += one.searches * weight;
+      sum.isKnown &&= one.isKnown;
+    }
+    return sum;
+  }
   const {
     equalities,
     points = [equalities],
@@ -87,8 +126,10 @@ export function estimateKeys(
     return columns[at]?.equalTo(value) ?? guessAt(at);
   };
   let share = 0;
-  for (const values of points) {
-    share += values.reduce((all, value, at) => all * valueShare(value, at), 1);
+  const stride = Math.ceil(points.length / sampledMax);
+  for (let place = 0; place < points.length; place += stride) {
+    const one = points[place]?.reduce((all, value, at) => all * valueShare(value, at), 1) ?? 0;
+    share += one * Math.min(stride, points.length - place);
   }
   const fixed = points[0]?.length ?? 0;
   const next = columns[fixed];
@@ -96,7 +137,7 @@ export function estimateKeys(
   if (anyOf !== undefined) {
     const items = knownItems(anyOf, run);
     isKnown &&= items !== undefined && next !== undefined;
-    share *= next === undefined ? guessAt(fixed) * searches : itemsShare(items, next);
+    share *= next === undefined ? guessAt(fixed) * itemCount(anyOf, run) : itemsShare(items, next);
   } else if (constraint.isNull === true) {
     const shares = sharesOf(indexOf(scan).columnIds[fixed] ?? 0);
     isKnown &&= shares !== undefined;

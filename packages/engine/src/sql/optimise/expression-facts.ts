@@ -26,6 +26,14 @@ export function readsOnly(expression: Expression, predicate: (slot: number) => b
   return result;
 }
 
+/** Undefined if it reads none, or several. */
+export function onlySlot(condition: Expression): number | undefined {
+  const slots = new Set<number>();
+  visitSlots(condition, (slot) => slots.add(slot));
+  const [only] = slots;
+  return slots.size === 1 ? only : undefined;
+}
+
 export function readsAny(expression: Expression, predicate: (slot: number) => boolean): boolean {
   return !readsOnly(expression, (slot) => !predicate(slot));
 }

@@ -18,7 +18,7 @@ import type { EvalContext, ScalarFunction } from "#sql/types/function.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { isArrayType } from "#sql/types/type.ts";
 import { ConstantCalls } from "./constant-calls.ts";
-import { asAlternatives, negation } from "./plain-conditions.ts";
+import { asAlternatives, asList, negation } from "./plain-conditions.ts";
 
 /** Expressions that have nothing to compute are gone over in one step, up to this many. */
 const stepExpressions = 64;
@@ -91,8 +91,9 @@ export function foldExpression(
       if (calls === undefined || entered === undefined) return foldCall(folded, context, undefined);
       return calls.leave(entered, foldCall(folded, context, calls));
     case "and":
-    case "or":
       return foldJunction(folded);
+    case "or":
+      return asList(folded) ?? foldJunction(folded);
     case "not":
       if (folded.arg.kind !== "constant") return negation(folded.arg) ?? folded;
       return constant(folded, folded.arg.value === null ? null : folded.arg.value !== true);

@@ -11,7 +11,7 @@ import type { KeyParts } from "./key-parts.ts";
 import { patternTest, type PatternTest } from "./text-prefixes.ts";
 
 /** A key of more columns than this is not paged through by hand. */
-const alternativesMax = 8;
+export const pagingAlternativesMax = 8;
 
 /** Invariant: each row that satisfies the condition has this part of its key at the value or on the inner side of it. */
 interface Bound {
@@ -124,7 +124,7 @@ function ofRows({ left, operator, right }: RowComparison, parts: KeyParts): read
   const strict = operator.charAt(0);
   const alternatives: (readonly Bound[])[] = [];
   let before: readonly Bound[] = [];
-  for (let at = 0; at < Math.min(left.length, alternativesMax); at++) {
+  for (let at = 0; at < Math.min(left.length, pagingAlternativesMax); at++) {
     alternatives.push([...before, ...ofPlace(at, strict)]);
     before = [...before, ...ofPlace(at, `${strict}=`)];
   }
@@ -163,10 +163,10 @@ function ofColumn(
 
 /**
  * `a > 1 OR (a = 1 AND b > 2)`, the same page written out. Alternatives that are all closed at both ends get no bounds
- * here: much may lie between them, and `split-alternatives` reads each by itself.
+ * here: much may lie between them, and `match-alternatives` reads each by itself.
  */
 function ofAlternatives({ args }: Or, parts: KeyParts): readonly Bound[] {
-  if (args.length > alternativesMax) return [];
+  if (args.length > pagingAlternativesMax) return [];
   const alternatives = args.map((arg) => ofAll(conjunctsOf(arg), parts));
   const common = commonBounds(alternatives, alternatives[0] ?? []);
   return common.filter(
@@ -176,16 +176,18 @@ function ofAlternatives({ args }: Or, parts: KeyParts): readonly Bound[] {
 
 /** `a >= 1 AND (a > 1 OR b > 2)` is that page, too. Its second alternative needs the bound beside it. */
 function besideAlternatives(conditions: readonly Expression[], parts: KeyParts): readonly Bound[] {
-  if (conditions.length > alternativesMax) return [];
+  if (conditions.length > pagingAlternativesMax) return [];
   const isChoice = (one: Expression): one is Or => one.kind === "or";
-  if (!conditions.some(isChoice)) return [];
-  const steady = conditions.filter((one) => !isVolatile(one));
+  const short = conditions.filter(
+    (one) => !isChoice(one) || one.args.length <= pagingAlternativesMax,
+  );
+  if (!short.some(isChoice)) return [];
+  const steady = short.filter((one) => !isVolatile(one));
   const beside = ofAll(
     steady.filter((one) => !isChoice(one)),
     parts,
   );
   return steady.filter(isChoice).flatMap(({ args }) => {
-    if (args.length > alternativesMax) return [];
     const own = args.map((arg) => ofAll(conjunctsOf(arg), parts));
     const lacking = beside.filter(({ columnId, side }) => {
       const count = own.filter((bounds) => boundOn(bounds, columnId, side) !== undefined).length;

@@ -17,7 +17,7 @@ export const pointsMax = 1000;
 export const furtherBoundsMax = 4;
 
 /** With more keys than this it is cheaper to pass over the table once. */
-const arrayKeysMax = 50_000;
+export const arrayKeysMax = 50_000;
 
 /** A condition that an index over the column, or expression, can answer. */
 export interface KeyComparison {
@@ -222,7 +222,8 @@ export function keyValue(
   columnId: number,
   isEquality: boolean,
 ): Expression | undefined {
-  if (!readsOnly(value, () => false) || variesWithin(value)) return undefined;
+  const isPlain = value.kind === "constant" || value.kind === "parameter";
+  if (!isPlain && (!readsOnly(value, () => false) || variesWithin(value))) return undefined;
   const to = parts.typeOf(columnId);
   if (to === undefined) return undefined;
   const { oid } = value.result.type;

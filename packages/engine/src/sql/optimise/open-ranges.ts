@@ -1,5 +1,5 @@
 import { parametersOf } from "#sql/bind/parameter-values.ts";
-import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
+import type { KeyConstraint, QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { visitNodes } from "#sql/plan/visit-nodes.ts";
 import { indexOf, isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
@@ -27,7 +27,7 @@ export function openRanges(
   const isFiltered = scans.some(({ filter }) => filter && parametersOf([filter]).length > 0);
   const open = scans.filter((scan) => {
     // Where a filter decides how far the limit lets a scan go, another index may be far better for some values.
-    if (isSearch(scan) || (scan.limitHint !== undefined && !isFiltered)) return false;
+    if (isSearch(scan.constraint) || (scan.limitHint !== undefined && !isFiltered)) return false;
     return (estimator.tableRows(scan.table) ?? 0) >= manyRowsMin;
   });
   return open.some(({ constraint }) => constraint === undefined) ? undefined : open;
@@ -50,8 +50,9 @@ function mayHaveSmallerIndex(scan: ScanPlan): boolean {
 }
 
 /** A search that finds many rows after all gets another plan when it runs: see `wrong-guesses.ts`. */
-function isSearch({ constraint }: ScanPlan): boolean {
+function isSearch(constraint: KeyConstraint | undefined): boolean {
   if (constraint === undefined) return false;
-  const { equalities, points = [], anyOf, terms } = constraint;
+  const { equalities, points = [], anyOf, terms, alternatives } = constraint;
+  if (alternatives !== undefined) return alternatives.every(isSearch);
   return equalities.length + points.length > 0 || (anyOf ?? terms) !== undefined;
 }

@@ -3,6 +3,7 @@ import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { boundsFromJoins } from "./bounds-from-joins.ts";
+import { matchAhead } from "./choose-index.ts";
 import { choosePaths, type PathOptions } from "./choose-paths.ts";
 import { countApart } from "./count-apart.ts";
 import { driveSemiJoins } from "./drive-semi-joins.ts";
@@ -56,6 +57,7 @@ function* optimiseLevel(
   wantsOneRow = false,
 ): Steps<QueryPlan> {
   const paths = { wantsOneRow, readsAll: context.readsAll, ...context.listeners };
+  const withPaths = (input: QueryPlan): QueryPlan => choosePaths(input, estimator, paths);
   const passes: readonly ((input: QueryPlan) => QueryPlan)[] = [
     // The logical plan: fewer and simpler nodes with the same rows.
     (input) => inlineLaterals(dropIdleSorts(input)),
@@ -70,12 +72,13 @@ function* optimiseLevel(
     pruneColumns,
     (input) => limitEarly(mergeProjects(input)),
     // How it is done: indexes, join algorithms, orders.
-    (input) => choosePaths(input, estimator, paths),
+    withPaths,
     mergeProjects,
     (input) => dropImplied(elideSorts(minMaxByIndex(input))),
   ];
   let physical = plan;
   for (const pass of passes) {
+    if (pass === withPaths) yield* matchAhead(physical);
     physical = pass(physical);
     yield;
   }

@@ -2,13 +2,15 @@
  * Other forms of conditions, with the same value for each row, in which the other rules find comparisons of columns.
  */
 
-import type { Expression, InList } from "#sql/bind/expression.ts";
+import type { Expression, InList, Or } from "#sql/bind/expression.ts";
+import { sameExpression, sameFunction } from "#sql/bind/expression-walk.ts";
 import { boolType } from "#sql/bind/type-ref.ts";
 
 /** Of AND and OR inside each other. A deeper condition stays as it is, so that nested NOTs take no longer than their size. */
 const depthMax = 3;
 /** More alternatives are not read one by one. */
 const itemsMax = 16;
+const listedMin = 1_000;
 
 /** `NOT (a OR b)` is `NOT a AND NOT b`, also with nulls. Undefined if NOT has to stay in front. */
 export function negation(condition: Expression): Expression | undefined {
@@ -54,6 +56,24 @@ export function asAlternatives({ arg, items, equals, negated }: InList): Express
     result: boolType,
   }));
   return { kind: "or", args, result: boolType };
+}
+
+/** A very long `a = 1 OR a = 2 OR …` is `a IN (1, 2, …)`, which has a third of the nodes for each later pass. Undefined for other conditions. */
+export function asList({ args, result, position }: Or): Expression | undefined {
+  const [first] = args;
+  if (args.length < listedMin || first?.kind !== "call") return undefined;
+  if (first.syntax !== "operator" || first.fn.name !== "=") return undefined;
+  const [arg] = first.args;
+  if (arg === undefined || !isCast(arg, ["column"])) return undefined;
+  const items: Expression[] = [];
+  for (const one of args) {
+    if (one.kind !== "call" || !sameFunction(one.fn, first.fn)) return undefined;
+    const [left, item] = one.args;
+    if (item?.kind !== "constant" && item?.kind !== "parameter") return undefined;
+    if (left === undefined || !sameExpression(left, arg)) return undefined;
+    items.push(item);
+  }
+  return { kind: "in", arg, items, equals: first.fn, negated: false, result, position };
 }
 
 /** Whether it is of one of these kinds, or a cast of such. */

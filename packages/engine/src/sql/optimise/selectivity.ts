@@ -1,7 +1,7 @@
 import type { Expression, InList } from "#sql/bind/expression.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { conjunctsOf } from "./conjuncts.ts";
-import { visitSlots } from "./expression-facts.ts";
+import { onlySlot } from "./expression-facts.ts";
 import { impliedBounds } from "./implied-bounds.ts";
 import { furtherBoundsMax, keyComparison, type KeyComparison } from "./key-comparisons.ts";
 import { withoutWidening, type KeyParts } from "./key-parts.ts";
@@ -123,13 +123,6 @@ export function isEquality(condition: Expression): boolean {
 export function slotOf(expression: Expression): number | undefined {
   const inner = withoutWidening(expression);
   return inner.kind === "column" ? inner.slot : undefined;
-}
-
-function onlySlot(condition: Expression): number | undefined {
-  const slots = new Set<number>();
-  visitSlots(condition, (slot) => slots.add(slot));
-  const [only] = slots;
-  return slots.size === 1 ? only : undefined;
 }
 
 /** Two ends of one column are no independent conditions. False: the comparison is no end of a range. */

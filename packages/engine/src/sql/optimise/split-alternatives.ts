@@ -1,13 +1,20 @@
-import type { Expression, Or } from "#sql/bind/expression.ts";
+import type { IndexDescriptor } from "#catalog/descriptor.ts";
+import type { Expression } from "#sql/bind/expression.ts";
 import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { boolType } from "#sql/bind/type-ref.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
-import { indexMatches, useIndex, withNullSearch, type IndexMatch } from "./choose-index.ts";
-import { allOf, conjunctsOf } from "./conjuncts.ts";
+import { indexMatches, useIndex, withNullSearch } from "./choose-index.ts";
+import { allOf, alternativesOf, conjunctsOf } from "./conjuncts.ts";
 import { hasSubquery } from "./expression-facts.ts";
+import type { IndexMatch } from "./match-index.ts";
+import { searchTerms } from "./term-searches.ts";
 
 /** Each further alternative also has to leave out the rows of all before it. */
-const alternativesMax = 16;
+const scansMax = 64;
+/** More alternatives than these are gathered by the index that serves each best. */
+const ungatheredMax = 16;
+/** To find that index takes some microseconds for each. */
+const gatheredMax = 2_000;
 
 /**
  * `a = 1 OR b = 2`, where each side has an index of its own: one read after the other. A row comes from the first
@@ -22,6 +29,8 @@ export function splitAlternatives(
 ): QueryPlan | undefined {
   return splitByIndexes(scan, (own, matches) => {
     const [match] = matches;
+    const byTerms = match?.equalityCount === 0 ? searchTerms(own) : undefined;
+    if (byTerms !== undefined) return byTerms;
     return match?.constraint !== undefined && (match.equalityCount > 0 || takesRanges)
       ? useIndex(own, match)
       : matches
@@ -37,25 +46,48 @@ type Narrow = (scan: ScanPlan, matches: readonly IndexMatch[]) => ScanPlan | und
 /** The same with another choice of indexes. */
 export function splitByIndexes(scan: ScanPlan, narrow: Narrow): QueryPlan | undefined {
   const conditions = conjunctsOf(scan.filter);
-  const choices = conditions.filter(
-    (condition): condition is Or =>
-      condition.kind === "or" && condition.args.length <= alternativesMax,
-  );
+  const choices = conditions.filter((one) => one.kind === "or" && one.args.length <= gatheredMax);
   if (choices.length === 0) return undefined;
   if (conditions.some((condition) => isVolatile(condition) || hasSubquery(condition))) {
     return undefined;
   }
   for (const condition of choices) {
     const others = conditions.filter((one) => one !== condition);
-    const scans = scansOf(scan, condition, others, narrow);
+    const branches = branchesOf(scan, alternativesOf(condition), others);
+    const scans = branches && scansOf(scan, branches, others, narrow);
     if (scans !== undefined) return scans.reduce(append);
   }
   return undefined;
 }
 
+/** The alternatives, gathered into few conditions. Undefined if those would still be too many. */
+function branchesOf(
+  scan: ScanPlan,
+  alternatives: readonly Expression[],
+  others: readonly Expression[],
+): readonly Expression[] | undefined {
+  if (alternatives.length <= ungatheredMax) return alternatives;
+  if (alternatives.length > gatheredMax) return undefined;
+  const groups = new Map<IndexDescriptor | Expression, Expression[]>();
+  for (const alternative of alternatives) {
+    const conditions = conjunctsOf(alternative);
+    const own: ScanPlan = { ...scan, filter: allOf([...conditions, ...others]) };
+    const match = indexMatches(own).find(({ answered }) =>
+      conditions.some((one) => answered.has(one)),
+    );
+    const key = match?.index ?? alternative;
+    const group = groups.get(key) ?? [];
+    group.push(alternative);
+    if (groups.set(key, group).size > scansMax) return undefined;
+  }
+  return [...groups.values()].map((args): Expression =>
+    args.length === 1 && args[0] !== undefined ? args[0] : { kind: "or", args, result: boolType },
+  );
+}
+
 function scansOf(
   scan: ScanPlan,
-  { args }: Or,
+  args: readonly Expression[],
   others: readonly Expression[],
   narrow: Narrow,
 ): readonly QueryPlan[] | undefined {

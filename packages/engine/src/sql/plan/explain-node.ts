@@ -395,6 +395,12 @@ class PlanDescriber {
   #indexCondition(plan: ScanPlan, index: IndexDescriptor | undefined): string | undefined {
     const { constraint } = plan;
     if (constraint === undefined || index === undefined) return undefined;
+    if (constraint.alternatives !== undefined) {
+      const each = constraint.alternatives.map((one) =>
+        this.#indexCondition({ ...plan, constraint: one }, index),
+      );
+      return `(${each.join(" OR ")})`;
+    }
     const { length: width } = index.columnIds;
     const column = (position: number): string =>
       position < width
@@ -404,23 +410,18 @@ class PlanDescriber {
       values.map((value, position) => `(${column(position)} = ${this.#show(value)})`);
     const parts: string[] = [];
     if (constraint.points !== undefined) {
-      const points = constraint.points.map((point) => {
-        const conditions = equal(point);
-        return conditions.length === 1 ? (conditions[0] ?? "") : `(${conditions.join(" AND ")})`;
-      });
-      parts.push(
-        constraint.points[0]?.length === 1
-          ? `(${column(0)} = ANY (ARRAY[${constraint.points.map((point) => point.map((value) => this.#show(value)).join(", ")).join(", ")}]))`
-          : (constraint.lower ?? constraint.upper) === undefined
-            ? points.join(" OR ")
-            : `(${points.join(" OR ")})`,
-      );
-    } else {
-      parts.push(...equal(constraint.equalities));
-      if (constraint.anyOf !== undefined) {
-        const { length } = constraint.equalities;
-        parts.push(`(${column(length)} = ANY (${this.#show(constraint.anyOf)}))`);
+      const { points, lower, upper, anyOf, isNull } = constraint;
+      if (points[0]?.length === 1) {
+        const values = points.flat().map((value) => this.#show(value));
+        parts.push(`(${column(0)} = ANY (ARRAY[${values.join(", ")}]))`);
+      } else {
+        const any = points.map((point) => `(${equal(point).join(" AND ")})`).join(" OR ");
+        parts.push((lower ?? upper ?? anyOf ?? isNull) === undefined ? any : `(${any})`);
       }
+    } else parts.push(...equal(constraint.equalities));
+    if (constraint.anyOf !== undefined) {
+      const { length } = constraint.points?.[0] ?? constraint.equalities;
+      parts.push(`(${column(length)} = ANY (${this.#show(constraint.anyOf)}))`);
     }
     const arrayWidth = constraint.anyOf === undefined ? 0 : 1;
     const fixed = (constraint.points?.[0] ?? constraint.equalities).length + arrayWidth;

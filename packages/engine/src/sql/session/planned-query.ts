@@ -306,9 +306,12 @@ export class PlannedQuery {
     return plan.kind === "values";
   }
 
-  /** For a long statement, so that `operator` has little left to do. */
+  /** For a long statement: makes its `operator` in steps. */
   *compileAhead(): Steps<void> {
+    yield;
     this.#parts = yield* compileParts(this.plan);
+    yield;
+    if (this.point === undefined) compiled(() => this.operator);
   }
 
   get operator(): Operator {

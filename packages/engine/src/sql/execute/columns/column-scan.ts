@@ -86,7 +86,8 @@ export class ColumnScan {
       (indexId === table.primaryIndex.id || (isOnlyCounted && plan.filter === undefined)) &&
       codec.buckets === 0 &&
       constraint !== undefined &&
-      (constraint.points ?? constraint.anyOf ?? constraint.terms) === undefined &&
+      (constraint.points ?? constraint.anyOf ?? constraint.alternatives ?? constraint.terms) ===
+        undefined &&
       (!codec.index.unique || constraint.equalities.length < codec.columns.length) &&
       plan.limitHint === undefined &&
       !plan.reverse;
