@@ -119,10 +119,10 @@ class Writer {
       () =>
         `${this.comparison(first)} AND (${this.alternatives(rest.length > 0 ? rest : key).join(" OR ")})`,
       () =>
-        `(${key.join(", ")}) ${random.pick(["IN", "IN", "NOT IN"])} (${this.values(random.pick([2, 12, 12, 60, 60, 1_100]), tuple)})`,
+        `(${key.join(", ")}) ${random.pick(["IN", "IN", "NOT IN"])} (${this.values(random.chance(0.05) ? 1_100 : random.pick([2, 12, 60]), tuple)})`,
       () =>
         Array.from(
-          { length: random.pick([12, 12, 1_000]) },
+          { length: random.chance(0.2) ? 1_000 : 12 },
           () => `${first} = ${this.value(first)}`,
         ).join(" OR "),
       () => `${list(first, 3)} AND ${list(rest[0] ?? first, random.pick([3, 400, 1_001]))}`,

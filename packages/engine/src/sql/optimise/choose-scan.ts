@@ -6,6 +6,7 @@ import { isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { cost, manyRowsMin, readCost, type ReadCost } from "./read-cost.ts";
 import { splitAlternatives, splitByIndexes } from "./split-alternatives.ts";
+import { searchTerms } from "./term-searches.ts";
 
 /** What the nodes above a plan do with its rows. */
 export interface Demand {
@@ -47,7 +48,9 @@ export function chooseScan(scan: ScanPlan, estimator: RowEstimator, demand: Dema
     };
     return usable.find(isShort) ?? ranked;
   }
-  const chosen = cheapestOf(usable, ranked, estimator, demand);
+  // `tenant = 1 AND tags @> '{a}'`: the index on the tenant may find far more than the terms do.
+  const byTerms = searchTerms(scan);
+  const chosen = cheapestOf(byTerms ? [...usable, byTerms] : usable, ranked, estimator, demand);
   const findsFew = (one: ScanPlan): boolean => {
     const read = readCost(one, estimator);
     return read?.isKnown === true && read.rows < manyRowsMin;

@@ -4,6 +4,7 @@ import { sameExpression } from "#sql/bind/expression-walk.ts";
 import type { KeyBound, KeyConstraint, ScanPlan } from "#sql/bind/query-plan.ts";
 import { conjunctsOf } from "./conjuncts.ts";
 import { comparisonsOf, impliedBounds } from "./implied-bounds.ts";
+import { indexedExpressions } from "./index-conditions.ts";
 import { keyParts } from "./key-parts.ts";
 import { knownItems, knownValue, type KnownRun } from "./known-values.ts";
 import {
@@ -20,6 +21,8 @@ import type { ValueShares } from "./value-shares.ts";
 const termShare = 0.02;
 /** Of a further column of a key, after the first has been fixed. */
 const nextColumnShare = 0.1;
+
+const respellings: ReadonlySet<string> = new Set(["lower", "upper", "btrim", "md5", "reverse"]);
 
 /** Of more searches than these, only some are looked up in the statistics. */
 const sampledMax = 1_000;
@@ -119,7 +122,12 @@ export function estimateKeys(
     return shares?.hasValues === true ? shares : undefined;
   });
   let isKnown = true;
-  const guessAt = (at: number): number => (at === 0 ? guessedShare.equality : nextColumnShare);
+  const guessAt = (at: number): number => {
+    const columnId = respelledColumn(scan, at);
+    const shares = columnId === undefined ? undefined : sharesOf(columnId);
+    if (shares?.hasValues === true) return shares.equalTo(undefined);
+    return at === 0 ? guessedShare.equality : nextColumnShare;
+  };
   const valueShare = (expression: Expression, at: number): number => {
     const value = knownValue(expression, run);
     isKnown &&= value !== undefined && columns[at] !== undefined;
@@ -150,6 +158,16 @@ export function estimateKeys(
     share *= known ?? guessedRange(lower, upper);
   }
   return { share: Math.min(1, share), searches, isKnown };
+}
+
+/** The column of `lower(email)` at this place of the scan's index: the expression has about as many values as it. */
+function respelledColumn(scan: ScanPlan, at: number): number | undefined {
+  const index = indexOf(scan);
+  const part = indexedExpressions(scan, index).find(({ id }) => id === index.columnIds[at]);
+  let inner = part?.expression;
+  while (inner?.kind === "call" && (inner.syntax === "relabel" || respellings.has(inner.fn.name)))
+    [inner] = inner.args;
+  return inner?.kind === "column" ? scan.columnIds[inner.slot] : undefined;
 }
 
 function endOf(bound: KeyBound | undefined): RangeEnd | undefined {

@@ -4,7 +4,7 @@ import { isVolatile } from "#sql/bind/volatility.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import { hasSubquery, readsAny, readsOnly } from "./expression-facts.ts";
 
-const alternativesMax = 16;
+const alternativesMax = 2_000;
 
 /**
  * What follows from `(a.x = 1 AND b.y = 2) OR (a.x = 3 AND b.y = 4)` for each side of a join by itself, and what all its
@@ -16,13 +16,15 @@ export function impliedByAlternatives(condition: Expression, width: number): rea
   if (!sides.every((isOwn) => readsAny(condition, isOwn))) return [];
   if (isVolatile(condition) || hasSubquery(condition)) return [];
   const alternatives = condition.args.map(conjunctsOf);
-  const isCommon = (one: Expression): boolean =>
-    alternatives.every((parts) => parts.some((other) => sameExpression(one, other)));
+  const common = (alternatives[0] ?? []).filter((one) =>
+    alternatives.every((parts) => parts.some((other) => sameExpression(one, other))),
+  );
+  const isCommon = (one: Expression): boolean => common.some((other) => sameExpression(one, other));
   const ofSides = sides.flatMap((isOwn): Expression[] => {
     const args = alternatives.flatMap(
       (parts) => allOf(parts.filter((one) => readsOnly(one, isOwn) && !isCommon(one))) ?? [],
     );
     return args.length === alternatives.length ? [{ ...condition, args }] : [];
   });
-  return [...(alternatives[0] ?? []).filter(isCommon), ...ofSides];
+  return [...common, ...ofSides];
 }

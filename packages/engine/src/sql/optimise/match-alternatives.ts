@@ -86,7 +86,7 @@ function* matchChoice(
     hasRange: equalityCount === plain.equalityCount,
     isUnique: index.unique && points !== undefined && equalityCount === index.columnIds.length,
     alternatives: searches,
-    isLooseChoice: !answered.has(choice),
+    isLooseChoice: !answered.has(choice) && alternatives.length <= shortListMax,
     answered,
   };
 }

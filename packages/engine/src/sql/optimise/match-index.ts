@@ -25,7 +25,7 @@ export interface IndexMatch {
   /** At most one row per alternative. */
   readonly isUnique: boolean;
   readonly alternatives: number;
-  /** The keys come from the alternatives of an OR, which ask for more than that. */
+  /** The keys come from the few alternatives of an OR, which ask for more than that. */
   readonly isLooseChoice?: boolean;
   /** Conditions that the constraint answers. */
   readonly answered: ReadonlySet<Expression | undefined>;

@@ -40,7 +40,7 @@ function push(plan: QueryPlan, conditions: readonly Expression[]): QueryPlan {
     case "scan":
     case "virtualScan": {
       if (conditions.length === 0) return plan;
-      if (conditions.some(neverHolds)) return { kind: "values", rows: [], columns: plan.columns };
+      if (conditions.some(neverHolds)) return noRows(plan);
       return { ...plan, filter: allOf([...conjunctsOf(plan.filter), ...conditions]) };
     }
     case "project":
@@ -107,11 +107,16 @@ function push(plan: QueryPlan, conditions: readonly Expression[]): QueryPlan {
     case "cteScan":
     case "recursive":
     case "modify":
+      if (plan.kind === "cteScan" && conditions.some(neverHolds)) return noRows(plan);
       return filtered(
         mapInputs(plan, (input) => push(input, [])),
         conditions,
       );
   }
+}
+
+function noRows({ columns }: QueryPlan): QueryPlan {
+  return { kind: "values", rows: [], columns };
 }
 
 /** Constant and not true. */
@@ -219,6 +224,9 @@ function throughJoin(join: JoinPlan, given: readonly Expression[]): QueryPlan {
     else if (type === "inner") both.push(condition);
     else above.push(condition);
   }
+  // `WHERE 1 = 0` is how programs ask for the columns alone. Neither side is read for that.
+  const never = given.find(neverHolds);
+  if (never !== undefined) for (const side of [left, right]) side.push(never);
   if (!join.isLateral) {
     const ofBoth = [...conditions, ...conjunctsOf(join.condition)];
     // `left` holds for every left row that is joined, so right rows that are unlike these match none.

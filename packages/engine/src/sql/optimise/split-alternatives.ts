@@ -6,6 +6,8 @@ import { isVolatile } from "#sql/bind/volatility.ts";
 import { indexMatches, useIndex, withNullSearch } from "./choose-index.ts";
 import { allOf, alternativesOf, conjunctsOf } from "./conjuncts.ts";
 import { hasSubquery } from "./expression-facts.ts";
+import { comparisonsOf } from "./implied-bounds.ts";
+import { keyParts } from "./key-parts.ts";
 import type { IndexMatch } from "./match-index.ts";
 import { searchTerms } from "./term-searches.ts";
 
@@ -13,8 +15,9 @@ import { searchTerms } from "./term-searches.ts";
 const scansMax = 64;
 /** More alternatives than these are gathered by the index that serves each best. */
 const ungatheredMax = 16;
-/** To find that index takes some microseconds for each. */
 const gatheredMax = 2_000;
+/** To find that index takes a look at all of them. Alternatives that compare the same columns share one such search. */
+const searchedMax = 200;
 
 /**
  * `a = 1 OR b = 2`, where each side has an index of its own: one read after the other. A row comes from the first
@@ -69,13 +72,21 @@ function branchesOf(
   if (alternatives.length <= ungatheredMax) return alternatives;
   if (alternatives.length > gatheredMax) return undefined;
   const groups = new Map<IndexDescriptor | Expression, Expression[]>();
+  const parts = keyParts(scan);
+  const byShape = new Map<string, IndexDescriptor | undefined>();
+  let searchesLeft = searchedMax;
   for (const alternative of alternatives) {
     const conditions = conjunctsOf(alternative);
-    const own: ScanPlan = { ...scan, filter: allOf([...conditions, ...others]) };
-    const match = indexMatches(own).find(({ answered }) =>
-      conditions.some((one) => answered.has(one)),
-    );
-    const key = match?.index ?? alternative;
+    const shape = comparisonsOf(conditions, parts)
+      .map((one) => one.columnId + one.operator)
+      .join();
+    if (shape === "" || !byShape.has(shape)) {
+      if (--searchesLeft < 0) return undefined;
+      const matches = indexMatches({ ...scan, filter: allOf([...conditions, ...others]) });
+      const isOwn = ({ answered }: IndexMatch) => conditions.some((one) => answered.has(one));
+      byShape.set(shape, matches.find(isOwn)?.index);
+    }
+    const key = byShape.get(shape) ?? alternative;
     const group = groups.get(key) ?? [];
     group.push(alternative);
     if (groups.set(key, group).size > scansMax) return undefined;
