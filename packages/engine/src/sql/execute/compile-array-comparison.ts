@@ -6,6 +6,7 @@ import type { EvalContext, ScalarFunction } from "#sql/types/function.ts";
 import { spendPatience } from "#sql/types/patience.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { binaryOperator } from "./compile-call.ts";
+import type { ArrayLookup } from "./compile-membership.ts";
 import type { Evaluator } from "./frame.ts";
 import { compileLongCall } from "./long-calls.ts";
 import { callTicks, ticksOf } from "./ticks.ts";
@@ -18,9 +19,15 @@ export function compileArrayComparison(
   expression: ArrayComparison,
   left: Evaluator,
   array: Evaluator,
+  lookUp: ArrayLookup | undefined,
 ): Evaluator {
   const compare = comparison(expression);
-  return (row, frame) => compare(left(row, frame), array(row, frame), frame.context);
+  return (row, frame) => {
+    const value = left(row, frame);
+    const items = array(row, frame);
+    const found = lookUp?.(value, items, frame);
+    return found === undefined ? compare(value, items, frame.context) : found;
+  };
 }
 
 /** For an operator that may take long, as LIKE does: all of the comparison is one call, which has a step for each item. */

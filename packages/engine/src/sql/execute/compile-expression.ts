@@ -29,7 +29,7 @@ import {
   counted,
   evaluateAll,
 } from "./compile-call.ts";
-import { compileArraySet, compileInSet } from "./compile-membership.ts";
+import { compileArraySet, compileInSet, compileRepeatedArraySet } from "./compile-membership.ts";
 import type { Evaluator, Frame } from "./frame.ts";
 import { waitingFunctions } from "./waiting-functions.ts";
 import { compileDomain, compileLongCall, onceForAttempts } from "./long-calls.ts";
@@ -401,6 +401,7 @@ function compileOverArray(
       expression,
       comparing(compile)(left),
       counted(compile(array), callTicks),
+      compileRepeatedArraySet(expression, compiler),
     );
   }
   compiler.noteLongCall?.();

@@ -1,5 +1,5 @@
 import type { ArrayComparison, Expression, InList } from "#sql/bind/expression.ts";
-import { oids } from "#sql/types/builtin-types.ts";
+import { isInteger, oids } from "#sql/types/builtin-types.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { ItemSet, itemSetSteps, knownItemSet } from "#sql/types/item-set.ts";
@@ -12,6 +12,9 @@ import type { StatementRun } from "./statement-run.ts";
 
 /** Shorter lists are compared one by one. */
 export const hashedListMin = 9;
+
+/** To note a shorter array for the next row would take as long as to go through it. */
+const repeatedItemsMin = 32;
 
 /** Items that are made into a set at once; of more, others have their turn meanwhile. */
 const itemsAtOnce = 16_384;
@@ -57,16 +60,15 @@ export function compileInSet(
   };
 }
 
-/** x = ANY (array) and x <> ALL (array) likewise. */
+/** x = ANY (array) and x <> ALL (array) likewise. Where the array may differ from row to row, see `compileRepeatedArraySet`. */
 export function compileArraySet(
   expression: ArrayComparison,
   compiler: ExpressionCompiler,
   compile: (part: Expression) => Evaluator,
 ): Evaluator | undefined {
-  const { left, array, operator, quantifier } = expression;
+  const { left, array, quantifier } = expression;
   const isAny = quantifier === "any";
-  if (operator.name !== (isAny ? "=" : "<>") || !isFixed(array)) return undefined;
-  if (left.result.type.oid !== array.result.type.elementOid) return undefined;
+  if (!isMembership(expression) || !isFixed(array)) return undefined;
   const isLong =
     array.kind === "constant" &&
     array.value instanceof SqlArray &&
@@ -82,9 +84,48 @@ export function compileArraySet(
     if (items.items.length === 0) return !isAny;
     if (value === null) return null;
     const set = knownItemSet(items) ?? makeItemSet(items, isLong, frame);
-    if (set.has(value)) return isAny;
+    if (set.has(asItem(value, items))) return isAny;
     return set.hasNull ? null : !isAny;
   };
+}
+
+/** Gives what the comparison does, or undefined if the items have to be compared one by one. */
+export type ArrayLookup = (value: Datum, array: Datum, frame: Frame) => Datum | undefined;
+
+/** The array of a subquery, or of one side of a join, serves many rows. A long one gets a set when it comes a second time. */
+export function compileRepeatedArraySet(
+  expression: ArrayComparison,
+  compiler: ExpressionCompiler,
+): ArrayLookup | undefined {
+  const { left, array, quantifier } = expression;
+  if (!isMembership(expression) || left.result.type.hash === undefined) return undefined;
+  const isAny = quantifier === "any";
+  // Others would lose their quick ways for rows if they might suspend.
+  const maySuspend = array.kind === "subquery";
+  if (maySuspend) compiler.noteSuspension();
+  const seen = new WeakSet<SqlArray>();
+  return (value, items, frame) => {
+    if (value === null || !(items instanceof SqlArray)) return undefined;
+    const isLong = items.items.length > itemsAtOnce;
+    if (items.items.length < repeatedItemsMin || (isLong && !maySuspend)) return undefined;
+    if (!seen.has(items)) return void seen.add(items);
+    const set = knownItemSet(items) ?? makeItemSet(items, isLong, frame);
+    if (set.has(asItem(value, items))) return isAny;
+    return set.hasNull ? null : !isAny;
+  };
+}
+
+function isMembership({ left, array, operator, quantifier }: ArrayComparison): boolean {
+  const [leftOid, itemOid] = [left.result.type.oid, array.result.type.elementOid];
+  const areAlike = leftOid === itemOid || (isInteger(leftOid) && isInteger(itemOid));
+  return areAlike && operator.name === (quantifier === "any" ? "=" : "<>");
+}
+
+/** An integer of any width as the items of the array have it. One that is too large for them stays unlike all. */
+function asItem(value: Datum, { elementTypeOid }: SqlArray): Datum {
+  if (typeof value === "number" && elementTypeOid === oids.int8) return BigInt(value);
+  const isNarrow = elementTypeOid === oids.int4 || elementTypeOid === oids.int2;
+  return typeof value === "bigint" && isNarrow ? Number(value) : value;
 }
 
 function makeItemSet(array: SqlArray, isLong: boolean, frame: Frame): ItemSet {

@@ -1,6 +1,6 @@
 import { SqlError } from "#base/errors.ts";
 import { arrayOf, checkArraySize, checkDimensions } from "./array-text.ts";
-import { comparatorFor, hashKeyFor, isOrderable } from "./compare.ts";
+import { comparatorFor, hashKeyFor, isOrderable, type HashKey } from "./compare.ts";
 import { SqlArray } from "./datum.ts";
 import type { Datum } from "./datum.ts";
 import {
@@ -17,6 +17,8 @@ import {
   text,
 } from "./define.ts";
 import type { CallTypes, ScalarFunction } from "./function.ts";
+import { itemSetSteps, knownItemSet } from "./item-set.ts";
+import { allSteps } from "./steps.ts";
 import { getType } from "./type.ts";
 import { checkParts } from "./value-parts.ts";
 
@@ -334,11 +336,20 @@ const searching: readonly ScalarFunction[] = [
 /** Nulls contain nothing and are contained in nothing. */
 function containment(call: CallTypes): (outer: SqlArray, inner: SqlArray) => boolean {
   const key = hashKeyFor(elementOidOf(call, 0));
-  return (outer, inner) => {
-    const have = new Set<unknown>();
-    for (const item of outer.items) if (item !== null) have.add(key(item));
-    return inner.items.every((item) => item !== null && have.has(key(item)));
-  };
+  return (outer, inner) => inner.items.every(isItemOf(outer, key));
+}
+
+const keptSetMin = 32;
+
+/** A long array is mostly the same for all rows, so its set is kept with it. */
+function isItemOf(array: SqlArray, key: HashKey): (item: Datum) => boolean {
+  if (array.items.length >= keptSetMin) {
+    const set = knownItemSet(array) ?? allSteps(itemSetSteps(array));
+    return (item) => item !== null && set.has(item);
+  }
+  const keys = new Set<unknown>();
+  for (const item of array.items) if (item !== null) keys.add(key(item));
+  return (item) => item !== null && keys.has(key(item));
 }
 
 /** How many of the thresholds, which rise, are not above the operand. */
@@ -397,10 +408,9 @@ export const arrayOperators: readonly ScalarFunction[] = [
   }),
   polymorphic("&&", [anyarray, anyarray], bool, (call) => {
     const key = hashKeyFor(elementOidOf(call, 0));
-    return (a, b) => {
-      const have = new Set<unknown>();
-      for (const item of a.items) if (item !== null) have.add(key(item));
-      return b.items.some((item) => item !== null && have.has(key(item)));
-    };
+    return (a, b) =>
+      a.items.length > b.items.length
+        ? b.items.some(isItemOf(a, key))
+        : a.items.some(isItemOf(b, key));
   }),
 ];

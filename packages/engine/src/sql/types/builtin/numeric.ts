@@ -7,6 +7,7 @@ import { oids } from "#sql/types/builtin-types.ts";
 import {
   Numeric,
   compareNumeric,
+  exactPowersOfTen,
   finiteNumeric,
   fitNumeric,
   formatNumeric,
@@ -212,6 +213,17 @@ export function numericHashKey(datum: Numeric): string {
   return formatNumeric(trimScale(datum));
 }
 
+/** Numbers of up to 15 digits are equal just if their doubles are, and a double is far quicker to make than a text. */
+function hashKey(datum: Numeric): string | number {
+  return asDistinctDouble(datum) ?? asDistinctDouble(trimScale(datum)) ?? numericHashKey(datum);
+}
+
+function asDistinctDouble({ kind, coefficient, scale }: Numeric): number | undefined {
+  const divisor = exactPowersOfTen[scale];
+  const isShort = coefficient < 1_000_000_000_000_000n && coefficient > -1_000_000_000_000_000n;
+  return kind === "finite" && isShort && divisor ? Number(coefficient) / divisor : undefined;
+}
+
 export const numeric = defineType<Numeric>({
   oid: oids.numeric,
   arrayOid: oids.numericArray,
@@ -233,7 +245,7 @@ export const numeric = defineType<Numeric>({
   },
   binary: { read: readNumeric, write: numericBytes },
   order: { compare: compareNumeric, operators: "compare", hasExtremes: true },
-  hash: { key: numericHashKey },
+  hash: { key: hashKey },
   key: {
     write: (writer, datum) => {
       writer.numeric(datum);
