@@ -3,10 +3,11 @@ import { ByteWriter } from "#base/byte-writer.ts";
 import type { Span } from "#base/ids.ts";
 import { KeyWriter } from "#base/key-encoding.ts";
 import { prefixSpan, statisticsKey } from "#base/keys.ts";
+import { xxh32 } from "#base/xxh32.ts";
 import type { KvTransaction } from "#kv/api.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { findType } from "#sql/types/type.ts";
-import type { TableDescriptor } from "./descriptor.ts";
+import { expressionAt, type IndexDescriptor, type TableDescriptor } from "./descriptor.ts";
 import { decodeRecord, encodeRecord } from "./record.ts";
 
 /** Statistics are stored, and told of, from this version of the cluster on. */
@@ -41,7 +42,10 @@ export interface Collections {
   readonly lastAtMs: number;
 }
 
-/** Shares are of all rows, those with nulls included. */
+/**
+ * Shares are of all rows, those with nulls included. An entry with an `indexStatisticsId` describes a part of an index instead, by the
+ * rows that the index has. Of a GIN index its values are terms, as `bytea`, and one in `distinct` rows has any given term that is not common.
+ */
 export interface ColumnStatistics {
   readonly columnId: number;
   readonly typeOid: number;
@@ -81,6 +85,29 @@ export function findColumnStatistics(
   const found = columns.find((one) => one.columnId === columnId);
   const column = table.columns.find(({ id }) => id === columnId);
   return found?.typeOid === column?.type.oid ? found : undefined;
+}
+
+/**
+ * Stands for a column's id in the statistics of an index's expression, or of the terms of a GIN index; undefined for a plain column. It
+ * follows from the definition, so REINDEX keeps them. It lies above the ids of columns, so releases that know of no such entries pass over them.
+ */
+export function indexStatisticsId(index: IndexDescriptor, partId: number): number | undefined {
+  const expression = expressionAt(index, partId);
+  if (expression === undefined && index.method !== "gin") return undefined;
+  const { operatorClass } = index.columnOrders?.[index.columnIds.indexOf(partId)] ?? {};
+  const kind = index.method === "gin" ? ["terms", operatorClass] : [];
+  const part = expression === undefined ? partId : [expression.sql, expression.type.oid];
+  const name = Buffer.from(JSON.stringify([part, index.predicate?.sql, ...kind]));
+  return 2 ** 32 + xxh32(name, 0, name.length, 0);
+}
+
+export function findIndexStatistics(
+  { columns }: TableStatistics,
+  index: IndexDescriptor,
+  partId: number,
+): ColumnStatistics | undefined {
+  const id = indexStatisticsId(index, partId);
+  return id === undefined ? undefined : columns.find(({ columnId }) => columnId === id);
 }
 
 export function collectedAtMs({ manual, automatic }: TableSummary): number {

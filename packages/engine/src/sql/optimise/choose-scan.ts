@@ -40,8 +40,8 @@ export function chooseScan(scan: ScanPlan, estimator: RowEstimator, demand: Dema
   const usable = [...matches, ...matches.flatMap((match) => withNullSearch(scan, match) ?? [])]
     .filter(({ constraint, index }) => constraint !== undefined || index.predicate !== undefined)
     .map((match) => useIndex(scan, match));
-  if (ranked.constraint?.terms !== undefined) {
-    // Statistics do not say how many rows have a term, so only a search that is known to be short is preferred.
+  if (ranked.constraint?.terms !== undefined && readCost(ranked, estimator)?.isKnown !== true) {
+    // It is not known how many rows have a term, so only a search that is known to be short is preferred.
     const isShort = (one: ScanPlan): boolean => {
       const read = readCost(one, estimator);
       return read?.isKnown === true && read.rows <= rowsBesideTermsMax;

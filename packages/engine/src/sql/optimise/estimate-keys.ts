@@ -1,7 +1,10 @@
+import { isSqlError } from "#base/errors.ts";
 import { indexesOf, type IndexDescriptor } from "#catalog/descriptor.ts";
+import type { ColumnStatistics } from "#catalog/statistics.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { sameExpression } from "#sql/bind/expression-walk.ts";
-import type { KeyBound, KeyConstraint, ScanPlan } from "#sql/bind/query-plan.ts";
+import type { KeyBound, KeyConstraint, ScanPlan, TermSearch } from "#sql/bind/query-plan.ts";
+import { termClass } from "#sql/types/index-terms.ts";
 import { conjunctsOf } from "./conjuncts.ts";
 import { comparisonsOf, impliedBounds } from "./implied-bounds.ts";
 import { indexedExpressions } from "./index-conditions.ts";
@@ -15,9 +18,10 @@ import {
   tightestShare,
   type RangeEnd,
 } from "./selectivity.ts";
+import { shareOfTerms } from "./term-shares.ts";
 import type { ValueShares } from "./value-shares.ts";
 
-/** Of the rows that have some term of a GIN index. */
+/** Of the rows that have some term of a GIN index, where no statistics tell. */
 const termShare = 0.02;
 /** Of a further column of a key, after the first has been fixed. */
 const nextColumnShare = 0.1;
@@ -86,20 +90,22 @@ export function sharedWidth(constraint: KeyConstraint): number {
   return differing === -1 ? first.length : differing;
 }
 
-/** `sharesOf` takes the ids of an index's `columnIds`. */
-export function estimateKeys(
-  scan: ScanPlan,
-  sharesOf: (columnId: number) => ValueShares | undefined,
-  run: KnownRun,
-): KeysEstimate {
+/** What is known of the parts of an index, by the ids in its `columnIds`. */
+export interface KnownParts {
+  readonly sharesOf: (partId: number) => ValueShares | undefined;
+  readonly termsOf: (partId: number) => ColumnStatistics | undefined;
+}
+
+export function estimateKeys(scan: ScanPlan, parts: KnownParts, run: KnownRun): KeysEstimate {
   const { constraint } = scan;
+  const { sharesOf } = parts;
   if (constraint === undefined) return { share: 1, searches: 1, isKnown: true };
   if (constraint.alternatives !== undefined) {
     const { alternatives } = constraint;
     const sum = { share: 0, searches: 0, isKnown: true };
     const stride = Math.ceil(alternatives.length / sampledMax);
     for (let at = 0; at < alternatives.length; at += stride) {
-      const one = estimateKeys({ ...scan, constraint: alternatives[at] }, sharesOf, run);
+      const one = estimateKeys({ ...scan, constraint: alternatives[at] }, parts, run);
       const weight = Math.min(stride, alternatives.length - at);
       sum.share = Math.min(1, sum.share + one.share * weight);
       sum.searches += one.searches * weight;
@@ -116,7 +122,7 @@ export function estimateKeys(
     further = [],
     terms,
   } = constraint;
-  if (terms !== undefined) return { share: termShare ** terms.length, searches: 1, isKnown: false };
+  if (terms !== undefined) return estimateTerms(scan, terms, parts, run);
   const columns = indexOf(scan).columnIds.map((id) => {
     const shares = sharesOf(id);
     return shares?.hasValues === true ? shares : undefined;
@@ -160,7 +166,33 @@ export function estimateKeys(
   return { share: Math.min(1, share), searches, isKnown };
 }
 
-/** The column of `lower(email)` at this place of the scan's index: the expression has about as many values as it. */
+function estimateTerms(
+  scan: ScanPlan,
+  searches: readonly TermSearch[],
+  { termsOf }: KnownParts,
+  run: KnownRun,
+): KeysEstimate {
+  const index = indexOf(scan);
+  const shares = searches.map(({ column, operator, value }) => {
+    const partId = index.columnIds[column] ?? 0;
+    const [statistics, known] = [termsOf(partId), knownValue(value, run)];
+    const typeOid = keyParts(scan, index).typeOf(partId);
+    if (statistics === undefined || known === undefined || typeOid === undefined) return undefined;
+    if (known === null) return 0;
+    const terms = termClass(typeOid, index.columnOrders?.[column]?.operatorClass);
+    try {
+      return shareOfTerms(statistics, terms.wantedBy(operator, known, run.evalContext));
+    } catch (error) {
+      // Whether it fails is for the run to say.
+      if (isSqlError(error)) return undefined;
+      throw error;
+    }
+  });
+  const share = shares.reduce<number>((all, one) => all * (one ?? termShare), 1);
+  return { share, searches: 1, isKnown: !shares.includes(undefined) };
+}
+
+/** The column of `lower(email)` at this place of the scan's index. Until it is analysed, the expression is taken to have as many values. */
 function respelledColumn(scan: ScanPlan, at: number): number | undefined {
   const index = indexOf(scan);
   const part = indexedExpressions(scan, index).find(({ id }) => id === index.columnIds[at]);

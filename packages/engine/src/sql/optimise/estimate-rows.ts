@@ -1,5 +1,9 @@
-import type { TableDescriptor } from "#catalog/descriptor.ts";
-import { findColumnStatistics, type TableStatistics } from "#catalog/statistics.ts";
+import { expressionAt, type TableDescriptor } from "#catalog/descriptor.ts";
+import {
+  findColumnStatistics,
+  findIndexStatistics,
+  type TableStatistics,
+} from "#catalog/statistics.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type {
   FunctionScanPlan,
@@ -84,8 +88,17 @@ export class RowEstimator {
   /** What a scan reads of its index, before its filter. */
   keys(scan: ScanPlan): KeysEstimate {
     const { table, constraint } = scan;
-    const keys = estimateKeys(scan, (id) => this.#sharesOf(table, id), this.#context);
     const index = indexOf(scan);
+    const ofIndex = (partId: number) => {
+      const statistics = this.#statisticsOf(table);
+      return statistics && findIndexStatistics(statistics, index, partId);
+    };
+    const sharesOf = (partId: number): ValueShares | undefined => {
+      if (expressionAt(index, partId) === undefined) return this.#sharesOf(table, partId);
+      const found = ofIndex(partId);
+      return found && new ValueShares(found, this.tableRows(table) ?? 0);
+    };
+    const keys = estimateKeys(scan, { sharesOf, termsOf: ofIndex }, this.#context);
     if (index.predicate === undefined) return keys;
     if (this.tableRows(table) === undefined) {
       return constraint === undefined ? { ...keys, share: guessedShare.range } : keys;

@@ -9,6 +9,7 @@ import { inSteps, type Pacer } from "#sql/execute/pacer.ts";
 import { tableCodec } from "#sql/execute/row-codec.ts";
 import { rowTicks } from "#sql/execute/ticks.ts";
 import { describeColumn } from "./describe-column.ts";
+import { describedIndexes, describeIndexes } from "./describe-indexes.ts";
 import { drawnRowsOf, samplingExtractor } from "./drawn-rows.ts";
 import { RowSample } from "./row-sample.ts";
 
@@ -21,6 +22,9 @@ const targetMax = 1_000;
  * Construction", 1998: so many are enough, whatever the size of the table.)
  */
 const rowsPerTarget = 300;
+/** The same for the expressions and terms of indexes, which take far longer for each row. */
+const storedRowsPerTarget = 30;
+const storedRowBytesMax = 64 * 1024;
 const sampleBytesMax = 32 * 1024 * 1024;
 /** Of the values of all columns together, which every node keeps in memory and decodes in one go. */
 const keptBytesMax = 256 * 1024;
@@ -52,21 +56,35 @@ export async function analyzeTable(
   const target = Math.min(options.target, targetMax);
   const bytesMax = Math.min(sampleBytesMax, memory.bytesMax / 2);
   const sample = new RowSample({ rowsMax: target * rowsPerTarget, bytesMax, random, memory });
+  const indexes = options.columns === undefined ? describedIndexes(table) : [];
+  // The sample has no long documents or arrays, which are what expressions and terms are mostly made of.
+  const stored = new RowSample({
+    rowsMax: indexes.length === 0 ? 0 : target * storedRowsPerTarget,
+    bytesMax: bytesMax / 4,
+    valueBytesMax: storedRowBytesMax,
+    random,
+    memory,
+  });
   try {
-    await readInto(sample, table, columns, options);
-    const detail = { target, bytesMax: keptBytesMax / table.columns.length };
+    await readInto({ sample, stored }, table, columns, options);
+    const detail = { target, bytesMax: keptBytesMax / (table.columns.length + indexes.length) };
     const described: ColumnStatistics[] = [];
     for (const [slot, column] of sample.rowCount === 0 ? [] : columns.entries()) {
       described.push(await inSteps(describeColumn(column, slot, sample, detail), pacer));
     }
+    if (stored.rows.length > 0) {
+      stored.rowCount = sample.rowCount;
+      described.push(...(await inSteps(describeIndexes(table, stored, detail), pacer)));
+    }
     return { rowCount: sample.rowCount, sampledRows: sample.rows.length, columns: described };
   } finally {
     sample.release();
+    stored.release();
   }
 }
 
 async function readInto(
-  sample: RowSample,
+  { sample, stored }: { readonly sample: RowSample; readonly stored: RowSample },
   table: TableDescriptor,
   columns: readonly ColumnDescriptor[],
   { transaction, pacer }: AnalyzeOptions,
@@ -82,6 +100,7 @@ async function readInto(
     ({ rest } = chunk);
     for (const { lot, key, value } of drawnRowsOf(chunk, sample)) {
       sample.offer(lot, decoder.decode(key, value));
+      if (stored.wants(lot)) stored.offer(lot, [Buffer.from(key), Buffer.from(value)]);
       const turn = pacer.paceAfter(rowTicks);
       if (turn !== undefined) await turn;
     }

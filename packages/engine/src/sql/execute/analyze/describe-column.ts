@@ -1,6 +1,5 @@
 import { ByteWriter } from "#base/byte-writer.ts";
 import { sortSteps, sortStepsByNumber } from "#base/sort-steps.ts";
-import type { ColumnDescriptor } from "#catalog/descriptor.ts";
 import type { ColumnStatistics } from "#catalog/statistics.ts";
 import { comparatorFor, isOrderable } from "#sql/types/compare.ts";
 import type { Datum } from "#sql/types/datum.ts";
@@ -16,7 +15,7 @@ const commonCountMin = 10;
 /** With more different values than this share of the rows, their number is taken to grow with the table. */
 const growingShare = 0.1;
 
-interface Detail {
+export interface Detail {
   /** How many common values there may be, and how many parts in the histogram. */
   readonly target: number;
   /** For all of these values together; there are fewer if they are long. */
@@ -31,7 +30,10 @@ interface Run {
 
 /** What a sample says of the column at this slot of its rows. */
 export function* describeColumn(
-  { id: columnId, type: { oid: typeOid } }: ColumnDescriptor,
+  {
+    id: columnId,
+    type: { oid: typeOid },
+  }: { readonly id: number; readonly type: { readonly oid: number } },
   slot: number,
   sample: Pick<RowSample, "rows" | "rowCount">,
   detail: Detail,

@@ -14,12 +14,18 @@ export class LongValue {
   }
 }
 
+export function keptValue(datum: Datum, bytesMax = valueBytesMax): Datum | LongValue {
+  const bytes = datumBytes(datum);
+  return bytes > bytesMax ? new LongValue(bytes) : datum;
+}
+
 export type SampledRow = readonly (Datum | LongValue)[];
 
 interface SampleOptions {
   readonly rowsMax: number;
   /** If the rows take more, the sample has fewer. */
   readonly bytesMax: number;
+  readonly valueBytesMax?: number;
   readonly random: Pick<Random, "float">;
   readonly memory: Pick<MemoryAccount, "grow" | "shrink">;
 }
@@ -47,6 +53,11 @@ export class RowSample {
     return lot < this.#rowsMax ? lot : undefined;
   }
 
+  /** For a lot that a larger sample has drawn. */
+  wants(lot: number): boolean {
+    return this.rows.length < this.#rowsMax || lot < this.#rowsMax;
+  }
+
   /** Rows come in their order. The sample may have shrunk since their lots were drawn. */
   offer(lot: number, row: Row): void {
     if (this.rows.length < this.#rowsMax) this.#put(this.rows.length, row);
@@ -55,10 +66,7 @@ export class RowSample {
 
   #put(place: number, row: Row): void {
     const { rows } = this;
-    const kept = row.map((datum) => {
-      const bytes = datumBytes(datum);
-      return bytes > valueBytesMax ? new LongValue(bytes) : datum;
-    });
+    const kept = row.map((datum) => keptValue(datum, this.#options.valueBytesMax));
     this.#count(bytesOf(kept) - bytesOf(rows[place]));
     rows[place] = kept;
     // A random part of a random sample is one as well.

@@ -4,6 +4,7 @@ import type { TableDescriptor } from "#catalog/descriptor.ts";
 import { tableKey } from "#catalog/record.ts";
 import {
   collectedAtMs,
+  indexStatisticsId,
   isOfRows,
   putStatistics,
   readStatistics,
@@ -173,9 +174,14 @@ export class ClusterStatistics implements StatisticsView {
     { by, tookMs, rowCount, columns }: Collected,
   ): TableStatistics {
     const kept = before !== undefined && isOfRows(before.summary, table) ? before.columns : [];
+    const ids = new Set([
+      ...table.columns.map(({ id }) => id),
+      ...table.secondaryIndexes.flatMap((index) =>
+        index.columnIds.map((id) => indexStatisticsId(index, id)),
+      ),
+    ]);
     const isKept = (id: number): boolean =>
-      table.columns.some((column) => column.id === id) &&
-      !columns.some(({ columnId }) => columnId === id);
+      ids.has(id) && !columns.some(({ columnId }) => columnId === id);
     // The time tells one collection from the next, also where the nodes' clocks differ.
     const earliestMs = before === undefined ? 0 : collectedAtMs(before.summary) + 1;
     const lastAtMs = Math.max(earliestMs, Math.floor(this.#options.runtime.clock.wallMs()));
