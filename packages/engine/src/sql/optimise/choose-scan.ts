@@ -40,13 +40,15 @@ export function chooseScan(scan: ScanPlan, estimator: RowEstimator, demand: Dema
   const usable = [...matches, ...matches.flatMap((match) => withNullSearch(scan, match) ?? [])]
     .filter(({ constraint, index }) => constraint !== undefined || index.predicate !== undefined)
     .map((match) => useIndex(scan, match));
-  if (ranked.constraint?.terms !== undefined && readCost(ranked, estimator)?.isKnown !== true) {
-    // It is not known how many rows have a term, so only a search that is known to be short is preferred.
+  if (ranked.constraint?.terms !== undefined) {
     const isShort = (one: ScanPlan): boolean => {
       const read = readCost(one, estimator);
       return read?.isKnown === true && read.rows <= rowsBesideTermsMax;
     };
-    return usable.find(isShort) ?? ranked;
+    const short = usable.find(isShort);
+    // Where it is not known how many rows have the terms, no other search is preferred.
+    if (short !== undefined || readCost(ranked, estimator)?.isKnown !== true)
+      return short ?? ranked;
   }
   // `tenant = 1 AND tags @> '{a}'`: the index on the tenant may find far more than the terms do.
   const byTerms = searchTerms(scan);

@@ -242,9 +242,11 @@ test.each([
 test("a short range of keys is read instead of a GIN index, and a long one is not", async () => {
   const { run } = await open();
   await run(`CREATE TABLE t (id int PRIMARY KEY, a int[]); CREATE INDEX by_item ON t USING gin (a);
-    INSERT INTO t SELECT g, ARRAY[g % 2] FROM generate_series(1, 1500) g`);
+    INSERT INTO t SELECT g, ARRAY[g % 100, -1] FROM generate_series(1, 1500) g`);
   await run("ANALYZE t");
   const query = "EXPLAIN SELECT * FROM t WHERE a @> '{1}' AND id BETWEEN 1 AND";
   expect(await run(`${query} 10`)).toContain("t_pkey");
   expect(await run(`${query} 1000`)).toContain("by_item");
+  // Unless all rows have the term.
+  expect(await run(`${query.replace("{1}", "{-1}")} 1000`)).toContain("t_pkey");
 });
