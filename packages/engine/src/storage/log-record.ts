@@ -2,6 +2,7 @@ import { ByteReader, MalformedBytes } from "#base/byte-reader.ts";
 import type { ByteWriter } from "#base/byte-writer.ts";
 import { crc32c } from "#base/crc32c.ts";
 import type { RangeId } from "#base/ids.ts";
+import { pieceBytesMin } from "#base/pieces.ts";
 import type { LogEntry, LogHardState, LogPosition } from "./log-entry.ts";
 
 /**
@@ -45,7 +46,7 @@ const noCommand = new Uint8Array(0);
 const headerBytes = 9;
 const checksummedFrom = 5;
 
-/** Summed up in one go. */
+/** Copied or summed up in one go. */
 const sliceBytes = 512 * 1024;
 
 /** Appends the record to the writer, in steps when it is long. It is whole after the last one. */
@@ -64,22 +65,31 @@ export function* writeLogRecord(
     .varint(record.hardState.vote)
     .varint(record.hardState.commit);
   writer.varint(record.entries.length).varint(record.entries[0]?.index ?? 0);
+  let unpausedBytes = 0;
+  /** A record may be long by one entry, or by many short ones. */
+  const endsSlice = (bytes: number): boolean => {
+    unpausedBytes += bytes;
+    if (unpausedBytes < sliceBytes) return false;
+    unpausedBytes = 0;
+    return true;
+  };
   for (const entry of record.entries) {
     writer
       .varint(entry.term)
       .boolean(entry.kind === "configuration")
       .keepBytes(entry.command);
+    // A long command is not copied.
+    if (entry.command.length < pieceBytesMin && endsSlice(entry.command.length)) yield;
   }
   writer.setU32(start + 5, writer.length - start - headerBytes);
   const summed = writer.pieces(start + checksummedFrom);
   let sum = 0;
   for (const piece of summed instanceof Uint8Array ? [summed] : summed) {
-    let from = 0;
-    for (; from + sliceBytes < piece.length; from += sliceBytes) {
-      sum = crc32c(piece, from, from + sliceBytes, sum);
-      yield;
+    for (let from = 0; from < piece.length; from += sliceBytes) {
+      const to = Math.min(from + sliceBytes, piece.length);
+      sum = crc32c(piece, from, to, sum);
+      if (endsSlice(to - from)) yield;
     }
-    sum = crc32c(piece, from, piece.length, sum);
   }
   writer.setU32(start + 1, sum);
 }
