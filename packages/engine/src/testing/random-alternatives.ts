@@ -115,6 +115,8 @@ class Writer {
     return random.pick([
       () => this.alternatives(key).join(" OR "),
       () => this.alternatives(key).join(" OR "),
+      () =>
+        `c ${random.pick(["LIKE", "<", ">="])} ANY (ARRAY[${this.values(3, () => this.value("c"))}]::text[])`,
       () => `(${this.alternatives(key).join(" OR ")}) AND ${this.comparison(random.pick(key))}`,
       () =>
         `${this.comparison(first)} AND (${this.alternatives(rest.length > 0 ? rest : key).join(" OR ")})`,

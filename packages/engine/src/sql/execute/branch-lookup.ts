@@ -64,8 +64,9 @@ export function compileBranchLookup(
   return (row, frame) => {
     const areConstant = collect();
     if (areConstant === undefined) return undefined;
-    tableFor ??= oncePerRun(areConstant, ({ run }) =>
-      stepByStep(bestTable(candidates, compile, run.parameters)),
+    // The expressions of domains and indexes have no run.
+    tableFor ??= oncePerRun(areConstant, (first) =>
+      stepByStep(bestTable(candidates, compile, areConstant ? [] : first.run.parameters)),
     );
     const table = tableFor(frame)();
     const value = table?.operand(row, frame) ?? null;

@@ -1,8 +1,9 @@
 import type { IndexDescriptor } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
-import { boolType } from "#sql/bind/type-ref.ts";
+import { boolType, typeRef } from "#sql/bind/type-ref.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
+import { SqlArray } from "#sql/types/datum.ts";
 import { indexMatches, useIndex, withNullSearch } from "./choose-index.ts";
 import { allOf, alternativesOf, conjunctsOf } from "./conjuncts.ts";
 import { hasSubquery } from "./expression-facts.ts";
@@ -49,18 +50,49 @@ type Narrow = (scan: ScanPlan, matches: readonly IndexMatch[]) => ScanPlan | und
 /** The same with another choice of indexes. */
 export function splitByIndexes(scan: ScanPlan, narrow: Narrow): QueryPlan | undefined {
   const conditions = conjunctsOf(scan.filter);
-  const choices = conditions.filter((one) => one.kind === "or" && one.args.length <= gatheredMax);
+  const choices = conditions.flatMap((condition) => {
+    const alternatives =
+      condition.kind === "or" ? alternativesOf(condition) : forEachItem(condition);
+    const isChoice = alternatives !== undefined && alternatives.length <= gatheredMax;
+    return isChoice ? [{ condition, alternatives }] : [];
+  });
   if (choices.length === 0) return undefined;
   if (conditions.some((condition) => isVolatile(condition) || hasSubquery(condition))) {
     return undefined;
   }
-  for (const condition of choices) {
+  for (const { condition, alternatives } of choices) {
     const others = conditions.filter((one) => one !== condition);
-    const branches = branchesOf(scan, alternativesOf(condition), others);
+    const branches = branchesOf(scan, alternatives, others);
     const scans = branches && scansOf(scan, branches, others, narrow);
     if (scans !== undefined) return scans.reduce(append);
   }
   return undefined;
+}
+
+/** `doc @> ANY (ARRAY[a, b])` is `doc @> a OR doc @> b`. An index takes the array of `= ANY` as it is. */
+function forEachItem(condition: Expression): readonly Expression[] | undefined {
+  if (condition.kind !== "arrayComparison" || condition.quantifier !== "any") return undefined;
+  const { left, array, operator: fn } = condition;
+  const items = fn.name === "=" ? undefined : fewItemsOf(array);
+  return items?.map((item) => ({
+    kind: "call",
+    fn,
+    args: [left, item],
+    syntax: "operator",
+    result: boolType,
+  }));
+}
+
+function fewItemsOf(array: Expression): readonly Expression[] | undefined {
+  const isFew = ({ length }: readonly unknown[]): boolean => length > 0 && length <= ungatheredMax;
+  const result = typeRef(array.result.type.elementOid);
+  if (array.kind === "array") {
+    const isFlat = array.items.every((item) => item.result.type.oid === result.type.oid);
+    return isFlat && isFew(array.items) ? array.items : undefined;
+  }
+  const items =
+    array.kind === "constant" && array.value instanceof SqlArray ? array.value.items : [];
+  return isFew(items) ? items.map((value) => ({ kind: "constant", value, result })) : undefined;
 }
 
 /** The alternatives, gathered into few conditions. Undefined if those would still be too many. */
