@@ -18,9 +18,16 @@ export function allOf(conditions: readonly Expression[]): Expression | undefined
   return { kind: "and", args: conditions, result: boolType };
 }
 
-/** The conditions of which one must hold for the expression to hold. */
+/** The conditions of which one must hold for the expression to hold. Those that never do, as `b = NULL`, are left out. */
 export function alternativesOf(condition: Expression): readonly Expression[] {
   if (condition.kind !== "or") return [condition];
   const { args } = condition;
-  return args.some(({ kind }) => kind === "or") ? args.flatMap(alternativesOf) : args;
+  if (args.every(({ kind }) => kind !== "or" && kind !== "constant")) return args;
+  const possible = args.flatMap(alternativesOf).filter((one) => !neverHolds(one));
+  return possible.length > 0 ? possible : args;
+}
+
+/** Constant and not true. */
+export function neverHolds(condition: Expression): boolean {
+  return condition.kind === "constant" && condition.value !== true;
 }

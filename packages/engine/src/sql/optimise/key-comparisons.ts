@@ -108,12 +108,13 @@ function whereItIs(
         return undefined;
       }
       const name = value ? expression.fn.name : (negated[expression.fn.name] ?? "");
+      const tested =
+        right.kind === "constant" && typeof right.value === "boolean" ? right.value : undefined;
+      if (name === "<>" && tested !== undefined) return whereItIs(!tested, left, parts);
       if (!isComparison(name)) return undefined;
-      const isTested =
-        name === "=" && right.kind === "constant" && typeof right.value === "boolean";
       return (
         ofOperands(left, name, right, parts) ??
-        (isTested ? whereItIs(right.value === true, left, parts) : undefined)
+        (name === "=" && tested !== undefined ? whereItIs(tested, left, parts) : undefined)
       );
     }
     default:

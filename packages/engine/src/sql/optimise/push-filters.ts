@@ -4,7 +4,7 @@ import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { JoinPlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
 import { carriedConditions, isMadeWhole } from "./carry-conditions.ts";
-import { allOf, conjunctsOf } from "./conjuncts.ts";
+import { allOf, conjunctsOf, neverHolds } from "./conjuncts.ts";
 import { failsOften, readsOnly, rejectsNulls, visitSlots } from "./expression-facts.ts";
 import { impliedByAlternatives } from "./implied-by-alternatives.ts";
 import { shiftOuter } from "./shift-outer.ts";
@@ -117,11 +117,6 @@ function push(plan: QueryPlan, conditions: readonly Expression[]): QueryPlan {
 
 function noRows({ columns }: QueryPlan): QueryPlan {
   return { kind: "values", rows: [], columns };
-}
-
-/** Constant and not true. */
-function neverHolds(condition: Expression): boolean {
-  return condition.kind === "constant" && condition.value !== true;
 }
 
 function filtered(plan: QueryPlan, conditions: readonly Expression[]): QueryPlan {

@@ -4,6 +4,7 @@ import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { boolType, typeRef } from "#sql/bind/type-ref.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
 import { SqlArray } from "#sql/types/datum.ts";
+import type { ScalarFunction } from "#sql/types/function.ts";
 import { indexMatches, useIndex, withNullSearch } from "./choose-index.ts";
 import { allOf, alternativesOf, conjunctsOf } from "./conjuncts.ts";
 import { hasSubquery } from "./expression-facts.ts";
@@ -57,6 +58,8 @@ export function splitByIndexes(scan: ScanPlan, narrow: Narrow): QueryPlan | unde
     return isChoice ? [{ condition, alternatives }] : [];
   });
   if (choices.length === 0) return undefined;
+  // The first that serves is taken, and an OR has more to gain than a list.
+  choices.sort((one, other) => +(other.condition.kind === "or") - +(one.condition.kind === "or"));
   if (conditions.some((condition) => isVolatile(condition) || hasSubquery(condition))) {
     return undefined;
   }
@@ -69,22 +72,28 @@ export function splitByIndexes(scan: ScanPlan, narrow: Narrow): QueryPlan | unde
   return undefined;
 }
 
-/** `doc @> ANY (ARRAY[a, b])` is `doc @> a OR doc @> b`. An index takes the array of `= ANY` as it is. */
+/** `doc @> ANY (ARRAY[a, b])` is `doc @> a OR doc @> b`. So it is with a list that no index takes as it is, as one of another type. */
 function forEachItem(condition: Expression): readonly Expression[] | undefined {
+  const each = (fn: ScalarFunction, left: Expression, items: readonly Expression[] | undefined) =>
+    items?.map((item): Expression => ({
+      kind: "call",
+      fn,
+      args: [left, item],
+      syntax: "operator",
+      result: boolType,
+    }));
+  if (condition.kind === "in" && !condition.negated && isFew(condition.items)) {
+    return each(condition.equals, condition.arg, condition.items);
+  }
   if (condition.kind !== "arrayComparison" || condition.quantifier !== "any") return undefined;
-  const { left, array, operator: fn } = condition;
-  const items = fn.name === "=" ? undefined : fewItemsOf(array);
-  return items?.map((item) => ({
-    kind: "call",
-    fn,
-    args: [left, item],
-    syntax: "operator",
-    result: boolType,
-  }));
+  return each(condition.operator, condition.left, fewItemsOf(condition.array));
+}
+
+function isFew({ length }: readonly unknown[]): boolean {
+  return length > 0 && length <= ungatheredMax;
 }
 
 function fewItemsOf(array: Expression): readonly Expression[] | undefined {
-  const isFew = ({ length }: readonly unknown[]): boolean => length > 0 && length <= ungatheredMax;
   const result = typeRef(array.result.type.elementOid);
   if (array.kind === "array") {
     const isFlat = array.items.every((item) => item.result.type.oid === result.type.oid);
