@@ -3,7 +3,7 @@ import { childrenOf, sameExpression } from "#sql/bind/expression-walk.ts";
 import { isInteger } from "#sql/types/builtin-types.ts";
 import type { HashKey } from "#sql/types/compare.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
-import { stepLength, type Steps } from "#sql/types/steps.ts";
+import type { Steps } from "#sql/types/steps.ts";
 import { hashedListMin, oncePerRun } from "./compile-membership.ts";
 import type { Evaluator, Frame } from "./frame.ts";
 
@@ -14,6 +14,7 @@ import type { Evaluator, Frame } from "./frame.ts";
 
 /** Of the operands that the branches compare, the run takes the one with the most values. */
 const operandsMax = 4;
+const stepBranches = 256;
 
 /**
  * The places of the branches that have to be evaluated for a row, in ascending order; undefined: all.
@@ -79,7 +80,7 @@ export function compileBranchLookup(
   };
 }
 
-/** An evaluator cannot pause, so each row takes one step, which costs about what all its branches do. Undefined until the last. */
+/** An evaluator cannot pause, so each row takes one step, and meanwhile tries all its branches. Undefined until the last. */
 function stepByStep<Result>(steps: Steps<Result>): () => Result | undefined {
   let result: Result | undefined;
   return () => {
@@ -97,7 +98,7 @@ function* collectValues(
 ): Steps<boolean> {
   let areConstant = true;
   for (const [place, branch] of branches.entries()) {
-    if (place % stepLength === stepLength - 1) yield;
+    if (place % stepBranches === stepBranches - 1) yield;
     const comparisons = leadingComparisons(branch, test);
     for (const { operand, values } of candidates) {
       const own = comparisons.find((one) => sameExpression(one.operand, operand))?.values;
@@ -118,7 +119,7 @@ function* bestTable(
     const places = new Map<unknown, number[]>();
     const open: number[] = [];
     for (const [place, own] of values.entries()) {
-      if (place % stepLength === stepLength - 1) yield;
+      if (place % stepBranches === stepBranches - 1) yield;
       const datums = own?.map((one) => valueOf(one, parameters));
       if (datums === undefined || datums.includes(null)) {
         open.push(place);
