@@ -4,7 +4,8 @@ import { isVolatile } from "#sql/bind/volatility.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import { hasSubquery, readsAny, readsOnly } from "./expression-facts.ts";
 
-const alternativesMax = 2_000;
+/** Each table of a join gets an OR of its own, which is weighed again for each order of the join, in one go. */
+const alternativesMax = 64;
 
 /**
  * What follows from `(a.x = 1 AND b.y = 2) OR (a.x = 3 AND b.y = 4)` for each side of a join by itself, and what all its
