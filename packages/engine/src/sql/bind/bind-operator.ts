@@ -12,7 +12,7 @@ import { nameParts } from "./environment.ts";
 import { commonScalarType } from "./in-type.ts";
 import type { Expression } from "./expression.ts";
 import { bindLongIn } from "./long-in.ts";
-import { longListOf } from "./long-values.ts";
+import { longListOf, nodesOf } from "./long-values.ts";
 import { booleanOperator, operatorCall } from "./operator-call.ts";
 import { asFlatChain, longChainMin } from "./operator-chain.ts";
 import { isRowValue } from "./row-attributes.ts";
@@ -164,9 +164,10 @@ function bindIn(context: BindContext, node: A_Expr, symbol: string): Expression 
   const leftNode = required(node.lexpr);
   const itemNodes = listItems(node.rexpr);
   const list = longListOf(environment, itemNodes);
+  const allNodes = () => (list === undefined ? itemNodes : nodesOf(environment, list));
   if ("RowExpr" in leftNode) {
     const leftRow = leftNode.RowExpr;
-    const comparisons = (list?.rows().flat() ?? itemNodes).map((item) => {
+    const comparisons = allNodes().map((item) => {
       if (!("RowExpr" in item)) return bindComparison(context, node, symbol, item);
       const compare = () => bindRowComparison(context, symbol, leftRow, item.RowExpr, position);
       return environment.kept?.bind(item, compare) ?? compare();
@@ -178,7 +179,7 @@ function bindIn(context: BindContext, node: A_Expr, symbol: string): Expression 
   const arg = bindExpression(context, leftNode);
   const long = list && bindLongIn(context, { arg, list, negated, position });
   if (long !== undefined) return long;
-  const items = (list?.rows().flat() ?? itemNodes).map((item) => bindExpression(context, item));
+  const items = allNodes().map((item) => bindExpression(context, item));
   const [single] = items;
   if (items.length === 1 && single !== undefined) {
     return operatorCall(environment, { symbol, left: arg, right: single, position });

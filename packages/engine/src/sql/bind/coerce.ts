@@ -201,17 +201,17 @@ function readLiteral(
 }
 
 function readLongLiteral(
-  { literals, longWork }: Environment,
+  environment: Environment,
   oid: number,
   text: string,
   position: number,
 ): Datum {
+  const { literals } = environment;
   const isShort = text.length < longInputMin;
   const datum = isShort ? ifQuick(() => parseText(oid, -1, text, literals)) : undefined;
   if (datum !== undefined) return datum;
-  // The text of a view has positions of its own.
   const name = `${position} as ${oid}: ${isShort ? text : text.length}`;
-  return longWork.resultOf(name, () => parseTextInSteps(oid, text, literals));
+  return environment.longResult(name, () => parseTextInSteps(oid, text, literals));
 }
 
 function applyModifier(

@@ -4,6 +4,7 @@ import type { Node, SelectStmt } from "#sql/parse/ast.ts";
 import type { SourceText } from "#sql/parse/source-text.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
 import { allSteps } from "#sql/types/steps.ts";
+import type { Steps } from "#sql/types/steps.ts";
 import type { BindCatalog } from "./bind-catalog.ts";
 import type { CteFrame } from "./cte-frame.ts";
 import type { CursorQuery } from "./cursor-keys.ts";
@@ -125,7 +126,7 @@ export class Environment {
     this.notes = options.notes;
     this.storedNames = options.storedNames;
     this.reader = options.reader;
-    const { length } = options.source.text;
+    const length = options.source.writtenLength;
     this.expansion = options.reader?.environment.expansion ?? new Expansion(length);
     if (options.reader !== undefined) {
       this.tables = options.reader.environment.tables;
@@ -183,6 +184,11 @@ export class Environment {
     return { format, transactionTimestamp, catalog, isStored: true };
   }
 
+  /** `LongWork.resultOf`. `name` tells the steps from all others for this text: that of a view has positions of its own. */
+  longResult<Result>(name: string, start: () => Steps<Result>): Result {
+    return this.longWork.resultOf(`${this.reader?.viewId ?? 0}: ${name}`, start);
+  }
+
   /** Undefined for short statements, and for views: the tree of one stands in every place that names it. */
   get kept(): KeptExpressions | undefined {
     return this.reader === undefined ? this.longWork.expressions : undefined;
@@ -225,7 +231,7 @@ export class Environment {
     const statement = this.#statement;
     this.#wholeRowNames ??=
       this.kept !== undefined
-        ? this.longWork.resultOf("whole rows", () => wholeRowNames(statement))
+        ? this.longResult("whole rows", () => wholeRowNames(statement))
         : allSteps(wholeRowNames(statement));
     const { whole, selected } = this.#wholeRowNames;
     const isCall = (name: string): boolean =>

@@ -18,7 +18,7 @@ import type { BindContext } from "./bind-context.ts";
 import { startOfNode } from "./start-of.ts";
 import { typeRef } from "./type-ref.ts";
 import { setStage } from "./window-stage.ts";
-import { longListOf } from "./long-values.ts";
+import { longListOf, nodesOf } from "./long-values.ts";
 import { bindLongInsert } from "./long-insert.ts";
 import { rowItems } from "./values.ts";
 
@@ -163,7 +163,7 @@ function bindValuesSource(
   const written = (select.valuesLists ?? []).map(rowItems);
   const list = longListOf(environment, written[0] ?? []);
   const isLong = list !== undefined && list.length > list.width;
-  const rows = isLong ? [] : (list?.rows() ?? written);
+  const rows = list === undefined ? written : isLong ? [] : [nodesOf(environment, list)];
   // A single row is a SELECT without FROM, which can give several.
   const clause = rows.length === 1 ? clauses.insertRow : clauses.insert;
   const context: BindContext = { environment, scope, clause };
@@ -176,7 +176,7 @@ function bindValuesSource(
   }
   const width = rows[0]?.length ?? 0;
   const columns = target.named.columns.slice(0, width);
-  const bound = rows.map((row) => {
+  const bindRow = (row: readonly Node[]): readonly Expression[] => {
     if (row.length !== width) {
       throw new SqlError("syntax_error", "VALUES lists must all be the same length", {
         position: row[0] === undefined ? undefined : startOfNode(environment.source, row[0]),
@@ -196,6 +196,13 @@ function bindValuesSource(
         ? []
         : [assignTo(environment, column, cell)];
     });
+  };
+  const { kept } = environment;
+  const bound = rows.map((row, at) => {
+    const node = select.valuesLists?.[at];
+    return kept === undefined || node === undefined
+      ? bindRow(row)
+      : kept.bindRow(node, () => bindRow(row));
   });
   const shape = columns.map((column) => ({
     name: column.name,

@@ -1,8 +1,10 @@
 import type { Node } from "#sql/parse/ast.ts";
+import { oids } from "#sql/types/builtin-types.ts";
 import { someExpression } from "./expression-walk.ts";
 import type { Expression } from "./expression.ts";
 import type { Expansion } from "./expansion.ts";
 import type { Scope } from "./scope.ts";
+import { typeRef } from "./type-ref.ts";
 
 /** An expression is large if it takes so many attempts. */
 const largeAttempts = 4;
@@ -154,6 +156,16 @@ export class KeptExpressions {
     const isLarge = this.#visits.size - visit.before > largeAttempts * this.#nodesAtOnce;
     if (isLarge && this.#nodesAgain < nestedLargeMax) this.#endAttempt();
     return bound;
+  }
+
+  /** The values of a row of VALUES, with all that is done to them. */
+  bindRow(node: Node, bind: () => readonly Expression[]): readonly Expression[] {
+    const row = this.bind(node, () => ({
+      kind: "row",
+      fields: bind(),
+      result: typeRef(oids.record),
+    }));
+    return row.kind === "row" ? row.fields : [];
   }
 
   #addNew(nodes: number): void {

@@ -28,7 +28,7 @@ export function bindLongIn(context: BindContext, request: LongInRequest): Expres
   const { environment } = context;
   const { arg, list, negated, position } = request;
   const name = `items at ${list.location(0)}`;
-  const itemTypes = environment.longWork.resultOf(`types of ${name}`, () => typesOf(context, list));
+  const itemTypes = environment.longResult(`types of ${name}`, () => typesOf(context, list));
   const commonOid = commonScalarType([arg.result.type.oid, ...itemTypes]);
   if (commonOid === undefined) return undefined;
   const operator = booleanOperator(environment, {
@@ -40,7 +40,7 @@ export function bindLongIn(context: BindContext, request: LongInRequest): Expres
   const itemOid = operator.argTypes[1] ?? commonOid;
   const { arrayOid } = getType(itemOid);
   if (arrayOid === 0) return undefined;
-  const array = environment.longWork.resultOf(`${name} as ${commonOid}, ${itemOid}`, () =>
+  const array = environment.longResult(`${name} as ${commonOid}, ${itemOid}`, () =>
     arrayOf(context, list, { commonOid, itemOid, arrayOid }),
   );
   return {

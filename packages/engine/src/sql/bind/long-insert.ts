@@ -24,7 +24,7 @@ export function bindLongInsert(
   list: LongList,
   target: LongInsertTarget,
 ): { readonly source: LongValuesPlan; readonly columns: readonly ColumnDescriptor[] } {
-  const rows = context.environment.longWork.resultOf(`rows at ${list.location(0)}`, () =>
+  const rows = context.environment.longResult(`rows at ${list.location(0)}`, () =>
     rowsOf(context, list, target),
   );
   const columns = target.columns.map((column) => ({

@@ -31,6 +31,14 @@ export class LongRows {
     return this.#values.at(at);
   }
 
+  /** Whether all values of the column are known, and none is null. */
+  isNeverNull(column: number): boolean {
+    for (let at = column; at < this.#values.length; at += this.width) {
+      if ((this.#values.at(at) ?? null) === null) return false;
+    }
+    return true;
+  }
+
   expressionAt(at: number): Expression | undefined {
     return this.#expressions.get(at);
   }

@@ -18,6 +18,11 @@ export function longListOf(environment: Environment, items: readonly Node[]): Lo
   return environment.source.longListAt(only.ParamRef.location);
 }
 
+/** Its items as the parser would have given them. They are the same nodes in each attempt to bind the statement. */
+export function nodesOf(environment: Environment, list: LongList): readonly Node[] {
+  return environment.longResult(`nodes at ${list.location(0)}`, () => list.nodes());
+}
+
 /** A plain constant as a value of the type, where it is one without any conversion to speak of. */
 export function plainDatum(item: ListItem, { type, typmod }: TypeRef): Datum | undefined {
   if (item === null) return null;

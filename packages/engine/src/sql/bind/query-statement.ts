@@ -6,6 +6,9 @@ import { changesData } from "./plan-walk.ts";
 import { bindQuery } from "./query.ts";
 import type { QueryStatement } from "./statement.ts";
 
+/** The protocol counts the columns of a row in 16 bits, which drivers read with a sign. */
+const resultColumnsMax = 32_767;
+
 export function isQueryNode(node: Node): boolean {
   return (
     "SelectStmt" in node ||
@@ -18,6 +21,15 @@ export function isQueryNode(node: Node): boolean {
 
 /** SELECT, VALUES, INSERT, UPDATE or DELETE at the top of a statement. */
 export function bindQueryStatement(environment: Environment, node: Node): QueryStatement {
+  const statement = bindAnyWidth(environment, node);
+  if (statement.plan.columns.length <= resultColumnsMax) return statement;
+  throw new SqlError(
+    "too_many_columns",
+    `target lists can have at most ${resultColumnsMax} entries`,
+  );
+}
+
+function bindAnyWidth(environment: Environment, node: Node): QueryStatement {
   const request = { parent: undefined, isTop: true };
   if ("SelectStmt" in node) {
     if (node.SelectStmt.intoClause !== undefined) {

@@ -4,9 +4,10 @@ import { unify } from "./bind-conditional.ts";
 import { bindExpression } from "./expression-binding.ts";
 import { resolveUnknown } from "./coerce.ts";
 import type { QueryLevel } from "./environment.ts";
-import type { Expression } from "./expression.ts";
+import type { Expression, TypeRef } from "./expression.ts";
 import { limited } from "./limit.ts";
 import { longListOf } from "./long-values.ts";
+import { hideRows, settleLongRows, type SettledRows } from "./long-values-query.ts";
 import { bindOrderBy } from "./order-by.ts";
 import type { OutputColumn, QueryPlan } from "./query-plan.ts";
 import { Scope } from "./scope.ts";
@@ -23,9 +24,39 @@ export function bindValues(level: QueryLevel, select: SelectStmt): QueryPlan {
   const scope = new Scope(request.parent, request.ctes ?? request.parent?.ctes);
   const context: BindContext = { environment, scope, clause: clauses.values };
   const written = (select.valuesLists ?? []).map((list) => rowItems(list));
-  const rows = longListOf(environment, written[0] ?? [])?.rows() ?? written;
-  const width = rows[0]?.length ?? 0;
-  const bound = rows.map((row) => {
+  const keepsUnknown = request.keepUnknown === true && select.sortClause === undefined;
+  const list = longListOf(environment, written[0] ?? []);
+  const name = `query at ${list?.location(0)}, ${keepsUnknown}`;
+  const settled =
+    list === undefined
+      ? settleRows(context, written, keepsUnknown)
+      : environment.longResult(name, () => settleLongRows(context, list, keepsUnknown));
+  const columns = settled.types.map((type, at): OutputColumn => ({
+    ...asOutput(type),
+    name: `column${at + 1}`,
+    tableId: 0,
+    attributeNumber: 0,
+  }));
+  environment.notes?.outputs.set(select, { columns, rows: settled.rows });
+  const mayHide = list !== undefined && !keepsUnknown && environment.notes === undefined;
+  const hidden = mayHide
+    ? environment.longResult(`rows of ${name}`, () => hideRows(context, settled))
+    : undefined;
+  const plan: QueryPlan =
+    hidden === undefined
+      ? { kind: "values", rows: settled.rows, columns }
+      : { kind: "longValues", rows: hidden, columns };
+  return ordered(context, plan, select);
+}
+
+function settleRows(
+  context: BindContext,
+  written: readonly (readonly Node[])[],
+  keepsUnknown: boolean,
+): SettledRows {
+  const { environment } = context;
+  const width = written[0]?.length ?? 0;
+  const bound = written.map((row) => {
     if (row.length !== width) {
       throw new SqlError("syntax_error", "VALUES lists must all be the same length", {
         position: row[0] === undefined ? undefined : startOfNode(environment.source, row[0]),
@@ -33,31 +64,19 @@ export function bindValues(level: QueryLevel, select: SelectStmt): QueryPlan {
     }
     return row.map((item) => bindExpression(context, item));
   });
-  const keepUnknown = request.keepUnknown === true && select.sortClause === undefined;
-  const columns: OutputColumn[] = [];
-  const settled: Expression[][] = bound.map(() => []);
+  const types: TypeRef[] = [];
+  const rows: Expression[][] = bound.map(() => []);
   for (let index = 0; index < width; index++) {
     const cells = bound.flatMap((row) => row[index] ?? []);
     const unified = unify(context, cells, "VALUES");
-    const allUnknown = cells.every((cell) => cell.result.type.category === "X");
-    const values =
-      keepUnknown && allUnknown
-        ? cells
-        : unified.expressions.map((cell) => resolveUnknown(environment, cell));
-    values.forEach((value, row) => settled[row]?.push(value));
-    const [first] = values;
-    columns.push({
-      ...(keepUnknown && allUnknown && first !== undefined
-        ? first.result
-        : asOutput(unified.result)),
-      name: `column${index + 1}`,
-      tableId: 0,
-      attributeNumber: 0,
-    });
+    const staysUnknown = keepsUnknown && cells.every((cell) => cell.result.type.category === "X");
+    const values = staysUnknown
+      ? cells
+      : unified.expressions.map((cell) => resolveUnknown(environment, cell));
+    values.forEach((value, row) => rows[row]?.push(value));
+    types.push((staysUnknown ? cells[0]?.result : undefined) ?? unified.result);
   }
-  environment.notes?.outputs.set(select, { columns, rows: settled });
-  const plan: QueryPlan = { kind: "values", rows: settled, columns };
-  return ordered(context, plan, select);
+  return { rows, types };
 }
 
 export function rowItems(list: Node): readonly Node[] {

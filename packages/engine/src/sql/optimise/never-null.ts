@@ -33,6 +33,8 @@ export function isColumnNeverNull(plan: QueryPlan, slot: number): boolean {
         const value = row[slot];
         return value?.kind === "constant" && value.value !== null;
       });
+    case "longValues":
+      return plan.rows.isNeverNull(slot);
     case "project": {
       const expression = plan.expressions[slot];
       return expression !== undefined && isNeverNull(expression, plan.input);

@@ -1,4 +1,5 @@
 import type { ChunkedList } from "#sql/types/chunked-list.ts";
+import { stepLength, type Steps } from "#sql/types/steps.ts";
 import type { Node } from "./ast.ts";
 import { originalLocations } from "./source-text.ts";
 
@@ -40,13 +41,14 @@ export class LongList {
     return nodeOf(this.item(at), this.location(at));
   }
 
-  /** Row by row, as the parser would have given them. */
-  rows(): readonly Node[][] {
-    const rows: Node[][] = [];
-    for (let at = 0; at < this.length; at += this.width) {
-      rows.push(Array.from({ length: this.width }, (_, column) => this.node(at + column)));
+  /** All of them so. */
+  *nodes(): Steps<readonly Node[]> {
+    const nodes: Node[] = [];
+    for (let at = 0; at < this.length; at++) {
+      if (at % stepLength === stepLength - 1) yield;
+      nodes.push(this.node(at));
     }
-    return rows;
+    return nodes;
   }
 }
 

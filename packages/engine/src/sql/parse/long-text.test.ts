@@ -1,5 +1,6 @@
 import { beforeAll, expect, test } from "vitest";
 import { isSqlError } from "#base/errors.ts";
+import { allSteps } from "#sql/types/steps.ts";
 import type { Node } from "./ast.ts";
 import { parseTree } from "./grammar.ts";
 import { loadParser, parseStatements, type ParsedStatement } from "./parser.ts";
@@ -87,7 +88,7 @@ test.each(items)("a long list of %s is what the grammar makes of it", (_, item) 
   const long = short.source.longListAt(standIn.location);
   const { node, position } = whole(text);
   const expected = find(node, ({ List }) => (List as { items: Node[] } | undefined)?.items);
-  const read = long?.rows().flat();
+  const read = long && allSteps(long.nodes());
   expect(placed(read, (location) => short.source.position(location))).toEqual(
     placed(expected, position),
   );
@@ -122,12 +123,13 @@ test("rows of VALUES likewise", () => {
   const text = `INSERT INTO t${blanks}VALUES ${list(200, (at) => `(${at}, 'é${at}', now(), DEFAULT)`)}`;
   const short = only(text);
   const standIn = find(short.node, ({ ParamRef }) => ParamRef) as { location: number };
-  const rows = short.source.longListAt(standIn.location)?.rows();
+  const long = short.source.longListAt(standIn.location);
+  const rows = long && allSteps(long.nodes());
   const { node, position } = whole(text);
   const lists = find(node, ({ valuesLists }) => valuesLists) as { List: { items: Node[] } }[];
   expect(placed(rows, (location) => short.source.position(location))).toEqual(
     placed(
-      lists.map(({ List }) => List.items),
+      lists.flatMap(({ List }) => List.items),
       position,
     ),
   );

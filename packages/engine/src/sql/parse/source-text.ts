@@ -68,6 +68,11 @@ export class SourceText {
     return this.#wholeIndex.charactersBefore(original.length);
   }
 
+  /** In UTF-16 units, with what the parser does not see. */
+  get writtenLength(): number {
+    return (this.#shortened?.original ?? this.text).length;
+  }
+
   /** The part of the text between two byte offsets. */
   slice(startByte: number, endByte: number | undefined): string {
     const { original = this.text } = this.#shortened ?? {};
