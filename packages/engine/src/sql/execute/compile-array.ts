@@ -5,6 +5,7 @@ import type { Datum } from "#sql/types/datum.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import { getType, isTrueArrayType } from "#sql/types/type.ts";
 import { evaluateAll } from "./compile-call.ts";
+import { hashedListMin, oncePerRun } from "./compile-membership.ts";
 import { detached } from "./detached-part.ts";
 import type { Evaluator } from "./frame.ts";
 
@@ -15,10 +16,24 @@ export function compileArrayConstructor(
 ): Evaluator {
   const elementOid = expression.result.type.elementOid;
   const isNested = expression.items.some((item) => isTrueArrayType(item.result.type.oid));
-  return (row, frame) => {
+  const make: Evaluator = (row, frame) => {
     const values = evaluateAll(items, row, frame);
     return isNested ? nestArrays(values, elementOid) : arrayOf(values, elementOid);
   };
+  // `tags && ARRAY[1, 2, …]` has one array for all rows, and so one set of its items.
+  if (isMadeOf(expression, ["constant"])) {
+    let made: Datum | undefined;
+    return (row, frame) => (made ??= make(row, frame));
+  }
+  if (items.length < hashedListMin || !isMadeOf(expression, ["constant", "parameter"])) return make;
+  const ofRun = oncePerRun(false, (frame) => make([], frame));
+  return (_, frame) => ofRun(frame);
+}
+
+function isMadeOf({ items }: ArrayConstructor, kinds: readonly Expression["kind"][]): boolean {
+  return items.every((item) =>
+    item.kind === "array" ? isMadeOf(item, kinds) : kinds.includes(item.kind),
+  );
 }
 
 /** A one-dimensional array from 1; without dimensions when empty. */

@@ -2,7 +2,7 @@ import type { ArrayComparison, Expression, InList } from "#sql/bind/expression.t
 import { isInteger, oids } from "#sql/types/builtin-types.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
-import { ItemSet, itemSetSteps, knownItemSet } from "#sql/types/item-set.ts";
+import { ItemSet, itemSetSteps, keptItemsMin, knownItemSet } from "#sql/types/item-set.ts";
 import { allSteps } from "#sql/types/steps.ts";
 import type { ExpressionCompiler } from "./compile-expression.ts";
 import { suspend } from "./frame.ts";
@@ -12,9 +12,6 @@ import type { StatementRun } from "./statement-run.ts";
 
 /** Shorter lists are compared one by one. */
 export const hashedListMin = 9;
-
-/** To note a shorter array for the next row would take as long as to go through it. */
-const repeatedItemsMin = 32;
 
 /** Items that are made into a set at once; of more, others have their turn meanwhile. */
 const itemsAtOnce = 16_384;
@@ -107,7 +104,7 @@ export function compileRepeatedArraySet(
   return (value, items, frame) => {
     if (value === null || !(items instanceof SqlArray)) return undefined;
     const isLong = items.items.length > itemsAtOnce;
-    if (items.items.length < repeatedItemsMin || (isLong && !maySuspend)) return undefined;
+    if (items.items.length < keptItemsMin || (isLong && !maySuspend)) return undefined;
     if (!seen.has(items)) return void seen.add(items);
     const set = knownItemSet(items) ?? makeItemSet(items, isLong, frame);
     if (set.has(asItem(value, items))) return isAny;

@@ -117,6 +117,73 @@ test("long VALUES stand in FROM as others do", async () => {
   ).toEqual([["501", "v99"]]);
 });
 
+/** With a subquery among them, the same rows are no long list, and are bound one by one. */
+test.each([
+  ["integers and fractions", (at: number) => (at === 900 ? "1.5" : String(at))],
+  [
+    "strings that a later value gives a type",
+    (at: number) => (at === 900 ? "7::bigint" : `'${at}'`),
+  ],
+  ["strings and nulls", (at: number) => (at % 3 === 0 ? "NULL" : `'v${at}'`)],
+  ["one modifier", (at: number) => `${at}.125::numeric(8, 2)`],
+  ["two modifiers", (at: number) => `'v${at}'::varchar(${at === 900 ? 3 : 9})`],
+  ["stable calls", (at: number) => `date '2024-01-01' + ${at} + interval '1 day' < now()`],
+  ["volatile calls", (at: number) => `${at} + floor(random())::int`],
+  ["a string that is no number", (at: number) => (at === 900 ? "'x'" : String(at))],
+  ["a date among numbers", (at: number) => (at === 900 ? "date '2024-01-01'" : String(at))],
+  ["a division by zero", (at: number) => `1 / (${at} - 900)`],
+])("a long VALUES in FROM, of %s", async (_, item) => {
+  const from = (last: string): string =>
+    `SELECT v, pg_typeof(v) FROM (VALUES ${list(1_100, (at) => `(${at}, ${item(at)})`)}, (${last}, ${item(0)})) r (at, v)`;
+  expect(await rows(from("0"))).toEqual(await rows(from("(SELECT 0)")));
+});
+
+test("a long VALUES with a null keeps all rows out of NOT IN", async () => {
+  const query = `SELECT count(*) FROM t WHERE id NOT IN (VALUES ${list(2_000, (at) => `(${at * 2})`)}`;
+  expect(await rows(`${query})`)).toEqual([["250"]]);
+  expect(await rows(`${query}, (NULL))`)).toEqual([["0"]]);
+});
+
+test("two views have their own long VALUES at the same place of their texts", async () => {
+  for (const first of [1_000, 5_000]) {
+    const values = list(1_500, (at) => `(${first + at})`);
+    await rows(`CREATE VIEW from_${first} AS SELECT n FROM (VALUES ${values}) v (n)`);
+  }
+  expect(await rows("SELECT min(n) FROM from_1000 UNION ALL SELECT min(n) FROM from_5000")).toEqual(
+    [["1000"], ["5000"]],
+  );
+});
+
+test("the items of long lists count towards the length of their statement", async () => {
+  const values = list(35_000, (at) => `(${at}.5, ${at}::bigint)`);
+  expect(await rows(`SELECT count(*) FROM (VALUES ${values}) v`)).toEqual([["35000"]]);
+  expect(await rows(`SELECT 1.5 IN (${list(51_000, (at) => `${at}.5`)})`)).toEqual([["t"]]);
+});
+
+test("more columns than the protocol can count are refused", async () => {
+  const wide = `(SELECT ${list(1_024, String)})`;
+  expect(await rows(`SELECT ${list(32, () => "w.*")} FROM ${wide} w`)).toBe(
+    "54011 target lists can have at most 32767 entries",
+  );
+});
+
+test("a long json gives its records, and has to be an array of objects to its end", async () => {
+  const records = (last: string): string =>
+    `SELECT count(*), sum(at) FROM json_to_recordset(' [${list(6_000, (at) => `{"at": ${at}}`)}, ${last}]') r (at int)`;
+  expect(await rows(records("{}"))).toEqual([["6001", "17997000"]]);
+  expect(await rows(records("[]"))).toBe(
+    "22023 argument of json_to_recordset must be an array of objects",
+  );
+});
+
+test("an array of parameters is made anew for each run", async () => {
+  await rows(
+    `PREPARE among (int) AS SELECT id FROM t WHERE ARRAY[id] && ARRAY[$1, ${list(40, (at) => String(-at))}]`,
+  );
+  expect(await rows("EXECUTE among (7)")).toEqual([["7"]]);
+  expect(await rows("EXECUTE among (8)")).toEqual([["8"]]);
+});
+
 test("a long list in a statement that is grouped by it", async () => {
   const condition = `id IN (${list(3_000, (at) => String(at * 2))})`;
   expect(

@@ -17,7 +17,7 @@ import {
   text,
 } from "./define.ts";
 import type { CallTypes, ScalarFunction } from "./function.ts";
-import { itemSetSteps, knownItemSet } from "./item-set.ts";
+import { itemSetSteps, keptItemsMin, knownItemSet } from "./item-set.ts";
 import { allSteps } from "./steps.ts";
 import { getType } from "./type.ts";
 import { checkParts } from "./value-parts.ts";
@@ -339,11 +339,9 @@ function containment(call: CallTypes): (outer: SqlArray, inner: SqlArray) => boo
   return (outer, inner) => inner.items.every(isItemOf(outer, key));
 }
 
-const keptSetMin = 32;
-
 /** A long array is mostly the same for all rows, so its set is kept with it. */
 function isItemOf(array: SqlArray, key: HashKey): (item: Datum) => boolean {
-  if (array.items.length >= keptSetMin) {
+  if (array.items.length >= keptItemsMin) {
     const set = knownItemSet(array) ?? allSteps(itemSetSteps(array));
     return (item) => item !== null && set.has(item);
   }

@@ -4,7 +4,9 @@ import { bool, record, setReturning, type ArgType } from "./define.ts";
 import type { EvalContext, ResultColumn, SetReturningFunction } from "./function.ts";
 import { binaryForm, textualForm, type JsonForm } from "./json-form.ts";
 import { populateRow } from "./json-population.ts";
+import { eachSourceItem } from "./json-source.ts";
 import { isJsonArray, isJsonObject } from "./json-text.ts";
+import { longInputMin } from "./long-input.ts";
 import { hasFields } from "./type.ts";
 
 type Rows<T extends Datum> = (
@@ -65,7 +67,11 @@ function recordFunctions<T extends Datum>(form: JsonForm<T>): readonly SetReturn
   ];
 }
 
-function itemsOf<T extends Datum>(form: JsonForm<T>, document: T, name: string): readonly T[] {
+function itemsOf<T extends Datum>(form: JsonForm<T>, document: T, name: string): Iterable<T> {
+  // To read all of a long text first would take longer than its rows do, and in one go.
+  if (typeof document === "string" && document.length >= longInputMin && /^\s*\[/.test(document)) {
+    return objectsOf(document, name) as Iterable<T>;
+  }
   const value = form.read(document);
   if (!isJsonArray(value)) {
     const kind = isJsonObject(value) ? "an object" : "a scalar";
@@ -73,7 +79,18 @@ function itemsOf<T extends Datum>(form: JsonForm<T>, document: T, name: string):
     throw new SqlError("invalid_parameter_value", `cannot call ${name} on ${what}`);
   }
   if (value.every(isJsonObject)) return form.items(document);
-  throw new SqlError("invalid_parameter_value", `argument of ${name} must be an array of objects`);
+  throw notObjects(name);
+}
+
+function* objectsOf(array: string, name: string): Iterable<string> {
+  for (const item of eachSourceItem(array)) {
+    if (!item.startsWith("{")) throw notObjects(name);
+    yield item;
+  }
+}
+
+function notObjects(name: string): SqlError {
+  return new SqlError("invalid_parameter_value", `argument of ${name} must be an array of objects`);
 }
 
 export const jsonRecordFunctions: readonly SetReturningFunction[] = [

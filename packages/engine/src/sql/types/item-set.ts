@@ -61,6 +61,9 @@ function partOf(key: unknown): number {
   return (key.charCodeAt(length - 1) * 31 + key.charCodeAt(length - 2) + length) & 0xff;
 }
 
+/** To keep the set of a shorter array for the next row would take as long as to go through it. */
+export const keptItemsMin = 32;
+
 const known = new WeakMap<SqlArray, ItemSet>();
 
 /** The set of an array's elements, once it has been made. */

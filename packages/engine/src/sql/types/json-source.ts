@@ -126,6 +126,11 @@ export function sourceItems(text: string): string[] {
   return Array.from(parts(text, "["), ({ part }) => text.slice(part.start, part.end));
 }
 
+/** The same, each when it is asked for. */
+export function* eachSourceItem(text: string): Iterable<string> {
+  for (const { part } of parts(text, "[")) yield text.slice(part.start, part.end);
+}
+
 /** Members of an object as texts, repeated keys included. */
 export function sourceMembers(text: string): [key: string, value: string][] {
   return Array.from(parts(text, "{"), ({ key = "", part }) => [
