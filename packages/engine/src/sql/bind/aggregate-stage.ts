@@ -1,9 +1,10 @@
 import { SqlError } from "#base/errors.ts";
 import { deparse, aggregateLabel } from "./deparse.ts";
 import type { AggregateCall, ColumnSlot, Expression } from "./expression.ts";
-import { mapChildren, mapColumns, mapSubquery, sameExpression } from "./expression-walk.ts";
+import { mapChildren, mapColumns, mapSubquery } from "./expression-walk.ts";
 import type { GroupBy } from "./group-by.ts";
 import type { AggregatePlan, OutputColumn, QueryPlan } from "./query-plan.ts";
+import { hasSame, ownPlace, placeOfSame } from "./same-items.ts";
 import type { Scope } from "./scope.ts";
 import { int4Type } from "./type-ref.ts";
 import { startOf } from "./start-of.ts";
@@ -155,11 +156,8 @@ export class AggregateStage {
   }
 
   #findGroup(expression: Expression): Expression | undefined {
-    let slot = this.#groups.indexOf(expression);
-    if (slot === -1) {
-      if (expression.kind === "constant" || expression.kind === "parameter") return undefined;
-      slot = this.#groups.findIndex((group) => sameExpression(group, expression));
-    }
+    const isValue = expression.kind === "constant" || expression.kind === "parameter";
+    const slot = isValue ? this.#groups.indexOf(expression) : ownPlace(this.#groups, expression);
     const group = this.#groups[slot];
     if (group === undefined) return undefined;
     return {
@@ -173,7 +171,7 @@ export class AggregateStage {
   }
 
   #groupingArgument(arg: Expression): number {
-    const index = this.#groups.findIndex((group) => sameExpression(group, arg));
+    const index = placeOfSame(this.#groups, arg);
     if (index !== -1) return index;
     throw new SqlError(
       "grouping_error",
@@ -191,17 +189,11 @@ export class AggregateStage {
       const isGrouped = (columnId: number): boolean => {
         const index = table.columns.findIndex((column) => column.id === columnId);
         const column = relation.columns[index];
-        return (
-          column !== undefined &&
-          !column.hidden &&
-          this.#groups.some((group) => sameExpression(group, column.expression))
-        );
+        return column !== undefined && !column.hidden && hasSame(this.#groups, column.expression);
       };
       if (!keyIds.every(isGrouped)) continue;
       for (const column of relation.columns) {
-        if (!this.#groups.some((group) => sameExpression(group, column.expression))) {
-          this.#groups.push(column.expression);
-        }
+        if (!hasSame(this.#groups, column.expression)) this.#groups.push(column.expression);
       }
     }
   }

@@ -18,9 +18,14 @@ export function freeName(
   [table, columns, label]: NameParts,
   isTaken: (name: string) => boolean,
 ): string {
+  let stem = { labelLength: 0, text: "" };
   for (let number = 0; ; number++) {
-    const name = fitted([table, columns, number === 0 ? label : `${label}${number}`]);
-    if (!isTaken(name)) return name;
+    const numbered = number === 0 ? label : `${label}${number}`;
+    if (numbered.length !== stem.labelLength) {
+      const labelLength = numbered.length;
+      stem = { labelLength, text: fitted([table, columns, numbered]).slice(0, -labelLength) };
+    }
+    if (!isTaken(stem.text + numbered)) return stem.text + numbered;
   }
 }
 

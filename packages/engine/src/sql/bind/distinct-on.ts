@@ -1,9 +1,10 @@
 import { SqlError } from "#base/errors.ts";
 import { deparse } from "./deparse.ts";
 import type { Expression, SortKey } from "./expression.ts";
-import { sameOrSelf, someExpression } from "./expression-walk.ts";
+import { someExpression } from "./expression-walk.ts";
 import { slotOf, sorted } from "./plan-steps.ts";
 import type { OutputColumn, QueryPlan } from "./query-plan.ts";
+import { hasSame, placeOfSame } from "./same-items.ts";
 import type { Scope } from "./scope.ts";
 import { asOutput } from "./type-ref.ts";
 
@@ -14,7 +15,7 @@ export function distinctOnPlan(
   orderBy: readonly SortKey[],
   place: (expression: Expression) => Expression,
 ): QueryPlan {
-  const isOn = (key: SortKey): boolean => on.some((one) => sameOrSelf(one, key.expression));
+  const isOn = (key: SortKey): boolean => hasSame(on, key.expression);
   const leading = orderBy.slice(0, on.length);
   const misplaced =
     orderBy.length > 0 &&
@@ -26,14 +27,11 @@ export function distinctOnPlan(
       "invalid_column_reference",
       "SELECT DISTINCT ON expressions must match initial ORDER BY expressions",
       {
-        position: (
-          on.find((one) => !leading.some((key) => sameOrSelf(one, key.expression))) ??
-          outOfOrder?.expression
-        )?.position,
+        position: (on.find((one) => !hasSame(leading, one)) ?? outOfOrder?.expression)?.position,
       },
     );
   }
-  const missing = on.filter((one) => !orderBy.some((key) => sameOrSelf(key.expression, one)));
+  const missing = on.filter((one) => !hasSame(orderBy, one));
   const keys: readonly SortKey[] = [
     ...orderBy.slice(0, on.length - missing.length),
     ...missing.map((expression) => ({ expression, descending: false, nullsFirst: false })),
@@ -83,7 +81,7 @@ export function distinctOnBelowSets(
     columns: [...input.columns, ...computed.map(keyColumn)],
   };
   return distinctOnPlan(withKeys, on, orderBy, (expression) => {
-    const at = keys.findIndex((key) => sameOrSelf(key, expression));
+    const at = placeOfSame(keys, expression);
     return slotOf(keyColumn(rewrite(expression)), input.columns.length + at);
   });
 }

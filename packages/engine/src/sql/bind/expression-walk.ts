@@ -394,7 +394,9 @@ export function hashOfExpression(expression: Expression): number {
   let hash = 0;
   if (expression.kind === "column" || expression.kind === "outer") hash = expression.slot;
   else if (expression.kind === "parameter") hash = expression.index;
-  else if (expression.kind === "constant" && typeof expression.value !== "object") {
+  else if (expression.kind === "constant" && expression.value instanceof Numeric) {
+    hash = Number(BigInt.asIntN(32, expression.value.coefficient));
+  } else if (expression.kind === "constant" && typeof expression.value !== "object") {
     // Texts that are compared with one column differ at their ends, if anywhere.
     const text = String(expression.value).slice(-16);
     for (let at = 0; at < text.length; at++) hash = Math.imul(hash, 31) + text.charCodeAt(at);
@@ -483,9 +485,4 @@ function sameRow(left: Row, right: Row): boolean {
   return (
     left.length === right.length && left.every((datum, at) => sameDatum(datum, right[at] ?? null))
   );
-}
-
-/** A volatile expression is the same as no other, but it is itself. */
-export function sameOrSelf(target: Expression, expression: Expression): boolean {
-  return target === expression || sameExpression(target, expression);
 }

@@ -5,9 +5,10 @@ import { bindExpression } from "./expression-binding.ts";
 import { resolveUnknown } from "./coerce.ts";
 import { nameParts } from "./environment.ts";
 import type { Expression } from "./expression.ts";
-import { mapColumns, sameExpression } from "./expression-walk.ts";
+import { mapColumns } from "./expression-walk.ts";
 import { findNamedTarget } from "./order-by.ts";
 import { isOrderable } from "./orderable.ts";
+import { ownPlace, placeOfSame } from "./same-items.ts";
 import type { BindContext } from "./bind-context.ts";
 import type { Target } from "./target-list.ts";
 import { startOf } from "./start-of.ts";
@@ -29,11 +30,13 @@ export function bindGroupBy(
 ): GroupBy {
   const { nodes, isDistinct } = clause;
   const groups: Expression[] = [];
+  if (!nodes.some((node) => "GroupingSet" in node)) {
+    for (const node of nodes) bindItem(context, node, targets, groups);
+    return { groups, sets: undefined };
+  }
   let sets: readonly (readonly number[])[] = [[]];
-  let isPlain = true;
   for (const node of nodes) {
     const alternatives = bindItem(context, node, targets, groups);
-    if ("GroupingSet" in node) isPlain = false;
     if (sets.length * alternatives.length > groupingSetsMax) {
       throw new SqlError(
         "statement_too_complex",
@@ -42,7 +45,6 @@ export function bindGroupBy(
     }
     sets = sets.flatMap((set) => alternatives.map((other) => [...new Set([...set, ...other])]));
   }
-  if (isPlain) return { groups, sets: undefined };
   return { groups, sets: isDistinct ? withoutRepeats(sets) : sets };
 }
 
@@ -103,7 +105,9 @@ function addGroup(
   groups: Expression[],
 ): number {
   const written = bindGroup(context, node, targets);
-  const expression = asTarget(written, targets);
+  // Another grouping set may mean the target that is written alike by its name or number.
+  const target = targets[ownPlace(targets, written)];
+  const expression = target?.expression ?? written;
   context.environment.notes?.groups.set(node, expression);
   const position = startOf(written);
   // An aggregate of this query may stand in a subquery.
@@ -131,19 +135,11 @@ function addGroup(
     );
   }
   // Two targets of one text are two groups: a grouping set may hold one of them and not the other.
-  const isTarget = targets.some((target) => target.expression === expression);
-  const existing = groups.findIndex((group) =>
-    isTarget ? group === expression : sameExpression(group, expression),
-  );
+  const existing =
+    target === undefined ? placeOfSame(groups, expression) : groups.indexOf(expression);
   if (existing !== -1) return existing;
   groups.push(expression);
   return groups.length - 1;
-}
-
-/** The target that is written alike, since another grouping set may mean it by its name or number. */
-function asTarget(group: Expression, targets: readonly Target[]): Expression {
-  if (targets.some(({ expression }) => expression === group)) return group;
-  return targets.find(({ expression }) => sameExpression(expression, group))?.expression ?? group;
 }
 
 /** A bare name is a column of FROM if there is one, and only then an output name. */

@@ -3,6 +3,7 @@ import { oids } from "#sql/types/builtin-types.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import type { Expression } from "./expression.ts";
 import { sameExpression } from "./expression-walk.ts";
+import { hasSame } from "./same-items.ts";
 import { boolType, typeRef } from "./type-ref.ts";
 
 /**
@@ -10,6 +11,7 @@ import { boolType, typeRef } from "./type-ref.ts";
  * then left alone.
  */
 export function isImplied(wanted: Expression, given: readonly Expression[]): boolean {
+  if (given.length > 1 && hasSame(given, wanted)) return true;
   const condition = simplified(wanted);
   if (condition.kind === "and") return condition.args.every((arg) => isImplied(arg, given));
   if (condition.kind === "or" && condition.args.some((arg) => isImplied(arg, given))) return true;
@@ -28,9 +30,7 @@ function implies(given: Expression, wanted: Expression): boolean {
   const wantedValues = valuesOf(wanted);
   if (wantedValues !== undefined) {
     if (values === undefined || !sameExpression(values.of, wantedValues.of)) return false;
-    return values.list.every((one) =>
-      wantedValues.list.some((other) => sameExpression(one, other)),
-    );
+    return values.list.every((one) => hasSame(wantedValues.list, one));
   }
   const bound = comparisonOf(wanted);
   if (bound === undefined) return false;

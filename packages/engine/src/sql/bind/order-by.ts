@@ -6,6 +6,7 @@ import { resolveUnknown } from "./coerce.ts";
 import { nameParts } from "./environment.ts";
 import type { Expression, SortKey } from "./expression.ts";
 import { sameExpression, someExpression } from "./expression-walk.ts";
+import { hasSame, placeOfSame } from "./same-items.ts";
 import { sameSyntax } from "./same-syntax.ts";
 import type { BindContext } from "./bind-context.ts";
 import type { Target } from "./target-list.ts";
@@ -36,12 +37,11 @@ function lookUpTarget(
   targets: readonly Target[],
   word: string,
 ): Target | undefined {
-  const visible = targets.filter((target) => !target.isJunk);
   if ("ColumnRef" in node) {
     const parts = nameParts(node.ColumnRef.fields);
     const [name] = parts;
     if (parts.length !== 1 || name === undefined) return undefined;
-    const found = visible.filter((target) => target.name === name);
+    const found = targets.filter((target) => target.name === name && !target.isJunk);
     const [first] = found;
     if (first === undefined) return undefined;
     if (found.some((target) => !sameExpression(target.expression, first.expression))) {
@@ -57,7 +57,7 @@ function lookUpTarget(
       throw new SqlError("syntax_error", `non-integer constant in ${word}`, { position });
     }
     const index = node.A_Const.ival.ival ?? 0;
-    const target = visible[index - 1];
+    const target = targets.filter(({ isJunk }) => !isJunk)[index - 1];
     if (index < 1 || target === undefined) {
       throw new SqlError(
         "invalid_column_reference",
@@ -72,10 +72,21 @@ function lookUpTarget(
   return targets.find(
     ({ written, expression }) =>
       written !== undefined &&
-      (expression.kind === "parameter" ||
-        someExpression(expression, ({ kind }) => kind === "subquery")) &&
+      (expression.kind === "parameter" || hasSubquery(expression)) &&
       sameSyntax(context.environment.source, written, node),
   );
+}
+
+/** Each key asks this of each target. */
+const subqueryFacts = new WeakMap<Expression, boolean>();
+
+function hasSubquery(expression: Expression): boolean {
+  let has = subqueryFacts.get(expression);
+  if (has === undefined) {
+    has = someExpression(expression, ({ kind }) => kind === "subquery");
+    subqueryFacts.set(expression, has);
+  }
+  return has;
 }
 
 /** Binds ORDER BY; expressions that are not in the target list are added to it as junk. */
@@ -93,7 +104,7 @@ export function bindOrderBy(
       addTarget(context, item, targets);
     const key = sortKey(context, node.SortBy, expression);
     // A key that repeats an earlier one never decides anything.
-    if (!keys.some((earlier) => sameExpression(earlier.expression, key.expression))) keys.push(key);
+    if (!hasSame(keys, key.expression)) keys.push(key);
   }
   return keys;
 }
@@ -101,7 +112,7 @@ export function bindOrderBy(
 /** The expression of a target equal to the item, which is added as junk if there is none. */
 export function addTarget(context: BindContext, node: Node, targets: Target[]): Expression {
   const bound = resolveUnknown(context.environment, bindExpression(context, node));
-  const existing = targets.find((target) => sameExpression(target.expression, bound));
+  const existing = targets[placeOfSame(targets, bound)];
   if (existing !== undefined) return existing.expression;
   targets.push({
     name: `sort ${targets.length}`,

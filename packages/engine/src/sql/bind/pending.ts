@@ -43,10 +43,16 @@ export interface PendingSet {
 /** The same number for those that are written alike. */
 export function hashOfPending(pending: Pending): number {
   const parts = "call" in pending ? [...pending.call.args, pending.call.filter] : pending.args;
-  return parts.reduce(
-    (hash, part) => (Math.imul(hash, 31) + (part === undefined ? 0 : hashOfExpression(part))) | 0,
-    0,
-  );
+  return parts.reduce(withPart, pending.kind === "window" ? hashOfOrder(pending) : 0);
+}
+
+/** The same number for windows of the `sameOrder`. */
+export function hashOfOrder({ partitionBy, orderBy }: PendingWindow): number {
+  return [...partitionBy, ...orderBy.map(({ expression }) => expression)].reduce(withPart, 0);
+}
+
+function withPart(hash: number, part: Expression | undefined): number {
+  return (Math.imul(hash, 31) + (part === undefined ? 0 : hashOfExpression(part))) | 0;
 }
 
 /** Whether both are written alike. */

@@ -9,7 +9,6 @@ import { deparse } from "./deparse.ts";
 import { distinctOnBelowSets, distinctOnPlan, unrollsLast } from "./distinct-on.ts";
 import type { QueryLevel } from "./environment.ts";
 import type { Expression, SortKey } from "./expression.ts";
-import { sameExpression, sameOrSelf } from "./expression-walk.ts";
 import { bindFrom } from "./from.ts";
 import { bindGroupBy } from "./group-by.ts";
 import { limited } from "./limit.ts";
@@ -20,6 +19,7 @@ import { isOrderable } from "./orderable.ts";
 import { filtered, slotOf, sorted } from "./plan-steps.ts";
 import type { QueryPlan } from "./query-plan.ts";
 import { refuseAggregatedRounds } from "./recursion-rules.ts";
+import { hasSame, ownPlace } from "./same-items.ts";
 import { Scope } from "./scope.ts";
 import { clauses } from "./bind-context.ts";
 import type { BindContext } from "./bind-context.ts";
@@ -186,12 +186,9 @@ function overTargets(targets: readonly Target[], keys: readonly SortKey[]): read
 }
 
 function targetSlot(targets: readonly Target[], expression: Expression): Expression {
-  const own = targets.findIndex((target) => target.expression === expression);
-  const slot =
-    own === -1 ? targets.findIndex((target) => sameExpression(target.expression, expression)) : own;
   return {
     kind: "column",
-    slot,
+    slot: ownPlace(targets, expression),
     name: expression.kind === "column" ? expression.name : deparse(expression),
     table: expression.kind === "column" ? expression.table : undefined,
     result: expression.result,
@@ -201,7 +198,7 @@ function targetSlot(targets: readonly Target[], expression: Expression): Express
 
 /** A column of a primary key whose row is to be locked: computed, and not shown. */
 function addKeyTarget(targets: Target[], expression: Expression): void {
-  if (targets.some((target) => sameOrSelf(target.expression, expression))) return;
+  if (hasSame(targets, expression)) return;
   const name = `key ${targets.length}`;
   targets.push({ name, expression, tableId: 0, attributeNumber: 0, isJunk: true });
 }
@@ -222,7 +219,7 @@ function withoutJunk(plan: QueryPlan, targets: readonly Target[]): QueryPlan {
 function checkDistinct(targets: readonly Target[], orderBy: readonly SortKey[]): void {
   const visible = targets.filter((target) => !target.isJunk);
   for (const key of orderBy) {
-    if (visible.some((target) => sameOrSelf(target.expression, key.expression))) continue;
+    if (hasSame(visible, key.expression)) continue;
     throw new SqlError(
       "invalid_column_reference",
       "for SELECT DISTINCT, ORDER BY expressions must appear in select list",

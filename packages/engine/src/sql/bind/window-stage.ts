@@ -2,7 +2,7 @@ import { notSupported } from "#base/errors.ts";
 import type { Expression } from "./expression.ts";
 import { mapColumns, someExpression } from "./expression-walk.ts";
 import { mapSortKeys, mapWindowCall } from "./plan-walk.ts";
-import { sameOrder, type PendingSet, type PendingWindow } from "./pending.ts";
+import { hashOfOrder, sameOrder, type PendingSet, type PendingWindow } from "./pending.ts";
 import type { OutputColumn, ProjectSetPlan, QueryPlan, WindowPlan } from "./query-plan.ts";
 import type { Scope } from "./scope.ts";
 import { typeOfColumn } from "./type-ref.ts";
@@ -19,18 +19,23 @@ export function windowStage(
   input: QueryPlan,
   rewrite: (expression: Expression) => Expression,
 ): Stage {
-  const windows: { readonly index: number; readonly pending: PendingWindow }[] = [];
+  const windows: {
+    readonly index: number;
+    readonly pending: PendingWindow;
+    readonly hash: number;
+  }[] = [];
   scope.pending.forEach((pending, index) => {
-    if (pending.kind === "window") windows.push({ index, pending });
+    if (pending.kind === "window") windows.push({ index, pending, hash: hashOfOrder(pending) });
   });
   if (windows.length === 0) return { plan: input, rewrite };
   const slots = new Map<number, number>();
   let plan = input;
   let rest = windows;
   for (let first = rest[0]; first !== undefined; first = rest[0]) {
-    const { pending } = first;
+    const { pending, hash } = first;
     const { partitionBy, orderBy } = pending;
-    const isSame = (other: (typeof rest)[number]): boolean => sameOrder(other.pending, pending);
+    const isSame = (other: (typeof rest)[number]): boolean =>
+      other.hash === hash && sameOrder(other.pending, pending);
     const members = rest.filter(isSame);
     rest = rest.filter((other) => !isSame(other));
     const width = plan.columns.length;

@@ -1,11 +1,12 @@
 import { hasNoNulls, idOfExpression } from "#catalog/descriptor.ts";
 import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
-import { mapColumns, sameExpression } from "#sql/bind/expression-walk.ts";
+import { mapColumns } from "#sql/bind/expression-walk.ts";
 import { isImplied } from "#sql/bind/implied-condition.ts";
 import { expressionsOf, indexContext } from "#sql/bind/index-binding.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
+import { hasSame } from "#sql/bind/same-items.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import { foldExpression } from "./fold-constants.ts";
@@ -70,7 +71,7 @@ export function dropImplied(plan: QueryPlan): QueryPlan {
   if (index?.predicate === undefined || index.method === "gin") return plan;
   const known = conditionsOf(plan, index).filter((condition) => condition !== undefined);
   const conditions = conjunctsOf(plan.filter);
-  const rest = conditions.filter((one) => !known.some((other) => sameExpression(one, other)));
+  const rest = conditions.filter((one) => !hasSame(known, one));
   return rest.length === conditions.length ? plan : { ...plan, filter: allOf(rest) };
 }
 

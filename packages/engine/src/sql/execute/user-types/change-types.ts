@@ -29,7 +29,8 @@ export async function createType(
 
 /** 23505 in the words of the unique index of pg_enum, by which PostgreSQL finds out. */
 function requireDifferent(labels: readonly string[], typeOid: number): void {
-  const repeated = labels.find((label, at) => labels.indexOf(label) !== at);
+  const seen = new Set<string>();
+  const repeated = labels.find((label) => seen.size === seen.add(label).size);
   if (repeated === undefined) return;
   const constraint = "pg_enum_typid_label_index";
   throw new SqlError(
