@@ -87,6 +87,26 @@ export const largeStatements: readonly LargeStatement[] = [
       `SELECT count(*) FROM points WHERE (id, body) IN (${list(10_000, (at) => `(${at}, 'b${at}')`)})`,
   ),
   text(
+    "NOT IN of 5,000 pairs",
+    () =>
+      `SELECT count(*) FROM points WHERE (id, body) NOT IN (${list(5_000, (at) => `(${at}, 'b${at}')`)})`,
+  ),
+  text(
+    "OR of 1,000 alternatives over a join of five",
+    () =>
+      `SELECT count(*) FROM points a ${list(4, (at) => `JOIN points p${at} USING (id)`, " ")}
+      WHERE ${list(1_000, (at) => `(a.id = ${at} AND ${list(4, (other) => `p${other}.body = 'b${at}'`, " AND ")})`, " OR ")}`,
+  ),
+  text(
+    "UPDATE FROM VALUES of 50,000 rows",
+    () =>
+      `UPDATE filled SET body = v.body FROM (VALUES ${list(50_000, (at) => `(${at}, 'body ${at}')`)}) v (id, body) WHERE filled.id = v.id`,
+  ),
+  withValues("json_to_recordset of 3 MB", () => ({
+    text: "SELECT count(*) FROM json_to_recordset($1) r (id int, body text)",
+    values: [`[${list(100_000, (at) => `{"id":${at},"body":"b${at}"}`)}]`],
+  })),
+  text(
     "CASE of 10,000 branches",
     () =>
       `SELECT max(CASE ${list(10_000, (at) => `WHEN id = ${-at} THEN 'b${at}'`, " ")} END) FROM points`,

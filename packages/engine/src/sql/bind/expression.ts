@@ -118,6 +118,8 @@ export interface Call extends Typed {
 export interface And extends Typed {
   readonly kind: "and";
   readonly args: readonly Expression[];
+  /** The optimiser takes it for one condition: see `bundle-conditions.ts`. */
+  readonly isBundle?: true;
 }
 
 export interface Or extends Typed {

@@ -1,8 +1,7 @@
 import { coversColumns, tieBreakerIds } from "#catalog/covered-columns.ts";
 import { indexesOf, type IndexDescriptor } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
-import { inputsOf } from "#sql/bind/plan-walk.ts";
-import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
+import type { ScanPlan } from "#sql/bind/query-plan.ts";
 import { allSteps, type Steps } from "#sql/types/steps.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import { comparisonsOf } from "./implied-bounds.ts";
@@ -43,17 +42,14 @@ const matchedAhead = new WeakMap<
   { readonly scan: ScanPlan; readonly matches: readonly IndexMatch[] }
 >();
 
-/** Paths are chosen in one go. So the scans with very many alternatives get their `indexMatches` before that, in steps. */
-export function* matchAhead(plan: QueryPlan): Steps<void> {
-  const isLong = (one: Expression): boolean => one.kind === "or" && one.args.length > longChoiceMin;
-  const ahead = [plan];
-  for (let next = ahead.pop(); next !== undefined; next = ahead.pop()) {
-    for (const input of inputsOf(next)) ahead.push(input);
-    if (next.kind !== "scan" || next.filter === undefined) continue;
-    if (!conjunctsOf(next.filter).some(isLong)) continue;
-    matchedAhead.set(next.filter, { scan: next, matches: yield* matchInSteps(next, true) });
-    yield;
-  }
+/** Has the scan's `indexMatches` ready for whoever cannot pause. */
+export function* matchAhead(scan: ScanPlan): Steps<void> {
+  if (scan.filter === undefined) return;
+  matchedAhead.set(scan.filter, { scan, matches: yield* matchInSteps(scan, true) });
+}
+
+export function hasLongChoice({ filter }: ScanPlan): boolean {
+  return conjunctsOf(filter).some((one) => one.kind === "or" && one.args.length > longChoiceMin);
 }
 
 function* matchInSteps(scan: ScanPlan, takesLists: boolean): Steps<readonly IndexMatch[]> {
@@ -72,7 +68,11 @@ function* matchInSteps(scan: ScanPlan, takesLists: boolean): Steps<readonly Inde
     const filter = hasChoice && { conditions, comparisons, parts: keyParts(scan, index) };
     matches.push((filter && (yield* matchAlternatives(plain, filter))) || plain);
   }
-  return matches.sort((one, other) => rank(scan, other) - rank(scan, one));
+  if (matches.length < 2) return matches;
+  return matches
+    .map((match) => ({ match, rank: rank(scan, match) }))
+    .sort((one, other) => other.rank - one.rank)
+    .map(({ match }) => match);
 }
 
 function isNoList({ operator, values }: KeyComparison): boolean {

@@ -1,6 +1,14 @@
 import { inputsOf } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
-import { chooseIndex, indexMatches, useIndex, withNullSearch } from "./choose-index.ts";
+import type { Steps } from "#sql/types/steps.ts";
+import {
+  chooseIndex,
+  hasLongChoice,
+  indexMatches,
+  matchAhead,
+  useIndex,
+  withNullSearch,
+} from "./choose-index.ts";
 import { conjunctsOf } from "./conjuncts.ts";
 import { isByWholeKeys } from "./estimate-keys.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
@@ -28,12 +36,46 @@ const savingMin = 500;
 /** About what a search in a GIN index reads at least. */
 const rowsBesideTermsMax = 200;
 
+/** So many scans get their paths in one go. */
+const stepScans = 16;
+
+/** What `chooseScan` has decided for readers of all rows. A join asks for each order that it tries. */
+const chosenForAll = new WeakMap<RowEstimator, Map<ScanPlan, QueryPlan>>();
+
+/** Orders of joins and paths are chosen in one go. So many scans, or those with very many alternatives, are weighed before that, in steps. */
+export function* chooseAhead(plan: QueryPlan, estimator: RowEstimator): Steps<void> {
+  const scans: ScanPlan[] = [];
+  const ahead = [plan];
+  for (let next = ahead.pop(); next !== undefined; next = ahead.pop()) {
+    for (const input of inputsOf(next)) ahead.push(input);
+    if (next.kind === "scan") scans.push(next);
+  }
+  for (const [at, scan] of scans.entries()) {
+    const isLong = hasLongChoice(scan);
+    if (!isLong && scans.length <= stepScans) continue;
+    yield* matchAhead(scan);
+    if (isLong) yield;
+    chooseScan(scan, estimator, fullDemand);
+    if (isLong || at % stepScans === 0) yield;
+  }
+}
+
 /**
  * Decides how a scan reads its table. The conditions alone say which index narrows it most; statistics may then show that
  * another one does better, or that it is cheaper to read all rows.
  */
 export function chooseScan(scan: ScanPlan, estimator: RowEstimator, demand: Demand): QueryPlan {
   if (scan.constraint !== undefined) return scan;
+  if (demand.share !== undefined || demand.isWriting || demand.skipsLocked) {
+    return choose(scan, estimator, demand);
+  }
+  const known = chosenForAll.get(estimator) ?? new Map<ScanPlan, QueryPlan>();
+  const chosen = known.get(scan) ?? choose(scan, estimator, demand);
+  chosenForAll.set(estimator, known.set(scan, chosen));
+  return chosen;
+}
+
+function choose(scan: ScanPlan, estimator: RowEstimator, demand: Demand): QueryPlan {
   const matches = indexMatches(scan);
   const ranked = chooseIndex(scan, matches);
   if (isByWholeKeys(ranked)) return ranked;

@@ -1,14 +1,18 @@
 import type { Expression } from "#sql/bind/expression.ts";
 import { boolType } from "#sql/bind/type-ref.ts";
 
-/** The conditions that must all hold for the expression to hold. */
+/** The conditions that must all hold for the expression to hold. A bundle is one of them. */
 export function conjunctsOf(condition: Expression | undefined): readonly Expression[] {
   if (condition === undefined) return [];
   if (condition.kind === "constant" && condition.value === true) return [];
-  if (condition.kind !== "and") return [condition];
+  if (condition.kind !== "and" || isBundle(condition)) return [condition];
   const { args } = condition;
   const isFlat = args.every(({ kind }) => kind !== "and" && kind !== "constant");
   return isFlat ? args : args.flatMap(conjunctsOf);
+}
+
+export function isBundle(condition: Expression): boolean {
+  return condition.kind === "and" && condition.isBundle === true;
 }
 
 /** All of them at once; undefined for none. */

@@ -30,6 +30,8 @@ const respellings: ReadonlySet<string> = new Set(["lower", "upper", "btrim", "md
 
 /** Of more searches than these, only some are looked up in the statistics. */
 const sampledMax = 1_000;
+/** The same for alternatives, each of which takes much longer. */
+const sampledAlternativesMax = 100;
 
 /** What a key constraint leaves of an index. */
 export interface KeysEstimate {
@@ -103,7 +105,7 @@ export function estimateKeys(scan: ScanPlan, parts: KnownParts, run: KnownRun): 
   if (constraint.alternatives !== undefined) {
     const { alternatives } = constraint;
     const sum = { share: 0, searches: 0, isKnown: true };
-    const stride = Math.ceil(alternatives.length / sampledMax);
+    const stride = Math.ceil(alternatives.length / sampledAlternativesMax);
     for (let at = 0; at < alternatives.length; at += stride) {
       const one = estimateKeys({ ...scan, constraint: alternatives[at] }, parts, run);
       const weight = Math.min(stride, alternatives.length - at);

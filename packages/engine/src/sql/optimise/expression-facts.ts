@@ -17,6 +17,13 @@ export function visitSlots(expression: Expression, visit: (slot: number) => void
   for (const child of childrenOf(expression)) visitSlots(child, visit);
 }
 
+/** How many expressions it consists of, without the plans of subqueries. */
+export function sizeOf(expression: Expression): number {
+  let size = 1;
+  for (const child of childrenOf(expression)) size += sizeOf(child);
+  return size;
+}
+
 /** Whether every slot the expression reads satisfies the predicate. */
 export function readsOnly(expression: Expression, predicate: (slot: number) => boolean): boolean {
   let result = true;

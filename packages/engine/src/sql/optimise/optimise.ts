@@ -3,8 +3,9 @@ import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { boundsFromJoins } from "./bounds-from-joins.ts";
-import { matchAhead } from "./choose-index.ts";
+import { bundleConditions } from "./bundle-conditions.ts";
 import { choosePaths, type PathOptions } from "./choose-paths.ts";
+import { chooseAhead } from "./choose-scan.ts";
 import { countApart } from "./count-apart.ts";
 import { driveSemiJoins } from "./drive-semi-joins.ts";
 import { dropIdleSorts } from "./drop-idle-sorts.ts";
@@ -78,7 +79,8 @@ function* optimiseLevel(
   ];
   let physical = plan;
   for (const pass of passes) {
-    if (pass === withPaths) yield* matchAhead(physical);
+    if (pass === pushFilters) physical = yield* bundleConditions(physical);
+    if (pass === withPaths) yield* chooseAhead(physical, estimator);
     physical = pass(physical);
     yield;
   }

@@ -7,9 +7,9 @@ import { cost } from "./read-cost.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import { keysBelow, provideOrder } from "./elide-sorts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
-import { readsOnly } from "./expression-facts.ts";
+import { readsOnly, visitSlots } from "./expression-facts.ts";
 import { joinKey } from "./join-keys.ts";
-import { typeOfColumn } from "#sql/bind/type-ref.ts";
+import { boolType, typeOfColumn } from "#sql/bind/type-ref.ts";
 
 /** Clusters larger than this keep the order in which they were written. */
 const leavesMax = 12;
@@ -50,7 +50,29 @@ export function orderJoins(plan: QueryPlan, estimator: RowEstimator, page?: Page
   const conditions: Expression[] = [];
   collect(plan, 0, leaves, conditions, estimator);
   if (leaves.length > leavesMax) return rebuildAsWritten(plan, estimator);
-  return restore(plan, bestOrder(leaves, conditions, estimator, page));
+  if (!conditions.some(isLongJunction)) {
+    return restore(plan, bestOrder(leaves, conditions, estimator, page));
+  }
+  const short = conditions.map((one) => (isLongJunction(one) ? standIn(one) : one));
+  const { order } = bestOrder(leaves, short, estimator, page);
+  return restore(plan, inOrder(order, conditions, estimator));
+}
+
+function isLongJunction(condition: Expression): boolean {
+  return (condition.kind === "or" || condition.kind === "and") && condition.args.length > 8;
+}
+
+/** Of such a condition, the cost of a join depends only on what it reads. Each step of each order would copy all of it. */
+function standIn(junction: Expression): Expression {
+  const slots = new Set<number>();
+  visitSlots(junction, (slot) => slots.add(slot));
+  const args = [...slots].map((slot): Expression => ({
+    kind: "column",
+    slot,
+    name: "",
+    result: boolType,
+  }));
+  return { kind: "or", args, result: boolType };
 }
 
 /** What is wanted of the input of a plan, given what is wanted of the plan. */
@@ -103,6 +125,7 @@ function collect(
 interface Joined {
   readonly plan: QueryPlan;
   readonly places: ReadonlyMap<number, number>;
+  readonly order: readonly [Leaf, ...Leaf[]];
 }
 
 function bestOrder(
@@ -172,9 +195,24 @@ function greedy(
   return joined;
 }
 
+function inOrder(
+  [first, ...rest]: Joined["order"],
+  conditions: readonly Expression[],
+  estimator: RowEstimator,
+): Joined {
+  let open = conditions;
+  let joined = start(first);
+  for (const leaf of rest) {
+    const step = joinWith(joined, leaf, open, estimator);
+    joined = step.joined;
+    open = open.filter((condition) => !step.used.has(condition));
+  }
+  return joined;
+}
+
 function start(leaf: Leaf): Joined {
   const places = new Map(leaf.plan.columns.map((_, slot) => [leaf.offset + slot, slot]));
-  return { plan: leaf.plan, places };
+  return { plan: leaf.plan, places, order: [leaf] };
 }
 
 interface Step {
@@ -218,7 +256,11 @@ function joinWith(
   };
   const isTied = moved.some((condition) => joinKey(condition, width) !== undefined);
   const rows = estimator.rows(plan);
-  return { joined: { plan, places }, used, cost: isTied ? rows : rows * 1000 };
+  return {
+    joined: { plan, places, order: [...joined.order, leaf] },
+    used,
+    cost: isTied ? rows : rows * 1000,
+  };
 }
 
 /** A projection that puts the slots back where they were, unless they never moved. */

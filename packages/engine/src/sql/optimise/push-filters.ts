@@ -4,8 +4,8 @@ import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { JoinPlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
 import { carriedConditions, isMadeWhole } from "./carry-conditions.ts";
-import { allOf, conjunctsOf, neverHolds } from "./conjuncts.ts";
-import { failsOften, readsOnly, rejectsNulls, visitSlots } from "./expression-facts.ts";
+import { allOf, conjunctsOf, isBundle, neverHolds } from "./conjuncts.ts";
+import { failsOften, readsOnly, rejectsNulls, sizeOf, visitSlots } from "./expression-facts.ts";
 import { impliedByAlternatives } from "./implied-by-alternatives.ts";
 import { shiftOuter } from "./shift-outer.ts";
 
@@ -13,26 +13,53 @@ import { shiftOuter } from "./shift-outer.ts";
 const repeatedColumnsMax = 64;
 
 /**
+ * Each node that conditions pass copies them, and they may pass thousands. Beyond a few for each node, one pass moves
+ * expressions of so many parts together, and leaves the rest where it is.
+ */
+const movedPartsMax = 30_000;
+const fewConditionsMax = 8;
+
+/**
  * Moves conditions down to the earliest point where they can be checked: through projections, joins, set
  * operations and groups, into scans. Turns outer joins into inner ones if the rows with added nulls are
  * dropped anyway.
  */
 export function pushFilters(plan: QueryPlan): QueryPlan {
-  return push(plan, []);
+  return push(plan, [], { partsLeft: movedPartsMax });
+}
+
+/** What one pass may still do. */
+interface Effort {
+  partsLeft: number;
 }
 
 /** The plan with only the rows for which the conditions, over its row, hold. */
-function push(plan: QueryPlan, conditions: readonly Expression[]): QueryPlan {
+function push(plan: QueryPlan, conditions: readonly Expression[], effort: Effort): QueryPlan {
+  // A join that did not get its conditions would make all pairs.
+  const passesOn = plan.kind === "setOperation" || ("input" in plan && plan.kind !== "filter");
+  const firstBundle = conditions.findIndex(isBundle);
+  const freeCount = firstBundle === -1 ? fewConditionsMax : Math.min(firstBundle, fewConditionsMax);
+  if (!passesOn || conditions.length <= freeCount) return pushAll(plan, conditions, effort);
+  const further = conditions.slice(freeCount);
+  if (effort.partsLeft < 0) {
+    return filtered(pushAll(plan, conditions.slice(0, freeCount), effort), further);
+  }
+  for (const condition of further) effort.partsLeft -= sizeOf(condition);
+  return pushAll(plan, conditions, effort);
+}
+
+function pushAll(plan: QueryPlan, conditions: readonly Expression[], effort: Effort): QueryPlan {
   switch (plan.kind) {
     case "filter": {
       // Its own come first: a view that casts a text keeps out those that are no numbers.
       const all = [...conjunctsOf(plan.condition), ...conditions];
-      if (!takesLocks(plan.condition)) return push(plan.input, all);
+      if (!takesLocks(plan.condition)) return push(plan.input, all, effort);
       // A scan would test a whole batch of rows.
       return filtered(
         push(
           plan.input,
           all.filter((one) => !takesLocks(one)),
+          effort,
         ),
         all.filter(takesLocks),
       );
@@ -44,14 +71,14 @@ function push(plan: QueryPlan, conditions: readonly Expression[]): QueryPlan {
       return { ...plan, filter: allOf([...conjunctsOf(plan.filter), ...conditions]) };
     }
     case "project":
-      return throughProject(plan, conditions);
+      return throughProject(plan, conditions, effort);
     case "join":
-      return throughJoin(plan, conditions);
+      return throughJoin(plan, conditions, effort);
     case "aggregate": {
       const width = plan.groupingSets === undefined ? plan.groups.length : 0;
       // A volatile key would have another value below than the one that its row is grouped by.
       const isFirm = plan.groups.map((group) => !isVolatile(group));
-      return split(plan, conditions, (condition) =>
+      return split(plan, conditions, effort, (condition) =>
         width > 0 && readsOnly(condition, (slot) => isFirm[slot] === true)
           ? substitute(condition, plan.groups)
           : undefined,
@@ -60,12 +87,12 @@ function push(plan: QueryPlan, conditions: readonly Expression[]): QueryPlan {
     case "window": {
       const isPartition = (slot: number): boolean =>
         plan.partitionBy.some((one) => one.kind === "column" && one.slot === slot);
-      return split(plan, conditions, (condition) =>
+      return split(plan, conditions, effort, (condition) =>
         readsOnly(condition, isPartition) ? condition : undefined,
       );
     }
     case "projectSet":
-      return split(plan, conditions, (condition) => {
+      return split(plan, conditions, effort, (condition) => {
         const scalars = plan.items.map((item) =>
           item.kind === "scalar" && item.expression.kind === "column" ? item.expression : undefined,
         );
@@ -74,9 +101,9 @@ function push(plan: QueryPlan, conditions: readonly Expression[]): QueryPlan {
       });
     case "sort":
     case "lockRows":
-      return split(plan, conditions, (condition) => condition);
+      return split(plan, conditions, effort, (condition) => condition);
     case "distinct":
-      return split(plan, conditions, (condition) =>
+      return split(plan, conditions, effort, (condition) =>
         plan.on === undefined ||
         readsOnly(condition, (slot) =>
           (plan.on ?? []).some((one) => one.kind === "column" && one.slot === slot),
@@ -88,15 +115,15 @@ function push(plan: QueryPlan, conditions: readonly Expression[]): QueryPlan {
       const stays = (one: Expression) =>
         isVolatile(one) || (plan.operation !== "union" && failsOften(one));
       const movable = conditions.filter((condition) => !stays(condition));
-      const left = push(plan.left, movable);
-      const right = push(plan.right, movable);
+      const left = push(plan.left, movable, effort);
+      const right = push(plan.right, movable, effort);
       return filtered({ ...plan, left, right }, conditions.filter(stays));
     }
     case "with": {
       const movable = conditions.filter((condition) => !isVolatile(condition));
-      const ctes = plan.ctes.map((cte) => ({ ...cte, plan: push(cte.plan, []) }));
+      const ctes = plan.ctes.map((cte) => ({ ...cte, plan: push(cte.plan, [], effort) }));
       return filtered(
-        { ...plan, ctes, body: push(plan.body, movable) },
+        { ...plan, ctes, body: push(plan.body, movable, effort) },
         conditions.filter((condition) => isVolatile(condition)),
       );
     }
@@ -109,7 +136,7 @@ function push(plan: QueryPlan, conditions: readonly Expression[]): QueryPlan {
     case "modify":
       if (plan.kind === "cteScan" && conditions.some(neverHolds)) return noRows(plan);
       return filtered(
-        mapInputs(plan, (input) => push(input, [])),
+        mapInputs(plan, (input) => push(input, [], effort)),
         conditions,
       );
   }
@@ -130,6 +157,7 @@ function filtered(plan: QueryPlan, conditions: readonly Expression[]): QueryPlan
 function split(
   plan: QueryPlan & { readonly input: QueryPlan },
   conditions: readonly Expression[],
+  effort: Effort,
   translate: (condition: Expression) => Expression | undefined,
 ): QueryPlan {
   const below: Expression[] = [];
@@ -139,7 +167,7 @@ function split(
     if (translated === undefined) above.push(condition);
     else below.push(...conjunctsOf(translated));
   }
-  const input = push(plan.input, below);
+  const input = push(plan.input, below, effort);
   return filtered(input === plan.input ? plan : { ...plan, input }, above);
 }
 
@@ -168,8 +196,9 @@ function columnCountOf(expression: Expression | undefined): number {
 function throughProject(
   plan: QueryPlan & { readonly kind: "project" },
   conditions: readonly Expression[],
+  effort: Effort,
 ): QueryPlan {
-  return split(plan, conditions, (condition) => {
+  return split(plan, conditions, effort, (condition) => {
     const isMovable = readsOnly(condition, (slot) => {
       const expression = plan.expressions[slot];
       return expression !== undefined && !isVolatile(expression);
@@ -178,10 +207,10 @@ function throughProject(
   });
 }
 
-function throughJoin(join: JoinPlan, given: readonly Expression[]): QueryPlan {
+function throughJoin(join: JoinPlan, given: readonly Expression[], effort: Effort): QueryPlan {
   const width = join.left.columns.length;
   const withImplied = (all: readonly Expression[]): readonly Expression[] => [
-    ...all.flatMap((one) => impliedByAlternatives(one, width)),
+    ...impliedByAlternatives(all, width),
     ...all,
   ];
   const conditions = withImplied(given);
@@ -236,8 +265,8 @@ function throughJoin(join: JoinPlan, given: readonly Expression[]): QueryPlan {
     {
       ...join,
       type,
-      left: push(join.left, left),
-      right: push(join.right, right),
+      left: push(join.left, left, effort),
+      right: push(join.right, right, effort),
       condition: allOf(both),
     },
     above,

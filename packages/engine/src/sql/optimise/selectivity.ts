@@ -1,6 +1,6 @@
 import type { Expression, InList } from "#sql/bind/expression.ts";
 import type { Datum } from "#sql/types/datum.ts";
-import { conjunctsOf } from "./conjuncts.ts";
+import { conjunctsOf, isBundle } from "./conjuncts.ts";
 import { onlySlot } from "./expression-facts.ts";
 import { impliedBounds } from "./implied-bounds.ts";
 import { furtherBoundsMax, keyComparison, type KeyComparison } from "./key-comparisons.ts";
@@ -51,6 +51,8 @@ export function selectivity(
   const ranges = new Map<number, Range>();
   let share = 1;
   for (const one of conjunctsOf(condition)) {
+    // Those of its form that stand beside it speak for it.
+    if (isBundle(one)) continue;
     if (one.kind === "in" && one.items.length > lookedUpItemsMax) {
       share *= longListShare(one, columns);
       continue;

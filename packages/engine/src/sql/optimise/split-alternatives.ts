@@ -1,4 +1,4 @@
-import type { IndexDescriptor } from "#catalog/descriptor.ts";
+import { indexesOf, type IndexDescriptor } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import { boolType, typeRef } from "#sql/bind/type-ref.ts";
@@ -18,8 +18,10 @@ const scansMax = 64;
 /** More alternatives than these are gathered by the index that serves each best. */
 const ungatheredMax = 16;
 const gatheredMax = 2_000;
-/** To find that index takes a look at all of them. Alternatives that compare the same columns share one such search. */
-const searchedMax = 200;
+/** Of more ORs and lists in one filter, the later ones are not tried. */
+const choicesMax = 8;
+/** How often one split may compare a condition, or an alternative of one, with an index. */
+const comparisonsMax = 30_000;
 
 /**
  * `a = 1 OR b = 2`, where each side has an index of its own: one read after the other. A row comes from the first
@@ -63,13 +65,32 @@ export function splitByIndexes(scan: ScanPlan, narrow: Narrow): QueryPlan | unde
   if (conditions.some((condition) => isVolatile(condition) || hasSubquery(condition))) {
     return undefined;
   }
-  for (const { condition, alternatives } of choices) {
+  const match = boundedMatcher();
+  for (const { condition, alternatives } of choices.slice(0, choicesMax)) {
     const others = conditions.filter((one) => one !== condition);
-    const branches = branchesOf(scan, alternatives, others);
-    const scans = branches && scansOf(scan, branches, others, narrow);
+    const branches = branchesOf(scan, alternatives, others, match);
+    const scans = branches && scansOf(scan, branches, others, match, narrow);
     if (scans !== undefined) return scans.reduce(append);
   }
   return undefined;
+}
+
+/** `indexMatches`; undefined once too much has been compared. */
+type Matcher = (scan: ScanPlan) => readonly IndexMatch[] | undefined;
+
+function boundedMatcher(): Matcher {
+  let comparisonsLeft = comparisonsMax;
+  return (scan) => {
+    const parts = conjunctsOf(scan.filter).reduce((sum, one) => sum + partCount(one), 0);
+    comparisonsLeft -= parts * indexesOf(scan.table).length;
+    return comparisonsLeft < 0 ? undefined : indexMatches(scan);
+  };
+}
+
+function partCount(condition: Expression): number {
+  if (condition.kind === "or") return condition.args.length;
+  // An item of a list takes far less than a condition does.
+  return condition.kind === "in" ? Math.ceil(condition.items.length / 32) : 1;
 }
 
 /** `doc @> ANY (ARRAY[a, b])` is `doc @> a OR doc @> b`. So it is with a list that no index takes as it is, as one of another type. */
@@ -109,21 +130,22 @@ function branchesOf(
   scan: ScanPlan,
   alternatives: readonly Expression[],
   others: readonly Expression[],
+  match: Matcher,
 ): readonly Expression[] | undefined {
   if (alternatives.length <= ungatheredMax) return alternatives;
   if (alternatives.length > gatheredMax) return undefined;
   const groups = new Map<IndexDescriptor | Expression, Expression[]>();
   const parts = keyParts(scan);
+  // Alternatives that compare the same columns share one search for their index.
   const byShape = new Map<string, IndexDescriptor | undefined>();
-  let searchesLeft = searchedMax;
   for (const alternative of alternatives) {
     const conditions = conjunctsOf(alternative);
     const shape = comparisonsOf(conditions, parts)
       .map((one) => one.columnId + one.operator)
       .join();
     if (shape === "" || !byShape.has(shape)) {
-      if (--searchesLeft < 0) return undefined;
-      const matches = indexMatches({ ...scan, filter: allOf([...conditions, ...others]) });
+      const matches = match({ ...scan, filter: allOf([...conditions, ...others]) });
+      if (matches === undefined) return undefined;
       const isOwn = ({ answered }: IndexMatch) => conditions.some((one) => answered.has(one));
       byShape.set(shape, matches.find(isOwn)?.index);
     }
@@ -141,13 +163,15 @@ function scansOf(
   scan: ScanPlan,
   args: readonly Expression[],
   others: readonly Expression[],
+  match: Matcher,
   narrow: Narrow,
 ): readonly QueryPlan[] | undefined {
   const scans: QueryPlan[] = [];
   for (const [at, arg] of args.entries()) {
     const filter = allOf([...conjunctsOf(arg), ...others, ...args.slice(0, at).map(isNotTrue)]);
     const own: ScanPlan = { ...scan, filter };
-    const narrowed = narrow(own, indexMatches(own));
+    const matches = match(own);
+    const narrowed = matches && narrow(own, matches);
     if (narrowed === undefined) return undefined;
     scans.push(narrowed);
   }
