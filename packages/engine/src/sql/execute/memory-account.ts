@@ -294,19 +294,40 @@ export function datumBytes(datum: Datum): number {
       if (datum instanceof Uint8Array) return 96 + datum.length;
       if (datum instanceof Numeric) return 64 + coefficientBytes(datum);
       if (datum instanceof Interval) return 64;
-      if (datum instanceof SqlArray) {
-        return datum.items.reduce<number>((sum, item) => sum + datumBytes(item), 170);
-      }
+      if (datum instanceof SqlArray) return measuredOnce(datum, arrayBytes);
       if (datum instanceof SqlRecord) {
         return datum.fields.reduce<number>((sum, field) => sum + datumBytes(field), 64);
       }
       if (datum instanceof SqlRange) return 48 + datumBytes(datum.lower) + datumBytes(datum.upper);
       // About what it takes when it is decoded, as it may be at any time.
       if (datum instanceof StoredJsonb) return 96 + datum.bytes.length + 72 * datum.partCount;
-      return datum instanceof Jsonb ? jsonBytes(datum.value) : 64;
+      return datum instanceof Jsonb ? measuredOnce(datum, documentBytes) : 64;
     default:
       return 8;
   }
+}
+
+/** A join repeats one large value in all its rows, as in `items[i]` for each `i`. */
+const measured = new WeakMap<SqlArray | Jsonb, number>();
+const notedBytesMin = 4_096;
+
+function measuredOnce<Value extends SqlArray | Jsonb>(
+  value: Value,
+  measure: (value: Value) => number,
+): number {
+  const known = measured.get(value);
+  if (known !== undefined) return known;
+  const bytes = measure(value);
+  if (bytes >= notedBytesMin) measured.set(value, bytes);
+  return bytes;
+}
+
+function arrayBytes({ items }: SqlArray): number {
+  return items.reduce<number>((sum, item) => sum + datumBytes(item), 170);
+}
+
+function documentBytes({ value }: Jsonb): number {
+  return jsonBytes(value);
 }
 
 function jsonBytes(value: Jsonb["value"]): number {
