@@ -13,6 +13,7 @@ import type { Environment } from "./environment.ts";
 import type { Expression, TypeRef } from "./expression.ts";
 import { bindExpression } from "./expression-binding.ts";
 import { writtenGeneration } from "./generated-column.ts";
+import type { Scope } from "./scope.ts";
 import { bindSequenceOptions } from "./sequence-options.ts";
 import type { AlterTableAction } from "./alter-table-statement.ts";
 import { bindWrittenDefault, checkAsStoredNow, tableScope } from "./stored-expression.ts";
@@ -25,6 +26,7 @@ export function bindAlterTypes(
   before: TableDescriptor,
 ): readonly AlterTableAction[] {
   let table = before;
+  const scope = tableScope(environment, before);
   const bound = changes.map(({ command, column }, at) => {
     if (changes.findIndex((one) => one.column === column) < at) {
       throw new SqlError(
@@ -32,7 +34,7 @@ export function bindAlterTypes(
         `cannot alter type of column "${column.name}" twice`,
       );
     }
-    const action = bindAlterType(environment, command, before, column);
+    const action = bindAlterType(environment, command, { table: before, scope }, column);
     const { type, typmod, domain } = action.type;
     table = changeColumn(table, column.id, { type: { oid: type.oid, typmod }, domain });
     return { action, column };
@@ -48,7 +50,7 @@ export function bindAlterTypes(
 function bindAlterType(
   environment: Environment,
   command: AlterTableCmd,
-  table: TableDescriptor,
+  { table, scope }: { readonly table: TableDescriptor; readonly scope: Scope },
   column: ColumnDescriptor,
 ): Omit<AlterTableAction & { readonly kind: "alterType" }, keyof Dependents> {
   const definition =
@@ -62,7 +64,6 @@ function bindAlterType(
     );
   }
   acceptCollation(environment, definition.collClause?.collname);
-  const scope = tableScope(environment, table);
   const context = { environment, scope, clause: clauses.alterType };
   const using = definition.raw_default;
   if (column.generated !== undefined && using !== undefined) {
