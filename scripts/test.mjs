@@ -157,14 +157,13 @@ const steps = {
 };
 
 /**
- * Each stage is a list of lanes that run side by side. The simulation has a time of its own, so it can take what real processes
- * leave while they wait. Browser tests watch time pass on real nodes, and get the machine to themselves.
+ * Each stage is a list of lanes that run side by side. The simulation has a time of its own, so it can take what the build and real
+ * processes leave. Browser tests watch time pass on real nodes, and get the machine to themselves.
  */
 const stages = [
   [["check"]],
   [["unit"]],
-  [["build"]],
-  [["simulation"], ["compat", "nemesis", "process"]],
+  [["simulation"], ["build", "compat", "nemesis", "process"]],
   [["package"]],
   [["browser"]],
 ];
