@@ -30,6 +30,7 @@ import {
   evaluateAll,
 } from "./compile-call.ts";
 import { compileArraySet, compileInSet, compileRepeatedArraySet } from "./compile-membership.ts";
+import { isWorthKeeping, keptForRun } from "./fixed-calls.ts";
 import type { Evaluator, Frame } from "./frame.ts";
 import { waitingFunctions } from "./waiting-functions.ts";
 import { compileDomain, compileLongCall, onceForAttempts } from "./long-calls.ts";
@@ -64,8 +65,11 @@ export function compileExpression(
   compiler: ExpressionCompiler,
   operand?: OperandCell,
 ): Evaluator {
-  const compile = (part: Expression): Evaluator =>
-    compiler.compiled?.get(part) ?? compileExpression(part, compiler, operand);
+  const compile = (part: Expression): Evaluator => {
+    const evaluator = compiler.compiled?.get(part) ?? compileExpression(part, compiler, operand);
+    const isKept = isWorthKeeping(part) && compiler.changesSettings?.() !== true;
+    return isKept ? keptForRun(evaluator) : evaluator;
+  };
   switch (expression.kind) {
     case "constant": {
       const { value } = expression;

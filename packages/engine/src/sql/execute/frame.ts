@@ -58,6 +58,10 @@ export class Frame {
     return run;
   }
 
+  get hasRun(): boolean {
+    return this.#run !== undefined;
+  }
+
   setNamedRows(cteId: number, rows: NamedRows): void {
     this.#namedRows ??= new Map();
     this.#namedRows.set(cteId, rows);

@@ -1,6 +1,8 @@
-import { beforeAll, expect, test } from "vitest";
+import { beforeAll, expect, test, vi } from "vitest";
 import { SqlError } from "#base/errors.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import { oids } from "#sql/types/builtin-types.ts";
+import { getType } from "#sql/types/type.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 import { SqlClient, runText } from "#testing/sql-client.ts";
 import type { Session } from "./protocol.ts";
@@ -174,6 +176,26 @@ test("a long json gives its records, and has to be an array of objects to its en
   expect(await rows(records("[]"))).toBe(
     "22023 argument of json_to_recordset must be an array of objects",
   );
+});
+
+test("a document that is made of a parameter is read once in each run", async () => {
+  await rows("PREPARE mapped (text) AS SELECT sum(($1::jsonb ->> body)::int) FROM t");
+  const parsed = vi.spyOn(getType(oids.jsonb).text, "parse");
+  expect(await rows(`EXECUTE mapped ('{"body 1": 1, "body 2": 2}')`)).toEqual([["3"]]);
+  expect(await rows(`EXECUTE mapped ('{"body 1": 5}')`)).toEqual([["5"]]);
+  expect(parsed).toHaveBeenCalledTimes(2);
+  parsed.mockRestore();
+});
+
+test("a setting is read anew for each row", async () => {
+  expect(
+    await rows(
+      `SELECT set_config('app.row', id::text, true), current_setting('app.row')::int + id FROM t WHERE id < 3`,
+    ),
+  ).toEqual([
+    ["1", "2"],
+    ["2", "4"],
+  ]);
 });
 
 test("an array of parameters is made anew for each run", async () => {
