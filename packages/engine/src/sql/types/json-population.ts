@@ -23,11 +23,7 @@ export function populateRow<T extends Datum>(
   base: readonly Datum[],
   context: InputContext,
 ): readonly Datum[] {
-  const value = form.read(document);
-  if (!isJsonObject(value)) {
-    const what = isJsonArray(value) ? "an array" : "a scalar";
-    throw new SqlError("invalid_parameter_value", `cannot call populate_composite on ${what}`);
-  }
+  requireObject(form, document);
   const members = new Map(form.members(document));
   return columns.map(({ name, typeOid, typmod = -1, domain }, index) => {
     const member = members.get(name);
@@ -51,6 +47,15 @@ interface Target {
   /** What there is in place of it: a row gives what the object does not have. */
   readonly before: Datum;
   readonly context: InputContext;
+}
+
+function requireObject<T extends Datum>(form: JsonForm<T>, document: T): void {
+  // A json is known to be valid, but may have an escape that no text can hold.
+  if (typeof document === "string" && document.startsWith("{") && !document.includes("\\u")) return;
+  const value = form.read(document);
+  if (isJsonObject(value)) return;
+  const what = isJsonArray(value) ? "an array" : "a scalar";
+  throw new SqlError("invalid_parameter_value", `cannot call populate_composite on ${what}`);
 }
 
 function readValue<T extends Datum>(form: JsonForm<T>, part: T, target: Target): Datum {

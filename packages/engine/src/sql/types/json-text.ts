@@ -67,13 +67,16 @@ const stepCharacters = 16_384;
 class JsonReader {
   readonly #text: string;
   readonly #readNumber: (word: string) => Numeric | undefined;
+  /** False: it only checks the text, and gives arrays and objects without their parts. */
+  readonly #keepsParts: boolean;
   #at = 0;
   #depth = 0;
   #pauseAt = stepCharacters;
 
-  constructor(text: string, readNumber = parseNumeric) {
+  constructor(text: string, purpose: "read" | "check" = "read") {
     this.#text = text;
-    this.#readNumber = readNumber;
+    this.#keepsParts = purpose === "read";
+    this.#readNumber = this.#keepsParts ? parseNumeric : anyNumber;
   }
 
   readDocument(): JsonValue {
@@ -114,9 +117,12 @@ class JsonReader {
   #readObject(): JsonValue {
     const entries: [string, JsonValue][] = [];
     if (this.#opens("}")) {
+      let isFirst = true;
       do {
-        const key = this.#readKey(entries.length === 0);
-        entries.push([key, this.#readValue()]);
+        const key = this.#readKey(isFirst);
+        isFirst = false;
+        const value = this.#readValue();
+        if (this.#keepsParts) entries.push([key, value]);
       } while (this.#goesOn("}"));
     }
     return jsonObject(entries);
@@ -125,8 +131,10 @@ class JsonReader {
   #readArray(): JsonValue {
     const items: JsonValue[] = [];
     if (this.#opens("]")) {
-      do items.push(this.#readValue());
-      while (this.#goesOn("]"));
+      do {
+        const item = this.#readValue();
+        if (this.#keepsParts) items.push(item);
+      } while (this.#goesOn("]"));
     }
     return items;
   }
@@ -149,17 +157,22 @@ class JsonReader {
     if (char === "[") {
       const items: JsonValue[] = [];
       if (this.#opens("]")) {
-        do items.push(yield* this.#valueSteps());
-        while (this.#goesOn("]"));
+        do {
+          const item = yield* this.#valueSteps();
+          if (this.#keepsParts) items.push(item);
+        } while (this.#goesOn("]"));
       }
       return items;
     }
     if (char !== "{") return this.#readValue();
     const entries: [string, JsonValue][] = [];
     if (this.#opens("}")) {
+      let isFirst = true;
       do {
-        const key = this.#readKey(entries.length === 0);
-        entries.push([key, yield* this.#valueSteps()]);
+        const key = this.#readKey(isFirst);
+        isFirst = false;
+        const value = yield* this.#valueSteps();
+        if (this.#keepsParts) entries.push([key, value]);
       } while (this.#goesOn("}"));
     }
     return entries.length < stepLength ? jsonObject(entries) : yield* jsonObjectSteps(entries);
@@ -393,11 +406,11 @@ const excerptBytes = 50;
 
 /** Only whether it is a document: its numbers may be of any size. */
 export function checkJson(text: string): void {
-  new JsonReader(text, anyNumber).readDocument();
+  new JsonReader(text, "check").readDocument();
 }
 
 export function* checkJsonInSteps(text: string): Steps<void> {
-  yield* new JsonReader(text, anyNumber).documentSteps();
+  yield* new JsonReader(text, "check").documentSteps();
 }
 
 const anyNumber = (): Numeric => numericZero;
