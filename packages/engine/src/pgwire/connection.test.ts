@@ -466,3 +466,12 @@ test("SCRAM: pg's own client logs in; a wrong password gets 28P01; far away with
   await far.send(serialize.startup({ user: "ada" }));
   expect(fields(far.take(), "code")).toEqual(["28000"]);
 });
+
+test("thousands of parameters reach the session, nulls and empty ones among them", async () => {
+  const { connect, sessions } = startServer();
+  const client = await connect();
+  const values = Array.from({ length: 3_000 }, (_, at) => [`v${at}`, null, ""][at % 3] ?? null);
+  await client.send(serialize.parse({ text: "select $1" }), serialize.bind({ values }));
+  const shown = values.map((value) => (value === null ? "null" : `0:${value}`));
+  expect(sessions.calls).toContain(`bind < [${shown.join(" ")}]`);
+});

@@ -1,4 +1,5 @@
 import { SqlError } from "#base/errors.ts";
+import type { SentValues } from "#sql/session/protocol.ts";
 import { MalformedMessage, type MessageReader } from "./message-reader.ts";
 
 /** First bytes of frontend messages. PostgreSQL 15, chapter 55.7. */
@@ -35,7 +36,7 @@ export interface BindMessage {
   readonly statement: string;
   /** One per parameter. */
   readonly parameterFormats: readonly (0 | 1)[];
-  readonly parameters: readonly (Uint8Array | null)[];
+  readonly parameters: SentValues;
   /** As sent: none (all text), one for all, or one per column. */
   readonly resultFormats: readonly (0 | 1)[];
 }
@@ -75,12 +76,8 @@ export function readBind(reader: MessageReader): BindMessage {
   const statement = reader.string();
   const sentFormats = readFormats(reader);
   const count = reader.uint16();
-  const parameters: (Uint8Array | null)[] = [];
-  for (let i = 0; i < count; i++) {
-    const length = reader.int32();
-    if (length < -1) throw new MalformedMessage("invalid message format");
-    parameters.push(length === -1 ? null : reader.bytes(length));
-  }
+  const parameters =
+    count < placedValuesMin ? readValues(reader, count) : placeValues(reader, count);
   const resultFormats = readFormats(reader);
   reader.end();
   return {
@@ -122,6 +119,43 @@ export function expandFormats(
   const formats: (0 | 1)[] = [];
   for (let i = 0; i < count; i++) formats.push(sent[0] ?? 0);
   return formats;
+}
+
+/** A view for each of 65,535 values takes 50 ms. From so many on, each gets its own when it is asked for. */
+const placedValuesMin = 2_048;
+
+function readValues(reader: MessageReader, count: number): SentValues {
+  const values: (Uint8Array | null)[] = [];
+  for (let i = 0; i < count; i++) {
+    const length = readValueLength(reader);
+    values.push(length === -1 ? null : reader.bytes(length));
+  }
+  return values;
+}
+
+function placeValues(reader: MessageReader, count: number): SentValues {
+  const body = reader.rest;
+  const [starts, lengths] = [new Int32Array(count), new Int32Array(count)];
+  for (let i = 0; i < count; i++) {
+    const length = readValueLength(reader);
+    starts[i] = body.length - reader.remainingBytes;
+    lengths[i] = length;
+    reader.skip(Math.max(0, length));
+  }
+  return {
+    length: count,
+    at(place) {
+      const [start = 0, length = -1] = [starts[place], lengths[place]];
+      return length === -1 ? null : body.subarray(start, start + length);
+    },
+  };
+}
+
+/** -1 stands for null. */
+function readValueLength(reader: MessageReader): number {
+  const length = reader.int32();
+  if (length < -1) throw new MalformedMessage("invalid message format");
+  return length;
 }
 
 function readFormats(reader: MessageReader): readonly (0 | 1)[] {

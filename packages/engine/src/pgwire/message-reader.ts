@@ -222,6 +222,16 @@ export class MessageReader {
     return this.#buffer.subarray(from, this.#cursor);
   }
 
+  skip(length: number): void {
+    this.#require(length);
+    this.#cursor += length;
+  }
+
+  /** What is left of the body. It is still to be read. */
+  get rest(): Uint8Array {
+    return this.#buffer.subarray(this.#cursor, this.#bodyEnd);
+  }
+
   /** The rest of the body, and the bodies of the whole messages of its type that follow it, as far as they fit into so many bytes. */
   joinedBodies(bytesMax: number): Uint8Array {
     const first = this.bytes(this.remainingBytes);

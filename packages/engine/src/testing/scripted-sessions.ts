@@ -133,7 +133,11 @@ class ScriptedSession implements Session {
   }
 
   bind(request: BindRequest): Promise<void> {
-    const shown = request.parameters.map((value, index) =>
+    const parameters = Array.from(
+      request.parameterFormats,
+      (_, at) => request.parameters.at(at) ?? null,
+    );
+    const shown = parameters.map((value, index) =>
       value === null
         ? "null"
         : `${request.parameterFormats[index]}:${Buffer.from(value).toString("latin1")}`,
@@ -141,7 +145,7 @@ class ScriptedSession implements Session {
     this.#owner.calls.push(`bind ${request.portal}<${request.statement} [${shown.join(" ")}]`);
     return Promise.resolve().then(() => {
       const statement = this.#statement(request.statement);
-      this.#portals.set(request.portal, { statement, parameters: request.parameters, at: 0 });
+      this.#portals.set(request.portal, { statement, parameters, at: 0 });
     });
   }
 

@@ -30,7 +30,7 @@ export function hasLongParameters(
 ): boolean {
   return (
     parameters.length > stepValues ||
-    parameters.some((bytes, at) => mayBeLongInput(parameterTypeOids[at] ?? 0, bytes?.length ?? 0))
+    parameterTypeOids.some((oid, at) => mayBeLongInput(oid, parameters.at(at)?.length ?? 0))
   );
 }
 
@@ -43,7 +43,7 @@ export function readParameters(
   const { parameters, parameterFormats } = request;
   requireCount(statement, request);
   return statement.parameterTypeOids.map((typeOid, at) => {
-    const bytes = parameters[at] ?? null;
+    const bytes = parameters.at(at) ?? null;
     if (bytes === null) return null;
     try {
       return parameterFormats[at] === 1
@@ -89,7 +89,7 @@ function* readParametersInSteps(
   const values: Datum[] = [];
   for (const [at, typeOid] of statement.parameterTypeOids.entries()) {
     if (at % stepValues === stepValues - 1) yield;
-    const bytes = request.parameters[at] ?? null;
+    const bytes = request.parameters.at(at) ?? null;
     const read = request.parameterFormats[at] === 1 ? readBinaryInSteps : readTextInSteps;
     try {
       values.push(bytes === null ? null : yield* read(typeOid, bytes, context));
@@ -128,7 +128,7 @@ function inParameter(error: unknown, request: BindRequest, at: number): unknown 
   const portal = request.portal === "" ? "unnamed portal" : `portal "${request.portal}"`;
   const isText =
     request.parameterFormats[at] !== 1 && error.condition !== "character_not_in_repertoire";
-  const dots = request.parameters[at]?.length === 0 ? "" : "...";
+  const dots = request.parameters.at(at)?.length === 0 ? "" : "...";
   return error.within(`${portal} parameter $${at + 1}${isText ? ` = '${dots}'` : ""}`);
 }
 

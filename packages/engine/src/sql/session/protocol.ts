@@ -77,8 +77,10 @@ export interface BindRequest {
   readonly statement: string;
   /** One per parameter: 0 text, 1 binary; already expanded from the wire's short forms. */
   readonly parameterFormats: readonly (0 | 1)[];
-  readonly parameters: readonly (Uint8Array | null)[];
+  readonly parameters: SentValues;
 }
+
+export type SentValues = Pick<readonly (Uint8Array | null)[], "length" | "at">;
 
 /** Where results go. Synchronous; when `row` returns false the session waits for `drained()`. */
 export interface ResultSink {
