@@ -69,24 +69,21 @@ function lookUpTarget(
   }
   // Bound subqueries cannot be compared, so one that is repeated is known by its syntax. So is a parameter, whose
   // target may have no type yet.
+  if (!hasSubqueryOrParameter(node)) return undefined;
   return targets.find(
     ({ written, expression }) =>
       written !== undefined &&
-      (expression.kind === "parameter" || hasSubquery(expression)) &&
+      (expression.kind === "parameter" ||
+        someExpression(expression, ({ kind }) => kind === "subquery")) &&
       sameSyntax(context.environment.source, written, node),
   );
 }
 
-/** Each key asks this of each target. */
-const subqueryFacts = new WeakMap<Expression, boolean>();
-
-function hasSubquery(expression: Expression): boolean {
-  let has = subqueryFacts.get(expression);
-  if (has === undefined) {
-    has = someExpression(expression, ({ kind }) => kind === "subquery");
-    subqueryFacts.set(expression, has);
-  }
-  return has;
+function hasSubqueryOrParameter(part: unknown): boolean {
+  if (typeof part !== "object" || part === null) return false;
+  return (
+    "SubLink" in part || "ParamRef" in part || Object.values(part).some(hasSubqueryOrParameter)
+  );
 }
 
 /** Binds ORDER BY; expressions that are not in the target list are added to it as junk. */
