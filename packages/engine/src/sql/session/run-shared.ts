@@ -1,4 +1,5 @@
 import { assert } from "#base/assert.ts";
+import type { ParsedStatement } from "#sql/parse/parser.ts";
 import type { Invocation } from "./invocation.ts";
 import { planStatement } from "./plan-statement.ts";
 import type { PlannedQuery } from "./planned-query.ts";
@@ -6,15 +7,19 @@ import { runQuery } from "./run-query.ts";
 import type { SessionState } from "./session-state.ts";
 import type { SharedStatement } from "./shared-plans.ts";
 
-/** Runs a text by the plan of its shape; if the catalog has changed since, by one of its own. Returns the command tag. */
+/**
+ * Runs a statement by the plan of its shape; if the catalog has changed since, by one of its own. Returns the command tag.
+ * `own` is its tree where it has been parsed, as one of several in a text.
+ */
 export async function runShared(
   state: SessionState,
   statement: SharedStatement,
+  own: ParsedStatement | undefined,
   invocation: Invocation,
 ): Promise<string> {
   const { plan, values, literals } = statement;
   const planAlone = async (): Promise<PlannedQuery> => {
-    const [parsed] = await state.parse(literals.text);
+    const parsed = own ?? (await state.parse(literals.text))[0];
     assert(parsed !== undefined, "a text has the statement of its shape");
     const planned = await planStatement(state, parsed, []);
     assert(planned.kind === "query", "a query stays a query");

@@ -1,3 +1,4 @@
+import { detachedText } from "#base/detached-text.ts";
 import { SqlError, isSqlError } from "#base/errors.ts";
 import type { OutputColumn } from "#sql/bind/query-plan.ts";
 import { markEscapeStrings } from "#sql/parse/literals.ts";
@@ -169,13 +170,18 @@ export class SqlSession implements Session {
           const transaction = state.requireTransactionAt(reads ? parsed.systemTime : undefined);
           transaction.isTextBlock = true;
         }
-        tag = await this.#runParsed(parsed, {
-          parameters: noParameters,
-          sink,
-          describes: true,
-          mayInsertBlind: false,
-          isAlone: false,
-        });
+        const mayShare = queryKinds.has(kind) && parsed.systemTime === undefined;
+        tag = await this.#runParsed(
+          parsed,
+          {
+            parameters: noParameters,
+            sink,
+            describes: true,
+            mayInsertBlind: false,
+            isAlone: false,
+          },
+          mayShare ? state.engine.sharedPlans.find(state, detachedText(parsed.text)) : undefined,
+        );
       }
       return tag ?? "";
     };
@@ -197,9 +203,10 @@ export class SqlSession implements Session {
     const { state } = this;
     const shared = found?.shared;
     this.#note(parsed);
-    if (shared !== undefined) state.lastStatement = shared.plan.labelled(shared.literals);
+    const own = parsed === shared?.plan.parsed ? undefined : parsed;
+    if (shared !== undefined) state.lastStatement = own ?? shared.plan.labelled(shared.literals);
     if (takesSnapshot(parsed)) await state.beginStatement();
-    if (shared !== undefined) return runShared(state, shared, invocation);
+    if (shared !== undefined) return runShared(state, shared, own, invocation);
     const planned = await planToRun(state, parsed, noParameters, invocation.isAlone);
     const { parameterTypeOids } = planned.kind === "utility" ? planned.bound : planned.query;
     if (parameterTypeOids.length > 0) {

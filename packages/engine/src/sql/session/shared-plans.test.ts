@@ -89,6 +89,15 @@ test.for(sampled([1, 2, 3, 4]))(
   },
 );
 
+test("several statements in one text give the same with shared plans as without", async () => {
+  const { plans, compare } = await openPair(RandomLiterals.setup);
+  const texts = new RandomLiterals(5);
+  for (let count = 0; count < 120; count++) {
+    await compare(`/* é */ ${texts.next()}\n;${texts.next()}\n; ${texts.next()}`);
+  }
+  expect(plans.shared).toBeGreaterThan(20);
+});
+
 /** Gives texts of the same shape, with some constants exchanged for others of their class that have come before. */
 function newExchanger(seed: number): (text: string) => string {
   const random = new SimRandom(seed);
@@ -172,6 +181,17 @@ test("a shape has a plan from the third text on", async () => {
     shared.push(plans.shared);
   }
   expect(shared).toEqual([0, 0, 1, 2]);
+});
+
+test("the statements of a batch share their plan, but not beyond a change of their table", async () => {
+  const { plans, compare } = await openPair(aRow);
+  const updates = [1, 2, 3, 4, 5]
+    .map((a) => `UPDATE t SET a = ${a} WHERE id = ${a % 3} RETURNING *`)
+    .join("; ");
+  await compare(updates);
+  expect(plans.shared).toBe(3);
+  await compare(`ALTER TABLE t ADD c int DEFAULT 7; ${updates}; ALTER TABLE t DROP a; ${updates}`);
+  expect(plans.shared).toBe(3);
 });
 
 const manyRows = [

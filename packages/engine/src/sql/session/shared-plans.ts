@@ -1,5 +1,5 @@
 import { freeLiterals } from "#sql/parse/free-literals.ts";
-import { isLongText, type ParsedStatement } from "#sql/parse/parser.ts";
+import { isLongText, parseStatements, type ParsedStatement } from "#sql/parse/parser.ts";
 import { findLiterals, type TextLiterals } from "#sql/parse/text-literals.ts";
 import type { Row } from "#sql/types/datum.ts";
 import { LruCache } from "./lru-cache.ts";
@@ -92,7 +92,9 @@ export class SharedPlans {
   /** Call it when the statement was planned by itself, under the transaction's catalog. */
   learn(state: SessionState, parsed: ParsedStatement, literals: TextLiterals): void {
     const before = this.#shapes.get(literals.shape);
-    const shape = before ? this.#widened(before, literals) : this.#newShape(parsed, literals);
+    const shape = before
+      ? this.#widened(before, literals)
+      : this.#newShape(alone(parsed, literals), literals);
     const { version: catalogVersion } = state.scope.snapshot;
     if (shape.free.length === 0 || catalogVersion === undefined) return;
     const key = keyOf(state, shape, literals);
@@ -104,7 +106,7 @@ export class SharedPlans {
     if (current === undefined && !isWider) {
       this.#plans.set(key, { catalogVersion, plan: undefined, tries, textLength });
     } else if (current?.plan === undefined && isWorthTrying(tries)) {
-      const plan = makeSharedPlan(state, parsed, literals, shape.varying);
+      const plan = makeSharedPlan(state, alone(parsed, literals), literals, shape.varying);
       this.#plans.set(key, { catalogVersion, plan, tries: tries + 1, textLength });
     } else if (current !== undefined) current.tries++;
   }
@@ -137,6 +139,12 @@ export class SharedPlans {
     this.#shapes.set(sample.shape, shape);
     return shape;
   }
+}
+
+/** The tree of one of several statements has its places in all of their text. This one has them where the constants are. */
+function alone(parsed: ParsedStatement, { text }: TextLiterals): ParsedStatement {
+  if (parsed.source.writtenLength === text.length) return parsed;
+  return parseStatements(text, { statementLengthMax: text.length })[0] ?? parsed;
 }
 
 /** A text may have no plan to share only because of the constants that it came with. So there are further tries, ever more seldom. */
