@@ -1,3 +1,4 @@
+import type { Eventual } from "#base/and-then.ts";
 import { isSqlError } from "#base/errors.ts";
 import { layoutKeeper } from "#base/layout-keeper.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
@@ -11,6 +12,7 @@ import { isVolatilePlan } from "#sql/bind/volatility.ts";
 import { compileParts, compilePlan, type CompiledParts } from "#sql/execute/compile-plan.ts";
 import { refersToItself } from "#sql/execute/foreign-keys/reference.ts";
 import type { Operator } from "#sql/execute/operator.ts";
+import { inStepsIfLong, type Pacer } from "#sql/execute/pacer.ts";
 import { compilePointStatement } from "#sql/execute/point-program.ts";
 import type { PointProgram } from "#sql/execute/point-program.ts";
 import { isByWholeKeys } from "#sql/optimise/estimate-keys.ts";
@@ -46,9 +48,14 @@ export interface PlanningContext extends Omit<OptimiserContext, "listeners"> {
   readonly statistics: PlanStatistics;
 }
 
+interface PlanningSession {
+  readonly scope: { context(): EvalContext };
+  newPacer(): Pacer;
+}
+
 /** Variants whose plans a query keeps. Further ones are planned for each run. */
 const keptVariantsMax = 16;
-/** A run plans in one go, and others wait meanwhile. So larger statements have no variants, or only their first plan. */
+/** To plan again would take a run longer than it can gain. So larger statements have no variants, or only their first plan. */
 const variedParametersMax = 1_000;
 const replannedStepsMax = 2_000;
 const manyRows = 1_000;
@@ -182,7 +189,7 @@ export class PlannedQuery {
       stepCount <= replannedStepsMax &&
       countOf(plan, "scan", mayBeLong) > 0 &&
       new RowEstimator(context).rows(plan) >= manyRows;
-    // To plan again for a run is done in one go.
+    // A fallback is planned in one go.
     const isQuick = stepCount <= replannedStepsMax && !hasLongCall;
     const { readsAll = false } = context;
     const mayFallBack = isQuick && !readsAll && mayStopEarly(plan) && !isVolatilePlan(plan);
@@ -210,7 +217,12 @@ export class PlannedQuery {
    * find many, or far fewer in another index, or so few that a join need not read a large table, planning once more may save most of the reading. The same holds
    * where they make a pattern begin with plain characters; that plan is for these values alone. A variant of the query comes before both.
    */
-  forValues(parameters: Row, scope: { context(): EvalContext }): PlannedQuery {
+  forValues(parameters: Row, session: PlanningSession): Eventual<PlannedQuery> {
+    if (this.#guessed === undefined) return this;
+    return inStepsIfLong(this.#forValues(parameters, session.scope), session.newPacer());
+  }
+
+  *#forValues(parameters: Row, scope: PlanningSession["scope"]): Steps<PlannedQuery> {
     if (this.#guessed === undefined) return this;
     const { scans, patterns, switches, indexes, bound, query } = this.#guessed;
     const context = { statistics: this.#statistics, evalContext: scope.context(), parameters };
@@ -218,7 +230,8 @@ export class PlannedQuery {
       variantBySwitches(query.plan, switches, parameters, context.evalContext) ??
       variantByIndexes(query.plan, indexes, parameters);
     if (variant !== undefined) {
-      return this.#planOf(variant, this.#guessed, scope).forValues(parameters, scope);
+      const varied = yield* this.#planOf(variant, this.#guessed, scope);
+      return yield* varied.#forValues(parameters, scope);
     }
     const estimator = new RowEstimator(context);
     const narrowing = patterns.filter(({ pattern, prefixOf }) => {
@@ -231,7 +244,7 @@ export class PlannedQuery {
       parameters,
       parametersOf(narrowing.map(({ pattern }) => pattern)),
     );
-    return allSteps(PlannedQuery.inSteps(bound, { ...query, plan }, this.catalogVersion, context));
+    return yield* PlannedQuery.inSteps(bound, { ...query, plan }, this.catalogVersion, context);
   }
 
   get mayFallBack(): boolean {
@@ -239,7 +252,7 @@ export class PlannedQuery {
   }
 
   /** Undefined unless it costs far less than this plan would without an early stop. */
-  fallback(parameters: Row, scope: { context(): EvalContext }): Fallback | undefined {
+  fallback(parameters: Row, scope: PlanningSession["scope"]): Fallback | undefined {
     if (this.#source === undefined) return undefined;
     const { bound, query } = this.#source;
     const statistics = this.#statistics;
@@ -253,11 +266,11 @@ export class PlannedQuery {
     return { query: whole, cost };
   }
 
-  #planOf(
+  *#planOf(
     { name, plan }: Variant,
     { bound, query }: Guessed,
-    scope: { context(): EvalContext },
-  ): PlannedQuery {
+    scope: PlanningSession["scope"],
+  ): Steps<PlannedQuery> {
     this.#variants ??= { plans: new Map(), path: "" };
     const { plans } = this.#variants;
     const path = name && `${this.#variants.path}\n${name}`;
@@ -265,7 +278,7 @@ export class PlannedQuery {
     if (kept !== undefined) return kept;
     const context = { statistics: this.#statistics, evalContext: scope.context() };
     const varied = { ...query, plan: plan() };
-    const planned = allSteps(PlannedQuery.inSteps(bound, varied, this.catalogVersion, context));
+    const planned = yield* PlannedQuery.inSteps(bound, varied, this.catalogVersion, context);
     if (path !== undefined && plans.size < keptVariantsMax) {
       plans.set(path, planned);
       planned.#variants = { plans, path };

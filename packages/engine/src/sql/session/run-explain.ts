@@ -31,7 +31,7 @@ export async function runExplain(
     const context = { statistics, evalContext: state.scope.context(), parameters };
     const forAnyValues =
       query.kind === "query" ? await planInnerQuery(state, bound, query, statistics) : undefined;
-    const made = forAnyValues?.forValues(parameters, state.scope);
+    const made = await forAnyValues?.forValues(parameters, state);
     const optimised =
       made?.plan ?? (await inSteps(optimiseInSteps(query.plan, context), state.newPacer()));
     const estimator = new RowEstimator(context);

@@ -115,12 +115,14 @@ export async function startQuery(
 ): Promise<QueryExecution> {
   const { engine, trace } = state;
   let options = firstOptions;
-  let planned = query.forValues(parameters, state.scope);
   /** The plan that was given up for a fallback. */
   let givenUp: PlannedQuery | undefined;
   const effects = markEffects(state);
   const notificationMark = state.requireTransaction().notifications?.mark() ?? 0;
   const isFirst = state.requireTransaction().hasRun !== "queries";
+  // The transaction has the catalog of the query by now, whatever changes while this waits.
+  const planning = query.forValues(parameters, state);
+  let planned = planning instanceof Promise ? await planning : planning;
   for (let restarts = 0; ;) {
     const transaction = state.requireTransaction();
     const { catalog } = transaction;
@@ -165,7 +167,7 @@ export async function startQuery(
       // A new snapshot begins with the node's newest catalog, and no read would tell that the plan is older.
       if (catalog.snapshot === plannedWith) continue;
       if (replan === undefined) requireSameTables(planned, catalog.snapshot);
-      else planned = (await replan()).forValues(parameters, state.scope);
+      else planned = await (await replan()).forValues(parameters, state);
       options = { ...options, mayWriteAhead: options.isAlone === true && planned.insertsMany };
       continue;
     }
