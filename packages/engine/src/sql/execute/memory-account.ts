@@ -283,6 +283,23 @@ export function rowBytes(row: Row): number {
   return bytes;
 }
 
+/**
+ * What a row takes behind one that is kept already. That is less than `rowBytes` where both have the very same long value, as the rows
+ * for the items of an array have that array.
+ */
+export function bytesBehind(row: Row, before: Row | undefined): number {
+  let bytes = rowBytes(row);
+  if (bytes < notedBytesMin) return bytes;
+  for (const [slot, datum] of row.entries()) bytes -= bytesIfShared(datum, before?.[slot]);
+  return bytes;
+}
+
+/** Equal texts cannot be told from the same one. */
+export function bytesIfShared(datum: Datum, before: Datum | undefined): number {
+  const bytes = typeof datum === "object" && datum === before ? datumBytes(datum) : 0;
+  return bytes < notedBytesMin ? 0 : bytes;
+}
+
 export function datumBytes(datum: Datum): number {
   switch (typeof datum) {
     case "string":

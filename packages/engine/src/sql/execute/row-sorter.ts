@@ -3,7 +3,7 @@ import type { Datum, Row } from "#sql/types/datum.ts";
 import { Numeric } from "#sql/types/numeric.ts";
 import type { OrderNumbers } from "#sql/types/order-numbers.ts";
 import { KeptBytes } from "./kept-bytes.ts";
-import { rowBytes } from "./memory-account.ts";
+import { bytesBehind, rowBytes } from "./memory-account.ts";
 import { batchesOf, type Batch } from "./operator.ts";
 import { inSteps } from "./pacer.ts";
 import type { SlotOrder } from "./row-order.ts";
@@ -45,6 +45,8 @@ export class RowSorter {
   #rows: Row[] = [];
   #rowsBytes = 0;
   #longestBytes = 0;
+  /** As bytes, each row would have a copy of them. */
+  #hasSharedValues = false;
   #runs: SpilledRows[] = [];
   /** Once there is one, all runs are in it. */
   #file: SpillFile | undefined;
@@ -67,10 +69,12 @@ export class RowSorter {
   async add(rows: Batch): Promise<void> {
     for (const row of rows) {
       const bytes = rowBytes(row) + entryBytes;
+      const ownBytes = bytes < longRowBytes ? bytes : keptBytes(row, this.#rows.at(-1));
+      this.#hasSharedValues ||= ownBytes < bytes;
       this.#rows.push(row);
       this.#numbers?.learn(row);
-      this.#rowsBytes += bytes;
-      this.#memory.grow(bytes);
+      this.#rowsBytes += ownBytes;
+      this.#memory.grow(ownBytes);
       const space = this.#memory.spillSpace();
       if (space !== undefined) await this.#spill(space);
       if (bytes < longRowBytes) continue;
@@ -118,7 +122,7 @@ export class RowSorter {
 
   async #cut(): Promise<void> {
     this.#rows = [...(await this.#takeSorted())];
-    const bytes = this.#rows.reduce((sum, row) => sum + rowBytes(row) + entryBytes, 0);
+    const bytes = this.#rows.reduce((sum, row, at, rows) => sum + keptBytes(row, rows[at - 1]), 0);
     this.#memory.shrink(this.#rowsBytes - bytes);
     this.#rowsBytes = bytes;
   }
@@ -127,6 +131,7 @@ export class RowSorter {
     const isPlain = (datum: Datum): boolean =>
       typeof datum !== "object" || datum === null || datum instanceof Numeric;
     const rows = this.#rows;
+    if (this.#hasSharedValues) return false;
     return this.#rowsBytes <= rows.length * shortRowBytesMax && rows[0]?.every(isPlain) === true;
   }
 
@@ -169,4 +174,8 @@ export class RowSorter {
     await endBlock(true);
     return run;
   }
+}
+
+function keptBytes(row: Row, before: Row | undefined): number {
+  return bytesBehind(row, before) + entryBytes;
 }

@@ -1,5 +1,5 @@
 import { statSync } from "node:fs";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { openSpillingSession } from "#testing/spilling-session.ts";
 import { runText } from "#testing/sql-client.ts";
 import type { Session } from "./protocol.ts";
@@ -153,4 +153,36 @@ test("the rows of a WITH query wait on disk for readers at different places", as
     SELECT sum(g), sum(length(note)) FROM (TABLE n UNION ALL TABLE n) twice`;
   expect(await rowsOf(session, counted)).toEqual([["9003000", "11996000"]]);
   expect([files(), spill.bytes]).toEqual([[], 0]);
+});
+
+/** Counted for each row, the array would take 200 MB. */
+test.each([
+  ["a sort", "SELECT a, x FROM parent, unnest(a) x ORDER BY -x OFFSET 0"],
+  ["a window", "SELECT a, count(*) OVER () AS x FROM parent, unnest(a)"],
+  [
+    "a hash join",
+    "SELECT a, x FROM generate_series(1, 5000) g LEFT JOIN (SELECT a, unnest(a) x FROM parent) s ON x = g",
+  ],
+  ["WITH", "WITH items AS MATERIALIZED (SELECT a, x FROM parent, unnest(a) x) TABLE items"],
+])("%s keeps an array once for the rows of its items", async (_, rows) => {
+  const { session, spill } = await openSpillingSession({ queryMemoryBytesMax: 16 * 2 ** 20 });
+  const created = vi.spyOn(spill, "createFile");
+  const parent = "WITH parent AS (SELECT array_agg(g) AS a FROM generate_series(1, 5000) g)";
+  expect(await rowsOf(session, `${parent} SELECT count(a[x]) FROM (${rows}) r`)).toEqual([
+    ["5000"],
+  ]);
+  expect(created).not.toHaveBeenCalled();
+});
+
+test("the rows of WITH wait on disk though one batch of them is more than memory holds", async () => {
+  const { session, files } = await openSpillingSession({ queryMemoryBytesMax: 8 * 2 ** 20 });
+  const rows =
+    "SELECT t, g FROM (SELECT repeat('x', 20000) AS t OFFSET 0) one, generate_series(1, 1000) g";
+  expect(
+    await rowsOf(
+      session,
+      `WITH kept AS MATERIALIZED (${rows}) SELECT sum(length(t) + g) FROM kept`,
+    ),
+  ).toEqual([["20500500"]]);
+  expect(files()).toEqual([]);
 });

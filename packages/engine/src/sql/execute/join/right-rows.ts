@@ -1,6 +1,6 @@
 import type { Frame } from "#sql/execute/frame.ts";
 import { KeptBytes } from "#sql/execute/kept-bytes.ts";
-import { datumBytes } from "#sql/execute/memory-account.ts";
+import { bytesIfShared, datumBytes } from "#sql/execute/memory-account.ts";
 import { RowTable, type RowKey } from "#sql/execute/row-table.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 
@@ -48,8 +48,10 @@ export class RightRows {
     const at = ++this.#count;
     if (at >= this.next.length) this.next = doubled(this.next);
     let bytes = 16;
+    let sharedBytes = 0;
     for (let slot = 0; slot < this.values.length; slot++) {
       const value = row[slot] ?? null;
+      sharedBytes += bytesIfShared(value, this.values[slot]?.[at - 1]);
       this.values[slot]?.push(value);
       bytes += 8 + datumBytes(value);
     }
@@ -63,7 +65,7 @@ export class RightRows {
     this.#last[key] = at;
     const length = (this.#lengths[key] = (this.#lengths[key] ?? 0) + 1);
     this.longestChain = Math.max(this.longestChain, length);
-    this.memory.grow(bytes);
+    this.memory.grow(bytes - sharedBytes);
   }
 
   /** The first row with the key. */

@@ -1,12 +1,16 @@
 import { assert } from "#base/assert.ts";
 import { isWantOfRoom, type SpillFile } from "#runtime/spill-space.ts";
 import { KeptBytes } from "#sql/execute/kept-bytes.ts";
-import { rowBytes } from "#sql/execute/memory-account.ts";
+import { bytesBehind, rowBytes } from "#sql/execute/memory-account.ts";
 import type { Batch } from "#sql/execute/operator.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
+import { longRowBytes } from "#sql/execute/ticks.ts";
 import type { Row } from "#sql/types/datum.ts";
 import { readSpilledRow } from "#sql/types/spilled-datum.ts";
 import { SpilledRows } from "./spilled-rows.ts";
+
+/** A batch is written in one go. That of a join may repeat a long value a thousand times, and is kept as several. */
+const pieceBytesMax = 1024 * 1024;
 
 /** The rows [from, to) of a block. */
 interface SpilledBatch {
@@ -37,10 +41,21 @@ export class KeptBatches {
   }
 
   /** One call at a time. Returns undefined if there is no need to wait. */
-  add(batch: Batch): Promise<void> | undefined {
-    for (const row of batch) this.#memory.grow(rowBytes(row));
-    this.#inMemory.push(batch);
-    return this.#maySpill && this.#memory.spillSpace() !== undefined ? this.#spill() : undefined;
+  add(batch: Batch, from = 0): Promise<void> | undefined {
+    let before = this.#inMemory.at(-1)?.at(-1);
+    let end = from;
+    for (let bytes = 0; end < batch.length && bytes < pieceBytesMax; end++) {
+      const row = batch[end] ?? [];
+      const own = rowBytes(row);
+      this.#memory.grow(own < longRowBytes ? own : bytesBehind(row, before));
+      bytes += own;
+      before = row;
+    }
+    this.#inMemory.push(end - from === batch.length ? batch : batch.slice(from, end));
+    const isFull = this.#maySpill && this.#memory.spillSpace() !== undefined;
+    const spilling = isFull ? this.#spill() : undefined;
+    if (end === batch.length) return spilling;
+    return (spilling ?? Promise.resolve()).then(() => this.add(batch, end));
   }
 
   at(index: number): Batch | Promise<Batch> {

@@ -1,7 +1,7 @@
 import type { Reach } from "#sql/bind/window-reach.ts";
 import type { Frame } from "#sql/execute/frame.ts";
 import { KeptBytes } from "#sql/execute/kept-bytes.ts";
-import { rowBytes } from "#sql/execute/memory-account.ts";
+import { bytesBehind } from "#sql/execute/memory-account.ts";
 import { batchRowsMax, type Batch, type Operator } from "#sql/execute/operator.ts";
 import type { SlotKey, SlotOrder } from "#sql/execute/row-order.ts";
 import { longRowBytes } from "#sql/execute/ticks.ts";
@@ -87,7 +87,7 @@ class WindowRun {
         last = undefined;
       }
       this.#partition.add(row, last !== undefined && comparePeers(last, row) === 0);
-      const bytes = heldBytes(row);
+      const bytes = heldBytes(row, last);
       this.#memory.grow(bytes);
       if (bytes >= longRowBytes) yield;
     }
@@ -120,7 +120,9 @@ class WindowRun {
     if (dropped <= 0) return;
     partition.drop(dropped);
     this.#memory.release();
-    this.#memory.grow(partition.rows.reduce((sum, row) => sum + heldBytes(row), 0));
+    this.#memory.grow(
+      partition.rows.reduce((sum, row, at, rows) => sum + heldBytes(row, rows[at - 1]), 0),
+    );
   }
 
   *#computeUpTo(end: number): Work {
@@ -146,8 +148,8 @@ class WindowRun {
   }
 }
 
-function heldBytes(row: Row): number {
-  return rowBytes(row) + entryBytes;
+function heldBytes(row: Row, before: Row | undefined): number {
+  return bytesBehind(row, before) + entryBytes;
 }
 
 function wider(one: Reach | undefined, other: Reach | undefined): Reach | undefined {
