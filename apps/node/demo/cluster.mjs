@@ -473,6 +473,11 @@ async function stop(args) {
 }
 
 const [command, ...args] = process.argv.slice(2);
+// To stop deletes the data, so it is no default.
+if (command !== "start" && command !== "stop") {
+  process.stderr.write(`${startUsage}\n${stopUsage}`);
+  process.exit(2);
+}
 const { usage, options, act } =
   command === "start"
     ? { usage: startUsage, options: ["--resume", "--replace"], act: start }
