@@ -34,6 +34,38 @@ test.skipIf(oracleUrl === undefined).for(cases)(
   },
 );
 
+test.skipIf(oracleUrl === undefined)(
+  "many parents that one table refers to twice are deleted as by PostgreSQL",
+  async () => {
+    const sides = [await postgres("holo_twice"), await holoFusion("holo_twice")] as const;
+    const actions = ["NO ACTION", "CASCADE", "SET NULL"];
+    const tables = actions.flatMap((a) =>
+      actions.flatMap((b) =>
+        ["", ", CHECK (a IS NOT NULL OR b IS NOT NULL)"].map(
+          (check) =>
+            `(a int REFERENCES p ON DELETE ${a}, b int REFERENCES p ON DELETE ${b} ${check})`,
+        ),
+      ),
+    );
+    // The second reference is to a parent that stays, or goes before, with or after that of the first.
+    const statements = tables.flatMap((columns) => [
+      `CREATE TABLE p (id int PRIMARY KEY); CREATE TABLE c ${columns}; INSERT INTO p SELECT generate_series(0, 40)`,
+      ...["g + 20", "g - 1", "g", "g + 1"].flatMap((b) => [
+        `BEGIN; INSERT INTO c SELECT g, ${b} FROM generate_series(1, 20) g`,
+        "DELETE FROM p WHERE id < 15",
+        "SELECT * FROM c ORDER BY a, b",
+        "ROLLBACK",
+      ]),
+      "DROP TABLE c, p",
+    ]);
+    try {
+      for (const text of statements) expect(await difference(sides, text)).toBeUndefined();
+    } finally {
+      await Promise.all(sides.map((side) => side.close()));
+    }
+  },
+);
+
 const randomRuns = [
   ...[1, 2, 3, 4, 5, 6].map((seed) => ({ seed, movesRows: false })),
   ...[26, 34, 63].map((seed) => ({ seed, movesRows: true })),

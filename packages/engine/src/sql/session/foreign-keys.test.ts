@@ -1,6 +1,7 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { assert } from "#base/assert.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import { StatementRun } from "#sql/execute/statement-run.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
@@ -22,6 +23,19 @@ test("a bulk insert checks its rows, although they have left by the end of the s
   const grow = "INSERT INTO tree SELECT g, g % 100 + 1 FROM generate_series";
   expect(await run(`${grow}(1, 99) g`)).toContain('Key (up)=(100) is not present in table "tree"');
   expect(await run(`${grow}(1, 100) g`)).toBe("INSERT 0 100");
+});
+
+test("the rows that refer to many parents in two ways are locked together", async () => {
+  const session = await (await SqlClient.open(new MemoryKv(), simRuntime(1), 1)).connect();
+  const run = async (text: string) => showResult(await runText(session, text));
+  await run(`CREATE TABLE p (id int PRIMARY KEY); INSERT INTO p SELECT generate_series(1, 200);
+    CREATE TABLE c (a int REFERENCES p ON DELETE CASCADE, b int REFERENCES p ON DELETE SET NULL, c int REFERENCES p);
+    INSERT INTO c SELECT g, 201 - g FROM generate_series(1, 200) g`);
+  const lock = vi.spyOn(StatementRun.prototype, "lock");
+  expect(await run("BEGIN; DELETE FROM p WHERE id <= 100")).toContain("DELETE 100");
+  expect(lock.mock.calls.length).toBeLessThan(10);
+  lock.mockRestore();
+  expect(await run("SELECT count(a) || ' and ' || count(b) FROM c")).toContain("100 and 0");
 });
 
 test("foreign keys are refused until the cluster's upgrade is finalised", async () => {

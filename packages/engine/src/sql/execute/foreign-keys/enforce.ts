@@ -1,9 +1,5 @@
 import { isSqlError, type SqlError } from "#base/errors.ts";
-import type {
-  ForeignKeyAction,
-  ForeignKeyDescriptor,
-  TableDescriptor,
-} from "#catalog/descriptor.ts";
+import type { ForeignKeyDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import { tableCodec } from "#sql/execute/row-codec.ts";
 import { rowsByKey } from "#sql/execute/rows-by-key.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
@@ -11,6 +7,14 @@ import { rowTicks } from "#sql/execute/ticks.ts";
 import { deleteReferring, updateReferring } from "./child-actions.ts";
 import { allReferringRows, findStillReferred, referringRows } from "./child-search.ts";
 import { requireDistinct } from "./distinct-keys.ts";
+import {
+  actionOf,
+  areHarmlessDeletes,
+  changesRows,
+  groupsOf,
+  hasDependentEvents,
+  type Group,
+} from "./event-groups.ts";
 import {
   eventBytes,
   keepsKey,
@@ -38,6 +42,9 @@ import type { Reference } from "./reference.ts";
 
 /** Of a statement's memory. Further checks are put off only if they fail now. */
 const putOffShare = 1 / 4;
+
+/** So few keep their order in any case, and with it that of the violations which their actions may lead to. */
+const orderedGroupsMax = 16;
 
 /** The commit will find out whether a key that was inserted exists. Until then nobody knows which error comes first. */
 export class UncheckedKeys extends Error {
@@ -136,14 +143,6 @@ async function holdAlready(run: StatementRun, events: readonly KeyEvent[]): Prom
   }
 }
 
-function actionOf({ reference, after }: ParentEvent): ForeignKeyAction {
-  return after === undefined ? reference.key.onDelete : reference.key.onUpdate;
-}
-
-function changesRows(action: ForeignKeyAction): boolean {
-  return action !== "noAction" && action !== "restrict";
-}
-
 /** Only checks can be put off, not actions. */
 function isPutOff({ deferredKeys }: StatementRun, event: KeyEvent): boolean {
   if (event.kind === "parent" && actionOf(event) !== "noAction") return false;
@@ -180,15 +179,6 @@ function watchTables({ catalog }: StatementRun, events: readonly KeyEvent[]): vo
   }
 }
 
-/** Events that are handled together. */
-interface Group {
-  /** Says what they have in common. */
-  readonly name: string;
-  readonly reference: Reference;
-  /** With their places among all events. */
-  readonly events: Map<ReferenceEvent, number>;
-}
-
 interface Violation {
   readonly place: number;
   readonly error: SqlError;
@@ -196,8 +186,35 @@ interface Violation {
 
 /** Reports the first violation, as if the events had been looked at one by one. */
 async function enforceWave(run: StatementRun, events: readonly ReferenceEvent[]): Promise<void> {
+  const violation = await firstViolation(run, await groupsToEnforce(run, events));
+  if (violation !== undefined) throw violation.error;
+}
+
+/** Events stay in their order where that may matter. Each of them then takes its own round trips. */
+async function groupsToEnforce(
+  run: StatementRun,
+  events: readonly ReferenceEvent[],
+): Promise<readonly Group[]> {
+  const isOrdered = hasDependentEvents(events);
+  const groups = groupsOf(events, isOrdered);
+  // As where a table refers to its users as `created_by` and as `updated_by`.
+  if (!isOrdered || groups.length <= orderedGroupsMax || !areHarmlessDeletes(events)) return groups;
+  const acts = (event: ParentEvent): boolean => changesRows(actionOf(event));
+  const checks = groupsOf(
+    events.filter((event) => !acts(event)),
+    false,
+  );
+  return (await firstViolation(run, checks)) === undefined
+    ? groupsOf(events.filter(acts), false)
+    : groups;
+}
+
+async function firstViolation(
+  run: StatementRun,
+  groups: readonly Group[],
+): Promise<Violation | undefined> {
   let first: Violation | undefined;
-  for (const group of groupsOf(events)) {
+  for (const group of groups) {
     // An action behind the violation would work in vain, and might fail with an error of its own.
     const [place = 0] = group.events.values();
     if (first !== undefined && first.place < place) break;
@@ -205,44 +222,7 @@ async function enforceWave(run: StatementRun, events: readonly ReferenceEvent[])
     if (violation === undefined) continue;
     if (first === undefined || violation.place < first.place) first = violation;
   }
-  if (first !== undefined) throw first.error;
-}
-
-/**
- * Events of the same constraint, which are handled together. They stay in their order if an action of one constraint
- * changes rows that another one looks at.
- */
-function groupsOf(events: readonly ReferenceEvent[]): readonly Group[] {
-  const isOrdered = hasDependentEvents(events);
-  const groups: Group[] = [];
-  const byName = new Map<string, Group>();
-  for (const [place, event] of events.entries()) {
-    const { reference, kind } = event;
-    const isDelete = kind === "parent" && event.after === undefined;
-    const name = `${reference.key.oid} ${kind} ${isDelete}`;
-    let group = isOrdered ? groups.at(-1) : byName.get(name);
-    if (group?.name !== name) {
-      group = { name, reference, events: new Map() };
-      groups.push(group);
-      byName.set(name, group);
-    }
-    group.events.set(event, place);
-  }
-  return groups;
-}
-
-function hasDependentEvents(events: readonly ReferenceEvent[]): boolean {
-  const references = [...new Set(events.map(({ reference }) => reference))];
-  if (references.length < 2) return false;
-  const changed = new Set<number>();
-  for (const event of events) {
-    if (event.kind === "parent" && changesRows(actionOf(event))) {
-      changed.add(event.reference.child.id);
-    }
-  }
-  const looksAt = (id: number) =>
-    references.filter(({ child, parent }) => [child.id, parent.id].includes(id));
-  return [...changed].some((id) => looksAt(id).length > 1);
+  return first;
 }
 
 async function enforceGroup(

@@ -1,0 +1,85 @@
+import { indexesOf, type ForeignKeyAction } from "#catalog/descriptor.ts";
+import type { ParentEvent, ReferenceEvent } from "./key-changes.ts";
+import type { Reference } from "./reference.ts";
+
+export function actionOf({ reference, after }: ParentEvent): ForeignKeyAction {
+  return after === undefined ? reference.key.onDelete : reference.key.onUpdate;
+}
+
+export function changesRows(action: ForeignKeyAction): boolean {
+  return action !== "noAction" && action !== "restrict";
+}
+
+/** Events that are handled together. */
+export interface Group {
+  /** Says what they have in common. */
+  readonly name: string;
+  readonly reference: Reference;
+  /** With their places among all events. */
+  readonly events: Map<ReferenceEvent, number>;
+}
+
+/** Events of the same constraint. With `isOrdered`, only those that follow each other. */
+export function groupsOf(events: readonly ReferenceEvent[], isOrdered: boolean): readonly Group[] {
+  const groups: Group[] = [];
+  const byName = new Map<string, Group>();
+  for (const [place, event] of events.entries()) {
+    const { reference, kind } = event;
+    const isDelete = kind === "parent" && event.after === undefined;
+    const name = `${reference.key.oid} ${kind} ${isDelete}`;
+    let group = isOrdered ? groups.at(-1) : byName.get(name);
+    if (group?.name !== name) {
+      group = { name, reference, events: new Map() };
+      groups.push(group);
+      byName.set(name, group);
+    }
+    group.events.set(event, place);
+  }
+  return groups;
+}
+
+/** Whether an action of one constraint changes rows that another one looks at. */
+export function hasDependentEvents(events: readonly ReferenceEvent[]): boolean {
+  const references = [...new Set(events.map(({ reference }) => reference))];
+  if (references.length < 2) return false;
+  const changed = new Set<number>();
+  for (const event of events) {
+    if (event.kind === "parent" && changesRows(actionOf(event))) {
+      changed.add(event.reference.child.id);
+    }
+  }
+  const looksAt = (id: number) =>
+    references.filter(({ child, parent }) => [child.id, parent.id].includes(id));
+  return [...changed].some((id) => looksAt(id).length > 1);
+}
+
+/**
+ * Whether they are all of deleted rows, and their actions only take references away, with the same outcome in any order. A check among
+ * them that passes before these actions passes at any time.
+ */
+export function areHarmlessDeletes(
+  events: readonly ReferenceEvent[],
+): events is readonly ParentEvent[] {
+  if (!events.every((event) => event.kind === "parent" && event.after === undefined)) return false;
+  return [...new Set(events.map(({ reference }) => reference))].every((reference) => {
+    const { onDelete } = reference.key;
+    return onDelete === "setNull" ? takesNullFreely(reference) : onDelete !== "setDefault";
+  });
+}
+
+/** Nothing can refuse the null, and nothing else depends on the column. */
+function takesNullFreely({ key, child, childSlots: [slot = 0, ...others] }: Reference): boolean {
+  const column = child.columns[slot];
+  if (column === undefined || column.notNull || column.domain !== undefined) return false;
+  if (others.length > 0 || child.checks.length > 0) return false;
+  const hasColumn = ({ columnIds }: { readonly columnIds: readonly number[] }): boolean =>
+    columnIds.includes(column.id);
+  return (
+    child.columns.every(({ generated }) => generated === undefined) &&
+    child.foreignKeys?.some((other) => other.oid !== key.oid && hasColumn(other)) !== true &&
+    !indexesOf(child).some(
+      (index) =>
+        index.unique && (hasColumn(index) || (index.expressions ?? index.predicate) !== undefined),
+    )
+  );
+}
