@@ -30,6 +30,7 @@ test("the rows that refer to many parents in two ways are locked together", asyn
   const run = async (text: string) => showResult(await runText(session, text));
   await run(`CREATE TABLE p (id int PRIMARY KEY); INSERT INTO p SELECT generate_series(1, 200);
     CREATE TABLE c (a int REFERENCES p ON DELETE CASCADE, b int REFERENCES p ON DELETE SET NULL, c int REFERENCES p);
+    CREATE TABLE in_order (a int REFERENCES p ON DELETE SET DEFAULT, b int REFERENCES p);
     INSERT INTO c SELECT g, 201 - g FROM generate_series(1, 200) g`);
   const lock = vi.spyOn(StatementRun.prototype, "lock");
   expect(await run("BEGIN; DELETE FROM p WHERE id <= 100")).toContain("DELETE 100");

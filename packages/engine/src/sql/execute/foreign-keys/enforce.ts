@@ -9,11 +9,14 @@ import { allReferringRows, findStillReferred, referringRows } from "./child-sear
 import { requireDistinct } from "./distinct-keys.ts";
 import {
   actionOf,
+  acts,
   areHarmlessDeletes,
   changesRows,
   groupsOf,
   hasDependentEvents,
+  independentParts,
   type Group,
+  type PlacedEvent,
 } from "./event-groups.ts";
 import {
   eventBytes,
@@ -196,17 +199,35 @@ async function groupsToEnforce(
   events: readonly ReferenceEvent[],
 ): Promise<readonly Group[]> {
   const isOrdered = hasDependentEvents(events);
-  const groups = groupsOf(events, isOrdered);
+  const groups = groupsOf(events.entries(), isOrdered);
+  if (!isOrdered || groups.length <= orderedGroupsMax) return groups;
+  const fewer: (readonly Group[])[] = [];
+  for (const part of independentParts(events)) fewer.push(await groupsOfPart(run, part));
+  return fewer.flat().sort((one, other) => firstPlace(one) - firstPlace(other));
+}
+
+async function groupsOfPart(
+  run: StatementRun,
+  part: readonly PlacedEvent[],
+): Promise<readonly Group[]> {
+  const events = part.map(([, event]) => event);
+  if (!hasDependentEvents(events)) return groupsOf(part, false);
   // As where a table refers to its users as `created_by` and as `updated_by`.
-  if (!isOrdered || groups.length <= orderedGroupsMax || !areHarmlessDeletes(events)) return groups;
-  const acts = (event: ParentEvent): boolean => changesRows(actionOf(event));
+  if (!areHarmlessDeletes(events)) return groupsOf(part, true);
   const checks = groupsOf(
-    events.filter((event) => !acts(event)),
+    part.filter(([, event]) => !acts(event)),
     false,
   );
-  return (await firstViolation(run, checks)) === undefined
-    ? groupsOf(events.filter(acts), false)
-    : groups;
+  if ((await firstViolation(run, checks)) !== undefined) return groupsOf(part, true);
+  return groupsOf(
+    part.filter(([, event]) => acts(event)),
+    false,
+  );
+}
+
+function firstPlace({ events }: Group): number {
+  const [place = 0] = events.values();
+  return place;
 }
 
 async function firstViolation(
@@ -216,8 +237,7 @@ async function firstViolation(
   let first: Violation | undefined;
   for (const group of groups) {
     // An action behind the violation would work in vain, and might fail with an error of its own.
-    const [place = 0] = group.events.values();
-    if (first !== undefined && first.place < place) break;
+    if (first !== undefined && first.place < firstPlace(group)) break;
     const violation = await enforceGroup(run, group);
     if (violation === undefined) continue;
     if (first === undefined || violation.place < first.place) first = violation;

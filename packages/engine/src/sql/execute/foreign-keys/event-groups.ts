@@ -19,11 +19,14 @@ export interface Group {
   readonly events: Map<ReferenceEvent, number>;
 }
 
+/** An event with its place among all of its wave. */
+export type PlacedEvent = readonly [place: number, event: ReferenceEvent];
+
 /** Events of the same constraint. With `isOrdered`, only those that follow each other. */
-export function groupsOf(events: readonly ReferenceEvent[], isOrdered: boolean): readonly Group[] {
+export function groupsOf(events: Iterable<PlacedEvent>, isOrdered: boolean): readonly Group[] {
   const groups: Group[] = [];
   const byName = new Map<string, Group>();
-  for (const [place, event] of events.entries()) {
+  for (const [place, event] of events) {
     const { reference, kind } = event;
     const isDelete = kind === "parent" && event.after === undefined;
     const name = `${reference.key.oid} ${kind} ${isDelete}`;
@@ -38,28 +41,55 @@ export function groupsOf(events: readonly ReferenceEvent[], isOrdered: boolean):
   return groups;
 }
 
+export function acts(event: ReferenceEvent): boolean {
+  return event.kind === "parent" && changesRows(actionOf(event));
+}
+
 /** Whether an action of one constraint changes rows that another one looks at. */
 export function hasDependentEvents(events: readonly ReferenceEvent[]): boolean {
   const references = [...new Set(events.map(({ reference }) => reference))];
   if (references.length < 2) return false;
-  const changed = new Set<number>();
-  for (const event of events) {
-    if (event.kind === "parent" && changesRows(actionOf(event))) {
-      changed.add(event.reference.child.id);
-    }
-  }
+  const changed = changedTables(events);
   const looksAt = (id: number) =>
     references.filter(({ child, parent }) => [child.id, parent.id].includes(id));
   return [...changed].some((id) => looksAt(id).length > 1);
+}
+
+function changedTables(events: readonly ReferenceEvent[]): ReadonlySet<number> {
+  return new Set(events.filter(acts).map(({ reference }) => reference.child.id));
+}
+
+/** Invariant: no event of one part changes a table that an event of another looks at. An action looks only at the table that it changes. */
+export function independentParts(
+  events: readonly ReferenceEvent[],
+): readonly (readonly PlacedEvent[])[] {
+  const changed = changedTables(events);
+  const joined = new Map<number, number>();
+  const partOf = (tableId: number): number => {
+    const other = joined.get(tableId);
+    return other === undefined ? tableId : partOf(other);
+  };
+  for (const event of events) {
+    const { child, parent } = event.reference;
+    if (acts(event) || !changed.has(parent.id)) continue;
+    const [one, other] = [partOf(child.id), partOf(parent.id)];
+    if (one !== other) joined.set(one, other);
+  }
+  const parts = new Map<number, PlacedEvent[]>();
+  for (const [place, event] of events.entries()) {
+    const id = partOf(event.reference.child.id);
+    const part = parts.get(id) ?? [];
+    part.push([place, event]);
+    parts.set(id, part);
+  }
+  return [...parts.values()];
 }
 
 /**
  * Whether they are all of deleted rows, and their actions only take references away, with the same outcome in any order. A check among
  * them that passes before these actions passes at any time.
  */
-export function areHarmlessDeletes(
-  events: readonly ReferenceEvent[],
-): events is readonly ParentEvent[] {
+export function areHarmlessDeletes(events: readonly ReferenceEvent[]): boolean {
   if (!events.every((event) => event.kind === "parent" && event.after === undefined)) return false;
   return [...new Set(events.map(({ reference }) => reference))].every((reference) => {
     const { onDelete } = reference.key;
@@ -71,10 +101,11 @@ export function areHarmlessDeletes(
 function takesNullFreely({ key, child, childSlots: [slot = 0, ...others] }: Reference): boolean {
   const column = child.columns[slot];
   if (column === undefined || column.notNull || column.domain !== undefined) return false;
-  if (others.length > 0 || child.checks.length > 0) return false;
   const hasColumn = ({ columnIds }: { readonly columnIds: readonly number[] }): boolean =>
     columnIds.includes(column.id);
   return (
+    others.length === 0 &&
+    !child.checks.some(hasColumn) &&
     child.columns.every(({ generated }) => generated === undefined) &&
     child.foreignKeys?.some((other) => other.oid !== key.oid && hasColumn(other)) !== true &&
     !indexesOf(child).some(
