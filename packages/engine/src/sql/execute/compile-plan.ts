@@ -192,6 +192,7 @@ export class PlanCompiler implements ExpressionCompiler {
   readonly #firstRows = new Map<QueryPlan, FirstRows>();
   readonly #uncheckedScans = new Set<QueryPlan>();
   readonly #parts: CompiledParts | undefined;
+  readonly #ownParts = new Map<QueryPlan, Operator>();
 
   constructor(parts?: CompiledParts) {
     this.#parts = parts;
@@ -277,7 +278,11 @@ export class PlanCompiler implements ExpressionCompiler {
   }
 
   #part(plan: QueryPlan): Operator {
-    return this.#parts?.operators.get(plan) ?? this.operator(plan);
+    // A filter may be compiled for rows and for columns, and so would each subquery in its subqueries.
+    const operator =
+      this.#parts?.operators.get(plan) ?? this.#ownParts.get(plan) ?? this.operator(plan);
+    this.#ownParts.set(plan, operator);
+    return operator;
   }
 
   #optional(expression: Expression | undefined): Compiled | undefined {

@@ -1,7 +1,7 @@
 import type { Expression } from "#sql/bind/expression.ts";
 import { parametersOf } from "#sql/bind/parameter-values.ts";
 import { filtered } from "#sql/bind/plan-steps.ts";
-import { mapInputs } from "#sql/bind/plan-walk.ts";
+import { inputsOf, mapInputs } from "#sql/bind/plan-walk.ts";
 import type {
   AggregatePlan,
   LimitPlan,
@@ -50,6 +50,18 @@ export interface PathOptions {
 /** Each further level multiplies the time for a statement with views in views. */
 const nestedReplansMax = 2;
 
+/**
+ * A node that is tried in two ways has all below it tried twice, and they may nest to any depth. When the nodes have been visited so often,
+ * and so many times more for each of them, the rest gets the plain way alone.
+ */
+const visitsMin = 1_500;
+const visitsEach = 6;
+
+/** Shared by all trials for one plan. */
+interface Effort {
+  visitsLeft: number;
+}
+
 /** Gives scans their indexes and joins their algorithms, from the top down: a plan that stops early needs other ones. */
 export function choosePaths(
   plan: QueryPlan,
@@ -58,12 +70,18 @@ export function choosePaths(
 ): QueryPlan {
   const stopsEarly = options.wantsOneRow && options.readsAll !== true;
   const share = stopsEarly ? () => 1 / estimator.rows(plan) : undefined;
-  return new PathChooser(estimator, options).choose(plan, { ...fullDemand, share });
+  const effort = { visitsLeft: visitsMin + visitsEach * nodeCount(plan) };
+  return new PathChooser(estimator, options, effort).choose(plan, { ...fullDemand, share });
+}
+
+function nodeCount(plan: QueryPlan): number {
+  return inputsOf(plan).reduce((sum, input) => sum + nodeCount(input), 1);
 }
 
 class PathChooser {
   readonly #estimator: RowEstimator;
   readonly #options: PathOptions;
+  readonly #effort: Effort;
   /** Inputs of sorts are tried in two ways. Without this, each one that is nested in another would double the work. */
   readonly #chosen = new Map<QueryPlan, { readonly demand: Demand; readonly plan: QueryPlan }>();
   /** Scans that have their index for the sake of an order. */
@@ -72,13 +90,22 @@ class PathChooser {
   /** Sides that it may still plan anew inside each other. */
   readonly #replansLeft: number;
 
-  constructor(estimator: RowEstimator, options: PathOptions, replansLeft = nestedReplansMax) {
+  constructor(
+    estimator: RowEstimator,
+    options: PathOptions,
+    effort: Effort,
+    replansLeft = nestedReplansMax,
+  ) {
+    this.#effort = effort;
     this.#estimator = estimator;
     this.#options = options;
     this.#replansLeft = replansLeft;
   }
 
-  choose(plan: QueryPlan, demand: Demand): QueryPlan {
+  choose(plan: QueryPlan, wanted: Demand): QueryPlan {
+    this.#effort.visitsLeft--;
+    // Most trials are for the sake of an early stop.
+    const demand = this.#mayTry ? wanted : { ...wanted, share: undefined };
     const below = (changed: Partial<Demand>): QueryPlan =>
       mapInputs(plan, (input) => this.choose(input, { ...demand, ...changed }));
     switch (plan.kind) {
@@ -112,6 +139,10 @@ class PathChooser {
     }
   }
 
+  get #mayTry(): boolean {
+    return this.#effort.visitsLeft > 0;
+  }
+
   #scan(scan: ScanPlan, demand: Demand): QueryPlan {
     const estimator = this.#estimator;
     const chosen = chooseScan(scan, estimator, demand);
@@ -126,7 +157,7 @@ class PathChooser {
   }
 
   #replan(side: QueryPlan, condition: Expression, demand: Demand): QueryPlan | undefined {
-    if (this.#replansLeft === 0) return undefined;
+    if (this.#replansLeft === 0 || !this.#mayTry) return undefined;
     const narrowed = mergeProjects(pushFilters(filtered(side, condition)));
     return this.#anew(narrowed, demand, this.#replansLeft - 1);
   }
@@ -134,6 +165,7 @@ class PathChooser {
   #recursive(plan: RecursivePlan, demand: Demand): QueryPlan {
     const start = this.choose(plan.start, demand);
     const step = this.choose(plan.step, demand);
+    if (!this.#mayTry) return { ...plan, start, step };
     const wide = chooseWideStep(plan, step, this.#estimator, (other) =>
       this.#anew(other, demand, this.#replansLeft),
     );
@@ -142,7 +174,12 @@ class PathChooser {
 
   /** What such a plan reads depends on the rows of another, whatever the parameters are. */
   #anew(plan: QueryPlan, demand: Demand, replansLeft: number): QueryPlan {
-    const chooser = new PathChooser(this.#estimator, { wantsOneRow: false }, replansLeft);
+    const chooser = new PathChooser(
+      this.#estimator,
+      { wantsOneRow: false },
+      this.#effort,
+      replansLeft,
+    );
     return chooser.choose(orderJoins(plan, this.#estimator), { ...demand, share: undefined });
   }
 
@@ -223,7 +260,8 @@ class PathChooser {
       ...plan,
       input: this.choose(plan.input, { ...demand, share }),
     });
-    if (!isMinOrMax(plan) || this.#options.readsAll === true) return below(undefined);
+    if (!isMinOrMax(plan) || this.#options.readsAll === true || !this.#mayTry)
+      return below(undefined);
     const share = (): number => 1 / this.#estimator.rows(plan.input);
     const early = below(share);
     const chosen = readEnds(early) === early ? below(undefined) : early;

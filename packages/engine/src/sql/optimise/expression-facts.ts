@@ -1,6 +1,8 @@
 import type { Expression } from "#sql/bind/expression.ts";
 import { childrenOf, someExpression } from "#sql/bind/expression-walk.ts";
 import { visitOuterColumns } from "#sql/bind/outer-columns.ts";
+import { inputsOf, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
+import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 
 /** Calls back for each slot of the input row that the expression reads, subqueries included. */
@@ -61,6 +63,25 @@ export function failsOften(expression: Expression): boolean {
 
 export function hasSubquery(expression: Expression): boolean {
   return someExpression(expression, (one) => one.kind === "subquery");
+}
+
+/** Subqueries in subqueries that may stand in several places. With each further level, their number would multiply. */
+const repeatedDepthMax = 2;
+
+export function isTooDeepToRepeat(expression: Expression, depth = 0): boolean {
+  return someExpression(
+    expression,
+    (one) => one.kind === "subquery" && isDeep(one.plan, depth + 1),
+  );
+}
+
+function isDeep(plan: QueryPlan, depth: number): boolean {
+  let isFound = depth > repeatedDepthMax;
+  mapOwnExpressions(plan, (expression) => {
+    isFound ||= isTooDeepToRepeat(expression, depth);
+    return expression;
+  });
+  return isFound || inputsOf(plan).some((input) => isDeep(input, depth));
 }
 
 /**

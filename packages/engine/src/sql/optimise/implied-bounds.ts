@@ -3,7 +3,7 @@ import { sameExpression } from "#sql/bind/expression-walk.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { conjunctsOf } from "./conjuncts.ts";
-import { readsOnly } from "./expression-facts.ts";
+import { isTooDeepToRepeat, readsOnly } from "./expression-facts.ts";
 import { commuted, isComparison, keyComparison, keyValue } from "./key-comparisons.ts";
 import type { FurtherPart, KeyComparison } from "./key-comparisons.ts";
 import { nearBound, type Side } from "./key-conversions.ts";
@@ -38,8 +38,12 @@ export const sidesOf: Readonly<Record<string, readonly Side[]>> = {
  */
 export function impliedBounds(condition: Expression, parts: KeyParts): readonly KeyComparison[] {
   const bounds = boundsOf(condition, parts);
-  if (bounds.length === 0 || isVolatile(condition)) return [];
+  if (bounds.length === 0 || !mayComputeTwice(condition)) return [];
   return bounds.map(asComparison);
+}
+
+function mayComputeTwice(condition: Expression): boolean {
+  return !isVolatile(condition) && !isTooDeepToRepeat(condition);
 }
 
 function asComparison(bound: Bound): KeyComparison {
@@ -182,7 +186,7 @@ function besideAlternatives(conditions: readonly Expression[], parts: KeyParts):
     (one) => !isChoice(one) || one.args.length <= pagingAlternativesMax,
   );
   if (!short.some(isChoice)) return [];
-  const steady = short.filter((one) => !isVolatile(one));
+  const steady = short.filter(mayComputeTwice);
   const beside = ofAll(
     steady.filter((one) => !isChoice(one)),
     parts,

@@ -88,12 +88,18 @@ function* optimiseLevel(
   const subqueries: Subquery[] = [];
   mapSubqueryPlans(physical, (subquery) => (subqueries.push(subquery), subquery.plan));
   if (subqueries.length === 0) return physical;
-  const planned: QueryPlan[] = [];
-  for (const { plan: inner, mode } of subqueries) {
-    planned.push(yield* optimiseLevel(inner, estimator, ctes, context, mode === "exists"));
+  // One that the rules have repeated, as in a bound of an index and in the filter, is planned once.
+  const planned = new Map<Subquery, QueryPlan>();
+  for (const subquery of subqueries) {
+    if (planned.has(subquery)) continue;
+    const { plan: inner, mode } = subquery;
+    planned.set(subquery, yield* optimiseLevel(inner, estimator, ctes, context, mode === "exists"));
   }
   let next = 0;
-  return mapSubqueryPlans(physical, (subquery) => planned[next++] ?? subquery.plan);
+  return mapSubqueryPlans(
+    physical,
+    (subquery) => planned.get(subqueries[next++] ?? subquery) ?? subquery.plan,
+  );
 }
 
 function lockable(plan: QueryPlan): QueryPlan {

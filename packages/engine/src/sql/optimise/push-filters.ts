@@ -5,7 +5,14 @@ import type { JoinPlan, QueryPlan } from "#sql/bind/query-plan.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
 import { carriedConditions, isMadeWhole } from "./carry-conditions.ts";
 import { allOf, conjunctsOf, isBundle, neverHolds } from "./conjuncts.ts";
-import { failsOften, readsOnly, rejectsNulls, sizeOf, visitSlots } from "./expression-facts.ts";
+import {
+  failsOften,
+  isTooDeepToRepeat,
+  readsOnly,
+  rejectsNulls,
+  sizeOf,
+  visitSlots,
+} from "./expression-facts.ts";
 import { impliedByAlternatives } from "./implied-by-alternatives.ts";
 import { shiftOuter } from "./shift-outer.ts";
 
@@ -113,7 +120,9 @@ function pushAll(plan: QueryPlan, conditions: readonly Expression[], effort: Eff
       );
     case "setOperation": {
       const stays = (one: Expression) =>
-        isVolatile(one) || (plan.operation !== "union" && failsOften(one));
+        isVolatile(one) ||
+        isTooDeepToRepeat(one) ||
+        (plan.operation !== "union" && failsOften(one));
       const movable = conditions.filter((condition) => !stays(condition));
       const left = push(plan.left, movable, effort);
       const right = push(plan.right, movable, effort);
@@ -201,7 +210,7 @@ function throughProject(
   return split(plan, conditions, effort, (condition) => {
     const isMovable = readsOnly(condition, (slot) => {
       const expression = plan.expressions[slot];
-      return expression !== undefined && !isVolatile(expression);
+      return expression !== undefined && !isVolatile(expression) && !isTooDeepToRepeat(expression);
     });
     return isMovable ? substitute(condition, plan.expressions) : undefined;
   });
