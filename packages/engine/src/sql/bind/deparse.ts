@@ -119,7 +119,13 @@ export function deparse(expression: Expression, style: DeparseStyle = nameStyle)
       return `${expression.which.toUpperCase()}(${list(expression.args)})`;
     case "in": {
       // An array of arrays has elements of another type.
-      if (isArrayType(expression.arg.result.type.oid)) {
+      if (isArrayIn(expression)) {
+        // Written out for each item, nested ones would double the text at each level.
+        if (someExpression(expression.arg, (one) => one.kind === "subquery" || isArrayIn(one))) {
+          return enclosed(
+            `${operand(expression.arg)} ${expression.negated ? "NOT IN" : "IN"} (${list(expression.items)})`,
+          );
+        }
         const sign = expression.negated ? "<>" : "=";
         const tests = expression.items.map(
           (item) => `(${operand(expression.arg)} ${sign} ${operand(item)})`,
@@ -180,6 +186,10 @@ export function deparse(expression: Expression, style: DeparseStyle = nameStyle)
   }
 }
 
+function isArrayIn(expression: Expression): boolean {
+  return expression.kind === "in" && isArrayType(expression.arg.result.type.oid);
+}
+
 /** What something is compared with: a list of varchar as an array of them, which is then one of texts. */
 function deparseItems(items: readonly Expression[], style: DeparseStyle): string {
   const show = (some: readonly Expression[]): string =>
@@ -194,7 +204,15 @@ function deparseItems(items: readonly Expression[], style: DeparseStyle): string
 
 /** An operand that stands beside an operator. */
 function deparseOperand(operand: Expression, parent: Expression, style: DeparseStyle): string {
-  const text = deparse(operand, style);
+  return asOperand(deparse(operand, style), operand, parent, style);
+}
+
+function asOperand(
+  text: string,
+  operand: Expression,
+  parent: Expression,
+  style: DeparseStyle,
+): string {
   return style.isPretty === true && needsParentheses(operand, parent) ? `(${text})` : text;
 }
 
@@ -337,15 +355,18 @@ function deparseFunction(call: Call, args: readonly string[], style: DeparseStyl
     const last = lastOfVariadic(call, args.at(-1) ?? "");
     return `${quoteIdentifier(name)}(${listed([...args.slice(0, -1), last])})`;
   }
+  // To deparse the arguments once more would double the work at each level of nested calls.
+  const written = writtenArguments(call.args);
+  const show = (arg: Expression): string => args[written.indexOf(arg)] ?? deparse(arg, style);
   if (call.hasSqlSyntax === true) {
     const text = callInWords(call, {
-      argument: (arg) => deparse(arg, style),
+      argument: show,
       // Beside words, PostgreSQL trusts no precedence.
-      operand: (arg) => deparseOperand(arg, { ...call, syntax: "cast" }, style),
+      operand: (arg) => asOperand(show(arg), arg, { ...call, syntax: "cast" }, style),
     });
     if (text !== undefined) return text;
   }
-  return `${functionReference(call.fn)}(${listed(call.named === undefined ? args : namedArguments(call, style))})`;
+  return `${functionReference(call.fn)}(${listed(call.named === undefined ? args : namedArguments(call, show))})`;
 }
 
 let builtIn: FunctionRegistry | undefined;
@@ -363,13 +384,16 @@ function lastOfVariadic({ fn, args }: Call, text: string): string {
 }
 
 /** Those without a name come first. */
-function namedArguments({ args, named = [] }: Call, style: DeparseStyle): readonly string[] {
+function namedArguments(
+  { args, named = [] }: Call,
+  show: (arg: Expression) => string,
+): readonly string[] {
   const unnamed = args.filter((_, at) => !named.some((one) => one.at === at));
   return [
-    ...writtenArguments(unnamed).map((arg) => deparse(arg, style)),
+    ...writtenArguments(unnamed).map(show),
     ...named.flatMap(({ name, at }) => {
       const arg = args[at];
-      return arg === undefined ? [] : [`${quoteIdentifier(name)} => ${deparse(arg, style)}`];
+      return arg === undefined ? [] : [`${quoteIdentifier(name)} => ${show(arg)}`];
     }),
   ];
 }

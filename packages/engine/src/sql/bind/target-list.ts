@@ -84,6 +84,8 @@ function expandWholeRow(
   const known = fieldsOf(context.environment, record);
   const isRelation = "ColumnRef" in arg && record.kind !== "column" && record.kind !== "outer";
   if (known !== undefined && !isRelation) {
+    // Each field has the record. A few copies are enough to stop nesting, and leave room for the rows of wide tables.
+    context.environment.expansion.addCopies(record, Math.min(known.length - 1, 8));
     return known.map(({ name }) => ({
       name,
       expression: knownField(record, known, name),

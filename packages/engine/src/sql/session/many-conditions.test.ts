@@ -133,3 +133,31 @@ test.each([
     ["3000"],
   ]);
 });
+
+test.each([
+  ["TRIM", (inner: string) => `trim(both 'x' from ${inner})`],
+  [
+    "AT TIME ZONE",
+    (inner: string) => `left((to_timestamp(length(${inner})) AT TIME ZONE 'UTC')::text, 0) || note`,
+  ],
+  [
+    "named arguments",
+    (inner: string) => `left(make_interval(days => length(${inner}))::text, 0) || note`,
+  ],
+  [
+    "IN of arrays",
+    (inner: string) => `CASE WHEN ARRAY[${inner}] IN ('{n0}', '{n1}') THEN note END`,
+  ],
+])("forty levels of %s are written down in a view", async (_, around) => {
+  let value = "note";
+  for (let level = 0; level < 40; level++) value = around(value);
+  const view = `CREATE OR REPLACE VIEW nested AS SELECT ${value} AS note FROM t WHERE c = 1`;
+  expect(await rows(`${view}; TABLE nested`)).toEqual([["n1"]]);
+});
+
+test("the fields of a record count as copies of it", async () => {
+  let value = "1";
+  for (let level = 0; level < 40; level++)
+    value = `(SELECT f1 FROM (SELECT (ROW(${value}, 1)).*) s)`;
+  expect(await rows(`SELECT ${value}`)).toBe("54001 statement is too complex");
+});
