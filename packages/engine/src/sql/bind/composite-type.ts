@@ -157,13 +157,19 @@ export function refuseItself(
   );
 }
 
-function contains(environment: Environment, typeOid: number, id: number): boolean {
+function contains(
+  environment: Environment,
+  typeOid: number,
+  id: number,
+  seen = new Set<number>(),
+): boolean {
   const oid = itemTypeOf(typeOid) ?? typeOid;
   const user = userTypeOf(oid);
-  if (user?.kind !== "composite") return false;
+  if (user?.kind !== "composite" || seen.has(user.id)) return false;
   if (user.id === id) return true;
+  seen.add(user.id);
   const attributes = attributesOf(environment.catalog.snapshot, oid) ?? [];
-  return attributes.some((attribute) => contains(environment, attribute.typeOid, id));
+  return attributes.some((attribute) => contains(environment, attribute.typeOid, id, seen));
 }
 
 /** ALTER TYPE … RENAME ATTRIBUTE, for which ALTER TABLE … RENAME COLUMN does as well. */

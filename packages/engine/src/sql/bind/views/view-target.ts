@@ -91,6 +91,10 @@ export function bindUpdatableView(
   );
   for (const { kind } of scope.pending) throw new NotUpdatable(view, pendingReasons[kind]);
   const expressions = targets.map(({ expression }) => expression);
+  // Each mention of a computed column below has been replaced by its expression.
+  for (const one of where === undefined ? expressions : [...expressions, where]) {
+    if (base !== undefined && one.kind !== "column") environment.expansion.addCopies(one, 1);
+  }
   const isChecked = where !== undefined && (checksAll || view.checkOption !== undefined);
   const defaults = new Map(base?.defaults);
   for (const [at, { defaultSql }] of view.columns.entries()) {
