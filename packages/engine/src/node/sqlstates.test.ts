@@ -81,6 +81,12 @@ const provocations: readonly Provocation[] = [
       refusal(`SELECT ${"(".repeat(40)}n${" BETWEEN 1 AND 2)::int".repeat(40)} FROM t`),
   },
   {
+    code: "54011",
+    what: "a result of more columns than the protocol counts",
+    provoke: () =>
+      refusal(`SELECT ${"w.*, ".repeat(32)} 1 FROM (SELECT ${"1, ".repeat(1_023)} 1) w`),
+  },
+  {
     code: "23505",
     what: "a document that a unique index holds already",
     async provoke() {
