@@ -6,7 +6,7 @@ import { resolveUnknown } from "./coerce.ts";
 import { nameParts } from "./environment.ts";
 import type { Expression, SortKey } from "./expression.ts";
 import { sameExpression, someExpression } from "./expression-walk.ts";
-import { hasSame, placeOfSame } from "./same-items.ts";
+import { hasSame, placeOfSame, replaceItem } from "./same-items.ts";
 import { sameSyntax } from "./same-syntax.ts";
 import type { BindContext } from "./bind-context.ts";
 import type { Target } from "./target-list.ts";
@@ -27,7 +27,7 @@ export function findNamedTarget(
   const expression = resolveUnknown(context.environment, target.expression);
   if (expression === target.expression) return target;
   const settled = { ...target, expression };
-  targets[targets.indexOf(target)] = settled;
+  replaceItem(targets, target, settled);
   return settled;
 }
 

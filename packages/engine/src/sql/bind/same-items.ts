@@ -16,7 +16,7 @@ const hashedLists = new WeakMap<readonly Item[], Hashed>();
 
 /**
  * The places of the items that are the same computation as `wanted`, in ascending order. Each of a thousand keys is looked for among a
- * thousand targets, so a long list gets a hash table. It may grow between searches, but not change otherwise.
+ * thousand targets, so a long list gets a hash table. It may grow between searches; other changes go through `replaceItem`.
  */
 export function placesOfSame(list: readonly Item[], wanted: Expression): readonly number[] {
   const isSame = (place: number): boolean => {
@@ -44,6 +44,11 @@ export function ownPlace(list: readonly Item[], wanted: Expression): number {
 
 export function hasSame(list: readonly Item[], wanted: Expression): boolean {
   return placeOfSame(list, wanted) !== -1;
+}
+
+export function replaceItem<Listed extends Item>(list: Listed[], item: Listed, by: Listed): void {
+  list[list.indexOf(item)] = by;
+  hashedLists.delete(list);
 }
 
 function hashed(list: readonly Item[]): Hashed["places"] {

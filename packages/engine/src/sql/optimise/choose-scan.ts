@@ -1,4 +1,4 @@
-import { inputsOf } from "#sql/bind/plan-walk.ts";
+import { inputsOf, mapInputs } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import {
@@ -72,7 +72,12 @@ export function chooseScan(scan: ScanPlan, estimator: RowEstimator, demand: Dema
   const known = chosenForAll.get(estimator) ?? new Map<ScanPlan, QueryPlan>();
   const chosen = known.get(scan) ?? choose(scan, estimator, demand);
   chosenForAll.set(estimator, known.set(scan, chosen));
-  return chosen;
+  return chosen === scan ? scan : copyOf(chosen);
+}
+
+/** A scan may stand in several places of a plan, and the executor tells each by its object how to read. */
+function copyOf(plan: QueryPlan): QueryPlan {
+  return plan.kind === "scan" ? { ...plan } : mapInputs(plan, copyOf);
 }
 
 function choose(scan: ScanPlan, estimator: RowEstimator, demand: Demand): QueryPlan {
