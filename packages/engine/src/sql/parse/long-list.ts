@@ -41,7 +41,7 @@ export class LongList {
     return nodeOf(this.item(at), this.location(at));
   }
 
-  /** All of them so. */
+  /** All items as the parser would have given them. */
   *nodes(): Steps<readonly Node[]> {
     const nodes: Node[] = [];
     for (let at = 0; at < this.length; at++) {

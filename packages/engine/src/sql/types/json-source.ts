@@ -123,7 +123,7 @@ export function sourceAtPath(text: string, steps: readonly string[]): string | u
 
 /** Items of an array as texts. */
 export function sourceItems(text: string): string[] {
-  return Array.from(parts(text, "["), ({ part }) => text.slice(part.start, part.end));
+  return [...eachSourceItem(text)];
 }
 
 /** The same, each when it is asked for. */

@@ -66,7 +66,6 @@ const stepCharacters = 16_384;
 /** A reader of JSON text with PostgreSQL's complaints. */
 class JsonReader {
   readonly #text: string;
-  readonly #readNumber: (word: string) => Numeric | undefined;
   /** False: it only checks the text, and gives arrays and objects without their parts. */
   readonly #keepsParts: boolean;
   #at = 0;
@@ -76,7 +75,6 @@ class JsonReader {
   constructor(text: string, purpose: "read" | "check" = "read") {
     this.#text = text;
     this.#keepsParts = purpose === "read";
-    this.#readNumber = this.#keepsParts ? parseNumeric : anyNumber;
   }
 
   readDocument(): JsonValue {
@@ -298,7 +296,7 @@ class JsonReader {
   #readUnicodeEscape(start: number): string {
     const first = this.#readHex4(start);
     // In a document that is only checked, a zero or half a character is as good as any other.
-    if (this.#readNumber === anyNumber) return "";
+    if (!this.#keepsParts) return "";
     if (first === 0) {
       throw new SqlError("untranslatable_character", "unsupported Unicode escape sequence", {
         detail: "\\u0000 cannot be converted to text.",
@@ -340,7 +338,7 @@ class JsonReader {
           throw this.#fail(`Token "${word}" is invalid.`, word.length);
         }
         this.#at += word.length;
-        const number = this.#readNumber(word);
+        const number = this.#keepsParts ? parseNumeric(word) : numericZero;
         if (number === undefined) throw this.#fail(`Token "${word}" is invalid.`);
         return number;
       }
@@ -412,8 +410,6 @@ export function checkJson(text: string): void {
 export function* checkJsonInSteps(text: string): Steps<void> {
   yield* new JsonReader(text, "check").documentSteps();
 }
-
-const anyNumber = (): Numeric => numericZero;
 
 export function parseJson(text: string): JsonValue {
   return new JsonReader(text).readDocument();
