@@ -72,6 +72,23 @@ test("without a build it says what to run, and leaves everything as it is", asyn
   expect(existsSync(data)).toBe(true);
 });
 
+test.each([[[]], [["--help"]], [["status"]]])(
+  "the command %j is not taken for stop",
+  async (args) => {
+    const cluster = mkdtempSync(join(folder, "cluster-"));
+    const data = join(cluster, "holo_fusion/data");
+    mkdirSync(data, { recursive: true });
+    const command = spawn(process.execPath, [join(root, "apps/node/demo/cluster.mjs"), ...args], {
+      env: { ...process.env, ...(await freePorts()), CLUSTER_DIR: cluster },
+      stdio: ["ignore", "ignore", "pipe"],
+    });
+    const [said, [code]] = await Promise.all([text(command.stderr), once(command, "exit")]);
+    expect(existsSync(data)).toBe(true);
+    expect(said).toContain("CLUSTER_DIR");
+    expect(code).toBe(2);
+  },
+);
+
 test("nodes that are still starting end with the command that starts them", async () => {
   writeFileSync(join(folder, "node.mjs"), node);
   const env = { ...process.env, ...(await freePorts()), CLUSTER_DIR: folder };

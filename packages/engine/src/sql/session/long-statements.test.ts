@@ -119,6 +119,9 @@ test("long VALUES stand in FROM as others do", async () => {
   ).toEqual([["501", "v99"]]);
 });
 
+const fromValues = (item: (at: number) => string, last: string): string =>
+  `SELECT v, pg_typeof(v) FROM (VALUES ${list(1_100, (at) => `(${at}, ${item(at)})`)}, (${last}, ${item(0)})) r (at, v)`;
+
 /** With a subquery among them, the same rows are no long list, and are bound one by one. */
 test.each([
   ["integers and fractions", (at: number) => (at === 900 ? "1.5" : String(at))],
@@ -131,13 +134,24 @@ test.each([
   ["two modifiers", (at: number) => `'v${at}'::varchar(${at === 900 ? 3 : 9})`],
   ["stable calls", (at: number) => `date '2024-01-01' + ${at} + interval '1 day' < now()`],
   ["volatile calls", (at: number) => `${at} + floor(random())::int`],
-  ["a string that is no number", (at: number) => (at === 900 ? "'x'" : String(at))],
-  ["a date among numbers", (at: number) => (at === 900 ? "date '2024-01-01'" : String(at))],
-  ["a division by zero", (at: number) => `1 / (${at} - 900)`],
 ])("a long VALUES in FROM, of %s", async (_, item) => {
-  const from = (last: string): string =>
-    `SELECT v, pg_typeof(v) FROM (VALUES ${list(1_100, (at) => `(${at}, ${item(at)})`)}, (${last}, ${item(0)})) r (at, v)`;
-  expect(await rows(from("0"))).toEqual(await rows(from("(SELECT 0)")));
+  const found = await rows(fromValues(item, "0"));
+  expect(found).toHaveLength(1_101);
+  expect(found).toEqual(await rows(fromValues(item, "(SELECT 0)")));
+});
+
+test.each([
+  ["a string that is no number", "22P02", (at: number) => (at === 900 ? "'x'" : String(at))],
+  [
+    "a date among numbers",
+    "42804",
+    (at: number) => (at === 900 ? "date '2024-01-01'" : String(at)),
+  ],
+  ["a division by zero", "22012", (at: number) => `1 / (${at} - 900)`],
+])("a long VALUES in FROM with %s gives %s", async (_, code, item) => {
+  const found = await rows(fromValues(item, "0"));
+  expect(found).toMatch(new RegExp(`^${code} `));
+  expect(found).toEqual(await rows(fromValues(item, "(SELECT 0)")));
 });
 
 test("a long VALUES with a null keeps all rows out of NOT IN", async () => {

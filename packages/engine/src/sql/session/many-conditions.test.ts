@@ -27,7 +27,7 @@ const chain = (count: number, term: (at: number) => string, link = ","): string 
 
 const joined = "t JOIN u ON u.id = t.b JOIN u v ON v.id = t.a LEFT JOIN u w ON w.id = t.c";
 
-/** To weigh each of these conditions against each other one, for each order of the join, would take a quarter of an hour. */
+/** To weigh each of these conditions against each other one, for each order of the join, would outlast the test. */
 test.each([
   [
     "NOT IN of pairs",
