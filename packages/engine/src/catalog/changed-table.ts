@@ -35,7 +35,8 @@ export function changeColumn(
   return {
     ...table,
     columns: table.columns.map((column) =>
-      column.id === columnId ? { ...column, ...change } : column,
+      // Not a spread, which would give each column a hidden class of its own.
+      column.id === columnId ? Object.assign({}, column, change) : column,
     ),
   };
 }

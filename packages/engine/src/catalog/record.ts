@@ -4,7 +4,7 @@ import { KeyReader, KeyWriter } from "#base/key-encoding.ts";
 import { catalogKey, catalogSpan, indexSpan, prefixSpan, tableSpan } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
 import type { DatabaseDescriptor } from "./database.ts";
-import type { SchemaDescriptor, TableDescriptor, TableSuccessor } from "./descriptor.ts";
+import type { SchemaDescriptor, TableDescriptor } from "./descriptor.ts";
 import type { SequenceDescriptor } from "./sequence.ts";
 import type { TypeDescriptor } from "./user-type.ts";
 import type { ViewDescriptor } from "./view.ts";
@@ -203,28 +203,16 @@ export function decodeTable(bytes: Uint8Array): TableDescriptor {
   return withAllMembers(decodeRecord(bytes) as TableDescriptor);
 }
 
+/** Changes the record. Copies with more members would each have a hidden class of their own, which slows all who read columns. */
 function withAllMembers(record: TableDescriptor): TableDescriptor {
-  const { successor } = record;
-  return {
-    ...record,
-    comment: record.comment,
-    columns: record.columns.map((column) => ({
-      ...column,
-      defaultSql: column.defaultSql,
-      missingValue: column.missingValue,
-      comment: column.comment,
-    })),
-    ...(successor && { successor: successorWithAllMembers(successor) }),
-  };
-}
-
-function successorWithAllMembers(successor: TableSuccessor): TableSuccessor {
-  const { table, next } = successor;
-  return {
-    ...successor,
-    table: withAllMembers(table),
-    ...(next && { next: successorWithAllMembers(next) }),
-  };
+  for (const column of record.columns) {
+    const { defaultSql, missingValue, comment } = column;
+    Object.assign(column, { defaultSql, missingValue, comment });
+  }
+  for (let successor = record.successor; successor !== undefined; successor = successor.next) {
+    withAllMembers(successor.table);
+  }
+  return Object.assign(record, { comment: record.comment });
 }
 
 export function decodeNumber(bytes: Uint8Array | undefined, fallback: number): number {

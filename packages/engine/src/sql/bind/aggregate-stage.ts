@@ -6,7 +6,7 @@ import type { GroupBy } from "./group-by.ts";
 import type { AggregatePlan, OutputColumn, QueryPlan } from "./query-plan.ts";
 import { hasSame, ownPlace, placeOfSame } from "./same-items.ts";
 import type { Scope } from "./scope.ts";
-import { int4Type } from "./type-ref.ts";
+import { int4Type, outputColumn } from "./type-ref.ts";
 import { startOf } from "./start-of.ts";
 
 /**
@@ -64,12 +64,8 @@ export class AggregateStage {
 
   /** `place` brings groups to the input's row. */
   plan(input: QueryPlan, place: (group: Expression) => Expression): AggregatePlan {
-    const column = (expression: Expression, name: string): OutputColumn => ({
-      ...expression.result,
-      name,
-      tableId: 0,
-      attributeNumber: 0,
-    });
+    const column = (expression: Expression, name: string): OutputColumn =>
+      outputColumn(expression.result, name);
     return {
       kind: "aggregate",
       input,
@@ -80,18 +76,8 @@ export class AggregateStage {
       groupingCalls: this.#groupingCalls,
       columns: [
         ...this.#groups.map((group) => column(group, groupName(group))),
-        ...this.#aggregates.map((call) => ({
-          ...call.result,
-          name: call.fn.name,
-          tableId: 0,
-          attributeNumber: 0,
-        })),
-        ...this.#groupingCalls.map(() => ({
-          ...int4Type,
-          name: "grouping",
-          tableId: 0,
-          attributeNumber: 0,
-        })),
+        ...this.#aggregates.map((call) => outputColumn(call.result, call.fn.name)),
+        ...this.#groupingCalls.map(() => outputColumn(int4Type, "grouping")),
       ],
     };
   }

@@ -19,7 +19,7 @@ import type { QueryPlan } from "./query-plan.ts";
 import { attributesOf } from "./row-attributes.ts";
 import { startOf } from "./start-of.ts";
 import { requireSubscripts } from "./subscript-count.ts";
-import { int4Type, typeRef } from "./type-ref.ts";
+import { int4Type, outputColumn, typeRef } from "./type-ref.ts";
 
 /*
  * SET a[2] = …, SET c.field = … and INSERT INTO t (a[1:2]). Such a target takes values of the part's type, or for a slice
@@ -243,12 +243,7 @@ export function gatherParts(
       kind: "project",
       input: source,
       expressions: made.map(({ value }) => value),
-      columns: made.map(({ column, value }) => ({
-        ...value.result,
-        name: column.name,
-        tableId: 0,
-        attributeNumber: 0,
-      })),
+      columns: made.map(({ column, value }) => outputColumn(value.result, column.name)),
     },
     columns: made.map(({ column }) => column),
   };

@@ -6,7 +6,7 @@ import { coerce } from "./coerce.ts";
 import type { Environment } from "./environment.ts";
 import type { Expression } from "./expression.ts";
 import { startOf } from "./start-of.ts";
-import { typeRef } from "./type-ref.ts";
+import { declaredType } from "./type-ref.ts";
 
 /** The value as the column holds it, by assignment casts; 42804 when there is none. */
 export function assignTo(
@@ -16,7 +16,7 @@ export function assignTo(
 ): Expression {
   // Those of whole columns are looked at when a row is written.
   const domain = isPartTarget(column) ? column.partDomain : undefined;
-  const target = { ...typeRef(column.type.oid, column.type.typmod), domain };
+  const target = declaredType({ type: column.type, domain });
   const coerced = coerce(environment, value, target, "assignment");
   if (coerced !== undefined) return coerced;
   const step = isPartTarget(column) ? column.steps.at(-1) : undefined;

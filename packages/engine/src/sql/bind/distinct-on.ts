@@ -6,7 +6,7 @@ import { slotOf, sorted } from "./plan-steps.ts";
 import type { OutputColumn, QueryPlan } from "./query-plan.ts";
 import { hasSame, placeOfSame } from "./same-items.ts";
 import type { Scope } from "./scope.ts";
-import { asOutput } from "./type-ref.ts";
+import { asOutput, outputColumn } from "./type-ref.ts";
 
 /** Sorted by the ON expressions first, so that equal ones come together; the first of each stays. */
 export function distinctOnPlan(
@@ -91,5 +91,5 @@ function keysOf(on: readonly Expression[], orderBy: readonly SortKey[]): readonl
 }
 
 function keyColumn(key: Expression): OutputColumn {
-  return { ...asOutput(key.result), name: deparse(key), tableId: 0, attributeNumber: 0 };
+  return outputColumn(asOutput(key.result), deparse(key));
 }

@@ -17,7 +17,7 @@ import {
 import { Scope } from "./scope.ts";
 import { clauses } from "./bind-context.ts";
 import type { BindContext } from "./bind-context.ts";
-import { int8Type, typeRef } from "./type-ref.ts";
+import { int8Type, outputColumn, typeRef } from "./type-ref.ts";
 
 type FunctionCall = FunctionScanPlan["calls"][number];
 
@@ -52,7 +52,7 @@ export function bindFromFunction(level: FromLevel, node: RangeFunction): FromIte
   const columns = calls.flatMap((call) => call.columns);
   const withOrdinality = node.ordinality === true;
   if (withOrdinality) {
-    columns.push({ ...int8Type, name: "ordinality", tableId: 0, attributeNumber: 0 });
+    columns.push(outputColumn(int8Type, "ordinality"));
   }
   const first = (node.functions ?? [])[0];
   const firstCall = first !== undefined && "List" in first ? first.List.items?.[0] : first;
@@ -98,9 +98,7 @@ function bindCall(
   if (definitions !== undefined) throw definitionsNotAllowed();
   return {
     call: { fn: undefined, scalar, args: [], width: 1 },
-    columns: [
-      { ...scalar.result, name: alias ?? outputName(node), tableId: 0, attributeNumber: 0 },
-    ],
+    columns: [outputColumn(scalar.result, alias ?? outputName(node))],
     givesRows: false,
   };
 }
@@ -144,12 +142,12 @@ function bindSetCall(
       : withColumns(environment, called, args[0], definitions);
   const givesRows =
     fn.columns.length !== 1 || called.forColumns !== undefined || fn.rowTypeOid !== undefined;
-  const columns = fn.columns.map((column): OutputColumn => ({
-    ...(givesRows ? typeRef(column.typeOid, column.typmod) : typeRef(resolved.returnType)),
-    name: column.name === "" ? (alias ?? name) : column.name,
-    tableId: 0,
-    attributeNumber: 0,
-  }));
+  const columns = fn.columns.map((column): OutputColumn =>
+    outputColumn(
+      givesRows ? typeRef(column.typeOid, column.typmod) : typeRef(resolved.returnType),
+      column.name === "" ? (alias ?? name) : column.name,
+    ),
+  );
   return {
     call: {
       fn,

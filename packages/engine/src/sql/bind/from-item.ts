@@ -8,7 +8,7 @@ import type { LockingClause } from "./locking.ts";
 import type { OutputColumn, QueryPlan, ScanPlan } from "./query-plan.ts";
 import { Scope } from "./scope.ts";
 import type { ScopeColumn, ScopeRelation } from "./scope.ts";
-import { typeRef } from "./type-ref.ts";
+import { declaredType, outputColumn, typeOfColumn } from "./type-ref.ts";
 
 /** One item of FROM, bound: what it gives, and the names for it. Names speak of the plan's row. */
 export interface FromItem {
@@ -83,13 +83,9 @@ export function tableItem(
     filter: undefined,
     reverse: false,
     limitHint: undefined,
-    columns: table.columns.map((column) => ({
-      ...typeRef(column.type.oid, column.type.typmod),
-      ...(column.domain !== undefined && { domain: column.domain }),
-      name: column.name,
-      tableId: table.id,
-      attributeNumber: column.hidden ? 0 : column.id,
-    })),
+    columns: table.columns.map((column) =>
+      outputColumn(declaredType(column), column.name, table.id, column.hidden ? 0 : column.id),
+    ),
   };
   return relationItem(environment, plan, {
     alias,
@@ -185,10 +181,9 @@ function scopeColumn(
       slot: place.slot,
       name: place.shown,
       table: place.table === "" ? undefined : place.table,
-      result:
-        column.domain === undefined
-          ? { type: column.type, typmod: column.typmod }
-          : { type: column.type, typmod: column.typmod, domain: column.domain },
+      result: typeOfColumn(column),
+      // Each mention has one. A copy that adds the field would have a hidden class of its own.
+      position: undefined,
     },
     tableId: column.tableId,
     attributeNumber: column.attributeNumber,

@@ -1,6 +1,6 @@
 import { oids } from "#sql/types/builtin-types.ts";
 import type { OutputColumn } from "./query-plan.ts";
-import { typeRef } from "./type-ref.ts";
+import { outputColumn, typeRef } from "./type-ref.ts";
 
 /** What SHOW JOBS answers: one row a job, those that are over first. */
 export const jobColumns: readonly OutputColumn[] = (
@@ -20,4 +20,4 @@ export const jobColumns: readonly OutputColumn[] = (
     ["finished_at", oids.timestamptz],
     ["error", oids.text],
   ] as const
-).map(([name, oid]) => ({ ...typeRef(oid), name, tableId: 0, attributeNumber: 0 }));
+).map(([name, oid]) => outputColumn(typeRef(oid), name));

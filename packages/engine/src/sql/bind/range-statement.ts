@@ -19,7 +19,7 @@ import type {
   ShowZoneStatement,
   SplitAtStatement,
 } from "./statement.ts";
-import { typeRef } from "./type-ref.ts";
+import { outputColumn, typeRef } from "./type-ref.ts";
 
 /** What SPLIT AT answers: one row a split. */
 export const splitColumns: readonly OutputColumn[] = [
@@ -50,7 +50,7 @@ export const zoneColumns: readonly OutputColumn[] = [
 ];
 
 function column(name: string, typeOid: number): OutputColumn {
-  return { ...typeRef(typeOid), name, tableId: 0, attributeNumber: 0 };
+  return outputColumn(typeRef(typeOid), name);
 }
 
 /** Statements about ranges. `node` is the VALUES with what they say of rows. */

@@ -12,7 +12,7 @@ import { clauses } from "./bind-context.ts";
 import type { BindContext } from "./bind-context.ts";
 import type { Environment, QueryLevel } from "./environment.ts";
 import { startOfNode } from "./start-of.ts";
-import { sameDeclaredType, sameType, typeOfColumn, typeRef } from "./type-ref.ts";
+import { outputColumn, sameDeclaredType, sameType, typeOfColumn, typeRef } from "./type-ref.ts";
 import { ordered } from "./values.ts";
 
 /** UNION, INTERSECT, EXCEPT, with ORDER BY and LIMIT over the whole. */
@@ -161,7 +161,7 @@ export function combine(
     const isSame = sameType(leftColumn, rightColumn) && sameDeclaredType(leftColumn, rightColumn);
     const plain = typeRef(settled, isSame && settled === oid ? leftColumn.typmod : -1);
     const type = commonDomain([leftColumn, rightColumn]) ?? plain;
-    return { ...typeOfColumn(type), name: leftColumn.name, tableId: 0, attributeNumber: 0 };
+    return outputColumn(typeOfColumn(type), leftColumn.name);
   });
   for (const side of [select.larg, select.rarg]) settleNotes(level.environment, side, columns);
   return {

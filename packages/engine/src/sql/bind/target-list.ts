@@ -2,14 +2,14 @@ import { notSupported, SqlError } from "#base/errors.ts";
 import type { Node } from "#sql/parse/ast.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { formatType } from "#sql/types/type.ts";
-import { expandStar } from "./bind-column.ts";
+import { expandStar, type StarColumn } from "./bind-column.ts";
 import { fieldsOf, knownField } from "./record-field.ts";
 import { bindExpression } from "./expression-binding.ts";
 import { resolveUnknown } from "./coerce.ts";
 import { outputName } from "./column-name.ts";
 import type { Expression } from "./expression.ts";
 import type { OutputColumn } from "./query-plan.ts";
-import { asOutput } from "./type-ref.ts";
+import { asOutput, outputColumn } from "./type-ref.ts";
 import type { BindContext } from "./bind-context.ts";
 
 /** One column of the output, or one computed only for ORDER BY and DISTINCT ON. */
@@ -39,7 +39,7 @@ export function bindTargetList(
     const { name, val } = node.ResTarget;
     if ("ColumnRef" in val) {
       const star = expandStar(context, val.ColumnRef);
-      if (star !== undefined) return star.map((column) => ({ ...column, isJunk: false }));
+      if (star !== undefined) return star.map(starTarget);
     }
     if ("A_Indirection" in val && isStarIndirection(val.A_Indirection.indirection)) {
       const star = expandWholeRow(context, val.A_Indirection.arg);
@@ -63,6 +63,10 @@ export function bindTargetList(
   });
 }
 
+function starTarget({ name, expression, tableId, attributeNumber }: StarColumn): Target {
+  return { name, expression, tableId, attributeNumber, isJunk: false };
+}
+
 function originOf(expression: Expression, row: readonly OutputColumn[]): OutputColumn | undefined {
   return expression.kind === "column" && expression.slot >= 0 ? row[expression.slot] : undefined;
 }
@@ -79,7 +83,7 @@ function expandWholeRow(
 ): readonly Target[] | undefined {
   if (arg === undefined) return undefined;
   const starred = "ColumnRef" in arg ? expandStar(context, arg.ColumnRef) : undefined;
-  if (starred !== undefined) return starred.map((column) => ({ ...column, isJunk: false }));
+  if (starred !== undefined) return starred.map(starTarget);
   const record = bindExpression(context, arg);
   const known = fieldsOf(context.environment, record);
   const isRelation = "ColumnRef" in arg && record.kind !== "column" && record.kind !== "outer";
@@ -102,15 +106,11 @@ function expandWholeRow(
   if (!("ColumnRef" in arg)) return undefined;
   const fields = [...(arg.ColumnRef.fields ?? []), { A_Star: {} }];
   const star = expandStar(context, { ...arg.ColumnRef, fields });
-  return star?.map((column) => ({ ...column, isJunk: false }));
+  return star?.map(starTarget);
 }
 
 export function targetColumn(target: Target): OutputColumn {
   const { result } = target.expression;
-  return {
-    ...asOutput(target.isUnlimited === true ? { ...result, isUnlimited: true } : result),
-    name: target.name,
-    tableId: target.tableId,
-    attributeNumber: target.attributeNumber,
-  };
+  const type = asOutput(target.isUnlimited === true ? { ...result, isUnlimited: true } : result);
+  return outputColumn(type, target.name, target.tableId, target.attributeNumber);
 }

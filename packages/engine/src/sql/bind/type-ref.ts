@@ -4,6 +4,7 @@ import { arrayTypeOf, getType, isTrueArrayType } from "#sql/types/type.ts";
 import type { RecordField, SqlType } from "#sql/types/type.ts";
 import { userArrayOid, userTypeOf, userTypeOid } from "#sql/types/user-type.ts";
 import type { TypeRef } from "./expression.ts";
+import type { OutputColumn } from "./query-plan.ts";
 
 /** A type reference without modifier has one object per type. */
 const plain = new WeakMap<SqlType, TypeRef>();
@@ -33,7 +34,19 @@ export const unknownType = typeRef(oids.unknown);
 /** The type of a table's column, as the table's own expressions see it. */
 export function declaredType({ type, domain }: Pick<ColumnDescriptor, "type" | "domain">): TypeRef {
   const plain = typeRef(type.oid, type.typmod);
-  return domain === undefined ? plain : { ...plain, domain };
+  return domain === undefined ? plain : { type: plain.type, typmod: plain.typmod, domain };
+}
+
+/** A column of a plan. It names its fields: after a spread, each one would have a hidden class of its own (docs/performance.md). */
+export function outputColumn(
+  { type, typmod, domain, isUnlimited }: TypeRef,
+  name: string,
+  tableId = 0,
+  attributeNumber = 0,
+): OutputColumn {
+  return domain === undefined && isUnlimited === undefined
+    ? { type, typmod, name, tableId, attributeNumber }
+    : { type, typmod, domain, isUnlimited, name, tableId, attributeNumber };
 }
 
 export function typeOfColumn({ type, typmod, domain }: TypeRef): TypeRef {

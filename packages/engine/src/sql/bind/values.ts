@@ -16,7 +16,7 @@ import { clauses } from "./bind-context.ts";
 import type { BindContext } from "./bind-context.ts";
 import { startOfNode } from "./start-of.ts";
 import type { Target } from "./target-list.ts";
-import { asOutput } from "./type-ref.ts";
+import { asOutput, outputColumn } from "./type-ref.ts";
 
 /** VALUES as a query: columns column1, column2 …, of the types their rows have in common. */
 export function bindValues(level: QueryLevel, select: SelectStmt): QueryPlan {
@@ -31,12 +31,9 @@ export function bindValues(level: QueryLevel, select: SelectStmt): QueryPlan {
     list === undefined
       ? settleRows(context, written, keepsUnknown)
       : environment.longResult(name, () => settleLongRows(context, list, keepsUnknown));
-  const columns = settled.types.map((type, at): OutputColumn => ({
-    ...asOutput(type),
-    name: `column${at + 1}`,
-    tableId: 0,
-    attributeNumber: 0,
-  }));
+  const columns = settled.types.map((type, at): OutputColumn =>
+    outputColumn(asOutput(type), `column${at + 1}`),
+  );
   environment.notes?.outputs.set(select, { columns, rows: settled.rows });
   const mayHide = list !== undefined && !keepsUnknown && environment.notes === undefined;
   const hidden = mayHide
@@ -111,12 +108,9 @@ export function ordered(context: BindContext, plan: QueryPlan, select: SelectStm
       expressions,
       columns: [
         ...plan.columns,
-        ...targets.slice(plan.columns.length).map((target) => ({
-          ...target.expression.result,
-          name: target.name,
-          tableId: 0,
-          attributeNumber: 0,
-        })),
+        ...targets
+          .slice(plan.columns.length)
+          .map((target) => outputColumn(target.expression.result, target.name)),
       ],
     };
     const placed = keys.map((key) => {

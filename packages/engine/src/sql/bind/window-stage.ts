@@ -5,7 +5,7 @@ import { mapSortKeys, mapWindowCall } from "./plan-walk.ts";
 import { hashOfOrder, sameOrder, type PendingSet, type PendingWindow } from "./pending.ts";
 import type { OutputColumn, ProjectSetPlan, QueryPlan, WindowPlan } from "./query-plan.ts";
 import type { Scope } from "./scope.ts";
-import { typeOfColumn } from "./type-ref.ts";
+import { outputColumn, typeOfColumn } from "./type-ref.ts";
 
 /** A plan, and how what was bound before it reads over its row. */
 export interface Stage {
@@ -40,12 +40,9 @@ export function windowStage(
     rest = rest.filter((other) => !isSame(other));
     const width = plan.columns.length;
     members.forEach((member, place) => slots.set(member.index, width + place));
-    const columns = members.map((member): OutputColumn => ({
-      ...member.pending.call.result,
-      name: member.pending.call.fn.name,
-      tableId: 0,
-      attributeNumber: 0,
-    }));
+    const columns = members.map((member): OutputColumn =>
+      outputColumn(member.pending.call.result, member.pending.call.fn.name),
+    );
     const node: WindowPlan = {
       kind: "window",
       input: plan,
@@ -173,12 +170,7 @@ function projectSets(
     ],
     columns: [
       ...input.columns,
-      ...sets.map(({ pending }) => ({
-        ...pending.result,
-        name: pending.fn.name,
-        tableId: 0,
-        attributeNumber: 0,
-      })),
+      ...sets.map(({ pending }) => outputColumn(pending.result, pending.fn.name)),
     ],
   };
   return { plan, slots: new Map(sets.map(({ index }, place) => [index, width + place])) };

@@ -78,10 +78,10 @@ class TargetRows {
     const { table } = plan;
     this.#writer = writer;
     const lock = { strength, conflict: "wait", table, isImplicit: true } as const;
-    this.#lock = { ...lock, isWithoutValues: true };
+    this.#lock = { isWithoutValues: true, ...lock };
     const takesPending =
       plan.kind === "update" && plan.source.kind === "scan" && showsNothing(plan);
-    const scanLock = { ...lock, takesPending };
+    const scanLock = { takesPending, ...lock };
     const source = compiler.lockingOperator(plan.source, scanLock);
     this.#source = source.operator;
     this.#isLocked = source.locks;

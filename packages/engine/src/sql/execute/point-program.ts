@@ -42,7 +42,7 @@ export class PointProgram {
     const noteLongCall = (): void => void (upToLongCall = expressions.length);
     const compile = (expression: Expression): Evaluator => {
       expressions.push(expression);
-      return compileExpression(expression, { ...compiler, noteLongCall });
+      return compileExpression(expression, { noteLongCall, ...compiler });
     };
     this.table = statement.table;
     this.#codec = tableCodec(statement.table);

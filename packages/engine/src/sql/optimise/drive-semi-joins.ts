@@ -2,7 +2,7 @@ import type { Expression } from "#sql/bind/expression.ts";
 import { mapColumns } from "#sql/bind/expression-walk.ts";
 import { mapInputs } from "#sql/bind/plan-walk.ts";
 import type { JoinPlan, OutputColumn, QueryPlan } from "#sql/bind/query-plan.ts";
-import { typeOfColumn } from "#sql/bind/type-ref.ts";
+import { outputColumn, typeOfColumn } from "#sql/bind/type-ref.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import type { RowEstimator } from "./estimate-rows.ts";
 import { readsAny } from "./expression-facts.ts";
@@ -48,7 +48,7 @@ function withDistinctKeys(join: JoinPlan): QueryPlan | undefined {
         expression.kind === "column" ? { ...expression, slot: slot - width } : undefined,
       ),
     );
-    columns.push({ ...arg.result, name, tableId: 0, attributeNumber: 0 });
+    columns.push(outputColumn(arg.result, name));
     return { kind: "column", slot: width + columns.length - 1, name, result: arg.result };
   };
   const conditions: Expression[] = [];

@@ -42,7 +42,7 @@ export function joinKey(condition: Expression, width: number): JoinKey | undefin
     expression.kind === "column" ? { ...expression, slot: slot - width } : undefined,
   );
   const alike = toSameType(sides.left, right);
-  return alike === undefined ? undefined : { ...alike, condition };
+  return alike && { left: alike.left, right: alike.right, condition };
 }
 
 /** Integers of different widths become the wider; other differing types are not hashed. */

@@ -12,7 +12,7 @@ import type {
   ProjectPlan,
   QueryPlan,
 } from "#sql/bind/query-plan.ts";
-import { boolType } from "#sql/bind/type-ref.ts";
+import { boolType, outputColumn } from "#sql/bind/type-ref.ts";
 import { isVolatilePlan } from "#sql/bind/volatility.ts";
 import type { EvalContext } from "#sql/types/function.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
@@ -111,7 +111,7 @@ function joinGroups(outer: QueryPlan, subquery: Subquery, shape: GroupedShape): 
   const { aggregates, aggregateColumns, keys, value, valueOfNone } = shape;
   const keyColumns = keys.map(({ inner }): OutputColumn => {
     const name = inner.kind === "column" ? inner.name : "key";
-    return { ...inner.result, name, tableId: 0, attributeNumber: 0 };
+    return outputColumn(inner.result, name);
   });
   const groups: AggregatePlan = {
     kind: "aggregate",

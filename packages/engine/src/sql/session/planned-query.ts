@@ -178,7 +178,7 @@ export class PlannedQuery {
     let hasLongCall = false;
     const onLongCall = context.onLongCall ?? ((): void => void (hasLongCall = true));
     const { result: plan, stepCount } = yield* counted(
-      optimiseInSteps(query.plan, { ...context, listeners, onLongCall }),
+      optimiseInSteps(query.plan, { listeners, ...context, onLongCall }),
     );
     const { statistics } = context;
     // Of parameters, nothing is known; a run that finds many rows by them gets a plan of its own.

@@ -14,7 +14,7 @@ import { Scope } from "#sql/bind/scope.ts";
 import type { ScopeColumn } from "#sql/bind/scope.ts";
 import { collectWindows } from "#sql/bind/select.ts";
 import { bindTargetList } from "#sql/bind/target-list.ts";
-import { typeRef } from "#sql/bind/type-ref.ts";
+import { outputColumn, typeRef } from "#sql/bind/type-ref.ts";
 import { StoredNames } from "./stored-names.ts";
 import { parsedQuery, refuseRecursion } from "./view-item.ts";
 
@@ -159,12 +159,9 @@ export function updatableItem(
   const shape: QueryPlan = {
     kind: "values",
     rows: [],
-    columns: view.columns.map(({ id, name, type }) => ({
-      ...typeRef(type.oid, type.typmod),
-      name,
-      tableId: view.id,
-      attributeNumber: id,
-    })),
+    columns: view.columns.map(({ id, name, type }) =>
+      outputColumn(typeRef(type.oid, type.typmod), name, view.id, id),
+    ),
   };
   const named = relationItem(environment, shape, {
     alias: node.alias?.aliasname ?? nameInQuery(environment, view),
