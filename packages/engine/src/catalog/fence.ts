@@ -40,10 +40,34 @@ export function fencesFor(
     const version = committed.get(id);
     if (version === undefined || fenced.get(id) === version) continue;
     const writers =
-      before && after && !backfilled?.has(id) ? outdatedWriters(before, after) : "all";
+      before && after && !backfilled?.has(id)
+        ? outdatedWriters(...withoutSharedParts(before, after))
+        : "all";
     if (writers !== "none") fenced.set(id, writers === "all" ? version : version - 1);
   }
   return [...fenced].map(([id, version]) => fenceKey(id, version));
+}
+
+/** A transaction may change a wide table once for each of its columns. Only what differs is worth comparing then. */
+function withoutSharedParts(
+  before: TableDescriptor,
+  after: TableDescriptor,
+): readonly [TableDescriptor, TableDescriptor] {
+  const own = (table: TableDescriptor, other: TableDescriptor): TableDescriptor => ({
+    ...table,
+    columns: withoutSharedEnds(table.columns, other.columns),
+    secondaryIndexes: withoutSharedEnds(table.secondaryIndexes, other.secondaryIndexes),
+    checks: withoutSharedEnds(table.checks, other.checks),
+  });
+  return [own(before, after), own(after, before)];
+}
+
+function withoutSharedEnds<Item>(items: readonly Item[], others: readonly Item[]): readonly Item[] {
+  const sharedMax = Math.min(items.length, others.length);
+  let [head, tail] = [0, 0];
+  while (head < sharedMax && items[head] === others[head]) head++;
+  while (head + tail < sharedMax && items.at(-1 - tail) === others.at(-1 - tail)) tail++;
+  return items.slice(head, items.length - tail);
 }
 
 /**
