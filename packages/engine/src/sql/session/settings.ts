@@ -35,12 +35,15 @@ export interface TransactionDefaults {
 
 /** All definitions of a server, by lower-case name. */
 export class SettingCatalog {
+  /** Those whose changes the client is told of. */
+  readonly reported: ReadonlyMap<string, SettingDefinition>;
   readonly #byName: ReadonlyMap<string, SettingDefinition>;
 
   constructor(definitions: readonly SettingDefinition[]) {
     this.#byName = new Map(
       definitions.map((definition) => [definition.name.toLowerCase(), definition]),
     );
+    this.reported = new Map([...this.#byName].filter(([, { isReported }]) => isReported));
   }
 
   find(name: string): SettingDefinition | undefined {
@@ -272,10 +275,8 @@ export class SessionSettings {
   }
 
   *initialReport(): Iterable<readonly [string, string]> {
-    for (const definition of this.#catalog.all()) {
-      if (definition.isReported) {
-        yield [definition.name, definition.type.show(this.#value(definition.name.toLowerCase()))];
-      }
+    for (const [key, { name, type }] of this.#catalog.reported) {
+      yield [name, type.show(this.#value(key))];
     }
   }
 
@@ -301,8 +302,8 @@ export class SessionSettings {
     }
   }
 
-  #value(key: string): string {
-    return this.#ownValue(key) ?? this.#catalog.find(key)?.defaultValue ?? "";
+  #value(key: string, state = this.#state): string {
+    return this.#ownValue(key, state) ?? this.#catalog.find(key)?.defaultValue ?? "";
   }
 
   #readTimeouts(): SessionTimeouts {
@@ -317,8 +318,8 @@ export class SessionSettings {
   }
 
   /** Undefined when the server's default holds. */
-  #ownValue(key: string): string | undefined {
-    return this.#state.local.get(key) ?? this.#state.session.get(key) ?? this.#defaults.get(key);
+  #ownValue(key: string, { local, session } = this.#state): string | undefined {
+    return local.get(key) ?? session.get(key) ?? this.#defaults.get(key);
   }
 
   #defaultOf(definition: SettingDefinition): string {
@@ -338,33 +339,24 @@ export class SessionSettings {
 
   #store(key: string, value: string, isLocal: boolean): void {
     const { session, local } = this.#state;
-    const withoutLocal = new Map(local);
-    withoutLocal.delete(key);
-    this.#replace(
-      isLocal
-        ? { session, local: new Map([...local, [key, value]]) }
-        : { session: new Map([...session, [key, value]]), local: withoutLocal },
-    );
+    const changedLocal = new Map(local);
+    if (isLocal) changedLocal.set(key, value);
+    else changedLocal.delete(key);
+    this.#replace({
+      session: isLocal ? session : new Map(session).set(key, value),
+      local: changedLocal,
+    });
   }
 
   #replace(state: SettingsState): void {
     const before = this.#state;
     if (before === state) return;
-    const shownBefore = new Map<string, string>();
-    const touched = new Set([
-      ...before.session.keys(),
-      ...before.local.keys(),
-      ...state.session.keys(),
-      ...state.local.keys(),
-    ]);
-    for (const key of touched) shownBefore.set(key, this.#value(key));
     this.#state = state;
     this.#forget();
-    for (const key of touched) {
-      const definition = this.#catalog.find(key);
-      if (definition?.isReported !== true || shownBefore.get(key) === this.#value(key)) continue;
-      this.#reported ??= new Map();
-      this.#reported.set(definition.name, definition.type.show(this.#value(key)));
+    for (const [key, { name, type }] of this.#catalog.reported) {
+      const value = this.#value(key);
+      if (value !== this.#value(key, before))
+        (this.#reported ??= new Map()).set(name, type.show(value));
     }
   }
 
