@@ -3,7 +3,7 @@ import { keyString } from "#base/bytes.ts";
 import { isSqlError, SqlError } from "#base/errors.ts";
 import { onAbort, QuickSignal } from "#base/quick-signal.ts";
 import type { BeginOptions, KvClient, KvTransaction, LockStrength } from "#kv/api.ts";
-import type { Clock } from "#runtime/ports.ts";
+import type { Cancel, Clock } from "#runtime/ports.ts";
 import type { LockView } from "#sql/execute/lock-view.ts";
 import { closesDeadlock } from "./deadlock.ts";
 
@@ -177,7 +177,6 @@ export class AdvisoryLocks {
     waitMsMax: number | undefined,
   ): Promise<void> {
     const conflict = waitMsMax === undefined ? "fail" : "wait";
-    const ended = new AbortController();
     const statement = this.#options.signal();
     statement.throwIfAborted();
     const wait = new QuickSignal();
@@ -185,28 +184,28 @@ export class AdvisoryLocks {
       wait.abort(statement.reason);
     });
     this.#waitSignal = wait;
-    if (conflict === "wait") void this.#watch(wait, ended.signal);
+    const stopWatching = conflict === "wait" ? this.#watch(wait) : undefined;
     try {
       await transaction.lock([key], { strength, conflict, timeoutMs: waitMsMax ?? 0 });
     } finally {
-      ended.abort();
+      stopWatching?.();
       stopFollowing();
       this.#waitSignal = undefined;
     }
   }
 
   /** Ends the wait with 40P01 when it can have no other end. */
-  async #watch(wait: QuickSignal, ended: AbortSignal): Promise<void> {
+  #watch(wait: QuickSignal): Cancel {
     const { clock, locks, processId } = this.#options;
-    for (;;) {
-      await clock.sleep(lookMs, ended).catch(() => undefined);
-      if (ended.aborted) return;
+    const look = async (): Promise<void> => {
       const { waits } = await locks.read().catch(() => ({ waits: [] }));
+      if (this.#waitSignal !== wait) return;
       if (closesDeadlock(waits, processId)) {
         wait.abort(new SqlError("deadlock_detected", "deadlock detected"));
-        return;
-      }
-    }
+      } else cancel = clock.after(lookMs, () => void look());
+    };
+    let cancel = clock.after(lookMs, () => void look());
+    return () => cancel();
   }
 
   #countDown(name: string, scope: AdvisoryScope, mode: AdvisoryMode): boolean {
