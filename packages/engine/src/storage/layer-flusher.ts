@@ -93,7 +93,8 @@ export class LayerFlusher {
         [layer, ...later].slice(0, sharedLayersMax),
         stretch,
       )) {
-        await this.#writeShared(shared);
+        if (shared !== undefined) await this.#writeShared(shared);
+        else if (this.#isSliceOver) await this.#yield();
       }
     }
     let plan = this.#newPlan();

@@ -23,13 +23,14 @@ export interface SharedStretch extends Stretch {
  * Finds what layers should flush in one pass. Each batch of rows has entries all over a secondary index, so layer by layer the same
  * pages would be written again and again. Runs that make or replace packs are left to their layers.
  *
- * Looks within the stretch, at the indexes in which the first of the layers has runs.
+ * Looks within the stretch, at the indexes in which the first of the layers has runs. Gives undefined for one that it has looked into
+ * in vain, so that the caller can pause.
  */
 export function* sharedStretches(
   stored: OrderedReader,
   oldestFirst: readonly OverlayLayer[],
   within: Stretch,
-): Generator<SharedStretch> {
+): Generator<SharedStretch | undefined> {
   const [oldest, ...later] = oldestFirst;
   if (oldest === undefined || later.length === 0) return;
   for (let from = within.start; from < within.end;) {
@@ -41,7 +42,7 @@ export function* sharedStretches(
     if (!later.some((layer) => hasKeysIn(layer, start, end))) continue;
     const count = oldestFirst.findIndex((layer) => mayPack(stored, layer, stretch));
     const layers = count === -1 ? oldestFirst : oldestFirst.slice(0, count);
-    if (layers.length > 1) yield { start, end, layers };
+    yield layers.length > 1 ? { start, end, layers } : undefined;
   }
 }
 
