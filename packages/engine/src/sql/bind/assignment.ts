@@ -13,6 +13,7 @@ import { clauses, type BindContext } from "./bind-context.ts";
 import { boundTableExpressions } from "./stored-expression.ts";
 import { typeRef } from "./type-ref.ts";
 import { startOfNode } from "./start-of.ts";
+import { candidatesFor } from "./name-search.ts";
 
 /** What DEFAULT means for a column. */
 export function defaultOf(
@@ -37,7 +38,7 @@ export function findTargetColumn(
 ): ColumnDescriptor {
   const name = target.name ?? "";
   const position = environment.position(target.location);
-  const column = table.columns.find((one) => one.name === name && !one.hidden);
+  const column = candidatesFor(table.columns, name).find((one) => one.name === name && !one.hidden);
   if (column === undefined) {
     throw new SqlError(
       "undefined_column",
@@ -90,8 +91,7 @@ export function bindAssignments(
   const { environment } = context;
   const assignments: Assignment[] = [];
   const whole = new Set<number>();
-  const sameColumn = (column: ColumnDescriptor) => (other: Assignment) =>
-    other.columnId === column.id;
+  const named = new Set<number>();
   let multi: readonly Expression[] = [];
   let items: readonly GivenItem[] = [];
   for (const node of nodes) {
@@ -102,7 +102,8 @@ export function bindAssignments(
     const column = bindTarget(context, table, node.ResTarget);
     const isPart = isPartTarget(column);
     // Several parts may be set, but not beside the whole.
-    const isTaken = isPart ? whole.has(column.id) : assignments.some(sameColumn(column));
+    const isTaken = (isPart ? whole : named).has(column.id);
+    named.add(column.id);
     if (!isPart) whole.add(column.id);
     if (isTaken) {
       throw new SqlError("syntax_error", `multiple assignments to same column "${column.name}"`);

@@ -12,6 +12,7 @@ import type { BindContext } from "./bind-context.ts";
 import { hasSystemColumn, refuseInDefinition, systemColumn } from "./system-column.ts";
 import { attributesOf } from "./row-attributes.ts";
 import { recordRef, typeRef } from "./type-ref.ts";
+import { candidatesFor } from "./name-search.ts";
 
 interface QualifiedColumnName {
   readonly schema: string | undefined;
@@ -181,7 +182,7 @@ function findColumn(
   position: number | undefined,
 ): ScopeColumn | undefined {
   let found: ScopeColumn | undefined;
-  for (const column of columns) {
+  for (const column of candidatesFor(columns, name)) {
     if (column.name !== name || column.hidden) continue;
     if (found !== undefined) {
       throw ambiguousColumn(name, position);

@@ -16,6 +16,7 @@ import type { ScopeColumn } from "./scope.ts";
 import { clauses } from "./bind-context.ts";
 import type { BindContext } from "./bind-context.ts";
 import { boolType } from "./type-ref.ts";
+import { candidatesFor } from "./name-search.ts";
 
 export function crossJoin(left: FromItem, right: FromItem, isLateral: boolean): FromItem {
   checkAliases(left, right);
@@ -98,7 +99,8 @@ export function bindJoin(level: FromLevel, node: JoinExpr): FromItem {
   const [only] = conditions;
   const condition: Expression | undefined =
     conditions.length > 1 ? { kind: "and", args: conditions, result: boolType } : only;
-  const isMerged = (column: ScopeColumn): boolean => !column.hidden && names.includes(column.name);
+  const mergedNames = new Set(names);
+  const isMerged = (column: ScopeColumn): boolean => !column.hidden && mergedNames.has(column.name);
   const item: FromItem = {
     plan: joinPlan(type, left, right, condition, isLateral),
     relations: scope.relations,
@@ -199,7 +201,7 @@ function mergeColumn(
 }
 
 function sideColumn(item: FromItem, name: string, side: "left" | "right"): ScopeColumn {
-  const found = item.columns.filter((column) => column.name === name && !column.hidden);
+  const found = candidatesFor(item.columns, name).filter((one) => one.name === name && !one.hidden);
   const [column] = found;
   if (column === undefined) {
     throw new SqlError(

@@ -107,13 +107,13 @@ function bindColumnList(
   }
   const context = { environment, scope: new Scope(undefined, undefined), clause: clauses.insert };
   const columns: ColumnDescriptor[] = [];
+  const earlier = new Map<number, ColumnDescriptor>();
   for (const node of nodes) {
     if (!("ResTarget" in node)) throw notSupported("column list item");
     const column = bindTarget(context, table, node.ResTarget);
-    const isTaken = columns.some(
-      (other) => other.id === column.id && !(isPartTarget(column) && isPartTarget(other)),
-    );
-    if (isTaken) {
+    const other = earlier.get(column.id);
+    earlier.set(column.id, column);
+    if (other !== undefined && !(isPartTarget(column) && isPartTarget(other))) {
       throw new SqlError("duplicate_column", `column "${column.name}" specified more than once`, {
         position: environment.position(node.ResTarget.location),
       });

@@ -1,4 +1,3 @@
-import { generatedFrom } from "#catalog/changed-table.ts";
 import { isReferable, type TableDescriptor } from "#catalog/descriptor.ts";
 import { isOfRowAlone } from "#sql/bind/expression-walk.ts";
 import type { UpdatePlan } from "#sql/bind/query-plan.ts";
@@ -9,10 +8,11 @@ export type RowChange = Pick<UpdatePlan, "table" | "assignments" | "checks" | "r
 
 /** Those that are assigned to, and those that are generated from them. */
 export function changedColumnIds({ table, assignments }: RowChange): readonly number[] {
-  return assignments.flatMap(({ columnId }) => [
-    columnId,
-    ...generatedFrom(table, columnId).map(({ id }) => id),
-  ]);
+  const assigned = new Set(assignments.map(({ columnId }) => columnId));
+  const following = table.columns.filter(({ generated }) =>
+    generated?.columnIds.some((id) => assigned.has(id)),
+  );
+  return [...assigned, ...following.map(({ id }) => id)];
 }
 
 /** As in PostgreSQL, a key here is anything that other rows may refer to: the columns of any unique index. */
