@@ -36,6 +36,9 @@ interface Inserted {
 /** Of rows that are encoded before others get their turn. */
 const longBatchBytes = 256 * 1024;
 
+/** Of rows and index entries that are stored before others get their turn. */
+const batchKeysMax = 8_192;
+
 /** Fewer keys are as quickly looked for one by one as with a scan between the first and the last. */
 const scannedRowsMin = 100;
 
@@ -108,6 +111,7 @@ export class InsertOperator implements Operator {
     const isPlain = this.#plan.onConflict === undefined && !run.writes.hasSeveralWriters;
     const frontier = isPlain ? new KeyFrontier() : undefined;
     const place: RowPlace = { number: 0, isStored: false };
+    const indexedRowsMax = Math.ceil(batchKeysMax / (1 + this.#writer.codec.secondary.length));
     let spoolWriter: SpoolWriter | undefined;
     for await (const found of this.#source.run(frame)) {
       for (let from = 0; from < found.length;) {
@@ -115,7 +119,7 @@ export class InsertOperator implements Operator {
         if (spilling !== undefined) await spilling;
         const sending = bulk?.makeRoom(run, this.#writer);
         if (sending !== undefined) await sending;
-        const rowsMax = Math.min(run.pacer.batchRows, bulk?.room ?? Infinity);
+        const rowsMax = Math.min(run.pacer.batchRows, indexedRowsMax, bulk?.room ?? Infinity);
         const isWhole = from === 0 && found.length <= rowsMax;
         const batch = isWhole ? found : found.slice(from, from + rowsMax);
         if (bulk?.isStreaming === true) {

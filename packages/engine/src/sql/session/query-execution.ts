@@ -132,6 +132,8 @@ export class QueryExecution {
         if (!sink.row(row)) await this.run.pacer.place.releaseWhile("client", sink.drained());
         // Whether there are more, the client asks, as it does of PostgreSQL.
         if (this.#rowsSent >= limit) return false;
+        const pause = this.run.pacer.paceAfter(row.length);
+        if (pause !== undefined) await pause;
       }
       if (!(await this.#pull())) return true;
     }
