@@ -28,6 +28,11 @@ export class RelationLookups {
     return [...found].sort(([one], [other]) => one - other).map(([, relation]) => relation);
   }
 
+  newTo(relations: Relations, keysOf: KeysOfRelation<unknown>): readonly StoredRelation[] {
+    const changes = relations.changesFrom(this.#lookups.get(keysOf)?.relations);
+    return [...changes.values()].filter((relation) => relation !== undefined);
+  }
+
   #lookupAt(relations: Relations, keysOf: KeysOfRelation<unknown>): Lookup {
     const known = this.#lookups.get(keysOf);
     if (known?.relations === relations) return known;

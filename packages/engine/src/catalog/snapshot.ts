@@ -252,6 +252,11 @@ export class CatalogSnapshot {
     return this.#lookups.find(this.#relations, keysOf, key);
   }
 
+  /** Those that `relationsBy` has yet to ask for their keys. */
+  relationsNewTo(keysOf: KeysOfRelation<unknown>): readonly StoredRelation[] {
+    return this.#lookups.newTo(this.#relations, keysOf);
+  }
+
   tablesBy<Key>(keysOf: KeysOfRelation<Key>, key: Key): readonly TableDescriptor[] {
     return this.relationsBy(keysOf, key).flatMap((one) => (one.kind === "table" ? one.table : []));
   }

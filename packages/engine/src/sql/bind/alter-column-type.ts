@@ -3,6 +3,7 @@ import { changeColumn, generatedFrom } from "#catalog/changed-table.ts";
 import type { ColumnDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { AlterTableCmd } from "#sql/parse/ast.ts";
 import { oids } from "#sql/types/builtin-types.ts";
+import { oneByOne, type Steps } from "#sql/types/steps.ts";
 import { formatType } from "#sql/types/type.ts";
 import { clauses } from "./bind-context.ts";
 import { indexesWithTypes, requireClasses } from "./changed-indexes.ts";
@@ -20,26 +21,28 @@ import { bindWrittenDefault, checkAsStoredNow, tableScope } from "./stored-expre
 import { bindTypeName } from "./type-name.ts";
 
 /** All of one statement. Each reads the row as it was, and checks and indexes get all new types at once. */
-export function bindAlterTypes(
+export function* bindAlterTypes(
   environment: Environment,
   changes: readonly { readonly command: AlterTableCmd; readonly column: ColumnDescriptor }[],
   before: TableDescriptor,
-): readonly AlterTableAction[] {
+): Steps<readonly AlterTableAction[]> {
   let table = before;
   const scope = tableScope(environment, before);
-  const bound = changes.map(({ command, column }, at) => {
-    if (changes.findIndex((one) => one.column === column) < at) {
+  const seen = new Set<ColumnDescriptor>();
+  const bound = yield* oneByOne(changes, ({ command, column }) => {
+    if (seen.has(column)) {
       throw new SqlError(
         "feature_not_supported",
         `cannot alter type of column "${column.name}" twice`,
       );
     }
+    seen.add(column);
     const action = bindAlterType(environment, command, { table: before, scope }, column);
     const { type, typmod, domain } = action.type;
     table = changeColumn(table, column.id, { type: { oid: type.oid, typmod }, domain });
     return { action, column };
   });
-  return bound.map(({ action, column }) => {
+  return yield* oneByOne(bound, ({ action, column }) => {
     const dependents = dependentsOf(environment, table, column);
     table = { ...table, checks: dependents.checks, secondaryIndexes: dependents.secondaryIndexes };
     return { ...action, ...dependents };

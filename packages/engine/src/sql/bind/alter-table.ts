@@ -5,6 +5,7 @@ import { constraintsOf } from "#catalog/table-constraints.ts";
 import type { AlterTableCmd, AlterTableStmt } from "#sql/parse/ast.ts";
 import type { KeyClause } from "#sql/parse/key-clause.ts";
 import type { ParsedStatement } from "#sql/parse/parser.ts";
+import { oneByOne, type Steps } from "#sql/types/steps.ts";
 import { refuseItself } from "./composite-type.ts";
 import { bindAlterConstraint, bindValidate } from "./alter-foreign-key.ts";
 import { bindAlterIndex } from "./alter-index.ts";
@@ -69,29 +70,49 @@ export function bindAlterTable(
     node.missing_ok === true,
     isMaterialized,
   );
-  if (found.table === undefined) return { kind: "alterTable", actions: [], ...found };
+  const { table } = found;
+  if (table === undefined) return { kind: "alterTable", actions: [], ...found };
+  const bound = environment.longResult("actions", () =>
+    bindActions(environment, node, statement, table),
+  );
+  return { kind: "alterTable", ...found, ...bound };
+}
+
+/** A step is one command: each takes as long as the table is wide. */
+function* bindActions(
+  environment: Environment,
+  node: AlterTableStmt,
+  statement: ParsedStatement,
+  before: TableDescriptor,
+): Steps<Pick<AlterTableStatement, "actions" | "notices" | "rest">> {
   const notices: string[] = [];
   const freed = new Set<string>();
   const names: ConstraintNames = {
-    schema: found.table.schemaName,
-    table: found.table.name,
-    taken: new Set(constraintNames(found.table)),
+    schema: before.schemaName,
+    table: before.name,
+    taken: new Set(constraintNames(before)),
     freed,
   };
   const commands = (node.cmds ?? []).flatMap((command) =>
     "AlterTableCmd" in command ? [command.AlterTableCmd] : [],
   );
-  if (found.table.materialized !== undefined) {
-    for (const { subtype } of commands) refuseAction(found.table, subtype, "materialized views");
+  if (before.materialized !== undefined) {
+    for (const { subtype } of commands) refuseAction(before, subtype, "materialized views");
   }
   const actions: AlterTableAction[] = [];
-  let { table } = found;
+  let table = before;
   const { keyClause } = statement;
   const late = new LateCommands(environment, names);
   const inTurn = commands.toSorted((left, right) => turnOf(left) - turnOf(right));
+  const retyping = commands.filter(({ subtype }) => subtype === "AT_AlterColumnType");
   for (const [at, command] of inTurn.entries()) {
-    const context = { table, names, notices, keyClause, earlier: actions, commands, late };
-    const bound = bindUnlessLate(environment, command, context);
+    const isRetyping = command.subtype === "AT_AlterColumnType";
+    // All changes of types are bound with the first.
+    if (isRetyping && command !== retyping[0]) continue;
+    const context = { table, names, notices, keyClause, earlier: actions, late };
+    const bound = isRetyping
+      ? yield* bindRetyping(environment, retyping, table)
+      : bindUnlessLate(environment, command, context);
     if (bound === undefined) {
       late.postpone(inTurn.slice(at));
       break;
@@ -109,9 +130,23 @@ export function bindAlterTable(
       }
       table = after;
       actions.push(action);
+      yield;
     }
+    yield;
   }
-  return { kind: "alterTable", ...found, actions, notices, rest: late.after(statement) };
+  return { actions, notices, rest: late.after(statement) };
+}
+
+function* bindRetyping(
+  environment: Environment,
+  commands: readonly AlterTableCmd[],
+  table: TableDescriptor,
+): Steps<readonly AlterTableAction[]> {
+  const changes = yield* oneByOne(commands, (command) => ({
+    command,
+    column: findColumn(table, command.name ?? ""),
+  }));
+  return yield* bindAlterTypes(environment, changes, table);
 }
 
 /** Undefined when the command may name a sequence that an earlier one makes. */
@@ -146,8 +181,6 @@ interface AlterContext {
   readonly keyClause: KeyClause | undefined;
   /** The actions that happen before this one. */
   readonly earlier: readonly AlterTableAction[];
-  /** All of the statement. */
-  readonly commands: readonly AlterTableCmd[];
   readonly late: LateCommands;
 }
 
@@ -286,15 +319,6 @@ function bindCommand(
     }
     case "AT_ResetRelOptions":
       return [];
-    case "AT_AlterColumnType": {
-      const all = context.commands.filter(({ subtype }) => subtype === command.subtype);
-      if (command !== all[0]) return [];
-      const changes = all.map((one) => ({
-        command: one,
-        column: findColumn(table, one.name ?? ""),
-      }));
-      return bindAlterTypes(environment, changes, table);
-    }
     case "AT_SetStatistics":
     case "AT_SetStorage":
     case "AT_SetCompression":

@@ -12,7 +12,7 @@ import { bindExpression } from "./expression-binding.ts";
 import { coerce } from "./coerce.ts";
 import { bindCreateTableAs, intoOf } from "./create-table-as.ts";
 import { Environment } from "./environment.ts";
-import { LongWork } from "./long-work.ts";
+import { LongWork, nodesAtOnce } from "./long-work.ts";
 import type { Expression } from "./expression.ts";
 import type { OutputColumn } from "./query-plan.ts";
 import { bindQueryStatement, isQueryNode } from "./query-statement.ts";
@@ -27,7 +27,7 @@ import {
   defaultAsStoredNow,
 } from "./stored-expression.ts";
 import type { BoundTableExpressions } from "./table-expressions.ts";
-import { textType, typeRef } from "./type-ref.ts";
+import { outputColumn, textType, typeRef } from "./type-ref.ts";
 import { withTypeNames } from "./type-names-in-error.ts";
 import { bindUtility } from "./utility.ts";
 import { requirePopulated } from "./views/materialized-view.ts";
@@ -44,9 +44,6 @@ export function bindStatement(
 ): BoundStatement {
   return allSteps(bindInSteps(statement, catalog, parameterTypeOids));
 }
-
-/** Nodes of expressions that are bound in one go: a few milliseconds. */
-const nodesAtOnce = 1_024;
 
 /** The same; long lists of values, the expressions and subqueries of long queries and the views of short ones are bound in steps, all else in the last one. */
 export function* bindInSteps(
@@ -139,12 +136,10 @@ function rowShape(statement: Statement): readonly OutputColumn[] | undefined {
     case "explain":
     case "explainExecute":
       return [
-        {
-          ...(statement.options.format === "json" ? typeRef(oids.json) : textType),
-          name: "QUERY PLAN",
-          tableId: 0,
-          attributeNumber: 0,
-        },
+        outputColumn(
+          statement.options.format === "json" ? typeRef(oids.json) : textType,
+          "QUERY PLAN",
+        ),
       ];
     case "show":
       return statement.name === "all"
@@ -168,14 +163,14 @@ function rowShape(statement: Statement): readonly OutputColumn[] | undefined {
 }
 
 function textColumn(name: string): OutputColumn {
-  return { ...textType, name, tableId: 0, attributeNumber: 0 };
+  return outputColumn(textType, name);
 }
 
 /** What SHOW CLUSTER SETTINGS answers: one row a setting, as it is on this node. */
 const knobColumns: readonly OutputColumn[] = [
   ...["name", "value", "unit", "default_value", "source"].map(textColumn),
-  { ...typeRef(oids.bool), name: "live", tableId: 0, attributeNumber: 0 },
-  { ...typeRef(oids.timestamptz), name: "expires_at", tableId: 0, attributeNumber: 0 },
+  outputColumn(typeRef(oids.bool), "live"),
+  outputColumn(typeRef(oids.timestamptz), "expires_at"),
   textColumn("description"),
 ];
 
@@ -185,6 +180,14 @@ export function bindStoredExpressions(
   table: TableDescriptor,
 ): BoundTableExpressions {
   return boundTableExpressions(withoutText(catalog), table);
+}
+
+export function bindStoredExpressionsInSteps(
+  catalog: BindCatalog,
+  table: TableDescriptor,
+): Steps<BoundTableExpressions> {
+  const environment = withoutText(catalog, new LongWork());
+  return environment.longWork.complete(() => boundTableExpressions(environment, table));
 }
 
 /**

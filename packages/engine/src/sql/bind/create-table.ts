@@ -1,6 +1,7 @@
 import { SqlError, notSupported } from "#base/errors.ts";
 import type { Constraint, CreateStmt, Node } from "#sql/parse/ast.ts";
 import type { ParsedStatement } from "#sql/parse/parser.ts";
+import { oneByOne, type Steps } from "#sql/types/steps.ts";
 import type { ConstraintNames } from "./constraint-name.ts";
 import type { Environment } from "./environment.ts";
 import type { ReferringTable } from "./foreign-key.ts";
@@ -49,6 +50,15 @@ export function bindCreateTable(
   node: CreateStmt,
   statement: ParsedStatement,
 ): CreateTableStatement {
+  return environment.longResult("new table", () => bindElements(environment, node, statement));
+}
+
+/** A step is one column or constraint: each may look at all others. */
+function* bindElements(
+  environment: Environment,
+  node: CreateStmt,
+  statement: ParsedStatement,
+): Steps<CreateTableStatement> {
   if (node.relation === undefined) throw notSupported("CREATE TABLE without a name");
   refuseOptions(node);
   const ifNotExists = node.if_not_exists === true;
@@ -71,13 +81,14 @@ export function bindCreateTable(
       bound.push(...copied.columns.map(plainColumn));
       constraints.push(...copied.keys);
     }
+    yield;
   }
   if (bound.length > columnsMax) {
     throw new SqlError("too_many_columns", `tables can have at most ${columnsMax} columns`);
   }
-  const columns = withGenerated(environment, bound, names);
+  const columns = yield* withGenerated(environment, bound, names);
   checkColumnNames(columns);
-  const { primaryKey, uniques, keyOptions, keyNames } = bindKeys(
+  const { primaryKey, uniques, keyOptions, keyNames } = yield* bindKeys(
     environment,
     bound,
     {
@@ -91,7 +102,7 @@ export function bindCreateTable(
     keyBuckets(statement.keyClause, [...keyOptions, ...(node.options ?? [])]) ??
     copies.find((copied) => copied.hashBuckets !== undefined)?.hashBuckets;
   const copiedChecks = copies.flatMap((copied) => copied.checks);
-  const ownChecks = bindChecks(bound, constraints, late);
+  const ownChecks = yield* bindChecks(bound, constraints, late);
   for (const { name } of copiedChecks) takeName(names, name, true);
   const checks = [...ownChecks, ...copiedChecks];
   const parts = [
@@ -102,7 +113,7 @@ export function bindCreateTable(
   if (parts.includes(place.name))
     throw new SqlError("duplicate_table", `relation "${place.name}" already exists`);
   const table = newKeyedTable(place, columns, { primaryKey, uniques });
-  const foreignKeys = bindForeignKeys(environment, bound, constraints, { table, names });
+  const foreignKeys = yield* bindForeignKeys(environment, bound, constraints, { table, names });
   return {
     kind: "createTable",
     ...place,
@@ -133,16 +144,16 @@ function plainColumn(column: ColumnDefinition): BoundColumn {
   };
 }
 
-function withGenerated(
+function* withGenerated(
   environment: Environment,
   bound: readonly BoundColumn[],
   names: ConstraintNames,
-): readonly ColumnDefinition[] {
+): Steps<readonly ColumnDefinition[]> {
   const neighbours = bound.map(({ column, generation }) => ({
     ...column,
     generated: generation ?? column.generated,
   }));
-  return bound.map(({ column, generation }) =>
+  return yield* oneByOne(bound, ({ column, generation }) =>
     generation === undefined
       ? column
       : {
@@ -153,19 +164,21 @@ function withGenerated(
 }
 
 /** Those of columns come first. */
-function bindForeignKeys(
+function* bindForeignKeys(
   environment: Environment,
   bound: readonly BoundColumn[],
   constraints: readonly Constraint[],
   { table, names }: { readonly table: ReferringTable; readonly names: ConstraintNames },
-): readonly ForeignKeyDefinition[] {
-  const ofColumns = bound.flatMap(({ column, foreignKeys }) =>
-    foreignKeys.map((node) => bindForeignKey(environment, node, table, names, column.name)),
+): Steps<readonly ForeignKeyDefinition[]> {
+  const ofColumns = yield* oneByOne(
+    bound.flatMap(({ column, foreignKeys }) => foreignKeys.map((node) => ({ node, column }))),
+    ({ node, column }) => bindForeignKey(environment, node, table, names, column.name),
   );
-  const ofTable = constraints
-    .filter((constraint) => constraint.contype === "CONSTR_FOREIGN")
+  const ofTable = yield* oneByOne(
+    constraints.filter((constraint) => constraint.contype === "CONSTR_FOREIGN"),
     // A new table has no row that could break it, so NOT VALID says nothing.
-    .map((node) => ({ ...bindForeignKey(environment, node, table, names), validated: true }));
+    (node) => ({ ...bindForeignKey(environment, node, table, names), validated: true }),
+  );
   return [...ofColumns, ...ofTable];
 }
 
@@ -202,7 +215,7 @@ interface KeyRequest {
   readonly isApart?: boolean;
 }
 
-function bindKeys(
+function* bindKeys(
   environment: Environment,
   bound: readonly BoundColumn[],
   {
@@ -215,14 +228,14 @@ function bindKeys(
     readonly isHashed: boolean;
   },
   names: ConstraintNames,
-): {
+): Steps<{
   readonly primaryKey: KeyDefinition | undefined;
   readonly uniques: readonly KeyDefinition[];
   /** Storage parameters of the primary key. */
   readonly keyOptions: readonly Node[];
   /** Its columns. */
   readonly keyNames: ReadonlySet<string>;
-} {
+}> {
   const columns = bound.map((one) => one.column);
   const requests: KeyRequest[] = [];
   for (const { column, primaryKey, uniques } of bound) {
@@ -266,10 +279,13 @@ function bindKeys(
       { position: second.position },
     );
   }
-  const keys = withoutRepeats([
+  const distinct = withoutRepeats([
     ...primaries.map((request) => (isHashed ? { ...request, isApart: true } : request)),
     ...requests.filter(({ kind }) => kind === "unique"),
-  ]).map((request) => bindKey(environment, { ...request, columns, names }));
+  ]);
+  const keys = yield* oneByOne(distinct, (request) =>
+    bindKey(environment, { columns, names, ...request }),
+  );
   const key = primary === undefined ? undefined : keys[0];
   const isDeferrable = key?.deferrable !== undefined;
   return {
@@ -293,23 +309,21 @@ function withoutRepeats(requests: readonly KeyRequest[]): readonly KeyRequest[] 
   return [...firsts.values()];
 }
 
-function bindChecks(
+function* bindChecks(
   bound: readonly BoundColumn[],
   constraints: readonly Constraint[],
   late: LateCommands,
-): readonly CheckDefinition[] {
+): Steps<readonly CheckDefinition[]> {
   const columns = bound.map((one) => one.column);
   const nodes = [
     ...bound.flatMap((one) => one.checks),
     ...constraints.filter((constraint) => constraint.contype === "CONSTR_CHECK"),
   ];
-  // Given names come first, so that made-up ones keep clear of them.
-  for (const node of nodes) {
-    if (node.conname === undefined) continue;
-    const repeated = nodes.filter((other) => other.conname === node.conname).length > 1;
-    if (repeated) {
-      throw new SqlError("duplicate_object", `check constraint "${node.conname}" already exists`);
-    }
+  const given = nodes.flatMap(({ conname }) => conname ?? []);
+  const lastPlaces = new Map(given.map((name, at) => [name, at]));
+  const repeated = given.find((name, at) => lastPlaces.get(name) !== at);
+  if (repeated !== undefined) {
+    throw new SqlError("duplicate_object", `check constraint "${repeated}" already exists`);
   }
-  return late.bindChecks(nodes, columns);
+  return (yield* oneByOne(nodes, (node) => late.bindChecks([node], columns))).flat();
 }

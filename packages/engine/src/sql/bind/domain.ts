@@ -18,12 +18,21 @@ import { bindDefault } from "./table-definition.ts";
 import { bindTypeName } from "./type-name.ts";
 import { declaredType, typeRef } from "./type-ref.ts";
 import { domainDefault } from "./stored-expression.ts";
+import type { Steps } from "#sql/types/steps.ts";
 
 /** CREATE DOMAIN … AS type [DEFAULT …] [NOT NULL] [CHECK (…)] …. */
 export function bindCreateDomain(
   environment: Environment,
-  { domainname, typeName, constraints = [], collClause }: CreateDomainStmt,
+  node: CreateDomainStmt,
 ): CreateDomainStatement {
+  return environment.longResult("new domain", () => bindDomain(environment, node));
+}
+
+/** A step is one check. */
+function* bindDomain(
+  environment: Environment,
+  { domainname, typeName, constraints = [], collClause }: CreateDomainStmt,
+): Steps<CreateDomainStatement> {
   const parts = nameParts(domainname);
   const name = parts.at(-1) ?? "";
   const schemaName = creationSchema(environment, parts.at(-2), undefined);
@@ -73,6 +82,7 @@ export function bindCreateDomain(
           ...domain,
           checks: [...domain.checks, bindCheck(environment, domain, constraint)],
         };
+        yield;
         break;
       default:
         throw notPossible(constraint);

@@ -111,7 +111,7 @@ export class Environment {
     readonly statement?: Node;
     readonly literals?: InputContext;
     /** Absent: what takes long is done in one go. */
-    readonly longWork?: LongWork;
+    readonly longWork?: LongWork | undefined;
     readonly notes?: QueryNotes | undefined;
     readonly storedNames?: StoredNames;
     readonly reader?: Environment["reader"];
@@ -136,13 +136,14 @@ export class Environment {
   }
 
   /** For a stored expression under the same catalog. */
-  forStored(source: SourceText): Environment {
+  forStored(source: SourceText, longWork?: LongWork): Environment {
     return new Environment({
       catalog: this.catalog,
       source,
       parameterTypeOids: [],
       literals: this.#storedLiterals(),
       binders: this.#binders,
+      longWork,
     });
   }
 

@@ -5,6 +5,9 @@ import { KeptViews } from "./views/kept-views.ts";
 /** Steps that a statement may take before others have their turn: some milliseconds. */
 const stepsAtOnce = 4;
 
+/** Nodes of expressions that are bound in one go: a few milliseconds. */
+export const nodesAtOnce = 1_024;
+
 /** Thrown to leave the binding of a statement until something in it is done. */
 class UnfinishedWork {
   readonly rest: Steps<void>;
@@ -87,7 +90,11 @@ export class LongWork {
   *#finish(name: string, steps: Steps<unknown>, errand?: Errand): Steps<void> {
     if (errand !== undefined) yield errand;
     let step = this.#next(steps);
-    for (; step.done !== true; step = this.#next(steps)) yield step.value;
+    for (; step.done !== true; step = this.#next(steps)) {
+      yield step.value;
+      // Short work inside these steps is not to begin them anew.
+      this.#stepsLeft = this.#stepsAtOnce;
+    }
     this.#results.set(name, { result: step.value });
   }
 

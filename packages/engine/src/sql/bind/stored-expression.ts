@@ -2,14 +2,17 @@ import { InvariantViolation } from "#base/assert.ts";
 import type { CheckDescriptor, ColumnDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import { shownDefault } from "#catalog/user-type.ts";
 import type { Node } from "#sql/parse/ast.ts";
-import { parseStatements } from "#sql/parse/parser.ts";
+import { isLongText, parseInSteps, parseStatements } from "#sql/parse/parser.ts";
+import type { ParsedStatement } from "#sql/parse/parser.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
+import { allSteps, type Steps } from "#sql/types/steps.ts";
 import { assignTo } from "./assign-to.ts";
 import { bindCondition, bindExpression } from "./expression-binding.ts";
 import { deparse, storedStyle } from "./deparse.ts";
 import type { Environment } from "./environment.ts";
 import type { Expression } from "./expression.ts";
 import { tableItem } from "./from-item.ts";
+import { LongWork, nodesAtOnce } from "./long-work.ts";
 import type { TableCheck } from "./query-plan.ts";
 import { Scope } from "./scope.ts";
 import { clauses } from "./bind-context.ts";
@@ -18,42 +21,75 @@ import { bindDefault } from "./table-definition.ts";
 import { userTypeOf } from "#sql/types/user-type.ts";
 import { typeRef } from "./type-ref.ts";
 
+/** The text of a stored expression as a syntax tree, with the environment to bind it in. */
+interface ParsedExpression {
+  readonly environment: Environment;
+  readonly node: Node;
+}
+
+const noLimits = { statementLengthMax: Infinity } as const;
+
 /** The table's defaults and checks, bound from their stored text once per version of the table. */
 export function boundTableExpressions(
   environment: Environment,
   table: TableDescriptor,
 ): BoundTableExpressions {
-  return environment.catalog.tableExpressions.get(table, () =>
-    bindTableExpressions(environment, table),
-  );
+  const { tableExpressions, snapshot } = environment.catalog;
+  return tableExpressions.get(table, () => {
+    const steps = (): Steps<BoundTableExpressions> => bindTableExpressions(environment, table);
+    // A descriptor that the statement has made up is another one in each attempt.
+    return snapshot.findTableById(table.id) === table
+      ? environment.longResult(`expressions of ${table.id}`, steps)
+      : allSteps(steps());
+  });
 }
 
-function bindTableExpressions(
+function* bindTableExpressions(
   statement: Environment,
   table: TableDescriptor,
-): BoundTableExpressions {
+): Steps<BoundTableExpressions> {
+  const stored = statement.forStored(statement.source);
   const defaults = new Map<number, Expression>();
   for (const column of table.columns) {
     const { defaultSql = domainDefault(statement, column.domain) } = column;
     if (defaultSql === undefined || column.generated !== undefined) continue;
-    const written = bindWrittenDefault(statement, defaultSql);
-    defaults.set(column.id, assignTo(statement.forStored(statement.source), column, written));
+    const written = yield* bindStoredInSteps(statement, defaultSql, bindDefaultNode);
+    defaults.set(column.id, assignTo(stored, column, written));
   }
-  const checks = table.checks.map((check): TableCheck => {
-    const { environment, node } = parseStored(statement, check.conditionSql);
-    const scope = tableScope(environment, table);
-    const context = { environment, scope, clause: clauses.check };
-    return { name: check.name, condition: bindCondition(context, node, "CHECK") };
-  });
+  const scope = tableScope(stored, table);
+  const checks: TableCheck[] = [];
+  for (const { name, conditionSql } of table.checks) {
+    const condition = yield* bindStoredInSteps(statement, conditionSql, ({ environment, node }) =>
+      bindCondition({ environment, scope, clause: clauses.check }, node, "CHECK"),
+    );
+    checks.push({ name, condition });
+  }
   const conversions = new Map<number, Expression>();
   for (const { columnId, sql } of table.successor?.conversions ?? []) {
-    const { environment, node } = parseStored(statement, sql);
-    const scope = tableScope(environment, table);
-    const written = bindExpression({ environment, scope, clause: clauses.alterType }, node);
+    const written = yield* bindStoredInSteps(statement, sql, ({ environment, node }) =>
+      bindExpression({ environment, scope, clause: clauses.alterType }, node),
+    );
     const column = table.successor?.table.columns.find(({ id }) => id === columnId);
-    if (column !== undefined) conversions.set(columnId, assignTo(environment, column, written));
+    if (column !== undefined) conversions.set(columnId, assignTo(stored, column, written));
   }
   return { defaults, checks, conversions };
+}
+
+/** One step, unless the text is long. */
+function* bindStoredInSteps(
+  caller: Environment,
+  sql: string,
+  bind: (parsed: ParsedExpression) => Expression,
+): Steps<Expression> {
+  yield;
+  if (!isLongText(sql)) return bind(parseStored(caller, sql));
+  const statements = yield* parseInSteps(`SELECT ${sql}`, noLimits);
+  const longWork = new LongWork({ nodes: nodesAtOnce });
+  const parsed = expressionIn(statements, caller, longWork);
+  return yield* longWork.complete(() => {
+    parsed.environment.expansion.restart();
+    return bind(parsed);
+  });
 }
 
 /** The default that a domain, or the next one below it that has any, gives to columns without one. */
@@ -67,7 +103,10 @@ export function domainDefault(environment: Environment, domainOid = 0): string |
 
 /** A stored default as its text has it, which may be of another type than the column. */
 export function bindWrittenDefault(caller: Environment, defaultSql: string): Expression {
-  const { environment, node } = parseStored(caller, defaultSql);
+  return bindDefaultNode(parseStored(caller, defaultSql));
+}
+
+function bindDefaultNode({ environment, node }: ParsedExpression): Expression {
   const scope = new Scope(undefined, undefined);
   return bindExpression({ environment, scope, clause: clauses.columnDefault }, node);
 }
@@ -122,12 +161,15 @@ export function tableScope(environment: Environment, table: TableDescriptor): Sc
   return scope;
 }
 
-/** The text of a stored expression as a syntax tree, with the environment to bind it in. */
-export function parseStored(
+export function parseStored(caller: Environment, sql: string): ParsedExpression {
+  return expressionIn(parseStatements(`SELECT ${sql}`, noLimits), caller);
+}
+
+function expressionIn(
+  [statement]: readonly ParsedStatement[],
   caller: Environment,
-  sql: string,
-): { readonly environment: Environment; readonly node: Node } {
-  const [statement] = parseStatements(`SELECT ${sql}`, { statementLengthMax: Infinity });
+  longWork?: LongWork,
+): ParsedExpression {
   const select =
     statement !== undefined && "SelectStmt" in statement.node
       ? statement.node.SelectStmt
@@ -135,7 +177,7 @@ export function parseStored(
   const target = select?.targetList?.[0];
   const node = target !== undefined && "ResTarget" in target ? target.ResTarget.val : undefined;
   if (statement === undefined || node === undefined) {
-    throw new InvariantViolation(`stored expression is no expression: ${sql}`);
+    throw new InvariantViolation(`stored expression is no expression: ${statement?.text}`);
   }
-  return { environment: caller.forStored(statement.source), node };
+  return { environment: caller.forStored(statement.source, longWork), node };
 }

@@ -30,11 +30,18 @@ export async function alterColumnTypes(
   options: AlterTableOptions,
 ): Promise<TableDescriptor> {
   const { run } = options;
-  const typed = actions.reduce((table, action) => withType(table, action, options), before);
-  const rewritten = actions.reduce(
-    (table, { columnId }) => changeColumn(table, columnId, { missingValue: undefined }),
-    withNewIndexIds(typed),
-  );
+  let typed = before;
+  for (const action of actions) {
+    await run.pacer.pace();
+    typed = withType(typed, action, options);
+  }
+  const ids = new Set(actions.map(({ columnId }) => columnId));
+  const rewritten = withNewIndexIds({
+    ...typed,
+    columns: typed.columns.map((one) =>
+      ids.has(one.id) ? { ...one, missingValue: undefined } : one,
+    ),
+  });
   const [only] = actions.length === 1 ? actions : [];
   const planned = only && copiesWithType(before, rewritten, only, options);
   const copied = planned && (await rewriteByJob(before, planned, options));
@@ -72,7 +79,10 @@ export async function alterColumnTypes(
         options,
       )
     : await rewriteTable(before, rewritten, conversion, options);
-  for (const columnId of values.keys()) await requireConstraints(table, columnId, options);
+  for (const columnId of values.keys()) {
+    await run.pacer.pace();
+    await requireConstraints(table, columnId, options);
+  }
   return table;
 }
 
@@ -194,12 +204,12 @@ function refuseUnderView(table: TableDescriptor, columnId: number, options: Drop
 async function requireConstraints(
   table: TableDescriptor,
   columnId: number,
-  { run, bindChecks }: AlterTableOptions,
+  { run, bindStored }: AlterTableOptions,
 ): Promise<void> {
   const column = table.columns.find(({ id }) => id === columnId);
   assert(column !== undefined, `table ${table.name} has no column ${columnId}`);
   if (column.notNull) await requireNoNulls(table, column, run);
-  const bound = bindChecks(table);
+  const { checks: bound } = await bindStored(table);
   for (const { name, columnIds, validated } of table.checks) {
     const check = bound.find((one) => one.name === name);
     if (check === undefined || validated === false || !columnIds.includes(columnId)) continue;

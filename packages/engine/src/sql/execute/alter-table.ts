@@ -15,8 +15,7 @@ import { indexesWithNames } from "#sql/bind/changed-indexes.ts";
 import type { AlterTableAction, AlterTableStatement } from "#sql/bind/alter-table-statement.ts";
 import { checksWithNames } from "#sql/bind/stored-expression.ts";
 import type { ForeignKeyDefinition } from "#sql/bind/table-elements.ts";
-import type { Expression } from "#sql/bind/expression.ts";
-import type { TableCheck } from "#sql/bind/query-plan.ts";
+import type { BoundTableExpressions } from "#sql/bind/table-expressions.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { alterColumnTypes } from "./alter-column-type.ts";
 import { compileScalar } from "./compile-plan.ts";
@@ -51,10 +50,8 @@ import { containsNulls, fillLastIndex, rewriteTable, type Conversion } from "./t
 import { hasRows } from "./table-rows.ts";
 
 export interface AlterTableOptions extends SchemaChangeOptions {
-  /** The defaults of a table version, bound, by column id. */
-  readonly bindDefaults: (table: TableDescriptor) => ReadonlyMap<number, Expression>;
-  /** The checks of a table version, bound. */
-  readonly bindChecks: (table: TableDescriptor) => readonly TableCheck[];
+  /** The defaults and checks of a table version. */
+  readonly bindStored: (table: TableDescriptor) => Promise<BoundTableExpressions>;
 }
 
 /** Runs the actions in order, each on what the one before left. */
@@ -73,6 +70,7 @@ export async function alterTable(
   const rest = isOne ? options : { ...options, jobs: undefined };
   const retyped = actions.filter((action) => action.kind === "alterType");
   for (const action of actions) {
+    await options.run.pacer.pace();
     if (action.kind !== "alterType") table = await apply(table, action, rest);
     else if (action === retyped[0]) table = await alterColumnTypes(table, retyped, rest);
   }
@@ -96,12 +94,9 @@ function withoutNeedless(
   table: TableDescriptor,
   actions: readonly AlterTableAction[],
 ): readonly AlterTableAction[] {
-  const isNeedless = (action: AlterTableAction): boolean =>
-    action.kind === "setNotNull" &&
-    table.columns.some(
-      ({ id, notNull, isCheckingNulls }) => id === action.columnId && notNull && !isCheckingNulls,
-    );
-  const left = actions.filter((action) => !isNeedless(action));
+  const filled = table.columns.filter((one) => one.notNull && !one.isCheckingNulls);
+  const ids = new Set(filled.map(({ id }) => id));
+  const left = actions.filter((one) => one.kind !== "setNotNull" || !ids.has(one.columnId));
   return left.length === 1 && left[0]?.kind === "addUnique" ? left : actions;
 }
 
@@ -125,7 +120,7 @@ async function apply(
       return dropPart(columnObject(table.id, action.columnId), action.cascade, options);
     case "renameColumn":
       requireRenamable(options, columnObject(table.id, action.columnId));
-      return catalog.putTable(renameColumn(table, action, options));
+      return catalog.putTable(await renameColumn(table, action, options));
     case "renameTable":
       return catalog.putTable({ ...table, name: action.name });
     case "renameIndex":
@@ -234,7 +229,7 @@ async function apply(
         await options.jobs.checkRows(table, { kind: "check", oid });
         return table;
       }
-      const known = options.bindChecks(table).find((one) => one.name === name);
+      const known = (await options.bindStored(table)).checks.find((one) => one.name === name);
       assert(known !== undefined, `table ${table.name} has no check ${name}`);
       await requireCheck(table, name, known.condition, options.run);
       const checks = table.checks.map((one) =>
@@ -314,11 +309,11 @@ async function addColumn(
   let { defaultValue } = column;
   if (column.numbering !== undefined) {
     table = await numberColumns(table, [column], run);
-    defaultValue = options.bindDefaults(table).get(lastVisible(table).id);
+    defaultValue = (await options.bindStored(table)).defaults.get(lastVisible(table).id);
   }
   const { domain } = column.type;
   if (domain !== undefined && column.generated === undefined) {
-    defaultValue ??= options.bindDefaults(table).get(lastVisible(table).id);
+    defaultValue ??= (await options.bindStored(table)).defaults.get(lastVisible(table).id);
   }
   const value = defaultValue === undefined ? undefined : compileScalar(defaultValue);
   const givesValues = value !== undefined || column.generated !== undefined;
@@ -429,7 +424,7 @@ async function addChecks(
   for (const check of checks) {
     const nextOid = await takeOids(options.run, 1);
     table = options.run.catalog.putTable(withCheck(table, check, nextOid));
-    const bound = options.bindChecks(table).find((one) => one.name === check.name);
+    const bound = (await options.bindStored(table)).checks.find((one) => one.name === check.name);
     assert(bound !== undefined, `check ${check.name} was just added`);
     await requireCheck(table, check.name, bound.condition, options.run);
   }
@@ -442,17 +437,18 @@ function lastVisible(table: TableDescriptor): ColumnDescriptor {
   return column;
 }
 
-function renameColumn(
+async function renameColumn(
   table: TableDescriptor,
   { columnId, name }: AlterTableAction & { readonly kind: "renameColumn" },
-  { bindChecks }: AlterTableOptions,
-): TableDescriptor {
+  { bindStored }: AlterTableOptions,
+): Promise<TableDescriptor> {
+  const { checks } = await bindStored(table);
   const renamed = changeColumn(table, columnId, { name });
   return {
     ...renamed,
     columns: columnsWithNames(table, renamed),
     secondaryIndexes: indexesWithNames(table, renamed),
-    checks: checksWithNames(renamed, columnId, bindChecks(table)),
+    checks: checksWithNames(renamed, columnId, checks),
   };
 }
 

@@ -122,7 +122,10 @@ export async function createTable(
     ...(await numberColumns(newTable(definition, nextOid), definition.columns, run)),
     ...(materialized && { materialized }),
   });
-  for (const key of foreignKeys) table = putForeignKey(run, table, key, nextOid);
+  for (const key of foreignKeys) {
+    await run.pacer.pace();
+    table = putForeignKey(run, table, key, nextOid);
+  }
   await options.spread(table);
   return table;
 }

@@ -550,6 +550,8 @@ export class StatementRun {
   ): Promise<void> {
     // The lock would move the snapshot, which a changed row that was read before makes a conflict.
     if (this.catalog.isNew(table)) return;
+    // It checks all that was read before, too, and a statement may lock thousands of tables.
+    await this.pacer.pace();
     if (mode !== "shareUpdateExclusive") this.company.mayKeepOthersWaiting = true;
     const timeoutMs = mayWait ? this.lockTimeoutMs : 1;
     const locking = this.transaction.lockTable(table.id, {

@@ -72,11 +72,11 @@ export function newTable(definition: TableDefinition, nextOid: OidSource): Table
     onCommit: definition.onCommit,
     ...(definition.isUnlogged === true && { isUnlogged: true }),
   };
+  checkKey(base, base.primaryIndex);
   let table = base;
   for (const unique of definition.uniques) table = withUnique(table, unique, nextOid);
   for (const check of definition.checks) table = withCheck(table, check, nextOid);
   for (const index of definition.indexes ?? []) table = withPlainIndex(table, index, nextOid());
-  checkKeys(table);
   return table;
 }
 
@@ -124,12 +124,11 @@ function columnIdsOf(
   });
 }
 
-function checkKeys(table: TableDescriptor): void {
-  for (const index of [table.primaryIndex, ...table.secondaryIndexes]) {
-    for (const id of index.columnIds) {
-      const part = expressionAt(index, id) ?? table.columns.find((column) => column.id === id);
-      keyDatum(part?.type.oid ?? 0);
-    }
+/** 0A000 for a column whose type cannot be part of a key. */
+function checkKey(table: TableDescriptor, index: IndexDescriptor): void {
+  for (const id of index.columnIds) {
+    const part = expressionAt(index, id) ?? table.columns.find((column) => column.id === id);
+    keyDatum(part?.type.oid ?? 0);
   }
 }
 
@@ -178,13 +177,13 @@ export function withIndex(
   table: TableDescriptor,
   index: Omit<IndexDescriptor, "id">,
 ): TableDescriptor {
-  const changed: TableDescriptor = {
+  const added = Object.assign({}, index, { id: table.nextIndexId });
+  checkKey(table, added);
+  return {
     ...table,
-    secondaryIndexes: [...table.secondaryIndexes, { ...index, id: table.nextIndexId }],
+    secondaryIndexes: [...table.secondaryIndexes, added],
     nextIndexId: table.nextIndexId + 1,
   };
-  checkKeys(changed);
-  return changed;
 }
 
 export function withCheck(
@@ -247,7 +246,7 @@ export function withPrimaryKey(
       hashBuckets: key?.hashBuckets,
     },
   });
-  checkKeys(renewed);
+  checkKey(renewed, renewed.primaryIndex);
   return renewed;
 }
 

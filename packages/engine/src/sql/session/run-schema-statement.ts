@@ -1,7 +1,7 @@
 import { SqlError } from "#base/errors.ts";
 import type { BoundStatement, CreateIndexStatement, Statement } from "#sql/bind/statement.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
-import { bindStoredExpressions } from "#sql/bind/bind-statement.ts";
+import { bindStoredExpressionsInSteps } from "#sql/bind/bind-statement.ts";
 import { alterTable } from "#sql/execute/alter-table.ts";
 import { alterDatabase, createDatabase, dropDatabase } from "#sql/execute/databases.ts";
 import { drop } from "#sql/execute/dependencies/drop-objects.ts";
@@ -153,8 +153,8 @@ async function change(
     case "alterTable":
       await alterTable(statement, {
         ...options,
-        bindChecks: (table) => bindStoredExpressions(state.scope.bindCatalog(), table).checks,
-        bindDefaults: (table) => bindStoredExpressions(state.scope.bindCatalog(), table).defaults,
+        bindStored: (table) =>
+          inSteps(bindStoredExpressionsInSteps(state.scope.bindCatalog(), table), run.pacer),
       });
       return statement.command;
     case "createView":

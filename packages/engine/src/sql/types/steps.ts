@@ -28,5 +28,18 @@ export function allSteps<Result>(steps: Steps<Result>): Result {
   }
 }
 
+/** `map` for items of which each may take a while. */
+export function* oneByOne<Item, Result>(
+  items: readonly Item[],
+  work: (item: Item) => Result,
+): Steps<Result[]> {
+  const results: Result[] = [];
+  for (const item of items) {
+    results.push(work(item));
+    yield;
+  }
+  return results;
+}
+
 /** Items that are worked on in one go: a millisecond or two. */
 export const stepLength = 1_024;

@@ -6,6 +6,7 @@ import type { RelationUse, StoredQuery, ViewColumn, ViewDescriptor } from "#cata
 import type { Node, RangeVar, SelectStmt, ViewStmt } from "#sql/parse/ast.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
+import type { Steps } from "#sql/types/steps.ts";
 import { formatType } from "#sql/types/type.ts";
 import { intoOf } from "#sql/bind/create-table-as.ts";
 import { nameParts } from "#sql/bind/environment.ts";
@@ -17,10 +18,15 @@ import { typeReference } from "#sql/types/user-type.ts";
 import { QueryNotes } from "./query-notes.ts";
 import { QueryText } from "./query-text.ts";
 import { RelationNames } from "./relation-names.ts";
-import { bindStoredQuery } from "./view-item.ts";
+import { bindStoredQuery, parseAhead } from "./view-item.ts";
 import { bindUpdatableView, NotUpdatable, requireColumns } from "./view-target.ts";
 import { viewOptions } from "./view-options.ts";
 import type { CreateViewStatement } from "./view-statement.ts";
+
+interface Definition {
+  readonly columns: readonly ViewColumn[];
+  readonly query: StoredQuery;
+}
 
 /** CREATE [OR REPLACE] VIEW. */
 export function bindCreateView(environment: Environment, node: ViewStmt): CreateViewStatement {
@@ -113,9 +119,20 @@ export function bindDefinition(
   select: SelectStmt,
   names: readonly string[],
   command: string | undefined,
-): { readonly columns: readonly ViewColumn[]; readonly query: StoredQuery } {
+): Definition {
   // Errors speak of relations by their aliases, which the notes replace.
   environment.bindQuery(select, { parent: undefined });
+  return environment.longResult("definition", () => writeDown(environment, select, names, command));
+}
+
+/** A step is one pass over the query. */
+function* writeDown(
+  environment: Environment,
+  select: SelectStmt,
+  names: readonly string[],
+  command: string | undefined,
+): Steps<Definition> {
+  yield;
   const notes = new QueryNotes();
   const inner = environment.forNotes(notes, { SelectStmt: select });
   const plan = inner.bindQuery(select, { parent: undefined });
@@ -147,11 +164,16 @@ export function bindDefinition(
     });
     return { sql, reads };
   };
-  const query = [written(false), written(true)].find(
-    (one) => problemWith(environment, one, columns) === undefined,
-  );
-  if (query !== undefined) return { columns, query: withUsesOfText(environment, query) };
-  const detail = problemWith(environment, written(false), columns);
+  let detail: string | undefined;
+  for (const spellsMerged of [false, true]) {
+    yield;
+    const query = written(spellsMerged);
+    yield* parseAhead(query);
+    const problem = problemWith(environment, query, columns);
+    yield;
+    if (problem === undefined) return { columns, query: withUsesOfText(environment, query) };
+    detail ??= problem;
+  }
   throw notSupported("this query in a view", { detail });
 }
 

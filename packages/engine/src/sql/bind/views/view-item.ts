@@ -2,20 +2,22 @@ import { InvariantViolation } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
 import type { StoredQuery, ViewDescriptor } from "#catalog/view.ts";
 import type { RangeVar, SelectStmt } from "#sql/parse/ast.ts";
-import { parseStatements } from "#sql/parse/parser.ts";
+import { isLongText, parseInSteps, parseStatements } from "#sql/parse/parser.ts";
 import type { ParsedStatement } from "#sql/parse/parser.ts";
+import type { Steps } from "#sql/types/steps.ts";
 import type { Environment } from "#sql/bind/environment.ts";
 import { nameInQuery, relationItem } from "#sql/bind/from-item.ts";
 import type { FromItem, FromLevel } from "#sql/bind/from-item.ts";
 import { lockingWithin } from "#sql/bind/locking.ts";
 import type { LockingClause } from "#sql/bind/locking.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
-import { typeRef } from "#sql/bind/type-ref.ts";
+import { declaredType, outputColumn } from "#sql/bind/type-ref.ts";
 import type { BoundView } from "./kept-views.ts";
 import type { QueryNotes } from "./query-notes.ts";
 import { StoredNames } from "./stored-names.ts";
 
 const parsedQueries = new WeakMap<StoredQuery, ParsedStatement>();
+const noLimits = { statementLengthMax: Infinity } as const;
 
 /** The syntax tree of a stored query. It is parsed once. */
 export function parsedQuery(query: StoredQuery): {
@@ -24,7 +26,7 @@ export function parsedQuery(query: StoredQuery): {
 } {
   let statement = parsedQueries.get(query);
   if (statement === undefined) {
-    [statement] = parseStatements(query.sql, { statementLengthMax: Infinity });
+    [statement] = parseStatements(query.sql, noLimits);
     if (statement !== undefined) parsedQueries.set(query, statement);
   }
   if (statement === undefined || !("SelectStmt" in statement.node)) {
@@ -33,18 +35,21 @@ export function parsedQuery(query: StoredQuery): {
   return { statement, select: statement.node.SelectStmt };
 }
 
+/** Spares `parsedQuery` a long text. */
+export function* parseAhead(query: StoredQuery): Steps<void> {
+  if (!isLongText(query.sql) || parsedQueries.has(query)) return;
+  const [statement] = yield* parseInSteps(query.sql, noLimits);
+  if (statement !== undefined) parsedQueries.set(query, statement);
+}
+
 /** A view in FROM: its query, as if it stood there as a subquery. */
 export function viewItem(level: FromLevel, view: ViewDescriptor, node: RangeVar): FromItem {
   const { environment } = level;
   const alias = node.alias?.aliasname ?? nameInQuery(environment, view);
   const locking = lockingWithin(level.locking ?? [], alias);
-  const columns = view.columns.map(({ id, name, type, domain }) => ({
-    ...typeRef(type.oid, type.typmod),
-    ...(domain !== undefined && { domain }),
-    name,
-    tableId: view.id,
-    attributeNumber: id,
-  }));
+  const columns = view.columns.map((column) =>
+    outputColumn(declaredType(column), column.name, view.id, column.id),
+  );
   // To write a query down, it is enough to know the columns of the views in it.
   const plan: QueryPlan =
     environment.notes === undefined
@@ -68,6 +73,7 @@ function bindView(
   refuseRecursion(environment, view);
   // A view of constants depends on no table, but it may be replaced.
   if (view.query.reads.length === 0) environment.readsNames = true;
+  environment.longWork.resultOf(`tree of view ${view.id}`, () => parseAhead(view.query));
   return bindStoredQuery(environment, view.id, view.query, { locking });
 }
 

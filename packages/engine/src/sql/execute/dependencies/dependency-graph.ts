@@ -1,5 +1,6 @@
 import { descriptorOf, oidOf, type StoredRelation } from "#catalog/relations.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
+import type { Steps } from "#sql/types/steps.ts";
 import { dependenciesOf, goesWith, needing } from "./dependency.ts";
 import type { Definition, Dependency } from "./dependency.ts";
 import { columnObject, extensionObject, relationObject, typeObject } from "./schema-object.ts";
@@ -40,6 +41,14 @@ export class DependencyGraph {
       const known = this.#ofTypes.get(dependency.needed.ownerId);
       if (known === undefined) this.#ofTypes.set(dependency.needed.ownerId, [dependency]);
       else known.push(dependency);
+    }
+  }
+
+  /** Does ahead what the first `on` would do in one go: after a start, that is to look at every relation. */
+  *prepare(): Steps<void> {
+    for (const relation of this.#snapshot.relationsNewTo(neededIds)) {
+      outwardOfRelation(relation);
+      yield;
     }
   }
 

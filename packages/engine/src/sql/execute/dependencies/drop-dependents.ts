@@ -6,6 +6,7 @@ import { DependencyGraph } from "./dependency-graph.ts";
 import type { DropCatalog, DropOptions } from "./drop-options.ts";
 import { DropPlan } from "./drop-plan.ts";
 import { relationObject, type SchemaObject } from "./schema-object.ts";
+import { allSteps } from "#sql/types/steps.ts";
 
 /* Drops that touch no rows, so that jobs can make them, too. */
 
@@ -25,7 +26,7 @@ export function dropDependents(
 ): boolean {
   const changes = new Map([[table.id, { kind: "table", table } as const]]);
   const snapshot = catalog.snapshot.with(undefined, changes);
-  const plan = new DropPlan(snapshot, context, [part]);
+  const plan = allSteps(DropPlan.of(snapshot, context, [part]));
   const isGenerated = ({ kind, ownerId, id }: SchemaObject): boolean =>
     kind === "column" &&
     ownerId === table.id &&
@@ -45,7 +46,8 @@ export function dropIdentitySequence(
   { run: { catalog, context }, notice }: DropOptions,
   sequence: SequenceDescriptor,
 ): void {
-  new DropPlan(catalog.snapshot, context, [relationObject(sequence.id)]).announce(false, notice);
+  const plan = allSteps(DropPlan.of(catalog.snapshot, context, [relationObject(sequence.id)]));
+  plan.announce(false, notice);
   catalog.removeSequence(sequence);
 }
 

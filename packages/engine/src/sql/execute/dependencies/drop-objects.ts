@@ -6,6 +6,7 @@ import type { TypeDescriptor } from "#catalog/user-type.ts";
 import type { Statement } from "#sql/bind/statement.ts";
 import { dropPrimaryKey } from "#sql/execute/drop-primary-key.ts";
 import { removeExtension } from "#sql/execute/extensions.ts";
+import { inSteps } from "#sql/execute/pacer.ts";
 import type { SchemaChangeOptions } from "#sql/execute/schema-change.ts";
 import { alterComposite, refuseWrittenRows } from "#sql/execute/user-types/change-composites.ts";
 import { keepFields } from "#sql/execute/user-types/composite-values.ts";
@@ -60,7 +61,7 @@ export async function dropObjects(
 ): Promise<void> {
   if (targets.length === 0) return;
   const { catalog, context, pacer } = options.run;
-  const plan = new DropPlan(catalog.snapshot, context, targets);
+  const plan = await inSteps(DropPlan.of(catalog.snapshot, context, targets), pacer);
   plan.announce(cascade, options.notice);
   const objects = plan.objects.toSorted((one, other) => stages[one.kind] - stages[other.kind]);
   for (const object of objects) {

@@ -6,6 +6,7 @@ import { bindCatalogOf } from "#sql/execute/bind-catalog-of.ts";
 import { statementContext } from "#sql/execute/statement-context.ts";
 import { queryOf, queryOwners } from "#sql/execute/views/query-owners.ts";
 import type { EvalContext } from "#sql/types/function.ts";
+import type { Steps } from "#sql/types/steps.ts";
 import { DependencyGraph } from "./dependency-graph.ts";
 import { needing, type Dependency } from "./dependency.ts";
 import type { DropOptions } from "./drop-options.ts";
@@ -34,12 +35,27 @@ export class DropPlan {
   /** Of the descriptors that go as a whole. */
   readonly #wholeIds = new Set<number>();
 
-  constructor(snapshot: CatalogSnapshot, context: EvalContext, targets: readonly SchemaObject[]) {
+  /** A step is one object. */
+  static *of(
+    snapshot: CatalogSnapshot,
+    context: EvalContext,
+    targets: readonly SchemaObject[],
+  ): Steps<DropPlan> {
+    const plan = new DropPlan(snapshot, context, targets);
+    yield* plan.#graph.prepare();
+    for (const target of targets) yield* plan.#visit(target, undefined);
+    return plan;
+  }
+
+  private constructor(
+    snapshot: CatalogSnapshot,
+    context: EvalContext,
+    targets: readonly SchemaObject[],
+  ) {
     this.#snapshot = snapshot;
     this.#context = context;
     this.#targets = targets;
     this.#graph = new DependencyGraph(snapshot);
-    for (const target of targets) this.#visit(target, undefined);
   }
 
   /** Each comes before what it needs. The parts of a descriptor that goes as a whole are left out. */
@@ -85,13 +101,14 @@ export class DropPlan {
     );
   }
 
-  #visit(object: SchemaObject, reason: Visit["reason"]): void {
+  *#visit(object: SchemaObject, reason: Visit["reason"]): Steps<void> {
     const key = keyOf(object);
     const known = this.#visits.get(key);
     if (known !== undefined) {
       if (reason === undefined) known.reason = undefined;
       return;
     }
+    yield;
     const visit = { object, reason };
     this.#visits.set(key, visit);
     if (isWhole(object, this.#snapshot)) this.#wholeIds.add(object.ownerId);
@@ -102,7 +119,7 @@ export class DropPlan {
     ];
     dependencies.sort((one, other) => this.#birth(other.dependent) - this.#birth(one.dependent));
     for (const { dependent, member, isAutomatic } of dependencies) {
-      this.#visit(dependent, isAutomatic ? undefined : { needed: object, member });
+      yield* this.#visit(dependent, isAutomatic ? undefined : { needed: object, member });
     }
     this.#finished.push(visit);
   }

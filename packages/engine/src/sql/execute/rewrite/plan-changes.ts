@@ -115,7 +115,7 @@ export async function planChanges(
 ): Promise<PlannedChanges | undefined> {
   // Values of the table's row type, in other tables, would have to be written anew as well.
   const changesColumns = actions.some(({ kind }) => kind === "addColumn" || kind === "dropColumn");
-  if (changesColumns && columnsHolding(options.run.catalog.snapshot, before.id).length > 0)
+  if (changesColumns && columnsHolding(options.run.catalog.snapshot, [before.id]).length > 0)
     return undefined;
   const changes = new Changes(before, options);
   for (const action of actions) if (!(await changes.add(action))) return undefined;

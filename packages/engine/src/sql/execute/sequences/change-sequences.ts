@@ -98,7 +98,10 @@ export async function numberColumns(
   run: StatementRun,
 ): Promise<TableDescriptor> {
   const planned = await planNumbering(table, definitions, run);
-  for (const sequence of planned.sequences) run.catalog.putSequence(sequence);
+  for (const sequence of planned.sequences) {
+    await run.pacer.pace();
+    run.catalog.putSequence(sequence);
+  }
   return planned.table;
 }
 
@@ -119,6 +122,7 @@ export async function planNumbering(
   let id = await run.reserveOids(numbered.length);
   let changed = table;
   for (const { name, sequenceName, rules, identity } of numbered) {
+    await run.pacer.pace();
     const column = table.columns.find((one) => one.name === name);
     assert(column !== undefined, `column ${name} was just made`);
     const owner = { tableId: table.id, columnId: column.id, isIdentity: identity !== undefined };

@@ -57,7 +57,7 @@ export async function alterComposite(
 }
 
 function refuseHolders(snapshot: CatalogSnapshot, type: CompositeDescriptor): void {
-  const [first] = columnsHolding(snapshot, type.id);
+  const [first] = columnsHolding(snapshot, [type.id]);
   if (first === undefined) return;
   throw new SqlError(
     "feature_not_supported",
@@ -67,7 +67,7 @@ function refuseHolders(snapshot: CatalogSnapshot, type: CompositeDescriptor): vo
 
 /** 0A000 where PostgreSQL would write a new row of the other table, whose column has the type of this one's rows. */
 export function refuseRowHolders(snapshot: CatalogSnapshot, table: TableDescriptor): void {
-  const [first] = columnsHolding(snapshot, table.id);
+  const [first] = columnsHolding(snapshot, [table.id]);
   if (first === undefined) return;
   throw new SqlError(
     "feature_not_supported",

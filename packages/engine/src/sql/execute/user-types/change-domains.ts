@@ -134,7 +134,10 @@ function rowsWith(
     ),
     ...[...snapshot.tables, ...snapshot.views].filter(({ columns }) => columns.some(hasDomain)),
   ];
-  return owners.flatMap(({ id }) => columnsHolding(snapshot, id));
+  return columnsHolding(
+    snapshot,
+    owners.map(({ id }) => id),
+  );
 }
 
 /** Over a row that has the value alone. */

@@ -17,12 +17,12 @@ interface HoldingColumn {
   readonly column: ColumnDescriptor;
 }
 
-/** `relationId` is the type's, or that of the relation whose rows have it. */
+/** Each id is a type's, or that of the relation whose rows have the type. */
 export function columnsHolding(
   snapshot: CatalogSnapshot,
-  relationId: number,
+  relationIds: readonly number[],
 ): readonly HoldingColumn[] {
-  const wanted = rowTypeOid(relationId);
+  const wanted = new Set(relationIds.map((id) => rowTypeOid(id)));
   const known = new Map<number, boolean>();
   const holds = (typeOid: number): boolean => {
     const oid = itemTypeOf(typeOid) ?? typeOid;
@@ -30,7 +30,7 @@ export function columnsHolding(
     let answer = known.get(oid);
     if (answer === undefined) {
       answer =
-        oid === wanted ||
+        wanted.has(oid) ||
         (attributesOf(snapshot, oid) ?? []).some((attribute) => holds(attribute.typeOid));
       known.set(oid, answer);
     }
@@ -62,7 +62,7 @@ export async function keepFields(
 ): Promise<void> {
   const { run } = options;
   const convert = valuesWith(rowTypeOid(relationId), kept);
-  const columns = columnsHolding(run.catalog.snapshot, relationId);
+  const columns = columnsHolding(run.catalog.snapshot, [relationId]);
   for (const before of new Set(columns.map(({ table }) => table))) {
     const ids = columns.filter(({ table }) => table === before).map(({ column }) => column.id);
     const slots = ids.map((id) => before.columns.findIndex((column) => column.id === id));

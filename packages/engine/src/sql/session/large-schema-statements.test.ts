@@ -1,0 +1,161 @@
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { TransactionCatalog } from "#catalog/transaction-catalog.ts";
+import { SimClock } from "#runtime/sim/sim-clock.ts";
+import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import { Environment } from "#sql/bind/environment.ts";
+import { DependencyGraph } from "#sql/execute/dependencies/dependency-graph.ts";
+import { MemoryKv } from "#testing/memory-kv.ts";
+import { MemoryTransaction } from "#testing/memory-transaction.ts";
+import { SqlClient, runText } from "#testing/sql-client.ts";
+import type { Session } from "./protocol.ts";
+
+/** Only what the tests count takes time here, and each piece of it uses up a slice. */
+class WorkClock extends SimClock {
+  #nowMs = 0;
+  #piecesInTurn = 0;
+  pieces = 0;
+  piecesInTurnMax = 0;
+
+  work(): void {
+    this.#nowMs += 5;
+    this.pieces++;
+    this.piecesInTurnMax = Math.max(this.piecesInTurnMax, ++this.#piecesInTurn);
+  }
+
+  restart(): void {
+    this.pieces = this.#piecesInTurn = this.piecesInTurnMax = 0;
+  }
+
+  override monotonicMs(): number {
+    return this.#nowMs;
+  }
+
+  override yield(): Promise<void> {
+    this.#piecesInTurn = 0;
+    return Promise.resolve();
+  }
+}
+
+const clock = new WorkClock();
+let session: Session;
+
+function countAsWork<Name extends string>(
+  owner: Record<Name, (...args: never[]) => unknown>,
+  name: Name,
+): void {
+  const method = owner[name];
+  vi.spyOn(owner as Record<string, typeof method>, name as string).mockImplementation(function (
+    this: unknown,
+    ...args: never[]
+  ) {
+    clock.work();
+    return method.apply(this, args);
+  } as never);
+}
+
+beforeAll(async () => {
+  session = await (await SqlClient.open(new MemoryKv(), simRuntime(1, { clock }), 1)).connect();
+});
+
+/** The rows of the last statement, or the error. Everything is taken back. */
+async function outcome(text: string, before = ""): Promise<unknown> {
+  try {
+    expect((await runText(session, `BEGIN; ${before}`)).error).toBeUndefined();
+    clock.restart();
+    const { error, results } = await runText(session, text);
+    return error === undefined ? results.at(-1)?.rows : `${error.code} ${error.message}`;
+  } finally {
+    await runText(session, "ROLLBACK");
+  }
+}
+
+const partCount = 150;
+const list = (item: (at: number) => string, separator = ",", count = partCount): string =>
+  Array.from({ length: count }, (_, at) => item(at)).join(separator);
+const table = (column: (at: number) => string): string =>
+  `CREATE TABLE w (id int PRIMARY KEY, ${list((at) => `c${at} ${column(at)}`)})`;
+const wide = table(() => "int");
+const alter = (action: (at: number) => string): string => `ALTER TABLE w ${list(action)}`;
+const names = list((at) => `t${at}`);
+
+describe("others have turns", () => {
+  beforeAll(async () => {
+    await runText(
+      session,
+      list((at) => `CREATE TABLE t${at} (id int PRIMARY KEY)`, ";"),
+    );
+    countAsWork(Environment.prototype, "bindExpression");
+    countAsWork(TransactionCatalog.prototype, "putTable");
+    countAsWork(TransactionCatalog.prototype, "putSequence");
+    countAsWork(DependencyGraph.prototype, "on");
+    countAsWork(MemoryTransaction.prototype, "lockTable");
+  });
+
+  afterAll(() => {
+    vi.restoreAllMocks();
+  });
+
+  test.each([
+    ["defaults of a new table", table(() => "int DEFAULT 1"), ""],
+    ["checks of a new table", table((at) => `int CHECK (c${at} > 0)`), ""],
+    ["generated columns of a new table", table(() => "int GENERATED ALWAYS AS (id) STORED"), ""],
+    ["sequences of a new table", table(() => "serial"), ""],
+    ["foreign keys of a new table", table(() => "int REFERENCES w"), ""],
+    ["checks of a domain", `CREATE DOMAIN d AS int ${list(() => "CHECK (true)", " ")}`, ""],
+    ["new columns", alter((at) => `ADD d${at} int DEFAULT 1`), wide],
+    ["new defaults", alter((at) => `ALTER c${at} SET DEFAULT 1`), wide],
+    ["new types", alter((at) => `ALTER c${at} TYPE bigint`), wide],
+    ["dropped NOT NULL", alter((at) => `ALTER c${at} DROP NOT NULL`), wide],
+    ["stored defaults", "INSERT INTO w VALUES (1)", table(() => "int DEFAULT 1")],
+    ["stored checks", "ALTER TABLE w RENAME id TO key", table(() => "int CHECK (id > 0)")],
+    ["objects that DROP takes along", "DROP TABLE w", table(() => "int DEFAULT 1")],
+    ["tables that are locked", `LOCK ${names}`, ""],
+    ["tables that are emptied", `TRUNCATE ${names}`, ""],
+  ])("between the %s", async (_, text, before) => {
+    expect(await outcome(text, before)).not.toBeTypeOf("string");
+    expect(clock.pieces).toBeGreaterThanOrEqual(partCount);
+    expect(clock.piecesInTurnMax).toBeLessThanOrEqual(20);
+  });
+});
+
+/** A list this long has the binding of its statement begin anew. */
+const among = (column: string, first: number): string =>
+  `CHECK (${column} IN (${list((at) => String(first + at), ",", 6_000)}))`;
+const checkNames = "SELECT string_agg(conname, ' ' ORDER BY oid) FROM pg_constraint";
+
+test.each([
+  ["CREATE TABLE", `CREATE TABLE w (a int, CHECK (a > 0), ${among("a", 0)}, ${among("a", 10)})`],
+  [
+    "ALTER TABLE",
+    `CREATE TABLE w (); ALTER TABLE w ADD a int CHECK (a > 0) ${among("a", 0)}, ADD ${among("a", 10)}`,
+  ],
+])("long checks of %s get their names once, and hold", async (_, made) => {
+  expect(await outcome(`${checkNames} WHERE conrelid = 'w'::regclass`, made)).toEqual([
+    ["w_a_check w_a_check1 w_a_check2"],
+  ]);
+  expect(await outcome("INSERT INTO w VALUES (10), (5999) RETURNING a", made)).toHaveLength(2);
+  expect(await outcome("ALTER TABLE w RENAME a TO b; INSERT INTO w VALUES (9)", made)).toBe(
+    '23514 new row for relation "w" violates check constraint "w_a_check2"',
+  );
+});
+
+test("a view with a long text is written down and read", async () => {
+  const view = `CREATE VIEW v AS SELECT * FROM (VALUES ${list((at) => `(${at}, 'x${at}')`, ",", 3_000)}) r (a, b)`;
+  expect(await outcome("SELECT count(*), max(b) FROM v WHERE a < 100", view)).toEqual([
+    ["100", "x99"],
+  ]);
+});
+
+test.each([
+  ["SELECT c149, w.c0 FROM w", [["149", "0"]]],
+  ["SELECT c7 FROM w JOIN w o USING (c7)", [["7"]]],
+  ["SELECT count(*) FROM w NATURAL JOIN w o", [["1"]]],
+  ["SELECT c7 FROM w, w o", '42702 column reference "c7" is ambiguous'],
+  ["SELECT c150 FROM w", '42703 column "c150" does not exist'],
+  ["UPDATE w SET c3 = 1, c149 = 2, c3 = 1", '42601 multiple assignments to same column "c3"'],
+  ["INSERT INTO w (c3, id, c3) VALUES (1, 2, 3)", '42701 column "c3" specified more than once'],
+])("names among the columns of a wide table: %s", async (text, expected) => {
+  expect(await outcome(text, `${wide}; INSERT INTO w VALUES (1, ${list(String)})`)).toEqual(
+    expected,
+  );
+});
