@@ -235,7 +235,7 @@ class CommitAtAnchor {
     const { checks } = this.#division;
     const { id: transactionId, expiration } = this.#transaction;
     const decides = { transactionId, expiration, writtenSpans: this.#intents.writtenSpans };
-    const request = { ...commitRequest(plan), decides };
+    const request = { decides, ...commitRequest(plan) };
     return checks.isEmpty
       ? request
       : { ...request, notAfter: zeroTimestamp, mayCommitAt: checks.holdAt };

@@ -28,7 +28,7 @@ export async function* readAhead(
   options: ScanOptions,
 ): AsyncGenerator<ScanChunk> {
   // The first read chooses the snapshot and verifies the catalog. Most spans end with it.
-  const first = await run.scan(span, { ...options, task: undefined });
+  const first = await run.scan(span, withoutTask(options));
   yield first;
   if (first.rest === undefined) return;
   const mayReadAhead = !run.pacer.place.isBackground && run.memory.bytesMax >= statementBytesMin;
@@ -128,7 +128,7 @@ export async function* readInTurn(
   span: Span,
   options: ScanOptions,
 ): AsyncGenerator<ScanChunk> {
-  let chunk = await run.scan(span, { ...options, task: undefined });
+  let chunk = await run.scan(span, withoutTask(options));
   yield chunk;
   if (chunk.rest === undefined) return;
   const chunks = new LongScan(run, options);
@@ -167,4 +167,8 @@ class LongScan {
     if (!hasPaid) this.#options = { ...this.#options, task: undefined };
     return chunk;
   }
+}
+
+function withoutTask(options: ScanOptions): ScanOptions {
+  return options.task === undefined ? options : { ...options, task: undefined };
 }

@@ -349,7 +349,7 @@ export class ScanOperator implements Operator {
     const reading = this.#reading;
     const fetcher = this.#fetcher;
     const scan = (span: Span): Promise<ScanChunk> =>
-      run.scan(span, { ...reading, rowsMax: run.pacer.readRows, reverse });
+      run.scan(span, { rowsMax: run.pacer.readRows, reverse, ...reading });
     const entries = scanPrefixes(prefixes, {
       reverse,
       areWholeKeys,
@@ -395,7 +395,7 @@ export class ScanOperator implements Operator {
     const scan = async (span: Span, rowsMax: number): Promise<ScanChunk> => {
       const pause = run.pacer.pace();
       if (pause !== undefined) await pause;
-      return run.scan(span, { ...this.#reading, rowsMax: Math.min(rowsMax, run.pacer.readRows) });
+      return run.scan(span, { rowsMax: Math.min(rowsMax, run.pacer.readRows), ...this.#reading });
     };
     const batches = await found.keys(frame, scan);
     if (batches !== undefined) {
@@ -460,7 +460,7 @@ export class ScanOperator implements Operator {
     const counts = { read: 0, kept: 0 };
     for (let rowsMax = firstRows; rest !== undefined; rowsMax = nextRows(rowsMax, counts, limit)) {
       if (mayReadAhead && (rest !== span || !isNarrow)) {
-        const options = { ...this.#reading, rowsMax: frame.run.pacer.readRows };
+        const options = { rowsMax: frame.run.pacer.readRows, ...this.#reading };
         for await (const { rows } of readAhead(frame.run, rest, options)) {
           yield* this.#keepEntries(rows, frame);
         }

@@ -73,8 +73,8 @@ export class AggregateOperator implements Operator {
       aggregates.every(({ distinct, orderBy }) => !distinct && orderBy.length === 0);
     this.#plainAggregates = isPlain ? shared.aggregates : undefined;
     this.#sets = groupingSets.map((set) => ({
-      ...shared,
       columns: groups.map((_, at) => set.includes(at)),
+      ...shared,
       decidingColumns: set.slice(0, decidingCount),
       groupingBits: groupingCalls.map((call) =>
         call.reduce((bits, at) => bits * 2 + (set.includes(at) ? 0 : 1), 0),

@@ -148,7 +148,7 @@ export class ColumnScan {
     const lazy = new LazyTask(tasks, frame);
     // Background work rests for the statements of its own node, and cannot for those of others.
     const task = pacer.place.isBackground || !isWhole ? undefined : lazy.bytesFor;
-    const options = { ...this.#reading, rowsMax: pacer.readRows, extractor: columns, task };
+    const options = { rowsMax: pacer.readRows, extractor: columns, task, ...this.#reading };
     for await (const chunk of (isDrained ? readAhead : readInTurn)(run, rest ?? span, options)) {
       const rowCount = rowCountOf(chunk);
       const outcome = chunk.outcome && decodeOutcome(chunk.outcome.bytes);
