@@ -49,6 +49,38 @@ class CopyIn implements Submittable {
   }
 }
 
+/** One COPY … TO STDOUT. It keeps each message of data as a text of one character for each byte. */
+class CopyOut implements Submittable {
+  readonly #statement: string;
+  readonly #messages: string[] = [];
+  readonly #done: (messages: readonly string[]) => void;
+  readonly handleError: (error: DatabaseError) => void;
+
+  constructor(
+    statement: string,
+    done: (messages: readonly string[]) => void,
+    fail: (error: DatabaseError) => void,
+  ) {
+    this.#statement = statement;
+    this.#done = done;
+    this.handleError = fail;
+  }
+
+  submit(connection: Connection): void {
+    (connection as CopyConnection).query(this.#statement);
+  }
+
+  handleCopyData({ chunk }: { readonly chunk: Buffer }): void {
+    this.#messages.push(chunk.toString("latin1"));
+  }
+
+  handleCommandComplete(): void {}
+
+  handleReadyForQuery(): void {
+    this.#done(this.#messages);
+  }
+}
+
 /** A PostgreSQL that takes COPY, in a schema of its own. */
 export class CopyOracle {
   readonly #client: Client;
@@ -67,6 +99,12 @@ export class CopyOracle {
 
   async copyIn(statement: string, input: Uint8Array): Promise<CopyOutcome> {
     return this.#client.query(new CopyIn(statement, input)).outcome;
+  }
+
+  copyOut(statement: string): Promise<readonly string[]> {
+    return new Promise((resolve, reject) => {
+      this.#client.query(new CopyOut(statement, resolve, reject));
+    });
   }
 
   async rows(text: string): Promise<readonly unknown[]> {

@@ -159,3 +159,22 @@ test.skipIf(oracleUrl === undefined).for([
     await oracle.close();
   }
 });
+
+/** Drivers such as ADBC's decode each message by itself. */
+test.skipIf(oracleUrl === undefined).for(["BINARY", "CSV HEADER", "(HEADER)", ""])(
+  "COPY TO STDOUT %s is cut into messages as by PostgreSQL",
+  async (format) => {
+    const oracle = await CopyOracle.open(oracleUrl ?? "");
+    try {
+      const session = await (await SqlClient.inMemory()).connect();
+      for (const count of [0, 1, 3]) {
+        const statement = `COPY (SELECT g, 'x' AS t FROM generate_series(1, ${count}) g) TO STDOUT ${format}`;
+        const sink = new CollectingSink(session);
+        await session.simpleQuery(statement, sink);
+        expect(sink.copied).toEqual(await oracle.copyOut(statement));
+      }
+    } finally {
+      await oracle.close();
+    }
+  },
+);

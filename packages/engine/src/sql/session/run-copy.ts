@@ -204,10 +204,9 @@ export async function runCopyTo(
   try {
     const isBinary = format.kind === "binary";
     const texts = new RowTexts(isBinary ? [] : columns.map(({ type }) => type), state.inputContext);
-    const line = isBinary ? binaryLine(columns, state) : textLine(state, columns, format, texts);
+    const line = isBinary ? binaryLines(columns, state) : textLine(state, columns, format, texts);
     let count = 0;
     sink.copyOut(columns.length, isBinary);
-    if (isBinary) sink.copyData(binaryCopyHeader());
     if (format.header === true) {
       const names = columns.map((column) => column.name);
       sink.copyData(encoded(state, copyHeader(names, format), format));
@@ -220,7 +219,7 @@ export async function runCopyTo(
       prepareRow: (row) => texts.prepare(row),
       drained: () => sink.drained(),
     });
-    if (isBinary) sink.copyData(binaryCopyEnd());
+    if (isBinary) sink.copyData(count === 0 ? withHeader(binaryCopyEnd()) : binaryCopyEnd());
     sink.copyDone();
     return `COPY ${count}`;
   } finally {
@@ -228,12 +227,23 @@ export async function runCopyTo(
   }
 }
 
-function binaryLine(
+function binaryLines(
   columns: readonly OutputColumn[],
   { inputContext }: SessionState,
 ): (row: Row) => Uint8Array {
   const typeOids = columns.map(({ type }) => type.oid);
-  return (row) => binaryCopyRow(row, typeOids, inputContext);
+  let isFirst = true;
+  return (row) => {
+    const line = binaryCopyRow(row, typeOids, inputContext);
+    if (!isFirst) return line;
+    isFirst = false;
+    return withHeader(line);
+  };
+}
+
+/** PostgreSQL sends the header in one message with what follows it, and drivers such as ADBC's take each message for a row. */
+function withHeader(first: Uint8Array): Uint8Array {
+  return Buffer.concat([binaryCopyHeader(), first]);
 }
 
 function textLine(
