@@ -70,6 +70,7 @@ export const sqlStates = {
   no_active_sql_transaction: { code: "25P01", retry: "never" },
   in_failed_sql_transaction: { code: "25P02", retry: "never" },
   idle_in_transaction_session_timeout: { code: "25P03", retry: "never" },
+  transaction_timeout: { code: "25P04", retry: "never" },
   invalid_sql_statement_name: { code: "26000", retry: "never" },
   invalid_authorization_specification: { code: "28000", retry: "never" },
   invalid_password: { code: "28P01", retry: "never" },

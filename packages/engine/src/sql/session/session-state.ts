@@ -10,7 +10,6 @@ import { firstDatabase } from "#catalog/database.ts";
 import { reserveOids } from "#catalog/oids.ts";
 import type { JobRun } from "#jobs/job-run.ts";
 import type { AttemptStart, CommitOutcome } from "#kv/api.ts";
-import type { Cancel } from "#runtime/ports.ts";
 import type { IsolationLevel, TransactionModes } from "#sql/bind/session-statements.ts";
 import { AdvisoryLocks } from "#sql/execute/advisory/advisory-locks.ts";
 import type { IngestJob } from "#sql/execute/ingest-jobs.ts";
@@ -36,6 +35,7 @@ import { statementLabel } from "./statement-label.ts";
 import { SessionTrace } from "./statement-log.ts";
 import { resolveSystemTime, stalenessWarning } from "./system-time.ts";
 import { SessionTemporaries } from "./temporary/session-temporaries.ts";
+import { SessionTimers } from "./session-timers.ts";
 
 /** Of its last text, an idle session keeps so much for `pg_stat_activity`. */
 const idleTextLengthMax = 65_536;
@@ -79,12 +79,13 @@ export class SessionState {
   #stateChangedAt: bigint;
   /** Ends what runs now; renewed between messages, never within one. */
   #signal = new QuickSignal();
-  #idleTimeout: Cancel | undefined;
+  readonly #timers: SessionTimers;
   #keepAliveMs: number | undefined;
 
   constructor(engine: SqlEngine, options: SessionOptions, databaseId: number) {
     this.engine = engine;
     this.options = options;
+    this.#timers = new SessionTimers(engine.runtime.clock, options.terminate);
     this.databaseId = databaseId;
     this.#catalog = engine.catalogStore.ofDatabase(databaseId);
     this.scope = new SessionScope(this, this.#catalog);
@@ -208,8 +209,7 @@ export class SessionState {
     this.transaction?.kv.releaseAfter(this.transaction.savepoints.at(-1)?.kv);
     // In the middle of a batch, an abort that no statement has noticed yet still counts.
     if (this.transaction?.isFailed !== false) this.#forgetAbort();
-    this.#idleTimeout?.();
-    this.#idleTimeout = undefined;
+    this.#timers.endIdling();
   }
 
   /** The message is done. */
@@ -221,30 +221,25 @@ export class SessionState {
     if (this.statementText.length > idleTextLengthMax) {
       this.statementText = detachedText(this.statementText.slice(0, idleTextLengthMax));
     }
-    const { terminate, keepAlive } = this.options;
+    const { keepAlive } = this.options;
     const { timeouts } = this.settings;
     if (timeouts.keepAliveMs !== this.#keepAliveMs) {
       this.#keepAliveMs = timeouts.keepAliveMs;
       keepAlive?.(timeouts.keepAliveMs);
     }
-    if (terminate === undefined) return;
-    const inBlock = this.transaction?.isBlock === true;
-    const limitMs = inBlock ? timeouts.idleInTransactionMs : timeouts.idleMs;
-    if (limitMs === 0) return;
-    this.#idleTimeout = this.engine.runtime.clock.after(limitMs, () => {
-      terminate(
-        inBlock
-          ? new SqlError(
-              "idle_in_transaction_session_timeout",
-              "terminating connection due to idle-in-transaction timeout",
-            )
-          : new SqlError(
-              "idle_session_timeout",
-              "terminating connection due to idle-session timeout",
-            ),
-      );
-    });
+    // RESET ALL and ROLLBACK TO may have changed the limit.
+    this.watchTransaction();
+    this.#timers.beginIdling(timeouts, this.transaction?.isBlock === true);
   }
+
+  /** Has `transaction_timeout` hold for the open transaction, as it is set now. */
+  watchTransaction(): void {
+    if (this.transaction !== undefined)
+      this.#timers.watchTransaction(this.settings.timeouts, this.#transactionAgeMs);
+  }
+
+  readonly #transactionAgeMs = (): number =>
+    Number(this.now() - (this.transaction?.startedAt ?? this.now())) / 1_000;
 
   now(): bigint {
     return this.engine.runtime.clock.wallMicros() - postgresEpochMicros;
@@ -380,6 +375,7 @@ export class SessionState {
       isDeferrable: modes.deferrable ?? settings.transactionDefaults.isDeferrable,
       inputContext: this.inputContext,
     });
+    this.watchTransaction();
     return this.transaction;
   }
 
@@ -423,6 +419,7 @@ export class SessionState {
         return { kind: "committed", timestamp: this.engine.kv.now() };
       }
       assert(transaction.staged?.mayCommit !== false, "staged indexes were not published");
+      this.#timers.endTransaction();
       const outcome = await transaction.kv.commit();
       isCommitted = outcome.kind === "committed";
       if (isCommitted) transaction.catalog.committed();
@@ -460,6 +457,7 @@ export class SessionState {
 
   #end({ protection, memory, staged, job }: SqlTransaction, isMemoryHeld = false): void {
     this.transaction = undefined;
+    this.#timers.endTransaction();
     job?.end();
     if (job?.leavesWork === true) staged?.leave();
     else void staged?.end();
@@ -585,8 +583,8 @@ export class SessionState {
   }
 
   close(): void {
-    this.#idleTimeout?.();
-    this.#idleTimeout = undefined;
+    this.#timers.endIdling();
+    this.#timers.endTransaction();
     this.advisoryLocks.releaseAll();
     this.notifications.unlistenAll();
   }

@@ -266,6 +266,27 @@ test("an idle transaction ends its connection when asked to", async () => {
 });
 
 test.each([
+  [["SET transaction_timeout = 100", "BEGIN", "SELECT 1", "SELECT 2"], ["25P04"]],
+  [["BEGIN", "SELECT 1", "SET LOCAL transaction_timeout = 100"], ["25P04"]],
+  [["SET transaction_timeout = 100", "SELECT pg_sleep(0.2)"], ["25P04"]],
+  [["SET transaction_timeout = 100", "BEGIN", "COMMIT", "BEGIN", "ROLLBACK", "SELECT 1"], []],
+  [["SET transaction_timeout = 100", "BEGIN", "RESET transaction_timeout", "SELECT 1"], []],
+  [["SET transaction_timeout = 100", "BEGIN", "RESET ALL", "SELECT 1"], []],
+  [["SET transaction_timeout = 0", "BEGIN", "SELECT 1", "SELECT 2"], []],
+])("with 60 ms after each of %j, the connection ends with %j", async (texts, codes) => {
+  const { client, runtime } = await openWorld();
+  const { clock } = runtime;
+  const reasons: SqlError[] = [];
+  const session = await client.connect(new Map(), (reason) => reasons.push(reason));
+  for (const text of texts) {
+    if (reasons.length > 0) break;
+    expect((await clock.run(runText(session, text))).error).toBeUndefined();
+    await clock.run(clock.sleep(60));
+  }
+  expect(reasons.map((reason) => reason.code)).toEqual(codes);
+});
+
+test.each([
   "SELECT array_agg(g) FROM generate_series(1, 100000) g",
   "SELECT array_agg(ARRAY[g]) FROM generate_series(1, 100000) g",
   "SELECT string_agg('x', ',') FROM generate_series(1, 100000) g",

@@ -563,6 +563,7 @@ export function settingDefinitions(defaults: SettingDefaults): readonly SettingD
       client,
       "Whether the present transaction is read-only.",
     ),
+    setting("transaction_timeout", milliseconds, "0", client, "Longest transaction; 0: no limit."),
     setting(
       "wal_level",
       enumType(["minimal", "replica", "logical"]),

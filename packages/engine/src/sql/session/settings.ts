@@ -23,6 +23,7 @@ export interface SessionTimeouts {
   readonly lockMs: number;
   readonly idleMs: number;
   readonly idleInTransactionMs: number;
+  readonly transactionMs: number;
   /** Silence after which the client is asked whether it is there. */
   readonly keepAliveMs: number;
 }
@@ -313,6 +314,7 @@ export class SessionSettings {
       lockMs: Number(this.#value("lock_timeout")),
       idleMs: Number(this.#value("idle_session_timeout")),
       idleInTransactionMs: Number(this.#value("idle_in_transaction_session_timeout")),
+      transactionMs: Number(this.#value("transaction_timeout")),
       keepAliveMs: 1_000 * Number(this.#value("tcp_keepalives_idle")),
     };
   }
