@@ -31,6 +31,7 @@ const backend = {
 } as const;
 
 export const dataRowType = backend.dataRow;
+export const copyDataType = backend.copyData;
 
 function code(letter: string): number {
   return letter.charCodeAt(0);

@@ -116,3 +116,23 @@ test("a deferred foreign key that a line breaks is reported as such", async () =
     /^error 23503/,
   );
 });
+
+test("in binary format texts are in the client's encoding, both ways", async () => {
+  const { client } = await serve();
+  const header = "PGCOPY\n\xff\r\n\0\0\0\0\0\0\0\0\0";
+  const row = Buffer.from(`${header}\0\x01\0\0\0\x01\xe9`, "latin1");
+  await exchange(client, serialize.query("CREATE TABLE u (b text); SET client_encoding = LATIN1"));
+  const copy = serialize.query("COPY u FROM STDIN BINARY");
+  await exchange(client, copy, serialize.copyData(row), serialize.copyDone());
+  expect(await exchange(client, serialize.query("SELECT ascii(b) FROM u"))).toContain(
+    "dataRow 233",
+  );
+  expect(await exchange(client, serialize.query("COPY u TO STDOUT BINARY"))).toEqual([
+    "copyOutResponse",
+    `copyData ${row.toString()}`,
+    `copyData ${Buffer.of(0xff, 0xff).toString()}`,
+    "copyDone",
+    "commandComplete COPY 1",
+    "readyForQuery",
+  ]);
+});

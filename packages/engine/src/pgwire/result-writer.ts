@@ -5,6 +5,8 @@ import type { Row } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import {
+  copyDataType,
+  dataRowType,
   writeCommandComplete,
   writeCopyData,
   writeCopyDone,
@@ -76,11 +78,15 @@ export class ResultWriter implements ResultSink {
   }
 
   row(row: Row): boolean {
+    return this.#writeRow(dataRowType, row, undefined);
+  }
+
+  #writeRow(type: number, row: Row, before: Uint8Array | undefined): boolean {
     assert(this.#encoder !== undefined, "columns are known before the first row");
     const { writer } = this.#output;
     const mark = writer.mark();
     try {
-      this.#encoder.write(writer, row);
+      this.#encoder.write(writer, row, type, before);
     } catch (error) {
       // Half a row must not stay in the stream before the error that follows.
       writer.rewind(mark);
@@ -104,13 +110,19 @@ export class ResultWriter implements ResultSink {
     return { next: () => this.#nextCopyPiece(signal) };
   }
 
-  copyOut(columnCount: number, isBinary: boolean): void {
-    writeCopyResponse(this.#output.writer, "out", columnCount, isBinary);
+  copyOut(columns: readonly OutputColumn[], isBinary: boolean): void {
+    this.#adoptEncoding();
+    writeCopyResponse(this.#output.writer, "out", columns.length, isBinary);
+    if (isBinary) this.#encoder = this.#encoders.get(columns, [1], this.#context());
   }
 
   copyData(line: string | Uint8Array): boolean {
     writeCopyData(this.#output.writer, line);
     return this.#output.flushWhenFull();
+  }
+
+  copyRow(row: Row, before: Uint8Array | undefined): boolean {
+    return this.#writeRow(copyDataType, row, before);
   }
 
   copyDone(): void {

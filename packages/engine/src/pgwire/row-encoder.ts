@@ -42,10 +42,12 @@ export class RowEncoder {
     return this.#texts.prepare(row);
   }
 
-  write(writer: MessageWriter, row: Row): void {
+  /** A row of a binary COPY has the same form, in a message of another type. */
+  write(writer: MessageWriter, row: Row, type = dataRowType, before?: Uint8Array): void {
     const columns = this.#columns;
     assert(row.length === columns.length, "a row has as many values as the result has columns");
-    writer.begin(dataRowType);
+    writer.begin(type);
+    if (before !== undefined) writer.bytes(before);
     writer.int16(columns.length);
     for (let i = 0; i < columns.length; i++) {
       const datum = row[i];

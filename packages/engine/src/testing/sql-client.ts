@@ -19,6 +19,8 @@ import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import type { SimTime } from "#runtime/sim/sim-time.ts";
 import { MemoryKv } from "./memory-kv.ts";
 import type { SimCluster } from "./sim-cluster.ts";
+import { MessageWriter } from "#pgwire/message-writer.ts";
+import { RowEncoder } from "#pgwire/row-encoder.ts";
 
 /** What one statement gave: text values as psql would show them. */
 export interface StatementResult {
@@ -45,6 +47,7 @@ export class CollectingSink implements ResultSink {
   /** Lines of COPY … TO STDOUT. */
   readonly copied: string[] = [];
   #columns: readonly OutputColumn[] | undefined;
+  #copiedColumns: readonly OutputColumn[] = [];
   #rows: Row[] = [];
   readonly #session: Session;
 
@@ -91,8 +94,18 @@ export class CollectingSink implements ResultSink {
     return { next: () => Promise.resolve(this.copyInput.shift()) };
   }
 
-  copyOut(): void {
+  copyOut(columns: readonly OutputColumn[]): void {
     this.copied.length = 0;
+    this.#copiedColumns = columns;
+  }
+
+  copyRow(row: Row, before: Uint8Array | undefined): boolean {
+    const columns = this.#copiedColumns;
+    const writer = new MessageWriter();
+    const formats = columns.map(() => 1 as const);
+    new RowEncoder(columns, formats, this.#session.inputContext).write(writer, row, 0, before);
+    // Without the message's type and length.
+    return this.copyData(writer.take().subarray(5));
   }
 
   copyData(line: string | Uint8Array): boolean {

@@ -1,6 +1,7 @@
 import { SqlError } from "#base/errors.ts";
 import type { CopyFromStatement } from "#sql/bind/statement.ts";
-import { formatBinary, parseBinary } from "#sql/types/binary-format.ts";
+import { inUtf8, parseBinary } from "#sql/types/binary-format.ts";
+import type { ClientEncoding } from "#sql/types/client-encoding.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
 import { placeCopyError, type CopyErrorSubject } from "./copy-error.ts";
@@ -8,10 +9,14 @@ import type { CopyInput } from "./copy-input.ts";
 import { malformed } from "./copy-lines.ts";
 
 const signature = Buffer.from("PGCOPY\n\xff\r\n\0", "latin1");
-const headerBytes = signature.length + 8;
+/** What stands before the first row: no flags, and no extension. */
+export const binaryCopyHeader: Uint8Array = Buffer.concat([signature, Buffer.alloc(8)]);
+const headerBytes = binaryCopyHeader.length;
 /** Flags in the header that a reader must understand. None are supported. */
 const criticalFlags = 0xffff_0000;
 const endOfData = -1;
+/** What stands behind the last row. */
+export const binaryCopyEnd: Uint8Array = Uint8Array.of(0xff, 0xff);
 /** A row longer than this is refused, as a value of that size would be. */
 const rowBytesMax = 64 * 1024 * 1024;
 
@@ -22,6 +27,7 @@ const rowBytesMax = 64 * 1024 * 1024;
 export class BinaryCopyInput implements CopyInput {
   readonly #statement: CopyFromStatement;
   readonly #context: InputContext;
+  readonly #encoding: ClientEncoding | undefined;
   #pieces: Uint8Array[] = [];
   #pieceBytes = 0;
   /** Do not look at less than this, so that a long row is not assembled again with each piece. */
@@ -31,7 +37,12 @@ export class BinaryCopyInput implements CopyInput {
   lineNumber = 0;
   readonly line = undefined;
 
-  constructor(statement: CopyFromStatement, context: InputContext) {
+  constructor(
+    statement: CopyFromStatement,
+    context: InputContext,
+    encoding: ClientEncoding | undefined,
+  ) {
+    this.#encoding = encoding;
     this.#statement = statement;
     this.#context = context;
   }
@@ -128,7 +139,8 @@ export class BinaryCopyInput implements CopyInput {
       at = from + Math.max(length, 0);
       if (length === -1) return null;
       try {
-        return parseBinary(type.oid, type.typmod, bytes.subarray(from, at), this.#context);
+        const value = inUtf8(type.oid, bytes.subarray(from, at), this.#encoding);
+        return parseBinary(type.oid, type.typmod, value, this.#context);
       } catch (error) {
         throw this.#placed(error, { column: name, value: "" });
       }
@@ -138,37 +150,4 @@ export class BinaryCopyInput implements CopyInput {
   #placed<Other>(error: Other, subject?: CopyErrorSubject): Other | Error {
     return placeCopyError(error, this.#statement.plan.table.name, this.lineNumber, subject);
   }
-}
-
-/** What stands before the first row. */
-export function binaryCopyHeader(): Buffer {
-  return Buffer.concat([signature, Buffer.alloc(8)]);
-}
-
-/** What stands behind the last row. */
-export function binaryCopyEnd(): Buffer {
-  return int16(endOfData);
-}
-
-export function binaryCopyRow(
-  row: Row,
-  typeOids: readonly number[],
-  context: InputContext,
-): Buffer {
-  const parts: Uint8Array[] = [int16(typeOids.length)];
-  for (const [place, typeOid] of typeOids.entries()) {
-    const datum = row[place] ?? null;
-    const value = datum === null ? undefined : formatBinary(typeOid, datum, context);
-    const length = Buffer.alloc(4);
-    length.writeInt32BE(value?.length ?? -1);
-    parts.push(length);
-    if (value !== undefined) parts.push(value);
-  }
-  return Buffer.concat(parts);
-}
-
-function int16(value: number): Buffer {
-  const bytes = Buffer.alloc(2);
-  bytes.writeInt16BE(value);
-  return bytes;
 }

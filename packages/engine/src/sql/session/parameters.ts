@@ -1,6 +1,6 @@
 import { isSqlError, SqlError } from "#base/errors.ts";
 import { inSteps } from "#sql/execute/pacer.ts";
-import { parseBinary } from "#sql/types/binary-format.ts";
+import { inUtf8, parseBinary } from "#sql/types/binary-format.ts";
 import type { ClientEncoding } from "#sql/types/client-encoding.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
@@ -8,7 +8,7 @@ import { withDomainsInSteps } from "#sql/types/domain-parts.ts";
 import { mayBeLongInput, parseTextInSteps } from "#sql/types/long-input.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { parseText } from "#sql/types/text-format.ts";
-import { getType, hasLabels, isCatalogName } from "#sql/types/type.ts";
+import { hasLabels, isCatalogName } from "#sql/types/type.ts";
 import { decodeText } from "#sql/types/utf8.ts";
 import type { PreparedStatement } from "./prepared-statement.ts";
 import type { BindRequest } from "./protocol.ts";
@@ -134,10 +134,7 @@ function inParameter(error: unknown, request: BindRequest, at: number): unknown 
 
 function readBinary(typeOid: number, bytes: Uint8Array, context: ParameterContext): Datum {
   const { inputContext, settings } = context;
-  const { clientEncoding: encoding } = settings;
-  const isText = encoding !== undefined && getType(typeOid).binary?.isText === true;
-  const utf8 = isText ? Buffer.from(encoding.decode(bytes)) : bytes;
-  return parseBinary(typeOid, -1, utf8, inputContext);
+  return parseBinary(typeOid, -1, inUtf8(typeOid, bytes, settings.clientEncoding), inputContext);
 }
 
 function textOf(bytes: Uint8Array, { settings }: ParameterContext): string {

@@ -96,12 +96,14 @@ export interface ResultSink {
    */
   copyIn(columnCount: number, isBinary: boolean, signal: AbortSignal): CopyPieces;
   /** Lines of a COPY follow, until `copyDone`. */
-  copyOut(columnCount: number, isBinary: boolean): void;
+  copyOut(columns: readonly OutputColumn[], isBinary: boolean): void;
   /**
    * Sends one line, as text or in the client's bytes. Like `row`, returns false if the caller must wait for
    * `drained()`.
    */
   copyData(line: string | Uint8Array): boolean;
+  /** The same for a row of the binary format, which follows `before` in one message. `prepareRow` serves it, too. */
+  copyRow(row: Row, before: Uint8Array | undefined): boolean;
   copyDone(): void;
   /** `INSERT 0 5`, `SELECT 3`, `BEGIN` … */
   complete(commandTag: string): void;

@@ -16,13 +16,14 @@ import { RowTexts } from "#sql/types/row-texts.ts";
 import { withDomainsInSteps } from "#sql/types/domain-parts.ts";
 import { textFormatter } from "#sql/types/text-format.ts";
 import { hasFields } from "#sql/types/type.ts";
-import { BinaryCopyInput, binaryCopyEnd, binaryCopyHeader, binaryCopyRow } from "./copy-binary.ts";
+import { BinaryCopyInput, binaryCopyEnd, binaryCopyHeader } from "./copy-binary.ts";
 import { placeCopyError } from "./copy-error.ts";
 import { TextCopyInput, type CopyInput } from "./copy-input.ts";
 import { CopyParts } from "./copy-parts.ts";
 import { copyHeader, copyLineWriter } from "./copy-writer.ts";
 import type { Invocation } from "./invocation.ts";
 import { LineNumbers } from "./line-numbers.ts";
+import type { QueryExecution } from "./query-execution.ts";
 import { prepareToWrite } from "./prepare-to-write.ts";
 import { planInnerQuery } from "./plan-inner-query.ts";
 import type { ResultSink } from "./protocol.ts";
@@ -91,7 +92,7 @@ class ClientRows implements Operator, RowSource {
     const isBinary = format.kind === "binary";
     const encoding = format.encoding ?? settings.value("client_encoding");
     const input: CopyInput = isBinary
-      ? new BinaryCopyInput(this.#statement, inputContext)
+      ? new BinaryCopyInput(this.#statement, inputContext, settings.clientEncoding)
       : new TextCopyInput(this.#statement, inputContext, encoding);
     const pieces = this.#sink.copyIn(columns.length, isBinary, signal);
     let batch: Row[] = [];
@@ -202,24 +203,10 @@ export async function runCopyTo(
     delivery: "whole",
   });
   try {
-    const isBinary = format.kind === "binary";
-    const texts = new RowTexts(isBinary ? [] : columns.map(({ type }) => type), state.inputContext);
-    const line = isBinary ? binaryLines(columns, state) : textLine(state, columns, format, texts);
-    let count = 0;
-    sink.copyOut(columns.length, isBinary);
-    if (format.header === true) {
-      const names = columns.map((column) => column.name);
-      sink.copyData(encoded(state, copyHeader(names, format), format));
-    }
-    await execution.send(0, {
-      row: (row) => {
-        count++;
-        return sink.copyData(line(row));
-      },
-      prepareRow: (row) => texts.prepare(row),
-      drained: () => sink.drained(),
-    });
-    if (isBinary) sink.copyData(count === 0 ? withHeader(binaryCopyEnd()) : binaryCopyEnd());
+    sink.copyOut(columns, format.kind === "binary");
+    const count = await (format.kind === "binary"
+      ? sendBinary(execution, sink)
+      : sendText(execution, sink, state, statement));
     sink.copyDone();
     return `COPY ${count}`;
   } finally {
@@ -227,23 +214,44 @@ export async function runCopyTo(
   }
 }
 
-function binaryLines(
-  columns: readonly OutputColumn[],
-  { inputContext }: SessionState,
-): (row: Row) => Uint8Array {
-  const typeOids = columns.map(({ type }) => type.oid);
-  let isFirst = true;
-  return (row) => {
-    const line = binaryCopyRow(row, typeOids, inputContext);
-    if (!isFirst) return line;
-    isFirst = false;
-    return withHeader(line);
-  };
+/** PostgreSQL sends the header in one message with what follows it, and drivers such as ADBC's take each message for a row. */
+async function sendBinary(execution: QueryExecution, sink: ResultSink): Promise<number> {
+  let count = 0;
+  await execution.send(0, {
+    row: (row) => sink.copyRow(row, count++ === 0 ? binaryCopyHeader : undefined),
+    prepareRow: (row) => sink.prepareRow(row),
+    drained: () => sink.drained(),
+  });
+  sink.copyData(count === 0 ? Buffer.concat([binaryCopyHeader, binaryCopyEnd]) : binaryCopyEnd);
+  return count;
 }
 
-/** PostgreSQL sends the header in one message with what follows it, and drivers such as ADBC's take each message for a row. */
-function withHeader(first: Uint8Array): Uint8Array {
-  return Buffer.concat([binaryCopyHeader(), first]);
+async function sendText(
+  execution: QueryExecution,
+  sink: ResultSink,
+  state: SessionState,
+  { query, format }: CopyToStatement,
+): Promise<number> {
+  const { columns } = query.plan;
+  const texts = new RowTexts(
+    columns.map(({ type }) => type),
+    state.inputContext,
+  );
+  const line = textLine(state, columns, format, texts);
+  if (format.header === true) {
+    const names = columns.map((column) => column.name);
+    sink.copyData(encoded(state, copyHeader(names, format), format));
+  }
+  let count = 0;
+  await execution.send(0, {
+    row: (row) => {
+      count++;
+      return sink.copyData(line(row));
+    },
+    prepareRow: (row) => texts.prepare(row),
+    drained: () => sink.drained(),
+  });
+  return count;
 }
 
 function textLine(

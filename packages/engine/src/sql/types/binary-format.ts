@@ -1,7 +1,8 @@
+import type { ClientEncoding } from "./client-encoding.ts";
 import type { Datum } from "./datum.ts";
 import type { InputContext } from "./format-settings.ts";
 import { getType } from "./type.ts";
-import { readBinary, writeBinary } from "./type-parts.ts";
+import { readBinary } from "./type-parts.ts";
 
 /** Reads a value in PostgreSQL's binary form (the type's recv function) and applies the modifier. */
 export function parseBinary(
@@ -16,7 +17,12 @@ export function parseBinary(
   return fit === undefined ? datum : fit(datum);
 }
 
-/** Writes a value that is not null in PostgreSQL's binary form (the type's send function). */
-export function formatBinary(typeOid: number, datum: Datum, context: InputContext): Uint8Array {
-  return writeBinary(getType(typeOid), datum, context);
+/** The binary form of a text is in the client's encoding. Undefined: that is UTF-8. */
+export function inUtf8(
+  typeOid: number,
+  bytes: Uint8Array,
+  encoding: ClientEncoding | undefined,
+): Uint8Array {
+  const isText = encoding !== undefined && getType(typeOid).binary?.isText === true;
+  return isText ? Buffer.from(encoding.decode(bytes)) : bytes;
 }

@@ -8,7 +8,7 @@ import { ByteWriter } from "#base/byte-writer.ts";
 import { compareBytes } from "#base/bytes.ts";
 import { KeyReader, KeyWriter } from "#base/key-encoding.ts";
 import { fixedContext } from "#testing/postgres-oracle.ts";
-import { formatBinary, parseBinary } from "./binary-format.ts";
+import { parseBinary } from "./binary-format.ts";
 import { oids } from "./builtin-types.ts";
 import { formatAddress } from "./network-address.ts";
 import { comparatorFor, hashKeyFor } from "./compare.ts";
@@ -20,6 +20,7 @@ import { findEqualValueDecoder, findKeyColumnDecoder, keyColumnEncoder } from ".
 import { Numeric, numericInfinity, numericNaN, numericNegativeInfinity } from "./numeric.ts";
 import { orderNumbersFor } from "./order-numbers.ts";
 import { formatText, parseText } from "./text-format.ts";
+import { writeBinary } from "./type-parts.ts";
 import { getType } from "./type.ts";
 import { valueCodecFor } from "./value-codec.ts";
 
@@ -176,9 +177,9 @@ describe.each(types)("%s", (_name, typeOid, arbitrary) => {
   test("binary form reads back as it was", () => {
     fc.assert(
       fc.property(arbitrary, (datum) => {
-        expect(parseBinary(typeOid, -1, formatBinary(typeOid, datum, context), context)).toEqual(
-          datum,
-        );
+        expect(
+          parseBinary(typeOid, -1, writeBinary(getType(typeOid), datum, context), context),
+        ).toEqual(datum);
       }),
     );
   });

@@ -28,6 +28,10 @@ export class SilentSink implements ResultSink {
 
   columns(): void {}
   copyOut(): void {}
+
+  copyRow(): boolean {
+    return true;
+  }
   copyDone(): void {}
   complete(): void {}
   empty(): void {}
