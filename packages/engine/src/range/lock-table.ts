@@ -300,7 +300,9 @@ export class LockTable {
       this.#releaseAll(by, nowMs);
       return;
     }
-    for (const name of this.#owned.get(by)?.takeSince(savepoints) ?? []) {
+    const owned = this.#owned.get(by);
+    const names = within === undefined ? owned?.takeSince(savepoints) : owned?.around(within);
+    for (const name of names ?? []) {
       const entry = this.#keys.get(name);
       if (entry === undefined || (within !== undefined && !containsKey(within, entry.key)))
         continue;

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { keyString } from "#base/bytes.ts";
 import { OwnedKeys } from "./owned-keys.ts";
 
 test("gives just the keys that came after a savepoint, in whatever order the requests came", () => {
@@ -21,6 +22,27 @@ test("gives just the keys that came after a savepoint, in whatever order the req
         const expected = new Set(twin.filter(([at]) => at >= count).map(([, each]) => each));
         expect(new Set(owned.takeSince(count))).toEqual(expected);
         twin = twin.filter(([at]) => at < count);
+      }
+    }),
+  );
+});
+
+test("of many keys, gives just those in a span, while keys come and go", () => {
+  const key = fc.uint8Array({ minLength: 1, maxLength: 2 });
+  const step = fc.tuple(fc.constantFrom("add", "remove", "ask"), key, fc.option(key));
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
+      const owned = new OwnedKeys();
+      for (let at = 0; at < 256; at++) owned.add(String.fromCharCode((at * 37) % 256), 0);
+      for (const [kind, start, end] of steps) {
+        const from = keyString(start);
+        if (kind === "add") owned.add(from, 0);
+        else if (kind === "remove") owned.names.delete(from);
+        else {
+          const isWithin = (name: string) => name >= from && (!end || name < keyString(end));
+          const expected = [...owned.names].filter(isWithin).sort();
+          expect(owned.around({ start, end: end ?? undefined })).toEqual(expected);
+        }
       }
     }),
   );

@@ -1,3 +1,9 @@
+import { keyString } from "#base/bytes.ts";
+import type { Span } from "#base/ids.ts";
+
+/** So few keys are looked at one by one sooner than they are sorted. */
+const unsortedMax = 64;
+
 /** A key that was locked, or waited for, after so many savepoints. */
 interface LateKey {
   readonly name: string;
@@ -15,17 +21,36 @@ export class OwnedKeys {
   readonly names = new Set<string>();
   /** A key is in it for each of its grants and places after the first savepoint, and may stay when those are gone. */
   readonly #late: LateKey[] = [];
+  /** All of `names` in key order, and those that have left since. */
+  #sorted: readonly string[] | undefined;
 
   add(name: string, savepoints: number): void {
+    this.#sorted = undefined;
     this.names.add(name);
     if (savepoints === 0) return;
     const savepointsMax = Math.max(savepoints, this.#late.at(-1)?.savepointsMax ?? 0);
     this.#late.push({ name, savepoints, savepointsMax });
   }
 
+  /** Those in the span, and maybe others. A commit asks once for each of its ranges, which may be thousands. */
+  around({ start, end }: Span): readonly string[] {
+    if (this.names.size <= unsortedMax) return [...this.names];
+    const sorted = (this.#sorted ??= [...this.names].sort());
+    const placeOf = (key: Uint8Array): number => {
+      const name = keyString(key);
+      let [low, high] = [0, sorted.length];
+      while (low < high) {
+        const middle = (low + high) >>> 1;
+        if ((sorted[middle] ?? name) < name) low = middle + 1;
+        else high = middle;
+      }
+      return low;
+    };
+    return sorted.slice(placeOf(start), end && placeOf(end)).filter((name) => this.names.has(name));
+  }
+
   /** The keys that may have something to give up after so many savepoints. The caller gives that up. */
   takeSince(savepoints: number): readonly string[] {
-    if (savepoints === 0) return [...this.names];
     const from = this.#late.findLastIndex(({ savepointsMax }) => savepointsMax < savepoints) + 1;
     const taken = new Set<string>();
     for (const key of this.#late.splice(from)) {
