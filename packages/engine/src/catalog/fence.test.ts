@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { changeColumn, withoutColumn } from "./changed-table.ts";
 import type { ColumnDescriptor, TableDescriptor } from "./descriptor.ts";
-import { fencesFor } from "./fence.ts";
+import { fencesFor, outdatedWriters } from "./fence.ts";
 import { decodeTable, encodeRecord, fenceKey } from "./record.ts";
 
 function column(id: number): ColumnDescriptor {
@@ -65,7 +65,8 @@ function fencesOfSteps(
   const changes = chosen.map(([step, id]) => {
     const before = table;
     table = { ...step(before, id), version: before.version + 1 };
-    return { kind: "table", id: table.id, before: seen(before), after: seen(table) } as const;
+    const outdates = outdatedWriters(seen(before), seen(table));
+    return { kind: "table", id: table.id, before, after: table, outdates } as const;
   });
   return fencesFor(changes, undefined);
 }

@@ -13,6 +13,15 @@ import { fenceKey, tableKey } from "./record.ts";
  * new column, and leaves no entry of a new index behind.
  */
 
+/** Whose rows may be wrong under a changed table: those of `all` writers, of those by an `earlier` version than the one before, or of `none`. */
+type OutdatedWriters = "all" | "earlier" | "none";
+
+/**
+ * One of a transaction's own changes. A table's has its verdict from the time when it is made: a commit cannot pause, and may follow
+ * thousands of them. Without one, all writers are outdated.
+ */
+export type OwnChange = ObjectChange & { readonly outdates?: OutdatedWriters | undefined };
+
 /** Kept, because each block that writes asks for those of its tables. */
 const spans = new WeakMap<TableDescriptor, Span>();
 
@@ -28,21 +37,18 @@ export function fencesOf(table: TableDescriptor): Span {
 
 /** The keys that a transaction with these changes, in their order, has to remove. Rows of others would miss a backfill. */
 export function fencesFor(
-  changes: readonly ObjectChange[],
+  changes: readonly OwnChange[],
   backfilled: ReadonlySet<number> | undefined,
 ): readonly Uint8Array[] {
   /** Undefined for a new table. */
   const committed = new Map<number, number | undefined>();
   const fenced = new Map<number, number>();
-  for (const { kind, id, before, after } of changes) {
+  for (const { kind, id, before, outdates = "all" } of changes) {
     if (kind !== "table") continue;
     if (!committed.has(id)) committed.set(id, before?.version);
     const version = committed.get(id);
     if (version === undefined || fenced.get(id) === version) continue;
-    const writers =
-      before && after && !backfilled?.has(id)
-        ? outdatedWriters(...withoutSharedParts(before, after))
-        : "all";
+    const writers = backfilled?.has(id) === true ? "all" : outdates;
     if (writers !== "none") fenced.set(id, writers === "all" ? version : version - 1);
   }
   return [...fenced].map(([id, version]) => fenceKey(id, version));
@@ -70,14 +76,9 @@ function withoutSharedEnds<Item>(items: readonly Item[], others: readonly Item[]
   return items.slice(head, items.length - tail);
 }
 
-/**
- * Whose rows may be wrong under the changed table: those of `all` writers, of those by an `earlier` version than `before`, or of
- * `none`. Whatever is not known to be harmless concerns all, and so does a new version without a difference, which has no other purpose.
- */
-function outdatedWriters(
-  before: TableDescriptor,
-  after: TableDescriptor,
-): "all" | "earlier" | "none" {
+/** Whatever is not known to be harmless concerns all, and so does a new version without a difference, which has no other purpose. */
+export function outdatedWriters(from: TableDescriptor, to: TableDescriptor): OutdatedWriters {
+  const [before, after] = withoutSharedParts(from, to);
   const changed = { ...after, version: before.version };
   if (before.successor !== undefined || isSame(before, changed)) return "all";
   if (isSame(before, withoutHarmless(changed, before))) return "none";

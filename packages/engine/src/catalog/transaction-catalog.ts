@@ -16,7 +16,7 @@ import {
   type DatabaseDescriptor,
 } from "./database.ts";
 import type { SchemaDescriptor, TableDescriptor } from "./descriptor.ts";
-import { fencesFor, fencesOf } from "./fence.ts";
+import { fencesFor, fencesOf, outdatedWriters, type OwnChange } from "./fence.ts";
 import { findInterference } from "./interference.ts";
 import { writeJournal } from "./journal.ts";
 import {
@@ -89,7 +89,7 @@ export class TransactionCatalog {
   /** Some may have been rolled back to a savepoint. */
   #garbage: GarbageRecord[] | undefined;
   /** In the order in which they were made. */
-  #changes: ObjectChange[] | undefined;
+  #changes: OwnChange[] | undefined;
   /** Of what lies in a database that the transaction makes or drops, and that `snapshot` does not show. */
   #changesElsewhere: readonly ObjectChange[] | undefined;
   #dropsDatabase = false;
@@ -318,7 +318,8 @@ export class TransactionCatalog {
     const before = this.#snapshot.findTableById(table.id);
     if (before !== undefined) requireNoSuccessor(before, table);
     const after = { ...table, version: (before?.version ?? 0) + 1 };
-    this.#change({ kind: "table", id: table.id, before, after });
+    const outdates = before && !this.isNew(table) ? outdatedWriters(before, after) : undefined;
+    this.#change({ kind: "table", id: table.id, before, after, outdates });
     return after;
   }
 
@@ -434,7 +435,7 @@ export class TransactionCatalog {
     return this.isChanged && this.#base.findTableById(id) === undefined;
   }
 
-  #change(change: ObjectChange): void {
+  #change(change: OwnChange): void {
     assert(this.#isVerified, "a schema change rests on a catalog that was only assumed");
     requireOwnDatabase(this.#base);
     (this.#changes ??= []).push(change);
