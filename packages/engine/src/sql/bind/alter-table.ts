@@ -33,6 +33,7 @@ import {
   bindDefault,
   bindKey,
   keyColumns,
+  requireColumnCount,
   uniqueOptions,
   unsupportedConstraint,
 } from "./table-definition.ts";
@@ -388,6 +389,7 @@ function bindAddColumn(
     );
   }
   refuseSystemName(colname);
+  requireColumnCount(table.columns.filter(({ hidden }) => !hidden).length + 1);
   const bound = bindColumnDefinition(environment, command.def.ColumnDef, names);
   if (bound.primaryKey !== undefined) refuseSecondKey(table);
   const { generation } = bound;

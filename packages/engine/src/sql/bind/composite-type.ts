@@ -19,6 +19,7 @@ import { refuseTakenType } from "./named-type.ts";
 import { creationSchema, refuseTaken } from "./new-relation.ts";
 import { attributesOf } from "./row-attributes.ts";
 import { bindTypeName } from "./type-name.ts";
+import { requireColumnCount } from "./table-definition.ts";
 
 /** CREATE TYPE … AS (…). */
 export function bindCreateComposite(
@@ -30,6 +31,7 @@ export function bindCreateComposite(
   const schemaName = creationSchema(environment, schemaname, position);
   refuseTakenType(environment, schemaName, name);
   refuseTaken(environment, schemaName, name);
+  requireColumnCount(coldeflist.length);
   const attributes: AttributeDescriptor[] = [];
   for (const node of coldeflist) {
     if (!("ColumnDef" in node)) throw notSupported("an attribute of this kind");
@@ -103,6 +105,7 @@ export function bindAlterComposite(
       case "AT_AddColumn": {
         const added = bindAttribute(environment, column, lastAttributeId + 1);
         requireFree(type, attributes, added.name);
+        requireColumnCount(attributes.length + 1);
         refuseItself(environment, type, added.type.oid);
         attributes = [...attributes, added];
         lastAttributeId++;

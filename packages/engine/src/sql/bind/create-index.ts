@@ -11,9 +11,10 @@ import { chooseRelationName } from "./new-relation.ts";
 import { bindGinClass, bindOperatorClass } from "./operator-class.ts";
 import type { CreateIndexStatement, IndexDefinition } from "./statement.ts";
 import { checkStorageParameters } from "./storage-parameters.ts";
-import { checkKeyType } from "./table-definition.ts";
+import { checkKeyType, columnsMax } from "./table-definition.ts";
 import { requireTablespace } from "./storage-clause.ts";
 import { typeRef } from "./type-ref.ts";
+import type { Steps } from "#sql/types/steps.ts";
 
 /** CREATE [UNIQUE] INDEX over columns and expressions. */
 export function bindCreateIndex(environment: Environment, node: IndexStmt): CreateIndexStatement {
@@ -21,7 +22,9 @@ export function bindCreateIndex(environment: Environment, node: IndexStmt): Crea
   refuseOptions(node);
   const table = indexedTable(environment, withoutPosition(node.relation));
   const { schemaName } = table;
-  const { definition, names } = bindDefinition(environment, table, node);
+  const { definition, names } = environment.longResult("new index", () =>
+    bindDefinition(environment, table, node),
+  );
   const name =
     node.idxname ??
     chooseRelationName(environment, schemaName, [table.name, names.join("_"), "idx"], new Set());
@@ -56,18 +59,27 @@ interface BoundDefinition {
   readonly names: readonly string[];
 }
 
-function bindDefinition(
+/** A step is one column or expression. */
+function* bindDefinition(
   environment: Environment,
   table: TableDescriptor,
   node: IndexStmt,
-): BoundDefinition {
+): Steps<BoundDefinition> {
+  const { indexParams = [], indexIncludingParams = [] } = node;
+  if (indexParams.length + indexIncludingParams.length > columnsMax) {
+    throw new SqlError(
+      "too_many_columns",
+      `cannot use more than ${columnsMax} columns in an index`,
+    );
+  }
   const isGin = node.accessMethod === "gin";
   const predicate = node.whereClause && bindIndexPredicate(environment, table, node.whereClause);
   const columnIds: number[] = [];
   const columnOrders: IndexColumnOrder[] = [];
   const expressions: IndexExpression[] = [];
-  const names: string[] = [];
-  for (const element of node.indexParams ?? []) {
+  const names = new Set<string>();
+  for (const element of indexParams) {
+    yield;
     if (!("IndexElem" in element)) continue;
     const part = bindPart(environment, table, element.IndexElem);
     acceptCollation(environment, element.IndexElem.collation);
@@ -81,14 +93,15 @@ function bindDefinition(
     columnOrders.push(bindOrder(environment, element.IndexElem, type.oid, isGin));
     columnIds.push(isColumn ? part : idOfExpression(expressions.length));
     if (!isColumn) expressions.push({ ...part, name });
-    names.push(name);
+    names.add(name);
   }
   const includedColumnIds: number[] = [];
-  for (const element of node.indexIncludingParams ?? []) {
+  for (const element of indexIncludingParams) {
+    yield;
     if (!("IndexElem" in element)) continue;
     const id = bindIncluded(environment, table, element.IndexElem);
     includedColumnIds.push(id);
-    names.push(freeName(names, table.columns.find((column) => column.id === id)?.name ?? ""));
+    names.add(freeName(names, table.columns.find((column) => column.id === id)?.name ?? ""));
   }
   const definition: IndexDefinition = {
     unique: node.unique === true,
@@ -101,7 +114,10 @@ function bindDefinition(
     columnOrders: columnOrders.some(isSpecial) ? columnOrders : undefined,
     storesOrder: isReadable(columnOrders) ? undefined : true,
   };
-  return { definition: { ...definition, declaredMethod: declaredMethod(node, definition) }, names };
+  return {
+    definition: { ...definition, declaredMethod: declaredMethod(node, definition) },
+    names: [...names],
+  };
 }
 
 /** An index that PostgreSQL would refuse under that method is shown as the btree that it is, so that its dump restores there. */
@@ -148,9 +164,9 @@ function expressionName(node: Node | undefined): string {
   return name === "?column?" ? "expr" : name;
 }
 
-function freeName(taken: readonly string[], base: string): string {
+function freeName(taken: ReadonlySet<string>, base: string): string {
   let name = base;
-  for (let suffix = 1; taken.includes(name); suffix++) name = `${base}${suffix}`;
+  for (let suffix = 1; taken.has(name); suffix++) name = `${base}${suffix}`;
   return name;
 }
 

@@ -9,6 +9,7 @@ import { bindQueryStatement, isQueryNode } from "./query-statement.ts";
 import type { CreateTableAsStatement } from "./statement.ts";
 import type { ColumnDefinition } from "./table-elements.ts";
 import { textType, typeOfColumn } from "./type-ref.ts";
+import { requireColumnCount } from "./table-definition.ts";
 
 /** The INTO of a UNION stands in its first query. */
 export function intoOf(select: SelectStmt): IntoClause | undefined {
@@ -45,6 +46,7 @@ export function bindCreateTableAs(
   if (names.length > plan.columns.length) {
     throw new SqlError("syntax_error", "too many column names were specified");
   }
+  requireColumnCount(plan.columns.length);
   const columns = plan.columns.map((column, index): ColumnDefinition => ({
     name: names[index] ?? column.name,
     type: column.type.oid === oids.unknown ? textType : typeOfColumn(column),

@@ -25,14 +25,12 @@ import type {
 import {
   bindKey,
   keyColumns,
+  requireColumnCount,
   takeName,
   uniqueOptions,
   unsupportedConstraint,
 } from "./table-definition.ts";
 import type { BoundColumn } from "./table-definition.ts";
-
-/** As many columns as PostgreSQL's tables hold. */
-const columnsMax = 1600;
 
 const noElements = {
   columns: [],
@@ -83,9 +81,7 @@ function* bindElements(
     }
     yield;
   }
-  if (bound.length > columnsMax) {
-    throw new SqlError("too_many_columns", `tables can have at most ${columnsMax} columns`);
-  }
+  requireColumnCount(bound.length);
   const columns = yield* withGenerated(environment, bound, names);
   checkColumnNames(columns);
   const { primaryKey, uniques, keyOptions, keyNames } = yield* bindKeys(

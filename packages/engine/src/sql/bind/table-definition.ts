@@ -27,6 +27,15 @@ import { bindNumbering, serialType } from "./numbering.ts";
 import { bindTypeName } from "./type-name.ts";
 import { sameDeclaredType, typeRef } from "./type-ref.ts";
 
+/** As many columns as PostgreSQL's tables hold. */
+export const columnsMax = 1600;
+
+/** 54011. A wider table could not be restored from its own dump. */
+export function requireColumnCount(count: number): void {
+  if (count <= columnsMax) return;
+  throw new SqlError("too_many_columns", `tables can have at most ${columnsMax} columns`);
+}
+
 /** A column as a check or key sees it while its table is being made. */
 export interface NamedColumn {
   readonly name: string;
