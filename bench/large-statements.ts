@@ -253,6 +253,25 @@ export const largeStatements: readonly LargeStatement[] = [
     () =>
       `WITH ${list(3_000, (at) => `q${at} AS (SELECT body FROM points WHERE id = ${at})`)} ${list(3_000, (at) => `TABLE q${at}`, " UNION ALL ")}`,
   ),
+  undone(
+    "1,500 new columns",
+    () => `ALTER TABLE filled ${list(1_500, (at) => `ADD c${at} int DEFAULT 1`)}`,
+  ),
+  undone(
+    "1,500 columns of another type",
+    () => `CREATE TABLE wide (${list(1_500, (at) => `c${at} int`)});
+      ALTER TABLE wide ${list(1_500, (at) => `ALTER c${at} TYPE bigint`)}`,
+  ),
+  undone(
+    "a table with 500 indexes and 500 checks, and rows for it",
+    () => `CREATE TABLE wide (${list(500, (at) => `c${at} int UNIQUE CHECK (c${at} > 0)`)});
+      INSERT INTO wide SELECT ${list(500, () => "g")} FROM generate_series(1, 100) g`,
+  ),
+  undone(
+    "50,000 deferred keys",
+    () => `CREATE TABLE ranked (rank int UNIQUE INITIALLY DEFERRED);
+      INSERT INTO ranked SELECT generate_series(1, 50000); SET CONSTRAINTS ALL IMMEDIATE`,
+  ),
   text("5,000 statements in one text", () => list(5_000, (at) => `SELECT ${at}`, ";")),
 ];
 

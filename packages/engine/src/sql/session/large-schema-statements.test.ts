@@ -4,6 +4,7 @@ import { SimClock } from "#runtime/sim/sim-clock.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { Environment } from "#sql/bind/environment.ts";
 import { DependencyGraph } from "#sql/execute/dependencies/dependency-graph.ts";
+import { StatementRun } from "#sql/execute/statement-run.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 import { MemoryTransaction } from "#testing/memory-transaction.ts";
 import { SqlClient, runText } from "#testing/sql-client.ts";
@@ -89,6 +90,7 @@ describe("others have turns", () => {
     countAsWork(TransactionCatalog.prototype, "putSequence");
     countAsWork(DependencyGraph.prototype, "on");
     countAsWork(MemoryTransaction.prototype, "lockTable");
+    countAsWork(StatementRun.prototype, "lock");
   });
 
   afterAll(() => {
@@ -102,6 +104,11 @@ describe("others have turns", () => {
     ["sequences of a new table", table(() => "serial"), ""],
     ["foreign keys of a new table", table(() => "int REFERENCES w"), ""],
     ["checks of a domain", `CREATE DOMAIN d AS int ${list(() => "CHECK (true)", " ")}`, ""],
+    [
+      "expressions of an index",
+      `CREATE INDEX IF NOT EXISTS t0 ON w (${list((at) => `(id + ${at})`)})`,
+      wide,
+    ],
     ["new columns", alter((at) => `ADD d${at} int DEFAULT 1`), wide],
     ["new defaults", alter((at) => `ALTER c${at} SET DEFAULT 1`), wide],
     ["new types", alter((at) => `ALTER c${at} TYPE bigint`), wide],
@@ -109,6 +116,11 @@ describe("others have turns", () => {
     ["stored defaults", "INSERT INTO w VALUES (1)", table(() => "int DEFAULT 1")],
     ["stored checks", "ALTER TABLE w RENAME id TO key", table(() => "int CHECK (id > 0)")],
     ["objects that DROP takes along", "DROP TABLE w", table(() => "int DEFAULT 1")],
+    [
+      "deferred keys",
+      "SET CONSTRAINTS ALL IMMEDIATE",
+      "CREATE TABLE w (id int UNIQUE INITIALLY DEFERRED); INSERT INTO w SELECT generate_series(1, 10000)",
+    ],
     ["tables that are locked", `LOCK ${names}`, ""],
     ["tables that are emptied", `TRUNCATE ${names}`, ""],
   ])("between the %s", async (_, text, before) => {
@@ -137,6 +149,37 @@ test.each([
   expect(await outcome("ALTER TABLE w RENAME a TO b; INSERT INTO w VALUES (9)", made)).toBe(
     '23514 new row for relation "w" violates check constraint "w_a_check2"',
   );
+});
+
+test("an index has at most as many columns as a table", async () => {
+  const index = (count: number) =>
+    `CREATE INDEX i ON w (${list((at) => `(id + ${at})`, ",", count)})`;
+  const last = "SELECT attname FROM pg_attribute WHERE attrelid = 'i'::regclass AND attnum = 300";
+  expect(await outcome(`${index(300)}; ${last}`, wide)).toEqual([["expr299"]]);
+  expect(await outcome(index(1_601), wide)).toBe(
+    "54011 cannot use more than 1600 columns in an index",
+  );
+});
+
+const columns = (count: number, item = (at: number) => `c${at} int`) => list(item, ",", count);
+
+test.each([
+  [
+    "ADD COLUMN",
+    (count: number) => `CREATE TABLE w (${columns(count - 1)}); ALTER TABLE w ADD d int`,
+  ],
+  [
+    "CREATE TABLE AS",
+    (count: number) => `CREATE TABLE w AS SELECT ${columns(count, (at) => `1 AS c${at}`)}`,
+  ],
+  ["CREATE TYPE", (count: number) => `CREATE TYPE r AS (${columns(count)})`],
+  [
+    "ADD ATTRIBUTE",
+    (count: number) => `CREATE TYPE r AS (${columns(count - 1)}); ALTER TYPE r ADD ATTRIBUTE d int`,
+  ],
+])("%s stops at 1,600 columns, as in PostgreSQL", async (_, text) => {
+  expect(await outcome(text(1_600))).toEqual([]);
+  expect(await outcome(text(1_601))).toBe("54011 tables can have at most 1600 columns");
 });
 
 test("a view with a long text is written down and read", async () => {

@@ -86,7 +86,11 @@ export class Portal {
     const { scrolled } = this;
     if (scrolled !== undefined) {
       const rows = scrolled.fetch(statement);
-      for (const row of rows) if (!sink.row(this.#shown(row))) await sink.drained();
+      for (const row of rows) {
+        if (!sink.row(this.#shown(row))) await sink.drained();
+        const pause = this.execution?.run.pacer.paceAfter(row.length);
+        if (pause !== undefined) await pause;
+      }
       return rows.length;
     }
     const { direction, count } = statement;

@@ -72,7 +72,7 @@ const clientEncoding = checkedString((name, text) => {
 
 /** Kept as given, in one line: pg_stat_activity and logs show it. */
 const applicationName = checkedString((_name, text) =>
-  text.replaceAll(/[^\x20-\x7e]/g, "?").slice(0, 63),
+  text.slice(0, 63).replaceAll(/[^\x20-\x7e]/g, "?"),
 );
 
 const isolation = enumType([

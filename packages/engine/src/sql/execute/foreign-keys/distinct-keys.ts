@@ -3,6 +3,7 @@ import { prefixSpan } from "#base/keys.ts";
 import { uniqueViolation } from "#sql/execute/constraint-errors.ts";
 import { indexPlace } from "#sql/execute/index-place.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
+import { rowTicks } from "#sql/execute/ticks.ts";
 import type { UniqueEvent } from "./key-changes.ts";
 
 /*
@@ -26,9 +27,12 @@ export async function requireDistinct(
     const { table, index, values } = event;
     const key = indexPlace(table, index, values);
     if (key !== undefined) byName.set(`${index.oid} ${keyString(key)}`, { event, key });
+    const pause = run.pacer.paceAfter(rowTicks);
+    if (pause !== undefined) await pause;
   }
   const wanted = [...byName.values()];
   for (let from = 0; from < wanted.length; from += keysAtOnce) {
+    if (from > 0) await run.pacer.pace();
     const some = wanted.slice(from, from + keysAtOnce);
     const [first] = some;
     if (run.locksWrites && first !== undefined) {

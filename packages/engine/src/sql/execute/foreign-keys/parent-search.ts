@@ -74,6 +74,7 @@ export async function findMissing(
   const request = { strength: "keyShare", onlyExistence: true, table: parent } as const;
   const bytesOf = (some: readonly NamedKey[]) => some.map(({ key }) => key);
   for (let from = 0; from < wanted.length; from += keysMax) {
+    if (from > 0) await run.pacer.pace();
     let open = wanted.slice(from, from + keysMax);
     if (locks) {
       const { values, skipped } = await run.lock(bytesOf(open), { conflict: "skip", ...request });
