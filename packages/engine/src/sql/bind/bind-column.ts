@@ -343,6 +343,7 @@ export function expandStar(
       });
     }
     const columns = context.scope.columns.filter(isInStar);
+    context.environment.expansion.addColumns({ made: columns.length });
     for (const column of columns) context.environment.notes?.use(column);
     return columns;
   }
@@ -355,6 +356,7 @@ export function expandStar(
     if (relation !== undefined) {
       const owner = scope;
       const distance = depth;
+      context.environment.expansion.addColumns({ made: relation.columns.length });
       return relation.columns.filter(isInStar).map((column) => ({
         ...column,
         expression: columnFromScope(context, owner, distance, column, position),

@@ -54,7 +54,8 @@ export function bindCreateTableAs(
     defaultSql: undefined,
     defaultValue: undefined,
   }));
-  columns.forEach((column, index) => {
+  const seen = new Set<string>();
+  for (const column of columns) {
     const { type } = column.type;
     if (type.kind === "pseudo") {
       throw new SqlError(
@@ -62,10 +63,11 @@ export function bindCreateTableAs(
         `column "${column.name}" has pseudo-type ${formatType(type.oid)}`,
       );
     }
-    if (columns.findIndex((other) => other.name === column.name) !== index) {
+    if (seen.has(column.name)) {
       throw new SqlError("duplicate_column", `column "${column.name}" specified more than once`);
     }
-  });
+    seen.add(column.name);
+  }
   return {
     kind: "createTableAs",
     ...place,

@@ -31,6 +31,7 @@ import {
   unsupportedConstraint,
 } from "./table-definition.ts";
 import type { BoundColumn } from "./table-definition.ts";
+import { firstRepeated } from "./name-search.ts";
 
 const noElements = {
   columns: [],
@@ -79,9 +80,9 @@ function* bindElements(
       bound.push(...copied.columns.map(plainColumn));
       constraints.push(...copied.keys);
     }
+    requireColumnCount(bound.length);
     yield;
   }
-  requireColumnCount(bound.length);
   const columns = yield* withGenerated(environment, bound, names);
   checkColumnNames(columns);
   const { primaryKey, uniques, keyOptions, keyNames } = yield* bindKeys(
@@ -315,9 +316,7 @@ function* bindChecks(
     ...bound.flatMap((one) => one.checks),
     ...constraints.filter((constraint) => constraint.contype === "CONSTR_CHECK"),
   ];
-  const given = nodes.flatMap(({ conname }) => conname ?? []);
-  const lastPlaces = new Map(given.map((name, at) => [name, at]));
-  const repeated = given.find((name, at) => lastPlaces.get(name) !== at);
+  const repeated = firstRepeated(nodes.flatMap(({ conname }) => conname ?? []));
   if (repeated !== undefined) {
     throw new SqlError("duplicate_object", `check constraint "${repeated}" already exists`);
   }

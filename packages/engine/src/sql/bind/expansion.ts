@@ -8,6 +8,14 @@ import type { QueryPlan } from "./query-plan.ts";
 const nodesMin = 100_000;
 const nodesEach = 4;
 
+/**
+ * Of the columns that joins, functions in FROM and stars stand for. Each join lists all columns and relations below it, so a chain of them takes the square of
+ * its length. This is enough for a thousand narrow tables, or fifty of the widest.
+ */
+const listedMax = 5_000_000;
+/** One that is made anew takes so many times the work of one that is only listed again. */
+const newWeight = 16;
+
 /** A query takes about as long to bind and to plan as so many nodes of an expression. */
 export const nodesOfQuery = 10;
 
@@ -19,6 +27,7 @@ export class Expansion {
   readonly #views = new Set<number>();
   #nodesMax: number;
   #nodes = 0;
+  #listed = 0;
 
   constructor(textLength: number) {
     this.#nodesMax = nodesMin + nodesEach * textLength;
@@ -30,7 +39,7 @@ export class Expansion {
 
   /** The statement is bound from its beginning. */
   restart(): void {
-    this.#nodes = 0;
+    this.#nodes = this.#listed = 0;
   }
 
   /** The text of each view counts once. */
@@ -46,6 +55,16 @@ export class Expansion {
     throw new SqlError("statement_too_complex", "statement is too complex", {
       detail: `With its views and repeated operands written out, it has more than ${this.#nodesMax} parts.`,
       hint: "Compute what is used several times in a WITH query or a materialized view.",
+    });
+  }
+
+  /** Errors: 54001. */
+  addColumns({ made, copied = 0 }: { readonly made: number; readonly copied?: number }): void {
+    this.#listed += newWeight * made + copied;
+    if (this.#listed <= listedMax) return;
+    throw new SqlError("statement_too_complex", "statement is too complex", {
+      detail: "Its joins, functions and * stand for too many columns.",
+      hint: "Use subqueries that select only the columns that are needed.",
     });
   }
 

@@ -48,7 +48,11 @@ export function bindFromFunction(level: FromLevel, node: RangeFunction): FromIte
   });
   // Only a function that stands alone gives its column the name of the relation.
   const columnName = written.length === 1 ? node.alias?.aliasname : undefined;
-  const calls = written.map(({ call, columns }) => bindCall(context, call, columnName, columns));
+  const calls = written.map(({ call, columns }) => {
+    const bound = bindCall(context, call, columnName, columns);
+    level.environment.expansion.addColumns({ made: bound.columns.length });
+    return bound;
+  });
   const columns = calls.flatMap((call) => call.columns);
   const withOrdinality = node.ordinality === true;
   if (withOrdinality) {

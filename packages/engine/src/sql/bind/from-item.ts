@@ -34,12 +34,22 @@ export interface FromLevel {
   readonly beside?: readonly ScopeRelation[];
 }
 
-/** Binds an item that may read what stands to its left. */
-export function bindBeside(
-  level: FromLevel,
-  left: FromItem,
-  node: Node,
-): { readonly item: FromItem; readonly isLateral: boolean; readonly readsLeft: boolean } {
+interface RightSide {
+  readonly item: FromItem;
+  readonly isLateral: boolean;
+  readonly readsLeft: boolean;
+}
+
+/** Binds the right side of a join, which may read what stands to its left. */
+export function bindBeside(level: FromLevel, left: FromItem, node: Node): RightSide {
+  const right = bindRightSide(level, left, node);
+  const sizeOf = ({ plan, relations }: FromItem): number => plan.columns.length + relations.length;
+  // The columns of the right side get other slots.
+  level.environment.expansion.addColumns({ made: sizeOf(right.item), copied: sizeOf(left) });
+  return right;
+}
+
+function bindRightSide(level: FromLevel, left: FromItem, node: Node): RightSide {
   if (!mayReadLeft(node)) {
     const beside = [...(level.beside ?? []), ...left.relations];
     const item = level.bindItem({ ...level, beside }, node);

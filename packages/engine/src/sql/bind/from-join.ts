@@ -16,7 +16,7 @@ import type { ScopeColumn } from "./scope.ts";
 import { clauses } from "./bind-context.ts";
 import type { BindContext } from "./bind-context.ts";
 import { boolType } from "./type-ref.ts";
-import { candidatesFor } from "./name-search.ts";
+import { candidatesFor, firstRepeated } from "./name-search.ts";
 
 export function crossJoin(left: FromItem, right: FromItem, isLateral: boolean): FromItem {
   checkAliases(left, right);
@@ -142,7 +142,7 @@ function usingNames(
   }
   if (node.usingClause === undefined) return undefined;
   const names = nameParts(node.usingClause);
-  const repeated = names.find((name, index) => names.indexOf(name) !== index);
+  const repeated = firstRepeated(names);
   if (repeated !== undefined) {
     throw new SqlError(
       "duplicate_column",

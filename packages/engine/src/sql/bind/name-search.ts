@@ -30,3 +30,9 @@ function tableOf(items: readonly Named[]): ReadonlyMap<string, readonly Named[]>
   }
   return byName;
 }
+
+/** The first name that comes again later. */
+export function firstRepeated(names: readonly string[]): string | undefined {
+  const lastPlaces = new Map(names.map((name, at) => [name, at]));
+  return names.find((name, at) => lastPlaces.get(name) !== at);
+}

@@ -39,9 +39,10 @@ export function bindNamedArguments(context: BindContext, node: FuncCall): readon
   const position = environment.position(node.location);
   const functionName = nameParts(node.funcname).at(-1) ?? "";
   const given: GivenArgument[] = [];
+  const used = new Set<string>();
   for (const arg of node.args ?? []) {
     if (!("NamedArgExpr" in arg)) {
-      if (given.some(({ name }) => name !== undefined)) {
+      if (used.size > 0) {
         throw new SqlError("syntax_error", "positional argument cannot follow named argument", {
           position,
         });
@@ -50,11 +51,12 @@ export function bindNamedArguments(context: BindContext, node: FuncCall): readon
       continue;
     }
     const { name = "", arg: value, location } = arg.NamedArgExpr;
-    if (given.some((other) => other.name === name)) {
+    if (used.has(name)) {
       throw new SqlError("syntax_error", `argument name "${name}" used more than once`, {
         position: environment.position(location),
       });
     }
+    used.add(name);
     if (value !== undefined) given.push({ name, value: bindExpression(context, value) });
   }
   const names = argumentNames(functionName);

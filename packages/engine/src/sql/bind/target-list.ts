@@ -90,6 +90,7 @@ function expandWholeRow(
   if (known !== undefined && !isRelation) {
     // Each field has the record. A few copies are enough to stop nesting, and leave room for the rows of wide tables.
     context.environment.expansion.addCopies(record, Math.min(known.length - 1, 8));
+    context.environment.expansion.addColumns({ made: known.length });
     return known.map(({ name }) => ({
       name,
       expression: knownField(record, known, name),

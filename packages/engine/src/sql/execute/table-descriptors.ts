@@ -73,11 +73,11 @@ export function newTable(definition: TableDefinition, nextOid: OidSource): Table
     ...(definition.isUnlogged === true && { isUnlogged: true }),
   };
   checkKey(base, base.primaryIndex);
-  let table = base;
-  for (const unique of definition.uniques) table = withUnique(table, unique, nextOid);
-  for (const check of definition.checks) table = withCheck(table, check, nextOid);
-  for (const index of definition.indexes ?? []) table = withPlainIndex(table, index, nextOid());
-  return table;
+  // In the order in which they take their oids.
+  const uniques = definition.uniques.map((key) => uniqueIndex(base, key, nextOid));
+  const checks = definition.checks.map((check) => checkDescriptor(base, check, nextOid));
+  const others = (definition.indexes ?? []).map((index) => plainIndex(index, nextOid()));
+  return withIndexes({ ...base, checks }, [...uniques, ...others]);
 }
 
 function columnDescriptor(
@@ -132,12 +132,18 @@ function checkKey(table: TableDescriptor, index: IndexDescriptor): void {
   }
 }
 
+type NewIndex = Omit<IndexDescriptor, "id">;
+
 export function withUnique(
   table: TableDescriptor,
   key: KeyDefinition,
   nextOid: OidSource,
 ): TableDescriptor {
-  return withIndex(withoutReplaced(table, key), {
+  return withIndexes(withoutReplaced(table, key), [uniqueIndex(table, key, nextOid)]);
+}
+
+function uniqueIndex(table: TableDescriptor, key: KeyDefinition, nextOid: OidSource): NewIndex {
+  return {
     oid: key.replacesOid ?? nextOid(),
     constraintOid: nextOid(),
     name: key.name,
@@ -148,7 +154,7 @@ export function withUnique(
     nullsNotDistinct: key.nullsNotDistinct === true ? true : undefined,
     isConstraint: true,
     isPrimary: false,
-  });
+  };
 }
 
 function withoutReplaced(table: TableDescriptor, key: KeyDefinition | undefined): TableDescriptor {
@@ -159,30 +165,27 @@ function withoutReplaced(table: TableDescriptor, key: KeyDefinition | undefined)
 /** One that is no constraint. */
 export function withPlainIndex(
   table: TableDescriptor,
-  { name, definition }: NewIndexDefinition,
+  index: NewIndexDefinition,
   oid: number,
 ): TableDescriptor {
-  return withIndex(table, {
-    oid,
-    constraintOid: 0,
-    name,
-    ...definition,
-    isConstraint: false,
-    isPrimary: false,
-  });
+  return withIndexes(table, [plainIndex(index, oid)]);
 }
 
-/** A secondary index, under the next index id; its entries are the caller's to write. */
-export function withIndex(
-  table: TableDescriptor,
-  index: Omit<IndexDescriptor, "id">,
-): TableDescriptor {
-  const added = Object.assign({}, index, { id: table.nextIndexId });
-  checkKey(table, added);
+function plainIndex({ name, definition }: NewIndexDefinition, oid: number): NewIndex {
+  return { oid, constraintOid: 0, name, ...definition, isConstraint: false, isPrimary: false };
+}
+
+/** Secondary indexes, under the next index ids; their entries are the caller's to write. */
+function withIndexes(table: TableDescriptor, indexes: readonly NewIndex[]): TableDescriptor {
+  // Not a spread, which would give each index a hidden class of its own.
+  const added = indexes.map((index, at) =>
+    Object.assign({}, index, { id: table.nextIndexId + at }),
+  );
+  for (const index of added) checkKey(table, index);
   return {
     ...table,
-    secondaryIndexes: [...table.secondaryIndexes, added],
-    nextIndexId: table.nextIndexId + 1,
+    secondaryIndexes: [...table.secondaryIndexes, ...added],
+    nextIndexId: table.nextIndexId + added.length,
   };
 }
 
@@ -191,14 +194,21 @@ export function withCheck(
   check: CheckDefinition,
   nextOid: OidSource,
 ): TableDescriptor {
-  const descriptor: CheckDescriptor = {
+  return { ...table, checks: [...table.checks, checkDescriptor(table, check, nextOid)] };
+}
+
+function checkDescriptor(
+  table: TableDescriptor,
+  check: CheckDefinition,
+  nextOid: OidSource,
+): CheckDescriptor {
+  return {
     oid: nextOid(),
     name: check.name,
     conditionSql: check.conditionSql,
     columnIds: columnIdsOf(table.columns, check.columns, []),
     ...(check.validated === false ? { validated: false } : {}),
   };
-  return { ...table, checks: [...table.checks, descriptor] };
 }
 
 /** The hidden row id stays last. */

@@ -182,6 +182,35 @@ test.each([
   expect(await outcome(text(1_601))).toBe("54011 tables can have at most 1600 columns");
 });
 
+const tables = (count: number, name: string): string => list((at) => `${name} x${at}`, ",", count);
+
+test("joins and stars that would take gigabytes to bind are refused", async () => {
+  const widest = `CREATE TABLE w (${columns(1_600)}); CREATE TABLE nothing ()`;
+  expect(await outcome(`SELECT 1 FROM ${tables(20, "w")}`, widest)).toEqual([]);
+  const doubled = `${"(SELECT *, * FROM ".repeat(30)}w${") s".repeat(30)}`;
+  const repeated = (star: string) => `(SELECT ${list(() => star, ",", 5_000)} FROM w) s`;
+  const calls = `ROWS FROM (${list(() => "unnest(NULL::w[])", ",", 3_000)})`;
+  const stars = [doubled, repeated("w.*"), repeated("(NULL::w).*")];
+  for (const from of [tables(1_000, "w"), tables(20_000, "nothing"), calls, ...stars]) {
+    expect(await outcome(`SELECT 1 FROM ${from}`, widest)).toBe("54001 statement is too complex");
+  }
+});
+
+test.each(
+  [
+    [
+      `SELECT FROM w JOIN w o USING (${columns(50_000, (at) => `c${at}`)}, c7)`,
+      '42701 column name "c7" appears more than once in USING clause',
+    ],
+    [
+      `SELECT make_interval(${columns(20_000, (at) => `a${at} => 1`)}, a7 => 1)`,
+      '42601 argument name "a7" used more than once',
+    ],
+  ].map(([text = "", error]) => ({ text, error })),
+)("among very many names: $error", async ({ text, error }) => {
+  expect(await outcome(text, wide)).toBe(error);
+});
+
 test("a view with a long text is written down and read", async () => {
   const view = `CREATE VIEW v AS SELECT * FROM (VALUES ${list((at) => `(${at}, 'x${at}')`, ",", 3_000)}) r (a, b)`;
   expect(await outcome("SELECT count(*), max(b) FROM v WHERE a < 100", view)).toEqual([

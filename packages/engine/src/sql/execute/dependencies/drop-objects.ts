@@ -5,6 +5,7 @@ import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { TypeDescriptor } from "#catalog/user-type.ts";
 import type { Statement } from "#sql/bind/statement.ts";
 import { dropPrimaryKey } from "#sql/execute/drop-primary-key.ts";
+import { eachPaced } from "#sql/execute/each-paced.ts";
 import { removeExtension } from "#sql/execute/extensions.ts";
 import { inSteps } from "#sql/execute/pacer.ts";
 import type { SchemaChangeOptions } from "#sql/execute/schema-change.ts";
@@ -20,8 +21,8 @@ type DropStatement = Extract<
   { kind: `drop${"Table" | "View" | "Sequence" | "Index" | "Type" | "Extension" | "Schema"}` }
 >;
 
-export function drop(statement: DropStatement, options: SchemaChangeOptions): Promise<void> {
-  for (const message of statement.notices) options.notice(message);
+export async function drop(statement: DropStatement, options: SchemaChangeOptions): Promise<void> {
+  await eachPaced(statement.notices, options.run.pacer, (message) => options.notice(message));
   const targets = targetsOf(statement, options.run.catalog.snapshot);
   return dropObjects(targets, statement.cascade, options);
 }
