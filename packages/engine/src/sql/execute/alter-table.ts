@@ -62,7 +62,7 @@ export async function alterTable(
   for (const message of statement.notices) options.notice(message);
   let { table } = statement;
   if (table === undefined) return;
-  requireTypesOfKeys(table, statement.actions, options);
+  await requireTypesOfKeys(table, statement.actions, options);
   const actions = withoutNeedless(table, statement.actions);
   const isOne = isOneChange(actions) && !dropsPrimaryKey(table, actions);
   if (!isOne && (await changeByJob(table, actions, options))) return;
@@ -77,15 +77,19 @@ export async function alterTable(
 }
 
 /** As in PostgreSQL, foreign keys are looked at when all columns have their new types, and before any row is. */
-function requireTypesOfKeys(
+async function requireTypesOfKeys(
   before: TableDescriptor,
   actions: readonly AlterTableAction[],
   { run }: SchemaChangeOptions,
-): void {
+): Promise<void> {
   const ids = actions.flatMap((action) => (action.kind === "alterType" ? action.columnId : []));
   if (ids.length === 0) return;
   const end = actions.findLastIndex(({ kind }) => kind === "alterType") + 1;
-  const typed = actions.slice(0, end).reduce(tableAfter, before);
+  let typed = before;
+  for (const action of actions.slice(0, end)) {
+    await run.pacer.pace();
+    typed = tableAfter(typed, action);
+  }
   requireReferableTypes(run.catalog.snapshot, typed, ids);
 }
 

@@ -15,6 +15,7 @@ import { statementContext } from "./statement-context.ts";
 import type { StatementRun } from "./statement-run.ts";
 import type { NamedKey } from "./statement-writes.ts";
 import { storedBytes, type EncodedRow, type TableWriter } from "./table-writer.ts";
+import { rowTicks } from "./ticks.ts";
 
 /** The row that is being worked on, for errors: how many came before it, and whether it is being stored. */
 export interface RowPlace {
@@ -84,6 +85,8 @@ export class CheckedInsert {
       const one = proposed.rows[proposed.next];
       if (one === undefined) break;
       proposed.next++;
+      const pause = this.#isSingle ? undefined : run.pacer.paceAfter(rowTicks * one.entries.length);
+      if (pause !== undefined) await pause;
       const conflict = this.#findConflict(one, view);
       if (conflict === undefined) {
         if (this.checksViewsLast) await this.#writer.checkViews(one.row, frame);

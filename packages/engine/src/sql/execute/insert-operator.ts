@@ -37,7 +37,7 @@ interface Inserted {
 const longBatchBytes = 256 * 1024;
 
 /** Of rows and index entries that are stored before others get their turn. */
-const batchKeysMax = 8_192;
+const batchKeysMax = 2_048;
 
 /** Fewer keys are as quickly looked for one by one as with a scan between the first and the last. */
 const scannedRowsMin = 100;

@@ -8,6 +8,7 @@ import { drop } from "#sql/execute/dependencies/drop-objects.ts";
 import { underCatalog } from "#sql/execute/foreign-keys/deferred-keys.ts";
 import { requireDistinct } from "#sql/execute/foreign-keys/distinct-keys.ts";
 import { enforceDueKeys } from "#sql/execute/foreign-keys/enforce.ts";
+import { inSteps } from "#sql/execute/pacer.ts";
 import type { KeyEvent, UniqueEvent } from "#sql/execute/foreign-keys/key-changes.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { warn } from "./notices.ts";
@@ -132,7 +133,10 @@ async function runDue(
   try {
     await requireCatalog(run, events);
     const { isChanged, snapshot } = run.catalog;
-    await enforceDueKeys(run, isChanged ? underCatalog(events, snapshot, run.context) : events);
+    const due = isChanged
+      ? await inSteps(underCatalog(events, snapshot, run.context), run.pacer)
+      : events;
+    await enforceDueKeys(run, due);
   } finally {
     run.memory.close();
   }

@@ -1,6 +1,7 @@
 import type { ForeignKeyDescriptor } from "#catalog/descriptor.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { EvalContext } from "#sql/types/function.ts";
+import { stepLength, type Steps } from "#sql/types/steps.ts";
 import type { KeyEvent, UniqueEvent } from "./key-changes.ts";
 import { Reference } from "./reference.ts";
 
@@ -104,24 +105,31 @@ export class DeferredKeys {
  * The events for a transaction that has changed the schema since. The table of an event's own rows must not change, but the key's
  * other table may have been emptied or written anew, and the key may be gone.
  */
-export function underCatalog(
+export function* underCatalog(
   events: readonly KeyEvent[],
   snapshot: CatalogSnapshot,
   context: EvalContext,
-): readonly KeyEvent[] {
+): Steps<readonly KeyEvent[]> {
   const present = new Map<number, Reference | undefined>();
-  return events.flatMap((event): readonly KeyEvent[] => {
-    if (event.kind === "unique") return [event];
+  const renewed = (event: KeyEvent): KeyEvent | undefined => {
+    if (event.kind === "unique") return event;
     const { oid } = event.reference.key;
     if (!present.has(oid)) present.set(oid, findAgain(event.reference, snapshot));
     const reference = present.get(oid);
-    if (reference === undefined) return [];
+    if (reference === undefined) return undefined;
     // Its keys and values are those of the rows as they were.
     const { kind } = event;
-    if (reference[kind].primaryIndex.id !== event.reference[kind].primaryIndex.id) return [event];
-    if (kind === "parent" || event.isMixed) return [{ ...event, reference }];
-    return [{ ...event, reference, parentKey: reference.parentKey(event.values, context) }];
-  });
+    if (reference[kind].primaryIndex.id !== event.reference[kind].primaryIndex.id) return event;
+    if (kind === "parent" || event.isMixed) return { ...event, reference };
+    return { ...event, reference, parentKey: reference.parentKey(event.values, context) };
+  };
+  const kept: KeyEvent[] = [];
+  for (const [at, event] of events.entries()) {
+    const now = renewed(event);
+    if (now !== undefined) kept.push(now);
+    if (at % stepLength === stepLength - 1) yield;
+  }
+  return kept;
 }
 
 function findAgain(before: Reference, snapshot: CatalogSnapshot): Reference | undefined {

@@ -4,6 +4,7 @@ import { tableCodec } from "#sql/execute/row-codec.ts";
 import { rowsByKey } from "#sql/execute/rows-by-key.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { rowTicks } from "#sql/execute/ticks.ts";
+import { stepLength } from "#sql/types/steps.ts";
 import { deleteReferring, updateReferring } from "./child-actions.ts";
 import { allReferringRows, findStillReferred, referringRows } from "./child-search.ts";
 import { requireDistinct } from "./distinct-keys.ts";
@@ -109,6 +110,7 @@ async function enforceWaves(
 ): Promise<void> {
   const putOff: KeyEvent[] = [];
   for (let wave = first; wave.length > 0;) {
+    if (wave.length > stepLength) await run.pacer.pace();
     const now: KeyEvent[] = [];
     const later: KeyEvent[] = [];
     for (const event of wave) (!isDue && isPutOff(run, event) ? later : now).push(event);
@@ -158,9 +160,10 @@ function isPutOff({ deferredKeys }: StatementRun, event: KeyEvent): boolean {
  */
 function watchTables({ catalog }: StatementRun, events: readonly KeyEvent[]): void {
   const references = new Set<Reference>();
+  let watched: TableDescriptor | undefined;
   for (const event of events) {
-    if (event.kind === "unique") catalog.watch(event.table);
-    else references.add(event.reference);
+    if (event.kind !== "unique") references.add(event.reference);
+    else if (event.table !== watched) catalog.watch((watched = event.table));
   }
   for (const { child, parent } of references) {
     catalog.watch(child);

@@ -118,7 +118,10 @@ export async function planChanges(
   if (changesColumns && columnsHolding(options.run.catalog.snapshot, [before.id]).length > 0)
     return undefined;
   const changes = new Changes(before, options);
-  for (const action of actions) if (!(await changes.add(action))) return undefined;
+  for (const action of actions) {
+    await options.run.pacer.pace();
+    if (!(await changes.add(action))) return undefined;
+  }
   return changes.finish();
 }
 
