@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { SqlError } from "#base/errors.ts";
 import type { Clock } from "#runtime/ports.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
@@ -284,6 +284,30 @@ test.each([
     await clock.run(clock.sleep(60));
   }
   expect(reasons.map((reason) => reason.code)).toEqual(codes);
+});
+
+test("transaction_timeout lets a commit that has begun come to its end", async () => {
+  const { client, kv, runtime } = await openWorld();
+  const { clock } = runtime;
+  const reasons: SqlError[] = [];
+  const session = await client.connect(new Map(), (reason) => reasons.push(reason));
+  await clock.run(runText(session, "CREATE TABLE slow_commit (id int PRIMARY KEY)"));
+  await clock.run(runText(session, "SET transaction_timeout = 100"));
+  const begin = kv.begin.bind(kv);
+  vi.spyOn(kv, "begin").mockImplementation((options) => {
+    const transaction = begin(options);
+    const commit = transaction.commit.bind(transaction);
+    transaction.commit = (...rest) => clock.sleep(200).then(() => commit(...rest));
+    return transaction;
+  });
+
+  const beganMs = clock.monotonicMs();
+  const result = await clock.run(
+    runText(session, "BEGIN; INSERT INTO slow_commit VALUES (1); COMMIT"),
+  );
+  expect(clock.monotonicMs() - beganMs).toBeGreaterThanOrEqual(200);
+  expect(result.error).toBeUndefined();
+  expect(reasons).toEqual([]);
 });
 
 test.each([
