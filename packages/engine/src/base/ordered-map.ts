@@ -217,7 +217,7 @@ function splitBranch<Value>(branch: Branch<Value>) {
 }
 
 /** The first position whose key is at or above `key`. */
-function lowerBound(keys: readonly string[], key: string): number {
+export function lowerBound(keys: readonly string[], key: string): number {
   let low = 0;
   let high = keys.length;
   while (low < high) {

@@ -1,5 +1,6 @@
 import { keyString } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
+import { lowerBound } from "#base/ordered-map.ts";
 
 /** So few keys are looked at one by one sooner than they are sorted. */
 const unsortedMax = 64;
@@ -36,16 +37,7 @@ export class OwnedKeys {
   around({ start, end }: Span): readonly string[] {
     if (this.names.size <= unsortedMax) return [...this.names];
     const sorted = (this.#sorted ??= [...this.names].sort());
-    const placeOf = (key: Uint8Array): number => {
-      const name = keyString(key);
-      let [low, high] = [0, sorted.length];
-      while (low < high) {
-        const middle = (low + high) >>> 1;
-        if ((sorted[middle] ?? name) < name) low = middle + 1;
-        else high = middle;
-      }
-      return low;
-    };
+    const placeOf = (key: Uint8Array): number => lowerBound(sorted, keyString(key));
     return sorted.slice(placeOf(start), end && placeOf(end)).filter((name) => this.names.has(name));
   }
 

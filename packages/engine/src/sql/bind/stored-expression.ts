@@ -2,7 +2,7 @@ import { InvariantViolation } from "#base/assert.ts";
 import type { CheckDescriptor, ColumnDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import { shownDefault } from "#catalog/user-type.ts";
 import type { Node } from "#sql/parse/ast.ts";
-import { isLongText, parseInSteps, parseStatements } from "#sql/parse/parser.ts";
+import { isLongText, noLimits, parseInSteps, parseStatements } from "#sql/parse/parser.ts";
 import type { ParsedStatement } from "#sql/parse/parser.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
 import { allSteps, type Steps } from "#sql/types/steps.ts";
@@ -26,8 +26,6 @@ interface ParsedExpression {
   readonly environment: Environment;
   readonly node: Node;
 }
-
-const noLimits = { statementLengthMax: Infinity } as const;
 
 /** The table's defaults and checks, bound from their stored text once per version of the table. */
 export function boundTableExpressions(

@@ -44,6 +44,9 @@ export interface ParseLimits {
   readonly statementLengthMax: number;
 }
 
+/** For a text from the catalog: it was accepted once, whatever the limit is now. */
+export const noLimits: ParseLimits = { statementLengthMax: Infinity };
+
 /** Loads PostgreSQL's grammar (WebAssembly). To be awaited once, before the first parse. */
 export async function loadParser(): Promise<void> {
   await loadGrammar();

@@ -2,7 +2,7 @@ import { InvariantViolation } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
 import type { StoredQuery, ViewDescriptor } from "#catalog/view.ts";
 import type { RangeVar, SelectStmt } from "#sql/parse/ast.ts";
-import { isLongText, parseInSteps, parseStatements } from "#sql/parse/parser.ts";
+import { isLongText, noLimits, parseInSteps, parseStatements } from "#sql/parse/parser.ts";
 import type { ParsedStatement } from "#sql/parse/parser.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import type { Environment } from "#sql/bind/environment.ts";
@@ -17,7 +17,6 @@ import type { QueryNotes } from "./query-notes.ts";
 import { StoredNames } from "./stored-names.ts";
 
 const parsedQueries = new WeakMap<StoredQuery, ParsedStatement>();
-const noLimits = { statementLengthMax: Infinity } as const;
 
 /** The syntax tree of a stored query. It is parsed once. */
 export function parsedQuery(query: StoredQuery): {

@@ -1,9 +1,9 @@
 import { keyString } from "#base/bytes.ts";
 import { prefixSpan } from "#base/keys.ts";
 import { uniqueViolation } from "#sql/execute/constraint-errors.ts";
+import { eachPaced } from "#sql/execute/each-paced.ts";
 import { indexPlace } from "#sql/execute/index-place.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
-import { rowTicks } from "#sql/execute/ticks.ts";
 import type { UniqueEvent } from "./key-changes.ts";
 
 /*
@@ -23,13 +23,11 @@ export async function requireDistinct(
   events: readonly UniqueEvent[],
 ): Promise<void> {
   const byName = new Map<string, { readonly event: UniqueEvent; readonly key: Uint8Array }>();
-  for (const event of events) {
+  await eachPaced(events, run.pacer, (event) => {
     const { table, index, values } = event;
     const key = indexPlace(table, index, values);
     if (key !== undefined) byName.set(`${index.oid} ${keyString(key)}`, { event, key });
-    const pause = run.pacer.paceAfter(rowTicks);
-    if (pause !== undefined) await pause;
-  }
+  });
   const wanted = [...byName.values()];
   for (let from = 0; from < wanted.length; from += keysAtOnce) {
     if (from > 0) await run.pacer.pace();
