@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { keyString } from "#base/bytes.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
@@ -16,7 +16,7 @@ import { keyOf } from "./pack-directory.ts";
 import type { StoreOptions } from "./store-options.ts";
 import { Store, type RangeStatistics } from "./store.ts";
 import { decodeRunBatch, encodeWriteBatch } from "./write-batch.ts";
-import type { WriteRun } from "./write-run.ts";
+import { WriteRun } from "./write-run.ts";
 
 // Rows in bulk, as loads and large updates leave them in runs and packs, against a list of what was written.
 
@@ -282,6 +282,21 @@ test("a count notices each changed bit of a pack", async () => {
       expect.objectContaining({ condition: "data_corrupted" }),
     );
   }
+});
+
+test("a single write among runs does not have a count read them key by key", async () => {
+  const twins = await Twins.open(1, new MemoryTables(), { runWritesMin: 8 });
+  twins.apply(rewritten(0, 1, "the anchor"), false);
+  twins.apply(rewritten(1, keyCount, "value"), true);
+  twins.apply(rewritten(100, 200, undefined), true);
+  twins.apply(rewritten(250, 252, undefined), false);
+  const valueAt = vi.spyOn(WriteRun.prototype, "valueAt");
+  const span = { start: keyOf("k"), end: undefined };
+  const request = { span, timestamp: at(4), extractor: textExtractor([]), isCut: false };
+  const { block } = twins.store.blocks.scan(request);
+  const readSingly = valueAt.mock.calls.length;
+  valueAt.mockRestore();
+  expect({ rowCount: block.rowCount, readSingly }).toEqual({ rowCount: 198, readSingly: 0 });
 });
 
 /** All keys from one number up to another. */

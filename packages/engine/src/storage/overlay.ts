@@ -134,6 +134,10 @@ export class OverlayLayer implements RunChanges {
     return this.#runs.within(start, end);
   }
 
+  hasRunsIn(start: string, end: string | undefined): boolean {
+    return this.#runs.within(start, end).next().done !== true;
+  }
+
   runs(): Iterable<VersionRun> {
     return this.#runs.all();
   }

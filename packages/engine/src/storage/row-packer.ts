@@ -1,4 +1,3 @@
-import { ByteWriter } from "#base/byte-writer.ts";
 import { packableCount, PackWriter } from "./pack.ts";
 import type { PackedBatch } from "./packed-store.ts";
 import {
@@ -9,8 +8,8 @@ import {
   newestValueEnd,
   stampOf,
 } from "./version-codec.ts";
-import { appendWrites, type KeyWrite } from "./write-batch.ts";
-import { WriteRun } from "./write-run.ts";
+import { copyAsRun, type KeyWrite } from "./write-batch.ts";
+import type { WriteRun } from "./write-run.ts";
 
 /** Puts rows of `newest` that come in key order into a span without packs: neighbours with one stamp go into packs again. */
 export class RowPacker {
@@ -56,9 +55,7 @@ export class RowPacker {
       const value = row.subarray(newestHeaderBytes, newestValueEnd(row));
       writes.push({ key, value: isNewestTombstone(row) ? undefined : value });
     }
-    const writer = new ByteWriter(4_096);
-    appendWrites(writer, writes);
-    return WriteRun.read(writer.view(), this.#rows.length);
+    return copyAsRun(writes);
   }
 }
 

@@ -3,15 +3,17 @@ import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { BulkCollector } from "./block-collector.ts";
 import type { OverlayLayer } from "./overlay.ts";
 import { keyOf } from "./pack-directory.ts";
+import type { NamedSpan } from "./pack-edits.ts";
 import type { PackReader } from "./pack.ts";
 import { RowCollector, scanKeysMax } from "./row-collector.ts";
 import type { ScanRequest, ScanResult, ScanSnapshot, StoreReader } from "./store-reader.ts";
 import { isNewestIntact } from "./version-codec.ts";
+import { copyAsRun, type KeyWrite } from "./write-batch.ts";
 import { nameAfter, type WriteRun } from "./write-run.ts";
 
 /**
  * A forward scan of the span, or of its keys below the one that it returns. `intents` count as the newest versions of their keys: they
- * lie in the span, in key order. As long as the newest layers have only runs there, these are laid over the rest in the same way, which takes a
+ * lie in the span, in key order. As long as the newest layers have little but runs there, these are laid over the rest in the same way, which takes a
  * tenth of the time. `rowsMax`: about so many keys will be enough.
  */
 export function collectOverRuns(
@@ -25,11 +27,14 @@ export function collectOverRuns(
   const bound = span.end === undefined ? undefined : keyString(span.end);
   let end = bound;
   const levels = [intents];
+  let left = layers;
   for (const layer of layers) {
     const found = runsOf(layer, { start, end }, timestamp, rowsMax);
-    if (found === undefined) break;
-    levels.push(found.runs);
+    const singles = found && singlesAsRuns(left, { start, end: found.end }, timestamp);
+    if (found === undefined || singles === undefined) break;
+    levels.push(singles, found.runs);
     ({ end } = found);
+    left = left.slice(1);
   }
   const overs: RunsOver[] = [];
   let collector = target;
@@ -41,7 +46,7 @@ export function collectOverRuns(
   }
   const early = end === undefined || end === bound ? undefined : keyOf(end);
   const part = { span: { start: span.start, end: early ?? span.end }, timestamp, uncertaintyLimit };
-  reader.collect(part, collector, layers.slice(levels.length - 1));
+  reader.collect(part, collector, left);
   for (const over of overs) over.finish();
   return early;
 }
@@ -82,13 +87,10 @@ function rowsOf({ rowsMax = Infinity }: ScanRequest): number {
   return Math.min(rowsMax, scanKeysMax);
 }
 
-/**
- * The runs that a layer has from `start` on, as far as one scan can get, and where they stop being all that it has.
- * Undefined if it has single versions there, or some that the reader may not see.
- */
+/** The runs that a layer has from `start` on, as far as one scan can get, and where that is. Undefined if the reader may not see some. */
 function runsOf(
   layer: OverlayLayer,
-  { start, end: bound }: { readonly start: string; readonly end: string | undefined },
+  { start, end: bound }: NamedSpan,
   timestamp: Timestamp,
   rowsMax: number,
 ): { readonly runs: readonly WriteRun[]; readonly end: string | undefined } | undefined {
@@ -104,8 +106,35 @@ function runsOf(
     end = nameAfter(writes.last);
     break;
   }
-  const singles = layer.singles(start);
-  return singles.next() && (end === undefined || singles.key < end) ? undefined : { runs, end };
+  return { runs, end };
+}
+
+const copiedSingles = { countMax: 256, bytesMax: 65_536 } as const;
+
+/**
+ * A copy of what the first layer has outside its runs. Without it, one row that was written by itself, as the anchor of a load is, would
+ * have all runs around and below it read key by key. Undefined if that is too much to copy or not all for the reader to see, or if there are no
+ * such runs: a block is only kept if its changed keys come one by one.
+ */
+function singlesAsRuns(
+  layers: readonly OverlayLayer[],
+  { start, end }: NamedSpan,
+  timestamp: Timestamp,
+): readonly WriteRun[] | undefined {
+  const cursor = layers[0]?.singles(start);
+  const writes: KeyWrite[] = [];
+  let bytes = 0;
+  while (cursor?.next() === true && (end === undefined || cursor.key < end)) {
+    if (writes.length === 0 && !layers.some((layer) => layer.hasRunsIn(start, end)))
+      return undefined;
+    const { key, value, batch } = cursor.value;
+    bytes += key.length + (value?.length ?? 0);
+    if (isBefore(timestamp, batch.timestamp) || bytes > copiedSingles.bytesMax) return undefined;
+    if (writes.push({ key, value }) > copiedSingles.countMax) return undefined;
+  }
+  if (writes.length === 0) return [];
+  const run = copyAsRun(writes);
+  return run && [run];
 }
 
 /** What the runs have before the key. */

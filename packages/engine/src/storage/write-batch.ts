@@ -70,7 +70,7 @@ export function writeWriteBatch(writer: ByteWriter, batch: WriteBatch): ByteWrit
   return writer;
 }
 
-export function batchBytesMax({ writes }: WriteBatch): number {
+export function batchBytesMax({ writes }: Pick<WriteBatch, "writes">): number {
   let bytes = headBytesMax;
   for (const { key, value } of writes) bytes += key.length + (value?.length ?? 0) + 10;
   return bytes;
@@ -123,6 +123,13 @@ export function appendWrites(writer: ByteWriter, writes: readonly KeyWrite[]): v
     if (value === undefined) writer.varint(0);
     else writer.varint(value.length + 1).raw(value);
   }
+}
+
+/** Undefined if these are not the writes for a run. */
+export function copyAsRun(writes: readonly KeyWrite[]): WriteRun | undefined {
+  const writer = new ByteWriter(batchBytesMax({ writes }));
+  appendWrites(writer, writes);
+  return WriteRun.read(writer.view(), writes.length);
 }
 
 const sliceWrites = 2_000;
