@@ -1,4 +1,5 @@
 import { expect, test, vi } from "vitest";
+import type { SqlError } from "#base/errors.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import type { KvTransaction, LockOptions } from "./api.ts";
 
@@ -103,6 +104,35 @@ test("the locks of many statements are checked in few requests, each since its o
     await expect(commit(loser)).rejects.toMatchObject({ condition: "serialization_failure" });
   }
 });
+
+test.each([
+  ["update", undefined, "committed"],
+  ["update", "a1000", "serialization_failure"],
+  ["update", "a3499", "serialization_failure"],
+  ["keyShare", "a2345", "serialization_failure"],
+] as const)(
+  "thousands of keys with a lock for %s are looked through in slices; if %s is lost: %s",
+  async (strength, lost, outcome) => {
+    const cluster = await threeRanges(5);
+    const { time } = cluster;
+    const { stores, runtime } = cluster.node(1).running;
+    if (lost !== undefined) await time.run(write(cluster, lost, Uint8Array.of(1)));
+    const transaction = cluster.kv(1).begin({ isolation: "readCommitted" });
+    const keys = Array.from({ length: 2_500 }, (_, at) => key(`a${1_000 + at}`));
+    await time.run(transaction.lock(keys, { strength, conflict: "wait", timeoutMs: 0 }));
+    stores.locks.forget({ start: key("a"), end: undefined });
+    if (lost !== undefined) await time.run(write(cluster, lost, undefined));
+    transaction.put(key("b"), Uint8Array.of(1));
+    const turn = vi.spyOn(runtime.clock, "yield");
+    const execute = vi.spyOn(stores, "execute");
+    const ending = transaction.commit().then(
+      ({ kind }) => kind,
+      (error: SqlError) => error.condition,
+    );
+    expect([turn.mock.calls.length, execute.mock.calls.length]).toEqual([1, 0]);
+    expect(await time.run(ending)).toBe(outcome);
+  },
+);
 
 test("a busy leaseholder commits after many statements within the time of one request", async () => {
   const cluster = await threeRanges(4);

@@ -31,6 +31,9 @@ import type { WritePage } from "./spill/encoded-page.ts";
 const firstWaitMs = 100;
 const waitMs = 400;
 
+/** The expectations of so many keys are made in a few milliseconds. */
+const sliceKeys = 1_000;
+
 /** The result for the first keys, which are in one range. */
 export interface LockedPart {
   readonly location: RangeLocation;
@@ -69,6 +72,7 @@ export class TransactionLocks {
     readonly savepoints: number;
   }[] = [];
   #expectedCount = 0;
+  #prepared: readonly Expectation[] | undefined;
   /** Keys that were locked and are in neither of the maps, as often as they were. */
   #unexpectedCount = 0;
   #savepoints = 0;
@@ -265,18 +269,33 @@ export class TransactionLocks {
     return since !== undefined && !isBefore(timestamp, since);
   }
 
+  /**
+   * Works out the expectations of very many keys in slices. Nothing may be locked or written afterwards. Undefined if there are few.
+   */
+  prepareExpectations(isWritten: (key: Uint8Array) => boolean): Promise<void> | undefined {
+    return this.#expectedCount > sliceKeys ? this.#prepareExpectations(isWritten) : undefined;
+  }
+
+  async #prepareExpectations(isWritten: (key: Uint8Array) => boolean): Promise<void> {
+    const prepared: Expectation[] = [];
+    for (const held of [this.#unchanged, this.#kept]) {
+      const slice: (readonly [string, Timestamp])[] = [];
+      for (const entry of held) {
+        if (slice.push(entry) < sliceKeys) continue;
+        prepared.push(...expectationsOfKeys(slice.splice(0), isWritten, held === this.#kept));
+        await this.#node.runtime.clock.yield();
+      }
+      prepared.push(...expectationsOfKeys(slice, isWritten, held === this.#kept));
+    }
+    this.#prepared = prepared;
+  }
+
   /** What the commit must check, except for keys that it writes and checks anyway. */
   expectations(isWritten: (key: Uint8Array) => boolean): readonly Expectation[] {
-    const open = (held: ReadonlyMap<string, Timestamp>, onlyRemovals: boolean) => {
-      const seen: Seen[] = [];
-      for (const [name, since] of held) {
-        const key = Buffer.from(name, "latin1");
-        if (!isWritten(key)) seen.push({ span: { start: key, end: keyAfter(key) }, since });
-      }
-      return expectationsOf(seen, onlyRemovals);
-    };
-    if (this.#unchanged.size === 0) return open(this.#kept, true);
-    return open(this.#unchanged, false).concat(open(this.#kept, true));
+    if (this.#prepared !== undefined) return this.#prepared;
+    const kept = expectationsOfKeys(this.#kept, isWritten, true);
+    if (this.#unchanged.size === 0) return kept;
+    return expectationsOfKeys(this.#unchanged, isWritten, false).concat(kept);
   }
 
   /** The transaction has ended. The ranges of the committed writes in `written` know that already. */
@@ -395,6 +414,19 @@ export class TransactionLocks {
     if (keys.length > 0 && conflict === "fail") throw notAvailable();
     return keys.map(({ key }) => keyString(key));
   }
+}
+
+function expectationsOfKeys(
+  sinceByName: Iterable<readonly [string, Timestamp]>,
+  isWritten: (key: Uint8Array) => boolean,
+  onlyRemovals: boolean,
+): Expectation[] {
+  const seen: Seen[] = [];
+  for (const [name, since] of sinceByName) {
+    const key = Buffer.from(name, "latin1");
+    if (!isWritten(key)) seen.push({ span: { start: key, end: keyAfter(key) }, since });
+  }
+  return expectationsOf(seen, onlyRemovals);
 }
 
 /** A range keeps its start, but earlier locks may lie in a half that it has lost since. */

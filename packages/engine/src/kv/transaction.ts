@@ -419,6 +419,10 @@ export class Transaction implements KvTransaction {
       const size = { rows: this.#buffer.count, bytes: this.#buffer.totalBytes };
       if (changesSchema) this.#node.promises.changing(untracked);
       const isLarge = this.#buffer.hasLayers || this.#buffer.bytes > commitBytesMax;
+      const preparing = isLarge
+        ? undefined
+        : this.#locks?.prepareExpectations((key) => this.#isCheckedAsWrite(key));
+      if (preparing !== undefined) await preparing;
       const plan = isLarge ? undefined : this.#wholePlan();
       const result = await (plan === undefined ? this.#commitLarge() : this.#commit(plan));
       switch (result.kind) {
@@ -600,11 +604,12 @@ export class Transaction implements KvTransaction {
   }
 
   #basis(firstWritten: Uint8Array): CommitBasis {
-    const seen = this.#seen;
-    return commitBasis(seen, firstWritten, (key) => {
-      const own = this.#buffer.find(key);
-      return own !== undefined && isCheckedForChanges(own, checkedSince(seen));
-    });
+    return commitBasis(this.#seen, firstWritten, (key) => this.#isCheckedAsWrite(key));
+  }
+
+  #isCheckedAsWrite(key: Uint8Array): boolean {
+    const own = this.#buffer.find(key);
+    return own !== undefined && isCheckedForChanges(own, checkedSince(this.#seen));
   }
 
   readonly #label = (): string => {

@@ -47,7 +47,7 @@ export class LockHandover {
   give(span: Span, to: NodeId, rangeId: RangeId): void {
     const { locks, network, replica } = this.#options;
     if (locks.count === 0) return;
-    const held = locks.grants((key) => containsKey(span, key));
+    const held = locks.grants((key) => containsKey(span, key), locksMax);
     if (held.length === 0) return;
     const writer = new ByteWriter(1_024).u8(formatVersion).varint(rangeId);
     writer.varint(replica(rangeId)?.lease?.sequence ?? 0);

@@ -14,12 +14,11 @@ export function lockRecords(
 ): { readonly locks: readonly LockRecord[]; readonly total: number } {
   if (locks.count === 0) return { locks: [], total: 0 };
   const ranges = [...served].sort((a, b) => compareBytes(a.span.start, b.span.start));
-  const found = locks.records((key) => rangeOf(ranges, key) !== undefined);
-  const records = found.slice(0, locksMax).flatMap((record) => {
-    const range = rangeOf(ranges, record.key);
-    return range === undefined ? [] : [{ rangeId: range.rangeId, ...record }];
-  });
-  return { locks: records, total: found.length };
+  const { records, total } = locks.records((key) => rangeOf(ranges, key) !== undefined, locksMax);
+  const placed = records
+    .slice(0, locksMax)
+    .map((record) => ({ rangeId: rangeOf(ranges, record.key)?.rangeId ?? 0, ...record }));
+  return { locks: placed, total };
 }
 
 /** `ranges` must be in key order. */

@@ -55,14 +55,35 @@ describe("a lock table", () => {
       for (const waiter of queue) table.wait(waiter, 0, () => undefined);
       table.passOn(tag, key("k"), 0, newcomer);
       expect(processes(table.blockersOf(place(4, "l", "update")))).toEqual([1]);
-      return table.records(() => true).find((each) => each.isGranted && String(each.key) === "k")
-        ?.owner.processId;
+      return table
+        .records(() => true)
+        .records.find((each) => each.isGranted && String(each.key) === "k")?.owner.processId;
     };
     expect(holderAfter([taker, other])).toBe(2);
     expect(holderAfter([other, taker])).toBe(1);
     expect(holderAfter([other], taker)).toBe(1);
     expect(holderAfter([])).toBe(1);
     expect(holderAfter([], taker)).toBeUndefined();
+  });
+
+  test("lists the first keys, those that are waited for before all others, and counts the rest", () => {
+    const table = new LockTable();
+    const names = Array.from({ length: 200 }, (_, at) => `k${100 + ((at * 73) % 200)}`);
+    for (const name of [...names, "unwanted"]) table.acquire(place(1, name, "update"), 0);
+    for (const name of ["k290", "k250"]) table.wait(place(2, name, "update"), 0, () => undefined);
+    const isWanted = (each: Uint8Array) => String(each).startsWith("k");
+    const listed = (keysMax: number) => {
+      const { records, total } = table.records(isWanted, keysMax);
+      return `${records.map((each) => String(each.key)).join()} of ${total}`;
+    };
+    expect(listed(5)).toBe("k250,k250,k290,k290,k100,k101,k102 of 202");
+    expect(listed(1)).toBe("k250,k250 of 202");
+    expect(listed(0)).toBe(" of 202");
+    expect(table.grants(isWanted, 3).map((each) => String(each.key))).toEqual([
+      "k250",
+      "k290",
+      "k100",
+    ]);
   });
 
   test("keeps the place of who comes back, and lets nobody past it", () => {
@@ -264,7 +285,7 @@ test("grants what a naive twin grants, in the same order, and everybody in the e
       }
       for (let transaction = 1; transaction <= 5; transaction++) end(transaction);
       expect(table.count).toBe(0);
-      expect(table.records(() => true)).toEqual([]);
+      expect(table.records(() => true)).toEqual({ records: [], total: 0 });
     }),
     { numRuns: 200 },
   );

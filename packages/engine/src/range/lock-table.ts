@@ -356,41 +356,64 @@ export class LockTable {
     }
   }
 
-  /** Keys with waiting transactions come first; then they are in key order. */
-  records(isWanted: (key: Uint8Array) => boolean): readonly Omit<LockRecord, "rangeId">[] {
-    return this.#entries(isWanted).flatMap(({ key, holders, queue }) => [
-      ...holders.map((holder) => {
+  /**
+   * The holders and waiters of up to `countMax` keys, and the number of those of all wanted keys. Keys with waiting transactions come first;
+   * then they are in key order.
+   */
+  records(
+    isWanted: (key: Uint8Array) => boolean,
+    countMax = Infinity,
+  ): { readonly records: readonly Omit<LockRecord, "rangeId">[]; readonly total: number } {
+    const { entries, total } = this.#firstEntries(isWanted, countMax);
+    const records: Omit<LockRecord, "rangeId">[] = [];
+    for (const { key, holders, queue } of entries) {
+      for (const holder of holders) {
         const { owner, sinceMs } = holder;
         const strength = strengthOf(holder);
-        return { key, owner, strength, sinceMs, isGranted: true, queuePlace: 0 };
-      }),
-      ...queue.map(({ owner, strength, sinceMs }, at) => {
-        return { key, owner, strength, sinceMs, isGranted: false, queuePlace: at + 1 };
-      }),
-    ]);
+        records.push({ key, owner, strength, sinceMs, isGranted: true, queuePlace: 0 });
+      }
+      for (const [at, { owner, strength, sinceMs }] of queue.entries()) {
+        records.push({ key, owner, strength, sinceMs, isGranted: false, queuePlace: at + 1 });
+      }
+    }
+    return { records, total };
   }
 
-  /**
-   * The locks in the order in which another table must acquire them to reach the same state. Same order as
-   * `records`.
-   */
+  /** The locks of the same keys, in the order in which another table must acquire them to reach the same state. */
   grants(
     isWanted: (key: Uint8Array) => boolean,
+    countMax = Infinity,
   ): readonly (LockPlace & { readonly sinceMs: number })[] {
-    return this.#entries(isWanted).flatMap(({ key, holders }) =>
+    return this.#firstEntries(isWanted, countMax).entries.flatMap(({ key, holders }) =>
       holders.flatMap(({ owner, sinceMs, grants }) =>
         grants.map((grant) => ({ key, owner, sinceMs, ...grant })),
       ),
     );
   }
 
-  #entries(isWanted: (key: Uint8Array) => boolean): readonly LockedKey[] {
-    return [...this.#keys.values()]
-      .filter(({ key }) => isWanted(key))
-      .sort(
-        (a, b) =>
-          Number(b.queue.length > 0) - Number(a.queue.length > 0) || compareBytes(a.key, b.key),
-      );
+  /** There may be a million keys, so it sorts only those that may be among the first. */
+  #firstEntries(
+    isWanted: (key: Uint8Array) => boolean,
+    countMax: number,
+  ): { readonly entries: readonly LockedKey[]; readonly total: number } {
+    const awaited: string[] = [];
+    const others: string[] = [];
+    let lastOther: string | undefined;
+    let total = 0;
+    this.#keys.forEach(({ key, holders, queue }, name) => {
+      if (!isWanted(key)) return;
+      total += holders.length + queue.length;
+      if (queue.length > 0) awaited.push(name);
+      else if (lastOther === undefined || name < lastOther) others.push(name);
+      if (others.length <= 2 * countMax) return;
+      others.sort().length = countMax;
+      lastOther = others.at(-1) ?? "";
+    });
+    const names = awaited.sort().concat(others.sort()).slice(0, countMax);
+    return {
+      entries: names.map((name) => this.#keys.get(name)).filter((entry) => entry !== undefined),
+      total,
+    };
   }
 
   /** The grants and places that a transaction has got at one key after so many savepoints. */

@@ -38,7 +38,6 @@ export function setSetting(
   const isNew = settings.show(name) === undefined;
   if (isNew) engine.memory.requireHeapToKeep("settings of its own", settings.customCount);
   settings.set(name, value, isLocal);
-  if (name.toLowerCase() === "transaction_timeout") state.watchTransaction();
 }
 
 /** The database after ALTER DATABASE … SET or RESET. */

@@ -91,7 +91,9 @@ export class SessionState {
     this.scope = new SessionScope(this, this.#catalog);
     // Locks and channels of the first database are named as before there were others.
     const scopeId = databaseId === firstDatabase.id ? undefined : databaseId;
-    this.settings = new SessionSettings(engine.settings, options.user);
+    this.settings = new SessionSettings(engine.settings, options.user, () =>
+      this.#watchTransaction(),
+    );
     this.sequences = new SessionSequences(engine.sequenceBlocks);
     this.advisoryLocks = new AdvisoryLocks({
       kv: engine.kv,
@@ -227,13 +229,11 @@ export class SessionState {
       this.#keepAliveMs = timeouts.keepAliveMs;
       keepAlive?.(timeouts.keepAliveMs);
     }
-    // RESET ALL and ROLLBACK TO may have changed the limit.
-    this.watchTransaction();
     this.#timers.beginIdling(timeouts, this.transaction?.isBlock === true);
   }
 
   /** Has `transaction_timeout` hold for the open transaction, as it is set now. */
-  watchTransaction(): void {
+  #watchTransaction(): void {
     if (this.transaction !== undefined)
       this.#timers.watchTransaction(this.settings.timeouts, this.#transactionAgeMs);
   }
@@ -375,7 +375,7 @@ export class SessionState {
       isDeferrable: modes.deferrable ?? settings.transactionDefaults.isDeferrable,
       inputContext: this.inputContext,
     });
-    this.watchTransaction();
+    this.#watchTransaction();
     return this.transaction;
   }
 

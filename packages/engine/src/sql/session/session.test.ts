@@ -272,6 +272,8 @@ test.each([
   [["SET transaction_timeout = 100", "BEGIN", "COMMIT", "BEGIN", "ROLLBACK", "SELECT 1"], []],
   [["SET transaction_timeout = 100", "BEGIN", "RESET transaction_timeout", "SELECT 1"], []],
   [["SET transaction_timeout = 100", "BEGIN", "RESET ALL", "SELECT 1"], []],
+  [["SET transaction_timeout = 100", "BEGIN; RESET ALL; SELECT pg_sleep(0.2)"], []],
+  [["BEGIN; SAVEPOINT s; SET transaction_timeout = 100; ROLLBACK TO s; SELECT pg_sleep(0.2)"], []],
   [["SET transaction_timeout = 0", "BEGIN", "SELECT 1", "SELECT 2"], []],
 ])("with 60 ms after each of %j, the connection ends with %j", async (texts, codes) => {
   const { client, runtime } = await openWorld();

@@ -94,8 +94,11 @@ export class SessionSettings {
   #searchPathText: string | undefined;
   #hasConformingStrings: boolean | undefined;
   #reported: Map<string, string> | undefined;
+  readonly #changed: (() => void) | undefined;
 
-  constructor(catalog: SettingCatalog, userName: string) {
+  /** `changed` is called after each SET or RESET, and after whatever undoes one. */
+  constructor(catalog: SettingCatalog, userName: string, changed?: () => void) {
+    this.#changed = changed;
     this.#catalog = catalog;
     this.#userName = userName;
     keepLayout(this);
@@ -360,6 +363,7 @@ export class SessionSettings {
       if (value !== this.#value(key, before))
         (this.#reported ??= new Map()).set(name, type.show(value));
     }
+    this.#changed?.();
   }
 
   #forget(): void {
