@@ -51,7 +51,7 @@ export function bindBeside(level: FromLevel, left: FromItem, node: Node): RightS
 
 function bindRightSide(level: FromLevel, left: FromItem, node: Node): RightSide {
   if (!mayReadLeft(node)) {
-    const beside = [...(level.beside ?? []), ...left.relations];
+    const beside = level.beside?.concat(left.relations) ?? left.relations;
     const item = level.bindItem({ ...level, beside }, node);
     return { item, isLateral: false, readsLeft: false };
   }

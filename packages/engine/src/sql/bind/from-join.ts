@@ -28,11 +28,12 @@ export function sideBySide(left: FromItem, right: FromItem, isLateral: boolean):
   const shifted = shift(right, left.plan.columns.length);
   return {
     plan: joinPlan("inner", left, right, undefined, isLateral),
-    relations: [...left.relations, ...shifted.relations],
-    columns: [...left.columns, ...shifted.columns],
+    relations: left.relations.concat(shifted.relations),
+    columns: left.columns.concat(shifted.columns),
   };
 }
 
+/** A chain of joins lists each column again and again. `concat` does that many times as fast as a spread. */
 function joinPlan(
   type: JoinPlan["type"],
   left: FromItem,
@@ -49,7 +50,7 @@ function joinPlan(
     isLateral,
     algorithm: "nestedLoop",
     keys: [],
-    columns: [...left.plan.columns, ...right.plan.columns],
+    columns: left.plan.columns.concat(right.plan.columns),
   };
 }
 
@@ -79,8 +80,8 @@ export function bindJoin(level: FromLevel, node: JoinExpr): FromItem {
   const shifted = shift(right, left.plan.columns.length);
   const names = usingNames(node, left, right);
   const scope = new Scope(level.outer, level.ctes);
-  scope.relations = [...left.relations, ...shifted.relations];
-  scope.columns = [...left.columns, ...shifted.columns];
+  scope.relations = left.relations.concat(shifted.relations);
+  scope.columns = left.columns.concat(shifted.columns);
   const context: BindContext = { environment: level.environment, scope, clause: clauses.joinOn };
   if (names === undefined) {
     const condition =

@@ -32,7 +32,7 @@ export function bindTargetList(
   row: readonly OutputColumn[],
   keepUnknown = false,
 ): Target[] {
-  return nodes.flatMap((node): readonly Target[] => {
+  const targetsOf = (node: Node): readonly Target[] => {
     if (!("ResTarget" in node) || node.ResTarget.val === undefined) {
       throw notSupported("target list item");
     }
@@ -60,7 +60,11 @@ export function bindTargetList(
         isJunk: false,
       },
     ];
-  });
+  };
+  // Stars may stand for hundreds of thousands, and `flatMap` is slow with each.
+  const targets: Target[] = [];
+  for (const node of nodes) for (const target of targetsOf(node)) targets.push(target);
+  return targets;
 }
 
 function starTarget({ name, expression, tableId, attributeNumber }: StarColumn): Target {
