@@ -37,7 +37,8 @@ const prefixesFoundMax = 64;
 /** Under a limit, a scan with a filter begins with so many rows more, in the hope that most of them pass. */
 const filteredRowsMore = 32;
 
-const shortRowsMax = 64;
+/** Of the one read of a short run. Behind fewer rows, a filter may be worth a sieve. */
+const shortRowsMax = { unfiltered: 256, filtered: 64 } as const;
 
 /** The first rows of a read show whether most fail the filter. */
 const sampleRows = 32;
@@ -166,12 +167,18 @@ export class ScanOperator implements Operator {
 
   runShort(frame: Frame, rowsWanted: number): ShortRun {
     if (this.runSingle !== undefined) return nowOrLater(this.runSingle(frame));
-    const isShort = rowsWanted <= shortRowsMax || (this.#limitHint ?? this.#skipped) === undefined;
+    const isShort =
+      rowsWanted <= this.#shortRows(frame) || (this.#limitHint ?? this.#skipped) === undefined;
     if (!isShort || this.#found !== undefined || this.#columnsOfRun() !== undefined)
       return this.run(frame);
     return nowOrLater(
       andThen(this.#ranges.make(frame), (range) => this.#search(range, rowsWanted, frame)),
     );
+  }
+
+  #shortRows({ pacer }: Frame): number {
+    const { unfiltered, filtered } = shortRowsMax;
+    return this.#filter === undefined ? Math.min(unfiltered, pacer.batchRows) : filtered;
   }
 
   #search(range: ScanRange, rowsWanted: number, frame: Frame): Eventual<ShortRun> {
@@ -182,7 +189,7 @@ export class ScanOperator implements Operator {
       span &&
       frame.run.scanNow(span, {
         isUnchecked: this.#reading.isUnchecked === true,
-        rowsMax: Math.min(rowsWanted + this.#spareRows, shortRowsMax),
+        rowsMax: Math.min(rowsWanted + this.#spareRows, this.#shortRows(frame)),
         reverse: this.#plan.reverse,
       });
     if (chunk === undefined) return this.#rows(frame, range);

@@ -107,7 +107,7 @@ function boundOf(
   const isCorrelated = shiftOuterPlan(outermost.plan, 1) !== outermost.plan;
   if (isCorrelated) return undefined;
   // Then the values are in one order among themselves and with the column.
-  if (keyValue(outermost, parts, columnId, false) === undefined) return undefined;
+  if (keyValue(outermost, parts, columnId) === undefined) return undefined;
   const args = at === 0 ? [own, outermost] : [outermost, own];
   return { columnId, isLower, condition: { ...condition, args } };
 }

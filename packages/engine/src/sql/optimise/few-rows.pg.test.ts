@@ -19,7 +19,13 @@ const tables = [
      FROM generate_series(1, 3000) g`,
   "INSERT INTO posts (id, title) VALUES (3001, repeat('z', 300)), (3002, repeat('z', 256))",
   "ANALYZE users, posts",
+  "CREATE TABLE edges (id int PRIMARY KEY, small smallint)",
+  "CREATE INDEX ON edges (small DESC)",
+  "INSERT INTO edges VALUES (-2147483648, 32767), (0, NULL), (1, 0), (2147483647, -32768)",
 ];
+
+/** At and beyond the ends of the columns of `edges`. */
+const wideBounds = [-2147483649, -2147483648, -32769, 0, 32767, 2147483647, 2147483648, "NULL"];
 
 const pages = ["LIMIT 7", "LIMIT 40 OFFSET 1450", "LIMIT (SELECT 5) OFFSET (SELECT 2990)"];
 const orders = [
@@ -115,6 +121,10 @@ const queries = [
   ...tests.map((one) => `SELECT id FROM posts WHERE ${one}`),
   "PREPARE titled (text) AS SELECT id, $1 FROM posts WHERE title LIKE $1 || '%' ORDER BY id LIMIT 50",
   ...["'ab1'", "'%1'", "'a\\%'", "NULL", "'a%3'"].map((value) => `EXECUTE titled (${value})`),
+  `PREPARE wide (bigint, bigint) AS SELECT (SELECT count(*) FROM edges WHERE id BETWEEN $1 AND $2),
+     (SELECT sum(id) FROM edges WHERE $1 >= id), (SELECT min(id) FROM edges WHERE NOT small < $2),
+     (SELECT count(*) FROM edges WHERE small <= $1 AND small <= $2), (SELECT count(*) FROM edges WHERE id > $1 AND id <= $2)`,
+  ...wideBounds.flatMap((low) => wideBounds.map((high) => `EXECUTE wide (${low}, ${high})`)),
   "PREPARE page (int, int) AS SELECT id FROM posts ORDER BY day, user_id DESC, id LIMIT $1 OFFSET $2",
   ...["5, 10", "NULL, 2990", "3, NULL", "-1, 9", "9, -1", "0, 0"].map(
     (page) => `EXECUTE page (${page})`,

@@ -158,7 +158,7 @@ function ofColumn(
   const typeOid = columnId === undefined ? undefined : parts.typeOf(columnId);
   if (columnId === undefined || typeOid === undefined || !readsOnly(other, () => false)) return [];
   return (sidesOf[operator] ?? []).flatMap((side) => {
-    const exact = keyValue(other, parts, columnId, false);
+    const exact = keyValue(other, parts, columnId);
     const value = exact ?? nearBound(other, typeOid, side);
     const isStrict = exact !== undefined && !operator.endsWith("=");
     return value === undefined ? [] : [{ columnId, side, value, isStrict }];

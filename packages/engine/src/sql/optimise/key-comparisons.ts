@@ -6,7 +6,7 @@ import { bindCast } from "#sql/types/cast.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import { getType } from "#sql/types/type.ts";
 import { readsOnly } from "./expression-facts.ts";
-import { exactInteger, exactIntegers, integerConstant } from "./key-conversions.ts";
+import { exactBound, exactInteger, exactIntegers, integerConstant } from "./key-conversions.ts";
 import { integerBytes } from "./key-parts.ts";
 import type { KeyParts } from "./key-parts.ts";
 
@@ -58,7 +58,7 @@ export function keyComparison(condition: Expression, parts: KeyParts): KeyCompar
   if (condition.kind === "in" && !condition.negated) {
     const columnId = columnOf(condition.arg);
     if (columnId === undefined) return undefined;
-    const values = condition.items.flatMap((item) => keyValue(item, parts, columnId, true) ?? []);
+    const values = condition.items.flatMap((item) => keyValue(item, parts, columnId, "=") ?? []);
     if (values.length !== condition.items.length) return undefined;
     return values.length <= pointsMax
       ? { columnId, operator: "in", values, condition }
@@ -130,12 +130,12 @@ function ofOperands(
 ): Omit<KeyComparison, "condition"> | undefined {
   const leftId = parts.idOf(left);
   if (leftId !== undefined) {
-    const value = keyValue(right, parts, leftId, name === "=");
+    const value = keyValue(right, parts, leftId, name);
     if (value !== undefined) return { columnId: leftId, operator: name, values: [value] };
   }
   const rightId = parts.idOf(right);
   if (rightId === undefined) return undefined;
-  const value = keyValue(left, parts, rightId, name === "=");
+  const value = keyValue(left, parts, rightId, commuted[name]);
   return value === undefined
     ? undefined
     : { columnId: rightId, operator: commuted[name], values: [value] };
@@ -160,7 +160,7 @@ function arrayElements(
         value: item,
         result: typeRef(elementTypeOid),
       };
-      return keyValue(element, parts, columnId, true) ?? [];
+      return keyValue(element, parts, columnId, "=") ?? [];
     });
     if (values.length !== items.length || values.length === 0) return undefined;
     return { columnId, operator: "in", values, condition };
@@ -171,7 +171,7 @@ function arrayElements(
     typeOid !== undefined && (typeOid === elementOid || isSameKey(elementOid, typeOid));
   if (!isSame && array.kind === "array" && array.items.length > 0) {
     // Integers of another width, as in ARRAY[1, 2] for a bigint, are converted one by one.
-    const values = array.items.flatMap((item) => keyValue(item, parts, columnId, true) ?? []);
+    const values = array.items.flatMap((item) => keyValue(item, parts, columnId, "=") ?? []);
     const areAll = values.length === array.items.length;
     return areAll ? asArray(values, parts, columnId, condition) : undefined;
   }
@@ -216,12 +216,12 @@ function asArray(
   return { columnId, operator: "any", values: [array], condition };
 }
 
-/** The value as the column's type, when that changes nothing about how it compares. */
+/** The value as the column's type, when that changes nothing about how it compares by the operator, or by any if none is named. */
 export function keyValue(
   value: Expression,
   parts: KeyParts,
   columnId: number,
-  isEquality: boolean,
+  operator?: keyof typeof commuted,
 ): Expression | undefined {
   const isPlain = value.kind === "constant" || value.kind === "parameter";
   if (!isPlain && (!readsOnly(value, () => false) || variesWithin(value))) return undefined;
@@ -237,7 +237,10 @@ export function keyValue(
     if (exact !== undefined) return { kind: "constant", value: exact, result: typeRef(to) };
   }
   if (integerBytes(from) > integerBytes(to)) {
-    return isEquality ? exactInteger(value, to) : undefined;
+    if (operator === "=") return exactInteger(value, to);
+    // No strict bound of the narrower type admits all of its values.
+    if (operator !== ">=" && operator !== "<=") return undefined;
+    return exactBound(value, to, operator === ">=" ? "lower" : "upper");
   }
   const cast = bindCast(from, { oid: to, typmod: -1 }, "implicit");
   if (cast === undefined || cast === "same") return undefined;

@@ -32,7 +32,15 @@ export function exactInteger(value: Expression, to: number): Expression {
   return converted(value, to, (datum) => integerConstant(datum, to) ?? null);
 }
 
-/** The same for each element of an array. */
+/** An inclusive bound of a narrower integer type that admits the same keys, or null where it admits none. */
+export function exactBound(value: Expression, to: number, side: Side): Expression {
+  return converted(value, to, (datum) => {
+    const isBeyond = Number(datum) > 0 === (side === "lower");
+    return integerConstant(datum, to) ?? (isBeyond ? null : nearestInteger(datum, to));
+  });
+}
+
+/** Like `exactInteger`, for each element of an array. */
 export function exactIntegers(array: Expression, to: number): Expression {
   return converted(array, getType(to).arrayOid, (datum) => {
     if (!(datum instanceof SqlArray)) return null;
