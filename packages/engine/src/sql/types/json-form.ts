@@ -19,8 +19,11 @@ export const binaryForm: JsonForm<Jsonb> = {
   prefix: "jsonb",
   read: (document) => document.value,
   items: ({ value }) => (isJsonArray(value) ? value.map((item) => new Jsonb(item)) : []),
-  members: ({ value }) =>
-    isJsonObject(value) ? Array.from(value, ([key, item]) => [key, new Jsonb(item)]) : [],
+  members({ value }) {
+    const members: [string, Jsonb][] = [];
+    if (isJsonObject(value)) value.forEach((item, key) => members.push([key, new Jsonb(item)]));
+    return members;
+  },
   source: ({ value }) => formatJson(value),
 };
 

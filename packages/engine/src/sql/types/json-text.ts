@@ -1,5 +1,6 @@
 import { SqlError } from "#base/errors.ts";
 import { sortSteps } from "#base/sort-steps.ts";
+import { sortedBy } from "#base/sorted-by.ts";
 import { checkJoinedLength } from "./characters.ts";
 import type { JsonObject, JsonValue } from "./datum.ts";
 import { Numeric, formatNumeric, numericZero, parseNumeric } from "./numeric.ts";
@@ -13,15 +14,13 @@ export function compareJsonKeys(left: string, right: string): number {
 
 /** An object from entries in any order; the last of equal keys wins. */
 export function jsonObject(entries: Iterable<readonly [string, JsonValue]>): JsonObject {
-  const map = new Map(entries);
-  let previous: string | undefined;
-  for (const key of map.keys()) {
-    if (previous !== undefined && compareJsonKeys(previous, key) > 0) {
-      return inKeyOrder(new Map([...map].sort(([a], [b]) => compareJsonKeys(a, b))));
-    }
-    previous = key;
-  }
-  return inKeyOrder(map);
+  const object = new Map<string, JsonValue>();
+  for (const entry of sortedBy(entries, byKey)) object.set(entry[0], entry[1]);
+  return inKeyOrder(object);
+}
+
+function byKey(left: readonly [string, unknown], right: readonly [string, unknown]): number {
+  return compareJsonKeys(left[0], right[0]);
 }
 
 /** The members that a test lets through. */

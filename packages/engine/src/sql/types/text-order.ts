@@ -47,8 +47,13 @@ export function comparePaddedText(left: string, right: string): number {
   return compareBeginnings(left, trimmedLength(left), right, trimmedLength(right));
 }
 
+/** Up to this length, as the keys of documents have it, a loop is quicker than a call out of JavaScript. */
+const loopedLengthMax = 24;
+
 export function utf8Length(text: string): number {
-  return Buffer.byteLength(text, "utf8");
+  let units = text.length > loopedLengthMax ? 0x80 : 0;
+  for (let at = 0; at < text.length && units < 0x80; at++) units |= text.charCodeAt(at);
+  return units < 0x80 ? text.length : Buffer.byteLength(text, "utf8");
 }
 
 /** Type "char" keeps one byte, as the character of that number. */

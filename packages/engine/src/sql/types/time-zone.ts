@@ -228,9 +228,14 @@ export function findTimeZone(name: string): TimeZone | undefined {
   return zone;
 }
 
+/** Functions of dates and times ask for the session's zone with each row. */
+let lastFound = { name: "UTC", zone: utc };
+
 export function getTimeZone(name: string): TimeZone {
+  if (name === lastFound.name) return lastFound.zone;
   const zone = findTimeZone(name);
   if (zone === undefined) throw unknownTimeZone(name);
+  lastFound = { name, zone };
   return zone;
 }
 
