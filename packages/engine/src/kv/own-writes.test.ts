@@ -1,6 +1,9 @@
 import { expect, test, vi } from "vitest";
+import type { Span } from "#base/ids.ts";
 import { indexPrefix, prefixSpan } from "#base/keys.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
+import { rowsOf, wholeRows } from "#testing/text-extractor.ts";
+import type { KvTransaction, ScanChunk } from "./api.ts";
 
 const prefix = indexPrefix(16_384, 1);
 const key = (number: number) => Buffer.concat([prefix, Buffer.of(number >> 8, number & 0xff)]);
@@ -47,3 +50,27 @@ test.each([
     expect(yields.mock.calls.length).toBeLessThan(30);
   },
 );
+
+test("the rows before its own write come in columns, and the kept ones stay as they were", async () => {
+  const { cluster, time } = await withRemovals();
+  await time.runFor(15_000);
+  const scanAll = async (transaction: KvTransaction) => {
+    const found = { values: [] as number[], blocks: [] as string[] };
+    for (let rest: Span | undefined = prefixSpan(prefix); rest !== undefined;) {
+      const chunk: ScanChunk = await time.run(transaction.scan(rest, { extractor: wholeRows }));
+      found.values.push(...rowsOf(chunk).map(({ value }) => value[0] ?? 0));
+      if (chunk.block) found.blocks.push(`${chunk.block.rowCount} ${chunk.block.isKept === true}`);
+      ({ rest } = chunk);
+    }
+    return found;
+  };
+  await scanAll(cluster.kv(1).begin());
+  const before = await scanAll(cluster.kv(1).begin());
+  expect(before.blocks.length).toBeGreaterThan(1);
+  const writer = cluster.kv(1).begin();
+  writer.put(key(6_998), Buffer.of(2));
+  const { values, blocks } = await scanAll(writer);
+  expect(values).toEqual(before.values.with(6_998, 2));
+  expect(blocks.slice(0, -1)).toEqual(before.blocks.slice(0, -1));
+  expect((await scanAll(cluster.kv(1).begin())).blocks).toEqual(before.blocks);
+});

@@ -1,8 +1,9 @@
-import { keyAfter } from "#base/bytes.ts";
+import { equalBytes, keyAfter } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { containsKey } from "#range/range-descriptor.ts";
 import { coveredSpan, overlay } from "#range/row-overlay.ts";
-import type { ReadOptions, ScanChunk } from "./api.ts";
+import { asPartial, type RowExtractor } from "#storage/block-columns.ts";
+import type { ReadOptions, ScanChunk, ScanOptions } from "./api.ts";
 import { shortenedBytes } from "./get-from-ranges.ts";
 import { ValueAllowance } from "./value-allowance.ts";
 import type { WriteStack } from "./spill/write-stack.ts";
@@ -42,6 +43,25 @@ export function withOwnWrites(
     : { start: keyAfter(last.key), end: part.end };
   const rows = found.rows.filter(({ key }) => !containsKey(rest, key));
   return overlay(part, { rows, rest }, own, options);
+}
+
+/**
+ * How a scan in columns reads the keys before the first one that its transaction has written. A block that adds a row and then
+ * sums up its table would otherwise read all of it row by row. Undefined if there are no such keys.
+ */
+export function columnsBeforeOwnWrites(
+  part: Span,
+  writes: WriteStack,
+  { extractor, reverse }: ScanOptions,
+): { readonly span: Span; readonly extractor: RowExtractor } | undefined {
+  if (extractor === undefined || reverse === true) return undefined;
+  const first = writes.walk(part).next();
+  if (first === undefined || equalBytes(first.key, part.start)) return undefined;
+  // The scan ends where no other does, so its last block must take the place of none that is kept.
+  return {
+    span: { start: part.start, end: new Uint8Array(first.key) },
+    extractor: asPartial(extractor),
+  };
 }
 
 /** What a transaction has written itself to the keys of a read. */

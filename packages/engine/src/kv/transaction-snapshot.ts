@@ -30,7 +30,7 @@ import { DistinctKeys } from "./distinct-keys.ts";
 import { getFromRanges, getFromRangesNow, locationOfAll } from "./get-from-ranges.ts";
 import { IgnoredTransactions } from "./ignored-transactions.ts";
 import { firstOf, isEmptySpan, isMoved, partsInOrder } from "./over-ranges.ts";
-import { rowsAmongOwnWrites, withOwnWrites } from "./own-writes.ts";
+import { columnsBeforeOwnWrites, rowsAmongOwnWrites, withOwnWrites } from "./own-writes.ts";
 import { firstChunkWithRows, joinRest, withOwnRest } from "./scan-rest.ts";
 import type { Moved, RangeAnswer, Router } from "./router.ts";
 import type { SearchTime } from "./search-time.ts";
@@ -338,12 +338,14 @@ export class TransactionSnapshot {
   async #scanChunk(span: Span, options: ScanOptions, emptyChunks: number): Promise<ScanChunk> {
     const { reverse = false, rowsMax = 0 } = options;
     const location = await this.#locateEnd(span, reverse);
-    const part = clip(span, location.descriptor.span);
-    let chunk: ScanChunk = { rows: [], rest: part };
+    const inRange = clip(span, location.descriptor.span);
     // Columns and tasks show nothing of what the transaction itself has written.
-    const isUnwritten = !this.#buffer.hasWithin(part);
-    const extractor = isUnwritten ? options.extractor : undefined;
+    const isUnwritten = !this.#buffer.hasWithin(inRange);
+    const head = isUnwritten ? undefined : columnsBeforeOwnWrites(inRange, this.#buffer, options);
+    const part = head?.span ?? inRange;
+    const extractor = isUnwritten ? options.extractor : head?.extractor;
     const task = isUnwritten ? this.#taskFor(location, options) : undefined;
+    let chunk: ScanChunk = { rows: [], rest: part };
     if (options.isLong === true && task === undefined)
       await this.#closed.close(location, this.timestamp);
     const answer = await this.#read(
@@ -351,7 +353,8 @@ export class TransactionSnapshot {
       (snapshot) => ({
         kind: "scan",
         span: part,
-        rowsMax: isUnwritten ? rowsMax : rowsAmongOwnWrites(rowsMax, emptyChunks),
+        rowsMax:
+          isUnwritten || head !== undefined ? rowsMax : rowsAmongOwnWrites(rowsMax, emptyChunks),
         bytesMax: options.bytesMax ?? scanBytesDefault,
         reverse,
         extractor,
