@@ -114,6 +114,13 @@ export const works: readonly Work[] = [
     measure: load("select", "simple"),
   },
   {
+    name: "range",
+    lines: [{ name: "100 rows by a range of keys", unit: "tps" }],
+    beside: "single",
+    prepare: seedOnce,
+    measure: load("range"),
+  },
+  {
     name: "update",
     lines: [{ name: "update", unit: "tps", ratioMin: 0.8 }],
     beside: "sync",

@@ -272,6 +272,11 @@ export const largeStatements: readonly LargeStatement[] = [
     () => `CREATE TABLE ranked (rank int UNIQUE INITIALLY DEFERRED);
       INSERT INTO ranked SELECT generate_series(1, 50000); SET CONSTRAINTS ALL IMMEDIATE`,
   ),
+  text(
+    "90,000 row locks, their list and their COMMIT",
+    () => `BEGIN ISOLATION LEVEL READ COMMITTED; SELECT count(*) FROM (SELECT FROM locked FOR UPDATE) l;
+      SELECT count(*) FROM pg_locks; INSERT INTO filled (id) VALUES (1); COMMIT`,
+  ),
   text("5,000 statements in one text", () => list(5_000, (at) => `SELECT ${at}`, ";")),
 ];
 
@@ -282,6 +287,8 @@ CREATE TABLE kept_documents (id int PRIMARY KEY, body jsonb);
 INSERT INTO kept_documents SELECT 1, jsonb_agg(jsonb_build_object('at', g, 'name', 'row ' || g)) FROM generate_series(1, 100000) g;
 CREATE TABLE points (id int PRIMARY KEY, body text NOT NULL);
 INSERT INTO points SELECT g, 'body ' || g FROM generate_series(0, 999) g;
+CREATE TABLE locked (id int PRIMARY KEY);
+INSERT INTO locked SELECT generate_series(1, 90000);
 CREATE DOMAIN swelling AS text CHECK (repeat(VALUE || ' ', 3000000) !~ '(o|y)+ x');
 CREATE TYPE wrapped AS (body swelling);
 CREATE VIEW doubled_0 AS SELECT id, body FROM filled;

@@ -17,6 +17,10 @@ const queries = {
   "a running sum": "SELECT max(s) FROM (SELECT sum(amount) OVER (ORDER BY id) s FROM purchases) p",
   "md5 of each row": "SELECT max(md5(note)) FROM purchases",
   "a join on a uuid": "SELECT count(*) FROM purchases a JOIN purchases b USING (token)",
+  "a jsonb of each row":
+    "SELECT max(length(jsonb_build_object('note', note, 'id', id, 'at', at)::text)) FROM purchases",
+  "a sum behind an INSERT of its block": `BEGIN; INSERT INTO purchases (id) VALUES (${purchases + 1});
+    SELECT sum(amount) FROM purchases; ROLLBACK`,
   "a sum over 20,000 primary keys":
     "SELECT sum(amount) FROM purchases WHERE id BETWEEN 90001 AND 110000",
   "a count of 50,000 index entries":

@@ -2,8 +2,7 @@ import { equalBytes, keyAfter } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { containsKey } from "#range/range-descriptor.ts";
 import { coveredSpan, overlay } from "#range/row-overlay.ts";
-import { asPartial, type RowExtractor } from "#storage/block-columns.ts";
-import type { ReadOptions, ScanChunk, ScanOptions } from "./api.ts";
+import type { ReadOptions, RowExtractor, ScanChunk, ScanOptions } from "./api.ts";
 import { shortenedBytes } from "./get-from-ranges.ts";
 import { ValueAllowance } from "./value-allowance.ts";
 import type { WriteStack } from "./spill/write-stack.ts";
@@ -61,6 +60,16 @@ export function columnsBeforeOwnWrites(
   return {
     span: { start: part.start, end: new Uint8Array(first.key) },
     extractor: asPartial(extractor),
+  };
+}
+
+function asPartial(extractor: RowExtractor): RowExtractor {
+  return {
+    names: extractor.names,
+    isPartial: true,
+    isTransient: extractor.isTransient === true,
+    begin: (places) => extractor.begin(places),
+    splice: (place, splice) => extractor.splice(place, splice),
   };
 }
 

@@ -176,9 +176,9 @@ export class ScanOperator implements Operator {
     );
   }
 
-  #shortRows({ pacer }: Frame): number {
+  #shortRows({ run }: Frame): number {
     const { unfiltered, filtered } = shortRowsMax;
-    return this.#filter === undefined ? Math.min(unfiltered, pacer.batchRows) : filtered;
+    return this.#filter === undefined ? Math.min(unfiltered, run.pacer.batchRows) : filtered;
   }
 
   #search(range: ScanRange, rowsWanted: number, frame: Frame): Eventual<ShortRun> {

@@ -3,6 +3,7 @@ import { readAdvisoryLockKey, tableIdOf, type AdvisoryLockId } from "#base/keys.
 import { builtinOids } from "#catalog/builtin-objects.ts";
 import type { LockRecord } from "#kv/lock-reader.ts";
 import { postgresEpochMicros } from "#sql/execute/statement-context.ts";
+import { rowTicks } from "#sql/execute/ticks.ts";
 import type { NamedRow, RelationRows, RowSource } from "./virtual-relation.ts";
 
 /** What PostgreSQL calls the locks of tuples and tables. */
@@ -36,6 +37,8 @@ async function lockRows({ run, snapshot }: RowSource): Promise<readonly NamedRow
   const databaseOf = new Map(sessions.map((one) => [one.processId, databaseIds.get(one.database)]));
   const ofTables = new Map<string, NamedRow>();
   for (const lock of locks) {
+    const pause = run.pacer.paceAfter(rowTicks);
+    if (pause !== undefined) await pause;
     const id = readAdvisoryLockKey(lock.key);
     if (id !== undefined) {
       rows.push(advisoryLock(lock, id));
@@ -45,12 +48,12 @@ async function lockRows({ run, snapshot }: RowSource): Promise<readonly NamedRow
     // A job has no session, so its database is known only if it is this one.
     const isHere = relation !== null && snapshot.findRelationById(relation) !== undefined;
     const database = isHere ? snapshot.database.id : (databaseOf.get(lock.owner.processId) ?? null);
-    const row = { ...holding(lock), database, relation, mode: modes[lock.strength] };
+    const row = { database, relation, mode: modes[lock.strength], ...holding(lock) };
     if (lock.strength === "table" || lock.strength === "tableShare") {
       // It is taken in each range of the table.
       const key = [lock.owner.processId, relation, lock.strength, lock.isGranted].join();
-      ofTables.set(key, { ...row, locktype: "relation" });
-    } else rows.push({ ...row, ...tupleOf(lock) });
+      ofTables.set(key, { locktype: "relation", ...row });
+    } else rows.push(tupleLock(lock, row));
   }
   return [...rows, ...ofTables.values()];
 }
@@ -59,12 +62,13 @@ async function lockRows({ run, snapshot }: RowSource): Promise<readonly NamedRow
  * A key has no place in a table. Page and tuple are digests of it, so that the usual joins of pg_locks with
  * itself find who waits for whom.
  */
-function tupleOf({ key }: LockRecord): NamedRow {
+function tupleLock({ key }: LockRecord, row: NamedRow): NamedRow {
   const digest = crc32c(key);
   return {
     locktype: "tuple",
     page: digest | 0,
     tuple: crc32c(key, 0, key.length, digest) & 0x7fff,
+    ...row,
   };
 }
 
@@ -73,13 +77,13 @@ function advisoryLock(
   { classId, objectId, isPair, databaseId = builtinOids.database }: AdvisoryLockId,
 ): NamedRow {
   return {
-    ...holding(lock),
     locktype: "advisory",
     classid: classId,
     objid: objectId,
     objsubid: isPair ? 2 : 1,
     mode: lock.strength === "share" ? "ShareLock" : "ExclusiveLock",
     database: databaseId,
+    ...holding(lock),
   };
 }
 
