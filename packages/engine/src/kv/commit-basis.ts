@@ -1,6 +1,8 @@
 import type { Timestamp } from "#base/hlc.ts";
 import type { Isolation } from "./api.ts";
 import type { CommitBasis } from "./commit-plan.ts";
+import { isCheckedForChanges } from "./expectations.ts";
+import type { WriteStack } from "./spill/write-stack.ts";
 import type { TransactionLocks } from "./transaction-locks.ts";
 import type { TransactionSnapshot } from "./transaction-snapshot.ts";
 
@@ -16,14 +18,20 @@ export function checkedSince({ isolation, snapshot }: Seen): Timestamp | undefin
   return isolation === "readCommitted" ? undefined : snapshot.timestamp;
 }
 
+/** Whether the transaction's write of a locked key checks all that the lock was for. */
+export function isCheckedAsWrite(seen: Seen, buffer: WriteStack, key: Uint8Array): boolean {
+  const own = buffer.find(key);
+  return own !== undefined && isCheckedForChanges(own, checkedSince(seen));
+}
+
 /**
  * What must still hold when the transaction commits. Locked keys are checked, because locks may have been lost; but
- * not those for which `isCheckedAsWrite` says so.
+ * not those for which `isWritten` says so.
  */
 export function commitBasis(
   seen: Seen,
   firstWritten: Uint8Array,
-  isCheckedAsWrite: (key: Uint8Array) => boolean,
+  isWritten: (key: Uint8Array) => boolean,
 ): CommitBasis {
   const { isolation, snapshot, locks } = seen;
   const reads = isolation === "serializable" ? snapshot.readsToCheck(firstWritten) : undefined;
@@ -31,8 +39,7 @@ export function commitBasis(
   return {
     readTimestamp: checkedSince(seen),
     readSpans: reads?.readSpans ?? [],
-    expected:
-      locks === undefined ? expected : expected.concat(locks.expectations(isCheckedAsWrite)),
+    expected: locks === undefined ? expected : expected.concat(locks.expectations(isWritten)),
     guard,
   };
 }

@@ -29,25 +29,21 @@ import type {
   WrittenAhead,
   TableLockOptions,
 } from "./api.ts";
-import { checkedSince, commitBasis, type Seen } from "./commit-basis.ts";
-import { commitBytesMax, tookTooLong, tooLarge } from "./commit-errors.ts";
-import { commitDependent, commitTransaction } from "./commit.ts";
-import { commitWrittenAhead } from "./commit-across-ranges.ts";
+import { commitBasis, isCheckedAsWrite, type Seen } from "./commit-basis.ts";
+import { tookTooLong } from "./commit-errors.ts";
 import { CommitDependencies } from "./commit-dependencies.ts";
-import type { CommitBasis, CommitPlan, CommitResult, TransactionNode } from "./commit-plan.ts";
-import { isCheckedForChanges } from "./expectations.ts";
+import type { TransactionNode } from "./commit-plan.ts";
 import { LockingReads } from "./locking-reads.ts";
 import { firstOf, partsOfSpans } from "./over-ranges.ts";
 import { OwnValues } from "./own-writes.ts";
 import { refreshBasis } from "./refresh.ts";
 import { SearchTime } from "./search-time.ts";
-import { commitStreamed } from "./spill/streamed-commit.ts";
 import { Spool } from "./spill/spool.ts";
 import { WriteStack } from "./spill/write-stack.ts";
+import { TransactionCommit } from "./transaction-commit.ts";
 import { TransactionLocks } from "./transaction-locks.ts";
 import { TransactionSnapshot } from "./transaction-snapshot.ts";
 import { groupsOf, WriteAhead, type WriteAheadOptions } from "./write-ahead.ts";
-import { writeOverheadBytes } from "./write-buffer.ts";
 
 const labelLengthMax = 200;
 /** Nobody would see the deadlock if the holder of a lock waited for the intents that were written ahead. */
@@ -385,7 +381,11 @@ export class Transaction implements KvTransaction {
         const to = this.#node.hlc.now();
         const { signal } = this.#options;
         const options = { to, holds: undefined, own: this.#idBytes, label: this.#label(), signal };
-        const changed = await refreshBasis(this.#node, this.#basis(laid.key), options);
+        const seen = this.#seen;
+        const basis = commitBasis(seen, laid.key, (key) =>
+          isCheckedAsWrite(seen, this.#buffer, key),
+        );
+        const changed = await refreshBasis(this.#node, basis, options);
         if (changed !== undefined) throw this.#snapshot.choice.conflict(changed);
         return laid;
       }
@@ -418,16 +418,11 @@ export class Transaction implements KvTransaction {
       const changesSchema = untracked !== undefined && this.#buffer.hasWithin(untracked);
       const size = { rows: this.#buffer.count, bytes: this.#buffer.totalBytes };
       if (changesSchema) this.#node.promises.changing(untracked);
-      const isLarge = this.#buffer.hasLayers || this.#buffer.bytes > commitBytesMax;
-      const preparing = isLarge
-        ? undefined
-        : this.#locks?.prepareExpectations((key) => this.#isCheckedAsWrite(key));
-      if (preparing !== undefined) await preparing;
-      const plan = isLarge ? undefined : this.#wholePlan();
-      const result = await (plan === undefined ? this.#commitLarge() : this.#commit(plan));
+      const commit = this.#newCommit();
+      const result = await commit.run();
       switch (result.kind) {
         case "committed":
-          written = plan?.writes ?? [];
+          written = commit.planned;
           if (!changesSchema) resting = this.#node.pace.restAfter(size, signal);
           return result;
         case "keyExists":
@@ -447,44 +442,16 @@ export class Transaction implements KvTransaction {
     }
   }
 
-  #commit(plan: CommitPlan): Promise<CommitResult> {
-    const ahead = this.#ahead;
-    if (ahead !== undefined) return this.#commitAhead(plan, ahead);
-    const unsettled = this.#unsettled;
-    return unsettled === undefined
-      ? commitTransaction(this.#node, plan)
-      : commitDependent(this.#node, plan, unsettled);
-  }
-
-  async #commitLarge(): Promise<CommitResult> {
-    const writes = this.#buffer;
-    if (this.#ahead !== undefined || !(writes.hasLayers || this.#node.knobs.bulkIngestEnabled)) {
-      this.#node.tooLarge();
-      this.#ahead?.abandon();
-      throw tooLarge(writes.bytes);
-    }
-    await this.settle();
-    const readTimestamp = checkedSince(this.#seen);
-    return commitStreamed(this.#node, {
-      ...this.#asWriter(this.#writers.text(this.#label())),
-      writes,
-      keptCountMax: (this.#options.writeMemoryBytesMax ?? Infinity) / writeOverheadBytes,
-      giveWay: () => this.#options.giveWay?.() ?? "no",
-      readTimestamp,
-      sent: (sent) => this.#locks?.forgetExpected(sent, readTimestamp),
-      plan: (last, firstKey) =>
-        this.#commitPlan(last, () => commitBasis(this.#seen, firstKey, () => false)),
+  #newCommit(): TransactionCommit {
+    return new TransactionCommit({
+      node: this.#node,
+      options: this.#options,
+      writer: this.#asWriter(this.#writers.text(this.#label())),
+      seen: this.#seen,
+      buffer: this.#buffer,
+      ahead: this.#ahead,
+      dependencies: this.#unsettled,
       lock: (keys, strength) => this.#lockTable().lockAll(keys, strength),
-    });
-  }
-
-  async #commitAhead(plan: CommitPlan, ahead: WriteAhead): Promise<CommitResult> {
-    await this.settle()?.catch((error: unknown) => {
-      ahead.abandon();
-      throw error;
-    });
-    return commitWrittenAhead(this.#node, plan, ahead).finally(() => {
-      ahead.finish();
     });
   }
 
@@ -570,46 +537,8 @@ export class Transaction implements KvTransaction {
     return { id: this.#idAsBytes, firstTimestamp: this.#firstTimestamp, label, signal, trace };
   }
 
-  #wholePlan(): CommitPlan {
-    const writes = this.#buffer.forCommit(this.#buffer.sorted());
-    const firstKey = this.#ahead?.anchor.anchorKey ?? firstOf(writes).key;
-    return this.#commitPlan(writes, () => this.#basis(firstKey));
-  }
-
-  #commitPlan(writes: readonly CommitWrite[], basis: () => CommitBasis): CommitPlan {
-    const { signal, trace } = this.#options;
-    const { readTimestamp, readSpans, expected, guard } = basis();
-    return {
-      id: this.#idAsBytes,
-      startTimestamp: this.#node.hlc.now(),
-      firstTimestamp: this.#firstTimestamp,
-      readTimestamp,
-      readSpans,
-      expected,
-      guard,
-      renewBasis: async () => {
-        await this.#snapshot.renewPromise();
-        return basis();
-      },
-      writes,
-      label: this.#writers.text(this.#label()),
-      signal,
-      trace,
-      lock: (keys, strength) => this.#lockTable().lockAll(keys, strength),
-    };
-  }
-
   get #seen(): Seen {
     return { isolation: this.#isolation, snapshot: this.#snapshot, locks: this.#locks };
-  }
-
-  #basis(firstWritten: Uint8Array): CommitBasis {
-    return commitBasis(this.#seen, firstWritten, (key) => this.#isCheckedAsWrite(key));
-  }
-
-  #isCheckedAsWrite(key: Uint8Array): boolean {
-    const own = this.#buffer.find(key);
-    return own !== undefined && isCheckedForChanges(own, checkedSince(this.#seen));
   }
 
   readonly #label = (): string => {

@@ -30,16 +30,6 @@ export interface RowExtractor {
   splice(place: number, splice: Splice): BlockColumn;
 }
 
-export function asPartial(extractor: RowExtractor): RowExtractor {
-  return {
-    names: extractor.names,
-    isPartial: true,
-    isTransient: extractor.isTransient === true,
-    begin: (places) => extractor.begin(places),
-    splice: (place, splice) => extractor.splice(place, splice),
-  };
-}
-
 /** The rows [from, to) of a block as it was, or of those that were read anew. */
 export interface Piece {
   readonly source: "old" | "fresh";
