@@ -33,7 +33,7 @@ export function sideBySide(left: FromItem, right: FromItem, isLateral: boolean):
   };
 }
 
-/** A chain of joins lists each column again and again. `concat` does that many times as fast as a spread. */
+/** A chain of joins lists each column again and again. `concat` is quicker at that than a spread. */
 function joinPlan(
   type: JoinPlan["type"],
   left: FromItem,

@@ -37,8 +37,8 @@ const prefixesFoundMax = 64;
 /** Under a limit, a scan with a filter begins with so many rows more, in the hope that most of them pass. */
 const filteredRowsMore = 32;
 
-/** Of the one read of a short run. Behind fewer rows, a filter may be worth a sieve. */
-const shortRowsMax = { unfiltered: 256, filtered: 64 } as const;
+/** Of the one read of a short run. Where a filter or OFFSET drops some, a longer run saves making those. */
+const shortRowsMax = { allKept: 256, someDropped: 64 } as const;
 
 /** The first rows of a read show whether most fail the filter. */
 const sampleRows = 32;
@@ -177,8 +177,8 @@ export class ScanOperator implements Operator {
   }
 
   #shortRows({ run }: Frame): number {
-    const { unfiltered, filtered } = shortRowsMax;
-    return this.#filter === undefined ? Math.min(unfiltered, run.pacer.batchRows) : filtered;
+    if ((this.#filter ?? this.#skipped) !== undefined) return shortRowsMax.someDropped;
+    return Math.min(shortRowsMax.allKept, run.pacer.batchRows);
   }
 
   #search(range: ScanRange, rowsWanted: number, frame: Frame): Eventual<ShortRun> {
