@@ -1,7 +1,9 @@
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { SqlError } from "#base/errors.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
+import { openSimSpill } from "#testing/sim-spill.ts";
 import type { KvTransaction, LockOptions } from "./api.ts";
+import { TransactionLocks } from "./transaction-locks.ts";
 
 const key = (name: string) => Buffer.concat([Uint8Array.of(2, 0x80), Buffer.from(name)]);
 
@@ -131,6 +133,34 @@ test.each([
     );
     expect([turn.mock.calls.length, execute.mock.calls.length]).toEqual([1, 0]);
     expect(await time.run(ending)).toBe(outcome);
+  },
+);
+
+test.each([
+  [undefined, "committed"],
+  ["a3499", "serialization_failure"],
+] as const)(
+  "a commit of many writes looks through its other locks in slices, too; if %s is lost: %s",
+  async (lost, outcome) => {
+    const cluster = await threeRanges(6);
+    const { time } = cluster;
+    const { space } = await time.run(openSimSpill(time));
+    const transaction = cluster.kv(1).begin({ isolation: "readCommitted", spill: space });
+    const keys = Array.from({ length: 2_500 }, (_, at) => key(`a${1_000 + at}`));
+    await time.run(transaction.lock(keys, { strength: "update", conflict: "wait", timeoutMs: 0 }));
+    cluster.node(1).running.stores.locks.forget({ start: key("a"), end: undefined });
+    if (lost !== undefined) await time.run(write(cluster, lost, Uint8Array.of(1)));
+    const spool = transaction.openSpool()!;
+    for (let row = 0; row < 3_000; row++) spool.put(key(`b${row}`), Uint8Array.of(1));
+    await spool.publish(() => undefined);
+    const prepare = vi.spyOn(TransactionLocks.prototype, "prepareExpectations");
+    onTestFinished(() => prepare.mockRestore());
+    const ending = transaction.commit().then(
+      ({ kind }) => kind,
+      (error: SqlError) => error.condition,
+    );
+    expect(await time.run(ending)).toBe(outcome);
+    expect(prepare.mock.results.at(-1)?.value).toBeInstanceOf(Promise);
   },
 );
 

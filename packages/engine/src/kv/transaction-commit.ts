@@ -70,7 +70,11 @@ export class TransactionCommit {
       giveWay: () => options.giveWay?.() ?? "no",
       readTimestamp,
       sent: (sent) => seen.locks?.forgetExpected(sent, readTimestamp),
-      plan: (last, firstKey) => this.#plan(last, () => commitBasis(seen, firstKey, () => false)),
+      plan: async (last, firstKey) => {
+        // The keys that are checked as writes were forgotten when those were sent.
+        await seen.locks?.prepareExpectations(() => false);
+        return this.#plan(last, () => commitBasis(seen, firstKey, () => false));
+      },
       lock,
     });
   }

@@ -270,10 +270,12 @@ export class TransactionLocks {
   }
 
   /**
-   * Works out the expectations of very many keys in slices. Nothing may be locked or written afterwards. Undefined if there are few.
+   * Works out the expectations of very many keys in slices. No more may be expected or written afterwards. Undefined if there are few.
    */
   prepareExpectations(isWritten: (key: Uint8Array) => boolean): Promise<void> | undefined {
-    return this.#expectedCount > sliceKeys ? this.#prepareExpectations(isWritten) : undefined;
+    this.#prepared = undefined;
+    const areMany = this.#unchanged.size + this.#kept.size > sliceKeys;
+    return areMany ? this.#prepareExpectations(isWritten) : undefined;
   }
 
   async #prepareExpectations(isWritten: (key: Uint8Array) => boolean): Promise<void> {

@@ -46,7 +46,7 @@ export interface StreamedTransaction extends WriteAheadOptions, Pick<CommitPlan,
   /** These writes check for themselves that their keys are unchanged. */
   readonly sent: (writes: WritePage) => void;
   /** The plan for these last writes, once all others are sent. */
-  readonly plan: (writes: readonly CommitWrite[], firstKey: Uint8Array) => CommitPlan;
+  readonly plan: (writes: readonly CommitWrite[], firstKey: Uint8Array) => Promise<CommitPlan>;
 }
 
 /**
@@ -74,7 +74,7 @@ export async function commitStreamed(
   const paged = isPaged ? await gatherPages(node, transaction) : undefined;
   if (paged !== undefined) {
     const samples = paged.samples();
-    const plan = transaction.plan(samples, firstWrite(samples).key);
+    const plan = await transaction.plan(samples, firstWrite(samples).key);
     const result = await commitPaged(node, plan, paged);
     if (result !== undefined) return result;
     // That mostly fails for checks on another node, which need intents either way.
@@ -83,7 +83,7 @@ export async function commitStreamed(
   const last = await gather(node, transaction, isFew ? wholeSpan : systemSpan);
   const firstKey = isFew ? undefined : writes.walkToCommit(tablesSpan).next()?.key;
   if (firstKey === undefined) {
-    return commitTransaction(node, transaction.plan(last, last[0]?.key ?? keyMin));
+    return commitTransaction(node, await transaction.plan(last, last[0]?.key ?? keyMin));
   }
   for (let { id } = transaction; ; id = withNewAttempt(id)) {
     const ahead = new WriteAhead(node, { ...transaction, id });
@@ -92,7 +92,7 @@ export async function commitStreamed(
       throw error;
     });
     if (laid.kind === "laid") {
-      const plan = { ...transaction.plan(last, firstKey), id };
+      const plan = { ...(await transaction.plan(last, firstKey)), id };
       return commitWrittenAhead(node, plan, ahead).finally(() => ahead.finish());
     }
     ahead.abandon();
@@ -102,8 +102,9 @@ export async function commitStreamed(
         break;
       case "keyExists": {
         // Report the existing key only if the snapshot is still valid.
+        const basis = await transaction.plan(last, firstKey);
         const options = { to: node.hlc.now(), holds: undefined, own: id, label, signal };
-        return (await refreshBasis(node, transaction.plan(last, firstKey), options)) ?? laid;
+        return (await refreshBasis(node, basis, options)) ?? laid;
       }
       case "stopped":
         return { kind: "expired" };
