@@ -2,6 +2,7 @@ import { andThen, type Eventual } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
 import { keyString } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
+import { readsColumn } from "#catalog/descriptor.ts";
 import type { InsertPlan } from "#sql/bind/query-plan.ts";
 import type { Row } from "#sql/types/datum.ts";
 import { batchBytesMax } from "./batch-bytes.ts";
@@ -11,6 +12,7 @@ import type { IndexEntry } from "./index-entries.ts";
 import { KeyView } from "./key-view.ts";
 import { evaluateOne, type Compiled, type RowMaker } from "./operator.ts";
 import { showsNothing } from "./row-change.ts";
+import { tableCodec, type IndexCodec } from "./row-codec.ts";
 import { statementContext } from "./statement-context.ts";
 import type { StatementRun } from "./statement-run.ts";
 import type { NamedKey } from "./statement-writes.ts";
@@ -47,6 +49,8 @@ interface CompiledUpdate {
   readonly slots: readonly number[];
   readonly values: RowMaker;
   readonly where: Compiled | undefined;
+  /** The secondary ones whose keys it may change. */
+  readonly uniqueIndexes: readonly IndexCodec[];
   /** See LockOptions. */
   readonly takesPending: boolean;
 }
@@ -124,9 +128,7 @@ export class CheckedInsert {
     if (this.#update !== undefined) {
       const only = keys.length === 1 && this.#isSingle ? keys[0] : undefined;
       if (only !== undefined) return view.loadToChange(only, table, this.#update.takesPending);
-      const loading = view.load(keys, table);
-      if (rows.length === 1) return loading;
-      return andThen(loading, () => view.load(this.#keysNamedByEntries(rows, view), table));
+      return rows.length === 1 ? view.load(keys, table) : this.#loadToUpdate(rows, keys, view, run);
     }
     // Each of these keys is written, and so checked. Very many reads would count as those of all keys between them.
     if (onConflict === undefined && place.number >= lockedRowsMax) return view.look(keys, true);
@@ -136,18 +138,61 @@ export class CheckedInsert {
     return andThen(view.look(keys), () => view.load(keys, table));
   }
 
+  /** Loads what the updates of several rows will ask for, in three requests at most. */
+  async #loadToUpdate(
+    rows: readonly EncodedRow[],
+    keys: readonly NamedKey[],
+    view: KeyView,
+    run: StatementRun,
+  ): Promise<void> {
+    const { table } = this.#plan;
+    const assigned = this.#update?.uniqueIndexes ?? [];
+    await (assigned.length > 0 ? view.loadAhead(keys, table) : view.load(keys, table));
+    await view.load(this.#keysNamedByEntries(rows, view), table);
+    if (assigned.length === 0) return;
+    const givenUp = new Map<string, NamedKey>();
+    for (const row of rows) {
+      for (const entry of await this.#entriesToGiveUp(row, assigned, view, run)) {
+        givenUp.set(entry.name, entry);
+      }
+    }
+    await view.load([...givenUp.values()], table);
+  }
+
+  /** The entries that the row in this one's way has in those indexes where this one's key is free. Most updates take that key instead. */
+  async #entriesToGiveUp(
+    proposed: EncodedRow,
+    indexes: readonly IndexCodec[],
+    view: KeyView,
+    run: StatementRun,
+  ): Promise<readonly IndexEntry[]> {
+    const isTaken = (index: IndexCodec): boolean =>
+      proposed.entries.some((entry) => entry.codec === index && entry.isUnique && view.has(entry));
+    const changing = indexes.filter((index) => !isTaken(index));
+    const rowKey = changing.length > 0 ? this.#rowInTheWay(proposed, view) : undefined;
+    const value = rowKey && view.valueAtHand(rowKey);
+    if (rowKey === undefined || value === undefined) return [];
+    const existing = this.#writer.decode({ key: rowKey.key, value });
+    const { entries } = await this.#writer.encodeKeys(existing, run);
+    return entries.filter(({ codec, isUnique }) => isUnique && changing.includes(codec));
+  }
+
   /** Of the rows that these conflict with in another index than the primary one. Each would take a request of its own. */
   #keysNamedByEntries(proposed: readonly EncodedRow[], view: KeyView): readonly NamedKey[] {
     const keys = new Map<string, NamedKey>();
     for (const row of proposed) {
-      const conflict = this.#findConflict(row, view);
-      if (conflict === undefined || conflict === "primary") continue;
-      const value = view.valueAtHand(conflict);
-      if (value === undefined) continue;
-      const key = this.#rowKeyOf(conflict, value);
-      keys.set(key.name, key);
+      const key = this.#rowInTheWay(row, view);
+      if (key !== undefined && key !== row.primary) keys.set(key.name, key);
     }
     return [...keys.values()];
+  }
+
+  /** The key of the row that this one conflicts with, if that is known without a request. */
+  #rowInTheWay(proposed: EncodedRow, view: KeyView): NamedKey | undefined {
+    const conflict = this.#findConflict(proposed, view);
+    if (conflict === "primary") return proposed.primary;
+    const value = conflict && view.valueAtHand(conflict);
+    return conflict && value && this.#rowKeyOf(conflict, value);
   }
 
   #rowKeyOf({ codec }: IndexEntry, value: Uint8Array | undefined): NamedKey {
@@ -221,6 +266,10 @@ function compileUpdate(plan: InsertPlan, compiler: PlanCompiler): CompiledUpdate
     ),
     values: compiler.maker(action.assignments.map((assignment) => assignment.value)),
     where: action.where === undefined ? undefined : compiler.expression(action.where),
+    uniqueIndexes: tableCodec(plan.table).secondary.filter(
+      ({ index }) =>
+        index.unique && action.assignments.some(({ columnId }) => readsColumn(index, columnId)),
+    ),
     takesPending:
       action.where === undefined && showsNothing({ ...plan, assignments: action.assignments }),
   };

@@ -17,6 +17,8 @@ const unchecked: ReadOptions = { mayWithhold: true, isUnchecked: true };
 export class KeyView {
   readonly #run: StatementRun;
   #read: Map<string, Uint8Array> | undefined;
+  /** Keys that `loadAhead` found free. Other loads forget such keys, because most are never asked for again. */
+  #free: Set<string> | undefined;
   /** Keys whose values came without their bytes, in the order of their loading. */
   #withheld: NamedKey[] | undefined;
   /** Those of them that were read again last. */
@@ -32,6 +34,13 @@ export class KeyView {
    */
   load(keys: readonly NamedKey[], table: TableDescriptor): Eventual<void> {
     return this.#run.locksWrites ? this.#lock(keys, table, false) : this.look(keys);
+  }
+
+  /** Like `load`, for keys that may be loaded again one by one. That takes no request then, even for those that are free. */
+  loadAhead(keys: readonly NamedKey[], table: TableDescriptor): Eventual<void> {
+    return andThen(this.load(keys, table), () => {
+      for (const key of keys) if (!this.has(key)) (this.#free ??= new Set()).add(key.name);
+    });
   }
 
   /** Like `load`, for the only key of a row that is changed if it is there. Where others have locked that, it queues behind them. */
@@ -89,7 +98,10 @@ export class KeyView {
     read: (keys: readonly Uint8Array[]) => Eventual<Values>,
   ): Eventual<void> {
     const wanted = keys.filter(
-      (key) => this.#read?.has(key.name) !== true && !this.#run.writes.has(key),
+      (key) =>
+        this.#read?.has(key.name) !== true &&
+        this.#free?.has(key.name) !== true &&
+        !this.#run.writes.has(key),
     );
     if (wanted.length === 0) return undefined;
     return andThen(read(wanted.map(({ key }) => key)), (values) => {

@@ -88,6 +88,37 @@ test.each([
   expect(locks).toHaveBeenCalledTimes(2);
 });
 
+test.each([
+  ["READ COMMITTED", "id", "id, -id, -id"],
+  ["SERIALIZABLE", "id", "id, nullif(-id, -7), NULL"],
+  ["READ COMMITTED", "k", "-id, id, -id"],
+])(
+  "under %s, an upsert by %s that changes unique keys takes no request for each row",
+  async (isolation, arbiter, values) => {
+    await near(`DROP TABLE IF EXISTS v; CREATE TABLE v (id int PRIMARY KEY, k int UNIQUE, m int UNIQUE);
+      INSERT INTO v SELECT id, id, id FROM p`);
+    const locks = vi.spyOn(TransactionLocks.prototype, "lockSome");
+    onTestFinished(() => locks.mockRestore());
+    const text = `BEGIN ISOLATION LEVEL ${isolation}; INSERT INTO v SELECT ${values} FROM p
+      ON CONFLICT (${arbiter}) DO UPDATE SET k = excluded.k, m = excluded.m; COMMIT`;
+    expect(await far(text)).toEqual([]);
+    expect(locks.mock.calls.length).toBeLessThanOrEqual(3);
+    const proposed = `SELECT k, m::int FROM (SELECT ${values} FROM p) s (id, k, m) ORDER BY k`;
+    expect(await near("SELECT k, m FROM v ORDER BY k")).toEqual(await near(proposed));
+    expect(await near("INSERT INTO v VALUES (99, 99, 3) RETURNING m")).toEqual([["3"]]);
+  },
+);
+
+test("of two rows of an upsert that take one free key, the second gets 23505", async () => {
+  await near(
+    `CREATE TABLE w (id int PRIMARY KEY, k int UNIQUE); INSERT INTO w VALUES (1, 1), (2, 2)`,
+  );
+  const upsert = (rows: string) =>
+    far(`INSERT INTO w VALUES ${rows} ON CONFLICT (id) DO UPDATE SET k = excluded.k RETURNING k`);
+  expect(await upsert("(1, 3), (2, 3)")).toBe("23505");
+  expect(await upsert("(1, 3), (2, 1)")).toEqual([["3"], ["1"]]);
+});
+
 test.each(["cardinality(ARRAY(%s))", "(SELECT cardinality(array_agg(g)) FROM (%s) s)"])(
   "searches that fit into memory one by one get no 53200 from a wave: %s",
   async (use) => {
