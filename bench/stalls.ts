@@ -46,6 +46,15 @@ async function leaseholders(cluster: HoloCluster): Promise<ReadonlyMap<number, n
   return new Map(ranges.map(({ rangeId, leaseholder }) => [rangeId, leaseholder]));
 }
 
+/** What the range's history says of its lease since then: an election is a stall's doing, a transfer the balancer's. */
+async function leaseStory(cluster: HoloCluster, rangeId: number, since: number): Promise<string> {
+  const { history } = (await cluster.holoctl(["shard", "--shard-id", String(rangeId)], 2)) as {
+    history: { atMs: number; sentence: string }[];
+  };
+  const sentences = history.filter(({ atMs }) => atMs >= since).map(({ sentence }) => sentence);
+  return `range ${rangeId}: ${sentences.reverse().join(" ")}`;
+}
+
 /** Each node's holds since then. */
 function holdsSince(cluster: HoloCluster, folder: string, since: number): readonly Hold[][] {
   return [...cluster.pids().values()].map((pid) => {
@@ -116,6 +125,7 @@ export async function stalls(args: readonly string[]): Promise<number> {
     for (const { name, run } of largeStatements) {
       if (!name.includes(values.only)) continue;
       await client.query(tidyUp);
+      const lookedAt = Date.now();
       const before = await leaseholders(cluster);
       await sleep(1_000);
       await takeWaits();
@@ -154,6 +164,9 @@ export async function stalls(args: readonly string[]): Promise<number> {
       ];
       rows.push(row);
       process.stderr.write(`${row.join(" | ")}\n`);
+      for (const [rangeId] of moved) {
+        process.stderr.write(`  ${await leaseStory(cluster, rangeId, lookedAt)}\n`);
+      }
     }
     await client.end();
     console.log(table(rows));

@@ -508,3 +508,30 @@ test("a range that is split in a pause of its clients stays with them", async ()
   await time.runFor(30_000);
   expect([cluster.leaseholder(1), cluster.leaseholder(2)]).toEqual([holder, holder]);
 });
+
+test.each([
+  { busyMs: 4_000, moved: 0 },
+  { busyMs: 30_000, moved: 1 },
+])("a load of $busyMs ms beside a steady one moves leases: $moved", async ({ busyMs, moved }) => {
+  const cluster = new SimCluster(4715);
+  await cluster.bootstrap(3);
+  const { time } = cluster;
+  const holder = cluster.leaseholder(1) ?? 0;
+  const [steady, busy] = [key, Uint8Array.of(0x02, 0x80, 2)];
+  const useFor = async (forMs: number, keys: readonly Uint8Array[]) => {
+    for (const untilMs = time.nowMs + forMs; time.nowMs < untilMs; await time.runFor(20)) {
+      const reads = [1, 2, 3].flatMap((node) =>
+        keys.map((one) => cluster.kv(node).begin().get(one)),
+      );
+      await time.run(Promise.all(reads));
+    }
+  };
+  await time.run(operations(cluster, holder).splits.splitAt(busy));
+  await useFor(20_000, [steady]);
+  await time.run(operations(cluster, holder).replicaOperations.transferLease(2, holder));
+  const transfers = () =>
+    cluster.node(holder).running.runtime.metrics.value("lease_transfers", { cause: "load" }) ?? 0;
+  await useFor(busyMs, [steady, busy, busy]);
+  await useFor(15_000, [steady]);
+  expect(transfers()).toBe(moved);
+});

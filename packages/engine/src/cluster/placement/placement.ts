@@ -98,6 +98,8 @@ export class Placement {
   #scanIds: readonly RangeId[] = [];
   #stopBusy: Cancel | undefined;
   #balancedAtMs = 0;
+  /** Since when each look has found a step for the sake of load. */
+  #overloadedSinceMs: number | undefined;
 
   constructor(options: PlacementOptions) {
     this.#options = options;
@@ -439,6 +441,8 @@ export class Placement {
     const pauseMs = knobs.rebalanceIntervalMs * (0.75 + runtime.random.float() / 2);
     if (this.#nowMs < this.#balancedAtMs + pauseMs) return;
     this.#balancedAtMs = this.#nowMs;
+    const overloadedSinceMs = this.#overloadedSinceMs ?? this.#nowMs;
+    this.#overloadedSinceMs = undefined;
     if (!mayBeUneven(nodeId, this.stores.all)) return;
     const leases: LeaseFacts[] = [];
     for (const replica of stores.replicas) {
@@ -452,6 +456,10 @@ export class Placement {
       const step = balanceStep(nodeId, leases, this.stores.all);
       const replica = step === undefined ? undefined : stores.replica(step.rangeId);
       if (step === undefined || replica === undefined) return;
+      if (step.kind === "replica" || step.cause === "load") {
+        this.#overloadedSinceMs = overloadedSinceMs;
+        if (this.#nowMs < overloadedSinceMs + RangeLoads.lastingMs) return;
+      }
       if (step.kind === "replica") {
         this.#moveForLoad(replica, step.goal.voters, step.leaseholder);
         return;

@@ -9,6 +9,8 @@ const sampleMs = 5_000;
 export class RangeLoads {
   /** How old a figure may be. */
   static readonly sampleMs = sampleMs;
+  /** A load that the figures show for so long is no burst: one large statement may fall into two samples. */
+  static readonly lastingMs = 3 * sampleMs;
   readonly #clock: Clock;
   readonly #stores: NodeReplicas;
   #loads = new Map<RangeId, number>();
