@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { adminOperations, adminScene } from "#testing/admin-fixtures.ts";
+import type { PlacementEvent } from "#cluster/range-operations.ts";
 import type { MergeEvent } from "#cluster/split-operations.ts";
 import { readRange } from "./range-reader.ts";
 
@@ -53,6 +54,28 @@ test("a range's history tells of lease, moves, splits and merges, the latest fir
     ["merge", "A merge of shards 2 and 9 came to nothing: replicas lag behind the freeze."],
     ["lease", "The lease went from node 1 to node 2 (operator)."],
     ["merge", "A merge of shards 1 and 2 was cancelled."],
+  ]);
+});
+
+test("a lease that was handed over is not told as an election", async () => {
+  const lease = (atMs: number, to: number, from?: number): PlacementEvent => ({
+    rangeId: 2,
+    atMs,
+    kind: from === undefined ? "leaseAcquired" : "leaseTransferred",
+    cause: from === undefined ? "election" : "drain",
+    from: from === undefined ? [] : [from],
+    to: [to],
+    detail: "",
+  });
+  const events = [lease(1_000, 2, 1), lease(1_010, 2), lease(2_000, 3), lease(9_000, 2)];
+  const { operations } = adminOperations({
+    replicas: { placementHistory: () => Promise.resolve(events) },
+  });
+  const detail = await readRange(2, adminScene(), operations, nothingMeasured);
+  expect(detail?.history.slice(0, 3).map(({ sentence }) => sentence)).toEqual([
+    "Node 2 took the lease (election).",
+    "Node 3 took the lease (election).",
+    "Node 2 took the lease (handed over).",
   ]);
 });
 

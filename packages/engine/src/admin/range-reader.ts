@@ -18,6 +18,8 @@ import type { Operations, ClusterSnapshot } from "./cluster-snapshot.ts";
 import type { RangeSummary } from "@holo-fusion/admin-api/topology";
 
 const eventsMax = 200;
+/** A transfer takes less, by the clocks of its two nodes. */
+const handOverMsMax = 3_000;
 
 export interface RangeEvidence {
   readonly grid: TimeGrid;
@@ -48,7 +50,7 @@ export async function readRange(
     summary,
     replicas: summary.replicas.map((replica) => replicaDetail(replica, summary, snapshot)),
     history: [
-      ...placement.map(placementEvent),
+      ...placement.map((event) => placementEvent(event, placement)),
       ...splitEvents(rangeId, snapshot),
       ...mergeEvents(rangeId, merges, snapshot),
     ]
@@ -130,7 +132,17 @@ function mergeSentence(event: MergeEvent, place: string): string {
   }
 }
 
-function placementEvent(event: PlacementEvent): RangeEvent {
+/** The node that is handed a lease wins an election for it, and cannot tell that from one after a fault. */
+function wasHandedOver(acquired: PlacementEvent, all: readonly PlacementEvent[]): boolean {
+  return all.some(
+    ({ kind, to, atMs }) =>
+      kind === "leaseTransferred" &&
+      to[0] === acquired.to[0] &&
+      Math.abs(acquired.atMs - atMs) <= handOverMsMax,
+  );
+}
+
+function placementEvent(event: PlacementEvent, all: readonly PlacementEvent[]): RangeEvent {
   const { kind, cause, from, to, detail } = event;
   const more = detail === "" ? "" : `: ${detail}`;
   if (kind === "leaseTransferred" || kind === "leaseAcquired") {
@@ -139,7 +151,7 @@ function placementEvent(event: PlacementEvent): RangeEvent {
       kind: "lease",
       sentence:
         kind === "leaseAcquired"
-          ? `${startOfSentence(nodeList(to))} took the lease (${causeWords[cause]})${more}.`
+          ? `${startOfSentence(nodeList(to))} took the lease (${wasHandedOver(event, all) ? "handed over" : causeWords[cause]})${more}.`
           : `The lease went from ${nodeList(from)} to ${nodeList(to)} (${causeWords[cause]})${more}.`,
       nodeId: 0,
       fromNode: from[0] ?? 0,
