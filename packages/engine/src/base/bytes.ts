@@ -79,6 +79,11 @@ export function keyString(key: Uint8Array): string {
   return Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString("latin1");
 }
 
+/** The counterpart of `keyString`. */
+export function keyOf(name: string): Buffer {
+  return Buffer.from(name, "latin1");
+}
+
 /** Big-endian. V8 inlines no method of Buffer, so this takes a quarter of the time of `readUInt32BE`. Missing bytes count as 0. */
 export function uint32At(bytes: Uint8Array, at: number): number {
   const high = ((bytes[at] ?? 0) << 24) | ((bytes[at + 1] ?? 0) << 16);

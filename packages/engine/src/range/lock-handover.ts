@@ -4,7 +4,6 @@ import type { NodeId, RangeId, Span } from "#base/ids.ts";
 import type { Network, Runtime } from "#runtime/ports.ts";
 import { readOwner, readStrength, writeOwner, writeStrength } from "./lock-owner.ts";
 import type { LockTable } from "./lock-table.ts";
-import { containsKey } from "./range-descriptor.ts";
 import type { Replica } from "./replica.ts";
 
 /** Locks beyond this number are lost when the lease moves. */
@@ -47,7 +46,7 @@ export class LockHandover {
   give(span: Span, to: NodeId, rangeId: RangeId): void {
     const { locks, network, replica } = this.#options;
     if (locks.count === 0) return;
-    const held = locks.grants((key) => containsKey(span, key), locksMax);
+    const held = locks.grants([span], locksMax);
     if (held.length === 0) return;
     const writer = new ByteWriter(1_024).u8(formatVersion).varint(rangeId);
     writer.varint(replica(rangeId)?.lease?.sequence ?? 0);

@@ -14,7 +14,10 @@ export function lockRecords(
 ): { readonly locks: readonly LockRecord[]; readonly total: number } {
   if (locks.count === 0) return { locks: [], total: 0 };
   const ranges = [...served].sort((a, b) => compareBytes(a.span.start, b.span.start));
-  const { records, total } = locks.records((key) => rangeOf(ranges, key) !== undefined, locksMax);
+  const { records, total } = locks.records(
+    ranges.map(({ span }) => span),
+    locksMax,
+  );
   const placed = records
     .slice(0, locksMax)
     .map((record) => ({ rangeId: rangeOf(ranges, record.key)?.rangeId ?? 0, ...record }));

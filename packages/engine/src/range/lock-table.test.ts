@@ -1,7 +1,9 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { wholeSpan } from "#base/keys.ts";
 import type { LockOwner, LockStrength } from "./lock-owner.ts";
-import { LockTable, type LockPlace } from "./lock-table.ts";
+import { LockTable } from "./lock-table.ts";
+import type { LockPlace } from "./locked-key.ts";
 
 const key = (name: string) => Buffer.from(name);
 const owner = (number: number): LockOwner => ({
@@ -56,7 +58,7 @@ describe("a lock table", () => {
       table.passOn(tag, key("k"), 0, newcomer);
       expect(processes(table.blockersOf(place(4, "l", "update")))).toEqual([1]);
       return table
-        .records(() => true)
+        .records([wholeSpan])
         .records.find((each) => each.isGranted && String(each.key) === "k")?.owner.processId;
     };
     expect(holderAfter([taker, other])).toBe(2);
@@ -69,17 +71,20 @@ describe("a lock table", () => {
   test("lists the first keys, those that are waited for before all others, and counts the rest", () => {
     const table = new LockTable();
     const names = Array.from({ length: 200 }, (_, at) => `k${100 + ((at * 73) % 200)}`);
-    for (const name of [...names, "unwanted"]) table.acquire(place(1, name, "update"), 0);
+    for (const name of ["a", ...names, "unwanted"]) table.acquire(place(1, name, "update"), 0);
     for (const name of ["k290", "k250"]) table.wait(place(2, name, "update"), 0, () => undefined);
-    const isWanted = (each: Uint8Array) => String(each).startsWith("k");
+    const wanted = [
+      { start: key("k100"), end: key("k200") },
+      { start: key("k200"), end: key("unwanted") },
+    ];
     const listed = (keysMax: number) => {
-      const { records, total } = table.records(isWanted, keysMax);
+      const { records, total } = table.records(wanted, keysMax);
       return `${records.map((each) => String(each.key)).join()} of ${total}`;
     };
     expect(listed(5)).toBe("k250,k250,k290,k290,k100,k101,k102 of 202");
     expect(listed(1)).toBe("k250,k250 of 202");
     expect(listed(0)).toBe(" of 202");
-    expect(table.grants(isWanted, 3).map((each) => String(each.key))).toEqual([
+    expect(table.grants(wanted, 3).map((each) => String(each.key))).toEqual([
       "k250",
       "k290",
       "k100",
@@ -139,7 +144,7 @@ describe("a lock table", () => {
     table.wait(place(2, "a", "share"), 0, (outcome) => log.push(`2 a ${outcome}`));
     table.wait(place(3, "b", "update"), 0, (outcome) => log.push(`3 b ${outcome}`));
     const elsewhere = new LockTable();
-    for (const grant of table.grants(() => true)) elsewhere.acquire(grant, 0);
+    for (const grant of table.grants([wholeSpan])) elsewhere.acquire(grant, 0);
 
     for (const each of [table, elsewhere]) {
       each.release(owner(1).transactionId, 0, undefined, 2);
@@ -172,6 +177,27 @@ describe("a lock table", () => {
       expect(blocked(2)).toEqual(["b", "c"]);
       expect(blocked(1)).toEqual([]);
     }
+  });
+
+  test("changes one of the keys that were locked together, and leaves the others as they are", () => {
+    const table = new LockTable();
+    const together = place(1, "", "share");
+    for (const name of "abcde") table.acquire({ ...together, key: key(name) }, 0);
+    table.acquire({ ...together, key: key("f"), savepoints: 1 }, 0);
+    table.acquire({ ...together, key: key("g"), savepoints: 1, strength: "keyShare" }, 0);
+    table.acquire({ ...together, key: key("a"), strength: "update", savepoints: 1 }, 0);
+    table.acquire(place(2, "b", "share"), 0);
+    table.wait(place(3, "c", "update"), 0, () => undefined);
+    table.release(together.owner.transactionId, 0, { start: key("d"), end: key("e") });
+    const listed = () =>
+      table
+        .records([wholeSpan])
+        .records.map((each) => `${each.key} ${each.owner.processId} ${each.strength}`);
+    const staying = ["b 1 share", "b 2 share", "e 1 share"];
+    const awaited = ["c 1 share", "c 3 update"];
+    expect(listed()).toEqual([...awaited, "a 1 update", ...staying, "f 1 share", "g 1 keyShare"]);
+    table.release(together.owner.transactionId, 0, undefined, 1);
+    expect(listed()).toEqual([...awaited, "a 1 share", ...staying]);
   });
 
   test("is granted and not kept when there are too many", () => {
@@ -285,7 +311,7 @@ test("grants what a naive twin grants, in the same order, and everybody in the e
       }
       for (let transaction = 1; transaction <= 5; transaction++) end(transaction);
       expect(table.count).toBe(0);
-      expect(table.records(() => true)).toEqual({ records: [], total: 0 });
+      expect(table.records([wholeSpan])).toEqual({ records: [], total: 0 });
     }),
     { numRuns: 200 },
   );

@@ -1,90 +1,34 @@
 import { assert } from "#base/assert.ts";
-import { compareBytes, keyString } from "#base/bytes.ts";
+import { compareBytes, keyOf, keyString } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { keyMin, tableIdOf } from "#base/keys.ts";
+import { lowerBound } from "#base/ordered-map.ts";
 import { findWrite, type KeyWrite, type OrderedWrites } from "#storage/write-batch.ts";
 import { ExpiringMap } from "./expiring-map.ts";
 import { isTableLock } from "./lock-owner.ts";
-import type { LockOwner, LockRecord, LockStrength } from "./lock-owner.ts";
+import type { LockOwner, LockRecord } from "./lock-owner.ts";
+import {
+  findBlockers,
+  findPlace,
+  heldAlone,
+  isBlocked,
+  isOwned,
+  isWeaker,
+  remove,
+  strengthOf,
+  unshared,
+} from "./locked-key.ts";
+import type { LockedKey, LockPlace, WaitEnded, Waiter } from "./locked-key.ts";
 import { OwnedKeys } from "./owned-keys.ts";
 import { containsKey } from "./range-descriptor.ts";
 import { tagName } from "./transaction-id.ts";
-
-/** A place in the queue for a key. */
-export interface LockPlace {
-  readonly key: Uint8Array;
-  readonly owner: LockOwner;
-  readonly strength: LockStrength;
-  /**
-   * Number of savepoints when the transaction asked. Rolling back to an earlier savepoint releases the lock.
-   */
-  readonly savepoints: number;
-  /** As in LockRequest. */
-  readonly takesPending?: boolean | undefined;
-}
-
-interface Holder {
-  readonly owner: LockOwner;
-  /** The owner's name in this table. It is made of the tag, because commits do not have the whole id. */
-  readonly by: string;
-  /** Never empty. Each grant is stronger than the one before, and was taken after more savepoints. */
-  readonly grants: Pick<LockPlace, "strength" | "savepoints">[];
-  readonly sinceMs: number;
-}
-
-interface Waiter extends LockPlace {
-  readonly by: string;
-  readonly sinceMs: number;
-  /** Undefined while no request waits at this place. */
-  go: WaitEnded | undefined;
-  /** How often requests have left the place temporarily. */
-  pauses: number;
-}
-
-/**
- * `granted`: the transaction has the lock. `gone`: the place was removed, because its transaction is over or
- * its range is served elsewhere.
- */
-export type WaitEnded = (outcome: "granted" | "gone") => void;
-
-interface LockedKey {
-  readonly key: Uint8Array;
-  /** One entry for each transaction. */
-  readonly holders: Holder[];
-  /** In the order of arrival. */
-  readonly queue: Waiter[];
-}
-
-/** From the weakest to the strongest: of several locks of a key, a transaction keeps the strongest. */
-const strengths = [
-  "keyShare",
-  "share",
-  "noKeyUpdate",
-  "update",
-  "tableShare",
-  "table",
-] as const satisfies readonly LockStrength[];
-
-/** PostgreSQL's table 13.3, plus the table locks: they conflict with all, but for a shared one with others of its kind. */
-const excluded: Readonly<Record<LockStrength, readonly LockStrength[]>> = {
-  keyShare: ["update", "tableShare", "table"],
-  share: ["noKeyUpdate", "update", "tableShare", "table"],
-  noKeyUpdate: ["share", "noKeyUpdate", "update", "tableShare", "table"],
-  update: strengths,
-  tableShare: strengths.filter((strength) => strength !== "tableShare"),
-  table: strengths,
-};
-
-export function excludes(a: LockStrength, b: LockStrength): boolean {
-  return excluded[a].includes(b);
-}
 
 /** Most keys with locks, in all ranges of a node. Beyond this, locks are granted but not recorded. */
 const keysMax = 1_000_000;
 /** Most keys whose waits are counted, in each of two generations. */
 const waitedKeysMax = 1_024;
 /** Most blocking transactions that are listed. */
-export const blockersMax = 16;
+const blockersMax = 16;
 /** Most blocked keys of a commit that are listed. */
 const keysNamedMax = 64;
 
@@ -113,6 +57,8 @@ export class LockTable {
   /** By the name of the key. */
   readonly #waits = new ExpiringMap<number>(waitedKeysMax);
   readonly #keysMax: number;
+  /** That of the last key that was free. */
+  #lastAlone: LockedKey | undefined;
 
   constructor(keysMaximum = keysMax) {
     this.#keysMax = keysMaximum;
@@ -159,7 +105,14 @@ export class LockTable {
       return true;
     }
     if (findBlockers(entry, place, 1).length > 0) return false;
-    this.#grant(name, entry, place, nowMs);
+    // Nothing changes for the only holder if it asks for what it has.
+    const own = entry.isShared ? entry.holders[0] : undefined;
+    if (
+      own?.by === tagName(place.owner.transactionId) &&
+      !isWeaker(strengthOf(own), place.strength)
+    )
+      return true;
+    this.#grant(name, this.#toChange(name, entry), place, nowMs);
     return true;
   }
 
@@ -178,10 +131,10 @@ export class LockTable {
       return;
     }
     const { owner, strength, savepoints, takesPending } = place;
-    const { key, queue } = entry;
+    const { queue } = this.#toChange(name, entry);
     const sinceMs = nowMs;
     this.#waits.set(name, (this.#waits.get(name) ?? 0) + 1);
-    queue.push({ key, owner, strength, savepoints, takesPending, by, sinceMs, go, pauses: 0 });
+    queue.push({ owner, strength, savepoints, takesPending, by, sinceMs, go, pauses: 0 });
     if (isTableLock(place.strength)) this.#tableKeys.add(name);
     this.#own(by, name, savepoints);
   }
@@ -228,10 +181,11 @@ export class LockTable {
     let found: Uint8Array | undefined;
     for (const name of this.#tableKeys) {
       const entry = this.#keys.get(name);
-      if (entry === undefined || !tables.has(tableIdOf(entry.key))) continue;
+      const key = keyOf(name);
+      if (entry === undefined || !tables.has(tableIdOf(key))) continue;
       const isWaiting = entry.queue.some((waiter) => waiter.by === by);
       if (!isWaiting && !isBlocked(entry, by, "keyShare")) continue;
-      found = entry.key;
+      found = key;
       if (span === undefined || containsKey(span, found)) break;
     }
     return found;
@@ -242,10 +196,9 @@ export class LockTable {
     if (!this.hasTableLocks) return undefined;
     const by = tagName(transactionId);
     for (const name of this.#tableKeys) {
-      const entry = this.#keys.get(name);
-      const holder = entry?.holders.find((each) => each.by === by);
-      if (entry === undefined || holder === undefined || isTableLock(strengthOf(holder))) continue;
-      if (tableIdOf(entry.key) === tableIdOf(key)) return holder.sinceMs;
+      const holder = this.#keys.get(name)?.holders.find((each) => each.by === by);
+      if (holder === undefined || isTableLock(strengthOf(holder))) continue;
+      if (tableIdOf(keyOf(name)) === tableIdOf(key)) return holder.sinceMs;
     }
     return undefined;
   }
@@ -275,14 +228,12 @@ export class LockTable {
       }
       return blocked;
     }
-    const [first, last] = [
-      writes.at(0)?.key ?? keyMin,
-      writes.at(writes.length - 1)?.key ?? keyMin,
-    ];
-    for (const entry of this.#keys.values()) {
+    const first = keyString(writes.at(0)?.key ?? keyMin);
+    const last = keyString(writes.at(writes.length - 1)?.key ?? keyMin);
+    for (const [name, entry] of this.#keys) {
       // Most locks are the transaction's own, or lie in other tables.
-      if (compareBytes(entry.key, first) < 0 || compareBytes(entry.key, last) > 0) continue;
-      const write = isBlocked(entry, by, "update") ? findWrite(writes, entry.key) : undefined;
+      if (name < first || name > last) continue;
+      const write = isBlocked(entry, by, "update") ? findWrite(writes, keyOf(name)) : undefined;
       if (write !== undefined) look(entry, write);
     }
     return blocked.sort(compareBytes);
@@ -301,12 +252,10 @@ export class LockTable {
       return;
     }
     const owned = this.#owned.get(by);
-    const names = within === undefined ? owned?.takeSince(savepoints) : owned?.around(within);
+    const names = within === undefined ? owned?.takeSince(savepoints) : owned?.within(within);
     for (const name of names ?? []) {
       const entry = this.#keys.get(name);
-      if (entry === undefined || (within !== undefined && !containsKey(within, entry.key)))
-        continue;
-      this.#giveUp(name, entry, { by, savepoints }, nowMs);
+      if (entry !== undefined) this.#giveUp(name, entry, { by, savepoints }, nowMs);
     }
   }
 
@@ -347,8 +296,9 @@ export class LockTable {
 
   /** Drops all locks in the span, because another node serves it now. */
   forget(span: Span): void {
+    const isWithin = withinAny([span]);
     for (const [name, entry] of this.#keys) {
-      if (!containsKey(span, entry.key)) continue;
+      if (!isWithin(name)) continue;
       this.#remove(name);
       const { holders, queue } = entry;
       for (const { by } of [...holders, ...queue]) this.#disown(by, name);
@@ -357,14 +307,14 @@ export class LockTable {
   }
 
   /**
-   * The holders and waiters of up to `countMax` keys, and the number of those of all wanted keys. Keys with waiting transactions come first;
-   * then they are in key order.
+   * The holders and waiters of up to `countMax` keys, and the number of those of all keys in the spans, which are in key order. Keys with
+   * waiting transactions come first; then they are in key order.
    */
   records(
-    isWanted: (key: Uint8Array) => boolean,
+    spans: readonly Span[],
     countMax = Infinity,
   ): { readonly records: readonly Omit<LockRecord, "rangeId">[]; readonly total: number } {
-    const { entries, total } = this.#firstEntries(isWanted, countMax);
+    const { entries, total } = this.#firstEntries(spans, countMax);
     const records: Omit<LockRecord, "rangeId">[] = [];
     for (const { key, holders, queue } of entries) {
       for (const holder of holders) {
@@ -381,10 +331,10 @@ export class LockTable {
 
   /** The locks of the same keys, in the order in which another table must acquire them to reach the same state. */
   grants(
-    isWanted: (key: Uint8Array) => boolean,
+    spans: readonly Span[],
     countMax = Infinity,
   ): readonly (LockPlace & { readonly sinceMs: number })[] {
-    return this.#firstEntries(isWanted, countMax).entries.flatMap(({ key, holders }) =>
+    return this.#firstEntries(spans, countMax).entries.flatMap(({ key, holders }) =>
       holders.flatMap(({ owner, sinceMs, grants }) =>
         grants.map((grant) => ({ key, owner, sinceMs, ...grant })),
       ),
@@ -393,15 +343,19 @@ export class LockTable {
 
   /** There may be a million keys, so it sorts only those that may be among the first. */
   #firstEntries(
-    isWanted: (key: Uint8Array) => boolean,
+    spans: readonly Span[],
     countMax: number,
-  ): { readonly entries: readonly LockedKey[]; readonly total: number } {
+  ): {
+    readonly entries: readonly (LockedKey & { readonly key: Uint8Array })[];
+    readonly total: number;
+  } {
+    const isWanted = withinAny(spans);
     const awaited: string[] = [];
     const others: string[] = [];
     let lastOther: string | undefined;
     let total = 0;
-    this.#keys.forEach(({ key, holders, queue }, name) => {
-      if (!isWanted(key)) return;
+    this.#keys.forEach(({ holders, queue }, name) => {
+      if (!isWanted(name)) return;
       total += holders.length + queue.length;
       if (queue.length > 0) awaited.push(name);
       else if (lastOther === undefined || name < lastOther) others.push(name);
@@ -410,10 +364,11 @@ export class LockTable {
       lastOther = others.at(-1) ?? "";
     });
     const names = awaited.sort().concat(others.sort()).slice(0, countMax);
-    return {
-      entries: names.map((name) => this.#keys.get(name)).filter((entry) => entry !== undefined),
-      total,
-    };
+    const entries = names.flatMap((name) => {
+      const entry = this.#keys.get(name);
+      return entry === undefined ? [] : { ...entry, key: keyOf(name) };
+    });
+    return { entries, total };
   }
 
   /** The grants and places that a transaction has got at one key after so many savepoints. */
@@ -424,6 +379,12 @@ export class LockTable {
     nowMs: number,
   ): void {
     const isGivenUp = (each: { readonly savepoints: number }) => each.savepoints >= savepoints;
+    if (entry.isShared) {
+      if (entry.holders[0]?.by !== by || !entry.holders[0].grants.every(isGivenUp)) return;
+      this.#disown(by, name);
+      this.#remove(name);
+      return;
+    }
     remove(entry.holders, (each) => {
       if (each.by === by) remove(each.grants, isGivenUp);
       return each.grants.length === 0;
@@ -441,17 +402,23 @@ export class LockTable {
     this.#letGo(name, entry, nowMs);
   }
 
-  /** Nearly all keys keep their one holder. An array that is pushed to would take room for seventeen. */
+  /** Nearly all keys keep their one holder, and take no memory but for their names. */
   #grantFree(name: string, place: LockPlace, nowMs: number): void {
-    const { key, owner, strength, savepoints } = place;
-    const by = tagName(owner.transactionId);
-    const holders = [{ owner, by, grants: [{ strength, savepoints }], sinceMs: nowMs }];
-    this.#keys.set(name, { key: key.slice(), holders, queue: [] });
-    if (isTableLock(strength)) this.#tableKeys.add(name);
-    this.#own(by, name, savepoints);
+    const entry = (this.#lastAlone = heldAlone(place, nowMs, this.#lastAlone));
+    this.#keys.set(name, entry);
+    if (isTableLock(place.strength)) this.#tableKeys.add(name);
+    for (const { by } of entry.holders) this.#own(by, name, place.savepoints);
   }
 
-  #grant(name: string, entry: LockedKey, place: LockPlace, nowMs: number): void {
+  #toChange(name: string, entry: LockedKey): LockedKey {
+    if (!entry.isShared) return entry;
+    const own = unshared(entry);
+    this.#keys.set(name, own);
+    return own;
+  }
+
+  #grant(name: string, entry: LockedKey, place: Omit<LockPlace, "key">, nowMs: number): void {
+    assert(!entry.isShared, "the state of many keys is not changed for one");
     const { owner, strength, savepoints } = place;
     const by = tagName(owner.transactionId);
     remove(entry.queue, (waiter) => waiter.by === by && waiter.strength === strength);
@@ -460,7 +427,7 @@ export class LockTable {
     if (held === undefined) {
       entry.holders.push({ owner, by, grants: [{ strength, savepoints }], sinceMs: nowMs });
       this.#own(by, name, savepoints);
-    } else if (strengths.indexOf(strengthOf(held)) < strengths.indexOf(strength)) {
+    } else if (isWeaker(strengthOf(held), strength)) {
       remove(held.grants, (weaker) => weaker.savepoints >= savepoints);
       held.grants.push({ strength, savepoints });
       this.#own(by, name, savepoints);
@@ -480,7 +447,7 @@ export class LockTable {
 
   #remove(name: string): void {
     this.#keys.delete(name);
-    this.#tableKeys.delete(name);
+    if (this.hasTableLocks) this.#tableKeys.delete(name);
   }
 
   #own(by: string, name: string, savepoints: number): void {
@@ -496,62 +463,14 @@ export class LockTable {
   }
 }
 
-function strengthOf({ grants }: Holder): LockStrength {
-  const last = grants.at(-1);
-  assert(last !== undefined, "a holder has a lock");
-  return last.strength;
-}
-
-/** Whether the transaction holds the key or waits for it. */
-function isOwned({ holders, queue }: LockedKey, by: string): boolean {
-  return holders.some((each) => each.by === by) || queue.some((each) => each.by === by);
-}
-
-/** The transactions that a lock would have to wait for: holders of the key, and earlier ones in the queue. */
-function findBlockers(entry: LockedKey, place: LockPlace, max: number): readonly LockOwner[] {
-  const { holders, queue } = entry;
-  const by = tagName(place.owner.transactionId);
-  const blockers: LockOwner[] = [];
-  let isHeld = false;
-  for (const holder of holders) {
-    if (holder.by === by) isHeld = true;
-    else if (excludes(strengthOf(holder), place.strength)) blockers.push(holder.owner);
-    if (blockers.length >= max) return blockers;
-  }
-  if (isHeld) return blockers;
-  const own = queue.findIndex((each) => each.by === by && each.strength === place.strength);
-  // Start with those directly before it: through them one finds the others.
-  for (let at = (own < 0 ? queue.length : own) - 1; at >= 0 && blockers.length < max; at--) {
-    const waiter = queue[at];
-    if (waiter === undefined || waiter.by === by) continue;
-    if (excludes(waiter.strength, place.strength)) blockers.push(waiter.owner);
-  }
-  return blockers;
-}
-
-/** Like findBlockers, for a write, which has no place in the queue. */
-function isBlocked({ holders, queue }: LockedKey, by: string, strength: LockStrength): boolean {
-  let isHeld = false;
-  for (const holder of holders) {
-    if (holder.by === by) isHeld = true;
-    else if (excludes(strengthOf(holder), strength)) return true;
-  }
-  if (isHeld) return false;
-  return queue.some((waiter) => waiter.by !== by && excludes(waiter.strength, strength));
-}
-
-function findPlace({ queue }: LockedKey, by: string, strength: LockStrength): Waiter | undefined {
-  return queue.find((waiter) => waiter.by === by && waiter.strength === strength);
-}
-
-function remove<Item>(items: Item[], isOut: (item: Item) => boolean): readonly Item[] {
-  const removed: Item[] = [];
-  for (let at = items.length - 1; at >= 0; at--) {
-    const item = items[at];
-    if (item === undefined || !isOut(item)) continue;
-    removed.push(item);
-    if (at === items.length - 1) items.pop();
-    else items.splice(at, 1);
-  }
-  return removed;
+/** Tells by a key's name whether it lies in one of the spans, which are in key order. */
+function withinAny(spans: readonly Span[]): (name: string) => boolean {
+  const starts = spans.map(({ start }) => keyString(start));
+  const ends = spans.map(({ end }) => end && keyString(end));
+  return (name) => {
+    const above = lowerBound(starts, name);
+    const at = starts[above] === name ? above : above - 1;
+    const end = ends[at];
+    return at >= 0 && (end === undefined || name < end);
+  };
 }

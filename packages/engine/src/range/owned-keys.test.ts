@@ -41,7 +41,7 @@ test("of many keys, gives just those in a span, while keys come and go", () => {
         else {
           const isWithin = (name: string) => name >= from && (!end || name < keyString(end));
           const expected = [...owned.names].filter(isWithin).sort();
-          expect(owned.around({ start, end: end ?? undefined })).toEqual(expected);
+          expect(owned.within({ start, end: end ?? undefined })).toEqual(expected);
         }
       }
     }),

@@ -33,12 +33,15 @@ export class OwnedKeys {
     this.#late.push({ name, savepoints, savepointsMax });
   }
 
-  /** Those in the span, and maybe others. A commit asks once for each of its ranges, which may be thousands. */
-  around({ start, end }: Span): readonly string[] {
-    if (this.names.size <= unsortedMax) return [...this.names];
+  /** Those in the span. A commit asks once for each of its ranges, which may be thousands. */
+  within(span: Span): readonly string[] {
+    const [start, end] = [keyString(span.start), span.end && keyString(span.end)];
+    if (this.names.size <= unsortedMax) {
+      return [...this.names].filter((name) => name >= start && (end === undefined || name < end));
+    }
     const sorted = (this.#sorted ??= [...this.names].sort());
-    const placeOf = (key: Uint8Array): number => lowerBound(sorted, keyString(key));
-    return sorted.slice(placeOf(start), end && placeOf(end)).filter((name) => this.names.has(name));
+    const to = end === undefined ? sorted.length : lowerBound(sorted, end);
+    return sorted.slice(lowerBound(sorted, start), to).filter((name) => this.names.has(name));
   }
 
   /** The keys that may have something to give up after so many savepoints. The caller gives that up. */

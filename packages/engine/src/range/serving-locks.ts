@@ -11,7 +11,7 @@ import { answerBytesMax } from "./evaluate.ts";
 import { clockOffsetMsMax } from "./hlc-clock.ts";
 import { intentsInSpans, intentsOnKeys } from "./intent-checks.ts";
 import { isTableLock, type LockOwner } from "./lock-owner.ts";
-import type { LockPlace } from "./lock-table.ts";
+import type { LockPlace } from "./locked-key.ts";
 import { clip } from "./range-descriptor.ts";
 import { spanOfKeys, type ServedRange } from "./served-range.ts";
 import { coordinatorOf } from "./transaction-id.ts";
@@ -61,7 +61,8 @@ export class ServingLocks {
   ): Promise<RangeResponse> {
     const { keys, conflict, owner, strength, savepoints, takesPending } = request;
     const { locks } = this.#range;
-    const untilMs = this.#range.node.runtime.clock.monotonicMs() + request.waitMs;
+    const { clock } = this.#range.node.runtime;
+    const untilMs = clock.monotonicMs() + request.waitMs;
     const tableKey = this.#tableKey(request);
     if (tableKey !== undefined) {
       const share = { key: tableKey, owner, strength: "keyShare", savepoints } as const;
@@ -69,16 +70,18 @@ export class ServingLocks {
       if (refusal !== undefined) return refusal;
     }
     const skipped = new Set<number>();
+    let nowMs = clock.wallMs();
     for (const [at, key] of keys.entries()) {
       if (request.isUnderTableLock === true && !locks.mayBlock(owner.transactionId, key)) continue;
       const place = { key, owner, strength, savepoints, takesPending };
-      if (this.#acquire(place)) continue;
+      if (this.#acquire(place, nowMs)) continue;
       if (conflict === "skip") {
         skipped.add(at);
         continue;
       }
       const refusal = await this.#take(place, request, untilMs, signal);
       if (refusal !== undefined) return refusal;
+      nowMs = clock.wallMs();
     }
     return this.#read(request, skipped, signal);
   }
@@ -120,9 +123,8 @@ export class ServingLocks {
   }
 
   /** Locks of a node that is gone are released. */
-  #acquire(place: LockPlace): boolean {
-    const { locks, latches, node } = this.#range;
-    const nowMs = node.runtime.clock.wallMs();
+  #acquire(place: LockPlace, nowMs = this.#range.node.runtime.clock.wallMs()): boolean {
+    const { locks, latches } = this.#range;
     if (place.takesPending === true && locks.has(place.key)) {
       const pending = latches.findPendingCommit(place.key);
       if (pending !== undefined) locks.passOn(pending.batch.tag, place.key, nowMs, place);
