@@ -148,7 +148,7 @@ export class Introductions implements Network {
     if (held.bytes + length > heldBytesMax) return;
     held.bytes += length;
     // The caller may reuse the frame's buffer.
-    const copy = joined(frame).slice();
+    const copy = Buffer.from(joined(frame));
     held.deliveries.push(() => {
       deliver(copy);
     });

@@ -318,7 +318,8 @@ function readDescriptors(reader: ByteReader): readonly RangeDescriptor[] {
   for (let count = reader.varint(); count > 0; count--) {
     const descriptor = readRangeDescriptor(reader);
     const { start, end } = descriptor.span;
-    descriptors.push({ ...descriptor, span: { start: start.slice(), end: end?.slice() } });
+    const span = { start: Buffer.from(start), end: end && Buffer.from(end) };
+    descriptors.push({ ...descriptor, span });
   }
   return descriptors;
 }

@@ -1,5 +1,5 @@
 import { assert } from "#base/assert.ts";
-import { compareBytes, hex, keyAfter, keyString } from "#base/bytes.ts";
+import { compareBytes, hex, keyAfter, keyOf, keyString } from "#base/bytes.ts";
 import { isSqlError, SqlError } from "#base/errors.ts";
 import { isBefore, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { RangeId, Span } from "#base/ids.ts";
@@ -425,7 +425,7 @@ function expectationsOfKeys(
 ): Expectation[] {
   const seen: Seen[] = [];
   for (const [name, since] of sinceByName) {
-    const key = Buffer.from(name, "latin1");
+    const key = keyOf(name);
     if (!isWritten(key)) seen.push({ span: { start: key, end: keyAfter(key) }, since });
   }
   return expectationsOf(seen, onlyRemovals);

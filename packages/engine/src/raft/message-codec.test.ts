@@ -124,7 +124,7 @@ test("bytes that were cut or changed are refused or read as some message, never 
       const bytes = encode(message);
       const cut = bytes.subarray(0, at % bytes.length);
       expect(() => readMessage(new ByteReader(cut))).toThrow(MalformedBytes);
-      const changed = bytes.slice();
+      const changed = Buffer.from(bytes);
       changed[at % bytes.length] = value;
       try {
         readMessage(new ByteReader(changed));

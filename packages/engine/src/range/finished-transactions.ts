@@ -20,7 +20,7 @@ export class FinishedTransactions {
     const last = this.#lastAsked;
     if (last !== undefined && equalBytes(last.id, id)) return last.outcome;
     const outcome = this.#outcomes.get(hex(id));
-    if (outcome !== undefined) this.#lastAsked = { id: id.slice(), outcome };
+    if (outcome !== undefined) this.#lastAsked = { id: Buffer.from(id), outcome };
     return outcome;
   }
 

@@ -59,7 +59,7 @@ export function writeOwner(writer: ByteWriter, owner: LockOwner): void {
 /** Copies the bytes: an owner lives as long as its lock and must not keep the whole request in memory. */
 export function readOwner(reader: ByteReader): LockOwner {
   return {
-    transactionId: reader.raw(transactionIdBytes).slice(),
+    transactionId: Buffer.from(reader.raw(transactionIdBytes)),
     nodeId: reader.varint(),
     processId: reader.varint(),
     label: reader.string(),

@@ -1,10 +1,9 @@
-import { compareBytes } from "#base/bytes.ts";
+import { compareBytes, keyOf } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { RowExtractor } from "#storage/block-columns.ts";
 import type { BlockRequest, BlockResult } from "#storage/block-scan.ts";
 import { isAmong, type TransactionId } from "#storage/intent.ts";
-import { keyOf } from "#storage/pack-directory.ts";
 import type { Store } from "#storage/store.ts";
 import { nameAfter, type WriteRun } from "#storage/write-run.ts";
 import type { ScanRequest } from "./range-requests.ts";

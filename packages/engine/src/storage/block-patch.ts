@@ -1,10 +1,10 @@
 import { assert } from "#base/assert.ts";
+import { keyOf } from "#base/bytes.ts";
 import { isBefore } from "#base/hlc.ts";
 import type { Piece } from "./block-columns.ts";
 import { BlockKeys } from "./block-keys.ts";
 import { halvesOf, isAbove, type TimestampHalves } from "./deleted-runs.ts";
 import { addWritten, type KeptBlock, type KeptColumn } from "./kept-blocks.ts";
-import { keyOf } from "./pack-directory.ts";
 import type { ScanResult, ScanSnapshot, StoreReader } from "./store-reader.ts";
 
 const patchedBytesMax = 256 * 1024;

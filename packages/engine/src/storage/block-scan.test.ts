@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { keyString } from "#base/bytes.ts";
+import { keyOf, keyString } from "#base/bytes.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { defaultKnobValues } from "#base/knobs.ts";
@@ -12,7 +12,6 @@ import { textExtractor, textsOf } from "#testing/text-extractor.ts";
 import type { BlockResult } from "./block-scan.ts";
 import { MemoryStore, MemoryTables } from "./memory-store.ts";
 import { PackedReader } from "./packed-reader.ts";
-import { keyOf } from "./pack-directory.ts";
 import type { StoreOptions } from "./store-options.ts";
 import { Store, type RangeStatistics } from "./store.ts";
 import { decodeRunBatch, encodeWriteBatch } from "./write-batch.ts";

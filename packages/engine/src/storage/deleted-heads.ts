@@ -1,9 +1,8 @@
-import { keyAfter, keyString } from "#base/bytes.ts";
+import { keyAfter, keyOf, keyString } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { OrderedMap } from "#base/ordered-map.ts";
 import type { Changes } from "./changes.ts";
-import { keyOf } from "./pack-directory.ts";
 import { RowCollector } from "./row-collector.ts";
 import { collectRows } from "./runs-over.ts";
 import type { ScanRequest, ScanResult, StoreReader } from "./store-reader.ts";

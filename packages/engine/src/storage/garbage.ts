@@ -1,12 +1,11 @@
 import { assert } from "#base/assert.ts";
-import { keyAfter } from "#base/bytes.ts";
+import { keyAfter, keyOf } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { readFlushedTimestamp } from "./flushed-timestamp.ts";
 import { planPackRemoval } from "./history-pack-removal.ts";
 import type { Integrity } from "./integrity.ts";
 import type { OrderedRange, OrderedReader } from "./ordered-store.ts";
-import { keyOf } from "./pack-directory.ts";
 import { namedSpan } from "./pack-edits.ts";
 import { tableRange } from "./snapshot-chunk.ts";
 import type { PackedStore } from "./packed-store.ts";

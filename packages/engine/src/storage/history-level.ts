@@ -1,9 +1,9 @@
-import { keyAfter, keyString } from "#base/bytes.ts";
+import { keyAfter, keyOf, keyString } from "#base/bytes.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import { seedOf, xxh32 } from "#base/xxh32.ts";
 import { LoadedPacks } from "./loaded-packs.ts";
 import type { OrderedBatch, OrderedReader } from "./ordered-store.ts";
-import { keyOf, PackDirectory } from "./pack-directory.ts";
+import { PackDirectory } from "./pack-directory.ts";
 import type { PackReader } from "./pack.ts";
 import type { Stretch } from "./stretches.ts";
 import { encodeTimestamp, readTimestamp, timestampBytes } from "./version-codec.ts";

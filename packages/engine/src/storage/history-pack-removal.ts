@@ -1,6 +1,6 @@
+import { keyOf } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { HistoryLevel, HistoryPackChange } from "./history-level.ts";
-import { keyOf } from "./pack-directory.ts";
 import { cutOut, type NamedSpan, type PackChanges } from "./pack-edits.ts";
 import type { Stretch } from "./stretches.ts";
 

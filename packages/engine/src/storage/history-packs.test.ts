@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { keyString } from "#base/bytes.ts";
+import { keyOf, keyString } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { wholeSpan } from "#base/keys.ts";
 import type { PackedTables } from "#base/storage-format.ts";
@@ -10,7 +10,6 @@ import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { sampledCount } from "#testing/sampled.ts";
 import { collectGarbage } from "./garbage.ts";
 import { MemoryStore, MemoryTables } from "./memory-store.ts";
-import { keyOf } from "./pack-directory.ts";
 import { openSnapshot, SnapshotWriter } from "./snapshot.ts";
 import { DigestWalk } from "./span-digest.ts";
 import { Store } from "./store.ts";

@@ -1,10 +1,9 @@
 import { assert } from "#base/assert.ts";
-import { compareBytes, keyString } from "#base/bytes.ts";
+import { compareBytes, keyOf, keyString } from "#base/bytes.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import { isAbove } from "./deleted-runs.ts";
 import { HistoryLevel, timesByte, type HistoryPackChange } from "./history-level.ts";
 import type { OrderedRange, OrderedReader } from "./ordered-store.ts";
-import { keyOf } from "./pack-directory.ts";
 import type { PackReader } from "./pack.ts";
 import type { Stretch } from "./stretches.ts";
 import {

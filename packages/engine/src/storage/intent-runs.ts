@@ -1,7 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { ByteReader, MalformedBytes } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
-import { keyString } from "#base/bytes.ts";
+import { keyOf, keyString } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { OrderedMap } from "#base/ordered-map.ts";
 import {
@@ -289,7 +289,7 @@ export class IntentRuns {
     if (next !== undefined && !isAmong(passedOver, next.transaction.id)) {
       if (found === undefined || next.writes.first < found.writes.first) found = next;
     } else if (found === undefined || found.writes.first > name) {
-      const range = { start: bytesOf(name), end: found && bytesOf(found.writes.first) };
+      const range = { start: keyOf(name), end: found && keyOf(found.writes.first) };
       let gaveUpAt: string | undefined;
       this.#reader.scan("run", range, (key, row) => {
         const last = keyString(key);
@@ -318,7 +318,7 @@ export class IntentRuns {
   #readAhead(name: string): void {
     if (this.#following.size >= decodedMax) this.#following.clear();
     let [before, count] = [name, 0];
-    this.#reader.scan("run", { start: bytesOf(nameAfter(name)), end: undefined }, (key, row) => {
+    this.#reader.scan("run", { start: keyOf(nameAfter(name)), end: undefined }, (key, row) => {
       const last = keyString(key);
       this.#following.set(before, last);
       if (this.#changes.has(last)) return false;
@@ -358,7 +358,7 @@ export class IntentRuns {
     }
     const from = found === undefined ? start : nameAfter(found.writes.last);
     if (from >= name) return found;
-    const range = { start: bytesOf(from), end: bytesOf(name), reverse: true };
+    const range = { start: keyOf(from), end: keyOf(name), reverse: true };
     this.#reader.scan("run", range, (key, row) => {
       if (this.#changes.has(keyString(key)) || isAmong(passedOver, transactionOfRow(row))) {
         return true;
@@ -368,8 +368,4 @@ export class IntentRuns {
     });
     return found;
   }
-}
-
-function bytesOf(name: string): Uint8Array {
-  return Buffer.from(name, "latin1");
 }

@@ -1,4 +1,4 @@
-import { compareBytes, keyAfter, keyString } from "#base/bytes.ts";
+import { compareBytes, keyAfter, keyOf, keyString } from "#base/bytes.ts";
 import { OrderedMap } from "#base/ordered-map.ts";
 import type { Span } from "#base/ids.ts";
 import type { Clock } from "#runtime/ports.ts";
@@ -14,7 +14,6 @@ import { intentOf, IntentRuns, type IntentRun } from "./intent-runs.ts";
 import { MemoryWalk } from "./intent-walk.ts";
 import type { OrderedReader } from "./ordered-store.ts";
 import type { IntentChange } from "./overlay.ts";
-import { keyOf } from "./pack-directory.ts";
 import type { WriteRun } from "./write-run.ts";
 
 /** What an intent costs in memory beside its bytes. */

@@ -1,4 +1,5 @@
 import { assert } from "#base/assert.ts";
+import { keyOf } from "#base/bytes.ts";
 import { laterTimestamp } from "#base/hlc.ts";
 import type { RangeId } from "#base/ids.ts";
 import type { Clock } from "#runtime/ports.ts";
@@ -202,7 +203,7 @@ export class LayerFlusher {
     const { backend } = this.#parts;
     const rows: LockRow[] = [];
     for (const { name, run } of layer.intentRuns) {
-      const key = Buffer.from(name, "latin1");
+      const key = keyOf(name);
       rows.push({
         table: "run",
         key,

@@ -1,4 +1,4 @@
-import { keyOf } from "./pack-directory.ts";
+import { keyOf } from "#base/bytes.ts";
 import { PackReader } from "./pack.ts";
 import type { Stretch } from "./stretches.ts";
 

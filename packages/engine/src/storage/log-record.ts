@@ -140,6 +140,7 @@ function readBody(reader: ByteReader): LogRecord {
     const term = reader.varint();
     const entryKind = reader.boolean() ? "configuration" : "command";
     const bytes = reader.bytes();
+    // oxlint-disable-next-line typescript/no-deprecated -- This one copies, and keeps no pool of small buffers alive.
     const command = bytes.length === 0 ? noCommand : Uint8Array.prototype.slice.call(bytes);
     entries.push({ index: firstIndex + i, term, kind: entryKind, command });
   }

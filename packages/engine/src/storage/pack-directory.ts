@@ -1,4 +1,4 @@
-import { keyAfter, keyString } from "#base/bytes.ts";
+import { keyAfter, keyOf, keyString } from "#base/bytes.ts";
 import { OrderedMap } from "#base/ordered-map.ts";
 import type { OrderedReader } from "./ordered-store.ts";
 import { startOfPack } from "./pack.ts";
@@ -107,7 +107,3 @@ export class PackDirectory {
 const remembering = { remembers: true } as const;
 const nowhere: Stretch = { start: aboveAllKeys, end: aboveAllKeys };
 const firstKey = Uint8Array.of(0);
-
-export function keyOf(name: string): Buffer {
-  return Buffer.from(name, "latin1");
-}

@@ -1,6 +1,5 @@
-import { keyString } from "#base/bytes.ts";
+import { keyOf, keyString } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
-import { keyOf } from "./pack-directory.ts";
 import { lostPack, type PackReader } from "./pack.ts";
 import type { Stretch } from "./stretches.ts";
 import { cutBound } from "./version-codec.ts";

@@ -1,5 +1,5 @@
+import { keyOf } from "#base/bytes.ts";
 import { compareTimestamps } from "#base/hlc.ts";
-import { keyOf } from "./pack-directory.ts";
 import type { PackReader } from "./pack.ts";
 import type { PackedStore } from "./packed-store.ts";
 import type { Stretch } from "./stretches.ts";

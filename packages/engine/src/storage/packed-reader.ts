@@ -1,10 +1,10 @@
-import { keyString } from "#base/bytes.ts";
+import { keyOf, keyString } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { HistoryPacks } from "./history-packs.ts";
 import { LoadedPacks, type KeptPack } from "./loaded-packs.ts";
 import { NearbyReader } from "./nearby-reader.ts";
 import type { OrderedRange, OrderedReader, TableName } from "./ordered-store.ts";
-import { keyOf, PackDirectory } from "./pack-directory.ts";
+import { PackDirectory } from "./pack-directory.ts";
 import { PackReader } from "./pack.ts";
 import { aboveAllKeys, type Stretch } from "./stretches.ts";
 import { lostRows } from "./version-codec.ts";

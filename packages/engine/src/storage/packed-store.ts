@@ -1,4 +1,4 @@
-import { keyString } from "#base/bytes.ts";
+import { keyOf, keyString } from "#base/bytes.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import type { PackedTables } from "#base/storage-format.ts";
@@ -11,7 +11,6 @@ import type {
   StoreSpace,
   TableName,
 } from "./ordered-store.ts";
-import { keyOf } from "./pack-directory.ts";
 import { cutOut, keepRows, namedSpan, type PackChanges } from "./pack-edits.ts";
 import { PackReader, type StoredPack } from "./pack.ts";
 import { PackedReader } from "./packed-reader.ts";

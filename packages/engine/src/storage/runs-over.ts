@@ -1,8 +1,7 @@
-import { keyString } from "#base/bytes.ts";
+import { keyOf, keyString } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { BulkCollector } from "./block-collector.ts";
 import type { OverlayLayer } from "./overlay.ts";
-import { keyOf } from "./pack-directory.ts";
 import type { NamedSpan } from "./pack-edits.ts";
 import type { PackReader } from "./pack.ts";
 import { RowCollector, scanKeysMax } from "./row-collector.ts";

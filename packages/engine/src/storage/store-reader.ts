@@ -1,4 +1,4 @@
-import { compareBytes, equalBytes, keyAfter, keyString } from "#base/bytes.ts";
+import { compareBytes, equalBytes, keyAfter, keyOf, keyString } from "#base/bytes.ts";
 import { isBefore, laterTimestamp, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { keyBytesMax } from "#base/keys.ts";
@@ -8,7 +8,6 @@ import { hasKeysIn, type KeptBlocks } from "./kept-blocks.ts";
 import type { NearbyReader } from "./nearby-reader.ts";
 import { intactVersion, OlderVersions } from "./older-versions.ts";
 import { OverlayMerge, versionAt, type OverlayLayer, type OverlayVersion } from "./overlay.ts";
-import { keyOf } from "./pack-directory.ts";
 import type { VisitPacked } from "./packed-reader.ts";
 import type { PackedStore } from "./packed-store.ts";
 import { copyRow, type Collector } from "./row-collector.ts";

@@ -1,6 +1,5 @@
-import { keyString } from "#base/bytes.ts";
+import { keyOf, keyString } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
-import { keyOf } from "./pack-directory.ts";
 import { nameAfter } from "./write-run.ts";
 
 /** What one source may look at for one answer: a few milliseconds. */

@@ -198,7 +198,7 @@ export class SimDisk {
     this.#durableNames.clear();
     const bytes = [...files.values()].reduce((sum, { length }) => sum + length, 0);
     this.#capacityBytes = Math.max(this.#capacityBytes, bytes);
-    for (const [path, content] of files) this.replaceFile(path, content.slice());
+    for (const [path, content] of files) this.replaceFile(path, new Uint8Array(content));
   }
 
   /** Flips one bit of the durable file: what a checksum must find. */
@@ -367,7 +367,7 @@ class SimDiskView implements Disk {
 
   replaceFile(path: string, content: Uint8Array): Promise<void> {
     return this.#do(() => {
-      this.#disk.replaceFile(path, content.slice());
+      this.#disk.replaceFile(path, new Uint8Array(content));
     });
   }
 

@@ -123,7 +123,7 @@ export class SimNetwork {
     this.framesSent++;
     this.bytesSent += frame.length;
     // A receiver may keep the frame while the sender reuses its buffer.
-    const copy = frame.slice();
+    const copy = new Uint8Array(frame);
     if (from === to) {
       this.#deliverAfter(0, from, to, channel, copy);
       return;

@@ -272,18 +272,14 @@ function listOf(items: readonly Datum[]): SqlArray {
 
 test("a key that is too long is refused with its size and limit", () => {
   const codec = new TableCodec(table([column(1, oids.text)], [1]));
-  expect(() => codec.primaryKey(["x".repeat(5_000)])).toThrowError(
-    /index row size \d+ exceeds maximum/,
-  );
+  expect(() => codec.primaryKey(["x".repeat(5_000)])).toThrow(/index row size \d+ exceeds maximum/);
 });
 
 test("so is a row that is too long for one message between nodes", () => {
   const codec = new TableCodec(table([column(1, oids.int4), column(2, oids.text)], [1]));
   const megabytes = (count: number) => "x".repeat(count * 1024 * 1024);
   expect(codec.value([1, megabytes(15)]).length).toBeGreaterThan(15 * 1024 * 1024);
-  expect(() => codec.value([1, megabytes(16)])).toThrowError(
-    /row size \d+ exceeds maximum 16777216/,
-  );
+  expect(() => codec.value([1, megabytes(16)])).toThrow(/row size \d+ exceeds maximum 16777216/);
 });
 
 test.each([200_000, 3_000_000])(
@@ -292,7 +288,7 @@ test.each([200_000, 3_000_000])(
     const columns = Array.from({ length: 1_500 }, (_, at) => column(at + 2, oids.text));
     const codec = new TableCodec(table([column(1, oids.int4), ...columns], [1]));
     const row = [1, ...new Array<string>(columns.length).fill("x".repeat(length))];
-    expect(() => [...(codec.valueSteps(row) ?? codec.value(row))]).toThrowError(
+    expect(() => [...(codec.valueSteps(row) ?? codec.value(row))]).toThrow(
       "row size exceeds maximum 16777216",
     );
   },

@@ -1,4 +1,4 @@
-import { compareBytes, keyString, prefixEnd } from "#base/bytes.ts";
+import { compareBytes, keyOf, keyString, prefixEnd } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import type { KeyValue, ScanChunk } from "#kv/api.ts";
 
@@ -74,10 +74,6 @@ function within(first: Uint8Array, last: Uint8Array, rest: Span | undefined): Sp
     start: compareBytes(rest.start, first) > 0 ? rest.start : first,
     end: endsEarlier ? rest.end : end,
   };
-}
-
-function keyOf(name: string): Uint8Array {
-  return Buffer.from(name, "latin1");
 }
 
 function beginsWithOne(key: string, prefixes: readonly string[]): boolean {
