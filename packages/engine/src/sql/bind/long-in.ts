@@ -8,7 +8,7 @@ import { coerceArgument } from "./coerce.ts";
 import { commonScalarType } from "./in-type.ts";
 import { bindExpression } from "./expression-binding.ts";
 import type { Expression } from "./expression.ts";
-import { computedValue, plainDatum, stepValues } from "./long-values.ts";
+import { computedValue, plainDatum } from "./long-values.ts";
 import { booleanOperator } from "./operator-call.ts";
 import type { BindContext } from "./bind-context.ts";
 import { boolType, typeRef } from "./type-ref.ts";
@@ -58,11 +58,11 @@ export function bindLongIn(context: BindContext, request: LongInRequest): Expres
 function* typesOf(context: BindContext, list: LongList): Steps<readonly number[]> {
   const found = new Set<number>();
   for (let at = 0; at < list.length; at++) {
+    if (list.beginsStep(at)) yield;
     const item = list.item(at);
     if (typeof item === "number") found.add(oids.int4);
     else if (typeof item === "string" || item === null) found.add(oids.unknown);
     else found.add(bindExpression(context, list.node(at)).result.type.oid);
-    if (at % (stepValues * 8) === stepValues) yield;
   }
   return [...found];
 }
@@ -86,7 +86,7 @@ function* arrayOf(
   /** From the first item on that has to be computed at run time. */
   let items: Expression[] | undefined;
   for (let at = 0; at < list.length; at++) {
-    if (at % stepValues === stepValues - 1) yield;
+    if (list.beginsStep(at)) yield;
     const plain = commonOid === itemOid ? plainDatum(list.item(at), itemType) : undefined;
     let value = plain;
     let item: Expression | undefined;

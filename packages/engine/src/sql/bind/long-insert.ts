@@ -7,7 +7,7 @@ import { assignTo } from "./assign-to.ts";
 import { bindAssigned, isNeverGiven } from "./assignment.ts";
 import type { Expression } from "./expression.ts";
 import { LongRows } from "./long-rows.ts";
-import { callsFunction, computedValue, plainDatum, stepValues } from "./long-values.ts";
+import { callsFunction, computedValue, plainDatum } from "./long-values.ts";
 import type { LongValuesPlan } from "./query-plan.ts";
 import type { BindContext } from "./bind-context.ts";
 import { typeRef } from "./type-ref.ts";
@@ -47,7 +47,7 @@ function* rowsOf(
   const values = new ChunkedList<Datum | undefined>();
   const expressions = new Map<number, Expression>();
   for (let at = 0; at < list.length; at++) {
-    if (at % stepValues === stepValues - 1) yield;
+    if (list.beginsStep(at)) yield;
     const column = columns[at % list.width];
     const type = types[at % list.width];
     if (column === undefined || type === undefined) continue;

@@ -9,7 +9,7 @@ import { bindExpression } from "./expression-binding.ts";
 import type { Expression, TypeRef } from "./expression.ts";
 import { callsVolatile } from "./expression-walk.ts";
 import { LongRows } from "./long-rows.ts";
-import { callsFunction, computedValue, stepValues } from "./long-values.ts";
+import { callsFunction, computedValue } from "./long-values.ts";
 import { sameType } from "./type-ref.ts";
 
 /** The rows of VALUES, each value in the type of its column. */
@@ -26,10 +26,16 @@ export function* settleLongRows(
 ): Steps<SettledRows> {
   const { width, length } = list;
   const rows: Expression[][] = [];
+  /** The first row of each step. */
+  const stepRows = [0];
   /** For each column, the first value of each type. These decide its own. */
   const samples = Array.from({ length: width }, (): Expression[] => []);
   for (let at = 0; at < length; at++) {
-    if (at % stepValues === stepValues - 1) yield;
+    if (list.beginsStep(at)) {
+      yield;
+      const row = Math.floor(at / width);
+      if (row > (stepRows.at(-1) ?? 0)) stepRows.push(row);
+    }
     if (at % width === 0) rows.push([]);
     const value = bindExpression(context, list.node(at));
     rows.at(-1)?.push(value);
@@ -46,8 +52,8 @@ export function* settleLongRows(
       continue;
     }
     types.push(unify(context, own, "VALUES").result);
-    for (let start = 0; start < rows.length; start += stepValues) {
-      const some = rows.slice(start, start + stepValues);
+    for (const [step, start] of stepRows.entries()) {
+      const some = rows.slice(start, stepRows[step + 1]);
       const { expressions } = unify(
         context,
         [...own, ...some.flatMap((row) => row[column] ?? [])],
@@ -66,13 +72,14 @@ export function* settleLongRows(
 /** The same rows out of the planner's sight. Undefined if a value is volatile, which it has to know. */
 export function* hideRows(
   { environment }: BindContext,
+  list: LongList,
   { rows, types }: SettledRows,
 ): Steps<LongRows | undefined> {
   const values = new ChunkedList<Datum | undefined>();
   const expressions = new Map<number, Expression>();
   for (const row of rows) {
     for (const expression of row) {
-      if (values.length % stepValues === stepValues - 1) yield;
+      if (list.beginsStep(values.length)) yield;
       const value = computedValue(expression, environment.catalog.evalContext);
       if (value === undefined && callsVolatile(expression)) return undefined;
       if (value === undefined) expressions.set(values.length, expression);

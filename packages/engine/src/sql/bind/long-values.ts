@@ -8,9 +8,6 @@ import type { EvalContext } from "#sql/types/function.ts";
 import type { Environment } from "./environment.ts";
 import type { Expression, TypeRef } from "./expression.ts";
 
-/** Values that are bound in one go: a millisecond or two. */
-export const stepValues = 512;
-
 /** The long list that the parser saw a stand-in for, as the only item of IN (…) or of the only row of VALUES. */
 export function longListOf(environment: Environment, items: readonly Node[]): LongList | undefined {
   const [only] = items;

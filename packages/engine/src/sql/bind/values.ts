@@ -37,7 +37,7 @@ export function bindValues(level: QueryLevel, select: SelectStmt): QueryPlan {
   environment.notes?.outputs.set(select, { columns, rows: settled.rows });
   const mayHide = list !== undefined && !keepsUnknown && environment.notes === undefined;
   const hidden = mayHide
-    ? environment.longResult(`rows of ${name}`, () => hideRows(context, settled))
+    ? environment.longResult(`rows of ${name}`, () => hideRows(context, list, settled))
     : undefined;
   const plan: QueryPlan =
     hidden === undefined

@@ -14,9 +14,6 @@ export interface Stretch {
   readonly end: number;
 }
 
-/** Lexemes read in one go. */
-const stepLexemes = 4_096;
-
 /** Words at which the expression ends that a chain of ANDs or ORs is. */
 const ending: ReadonlySet<string> = new Set(
   "then else select where group order having limit offset set on using returning as join union intersect except".split(
@@ -73,8 +70,8 @@ export function* findStretches(text: string, lengthMin: number): Steps<readonly 
     level.open.set(link, { start: nextStart, nextStart });
   };
   let before = "";
-  for (let count = 1; reader.next(); count++) {
-    if (count % stepLexemes === 0) yield;
+  while (reader.next()) {
+    if (reader.endsStep()) yield;
     // No word that matters is longer.
     const word = reader.kind === "word" && reader.end - reader.start <= 9 ? reader.word : "";
     if (word === "and") {

@@ -3,6 +3,7 @@ import type { PgQueryInstance } from "libpg-query/wasm/libpg-query.js";
 import type { ParseResult, ScanResult } from "libpg-query";
 import { SqlError } from "#base/errors.ts";
 import { allSteps, type Steps } from "#sql/types/steps.ts";
+import { requireShortOperatorRuns } from "./operator-runs.ts";
 
 /** What the grammar says of a text that it does not take. */
 export interface GrammarError {
@@ -117,6 +118,7 @@ export function* treeSteps(text: string): Steps<GrammarResult> {
 
 /** The tree as the parser writes it down. */
 export function treeJson(text: string): GrammarAnswer {
+  requireShortOperatorRuns(text);
   return grammar.use((instance) =>
     withText(instance, text, (pointer): GrammarAnswer => {
       const result = instance._wasm_parse_query_raw(pointer);
@@ -143,6 +145,7 @@ export function scanTokens(text: string): ScanResult["tokens"] | undefined {
 
 /** The same as the scanner writes them down. */
 export function tokensJson(text: string): string | undefined {
+  requireShortOperatorRuns(text);
   return grammar.use((instance) =>
     withText(instance, text, (pointer) => {
       const result = instance._wasm_scan(pointer);

@@ -1,11 +1,12 @@
 import { ChunkedList } from "#sql/types/chunked-list.ts";
-import type { Steps } from "#sql/types/steps.ts";
+import { allSteps, type Steps } from "#sql/types/steps.ts";
 import type { Node, TypeName } from "./ast.ts";
 import { CharacterIndex } from "./character-index.ts";
-import { parseTree } from "./grammar.ts";
+import { treeOfAnyText } from "./grammar-job.ts";
 import { LexemeReader, nextLexemeAt } from "./lexeme-reader.ts";
-import { isDigit, isNamePart, isWordChar } from "./literals.ts";
+import { isBlank, isDigit, isNamePart, isWordChar } from "./literals.ts";
 import { LongList, nodeOf, type ListItem } from "./long-list.ts";
+import { unquoted } from "./long-string.ts";
 import { originalLocations } from "./source-text.ts";
 
 const quote = 0x27;
@@ -17,13 +18,17 @@ const opening = 0x28;
 const closing = 0x29;
 
 const int4Max = 2 ** 31 - 1;
-const fraction = /-?(?:\d+(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?(?![\w.$\u0080-\uffff])/iy;
+const fraction =
+  /-?(?:\d{1,999}(?:\.\d{0,999})?|\.\d{1,999})(?:e[-+]?\d{1,9})?(?![\w.$\u0080-\uffff])/iy;
 
 /** ::type, where the item ends after it. */
-const castAhead = /::(\s*[a-z_][\w .]*(?:\(\s*\d+\s*(?:,\s*\d+\s*)?\))?(?:\[\])*)(?=\s*[,)])/iy;
+const castAhead =
+  /::(\s*[a-z_][\w .]{0,255}(?:\(\s*\d{1,9}\s*(?:,\s*\d{1,9}\s*)?\))?(?:\[\]){0,9})(?=\s*[,)])/iy;
 
-/** Items read in one go. */
-const stepItems = 2_048;
+/** Characters read in one go. */
+const stepLength = 16_384;
+/** The grammar takes a tenth of a second for an item with more. Such a list is given to it in stretches instead. */
+const itemLexemesMax = 32_768;
 /** Text that the grammar gets in one go: some milliseconds. */
 const pieceLengthMax = 4_096;
 
@@ -60,10 +65,10 @@ export function* readList(
   start: number,
   kind: "in" | "values",
 ): Steps<ReadList | undefined> {
-  const reader = new ListReader(text, kind);
+  const reader = new ListReader(text, start, kind);
   let width = kind === "in" ? 1 : undefined;
   let at = start;
-  for (let row = 0; ; row++) {
+  for (;;) {
     const before = reader.items.length;
     const end = yield* reader.row(at);
     if (end === undefined) return undefined;
@@ -72,11 +77,10 @@ export function* readList(
       return undefined;
     }
     width ??= found;
-    if (row % 512 === 511) yield;
     // The stand-in must be all rows, also those behind a comment.
     const next = nextLexemeAt(text, end);
     if (kind === "in" || text.charCodeAt(next) !== comma) {
-      if (!reader.finish()) return undefined;
+      if (!(yield* reader.finish())) return undefined;
       return { list: new LongList(width, reader.items, reader.starts), end };
     }
     at = nextLexemeAt(text, next + 1);
@@ -93,9 +97,11 @@ class ListReader {
   /** Items that the grammar has to read. */
   #left: { readonly item: number; readonly start: number; readonly end: number }[] = [];
   #leftLength = 0;
+  #stepEnd: number;
   readonly #typeNames = new Map<string, TypeName | undefined>();
 
-  constructor(text: string, kind: "in" | "values") {
+  constructor(text: string, start: number, kind: "in" | "values") {
+    this.#stepEnd = start + stepLength;
     this.#text = text;
     this.#kind = kind;
   }
@@ -105,29 +111,32 @@ class ListReader {
     const text = this.#text;
     if (text.charCodeAt(start) !== opening) return undefined;
     let at = start + 1;
-    for (let count = 1; ; count++) {
+    for (;;) {
       at = skipBlanks(text, at);
       const end = this.#plainItem(at) ?? this.#leaveToGrammar(at);
       if (end === undefined) return undefined;
       this.items.push(this.#item);
       this.starts.push(at);
       if (this.#leftLength > pieceLengthMax) {
-        if (!this.finish()) return undefined;
-        yield;
+        if (!(yield* this.finish())) return undefined;
+        this.#stepEnd = 0;
       }
       at = end + 1;
+      if (at >= this.#stepEnd) {
+        yield;
+        this.#stepEnd = at + stepLength;
+      }
       if (text.charCodeAt(end) === closing) return at;
-      if (count % stepItems === 0) yield;
     }
   }
 
   /** Has the grammar read what was left to it. False: some of it is more than a value. */
-  finish(): boolean {
+  *finish(): Steps<boolean> {
     const left = this.#left;
     if (left.length === 0) return true;
     this.#left = [];
     this.#leftLength = 0;
-    const nodes = valuesOf(
+    const nodes = yield* valuesOf(
       left.map(({ start, end }) => ({ start, text: this.#text.slice(start, end) })),
       this.#kind,
     );
@@ -158,7 +167,7 @@ class ListReader {
 
   #typeName(typeText: string): TypeName | undefined {
     if (this.#typeNames.has(typeText)) return this.#typeNames.get(typeText);
-    const [cast] = valuesOf([{ start: 0, text: `NULL::${typeText}` }], this.#kind) ?? [];
+    const [cast] = allSteps(valuesOf([{ start: 0, text: `NULL::${typeText}` }], this.#kind)) ?? [];
     const typeName = cast !== undefined && "TypeCast" in cast ? cast.TypeCast.typeName : undefined;
     this.#typeNames.set(typeText, typeName);
     return typeName;
@@ -199,6 +208,7 @@ class ListReader {
     let end = isNegative ? start + 1 : start;
     const digitsStart = end;
     for (let char = text.charCodeAt(end); isDigit(char); char = text.charCodeAt(++end)) {
+      if (end - start > 999) return undefined;
       value = value * 10 + (char - 0x30);
     }
     const after = text.charCodeAt(end);
@@ -226,7 +236,9 @@ class ListReader {
     }
     if (end === -1) return undefined;
     const inner = text.slice(start + 1, end);
-    this.#item = hasQuotes ? inner.replaceAll("''", "'") : inner;
+    const value = hasQuotes ? unquoted(inner) : inner;
+    if (value === undefined) return undefined;
+    this.#item = value;
     return end + 1;
   }
 
@@ -246,8 +258,8 @@ class ListReader {
   #leaveToGrammar(start: number): number | undefined {
     const reader = new LexemeReader(this.#text, start);
     let depth = 0;
-    for (;;) {
-      if (!reader.next()) return undefined;
+    for (let count = 0; ; count++) {
+      if (count > itemLexemesMax || !reader.next()) return undefined;
       if (reader.kind === "word" && beyondValues.has(reader.word)) return undefined;
       if (reader.kind !== "sign") continue;
       if (reader.isSign(";")) return undefined;
@@ -269,8 +281,11 @@ interface Piece {
 }
 
 /** What the grammar makes of each piece, with locations in the whole text. */
-function valuesOf(pieces: readonly Piece[], kind: "in" | "values"): readonly Node[] | undefined {
-  const { tree } = parseTree(`VALUES (${pieces.map(({ text }) => text).join("),(")})`);
+function* valuesOf(
+  pieces: readonly Piece[],
+  kind: "in" | "values",
+): Steps<readonly Node[] | undefined> {
+  const { tree } = yield* treeOfAnyText(`VALUES (${pieces.map(({ text }) => text).join("),(")})`);
   const statement = tree?.stmts?.[0]?.stmt;
   if (tree?.stmts?.length !== 1 || statement === undefined || !("SelectStmt" in statement)) {
     return undefined;
@@ -284,7 +299,7 @@ function valuesOf(pieces: readonly Piece[], kind: "in" | "values"): readonly Nod
     const items = row !== undefined && "List" in row ? (row.List.items ?? []) : [];
     const [node] = items;
     if (node === undefined || items.length > 1) return undefined;
-    if (!placeValue(node, { start, startByte, index: CharacterIndex.of(text), kind })) {
+    if (!placeValue(node, { start, startByte, index: yield* CharacterIndex.steps(text), kind })) {
       return undefined;
     }
     nodes.push(node);
@@ -322,6 +337,6 @@ function isOther(tag: string): boolean {
 
 function skipBlanks(text: string, start: number): number {
   let at = start;
-  for (let char = text.charCodeAt(at); char <= 0x20; char = text.charCodeAt(++at));
+  for (let char = text.charCodeAt(at); isBlank(char); char = text.charCodeAt(++at));
   return at;
 }

@@ -84,6 +84,19 @@ export function markEscapeStrings(text: string): string {
   return marked + text.slice(copied);
 }
 
+/** Nothing that a name, a number or an operator may mean takes more. Each pass over a text reads a lexeme in one go. */
+export const wordLengthMax = 256 * 1024;
+
+const operatorChars = new Set([..."+-*/<>=~!@#%^&|`?"].map((char) => char.charCodeAt(0)));
+
+export function isOperatorChar(char: number): boolean {
+  return operatorChars.has(char);
+}
+
+export function isBlank(char: number): boolean {
+  return char === 0x20 || (char >= 0x09 && char <= 0x0d);
+}
+
 export function isDigit(char: number): boolean {
   return char >= 0x30 && char <= 0x39;
 }
@@ -124,9 +137,8 @@ function isEscapePrefix(text: string, at: number): boolean {
 /** Behind $tag$ … $tag$; undefined when it is no such quote, as in $1. */
 function dollarQuotedEnd(text: string, start: number): number | undefined {
   let at = start + 1;
-  while (isWordChar(text.charCodeAt(at)) && !(at === start + 1 && isDigit(text.charCodeAt(at)))) {
-    at++;
-  }
+  if (isDigit(text.charCodeAt(at))) return undefined;
+  while (isWordChar(text.charCodeAt(at)) && at <= start + wordLengthMax) at++;
   if (text.charCodeAt(at) !== dollar) return undefined;
   const tag = text.slice(start, at + 1);
   const close = text.indexOf(tag, at + 1);

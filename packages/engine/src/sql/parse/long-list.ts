@@ -3,6 +3,9 @@ import { stepLength, type Steps } from "#sql/types/steps.ts";
 import type { Node } from "./ast.ts";
 import { originalLocations } from "./source-text.ts";
 
+/** The items in so much text are bound in a millisecond or two. */
+const stepCharacters = 4_096;
+
 /** An integer, a string, a truth value or NULL as it is written; everything else as the parser's node. */
 export type ListItem = number | string | boolean | null | Node;
 
@@ -29,6 +32,13 @@ export class LongList {
 
   item(at: number): ListItem {
     return this.#items.at(at) ?? null;
+  }
+
+  /** Whether others should have their turn before this item. That goes by the text, because one item may be as much work as a thousand. */
+  beginsStep(at: number): boolean {
+    if (at === 0) return false;
+    const [before = 0, start = 0] = [this.#starts.at(at - 1), this.#starts.at(at)];
+    return Math.floor(before / stepCharacters) !== Math.floor(start / stepCharacters);
   }
 
   /** For SourceText.position. */

@@ -1,7 +1,10 @@
 import type { ParseResult } from "libpg-query";
+import { nextLexemeAt } from "./lexeme-reader.ts";
 
 /** Shorter strings go to the grammar as they are. */
 const lengthMin = 65_536;
+/** To replace so many takes some 20 ms. */
+const quotesMax = 65_536;
 
 /**
  * The value of the quoted literal between these places, when it is long. The grammar copies a string several times, in
@@ -15,15 +18,21 @@ export function longStringAt(text: string, start: number, end: number): string |
   if (end === text.length && text.endsWith("''")) return undefined;
   if (text.charAt(end - 1) !== "'") return undefined;
   if (mayContinue(text, end)) return undefined;
-  const inner = text.slice(start + 1, end - 1);
-  return inner.includes("'") ? inner.replaceAll("''", "'") : inner;
+  return unquoted(text.slice(start + 1, end - 1));
+}
+
+/** The value of what stands between the quotes of a string. Undefined if so many quotes are in it that a thread had better read it. */
+export function unquoted(inner: string): string | undefined {
+  let count = 0;
+  for (let at = inner.indexOf("'"); at !== -1; at = inner.indexOf("'", at + 2)) {
+    if (++count > quotesMax) return undefined;
+  }
+  return count === 0 ? inner : inner.replaceAll("''", "'");
 }
 
 /** 'a' and 'b' in two lines are one string. */
 function mayContinue(text: string, end: number): boolean {
-  let after = end;
-  while (text.charCodeAt(after) <= 0x20) after++;
-  return text.charAt(after) === "'";
+  return text.charAt(nextLexemeAt(text, end)) === "'";
 }
 
 /** Puts the strings where the grammar saw empty ones; answers the places of those that it took for something else. */

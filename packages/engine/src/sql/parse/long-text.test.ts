@@ -1,9 +1,10 @@
+import fc from "fast-check";
 import { beforeAll, expect, test } from "vitest";
 import { isSqlError } from "#base/errors.ts";
 import { allSteps } from "#sql/types/steps.ts";
 import type { Node } from "./ast.ts";
 import { parseTree } from "./grammar.ts";
-import { loadParser, parseStatements, type ParsedStatement } from "./parser.ts";
+import { loadParser, parseInSteps, parseStatements, type ParsedStatement } from "./parser.ts";
 
 const limits = { statementLengthMax: 10_000_000 };
 
@@ -66,6 +67,9 @@ const items: readonly (readonly [string, (at: number) => string])[] = [
   ["the smallest integer", () => "-2147483648"],
   ["fractions", (at) => `${at}.5e3`],
   ["strings", (at) => `'it''s é😀 ${at}'`],
+  ["strings of which one has very many quotes", (at) => `'${"''".repeat(at === 7 ? 70_000 : 1)}'`],
+  ["fractions of very many digits", (at) => `${at}.${"1".repeat(900 + at)}`],
+  ["numbers behind long gaps", (at) => `/* é ${"*".repeat(at)} */${" ".repeat(at)}${at}`],
   ["strings in two parts", (at) => `'a'\n'${at}'`],
   ["strings with escapes", (at) => String.raw`E'a\'b\n${at}'`],
   ["dollar quotes", (at) => `$x$a'(${at}$x$`],
@@ -104,6 +108,7 @@ test.each([
   `SELECT 'a'\n'${longString}', '${longString}'\n'b'`,
   `SELECT E'\\n${longString}', U&'\\0041${longString}', $$${longString}$$`,
   `SELECT 1 AS "${longString}", '${longString}'''`,
+  `SELECT '${"''".repeat(70_000)}'`,
 ])("a long string is what the grammar makes of it, in case %#", (text) => {
   const short = only(text);
   const { node, position } = whole(text);
@@ -166,4 +171,91 @@ test("a text of very many statements keeps each one's own text and place", () =>
   const column = find(last?.node, ({ ColumnRef }) => ColumnRef) as { location: number };
   const start = [...texts.slice(0, -1).join(";\n")].length + 2;
   expect(last?.source.position(column.location)).toBe(start + 18);
+});
+
+const gapPart = fc
+  .tuple(
+    fc.constantFrom(" ", "\n", "\t\r", "-- é'😀 /*\n", '/* $a$ /* " */ -- é */', "/**/"),
+    fc.constantFrom(1, 1, 3, 70, 300),
+  )
+  .map(([part, times]) => part.repeat(times));
+
+test("long gaps change no tree, no place and no error", () => {
+  const inLiteral = `-- /* ${" ".repeat(300)}`;
+  const lexemes = ["SELECT", `'${inLiteral}'`, "'é'", ",", `$a$${inLiteral}$a$`, `"${inLiteral}"`];
+  lexemes.push(",", "1", "+", "-", "a", "FROM", "t");
+  const gap = fc.array(gapPart, { minLength: 1, maxLength: 3 }).map((parts) => parts.join(""));
+  const gaps = fc.array(gap, { minLength: lexemes.length, maxLength: lexemes.length });
+  const end = fc.constantFrom("", "", "-- the end", `/* /* */${"x".repeat(200)}`, "u v");
+  let errors = 0;
+  fc.assert(
+    fc.property(gaps, end, fc.nat(200), (before, last, lead) => {
+      // The grammar by itself does not let a string go on behind a comment.
+      before[2] = before[2]?.replaceAll("-- é'😀 /*", "") ?? "";
+      // The first step of the search ends in the first gaps.
+      const spaced = lexemes.map((lexeme, at) => ` ${before[at]}${lexeme}`).join("");
+      const text = `${";".repeat(32_700 - lead)}${spaced} ${last}`;
+      const { error } = parseTree(text);
+      if (error !== undefined) {
+        errors++;
+        const fields = expect.objectContaining({ position: error.position });
+        expect(() => only(text)).toThrow(expect.objectContaining({ fields }));
+        return;
+      }
+      const short = only(text);
+      const { node, position } = whole(text);
+      expect(placed(short.node, (location) => short.source.position(location))).toEqual(
+        placed(node, position),
+      );
+    }),
+    { numRuns: 60 },
+  );
+  expect([errors > 10, errors < 55]).toEqual([true, true]);
+});
+
+test.each([
+  ["comments in a row", "/**/".repeat(250_000)],
+  ["lines of comments", "--\n".repeat(330_000)],
+  ["comments in each other", `${"/*".repeat(250_000)}${"*/".repeat(250_000)}`],
+  ["blanks", " ".repeat(1_000_000)],
+])("a megabyte of %s is passed in steps, and the grammar does not see it", (_, gap) => {
+  const text = `SELECT ${gap} 1`;
+  expect([...parseInSteps(text, limits)].length).toBeGreaterThan(20);
+  expect(only(text).source.text.length).toBeLessThan(20);
+});
+
+test("a list with a very long array in it goes to the grammar in stretches", () => {
+  const text = `VALUES (ARRAY[${list(20_000, String)}]), (NULL)`;
+  expect([...parseInSteps(text, limits)].length).toBeGreaterThan(30);
+  expect(find(only(text).node, ({ ParamRef }) => ParamRef)).toBeUndefined();
+});
+
+test("the steps over a list go by the length of its items", () => {
+  const { node, source } = only(`VALUES ${list(10, () => `(1, ARRAY[${list(1_500, String)}])`)}`);
+  const standIn = find(node, ({ ParamRef }) => ParamRef) as { location: number };
+  const long = source.longListAt(standIn.location);
+  const firsts = Array.from({ length: 10 }, (_, row) => long?.beginsStep(2 * row));
+  expect(firsts).toEqual([false, ...Array.from({ length: 9 }, () => true)]);
+});
+
+test.each([
+  ["a name", "a".repeat(300_000)],
+  ["a quoted name", `"${"a".repeat(300_000)}"`],
+  ["a number", `1 IN (1, 2.${"1".repeat(300_000)})`],
+  ["an operator", `1 ${"+".repeat(300_000)} 1`],
+  ["a tag", `$${"a".repeat(300_000)}$`],
+])("%s of 300,000 characters gets 54000", (_, lexeme) => {
+  expect(() => only(`SELECT ${lexeme}`)).toThrow(expect.objectContaining({ code: "54000" }));
+});
+
+test.each([
+  ["a", " -- é\n -- 'c'\n"],
+  ["a", "\n-- c\n".repeat(2_000)],
+  ["a".repeat(70_000), " -- c\n"],
+])("a string goes on behind lines of comment, in case %#", (first, gap) => {
+  const { node, source } = only(`SELECT '${first}'${gap}'b', x`);
+  expect(find(node, ({ A_Const }) => A_Const)).toMatchObject({ sval: { sval: `${first}b` } });
+  const column = find(node, ({ ColumnRef }) => ColumnRef) as { location: number };
+  expect(source.slice(column.location, undefined)).toBe("x");
+  expect(() => only(`SELECT '${first}'${gap}/* c */ 'b'`)).toThrow(`at or near "'b'"`);
 });

@@ -75,8 +75,8 @@ export function* requireShallow(text: string): Steps<void> {
   };
   let isAfterWord = false;
   let words = 0;
-  for (let count = 1; reader.next(); count++) {
-    if (count % stepLexemes === 0) yield;
+  while (reader.next()) {
+    if (reader.endsStep()) yield;
     if ((reader.kind === "word" || reader.kind === "operator") && ++words > wordsMax)
       throw tooWide();
     const wasAfterWord = isAfterWord;
@@ -118,6 +118,3 @@ function tooWide(): SqlError {
     },
   );
 }
-
-/** Read in one go: a millisecond or less. */
-const stepLexemes = 4_096;

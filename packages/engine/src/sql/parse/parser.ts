@@ -2,6 +2,7 @@ import type { Node, ParseResult } from "libpg-query";
 import { SqlError } from "#base/errors.ts";
 import type { SqlCondition } from "#base/errors.ts";
 import { allSteps, type Steps } from "#sql/types/steps.ts";
+import { withoutCommentsInStrings } from "./continued-strings.ts";
 import { loadGrammar, tooDeep } from "./grammar.ts";
 import { SourceText } from "./source-text.ts";
 import { cutKeyClauses, type KeyClause } from "./key-clause.ts";
@@ -169,6 +170,8 @@ function atSystemTime(
 function* parseText(text: string, source: SourceText): Steps<ParseResult> {
   const { tree, error } = yield* treeInParts(text);
   if (error === undefined) return tree;
+  const mended = yield* withoutCommentsInStrings(text);
+  if (mended !== undefined) return yield* parseText(mended, source);
   const { message, position } = error;
   if (message.startsWith("memory exhausted")) throw tooDeep();
   // To count the characters of a long text takes long, and only this error depends on them.

@@ -2,9 +2,10 @@ import type { Steps } from "#sql/types/steps.ts";
 import { CharacterIndex } from "./character-index.ts";
 import { LexemeReader } from "./lexeme-reader.ts";
 import { readList } from "./list-reader.ts";
+import { withoutLongGaps } from "./long-gaps.ts";
 import type { LongList } from "./long-list.ts";
 import { longStringAt } from "./long-string.ts";
-import { SourceText, type Cut } from "./source-text.ts";
+import { Cuts, SourceText, type Cut, type Shortened } from "./source-text.ts";
 
 /** Shorter texts go to the grammar as they are: some milliseconds at most. */
 export const longTextMin = 8_192;
@@ -12,9 +13,6 @@ export const longTextMin = 8_192;
 /** A list shorter than both stays where it is. */
 const listItemsMin = 128;
 const listLengthMin = 2_048;
-
-/** Words read in one go. */
-const stepLexemes = 4_096;
 
 /** What stands in place of a list; which one it is, its place tells. */
 const standIn = "$1";
@@ -39,9 +37,10 @@ const pieceLengthMin = 16_384;
  * Makes a text into pieces that the grammar can take one by one. It builds a tree in one go, at some microseconds for
  * each constant, and nobody else has a turn meanwhile. So the long lists are taken out and read here, in steps:
  * `IN (1, 2, …)` becomes `IN ($1)`, and `VALUES (1, 'a'), (2, 'b') …` becomes `VALUES ($1)`. Long strings become
- * empty ones, and are put back into the tree. A text of many statements is cut between them.
+ * empty ones, and are put back into the tree. Long gaps become short ones. A text of many statements is cut between them.
  */
-export function* shorten(text: string): Steps<readonly SourceText[]> {
+export function* shorten(original: string): Steps<readonly SourceText[]> {
+  const { text, gaps } = yield* withoutLongGaps(original);
   const reader = new LexemeReader(text);
   const pieces: Piece[] = [];
   let piece = new Piece(text, 0);
@@ -50,8 +49,8 @@ export function* shorten(text: string): Steps<readonly SourceText[]> {
   let depth = 0;
   let before = "";
   let isLiteral = false;
-  for (let count = 1; reader.next(); count++) {
-    if (count % stepLexemes === 0) yield;
+  while (reader.next()) {
+    if (reader.endsStep()) yield;
     const isAfterLiteral = isLiteral;
     isLiteral = reader.kind === "literal";
     if (reader.kind === "word") {
@@ -87,11 +86,12 @@ export function* shorten(text: string): Steps<readonly SourceText[]> {
     }
     before = "";
   }
-  if (pieces.length === 0 && piece.isWhole) return [new SourceText(text)];
+  if (pieces.length === 0 && piece.isWhole && gaps.length === 0) return [new SourceText(text)];
   piece.end(text.length);
   pieces.push(piece);
-  const index = yield* CharacterIndex.steps(text);
-  return pieces.map((each) => each.source(index));
+  const originalIndex = yield* CharacterIndex.steps(original);
+  const whole = { original, originalIndex, gaps: new Cuts(gaps) };
+  return pieces.map((each) => each.source(whole));
 }
 
 /** A part of the text that is put together anew without its long lists. */
@@ -143,10 +143,9 @@ class Piece {
     this.#add(this.#original.slice(this.#copied, end));
   }
 
-  source(originalIndex: CharacterIndex): SourceText {
-    const original = this.#original;
-    const [cuts, lists, strings] = [this.#cuts, this.#lists, this.#strings];
-    return new SourceText(this.#parts.join(""), { original, originalIndex, cuts, lists, strings });
+  source(whole: Pick<Shortened, "original" | "originalIndex" | "gaps">): SourceText {
+    const [cuts, lists, strings] = [new Cuts(this.#cuts), this.#lists, this.#strings];
+    return new SourceText(this.#parts.join(""), { ...whole, cuts, lists, strings });
   }
 
   #add(part: string): void {

@@ -6,17 +6,38 @@ export interface Cut {
   /** Of what stands there now, in the shortened text. */
   readonly start: number;
   readonly end: number;
-  /** Of the part, in the text as the client wrote it. */
+  /** Of the part, in the text as it was before. */
   readonly originalStart: number;
   readonly originalEnd: number;
+}
+
+/** The way from a text with cuts back to what it was. */
+export class Cuts {
+  readonly #cuts: readonly Cut[];
+  readonly #starts: readonly number[];
+
+  /** They are in order. */
+  constructor(cuts: readonly Cut[]) {
+    this.#cuts = cuts;
+    this.#starts = cuts.map(({ start }) => start);
+  }
+
+  /** Where a unit was before. */
+  restored(unit: number): number {
+    const cut = this.#cuts[lastAtMost(this.#starts, unit)];
+    if (cut === undefined || unit < cut.start) return unit;
+    return unit < cut.end ? cut.originalStart : cut.originalEnd + (unit - cut.end);
+  }
 }
 
 /** What a shortened text was before. */
 export interface Shortened {
   readonly original: string;
   readonly originalIndex: CharacterIndex;
-  /** In order. */
-  readonly cuts: readonly Cut[];
+  /** From the shortened text to the one that has only lost its long gaps. */
+  readonly cuts: Cuts;
+  /** From that one to the client's. */
+  readonly gaps: Cuts;
   /** By the byte of the shortened text where the list's stand-in lies. */
   readonly lists: ReadonlyMap<number, LongList>;
   /** Long strings, by the byte where an empty one stands in their place. */
@@ -25,7 +46,7 @@ export interface Shortened {
 
 const noStrings: ReadonlyMap<number, string> = new Map();
 
-/** Locations from here on are UTF-16 units of the original text: those of what stood in a cut. */
+/** Locations from here on are UTF-16 units of the text without its long gaps: those of what stood in a cut. */
 export const originalLocations = 2 ** 40;
 
 /**
@@ -35,13 +56,11 @@ export const originalLocations = 2 ** 40;
 export class SourceText {
   readonly text: string;
   readonly #shortened: Shortened | undefined;
-  readonly #cutStarts: readonly number[];
   #index: CharacterIndex | undefined;
 
   constructor(text: string, shortened?: Shortened) {
     this.text = text;
     this.#shortened = shortened;
-    this.#cutStarts = shortened?.cuts.map(({ start }) => start) ?? [];
   }
 
   /** The same with other words in some places; every byte has kept its place. */
@@ -102,14 +121,14 @@ export class SourceText {
   }
 
   #originalUnit(offset: number): number {
-    if (offset >= originalLocations) return offset - originalLocations;
-    return this.#restored(this.#ownIndex.unitAtByte(offset));
+    if (offset < originalLocations) return this.#restored(this.#ownIndex.unitAtByte(offset));
+    const unit = offset - originalLocations;
+    return this.#shortened?.gaps.restored(unit) ?? unit;
   }
 
   /** Where a unit of the shortened text was before. */
   #restored(unit: number): number {
-    const cut = this.#shortened?.cuts[lastAtMost(this.#cutStarts, unit)];
-    if (cut === undefined || unit < cut.start) return unit;
-    return unit < cut.end ? cut.originalStart : cut.originalEnd + (unit - cut.end);
+    const shortened = this.#shortened;
+    return shortened?.gaps.restored(shortened.cuts.restored(unit)) ?? unit;
   }
 }

@@ -5,12 +5,16 @@ const shapeLength = 160;
 /** Characters of a text that its shape is made of: of a long list of values the first ones say it all. */
 export const shapeWindow = shapeLength * 4;
 
+/** A literal or a comment that begins in the window is followed no further than this. */
+const readLengthMax = 65_536;
+
 /**
  * The beginning of a statement without anything that could be data: literals become `?`, comments go,
  * blanks are one. For people who look at who met whom; nothing is decided by it. Cheap enough for
  * every statement that writes.
  */
-export function statementShape(text: string, lengthMax = shapeLength): string {
+export function statementShape(whole: string, lengthMax = shapeLength): string {
+  const text = whole.slice(0, readLengthMax);
   let shape = "";
   let at = 0;
   const end = Math.min(text.length, (lengthMax / shapeLength) * shapeWindow);
@@ -36,8 +40,8 @@ export function statementShape(text: string, lengthMax = shapeLength): string {
     else if (literal.kind === "name") shape += text.slice(at, literal.end);
     at = literal.end;
   }
-  const whole = shape.slice(0, lengthMax).trimEnd();
-  return at < text.length ? `${whole}…` : whole;
+  const shown = shape.slice(0, lengthMax).trimEnd();
+  return at < whole.length ? `${shown}…` : shown;
 }
 
 function isBlank(char: number): boolean {

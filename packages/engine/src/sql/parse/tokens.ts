@@ -1,4 +1,4 @@
-import type { Steps } from "#sql/types/steps.ts";
+import { stepLength, type Steps } from "#sql/types/steps.ts";
 import { tokensOfAnyText } from "./grammar-job.ts";
 import { literalEndAround } from "./literals.ts";
 
@@ -20,7 +20,7 @@ const ourWords =
  * takes seconds per megabyte, so that words of ours in the data of a bulk load must not wake it.
  */
 export function* tokensBeyondGrammar(text: string): Steps<readonly Token[] | undefined> {
-  if (!holdsOurWords(text)) return undefined;
+  if (!(yield* holdsOurWords(text))) return undefined;
   // What cannot be scanned cannot be parsed either, and the parser says why.
   return (yield* tokensOfAnyText(text))?.filter(
     ({ tokenName }) => tokenName !== "SQL_COMMENT" && tokenName !== "C_COMMENT",
@@ -28,16 +28,16 @@ export function* tokensBeyondGrammar(text: string): Steps<readonly Token[] | und
 }
 
 /** Outside of literals, quoted names and comments. */
-function holdsOurWords(text: string): boolean {
-  ourWords.lastIndex = 0;
-  let codeStart = 0;
-  for (let hit = ourWords.exec(text); hit !== null; hit = ourWords.exec(text)) {
+function* holdsOurWords(text: string): Steps<boolean> {
+  for (let codeStart = 0, count = 1; ; count++) {
+    ourWords.lastIndex = codeStart;
+    const hit = ourWords.exec(text);
+    if (hit === null) return false;
     const literalEnd = literalEndAround(text, codeStart, hit.index);
     if (literalEnd === undefined) return true;
     codeStart = literalEnd;
-    ourWords.lastIndex = literalEnd;
+    if (count % stepLength === 0) yield;
   }
-  return false;
 }
 
 export function isWord(token: Token | undefined, word: string): boolean {
