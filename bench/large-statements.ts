@@ -146,12 +146,23 @@ export const largeStatements: readonly LargeStatement[] = [
     "a string of 15 MB",
     () => `INSERT INTO filled VALUES (1, '${"x".repeat(15_000_000)}', NULL)`,
   ),
+  text("3,000,000 comments", () => `SELECT ${"/**/--\n".repeat(1_500_000)} 1`),
+  text(
+    "VALUES of 200 arrays with 1,536 numbers",
+    () =>
+      `SELECT count(*) FROM (VALUES ${list(200, () => `(ARRAY[${list(1_536, (at) => `0.${at}`)}])`)}) v`,
+  ),
   text("jsonb of 8 MB", () => `INSERT INTO documents VALUES (1, '${largeJson(8_000_000)}')`),
   withValues("jsonb of 8 MB as a parameter", () => ({
     text: "INSERT INTO documents VALUES (2, $1)",
     values: [largeJson(8_000_000)],
   })),
   text("a stored jsonb of 3 MB, by its key", () => "SELECT body FROM kept_documents WHERE id = 1"),
+  text(
+    "calls on the same",
+    () => `SELECT jsonb_array_length(body), body -> -1, jsonb_set(body, '{0,at}', '7') #> '{0}' FROM kept_documents;
+      SELECT count(*) FROM kept_documents, jsonb_array_elements(body)`,
+  ),
   text("the same in COPY TO", () => "COPY kept_documents TO STDOUT"),
   {
     name: "COPY of 200 rows of 100 kB",

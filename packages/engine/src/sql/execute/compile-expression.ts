@@ -12,7 +12,7 @@ import type {
   Subquery,
 } from "#sql/bind/expression.ts";
 import { isRowValue } from "#sql/bind/row-attributes.ts";
-import { callSizesOf } from "#sql/types/call-size.ts";
+import { callSizesOf, documentsDecodedBy } from "#sql/types/call-size.ts";
 import { comparatorFor } from "#sql/types/compare.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { oids } from "#sql/types/builtin-types.ts";
@@ -33,7 +33,7 @@ import { compileArraySet, compileInSet, compileRepeatedArraySet } from "./compil
 import { isWorthKeeping, keptForRun } from "./fixed-calls.ts";
 import type { Evaluator, Frame } from "./frame.ts";
 import { waitingFunctions } from "./waiting-functions.ts";
-import { compileDomain, compileLongCall, onceForAttempts } from "./long-calls.ts";
+import { compileDecoded, compileDomain, compileLongCall, onceForAttempts } from "./long-calls.ts";
 import { callTicks, isOfAnySize, ticksOfCall } from "./ticks.ts";
 
 /** What compiling an expression needs of the rest of the executor. */
@@ -101,8 +101,14 @@ export function compileExpression(
         return compileWaiting(waiting, expression.args.map(compile));
       }
       const isCounted = isOfAnySize(expression) || expression.args.some(isOfAnySize);
-      const args = expression.args.map(compile);
       const { fn } = expression;
+      const args = expression.args.map((arg, place) => {
+        const decoded = mayBeStoredDocument(arg) ? documentsDecodedBy(fn, place) : "none";
+        const argument = compile(arg);
+        if (decoded === "none") return argument;
+        compiler.noteLongCall?.();
+        return compileDecoded(argument, decoded === "allButObjects");
+      });
       const sizes = isCounted ? callSizesOf(fn) : undefined;
       let call: Evaluator;
       if (sizes !== undefined) {
@@ -447,4 +453,8 @@ function compileRowComparison(
     }
     return isTieWanted;
   };
+}
+
+function mayBeStoredDocument({ kind, result }: Expression): boolean {
+  return result.type.oid === oids.jsonb && kind !== "constant" && kind !== "parameter";
 }

@@ -13,6 +13,7 @@ import { withDomainsInSteps } from "#sql/types/domain-parts.ts";
 import type { ScalarFunction, SetReturningFunction } from "#sql/types/function.ts";
 import { ifQuick } from "#sql/types/patience.ts";
 import type { Steps } from "#sql/types/steps.ts";
+import { isLongToDecode } from "#sql/types/stored-jsonb.ts";
 import { evaluateAll, finishCall } from "./compile-call.ts";
 import { detachedResult } from "./detached-part.ts";
 import { endAttempt, SuspendedSubquery } from "./frame.ts";
@@ -154,6 +155,25 @@ export function compileDomain(argument: Evaluator, domain: number): Evaluator {
   return cast;
 }
 
+/** The argument of a call that would decode a stored document in one go. A long one is decoded in steps before. */
+export function compileDecoded(argument: Evaluator, searchesObjects: boolean): Evaluator {
+  const decoded: Evaluator = (row, frame) => {
+    const { keptCalls } = frame;
+    const known = keptCalls?.find(decoded);
+    if (known !== undefined) return known;
+    const mark = keptCalls?.mark ?? 0;
+    const value = argument(row, frame);
+    if (!isLongToDecode(value) || !frame.takesSteps) return value;
+    if (searchesObjects && value.isSearchable) return value;
+    const kept = (frame.keptCalls ??= new KeptCalls());
+    return suspendFor(
+      keeping(value.valueInSteps(), () => kept.keep(decoded, value, mark)),
+      frame,
+    );
+  };
+  return decoded;
+}
+
 function* keeping<Result>(steps: Steps<Result>, keep: (result: Result) => void): Steps<void> {
   // To make the arguments may have taken long already.
   yield;
@@ -169,8 +189,14 @@ export function rowsOfCall(
   fn: SetReturningFunction,
   values: Row,
   argTicks: number,
-  { context, pacer }: Evaluation,
+  evaluation: Evaluation,
 ): Eventual<Iterable<Row>> {
+  const { context, pacer } = evaluation;
+  const document = values.find(isLongToDecode);
+  if (document !== undefined) {
+    const decoding = inSteps(document.valueInSteps(), pacer);
+    return decoding.then(() => rowsOfCall(fn, values, argTicks, evaluation));
+  }
   const sizes = argTicks < ticksOfSize(quickSizeMin) ? undefined : callSizesOf(fn);
   if (sizes === undefined && fn.checksDomains !== true) return fn.rows(values, context);
   if (sizes === undefined)

@@ -3,6 +3,7 @@ import { SqlError } from "#base/errors.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { callJob } from "#sql/types/call-job.ts";
+import { StoredJsonb } from "#sql/types/stored-jsonb.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 import { CollectingSink, SqlClient, runText } from "#testing/sql-client.ts";
 import type { Session } from "./protocol.ts";
@@ -531,4 +532,33 @@ test("texts and bytes of megabytes reach a thread whole, and stay whole for the 
   const outcome = await outcomeOf(text);
   expect([outcome, jobCount]).toEqual([await outcomeOf(text, threadless), 3]);
   expect(outcome).toHaveLength(1);
+});
+
+test.each([
+  ["SELECT jsonb_array_length(j -> 'a'), j #>> '{a,-1,n}', j ? 'a' FROM d", "12000,12000,t", 0],
+  ["SELECT jsonb_set(j, '{a,0,n}', '7') #> '{a,0,n}' FROM d WHERE id = 1", "7", 1],
+  [`SELECT j -> 'a' @> '[{"n": 9}]', (j -> 'a') - 0 -> 0 -> 'n' FROM d`, "t,2", 2],
+  ["SELECT count(*) FROM d, jsonb_array_elements(j -> 'a')", "12000", 1],
+  ["SELECT count(*) FROM d WHERE jsonb_path_exists(j, '$.a[5]')", "1", 1],
+  [`UPDATE d SET j = j || '{"b": 2}' RETURNING j -> 'b'`, "2", 1],
+])("a long stored document is decoded in steps, or not at all: %s", async (text, row, count) => {
+  await runText(
+    session,
+    `CREATE TABLE IF NOT EXISTS d (id int PRIMARY KEY, j jsonb);
+    INSERT INTO d SELECT 1, jsonb_build_object('a', jsonb_agg(jsonb_build_object('n', g, 'name', 'a row of some length')))
+    FROM generate_series(1, 12000) g ON CONFLICT DO NOTHING`,
+  );
+  const { prototype } = StoredJsonb;
+  const inSteps = vi.spyOn(prototype, "valueInSteps");
+  // oxlint-disable-next-line typescript/unbound-method -- It is called with its object below.
+  const decode = Object.getOwnPropertyDescriptor(prototype, "value")?.get;
+  const inOneGo = vi.spyOn(prototype, "value", "get");
+  let longCount = 0;
+  inOneGo.mockImplementation(function (this: StoredJsonb) {
+    if (this.isLongToDecode) longCount++;
+    return decode?.call(this) as StoredJsonb["value"];
+  });
+  onTestFinished(() => void vi.restoreAllMocks());
+  expect(String(await outcomeOf(text))).toBe(row);
+  expect([inSteps.mock.calls.length, longCount]).toEqual([count, 0]);
 });

@@ -40,6 +40,11 @@ const writingParts =
   names(`array_to_string array_to_json to_json to_jsonb jsonb_pretty jsonb_strip_nulls hstore_to_json
   hstore_to_json_loose hstore_to_jsonb_loose`);
 
+/** These find their way in the bytes of a stored document, or do not look at it. */
+const seeking =
+  names(`-> ->> #> #>> jsonb_extract_path jsonb_extract_path_text jsonb_typeof jsonb_array_length pg_typeof
+  num_nulls num_nonnulls`);
+
 /** No function has a lower `quickMax`, unless it gives rows. */
 export const quickSizeMin = 1_024;
 
@@ -67,6 +72,17 @@ export function callSizesOf(fn: ScalarFunction | SetReturningFunction): CallSize
   if (!matching.test(name)) return ordinary;
   // The others of these names take a part by its place, or turn bits over.
   return argTypes.length > 1 && argTypes[1] !== oids.int4 ? ofMatch : undefined;
+}
+
+/** Of which stored documents a function needs all at this place of its arguments. Those with sizes see to that themselves. */
+export function documentsDecodedBy(
+  fn: ScalarFunction,
+  place: number,
+): "none" | "all" | "allButObjects" {
+  const { name } = fn;
+  if (seeking.has(name) || callSizesOf(fn) !== undefined) return "none";
+  const isSearched = name === "<@" ? place === 1 : (name === "@>" || name === "?") && place === 0;
+  return isSearched ? "allButObjects" : "all";
 }
 
 /** A cast from a text to a composite type. */

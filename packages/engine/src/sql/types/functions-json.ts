@@ -27,7 +27,6 @@ import {
   deleteIndex,
   deleteKeys,
   insertAtPath,
-  itemAt,
   jsonTypeName,
   setAtPath,
   stripNulls,
@@ -52,14 +51,13 @@ import {
   containsDocument,
   documentAtPath,
   isSearchable,
+  itemOfDocument,
+  lengthOfDocument,
   memberOfDocument,
+  typeOfDocument,
 } from "./stored-jsonb.ts";
 
 const stable = { volatility: "stable" } as const;
-
-function wrap(value: JsonValue | undefined): Jsonb | undefined {
-  return value === undefined ? undefined : new Jsonb(value);
-}
 
 /** The texts of a path; undefined when one is null. */
 function pathOf(path: SqlArray): string[] | undefined {
@@ -83,21 +81,21 @@ interface JsonForm<T extends Datum> {
   item(document: T, index: number): T | undefined;
   atPath(document: T, steps: readonly string[]): T | undefined;
   read(document: T): JsonValue;
+  typeName(document: T): string;
+  /** Undefined unless it is an array. */
+  length(document: T): number | undefined;
   stripNulls(document: T): T;
 }
 
-/** Of a scalar document item 0 is the scalar itself: jsonb keeps it as an array of one. */
 const binaryForm: JsonForm<Jsonb> = {
   type: jsonb,
   prefix: "jsonb",
   member: memberOfDocument,
-  item: (document, index) => {
-    const { value } = document;
-    const isContainer = isJsonArray(value) || isJsonObject(value);
-    return wrap(itemAt(isContainer ? value : [value], index));
-  },
+  item: itemOfDocument,
   atPath: documentAtPath,
   read: (document) => document.value,
+  typeName: typeOfDocument,
+  length: lengthOfDocument,
   stripNulls: (document) => new Jsonb(stripNulls(document.value)),
 };
 
@@ -108,6 +106,8 @@ const textualForm: JsonForm<string> = {
   item: sourceItem,
   atPath: sourceAtPath,
   read: parseJson,
+  typeName: (document) => jsonTypeName(parseJson(document)),
+  length: (document) => lengthOfDocument(new Jsonb(parseJson(document))),
   stripNulls: sourceWithoutNulls,
 };
 
@@ -157,11 +157,11 @@ function accessors<T extends Datum>(
         (document, path) => textIn(form, follow(document, path)),
         { variadic: true },
       ),
-      scalar(`${prefix}_typeof`, [type], text, (document) => jsonTypeName(form.read(document))),
+      scalar(`${prefix}_typeof`, [type], text, (document) => form.typeName(document)),
       scalar(`${prefix}_array_length`, [type], int4, (document) => {
-        const value = form.read(document);
-        if (isJsonArray(value)) return value.length;
-        const what = isJsonObject(value) ? "a non-array" : "a scalar";
+        const length = form.length(document);
+        if (length !== undefined) return length;
+        const what = form.typeName(document) === "object" ? "a non-array" : "a scalar";
         throw new SqlError("invalid_parameter_value", `cannot get array length of ${what}`);
       }),
       scalar(`${prefix}_strip_nulls`, [type], type, (document) => form.stripNulls(document)),

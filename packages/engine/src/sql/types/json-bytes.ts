@@ -193,3 +193,13 @@ export function seekMember(reader: ByteReader, key: string): boolean {
   }
   return false;
 }
+
+/** Moves from the beginning of an array to one of its items. False if it has none there. Negative indexes count from the end. */
+export function seekItem(reader: ByteReader, index: number): boolean {
+  reader.skip(1);
+  const length = reader.varint();
+  const place = index < 0 ? length + index : index;
+  if (place < 0 || place >= length) return false;
+  for (let left = place; left > 0; left--) skipJson(reader);
+  return true;
+}

@@ -25,13 +25,17 @@ export function itemAt(value: JsonValue, index: number): JsonValue | undefined {
 
 const indexPattern = /^\s*[+-]?\d+$/;
 
+/** Whether a step of a path may stand for an item of an array. */
+export function isIndex(step: string): boolean {
+  return indexPattern.test(step);
+}
+
 export function atPath(value: JsonValue, steps: readonly string[]): JsonValue | undefined {
   let current: JsonValue | undefined = value;
   for (const step of steps) {
     if (current === undefined) return undefined;
     if (isJsonObject(current)) current = current.get(step);
-    else if (isJsonArray(current) && indexPattern.test(step))
-      current = itemAt(current, Number(step));
+    else if (isJsonArray(current) && isIndex(step)) current = itemAt(current, Number(step));
     else return undefined;
   }
   return current;

@@ -10,8 +10,11 @@ import {
   containsDocument,
   documentAtPath,
   isLargeDocument,
+  itemOfDocument,
+  lengthOfDocument,
   memberOfDocument,
   StoredJsonb,
+  typeOfDocument,
 } from "./stored-jsonb.ts";
 
 /** Few, so that paths and contained documents often find something. */
@@ -72,6 +75,43 @@ test("a stored document has the members of a decoded one, however often it is as
       },
     ),
     { numRuns: 500 },
+  );
+});
+
+test("a long array has the items of a decoded one, and is not decoded for them", () => {
+  const steps = fc.constantFrom("0", "1", " +2", "-1", "-0", "-4", "5", "a", "1.0");
+  fc.assert(
+    fc.property(
+      fc.array(documents, { maxLength: 4 }),
+      fc.array(
+        fc.tuple(fc.integer({ min: -6, max: 6 }), fc.array(steps, { minLength: 1, maxLength: 3 })),
+        {
+          maxLength: 12,
+        },
+      ),
+      (items, asks) => {
+        const long = [...items, "x".repeat(3_000)];
+        const value = [long, jsonObject([["a", long]]), ...items];
+        const [document, twin] = [stored(value), new Jsonb(value)];
+        for (const [at, [index, path]] of asks.entries()) {
+          expect(document.isIndexable || at >= 4).toBe(true);
+          expect(textOf(itemOfDocument(document, index))).toBe(textOf(itemOfDocument(twin, index)));
+          expect(textOf(documentAtPath(document, path))).toBe(textOf(documentAtPath(twin, path)));
+        }
+      },
+    ),
+    { numRuns: 200 },
+  );
+});
+
+test("it has the type and the length of a decoded one", () => {
+  const wide = fc.nat(20_000).map((length) => Array.from({ length }, () => null));
+  fc.assert(
+    fc.property(fc.oneof(documents, wide), (value) => {
+      for (const ask of [typeOfDocument, lengthOfDocument]) {
+        expect(ask(stored(value))).toBe(ask(new Jsonb(value)));
+      }
+    }),
   );
 });
 

@@ -1,25 +1,39 @@
 import { ByteReader } from "#base/byte-reader.ts";
 import type { ByteWriter } from "#base/byte-writer.ts";
-import { Jsonb, type JsonValue } from "./datum.ts";
+import { Jsonb, type Datum, type JsonValue } from "./datum.ts";
 import {
   jsonTags,
   readJson,
   readJsonSteps,
+  seekItem,
   seekMember,
   skipJson,
   storedKey,
 } from "./json-bytes.ts";
-import { atPath, containsJson, containsPart, memberOf } from "./json-operations.ts";
-import { formatJson, isJsonObject, isLarge } from "./json-text.ts";
+import {
+  atPath,
+  containsJson,
+  containsPart,
+  isIndex,
+  itemAt,
+  jsonTypeName,
+  memberOf,
+} from "./json-operations.ts";
+import { formatJson, isJsonArray, isJsonObject, isLarge } from "./json-text.ts";
 import type { Steps } from "./steps.ts";
 import { formatStoredJson, formattedBytesMax } from "./stored-json-text.ts";
 
 /** To decode a document takes about as long as so many searches in its bytes. */
 const searchesMax = 8;
 
+/** To decode so many bytes takes up to 15 ms. */
+const longBytesMin = 256 * 1024;
+
 /** Short documents are read from here, where there is a view of every length. */
 const lent = Buffer.allocUnsafeSlow(2_048);
 const lentViews = Array.from<Buffer | undefined>({ length: lent.length + 1 });
+
+const varintBytesMax = 8;
 
 /** A loop copies so many bytes in less time than a call of the runtime takes. */
 const loopLengthMax = 48;
@@ -71,13 +85,42 @@ export class StoredJsonb extends Jsonb {
     return isObject && this.#decoded === undefined && this.#searches < searchesMax;
   }
 
+  /** The same for the items of an array. A short one is sooner decoded. */
+  get isIndexable(): boolean {
+    const isLongArray = this.isArray && this.bytes.length > lent.length;
+    return isLongArray && this.#decoded === undefined && this.#searches < searchesMax;
+  }
+
+  get isArray(): boolean {
+    return this.bytes.charCodeAt(0) === jsonTags.array;
+  }
+
+  /** Whether `value` would keep others waiting. */
+  get isLongToDecode(): boolean {
+    return this.bytes.length >= longBytesMin && this.#decoded === undefined;
+  }
+
+  /** Only of an array. */
+  get length(): number {
+    return new ByteReader(Buffer.from(this.bytes.slice(1, 1 + varintBytesMax), "latin1")).varint();
+  }
+
   /** Only while it `isSearchable`. */
   search(key: string): Jsonb | undefined {
     this.#searches++;
     const reader = this.#reader();
-    if (!seekMember(reader, storedKey(key))) return undefined;
+    return seekMember(reader, storedKey(key)) ? this.#partAt(reader) : undefined;
+  }
+
+  /** Only while it `isIndexable`. Negative indexes count from the end. */
+  item(index: number): Jsonb | undefined {
+    this.#searches++;
+    const reader = this.#reader();
+    return seekItem(reader, index) ? this.#partAt(reader) : undefined;
+  }
+
+  #partAt(reader: ByteReader): Jsonb {
     const { source, offset } = reader;
-    // Nothing searches an array. But a long one may be decoded in steps, or not at all.
     const isLongArray = source[offset] === jsonTags.array && reader.remaining > lent.length;
     if (source[offset] !== jsonTags.object && !isLongArray) return new Jsonb(readJson(reader));
     skipJson(reader);
@@ -114,15 +157,40 @@ export function formatDocument(document: Jsonb): string {
 /** Undefined unless the document is an object with such a member. */
 export function memberOfDocument(document: Jsonb, key: string): Jsonb | undefined {
   if (isSearchable(document)) return document.search(key);
+  if (document instanceof StoredJsonb && document.isArray) return undefined;
   const member = memberOf(document.value, key);
   return member === undefined ? undefined : new Jsonb(member);
+}
+
+/** Of a scalar document item 0 is the scalar itself: jsonb keeps it as an array of one. */
+export function itemOfDocument(document: Jsonb, index: number): Jsonb | undefined {
+  if (document instanceof StoredJsonb && document.isIndexable) return document.item(index);
+  if (isSearchable(document)) return undefined;
+  const { value } = document;
+  const item = itemAt(isJsonArray(value) || isJsonObject(value) ? value : [value], index);
+  return item === undefined ? undefined : new Jsonb(item);
+}
+
+/** What `jsonb_typeof` says. */
+export function typeOfDocument(document: Jsonb): string {
+  if (document instanceof StoredJsonb && document.isArray) return "array";
+  return isSearchable(document) ? "object" : jsonTypeName(document.value);
+}
+
+/** Undefined unless it is an array. */
+export function lengthOfDocument(document: Jsonb): number | undefined {
+  if (document instanceof StoredJsonb) return document.isArray ? document.length : undefined;
+  return isJsonArray(document.value) ? document.value.length : undefined;
 }
 
 export function documentAtPath(document: Jsonb, steps: readonly string[]): Jsonb | undefined {
   let part: Jsonb | undefined = document;
   let at = 0;
-  while (part !== undefined && at < steps.length && isSearchable(part)) {
-    part = part.search(steps[at++] ?? "");
+  for (; part instanceof StoredJsonb && at < steps.length; at++) {
+    const step = steps[at] ?? "";
+    if (part.isSearchable) part = part.search(step);
+    else if (part.isIndexable) part = isIndex(step) ? part.item(Number(step)) : undefined;
+    else break;
   }
   if (part === undefined || at === steps.length) return part;
   const value = atPath(part.value, steps.slice(at));
@@ -145,6 +213,10 @@ export function containsDocument(document: Jsonb, wanted: JsonValue): boolean {
 
 export function isSearchable(document: Jsonb): document is StoredJsonb & { isSearchable: true } {
   return document instanceof StoredJsonb && document.isSearchable;
+}
+
+export function isLongToDecode(value: Datum): value is StoredJsonb & { isLongToDecode: true } {
+  return value instanceof StoredJsonb && value.isLongToDecode;
 }
 
 /** As `isLarge`, without decoding it. */
