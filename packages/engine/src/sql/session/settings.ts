@@ -7,6 +7,9 @@ import type { DateStyle, FormatSettings, IntervalStyle } from "#sql/types/format
 import { splitIdentifierList } from "./identifier-list.ts";
 import type { SettingDefinition } from "./setting-definitions.ts";
 
+/** Values are read in one go. Those of custom settings are only kept, and may be longer. */
+const valueLengthMax = 256 * 1024;
+
 /** Values that differ from the session's defaults; replaced, never changed, so that it can be put back. */
 interface SettingsState {
   readonly session: ReadonlyMap<string, string>;
@@ -145,6 +148,10 @@ export class SessionSettings {
       return;
     }
     this.#requireUser(definition);
+    if (text !== undefined && text.length > valueLengthMax) {
+      const message = `a value for parameter "${definition.name}" may have ${valueLengthMax} characters`;
+      throw new SqlError("program_limit_exceeded", message);
+    }
     const known = definition.name.toLowerCase();
     const value =
       text === undefined

@@ -113,12 +113,14 @@ export function parseArray(
     if (text[at] === '"') {
       let value = "";
       at++;
+      let from = at;
       for (; text[at] !== '"'; at++) {
         if (at >= text.length) throw malformed(text, "Unexpected end of input.");
-        if (text[at] === "\\") at++;
-        value += text[at] ?? "";
+        if (text[at] !== "\\") continue;
+        value += text.slice(from, at);
+        from = ++at;
       }
-      at++;
+      value += text.slice(from, at++);
       skipSpace();
       const next = text[at];
       if (next !== undefined && next !== "," && next !== "}") {

@@ -1,6 +1,15 @@
 import { errorOf, isSqlError, plainError, SqlError, type PlainError } from "#base/errors.ts";
 import type { ThreadJob } from "#base/thread-job.ts";
-import { pack, packArgument, rowsOfRuns, runOf, unpack, type Parcel } from "./datum-parcel.ts";
+import {
+  buffersIn,
+  longListOf,
+  pack,
+  packArgument,
+  rowsOfRuns,
+  runOf,
+  unpack,
+  type Parcel,
+} from "./datum-parcel.ts";
 import { SqlArray, type Datum, type Row } from "./datum.ts";
 import { withDomainsInSteps } from "./domain-parts.ts";
 import type { FormatSettings } from "./format-settings.ts";
@@ -44,13 +53,10 @@ export const callJob: ThreadJob<CallRequest, CallAnswer> = {
       return declined;
     }
   },
-  longListsOf: ({ args }) =>
-    args.map((parcel) =>
-      parcel.kind === "text" ? parcel.pieces : "runs" in parcel ? parcel.runs : [],
-    ),
+  longListsOf: ({ args }) => args.map(longListOf),
   buffersOf(answer) {
-    const parcel = answer.kind === "value" ? answer.value : answer;
-    return "runs" in parcel ? parcel.runs.map(({ buffer }) => buffer as ArrayBuffer) : [];
+    if (answer.kind === "rows") return answer.runs.map(({ buffer }) => buffer as ArrayBuffer);
+    return answer.kind === "value" ? buffersIn(answer.value) : [];
   },
 };
 

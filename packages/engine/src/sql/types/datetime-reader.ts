@@ -103,8 +103,12 @@ const tokenPatterns: readonly (readonly [Token["kind"], RegExp])[] = [
 /** Blanks, and punctuation that cannot begin a field. Sequel sends its parameters in quotes. */
 const separator = /[\s!-*,/:-@[-`{-~]/;
 
+/** Of all fields together, as in PostgreSQL. So no number is too large for a double. */
+const fieldsLengthMax = 153;
+
 function tokenise(text: string): Token[] {
   const tokens: Token[] = [];
+  let length = 0;
   let at = 0;
   while (at < text.length) {
     const char = text[at] ?? "";
@@ -120,7 +124,8 @@ function tokenise(text: string): Token[] {
       found = { kind, text: match[0] };
       break;
     }
-    if (found === undefined) throw new DateTimeFault("syntax");
+    length += found?.text.length ?? 0;
+    if (found === undefined || length >= fieldsLengthMax) throw new DateTimeFault("syntax");
     tokens.push(found);
     at += found.text.length;
   }

@@ -77,6 +77,16 @@ export function* unpack(parcel: Parcel): Steps<Datum> {
   return new SqlArray(parcel.elementTypeOid, items, parcel.dimensions);
 }
 
+/** Its part of a ThreadJob's `longListsOf`. */
+export function longListOf(parcel: Parcel): unknown[] {
+  return parcel.kind === "text" ? parcel.pieces : "runs" in parcel ? parcel.runs : [];
+}
+
+/** Its part of a ThreadJob's `buffersOf`. */
+export function buffersIn(parcel: Parcel): readonly ArrayBuffer[] {
+  return "runs" in parcel ? parcel.runs.map(({ buffer }) => buffer as ArrayBuffer) : [];
+}
+
 /** Rows in a buffer of their own. */
 export function runOf(rows: readonly Row[]): Uint8Array {
   const writer = new ByteWriter();

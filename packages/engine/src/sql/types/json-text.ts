@@ -59,6 +59,8 @@ export function* jsonObjectSteps(
 /** Readers and writers of documents recurse; this many levels fit into the stack with room to spare. */
 const nestingMax = 2000;
 
+const zeroOrHalfCharacter = /[\0\p{Surrogate}]/u;
+
 /** Read in one go: a millisecond or less. */
 const stepCharacters = 16_384;
 
@@ -224,7 +226,25 @@ class JsonReader {
       if (code === 92 || code < 32 || Number.isNaN(code)) break;
       this.#at++;
     }
-    return this.#readEscapedString(start);
+    return this.#readUsualEscapes(start) ?? this.#readEscapedString(start);
+  }
+
+  /** JSON.parse is many times as quick. Undefined where it refuses the string, or takes what PostgreSQL may not. */
+  #readUsualEscapes(start: number): string | undefined {
+    const text = this.#text;
+    let end = this.#at;
+    for (; end < text.length && text.charCodeAt(end) !== 34; end++) {
+      if (text.charCodeAt(end) === 92) end++;
+    }
+    let value: string;
+    try {
+      value = JSON.parse(text.slice(start - 1, end + 1)) as string;
+    } catch {
+      return undefined;
+    }
+    if (this.#keepsParts && zeroOrHalfCharacter.test(value)) return undefined;
+    this.#at = end + 1;
+    return value;
   }
 
   #readEscapedString(start: number): string {

@@ -1,8 +1,10 @@
+import fc from "fast-check";
 import { expect, test } from "vitest";
 import { isSqlError } from "#base/errors.ts";
 import { oids } from "./builtin-types.ts";
 import type { Datum } from "./datum.ts";
 import { defaultFormatSettings, emptyCatalogLookup } from "./format-settings.ts";
+import { inputJob } from "./input-job.ts";
 import { longInputMin, parseTextInSteps } from "./long-input.ts";
 import { parseText } from "./text-format.ts";
 import { getType } from "./type.ts";
@@ -62,5 +64,72 @@ test.each([
   for (const oid of [oids.jsonb, oids.json]) {
     const short = outcome(() => parseText(oid, -1, text, context));
     expect(outcome(() => inSteps(oid, text))).toEqual(short);
+  }
+});
+
+const long = 300_000;
+
+test.each([
+  [
+    "an array with one long item",
+    getType(oids.text).arrayOid,
+    `{a,"${'\\"é'.repeat(long)}"}`,
+    "value",
+  ],
+  [
+    "an array of two dimensions",
+    getType(oids.int4).arrayOid,
+    `{${"{1,2},".repeat(long / 5)}{3,4}}`,
+    "value",
+  ],
+  ["a number behind blanks", oids.numeric, `${" ".repeat(long)}1.50`, "value"],
+  ["a date of very many fields", oids.date, "1 ".repeat(long), "failed"],
+  ["a time that the session knows", oids.timestamptz, `${" ".repeat(long)}now`, "declined"],
+])("a thread is given %s", (_, oid, text, kind) => {
+  const answers: unknown[] = [];
+  const onThread = (): Datum => {
+    const steps = parseTextInSteps(oid, text, context);
+    for (let step = steps.next(); ; step = steps.next()) {
+      if (step.done === true) return step.value;
+      const errand = step.value;
+      if (errand?.job !== inputJob) continue;
+      errand.answer = structuredClone(errand.job.run(structuredClone(errand.request)));
+      answers.push(errand.answer);
+    }
+  };
+  expect(outcome(onThread)).toEqual(outcome(() => parseText(oid, -1, text, context)));
+  expect(answers).toMatchObject([{ kind }]);
+});
+
+test.each([oids.date, oids.time, oids.timestamptz])(
+  "no number of any length is a date of type %i",
+  (oid) => {
+    for (const before of ["", "J", "Jan 1 "]) {
+      for (const length of [20, 100, 140, 400]) {
+        expect(
+          outcome(() => parseText(oid, -1, before + "1".repeat(length), context)),
+        ).toMatchObject({
+          code: expect.stringMatching(/^2200[78]$/),
+        });
+      }
+    }
+  },
+);
+
+test("any bytes come back from their escape format", () => {
+  const escaping = { ...context, format: { ...context.format, byteaOutput: "escape" } } as const;
+  const format = getType(oids.bytea).text.formatter(escaping);
+  expect(format(Uint8Array.of(0, 31, 32, 92, 126, 127, 255))).toBe(
+    String.raw`\000\037 \\~\177\377`,
+  );
+  fc.assert(
+    fc.property(fc.uint8Array(), (bytes) => {
+      expect(parseText(oids.bytea, -1, format(bytes), context)).toEqual(bytes);
+    }),
+  );
+  for (const wrong of ["\\", "\\40", "\\400", "\\080", "a\\00"]) {
+    expect(outcome(() => parseText(oids.bytea, -1, wrong, context))).toMatchObject({
+      code: "22P02",
+    });
   }
 });

@@ -2,6 +2,9 @@ import { SqlError } from "#base/errors.ts";
 
 /** Names of catalog objects as text: splitting, folding, quoting. */
 
+/** No longer text is read as the name of an object. */
+export const nameTextLengthMax = 65_536;
+
 /** Splits `a."B c".d` into folded parts. 42602 when it is not a name. */
 export function splitQualifiedName(text: string): string[] {
   const parts: string[] = [];
@@ -9,7 +12,7 @@ export function splitQualifiedName(text: string): string[] {
   let at = 0;
   for (;;) {
     pattern.lastIndex = at;
-    const match = pattern.exec(text);
+    const match = text.length > nameTextLengthMax ? null : pattern.exec(text);
     if (match === null) throw new SqlError("invalid_name", "invalid name syntax");
     parts.push(match[1]?.replaceAll('""', '"') ?? (match[2] ?? "").toLowerCase());
     if (match[3] === "") return parts;

@@ -32,6 +32,12 @@ export function splitRecordText(
     let part = "";
     let isQuoted = false;
     while (isQuoted || (text[at] !== "," && text[at] !== ")")) {
+      const from = at;
+      while (at < text.length && !`"\\,)`.includes(text.charAt(at))) at++;
+      if (at > from) {
+        part += text.slice(from, at);
+        continue;
+      }
       let character = text[at++];
       if (character === '"' && !(isQuoted && text[at] === '"')) {
         isQuoted = !isQuoted;

@@ -282,39 +282,46 @@ export function formatFloat4(value: number, extraFloatDigits = 1): string {
   return layOutDigits(trimmedExponential(value, digits), digits);
 }
 
+const backslash = 0x5c;
+const zero = 0x30;
+
 export function formatBytea(bytes: Uint8Array, output: "hex" | "escape"): string {
   if (output === "hex") return `\\x${hex(bytes)}`;
-  let text = "";
-  for (const byte of bytes) {
-    if (byte === 92) text += "\\\\";
-    else if (byte < 32 || byte > 126) text += `\\${byte.toString(8).padStart(3, "0")}`;
-    else text += String.fromCharCode(byte);
+  const text = Buffer.allocUnsafe(4 * bytes.length);
+  let length = 0;
+  for (let at = 0; at < bytes.length; at++) {
+    const byte = bytes[at] ?? 0;
+    const isPrintable = byte >= 32 && byte <= 126;
+    if (!isPrintable || byte === backslash) text[length++] = backslash;
+    if (!isPrintable) {
+      text[length++] = zero + (byte >> 6);
+      text[length++] = zero + ((byte >> 3) & 7);
+    }
+    text[length++] = isPrintable ? byte : zero + (byte & 7);
   }
-  return text;
+  return text.toString("latin1", 0, length);
 }
 
 export function parseBytea(text: string): Uint8Array {
   if (text.startsWith("\\x")) return parseHex(text.slice(2));
-  if (!text.includes("\\")) return Uint8Array.from(Buffer.from(text, "utf8"));
-  const bytes: number[] = [];
-  const source = Buffer.from(text, "utf8");
-  for (let at = 0; at < source.length; at++) {
-    const byte = source[at] ?? 0;
-    if (byte !== 92) {
-      bytes.push(byte);
-      continue;
+  const bytes = Buffer.from(text, "utf8");
+  if (!text.includes("\\")) return new Uint8Array(bytes);
+  const digitAt = (at: number, digitMax: number): number => {
+    const digit = (bytes[at] ?? 0) - zero;
+    if (digit < 0 || digit > digitMax) throw byteaSyntax();
+    return digit;
+  };
+  // The bytes take the place of their text, which is never shorter.
+  let length = 0;
+  for (let at = 0; at < bytes.length; at++) {
+    let byte = bytes[at] ?? 0;
+    if (byte === backslash && bytes[++at] !== backslash) {
+      byte = (digitAt(at, 3) << 6) | (digitAt(at + 1, 7) << 3) | digitAt(at + 2, 7);
+      at += 2;
     }
-    if (source[at + 1] === 92) {
-      bytes.push(92);
-      at++;
-      continue;
-    }
-    const octal = source.toString("latin1", at + 1, at + 4);
-    if (!/^[0-3][0-7][0-7]$/.test(octal)) throw byteaSyntax();
-    bytes.push(Number.parseInt(octal, 8));
-    at += 3;
+    bytes[length++] = byte;
   }
-  return Uint8Array.from(bytes);
+  return new Uint8Array(bytes.subarray(0, length));
 }
 
 function byteaSyntax(): SqlError {
@@ -331,7 +338,7 @@ export function parseHex(text: string): Uint8Array {
   if (digits.length % 2 !== 0) {
     throw new SqlError("invalid_parameter_value", "invalid hexadecimal data: odd number of digits");
   }
-  return Uint8Array.from(Buffer.from(digits, "hex"));
+  return new Uint8Array(Buffer.from(digits, "hex"));
 }
 
 const canonicalUuid = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/;

@@ -5,7 +5,7 @@ import { compositeType } from "./builtin/composite.ts";
 import { enumType } from "./builtin/enum.ts";
 import { oids } from "./builtin-types.ts";
 import type { CatalogLookup } from "./format-settings.ts";
-import { splitQualifiedName } from "./object-names.ts";
+import { nameTextLengthMax, splitQualifiedName } from "./object-names.ts";
 import type { SqlType, TypeDirectory } from "./sql-type.ts";
 import { typeList } from "./type-list.ts";
 import { intervalFullRange } from "./typmod-packing.ts";
@@ -132,6 +132,7 @@ export function findTypeSpec(text: string): TypeSpec | undefined {
 
 /** The type that a user's text names, in the catalog or built in; undefined when there is none. */
 export function findTypeOid(text: string, catalog: CatalogLookup): number | undefined {
+  if (text.length > nameTextLengthMax) return undefined;
   const known = findTypeSpec(text)?.type.oid;
   if (known !== undefined) return known;
   const isArray = /\[ ?\d* ?\]\s*$/.test(text);

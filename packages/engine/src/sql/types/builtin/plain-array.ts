@@ -6,11 +6,15 @@ import type { InputContext } from "#sql/types/format-settings.ts";
 import type { SqlType } from "#sql/types/sql-type.ts";
 import { stepLength } from "#sql/types/steps.ts";
 import type { Steps } from "#sql/types/steps.ts";
+import { longValueMin } from "#sql/types/text-steps.ts";
 
 const quoted = /"((?:[^"\\]|\\.)*)"[ \t-\r]*(?=[,}])/sy;
 const plain = /[^ \t-\r,{}"\\](?:[^,{}"\\]*[^ \t-\r,{}"\\])?(?=[ \t-\r]*[,}])/y;
 
-/** Reads `{a,"b",NULL}`; undefined for anything else, errors among it. */
+/** Characters that are read in one go. */
+const stepCharacters = 16_384;
+
+/** Reads `{a,"b",NULL}`; undefined for anything else, errors among it, and where one item is so long that a thread had better read it. */
 export function* plainArray(
   text: string,
   element: SqlType,
@@ -19,11 +23,20 @@ export function* plainArray(
   if (!text.startsWith("{") || !text.endsWith("}")) return undefined;
   const found = new ChunkedList<Datum>();
   const read = (item: string): Datum => element.text.parse(item, context, -1);
-  for (let at = 1; at < text.length; at++) {
-    at = skipSpace(text, at);
+  // No thread knows the types that users have made.
+  const itemLengthMax = element.text.dependsOn === "labels" ? Infinity : longValueMin;
+  /** The text as far as this step may look. */
+  let seen = "";
+  for (let at = 1, stepEnd = 0; at < text.length; at++) {
+    if (at >= stepEnd) {
+      yield;
+      stepEnd = at + stepCharacters;
+      seen = text.slice(0, stepEnd + itemLengthMax);
+    }
+    at = skipSpace(seen, at);
     const pattern = text.charAt(at) === '"' ? quoted : plain;
     pattern.lastIndex = at;
-    const match = pattern.exec(text);
+    const match = pattern.exec(seen);
     if (match === null) return undefined;
     const [whole, inner] = match;
     if (inner !== undefined) {
@@ -31,9 +44,8 @@ export function* plainArray(
     } else {
       found.push(whole.toLowerCase() === "null" ? null : read(whole));
     }
-    at = skipSpace(text, at + whole.length);
+    at = skipSpace(seen, at + whole.length);
     if (text.charAt(at) === "}" && at < text.length - 1) return undefined;
-    if (found.length % stepLength === 0) yield;
   }
   const items: Datum[] = [];
   items.length = found.length;
