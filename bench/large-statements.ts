@@ -173,6 +173,15 @@ export const largeStatements: readonly LargeStatement[] = [
         list(200, (at) => `${at}\t${"y".repeat(100_000)}\t\\N\n`, ""),
       ),
   },
+  {
+    name: "COPY of a jsonb of 8 MB, as CSV",
+    run: (client) =>
+      copyIn(
+        client,
+        "COPY documents FROM STDIN CSV",
+        `1,"${largeJson(8_000_000).replaceAll('"', '""')}"\n`,
+      ),
+  },
   text(
     "patterns that backtrack",
     () =>

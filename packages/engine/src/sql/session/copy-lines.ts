@@ -17,6 +17,10 @@ interface Cut {
   readonly isLast: boolean;
 }
 
+const lineFeed = 0x0a;
+const carriageReturn = 0x0d;
+const backslash = 0x5c;
+
 const special = /[\r\\]/g;
 
 /** The end of a line lies beyond what has come so far. */
@@ -152,24 +156,34 @@ export class CopyLines {
 
   #findCsvEnd(start: number): Cut | undefined {
     const rest = this.#rest;
-    const { quote } = this.#format;
-    const escape = this.#format.escape === quote ? undefined : this.#format.escape;
-    for (; this.#searched < rest.length; this.#searched++) {
-      const at = this.#searched;
-      const char = rest[at];
+    const quote = this.#format.quote.charCodeAt(0);
+    const escape =
+      this.#format.escape === this.#format.quote ? -1 : this.#format.escape.charCodeAt(0);
+    for (let at = this.#searched; at < rest.length; at++) {
+      const char = rest.charCodeAt(at);
       const wasEscaped = this.#isEscaped;
+      if (
+        char > carriageReturn &&
+        char !== quote &&
+        char !== escape &&
+        char !== backslash &&
+        !wasEscaped
+      )
+        continue;
+      this.#searched = at;
       this.#isEscaped = char === escape && this.#isQuoted && !wasEscaped;
       if (char === quote && !this.#isEscaped && !wasEscaped) this.#isQuoted = !this.#isQuoted;
       if (this.#isQuoted) {
-        if (char === (this.#lineEnd === "\n" ? "\n" : "\r")) this.lineNumber++;
-      } else if (char === "\n" || char === "\r") {
+        if (char === (this.#lineEnd === "\n" ? lineFeed : carriageReturn)) this.lineNumber++;
+      } else if (char === lineFeed || char === carriageReturn) {
         return this.#endAt(at);
-      } else if (char === "\\" && at === start && this.#head === "") {
+      } else if (char === backslash && at === start && this.#head === "") {
         if (at + 1 === rest.length && !this.#isLastPiece) return more;
         const marker = rest[at + 1] === "." ? this.#endOfData(at) : "none";
         if (marker !== "none") return marker;
       }
     }
+    this.#searched = rest.length;
     return more;
   }
 

@@ -6,9 +6,9 @@ import type { CopyFormat } from "#sql/bind/copy-format.ts";
 import { keyLayouts, withKeyLayout, type KeyLayout } from "#testing/hash-keys.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
 import { CollectingSink, SqlClient, runText } from "#testing/sql-client.ts";
+import { fieldsOf, type CopyFields } from "./copy-fields.ts";
 import { PlainLines } from "./copy-plain-lines.ts";
 import { CopyReader } from "./copy-reader.ts";
-import type { CopyFields } from "./copy-reader.ts";
 import { copyLineWriter } from "./copy-writer.ts";
 import type { Session } from "./protocol.ts";
 
@@ -159,6 +159,17 @@ test("a long line of protected delimiters is read in one pass", () => {
   expect(fields?.[0] === `${"\t".repeat(count)}end`).toBe(true);
 });
 
+test.each([
+  ["text", text, "a\\n\\303\\251\\😀", "a\né😀"],
+  ["csv", csv, 'a"""\n"😀', 'a"\n😀'],
+])("a long line of %s is split in steps", (_name, format, part, value) => {
+  const steps = fieldsOf(`${part.repeat(50_000)}${format.delimiter}${format.nullText}`, format);
+  let [step, count] = [steps.next(), 0];
+  for (; step.done !== true; step = steps.next()) count++;
+  expect(count).toBeGreaterThan(10);
+  expect(step.value).toEqual([value.repeat(50_000), null]);
+});
+
 async function open(keyLayout: KeyLayout = "in one order"): Promise<Session> {
   const client = await SqlClient.open(new MemoryKv(), simRuntime(1));
   const session = await client.connect();
@@ -303,4 +314,41 @@ test("binary format comes back as it went out, however it is cut", async () => {
       ["2", "é", "-2.50"],
     ]);
   }
+});
+
+test.each(["text", "csv"])(
+  "rows with long values come back from %s as they were",
+  async (format) => {
+    const session = await open();
+    const columns = "id int PRIMARY KEY, t text, j jsonb, a numeric(9, 2)[], c char(3), u text";
+    const { error } = await runText(
+      session,
+      `CREATE TABLE long (${columns}); CREATE TABLE again (${columns});
+    INSERT INTO long SELECT 1, repeat(E'a"\\\n,😀', 60000), jsonb_agg(jsonb_build_object('k', E'x\n' || g)), array_agg(g / 8.0), 'c'
+    FROM generate_series(1, 12000) g;
+    INSERT INTO long VALUES (2, '', NULL, '{}'), (3, repeat('plain', 60000), '1', NULL)`,
+    );
+    expect(error).toBeUndefined();
+    const lines = await copyOut(session, `COPY long TO STDOUT (FORMAT ${format})`);
+    const statement = `COPY again FROM STDIN (FORMAT ${format})`;
+    expect(await copyIn(session, statement, lines.slice(0, -1).join(""))).toBe("COPY 3");
+    const { results } = await runText(
+      session,
+      "SELECT count(*) FROM (TABLE long INTERSECT TABLE again) both_have",
+    );
+    expect(results[0]?.rows).toEqual([["3"]]);
+  },
+);
+
+test("a long value is fitted to its column, and its error names its line", async () => {
+  const session = await open();
+  await runText(session, "CREATE TABLE fitted (a numeric(3, 1)[], v varchar(5))");
+  const copy = (a: string, v: string) =>
+    copyIn(session, "COPY fitted FROM STDIN", `{}\tv\n${a}\t${v}\n`);
+  const items = "1.25,".repeat(20_000);
+  expect(await copy(`{${items}100}`, "v")).toMatch(/^22003 .* COPY fitted, line 2, column a: /);
+  expect(await copy("{}", "v".repeat(70_000))).toMatch(/^22001 .* COPY fitted, line 2, column v: /);
+  expect(await copy(`{${items}1}`, `v${" ".repeat(70_000)}`)).toBe("COPY 2");
+  const { results } = await runText(session, "SELECT max(a[1]), max(length(v)) FROM fitted");
+  expect(results[0]?.rows).toEqual([["1.3", "5"]]);
 });

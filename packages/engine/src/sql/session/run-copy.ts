@@ -1,26 +1,23 @@
 import type { Eventual } from "#base/and-then.ts";
 import { isSqlError } from "#base/errors.ts";
 import type { CopyFormat } from "#sql/bind/copy-format.ts";
-import type { OutputColumn } from "#sql/bind/query-plan.ts";
 import type { CopyFromStatement, CopyToStatement, BoundStatement } from "#sql/bind/statement.ts";
 import { compileCopyInto, compileScalar } from "#sql/execute/compile-plan.ts";
 import { finishWrites } from "#sql/execute/foreign-keys/enforce.ts";
 import { refersToItself } from "#sql/execute/foreign-keys/reference.ts";
 import { Frame } from "#sql/execute/frame.ts";
 import { evaluateNow, type Batch, type Compiled, type Operator } from "#sql/execute/operator.ts";
-import { inStepsIfLong } from "#sql/execute/pacer.ts";
+import { inSteps, inStepsIfLong } from "#sql/execute/pacer.ts";
 import type { RowSource } from "#sql/execute/statement-run.ts";
 import { clientEncoding } from "#sql/types/client-encoding.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
-import { RowTexts } from "#sql/types/row-texts.ts";
 import { withDomainsInSteps } from "#sql/types/domain-parts.ts";
-import { textFormatter } from "#sql/types/text-format.ts";
 import { hasFields } from "#sql/types/type.ts";
 import { BinaryCopyInput, binaryCopyEnd, binaryCopyHeader } from "./copy-binary.ts";
 import { placeCopyError } from "./copy-error.ts";
-import { TextCopyInput, type CopyInput } from "./copy-input.ts";
+import { LongRow, TextCopyInput, type CopyInput } from "./copy-input.ts";
 import { CopyParts } from "./copy-parts.ts";
-import { copyHeader, copyLineWriter } from "./copy-writer.ts";
+import { copyHeader, RowLines } from "./copy-writer.ts";
 import type { Invocation } from "./invocation.ts";
 import { LineNumbers } from "./line-numbers.ts";
 import type { QueryExecution } from "./query-execution.ts";
@@ -112,11 +109,13 @@ class ClientRows implements Operator, RowSource {
           const reading = hasRows ? this.#nextWithFields(rows, input, frame) : rows.next();
           const step = reading instanceof Promise ? await reading : reading;
           if (step.done === true) break;
+          const { value } = step;
+          const row = value instanceof LongRow ? await inSteps(value.steps, run.pacer) : value;
           if (filter !== undefined) {
-            const isWanted = this.#test(filter, step.value, input, frame);
+            const isWanted = this.#test(filter, row, input, frame);
             if ((isWanted instanceof Promise ? await isWanted : isWanted) !== true) continue;
           }
-          batch.push(step.value);
+          batch.push(row);
           this.#numbers.add(input.lineNumber);
           if (input.line !== undefined) this.#lines.push(input.line);
         } catch (error) {
@@ -147,10 +146,10 @@ class ClientRows implements Operator, RowSource {
 
   /** For rows with composite values, whose fields may have domains. */
   #nextWithFields(
-    rows: Iterator<Row>,
+    rows: Iterator<Row | LongRow>,
     input: CopyInput,
     { pacer }: Frame,
-  ): Eventual<IteratorResult<Row>> {
+  ): Eventual<IteratorResult<Row | LongRow>> {
     const steps = withDomainsInSteps(() => rows.next(), this.#state.inputContext);
     return this.#inLine(inStepsIfLong(steps, pacer), input);
   }
@@ -233,11 +232,7 @@ async function sendText(
   { query, format }: CopyToStatement,
 ): Promise<number> {
   const { columns } = query.plan;
-  const texts = new RowTexts(
-    columns.map(({ type }) => type),
-    state.inputContext,
-  );
-  const line = textLine(state, columns, format, texts);
+  const lines = new RowLines(columns, format, state.inputContext);
   if (format.header === true) {
     const names = columns.map((column) => column.name);
     sink.copyData(encoded(state, copyHeader(names, format), format));
@@ -246,31 +241,12 @@ async function sendText(
   await execution.send(0, {
     row: (row) => {
       count++;
-      return sink.copyData(line(row));
+      return sink.copyData(encoded(state, lines.of(row), format));
     },
-    prepareRow: (row) => texts.prepare(row),
+    prepareRow: (row) => lines.prepare(row),
     drained: () => sink.drained(),
   });
   return count;
-}
-
-function textLine(
-  state: SessionState,
-  columns: readonly OutputColumn[],
-  format: CopyFormat,
-  texts: RowTexts,
-): (row: Row) => string | Uint8Array {
-  const formatters = columns.map(({ type }) => textFormatter(type.oid, state.inputContext));
-  const lineOf = copyLineWriter(format);
-  const fields = new Array<string | null>(columns.length);
-  return (row) => {
-    for (const [place, formatter] of formatters.entries()) {
-      const datum = row[place] ?? null;
-      fields[place] = datum === null ? null : (texts.of(place, datum) ?? formatter(datum));
-    }
-    texts.clear();
-    return encoded(state, lineOf(fields), format);
-  };
 }
 
 function encoded(state: SessionState, line: string, format: CopyFormat): string | Uint8Array {

@@ -1,4 +1,4 @@
-import type { ByteWriter } from "#base/byte-writer.ts";
+import { ByteWriter } from "#base/byte-writer.ts";
 import { SqlError } from "#base/errors.ts";
 import { checkDimensions, formatArray, parseArray } from "#sql/types/array-text.ts";
 import { SqlArray } from "#sql/types/datum.ts";
@@ -16,8 +16,8 @@ import type {
   ValueCodec,
 } from "#sql/types/sql-type.ts";
 import { stepLength } from "#sql/types/steps.ts";
-import { compareLists, listKey, readField, writeField } from "./list-forms.ts";
-import { int32Bytes } from "./number-forms.ts";
+import { writeBinary } from "#sql/types/type-parts.ts";
+import { compareLists, listKey, readField } from "./list-forms.ts";
 import { plainArray } from "./plain-array.ts";
 
 /** Items first, then number of dimensions, then their bounds. */
@@ -153,20 +153,26 @@ export function arrayBinary(element: SqlType, types: TypeDirectory): BinaryForm<
   };
 }
 
-export function arrayBytes(array: SqlArray, types: TypeDirectory, context: InputContext): Buffer {
+/** -1, in the place of an item's length. */
+const nullLength = 0xffff_ffff;
+
+export function arrayBytes(
+  array: SqlArray,
+  types: TypeDirectory,
+  context: InputContext,
+): Uint8Array {
   const { dimensions, items, elementTypeOid } = array;
   const element = types.get(elementTypeOid);
   const hasNull = items.includes(null) ? 1 : 0;
-  const parts: Uint8Array[] = [
-    int32Bytes(dimensions.length),
-    int32Bytes(hasNull),
-    int32Bytes(elementTypeOid),
-  ];
-  for (const { length, lowerBound } of dimensions) {
-    parts.push(int32Bytes(length), int32Bytes(lowerBound));
+  // The bytes of each item are copied at once: millions of them would keep the collector busy for seconds.
+  const writer = new ByteWriter().u32(dimensions.length).u32(hasNull).u32(elementTypeOid);
+  for (const { length, lowerBound } of dimensions) writer.u32(length).u32(lowerBound >>> 0);
+  for (const item of items) {
+    const bytes = item === null ? undefined : writeBinary(element, item, context);
+    if (bytes === undefined) writer.u32(nullLength);
+    else writer.u32(bytes.length).raw(bytes);
   }
-  for (const item of items) writeField(element, item, parts, context);
-  return Buffer.concat(parts);
+  return writer.finish();
 }
 
 function arrayModifier(element: TypeModifier<Datum>): TypeModifier<SqlArray> {
