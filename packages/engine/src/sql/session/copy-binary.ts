@@ -4,8 +4,10 @@ import { inUtf8, parseBinary } from "#sql/types/binary-format.ts";
 import type { ClientEncoding } from "#sql/types/client-encoding.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
+import { fitted, longInputMin, parseBinaryInSteps } from "#sql/types/long-input.ts";
+import type { Steps } from "#sql/types/steps.ts";
 import { placeCopyError, type CopyErrorSubject } from "./copy-error.ts";
-import type { CopyInput } from "./copy-input.ts";
+import { LongRow, type CopyInput } from "./copy-input.ts";
 import { malformed } from "./copy-lines.ts";
 
 const signature = Buffer.from("PGCOPY\n\xff\r\n\0", "latin1");
@@ -47,7 +49,7 @@ export class BinaryCopyInput implements CopyInput {
     this.#context = context;
   }
 
-  *rows(piece: Uint8Array | undefined): Generator<Row> {
+  *rows(piece: Uint8Array | undefined): Generator<Row | LongRow> {
     if (piece !== undefined) {
       if (this.#isEnded && piece.length > 0) {
         throw this.#placed(malformed("received copy data after EOF marker"));
@@ -61,7 +63,11 @@ export class BinaryCopyInput implements CopyInput {
     while (!this.#isEnded && this.#isAfterHeader) {
       const end = this.#rowEnd(bytes, at, piece === undefined);
       if (end === undefined) break;
-      if (!this.#isEnded) yield this.#row(bytes, at);
+      if (!this.#isEnded) {
+        yield end - at < longInputMin
+          ? this.#row(bytes, at)
+          : new LongRow(this.#longRow(bytes, at));
+      }
       at = end;
     }
     const rest = bytes.subarray(at);
@@ -145,6 +151,26 @@ export class BinaryCopyInput implements CopyInput {
         throw this.#placed(error, { column: name, value: "" });
       }
     });
+  }
+
+  /** The same as `#row`. */
+  *#longRow(bytes: Buffer, start: number): Steps<Row> {
+    const row: Datum[] = [];
+    let at = start + 2;
+    for (const { name, type } of this.#statement.columns) {
+      const length = bytes.readInt32BE(at);
+      const from = at + 4;
+      at = from + Math.max(length, 0);
+      try {
+        const value =
+          length === -1 ? null : inUtf8(type.oid, bytes.subarray(from, at), this.#encoding);
+        row.push(value && fitted(yield* parseBinaryInSteps(type.oid, value, this.#context), type));
+      } catch (error) {
+        throw this.#placed(error, { column: name, value: "" });
+      }
+      yield;
+    }
+    return row;
   }
 
   #placed<Other>(error: Other, subject?: CopyErrorSubject): Other | Error {

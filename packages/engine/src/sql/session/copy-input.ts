@@ -1,10 +1,9 @@
 import type { CopyFromStatement } from "#sql/bind/statement.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
-import { longInputMin, mayBeLongInput, parseTextInSteps } from "#sql/types/long-input.ts";
+import { fitted, longInputMin, mayBeLongInput, parseTextInSteps } from "#sql/types/long-input.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { textParser } from "#sql/types/text-format.ts";
-import { getType } from "#sql/types/type.ts";
 import { placeCopyError, shortened, type CopyErrorSubject } from "./copy-error.ts";
 import { fieldsOf, type CopyFields } from "./copy-fields.ts";
 import { malformed } from "./copy-lines.ts";
@@ -116,10 +115,7 @@ export class TextCopyInput implements CopyInput {
         continue;
       }
       try {
-        const datum = yield* parseTextInSteps(type.oid, field, this.#context);
-        const fit =
-          type.typmod < 0 ? undefined : getType(type.oid).modifier?.fit(type.typmod, false);
-        row.push(fit === undefined ? datum : fit(datum));
+        row.push(fitted(yield* parseTextInSteps(type.oid, field, this.#context), type));
       } catch (error) {
         throw this.#inColumn(error, field, place);
       }

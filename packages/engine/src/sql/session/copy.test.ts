@@ -183,7 +183,11 @@ async function open(keyLayout: KeyLayout = "in one order"): Promise<Session> {
   return session;
 }
 
-async function copyIn(session: Session, statement: string, input: string): Promise<string> {
+async function copyIn(
+  session: Session,
+  statement: string,
+  input: string | Buffer,
+): Promise<string> {
   const sink = new CollectingSink(session);
   sink.copyInput = [Buffer.from(input)];
   try {
@@ -316,7 +320,7 @@ test("binary format comes back as it went out, however it is cut", async () => {
   }
 });
 
-test.each(["text", "csv"])(
+test.each(["text", "csv", "binary"])(
   "rows with long values come back from %s as they were",
   async (format) => {
     const session = await open();
@@ -331,7 +335,8 @@ test.each(["text", "csv"])(
     expect(error).toBeUndefined();
     const lines = await copyOut(session, `COPY long TO STDOUT (FORMAT ${format})`);
     const statement = `COPY again FROM STDIN (FORMAT ${format})`;
-    expect(await copyIn(session, statement, lines.slice(0, -1).join(""))).toBe("COPY 3");
+    const input = Buffer.from(lines.slice(0, -1).join(""), format === "binary" ? "latin1" : "utf8");
+    expect(await copyIn(session, statement, input)).toBe("COPY 3");
     const { results } = await runText(
       session,
       "SELECT count(*) FROM (TABLE long INTERSECT TABLE again) both_have",

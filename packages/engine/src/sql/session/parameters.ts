@@ -4,8 +4,7 @@ import { inUtf8, parseBinary } from "#sql/types/binary-format.ts";
 import type { ClientEncoding } from "#sql/types/client-encoding.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
-import { withDomainsInSteps } from "#sql/types/domain-parts.ts";
-import { mayBeLongInput, parseTextInSteps } from "#sql/types/long-input.ts";
+import { mayBeLongInput, parseBinaryInSteps, parseTextInSteps } from "#sql/types/long-input.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { parseText } from "#sql/types/text-format.ts";
 import { hasLabels, isCatalogName } from "#sql/types/type.ts";
@@ -116,10 +115,12 @@ function* readBinaryInSteps(
   bytes: Uint8Array,
   context: ParameterContext,
 ): Steps<Datum> {
-  const read = () => readBinary(typeOid, bytes, context);
-  return mayBeLongInput(typeOid, bytes.length)
-    ? yield* withDomainsInSteps(read, context.inputContext)
-    : read();
+  const { inputContext, settings } = context;
+  return yield* parseBinaryInSteps(
+    typeOid,
+    inUtf8(typeOid, bytes, settings.clientEncoding),
+    inputContext,
+  );
 }
 
 /** Says in the error's context which parameter it was. As in PostgreSQL, dots stand for a text, which may be a secret. */

@@ -5,8 +5,10 @@ import { oids } from "./builtin-types.ts";
 import type { Datum } from "./datum.ts";
 import { defaultFormatSettings, emptyCatalogLookup } from "./format-settings.ts";
 import { inputJob } from "./input-job.ts";
-import { longInputMin, parseTextInSteps } from "./long-input.ts";
+import { longInputMin, parseBinaryInSteps, parseTextInSteps } from "./long-input.ts";
+import { allSteps } from "./steps.ts";
 import { parseText } from "./text-format.ts";
+import { readBinary, writeBinary } from "./type-parts.ts";
 import { getType } from "./type.ts";
 
 const context = {
@@ -132,4 +134,25 @@ test("any bytes come back from their escape format", () => {
       code: "22P02",
     });
   }
+});
+
+test.each([
+  [
+    "an array",
+    getType(oids.int4).arrayOid,
+    `{${items((at) => (at % 9 === 0 ? "NULL" : String(at)))}}`,
+  ],
+  ["jsonb", oids.jsonb, `[${items((at) => `{"at": ${at}}`)}]`],
+  ["json", oids.json, `[${items((at) => `{"at": ${at}}`)}]`],
+])("%s in binary format is read in steps, as a short one is", (_, oid, text) => {
+  const type = getType(oid);
+  const bytes = writeBinary(type, parseText(oid, -1, text, context), context);
+  expect([...parseBinaryInSteps(oid, bytes, context)].length).toBeGreaterThan(4);
+  for (const sent of [bytes, bytes.subarray(0, -1), Buffer.concat([bytes, Buffer.from("x")])]) {
+    const read = outcome(() => allSteps(parseBinaryInSteps(oid, sent, context)));
+    expect(read).toEqual(outcome(() => readBinary(type, sent, context)));
+  }
+  expect(allSteps(parseBinaryInSteps(oid, bytes, context))).toEqual(
+    parseText(oid, -1, text, context),
+  );
 });

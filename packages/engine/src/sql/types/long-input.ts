@@ -6,6 +6,7 @@ import { parseOnThread } from "./input-job.ts";
 import type { Steps } from "./steps.ts";
 import { parseText } from "./text-format.ts";
 import { longValueMin } from "./text-steps.ts";
+import { readBinary, readBinaryInSteps } from "./type-parts.ts";
 import { getType, hasFields } from "./type.ts";
 
 /** Shorter values are read in one go. */
@@ -37,4 +38,24 @@ export function* parseTextInSteps(
     if (read !== undefined) return read;
   }
   return yield* withDomainsInSteps(() => parseText(typeOid, -1, text, context), context);
+}
+
+/** The same for the binary form. */
+export function* parseBinaryInSteps(
+  typeOid: number,
+  bytes: Uint8Array,
+  context: InputContext,
+): Steps<Datum> {
+  const type = getType(typeOid);
+  if (!mayBeLongInput(typeOid, bytes.length)) return readBinary(type, bytes, context);
+  return yield* withDomainsInEach(readBinaryInSteps(type, bytes, context), context);
+}
+
+/** Applies a type's modifier to a value that has been read without it. */
+export function fitted(
+  datum: Datum,
+  { oid, typmod }: { readonly oid: number; readonly typmod: number },
+): Datum {
+  const fit = typmod < 0 ? undefined : getType(oid).modifier?.fit(typmod, false);
+  return fit === undefined ? datum : fit(datum);
 }

@@ -117,6 +117,8 @@ export interface TextForm<T extends Datum> {
 export interface BinaryForm<T extends Datum> {
   /** The type's recv function. */
   read(reader: BinaryReader, context: InputContext): T;
+  /** The same for long values. */
+  readInSteps?(reader: BinaryReader, context: InputContext): Steps<T>;
   /** Its send function. */
   write(datum: T, context: InputContext): Uint8Array;
   /** The same from the value's text, where that takes most of the time. */

@@ -3,6 +3,7 @@ import { BinaryReader } from "./binary-reader.ts";
 import type { Datum } from "./datum.ts";
 import type { InputContext } from "./format-settings.ts";
 import type { SqlType, TypeHash, TypeOrder, ValueCodec } from "./sql-type.ts";
+import type { Steps } from "./steps.ts";
 
 /* Parts that a type may lack, or the error that says so. */
 
@@ -36,10 +37,26 @@ export function readBinary(type: SqlType, bytes: Uint8Array, context: InputConte
   if (type.binary === undefined) throw notSupported(`binary input of type ${type.displayName}`);
   const reader = new BinaryReader(bytes);
   const datum = type.binary.read(reader, context);
+  requireEnd(reader);
+  return datum;
+}
+
+export function* readBinaryInSteps(
+  type: SqlType,
+  bytes: Uint8Array,
+  context: InputContext,
+): Steps<Datum> {
+  if (type.binary?.readInSteps === undefined) return readBinary(type, bytes, context);
+  const reader = new BinaryReader(bytes);
+  const datum = yield* type.binary.readInSteps(reader, context);
+  requireEnd(reader);
+  return datum;
+}
+
+function requireEnd(reader: BinaryReader): void {
   if (reader.remaining > 0) {
     throw new SqlError("invalid_binary_representation", "incorrect binary data format");
   }
-  return datum;
 }
 
 export function writeBinary(type: SqlType, datum: Datum, context: InputContext): Uint8Array {

@@ -15,7 +15,7 @@ import type {
   TypeOrder,
   ValueCodec,
 } from "#sql/types/sql-type.ts";
-import { stepLength } from "#sql/types/steps.ts";
+import { allSteps, stepLength, type Steps } from "#sql/types/steps.ts";
 import { writeBinary } from "#sql/types/type-parts.ts";
 import { compareLists, listKey, readField } from "./list-forms.ts";
 import { plainArray } from "./plain-array.ts";
@@ -114,41 +114,48 @@ export function arrayCodec(elementOid: number, element: ValueCodec): ValueCodec<
   };
 }
 
+/** So much of a binary array is read in one go. */
+const stepBytes = 16_384;
+
 export function arrayBinary(element: SqlType, types: TypeDirectory): BinaryForm<SqlArray> {
+  function* readInSteps(reader: BinaryReader, context: InputContext): Steps<SqlArray> {
+    const depth = reader.int32();
+    reader.int32();
+    const sentElementOid = reader.uint32();
+    if (depth < 0 || depth > 6) {
+      throw new SqlError("invalid_binary_representation", `invalid number of dimensions: ${depth}`);
+    }
+    if (sentElementOid !== element.oid) {
+      const nameOf = (oid: number) => context.catalog.typeName(oid) ?? types.nameOf(oid);
+      throw new SqlError(
+        "datatype_mismatch",
+        `binary data has array element type ${sentElementOid} (${nameOf(sentElementOid)}) instead of expected ${element.oid} (${nameOf(element.oid)})`,
+      );
+    }
+    const dimensions: { length: number; lowerBound: number }[] = [];
+    let count = depth === 0 ? 0 : 1;
+    for (let index = 0; index < depth; index++) {
+      const length = reader.int32();
+      dimensions.push({ length, lowerBound: reader.int32() });
+      count *= length;
+    }
+    // Each item takes at least its four bytes of length, so the count cannot outgrow the message.
+    if (count < 0 || count * 4 > reader.remaining) {
+      throw new SqlError("protocol_violation", "insufficient data left in message");
+    }
+    checkDimensions(dimensions);
+    const items: Datum[] = [];
+    for (let stepEnd = reader.remaining - stepBytes; items.length < count;) {
+      items.push(readField(element, reader, context));
+      if (reader.remaining > stepEnd) continue;
+      yield;
+      stepEnd = reader.remaining - stepBytes;
+    }
+    return new SqlArray(element.oid, items, count === 0 ? [] : dimensions);
+  }
   return {
-    read: (reader, context) => {
-      const depth = reader.int32();
-      reader.int32();
-      const sentElementOid = reader.uint32();
-      if (depth < 0 || depth > 6) {
-        throw new SqlError(
-          "invalid_binary_representation",
-          `invalid number of dimensions: ${depth}`,
-        );
-      }
-      if (sentElementOid !== element.oid) {
-        const nameOf = (oid: number) => context.catalog.typeName(oid) ?? types.nameOf(oid);
-        throw new SqlError(
-          "datatype_mismatch",
-          `binary data has array element type ${sentElementOid} (${nameOf(sentElementOid)}) instead of expected ${element.oid} (${nameOf(element.oid)})`,
-        );
-      }
-      const dimensions: { length: number; lowerBound: number }[] = [];
-      let count = depth === 0 ? 0 : 1;
-      for (let index = 0; index < depth; index++) {
-        const length = reader.int32();
-        dimensions.push({ length, lowerBound: reader.int32() });
-        count *= length;
-      }
-      // Each item takes at least its four bytes of length, so the count cannot outgrow the message.
-      if (count < 0 || count * 4 > reader.remaining) {
-        throw new SqlError("protocol_violation", "insufficient data left in message");
-      }
-      checkDimensions(dimensions);
-      const items: Datum[] = [];
-      for (let index = 0; index < count; index++) items.push(readField(element, reader, context));
-      return new SqlArray(element.oid, items, count === 0 ? [] : dimensions);
-    },
+    read: (reader, context) => allSteps(readInSteps(reader, context)),
+    readInSteps,
     write: (datum, context) => arrayBytes(datum, types, context),
   };
 }

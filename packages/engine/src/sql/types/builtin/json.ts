@@ -1,12 +1,18 @@
 import { oids } from "#sql/types/builtin-types.ts";
 import { checkJson, checkJsonInSteps } from "#sql/types/json-text.ts";
 import { defineType } from "#sql/types/sql-type.ts";
+import type { Steps } from "#sql/types/steps.ts";
 import { decodeText } from "#sql/types/utf8.ts";
 import { textBinary, textCodec } from "./string-forms.ts";
 
 /** A document as it was written. */
 function checked(text: string): string {
   checkJson(text);
+  return text;
+}
+
+function* checkedInSteps(text: string): Steps<string> {
+  yield* checkJsonInSteps(text);
   return text;
 }
 
@@ -21,14 +27,15 @@ export const json = defineType<string>({
   storage: "x",
   text: {
     parse: checked,
-    *parseInSteps(text) {
-      yield* checkJsonInSteps(text);
-      return text;
-    },
+    parseInSteps: checkedInSteps,
     formatter: () => String,
     dependsOn: "nothing",
   },
-  binary: { ...textBinary, read: (reader) => checked(decodeText(reader.rest())) },
+  binary: {
+    ...textBinary,
+    read: (reader) => checked(decodeText(reader.rest())),
+    readInSteps: (reader) => checkedInSteps(decodeText(reader.rest())),
+  },
   order: undefined,
   hash: undefined,
   key: undefined,

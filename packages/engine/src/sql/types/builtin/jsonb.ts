@@ -1,5 +1,6 @@
 import { SqlError } from "#base/errors.ts";
 import type { KeyWriter } from "#base/key-encoding.ts";
+import type { BinaryReader } from "#sql/types/binary-reader.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { readJson, storeJson, storeJsonSteps } from "#sql/types/json-bytes.ts";
 import { Jsonb } from "#sql/types/datum.ts";
@@ -120,6 +121,14 @@ function binaryOfText(text: string): Uint8Array {
   return Buffer.concat([Uint8Array.of(binaryVersion), Buffer.from(text, "utf8")]);
 }
 
+function textOfBinary(reader: BinaryReader): string {
+  const version = reader.uint8();
+  if (version !== binaryVersion) {
+    throw new SqlError("internal_error", `unsupported jsonb version number ${version}`);
+  }
+  return decodeText(reader.rest());
+}
+
 export const jsonb = defineType<Jsonb>({
   oid: oids.jsonb,
   arrayOid: oids.jsonbArray,
@@ -139,12 +148,9 @@ export const jsonb = defineType<Jsonb>({
     mayBeLarge: true,
   },
   binary: {
-    read: (reader) => {
-      const version = reader.uint8();
-      if (version !== binaryVersion) {
-        throw new SqlError("internal_error", `unsupported jsonb version number ${version}`);
-      }
-      return new Jsonb(parseJson(decodeText(reader.rest())));
+    read: (reader) => new Jsonb(parseJson(textOfBinary(reader))),
+    *readInSteps(reader) {
+      return new Jsonb(yield* parseJsonInSteps(textOfBinary(reader)));
     },
     write: (datum) => binaryOfText(formatDocument(datum)),
     ofText: binaryOfText,
