@@ -3,7 +3,7 @@ import { SqlError } from "#base/errors.ts";
 /** Names of catalog objects as text: splitting, folding, quoting. */
 
 /** No longer text is read as the name of an object. */
-export const nameTextLengthMax = 65_536;
+const nameTextLengthMax = 65_536;
 
 /** Splits `a."B c".d` into folded parts. 42602 when it is not a name. */
 export function splitQualifiedName(text: string): string[] {

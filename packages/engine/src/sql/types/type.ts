@@ -5,7 +5,7 @@ import { compositeType } from "./builtin/composite.ts";
 import { enumType } from "./builtin/enum.ts";
 import { oids } from "./builtin-types.ts";
 import type { CatalogLookup } from "./format-settings.ts";
-import { nameTextLengthMax, splitQualifiedName } from "./object-names.ts";
+import { splitQualifiedName } from "./object-names.ts";
 import type { SqlType, TypeDirectory } from "./sql-type.ts";
 import { typeList } from "./type-list.ts";
 import { intervalFullRange } from "./typmod-packing.ts";
@@ -130,9 +130,12 @@ export function findTypeSpec(text: string): TypeSpec | undefined {
   return { type, typmod };
 }
 
+/** No longer text is read as a type: to take its brackets off is quadratic. */
+const typeTextLengthMax = 1_024;
+
 /** The type that a user's text names, in the catalog or built in; undefined when there is none. */
 export function findTypeOid(text: string, catalog: CatalogLookup): number | undefined {
-  if (text.length > nameTextLengthMax) return undefined;
+  if (text.length > typeTextLengthMax) return undefined;
   const known = findTypeSpec(text)?.type.oid;
   if (known !== undefined) return known;
   const isArray = /\[ ?\d* ?\]\s*$/.test(text);
