@@ -12,6 +12,7 @@ const dollar = 0x24;
 const hyphen = 0x2d;
 const slash = 0x2f;
 const star = 0x2a;
+const backslash = 0x5c;
 const underscore = 0x5f;
 
 /** Where a literal may begin. */
@@ -23,7 +24,10 @@ const commentMark = /\/\*|\*\//g;
 export function literalAt(text: string, at: number): Literal | undefined {
   switch (text.charCodeAt(at)) {
     case quote:
-      return { kind: "string", end: quotedEnd(text, at, isEscapePrefix(text, at)) };
+      return {
+        kind: "string",
+        end: isEscapePrefix(text, at) ? escapeStringEnd(text, at) : quotedEnd(text, at, false),
+      };
     case doubleQuote:
       return { kind: "name", end: quotedEnd(text, at, false) };
     case dollar: {
@@ -76,7 +80,6 @@ export function markEscapeStrings(text: string): string {
     if (end === undefined) continue;
     mark.lastIndex = end;
     if (!isPlain || !text.slice(at, end).includes("\\")) continue;
-    // Only now: the search for an escape goes on to the next backslash, however far away that is.
     mark.lastIndex = quotedEnd(text, at, true);
     marked += `${text.slice(copied, at)} E`;
     copied = at;
@@ -115,18 +118,39 @@ function quotedEnd(text: string, start: number, hasEscapes: boolean): number {
   const closing = text.charAt(start);
   // By indexOf, and not one by one: a literal may have many megabytes.
   let at = text.indexOf(closing, start + 1);
-  let escape = hasEscapes ? text.indexOf("\\", start + 1) : -1;
   while (at !== -1) {
-    if (escape !== -1 && escape < at) {
-      if (escape + 1 === at) at = text.indexOf(closing, at + 1);
-      escape = text.indexOf("\\", escape + 2);
-    } else if (text.charAt(at + 1) === closing) {
-      at = text.indexOf(closing, at + 2);
-    } else {
-      return at + 1;
-    }
+    if (hasEscapes && isEscaped(text, at)) at = text.indexOf(closing, at + 1);
+    else if (text.charAt(at + 1) === closing) at = text.indexOf(closing, at + 2);
+    else return at + 1;
   }
   return text.length;
+}
+
+/** It looks back: a search for the next backslash would go on to the end of the text for each string without one. */
+function isEscaped(text: string, at: number): boolean {
+  let start = at;
+  while (text.charCodeAt(start - 1) === backslash) start--;
+  return (at - start) % 2 === 1;
+}
+
+/** With the parts in further lines, which have its escapes without an E of their own. */
+function escapeStringEnd(text: string, start: number): number {
+  for (let part = start; ;) {
+    const end = quotedEnd(text, part, true);
+    let hasLineEnd = false;
+    for (part = end; part < end + wordLengthMax;) {
+      const char = text.charCodeAt(part);
+      hasLineEnd ||= char === 0x0a || char === 0x0d;
+      const next = isBlank(char)
+        ? part + 1
+        : char === hyphen
+          ? literalAt(text, part)?.end
+          : undefined;
+      if (next === undefined) break;
+      part = next;
+    }
+    if (!hasLineEnd || text.charCodeAt(part) !== quote) return end;
+  }
 }
 
 /** E'…', where a backslash takes the next character along. */

@@ -107,6 +107,7 @@ test.each([
   `SELECT jsonb '${longString}' || 'x' /* 'y' */`,
   `SELECT 'a'\n'${longString}', '${longString}'\n'b'`,
   `SELECT E'\\n${longString}', U&'\\0041${longString}', $$${longString}$$`,
+  `SELECT E'a'\n'it\\'s -- ${longString}', '${blanks}'`,
   `SELECT 1 AS "${longString}", '${longString}'''`,
   `SELECT '${"''".repeat(70_000)}'`,
 ])("a long string is what the grammar makes of it, in case %#", (text) => {
