@@ -155,7 +155,7 @@ function escapeStringEnd(text: string, start: number): number {
 
 /** E'…', where a backslash takes the next character along. */
 function isEscapePrefix(text: string, at: number): boolean {
-  return (text.charCodeAt(at - 1) | 0x20) === 0x65 && !isWordChar(text.charCodeAt(at - 2));
+  return (text.charCodeAt(at - 1) | 0x20) === 0x65 && !isNamePart(text.charCodeAt(at - 2));
 }
 
 /** Behind $tag$ … $tag$; undefined when it is no such quote, as in $1. */

@@ -1,6 +1,7 @@
 import { ByteWriter } from "#base/byte-writer.ts";
 import { SqlError } from "#base/errors.ts";
 import { checkDimensions, formatArray, parseArray } from "#sql/types/array-text.ts";
+import type { BinaryReader } from "#sql/types/binary-reader.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
