@@ -566,7 +566,7 @@ test.each([
 test.each([
   ["SELECT ('int' || repeat('[]', 20000))::regtype", "42704"],
   ["SELECT repeat('a.', 40000)::regclass", "42602"],
-  ["SELECT set_config('DateStyle', repeat('iso,', 70000) || 'iso', true)", "54000"],
+  ["SELECT set_config('DateStyle', repeat('iso,', 70000) || 'iso', true)", "22023"],
 ])("a text is refused for its length where it would be read in one go: %s", async (text, code) => {
   expect(String(await outcomeOf(text)).slice(0, 5)).toBe(code);
 });

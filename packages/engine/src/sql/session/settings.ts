@@ -150,7 +150,7 @@ export class SessionSettings {
     this.#requireUser(definition);
     if (text !== undefined && text.length > valueLengthMax) {
       const message = `a value for parameter "${definition.name}" may have ${valueLengthMax} characters`;
-      throw new SqlError("program_limit_exceeded", message);
+      throw new SqlError("invalid_parameter_value", message);
     }
     const known = definition.name.toLowerCase();
     const value =
