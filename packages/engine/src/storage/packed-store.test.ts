@@ -229,6 +229,17 @@ test.each([
   expect(tables.tables.pack.size).toBe(0);
 });
 
+test("a pack with a damaged start does not reach into a span that is removed before it", async () => {
+  const { clock, store } = storeOfLetters((pack) => pack.fill(0xee, 2, 3));
+  const writes = ["ha", "hb"].map((name) => ({ key: keyOf(name), value: keyOf("value") }));
+  await clock.run(store.write((batch) => packsOf(writes).forEach((pack) => batch.putPack(pack))));
+  const span = { start: keyOf("h"), end: keyOf("hb\0") };
+  await clock.run(store.removePacked(span));
+  expect(rowsIn(store, span)).toEqual([]);
+  expect(store.get("newest", keyOf("a"))).toBeUndefined();
+  expect(store.get("newest", keyOf("kc"))).toBe(lostRows);
+});
+
 test.each<[string, (store: PackedStore) => Promise<void>]>([
   ["its span", (store) => store.removePacked(everything)],
   ["its pack", (store) => store.write((batch) => batch.removePack({ start: "kb", end: "kg\0" }))],

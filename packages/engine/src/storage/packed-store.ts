@@ -12,7 +12,7 @@ import type {
   TableName,
 } from "./ordered-store.ts";
 import { cutOut, keepRows, namedSpan, type PackChanges } from "./pack-edits.ts";
-import { PackReader, type StoredPack } from "./pack.ts";
+import { lostPack, PackReader, startOfPack, type StoredPack } from "./pack.ts";
 import { PackedReader } from "./packed-reader.ts";
 import { RowCache } from "./row-cache.ts";
 import type { Stretch } from "./stretches.ts";
@@ -167,6 +167,7 @@ export class PackedStore extends PackedReader implements OrderedStore {
         const place = this.directory.from(from, { remembers: false });
         const isInside = place !== undefined && (end === undefined || place.start < end);
         if (isInside) cutOut(this.packAt(place), place, { start, end }, changes);
+        else if (place !== undefined) this.#keepStart(place, changes);
         from = isInside ? place.end : undefined;
       }
       if (changes.size === 0) return;
@@ -180,6 +181,13 @@ export class PackedStore extends PackedReader implements OrderedStore {
         this.directory.settled();
       }
     }
+  }
+
+  /** A pack whose start is damaged begins where the one before it ends. Without that one, it would reach into the removed span. */
+  #keepStart({ start, end }: Stretch, changes: PackChanges): void {
+    const stored = this.#tables.get("pack", keyOf(end));
+    if (stored === undefined || startOfPack(keyOf(end), stored) !== undefined) return;
+    changes.set(end, lostPack(keyOf(start), keyOf(end)).value);
   }
 
   openView(): OrderedReader & { close(): void } {

@@ -21,7 +21,13 @@ import { isDiskFull, repeatUntilItFits } from "./room.ts";
 import { RowPacker } from "./row-packer.ts";
 import { readChunk, snapshotTables, stagedChunkKey, tableRange } from "./snapshot-chunk.ts";
 import type { RangeStateWrite } from "./store.ts";
-import { cutBound, isNewestTombstone, newestValueBytes, readTimestamp } from "./version-codec.ts";
+import {
+  cutBound,
+  isNewestTombstone,
+  lostRows,
+  newestValueBytes,
+  readTimestamp,
+} from "./version-codec.ts";
 
 /** A completely staged snapshot that is being moved into the tables. */
 export interface Installation {
@@ -116,8 +122,9 @@ export async function runInstallation(
     let range = tableRange(table, span);
     for (;;) {
       const keys: Uint8Array[] = [];
-      backend.scan(table, range, (key) => {
-        keys.push(Buffer.from(key));
+      backend.scan(table, range, (key, row) => {
+        // A pack may have been damaged since. It has no rows to remove, and each scan would meet it again.
+        if (row !== lostRows) keys.push(Buffer.from(key));
         return keys.length < removedRowsMax;
       });
       const last = keys.at(-1);
