@@ -76,7 +76,7 @@ export default defineConfig({
           ...loadedByNode,
           name: "unit",
           isolate: false,
-          include: ["packages/engine/src/**/*.test.ts", ...plain],
+          include: ["packages/engine/{src,sim}/**/*.test.ts", ...plain],
           exclude: [
             "packages/engine/src/testing/process/**",
             ...isolated,

@@ -2,6 +2,7 @@ import { setMaxListeners } from "node:events";
 import { readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { runSimulation, type SimRunResult } from "#testing/sim-run.ts";
+import { SeedProcess } from "./seed-process.ts";
 
 /**
  * npm run sim: whole clusters in one process, each from one seed, with faults. Prints the one line that
@@ -13,7 +14,8 @@ Simulates clusters of whole nodes, one per seed: random transactions under crash
 failed syncs, full disks, lost folders, old copies, partitions, stops and clock skew. What clients
 saw must be explained by what the stores hold, no acknowledged write may be lost, replicas must be
 equal, and after healing every node must take a write within 10 seconds of simulated time. The seeds
-of sim/seeds.txt, which once failed, run first.
+of sim/seeds.txt, which once failed, run first. A seed that takes 30 times its simulated time, and
+at least five minutes, counts as hanging.
 
 Options:
   --seeds N      how many seeds to run (default 50)
@@ -22,6 +24,7 @@ Options:
   --seed SEED    run this one seed and print its trace
   --nodes 3|5    nodes in a cluster (default: 3, every fourth seed 5)
   --seconds S    simulated seconds of faults in each run (default 20)
+  --jobs N       how many seeds run side by side (default 1)
   --locks        row locks and all isolation levels in each run (default: in every second)
   --help         this text
 `;
@@ -38,6 +41,7 @@ function readOptions() {
       seed: { type: "string" },
       nodes: { type: "string" },
       seconds: { type: "string", default: "20" },
+      jobs: { type: "string", default: "1" },
       locks: { type: "boolean", default: false },
       help: { type: "boolean", default: false },
     },
@@ -54,6 +58,7 @@ function readOptions() {
     past: values.past === undefined ? Infinity : wholeNumber("past", values.past),
     nodes,
     seconds: wholeNumber("seconds", values.seconds),
+    jobs: wholeNumber("jobs", values.jobs),
   };
 }
 
@@ -100,24 +105,28 @@ async function main(): Promise<number> {
   let committed = 0;
   const recoveries: { readonly seed: number; readonly ms: number }[] = [];
   const runs = plannedRuns(options);
-  for (const [done, { seed, nodes }] of runs.entries()) {
-    const result = await runSimulation({
-      seed,
-      nodes,
-      durationMs: options.seconds * 1_000,
-      locks: options.locks ? true : undefined,
-      ...(options.isReplay ? { onLine: (line: string) => process.stdout.write(`${line}\n`) } : {}),
-    });
-    transactions += result.transactions;
-    committed += result.committed;
-    recoveries.push({ seed, ms: result.recoveryMs });
-    if (result.problems.length > 0) {
-      failed++;
-      clearProgress();
-      report({ seed, nodes }, options, result);
+  const waiting = runs.values();
+  const durationMs = options.seconds * 1_000;
+  const work = async (): Promise<void> => {
+    const own = new SeedProcess(Math.max(30 * durationMs, 300_000));
+    for (const run of waiting) {
+      const wanted = { ...run, durationMs, locks: options.locks ? true : undefined };
+      const result = await (options.isReplay
+        ? runSimulation({ ...wanted, onLine: (line) => process.stdout.write(`${line}\n`) })
+        : own.run(wanted));
+      transactions += result.transactions;
+      committed += result.committed;
+      recoveries.push({ seed: run.seed, ms: result.recoveryMs });
+      if (result.problems.length > 0) {
+        failed++;
+        clearProgress();
+        report(run, options, result);
+      }
+      showProgress(recoveries.length, runs.length, failed);
     }
-    showProgress(done + 1, runs.length, failed);
-  }
+    own.close();
+  };
+  await Promise.all(Array.from({ length: options.jobs }, work));
   clearProgress();
   const [slowest] = recoveries.toSorted((a, b) => b.ms - a.ms);
   const slowCount = recoveries.filter(({ ms }) => ms > slowRecoveryMs).length;
@@ -147,9 +156,13 @@ function report(
 }
 
 const barWidth = 40;
+const seedsPerLine = 100;
 
 function showProgress(done: number, count: number, failed: number): void {
-  if (!process.stdout.isTTY) return;
+  if (!process.stdout.isTTY) {
+    if (done % seedsPerLine === 0) process.stdout.write(`${done}/${count}, ${failed} failed\n`);
+    return;
+  }
   const filled = Math.round((done / count) * barWidth);
   const bar = `${"█".repeat(filled)}${"░".repeat(barWidth - filled)}`;
   process.stdout.write(`\r${bar} ${done}/${count}${failed > 0 ? `, ${failed} failed` : ""} `);
