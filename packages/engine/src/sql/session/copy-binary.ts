@@ -4,7 +4,8 @@ import { inUtf8, parseBinary } from "#sql/types/binary-format.ts";
 import type { ClientEncoding } from "#sql/types/client-encoding.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
-import { fitted, longInputMin, parseBinaryInSteps } from "#sql/types/long-input.ts";
+import { fitted } from "#sql/types/typmod.ts";
+import { longInputMin, parseBinaryInSteps } from "#sql/types/long-input.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { placeCopyError, type CopyErrorSubject } from "./copy-error.ts";
 import { LongRow, type CopyInput } from "./copy-input.ts";
@@ -164,7 +165,8 @@ export class BinaryCopyInput implements CopyInput {
       try {
         const value =
           length === -1 ? null : inUtf8(type.oid, bytes.subarray(from, at), this.#encoding);
-        row.push(value && fitted(yield* parseBinaryInSteps(type.oid, value, this.#context), type));
+        const datum = value && (yield* parseBinaryInSteps(type.oid, value, this.#context));
+        row.push(datum === null ? null : fitted(type.oid, type.typmod, datum));
       } catch (error) {
         throw this.#placed(error, { column: name, value: "" });
       }

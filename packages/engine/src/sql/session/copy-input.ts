@@ -1,7 +1,8 @@
 import type { CopyFromStatement } from "#sql/bind/statement.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
-import { fitted, longInputMin, mayBeLongInput, parseTextInSteps } from "#sql/types/long-input.ts";
+import { fitted } from "#sql/types/typmod.ts";
+import { longInputMin, mayBeLongInput, parseTextInSteps } from "#sql/types/long-input.ts";
 import type { Steps } from "#sql/types/steps.ts";
 import { textParser } from "#sql/types/text-format.ts";
 import { placeCopyError, shortened, type CopyErrorSubject } from "./copy-error.ts";
@@ -115,7 +116,8 @@ export class TextCopyInput implements CopyInput {
         continue;
       }
       try {
-        row.push(fitted(yield* parseTextInSteps(type.oid, field, this.#context), type));
+        const datum = yield* parseTextInSteps(type.oid, field, this.#context);
+        row.push(fitted(type.oid, type.typmod, datum));
       } catch (error) {
         throw this.#inColumn(error, field, place);
       }

@@ -2,6 +2,7 @@ import type { ClientEncoding } from "./client-encoding.ts";
 import type { Datum } from "./datum.ts";
 import type { InputContext } from "./format-settings.ts";
 import { getType } from "./type.ts";
+import { fitted } from "./typmod.ts";
 import { readBinary } from "./type-parts.ts";
 
 /** Reads a value in PostgreSQL's binary form (the type's recv function) and applies the modifier. */
@@ -11,10 +12,7 @@ export function parseBinary(
   bytes: Uint8Array,
   context: InputContext,
 ): Datum {
-  const type = getType(typeOid);
-  const datum = readBinary(type, bytes, context);
-  const fit = typmod < 0 ? undefined : type.modifier?.fit(typmod, false);
-  return fit === undefined ? datum : fit(datum);
+  return fitted(typeOid, typmod, readBinary(getType(typeOid), bytes, context));
 }
 
 /** The binary form of a text is in the client's encoding. Undefined: that is UTF-8. */

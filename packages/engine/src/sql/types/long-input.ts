@@ -50,12 +50,3 @@ export function* parseBinaryInSteps(
   if (!mayBeLongInput(typeOid, bytes.length)) return readBinary(type, bytes, context);
   return yield* withDomainsInEach(readBinaryInSteps(type, bytes, context), context);
 }
-
-/** Applies a type's modifier to a value that has been read without it. */
-export function fitted(
-  datum: Datum,
-  { oid, typmod }: { readonly oid: number; readonly typmod: number },
-): Datum {
-  const fit = typmod < 0 ? undefined : getType(oid).modifier?.fit(typmod, false);
-  return fit === undefined ? datum : fit(datum);
-}

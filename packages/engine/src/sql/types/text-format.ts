@@ -1,6 +1,7 @@
 import type { Datum } from "./datum.ts";
 import type { InputContext } from "./format-settings.ts";
 import { getType } from "./type.ts";
+import { fitted } from "./typmod.ts";
 
 /**
  * Reads a value's text form, as the type's input function does, and applies the modifier
@@ -13,10 +14,7 @@ export function parseText(
   text: string,
   context: InputContext,
 ): Datum {
-  const { text: form, modifier } = getType(typeOid);
-  const datum = form.parse(text, context, typmod);
-  const fit = typmod < 0 ? undefined : modifier?.fit(typmod, false);
-  return fit === undefined ? datum : fit(datum);
+  return fitted(typeOid, typmod, getType(typeOid).text.parse(text, context, typmod));
 }
 
 /** The same for all values of a column. */

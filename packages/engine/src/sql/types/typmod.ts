@@ -18,3 +18,9 @@ export function typmodCoercion(
   if (fit === undefined) return undefined;
   return (datum) => (datum === null ? null : fit(datum));
 }
+
+/** Applies a modifier to a value that has been read without it. A text that is too long is an error. */
+export function fitted(typeOid: number, typmod: number, datum: Datum): Datum {
+  const fit = typmod < 0 ? undefined : getType(typeOid).modifier?.fit(typmod, false);
+  return fit === undefined ? datum : fit(datum);
+}
