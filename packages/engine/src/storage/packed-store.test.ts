@@ -14,6 +14,7 @@ import { MemoryStore, MemoryTables } from "./memory-store.ts";
 import type { OrderedRange, OrderedReader } from "./ordered-store.ts";
 import { packableCount, PackWriter, startOfPack, type StoredPack } from "./pack.ts";
 import { PackedStore } from "./packed-store.ts";
+import { runInstallation } from "./snapshot-installation.ts";
 import { RowPacker } from "./row-packer.ts";
 import { encodeNewest, isNewestIntact, lostRows } from "./version-codec.ts";
 import { decodeRunBatch, encodeWriteBatch, type KeyWrite } from "./write-batch.ts";
@@ -238,6 +239,20 @@ test("a pack with a damaged start does not reach into a span that is removed bef
   expect(rowsIn(store, span)).toEqual([]);
   expect(store.get("newest", keyOf("a"))).toBeUndefined();
   expect(store.get("newest", keyOf("kc"))).toBe(lostRows);
+});
+
+test("the installation of a snapshot ends although a pack is damaged while it runs", async () => {
+  const { clock, store } = storeOfLetters((pack) => pack.fill(0xee, 12, 13));
+  vi.spyOn(store, "removePacked").mockResolvedValue();
+  const write = store.write.bind(store);
+  let writeCount = 0;
+  vi.spyOn(store, "write").mockImplementation((fill) => {
+    expect(++writeCount).toBeLessThan(10);
+    return write(fill);
+  });
+  const installation = { rangeId: 1, span: everything, appliedIndex: 7, state: [], chunkCount: 0 };
+  const { record } = await clock.run(runInstallation(store, installation));
+  expect(record.appliedIndex).toBe(7);
 });
 
 test.each<[string, (store: PackedStore) => Promise<void>]>([
