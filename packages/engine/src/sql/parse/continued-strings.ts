@@ -1,5 +1,6 @@
 import type { Steps } from "#sql/types/steps.ts";
 import { LexemeReader } from "./lexeme-reader.ts";
+import { escapeStringEnd, isEscapePrefix } from "./literals.ts";
 
 const linesOfComment = /^(?:[ \t-\r]|--[^\n\r]*[\n\r])+$/;
 
@@ -11,13 +12,18 @@ export function* withoutCommentsInStrings(text: string): Steps<string | undefine
   if (!text.includes("--")) return undefined;
   const reader = new LexemeReader(text);
   let [changed, copied] = ["", 0];
+  const blankOut = (start: number, end: number): void => {
+    const gap = text.slice(start, end);
+    if (!gap.includes("--") || !linesOfComment.test(gap)) return;
+    changed += text.slice(copied, start) + "\n".padEnd(Buffer.byteLength(gap));
+    copied = end;
+  };
   for (let before = 0; reader.next(); before = reader.end) {
     if (reader.endsStep()) yield;
-    if (text[before - 1] !== "'" || text[reader.start] !== "'") continue;
-    const gap = text.slice(before, reader.start);
-    if (!gap.includes("--") || !linesOfComment.test(gap)) continue;
-    changed += text.slice(copied, before) + "\n".padEnd(Buffer.byteLength(gap));
-    copied = reader.start;
+    if (text[reader.start] !== "'") continue;
+    // All parts of a string with escapes are one lexeme.
+    if (isEscapePrefix(text, reader.start)) escapeStringEnd(text, reader.start, blankOut);
+    else if (text[before - 1] === "'") blankOut(before, reader.start);
   }
   return copied === 0 ? undefined : changed + text.slice(copied);
 }

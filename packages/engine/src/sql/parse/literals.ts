@@ -133,8 +133,12 @@ function isEscaped(text: string, at: number): boolean {
   return (at - start) % 2 === 1;
 }
 
-/** With the parts in further lines, which have its escapes without an E of their own. */
-function escapeStringEnd(text: string, start: number): number {
+/** With the parts in further lines, which have its escapes without an E of their own. `onGap` is told what lies between them. */
+export function escapeStringEnd(
+  text: string,
+  start: number,
+  onGap?: (start: number, end: number) => void,
+): number {
   for (let part = start; ;) {
     const end = quotedEnd(text, part, true);
     let hasLineEnd = false;
@@ -150,11 +154,12 @@ function escapeStringEnd(text: string, start: number): number {
       part = next;
     }
     if (!hasLineEnd || text.charCodeAt(part) !== quote) return end;
+    onGap?.(end, part);
   }
 }
 
 /** E'…', where a backslash takes the next character along. */
-function isEscapePrefix(text: string, at: number): boolean {
+export function isEscapePrefix(text: string, at: number): boolean {
   return (text.charCodeAt(at - 1) | 0x20) === 0x65 && !isNamePart(text.charCodeAt(at - 2));
 }
 
