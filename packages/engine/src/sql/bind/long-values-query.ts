@@ -37,7 +37,7 @@ export function* settleLongRows(
       if (row > (stepRows.at(-1) ?? 0)) stepRows.push(row);
     }
     if (at % width === 0) rows.push([]);
-    const value = bindExpression(context, list.node(at));
+    const value = withArrayMade(context, bindExpression(context, list.node(at)));
     rows.at(-1)?.push(value);
     const own = samples[at % width] ?? [];
     const isLike = ({ result }: Expression): boolean =>
@@ -67,6 +67,14 @@ export function* settleLongRows(
     }
   }
   return { rows, types };
+}
+
+/** An array of constants as one constant, so that the expressions of its items are not kept for all rows. */
+function withArrayMade({ environment }: BindContext, expression: Expression): Expression {
+  if (expression.kind !== "array") return expression;
+  const value = computedValue(expression, environment.catalog.evalContext);
+  const { result, position } = expression;
+  return value === undefined ? expression : { kind: "constant", value, result, position };
 }
 
 /** The same rows out of the planner's sight. Undefined if a value is volatile, which it has to know. */

@@ -1,12 +1,14 @@
 import { SqlError } from "#base/errors.ts";
 import type { Node } from "#sql/parse/ast.ts";
 import type { ListItem, LongList } from "#sql/parse/long-list.ts";
+import { arrayOf } from "#sql/types/array-text.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { callSizesFor, evaluateIfQuick, shareOf } from "#sql/types/call-size.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
+import { isTrueArrayType } from "#sql/types/type.ts";
 import type { Environment } from "./environment.ts";
-import type { Expression, TypeRef } from "./expression.ts";
+import type { ArrayConstructor, Expression, TypeRef } from "./expression.ts";
 
 /** The long list that the parser saw a stand-in for, as the only item of IN (…) or of the only row of VALUES. */
 export function longListOf(environment: Environment, items: readonly Node[]): LongList | undefined {
@@ -35,6 +37,7 @@ export function plainDatum(item: ListItem, { type, typmod }: TypeRef): Datum | u
 /** The value of an expression that only converts a constant. What fails, or takes long, is left to the run. */
 export function computedValue(expression: Expression, context: EvalContext): Datum | undefined {
   if (expression.kind === "constant") return expression.value;
+  if (expression.kind === "array") return computedArray(expression, context);
   if (expression.kind !== "call" || expression.fn.volatility !== "immutable") return undefined;
   const values: Datum[] = [];
   for (const arg of expression.args) {
@@ -53,6 +56,20 @@ export function computedValue(expression: Expression, context: EvalContext): Dat
     if (error instanceof SqlError) return undefined;
     throw error;
   }
+}
+
+function computedArray(
+  { items, result }: ArrayConstructor,
+  context: EvalContext,
+): Datum | undefined {
+  const values: Datum[] = [];
+  for (const item of items) {
+    if (isTrueArrayType(item.result.type.oid) || callsFunction(item)) return undefined;
+    const value = computedValue(item, context);
+    if (value === undefined) return undefined;
+    values.push(value);
+  }
+  return arrayOf(result.type.elementOid, values);
 }
 
 /** Whether it does more than convert a constant, so that computing it may take any time. */

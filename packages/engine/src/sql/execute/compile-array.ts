@@ -1,6 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
 import type { ArrayConstructor, Expression, Subscript } from "#sql/bind/expression.ts";
+import { arrayOf } from "#sql/types/array-text.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import { getType, isTrueArrayType } from "#sql/types/type.ts";
@@ -18,7 +19,7 @@ export function compileArrayConstructor(
   const isNested = expression.items.some((item) => isTrueArrayType(item.result.type.oid));
   const make: Evaluator = (row, frame) => {
     const values = evaluateAll(items, row, frame);
-    return isNested ? nestArrays(values, elementOid) : arrayOf(values, elementOid);
+    return isNested ? nestArrays(values, elementOid) : arrayOf(elementOid, values);
   };
   // `tags && ARRAY[1, 2, …]` has one array for all rows, and so one set of its items.
   if (isMadeOf(expression, ["constant"])) {
@@ -34,12 +35,6 @@ function isMadeOf({ items }: ArrayConstructor, kinds: readonly Expression["kind"
   return items.every((item) =>
     item.kind === "array" ? isMadeOf(item, kinds) : kinds.includes(item.kind),
   );
-}
-
-/** A one-dimensional array from 1; without dimensions when empty. */
-export function arrayOf(items: readonly Datum[], elementOid: number): SqlArray {
-  const dimensions = items.length === 0 ? [] : [{ length: items.length, lowerBound: 1 }];
-  return new SqlArray(elementOid, items, dimensions);
 }
 
 /** Arrays as the rows of an array of one dimension more. NULL counts as an empty array. */

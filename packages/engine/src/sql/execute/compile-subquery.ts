@@ -2,9 +2,10 @@ import { andThen, type Eventual } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
 import type { Subquery } from "#sql/bind/expression.ts";
+import { arrayOf } from "#sql/types/array-text.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { SqlRecord } from "#sql/types/datum.ts";
-import { arrayOf, stackArrays } from "./compile-array.ts";
+import { stackArrays } from "./compile-array.ts";
 import { evaluateAll } from "./compile-call.ts";
 import { eachPaced } from "./each-paced.ts";
 import { Frame, suspend } from "./frame.ts";
@@ -95,7 +96,7 @@ function resultOf({ mode, plan, result }: Subquery, rows: readonly Row[]): Datum
     const { oid, elementOid } = result.type;
     return plan.columns[0]?.type.oid === oid
       ? stackArrays(items, elementOid)
-      : arrayOf(items, elementOid);
+      : arrayOf(elementOid, items);
   }
   if (rows.length > 1) {
     throw new SqlError(

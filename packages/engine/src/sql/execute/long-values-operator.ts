@@ -33,6 +33,8 @@ export class LongValuesOperator implements Operator {
         }
         const computed = evaluateOne(this.#expression(at), frame.row, frame);
         made.push(computed instanceof Promise ? await computed : computed);
+        const pause = frame.run.pacer.pace();
+        if (pause !== undefined) await pause;
       }
       batch.push(made);
       if (row % stepRows === stepRows - 1) {

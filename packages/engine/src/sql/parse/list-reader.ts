@@ -4,26 +4,13 @@ import type { Node, TypeName } from "./ast.ts";
 import { CharacterIndex } from "./character-index.ts";
 import { treeOfAnyText } from "./grammar-job.ts";
 import { LexemeReader, nextLexemeAt } from "./lexeme-reader.ts";
-import { isBlank, isDigit, isNamePart, isWordChar } from "./literals.ts";
-import { LongList, nodeOf, type ListItem } from "./long-list.ts";
-import { unquoted } from "./long-string.ts";
+import { LongList, type ListItem } from "./long-list.ts";
+import { PlainItems, skipBlanks } from "./plain-items.ts";
 import { originalLocations } from "./source-text.ts";
 
-const quote = 0x27;
 const comma = 0x2c;
-const hyphen = 0x2d;
-const dollar = 0x24;
-const dot = 0x2e;
 const opening = 0x28;
 const closing = 0x29;
-
-const int4Max = 2 ** 31 - 1;
-const fraction =
-  /-?(?:\d{1,999}(?:\.\d{0,999})?|\.\d{1,999})(?:e[-+]?\d{1,9})?(?![\w.$\u0080-\uffff])/iy;
-
-/** ::type, where the item ends after it. */
-const castAhead =
-  /::(\s*[a-z_][\w .]{0,255}(?:\(\s*\d{1,9}\s*(?:,\s*\d{1,9}\s*)?\))?(?:\[\]){0,9})(?=\s*[,)])/iy;
 
 /** Characters read in one go. */
 const stepLength = 16_384;
@@ -92,8 +79,7 @@ class ListReader {
   readonly starts = new ChunkedList<number>();
   readonly #text: string;
   readonly #kind: "in" | "values";
-  /** The one that was read last. */
-  #item: ListItem = null;
+  readonly #plain: PlainItems;
   /** Items that the grammar has to read. */
   #left: { readonly item: number; readonly start: number; readonly end: number }[] = [];
   #leftLength = 0;
@@ -104,6 +90,7 @@ class ListReader {
     this.#stepEnd = start + stepLength;
     this.#text = text;
     this.#kind = kind;
+    this.#plain = new PlainItems(text, kind === "values", (name) => this.#typeName(name));
   }
 
   /** Reads `(item, item …)`; answers where it ends. */
@@ -113,9 +100,10 @@ class ListReader {
     let at = start + 1;
     for (;;) {
       at = skipBlanks(text, at);
-      const end = this.#plainItem(at) ?? this.#leaveToGrammar(at);
+      const plainEnd = this.#plain.read(at);
+      const end = plainEnd ?? this.#leaveToGrammar(at);
       if (end === undefined) return undefined;
-      this.items.push(this.#item);
+      this.items.push(plainEnd === undefined ? null : this.#plain.item);
       this.starts.push(at);
       if (this.#leftLength > pieceLengthMax) {
         if (!(yield* this.finish())) return undefined;
@@ -145,113 +133,12 @@ class ListReader {
     return true;
   }
 
-  /** A constant or a parameter, perhaps with a cast, into #item; answers the place of the comma or bracket after it. */
-  #plainItem(start: number): number | undefined {
-    const text = this.#text;
-    const plainEnd = this.#plain(start);
-    if (plainEnd === undefined) return undefined;
-    const end = skipBlanks(text, plainEnd);
-    const next = text.charCodeAt(end);
-    if (next === comma || next === closing) return end;
-    castAhead.lastIndex = end;
-    const typeText = castAhead.exec(text)?.[1];
-    if (typeText === undefined) return undefined;
-    const known = this.#typeName(typeText);
-    if (known === undefined) return undefined;
-    const typeStart = skipBlanks(text, end + 2);
-    const typeName = { ...known, location: originalLocations + typeStart };
-    const arg = nodeOf(this.#item, originalLocations + start);
-    this.#item = { TypeCast: { arg, typeName, location: originalLocations + end } };
-    return skipBlanks(text, end + 2 + typeText.length);
-  }
-
   #typeName(typeText: string): TypeName | undefined {
     if (this.#typeNames.has(typeText)) return this.#typeNames.get(typeText);
     const [cast] = allSteps(valuesOf([{ start: 0, text: `NULL::${typeText}` }], this.#kind)) ?? [];
     const typeName = cast !== undefined && "TypeCast" in cast ? cast.TypeCast.typeName : undefined;
     this.#typeNames.set(typeText, typeName);
     return typeName;
-  }
-
-  /** Reads a constant or a parameter into #item; undefined when there is something else. */
-  #plain(start: number): number | undefined {
-    const text = this.#text;
-    const char = text.charCodeAt(start);
-    if (isDigit(char) || char === hyphen || char === dot) return this.#number(start, char);
-    if (char === quote) return this.#string(start);
-    if (char === dollar) return this.#parameter(start);
-    if (!isWordChar(char)) return undefined;
-    let end = start;
-    while (isNamePart(text.charCodeAt(end)) && end < start + 8) end++;
-    switch (text.slice(start, end).toLowerCase()) {
-      case "null":
-        this.#item = null;
-        return end;
-      case "true":
-        this.#item = true;
-        return end;
-      case "false":
-        this.#item = false;
-        return end;
-      case "default":
-        this.#item = { SetToDefault: { location: originalLocations + start } };
-        return this.#kind === "values" ? end : undefined;
-      default:
-        return undefined;
-    }
-  }
-
-  #number(start: number, first: number): number | undefined {
-    const text = this.#text;
-    const isNegative = first === hyphen;
-    let value = 0;
-    let end = isNegative ? start + 1 : start;
-    const digitsStart = end;
-    for (let char = text.charCodeAt(end); isDigit(char); char = text.charCodeAt(++end)) {
-      if (end - start > 999) return undefined;
-      value = value * 10 + (char - 0x30);
-    }
-    const after = text.charCodeAt(end);
-    const digits = end - digitsStart;
-    if (digits > 0 && digits <= 10 && value <= int4Max && after !== dot && !isNamePart(after)) {
-      this.#item = isNegative && value > 0 ? -value : value;
-      return end;
-    }
-    fraction.lastIndex = start;
-    const number = fraction.exec(text)?.[0];
-    if (number === undefined) return undefined;
-    const location = originalLocations + start;
-    this.#item = { A_Const: { fval: { fval: number }, location } };
-    return start + number.length;
-  }
-
-  /** 'It''s'. What may follow it, another piece of the same string among it, is for the grammar. */
-  #string(start: number): number | undefined {
-    const text = this.#text;
-    let hasQuotes = false;
-    let end = text.indexOf("'", start + 1);
-    while (end !== -1 && text.charCodeAt(end + 1) === quote) {
-      hasQuotes = true;
-      end = text.indexOf("'", end + 2);
-    }
-    if (end === -1) return undefined;
-    const inner = text.slice(start + 1, end);
-    const value = hasQuotes ? unquoted(inner) : inner;
-    if (value === undefined) return undefined;
-    this.#item = value;
-    return end + 1;
-  }
-
-  #parameter(start: number): number | undefined {
-    const text = this.#text;
-    let number = 0;
-    let end = start + 1;
-    for (let char = text.charCodeAt(end); isDigit(char); char = text.charCodeAt(++end)) {
-      number = number * 10 + (char - 0x30);
-    }
-    if (end === start + 1 || end > start + 6 || isNamePart(text.charCodeAt(end))) return undefined;
-    this.#item = { ParamRef: { number, location: originalLocations + start } };
-    return end;
   }
 
   /** Finds the end of an item, which the grammar reads later, with others. */
@@ -270,7 +157,6 @@ class ListReader {
     const end = reader.start;
     this.#left.push({ item: this.items.length, start, end });
     this.#leftLength += end - start;
-    this.#item = null;
     return end;
   }
 }
@@ -333,10 +219,4 @@ function placeValue(value: unknown, place: Place): boolean {
 /** A node that is no value by itself. Names of fields begin in lower case, those of nodes in upper case. */
 function isOther(tag: string): boolean {
   return /^[A-Z]/.test(tag) && !valueNodes.has(tag) && !plainNodes.has(tag);
-}
-
-function skipBlanks(text: string, start: number): number {
-  let at = start;
-  for (let char = text.charCodeAt(at); isBlank(char); char = text.charCodeAt(++at));
-  return at;
 }

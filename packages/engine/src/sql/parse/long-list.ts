@@ -6,8 +6,8 @@ import { originalLocations } from "./source-text.ts";
 /** The items in so much text are bound in a millisecond or two. */
 const stepCharacters = 4_096;
 
-/** An integer, a string, a truth value or NULL as it is written; everything else as the parser's node. */
-export type ListItem = number | string | boolean | null | Node;
+/** An integer, a string, a truth value or NULL as it is written; everything else as the parser's node, or what makes that. */
+export type ListItem = number | string | boolean | null | Node | (() => Node);
 
 /**
  * The items of IN (…), or those of the rows of VALUES (…), (…) one row after the other, where there are so many
@@ -65,6 +65,7 @@ export class LongList {
 export function nodeOf(item: ListItem, location: number): Node {
   if (item === null) return { A_Const: { isnull: true, location } };
   if (typeof item === "object") return item;
+  if (typeof item === "function") return item();
   // Fields that are zero, false or empty are absent.
   if (typeof item === "number") {
     return { A_Const: { ival: item === 0 ? {} : { ival: item }, location } };

@@ -79,6 +79,12 @@ const items: readonly (readonly [string, (at: number) => string])[] = [
   ["typed literals", () => "DATE '2024-01-01'"],
   ["sums", (at) => `${at} + 1`],
   ["arrays", (at) => `ARRAY[${at}, 2]`],
+  ["arrays of anything plain", (at) => `array [ -${at}.5, 'é]', $2 , NULL::int ,true ]::text[]`],
+  ["arrays of sums", (at) => `ARRAY[1, ${at} + 1]`],
+  ["arrays in sums", (at) => `ARRAY[1] || ${at}`],
+  ["arrays of arrays", (at) => `ARRAY[[${at}], [2]]`],
+  ["empty arrays", () => "ARRAY[]::text"],
+  ["signs before casts", (at) => `-${at}::int2`],
   ["truth and nothing", (at) => ["true", "FALSE", "null"][at % 3] ?? ""],
   ["comments between", (at) => `/* , */ ${at} -- )\n`],
 ];
@@ -247,6 +253,11 @@ test.each([
   ["a tag", `$${"a".repeat(300_000)}$`],
 ])("%s of 300,000 characters gets 54000", (_, lexeme) => {
   expect(() => only(`SELECT ${lexeme}`)).toThrow(expect.objectContaining({ code: "54000" }));
+});
+
+test("a string with escapes goes on behind a comment, with its escapes", () => {
+  const { node } = only(String.raw`SELECT E'a' -- é 'x'${"\n"} 'b\'' -- c${"\n"}'\t'`);
+  expect(find(node, ({ A_Const }) => A_Const)).toMatchObject({ sval: { sval: "ab'\t" } });
 });
 
 test.each([
