@@ -2,16 +2,22 @@ import type { ByteReader } from "#base/byte-reader.ts";
 import { isKeyBehind, jsonTags, readJson } from "./json-bytes.ts";
 import { formatJson, quoteJsonString } from "./json-text.ts";
 
+const shortOutput = Buffer.allocUnsafeSlow(32 * 1024);
 /** The text is put together here, in UTF-8. What is written beyond the end is lost, and only counted. */
-const output = Buffer.allocUnsafeSlow(32 * 1024);
-/** The text of a longer document would seldom fit. */
-export const formattedBytesMax = output.length / 2;
+let output = shortOutput;
+/** The text of a longer document would seldom fit, and gets room of its own. */
+export const formattedBytesMax = shortOutput.length / 2;
 const [space, quote, backslash] = [0x20, 0x22, 0x5c];
 
-/** What `formatJson` gives for a stored document, without its tree. Undefined if the text is long, or the keys are not in their order. */
+/** What `formatJson` gives for a stored document, without its tree. Undefined if the text is many times as long, or the keys are not in their order. */
 export function formatStoredJson(reader: ByteReader): string | undefined {
-  const end = putValue(reader, 0);
-  return end < output.length ? output.toString("utf8", 0, end) : undefined;
+  if (reader.remaining > formattedBytesMax) output = Buffer.allocUnsafeSlow(3 * reader.remaining);
+  try {
+    const end = putValue(reader, 0);
+    return end < output.length ? output.toString("utf8", 0, end) : undefined;
+  } finally {
+    output = shortOutput;
+  }
 }
 
 /** This and the functions below return where the text goes on. */

@@ -2,11 +2,13 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { ByteReader, MalformedBytes } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
+import { jsonb } from "./builtin/jsonb.ts";
 import { Jsonb, type JsonValue } from "./datum.ts";
 import { jsonTags, storeJson } from "./json-bytes.ts";
 import { formatJson, isLarge, jsonObject, parseJson } from "./json-text.ts";
 import { largeTextSteps } from "./large-text.ts";
 import {
+  canonicalForm,
   containsDocument,
   documentAtPath,
   isLargeDocument,
@@ -174,6 +176,8 @@ test("members that format 1 has out of order are found, and come in their order"
   expect(textOf(memberOfDocument(ofBytes(writer.view()), "a"))).toBe('"a"');
   expect(textOf(ofBytes(writer.view()))).toBe('{"a": "a", "c": "c", "bb": "bb"}');
   expect(ofBytes(writer.view()).format()).toBe('{"a": "a", "c": "c", "bb": "bb"}');
+  const decoded = new Jsonb(parseJson('{"a": "a", "c": "c", "bb": "bb"}'));
+  expect(canonicalForm(ofBytes(writer.view()))).toBe(canonicalForm(decoded));
   expect(() => memberOfDocument(ofBytes(writer.view().subarray(0, 12)), "a")).toThrow(
     MalformedBytes,
   );
@@ -192,4 +196,49 @@ test("a large one is decoded in steps when its text is asked for", () => {
   const [ofStored, ofDecoded] = [stepsOf(stored(value)), stepsOf(new Jsonb(value))];
   expect(ofStored.text).toBe(formatJson(value));
   expect(ofStored.count).toBeGreaterThan(ofDecoded.count + 10);
+});
+
+const { compare } = jsonb.order ?? { compare: () => NaN };
+
+test("documents have the same canonical form just if they are equal, stored or not", () => {
+  const numbers = fc.constantFrom(
+    "0",
+    "0.00",
+    "10",
+    "10.0",
+    "1e1",
+    "-0.50",
+    "-0.5",
+    "1e30",
+    `1${"0".repeat(30)}.00`,
+    "0.10000000000000000000",
+    "0.1",
+  );
+  const alike = fc.array(numbers, { maxLength: 2 }).map((items) => parseJson(`[${items.join()}]`));
+  const pairs = fc.oneof(fc.tuple(documents, documents), fc.tuple(alike, alike));
+  fc.assert(
+    fc.property(pairs, ([one, other]) => {
+      expect(canonicalForm(stored(one))).toBe(canonicalForm(new Jsonb(one)));
+      const isEqual = compare(new Jsonb(one), new Jsonb(other)) === 0;
+      expect(canonicalForm(stored(one)) === canonicalForm(stored(other))).toBe(isEqual);
+    }),
+    { numRuns: 2_000 },
+  );
+});
+
+test("a long one is ordered, hashed and written as a decoded one, and is not decoded for it", () => {
+  const filler = Array.from({ length: 3_000 }, () => "x".repeat(90));
+  fc.assert(
+    fc.property(documents, documents, fc.boolean(), (one, other, isLong) => {
+      const [left, right] = [[one, filler], isLong ? [other, filler] : other];
+      const document = stored(left);
+      const order = Math.sign(compare(new Jsonb(left), new Jsonb(right)));
+      expect(Math.sign(compare(document, stored(right)))).toBe(order);
+      expect(Math.sign(compare(new Jsonb(right), document)) + order).toBe(0);
+      expect(canonicalForm(document) === canonicalForm(new Jsonb(left))).toBe(true);
+      expect(document.format() === formatJson(left)).toBe(true);
+      expect(document.isLongToDecode).toBe(true);
+    }),
+    { numRuns: 150 },
+  );
 });

@@ -10,6 +10,7 @@ import {
   skipJson,
   storedKey,
 } from "./json-bytes.ts";
+import { canonicalBytes, canonicalBytesOf, compareCanonical } from "./json-canonical.ts";
 import {
   atPath,
   containsJson,
@@ -47,6 +48,7 @@ export class StoredJsonb extends Jsonb {
   #decoded: JsonValue | undefined;
   #searches = 0;
   #partCount: number | undefined;
+  #canonical: string | undefined;
 
   private constructor(bytes: string) {
     super(null);
@@ -72,6 +74,14 @@ export class StoredJsonb extends Jsonb {
   /** Of items and members, at all depths. */
   get partCount(): number {
     return (this.#partCount ??= skipJson(this.#reader()));
+  }
+
+  /** See json-canonical.ts; a character for each byte. */
+  get canonical(): string {
+    if (this.#canonical !== undefined) return this.#canonical;
+    const reader = this.#reader();
+    const bytes = canonicalBytes(reader);
+    return (this.#canonical = bytes === reader.source ? this.bytes : latin1Of(bytes));
   }
 
   hasMorePartsThan(partsMax: number): boolean {
@@ -131,7 +141,11 @@ export class StoredJsonb extends Jsonb {
   }
 
   format(): string {
-    const isDirect = this.#decoded === undefined && this.bytes.length <= formattedBytesMax;
+    const { length } = this.bytes;
+    // Long strings are sooner quoted by the runtime.
+    const isDirect =
+      this.#decoded === undefined &&
+      (length <= formattedBytesMax || this.hasMorePartsThan(length / 256));
     const text = isDirect ? formatStoredJson(this.#reader()) : undefined;
     return text ?? formatJson(this.value);
   }
@@ -148,6 +162,37 @@ export class StoredJsonb extends Jsonb {
     else for (let at = 0; at < bytes.length; at++) lent[at] = bytes.charCodeAt(at);
     return new ByteReader((lentViews[bytes.length] ??= lent.subarray(0, bytes.length)));
   }
+}
+
+/** Those of large documents that are not stored ones. A hash table asks for the key of a value each time that it finds it. */
+const canonicalForms = new WeakMap<Jsonb, string>();
+
+/** The same for equal documents, and for no others. */
+export function canonicalForm(document: Jsonb): string {
+  if (document instanceof StoredJsonb) return document.canonical;
+  let form = canonicalForms.get(document);
+  if (form === undefined) {
+    form = latin1Of(canonicalBytesOf(document.value));
+    if (form.length > lent.length) canonicalForms.set(document, form);
+  }
+  return form;
+}
+
+function latin1Of(bytes: Uint8Array): string {
+  return new ByteReader(bytes).latin1(bytes.length);
+}
+
+/** The order of two documents, where their bytes tell it sooner than their trees. */
+export function compareUndecoded(left: Jsonb, right: Jsonb): number | undefined {
+  if (left instanceof StoredJsonb && right instanceof StoredJsonb && left.bytes === right.bytes) {
+    return 0;
+  }
+  if (!isLongToDecode(left) && !isLongToDecode(right)) return undefined;
+  // As a whole document, an empty array sorts below every scalar.
+  const order = Number(lengthOfDocument(right) === 0) - Number(lengthOfDocument(left) === 0);
+  const readerOf = (document: Jsonb) =>
+    new ByteReader(Buffer.from(canonicalForm(document), "latin1"));
+  return order || compareCanonical(readerOf(left), readerOf(right));
 }
 
 export function formatDocument(document: Jsonb): string {

@@ -5,19 +5,17 @@ import { oids } from "#sql/types/builtin-types.ts";
 import { readJson, storeJson, storeJsonSteps } from "#sql/types/json-bytes.ts";
 import { Jsonb } from "#sql/types/datum.ts";
 import type { JsonValue } from "#sql/types/datum.ts";
-import {
-  formatJson,
-  isJsonArray,
-  isJsonObject,
-  parseJson,
-  parseJsonInSteps,
-} from "#sql/types/json-text.ts";
+import { isJsonArray, isJsonObject, parseJson, parseJsonInSteps } from "#sql/types/json-text.ts";
 import { Numeric, compareNumeric } from "#sql/types/numeric.ts";
 import { defineType } from "#sql/types/sql-type.ts";
-import { formatDocument, StoredJsonb } from "#sql/types/stored-jsonb.ts";
+import {
+  canonicalForm,
+  compareUndecoded,
+  formatDocument,
+  StoredJsonb,
+} from "#sql/types/stored-jsonb.ts";
 import { compareText } from "#sql/types/text-order.ts";
 import { decodeText } from "#sql/types/utf8.ts";
-import { numericHashKey } from "./numeric.ts";
 
 /** Object > Array > Boolean > Number > String > null; and an empty array below everything. */
 function jsonRank(value: JsonValue): number {
@@ -68,15 +66,6 @@ function compareJsonParts(left: JsonValue, right: JsonValue): number {
     }
   }
   return 0;
-}
-
-function jsonHashKey(value: JsonValue): string {
-  if (value instanceof Numeric) return numericHashKey(value);
-  if (isJsonArray(value)) return `[${value.map(jsonHashKey).join(",")}]`;
-  if (isJsonObject(value)) {
-    return `{${[...value].map(([key, item]) => `${formatJson(key)}:${jsonHashKey(item)}`).join(",")}}`;
-  }
-  return formatJson(value);
 }
 
 const jsonEmptyArray = 0x01;
@@ -156,11 +145,11 @@ export const jsonb = defineType<Jsonb>({
     ofText: binaryOfText,
   },
   order: {
-    compare: (left, right) => compareJson(left.value, right.value),
+    compare: (left, right) => compareUndecoded(left, right) ?? compareJson(left.value, right.value),
     operators: "compare",
     hasExtremes: false,
   },
-  hash: { key: (datum) => jsonHashKey(datum.value) },
+  hash: { key: canonicalForm },
   key: {
     write: (writer, datum) => {
       writeJsonDocument(writer, datum.value);

@@ -22,7 +22,7 @@ import { invalidSyntax } from "#sql/types/scalar-text.ts";
 import { defineType } from "#sql/types/sql-type.ts";
 import type { TypeModifier } from "#sql/types/sql-type.ts";
 import { numericTypmod, varlenaHeaderBytes } from "#sql/types/typmod-packing.ts";
-import { isSmall, smallBigint, writeBigint } from "./bigint-forms.ts";
+import { isSmall, smallBigint, smallNumber, writeBigint } from "./bigint-forms.ts";
 import { specialHeads } from "./short-numeric.ts";
 
 const signs = {
@@ -171,10 +171,15 @@ function bigintOfBytes(bytes: Uint8Array): bigint {
   return value;
 }
 
-export function skipStoredNumeric(reader: ByteReader): void {
-  if (reader.varint() < specialHeads || reader.varint() !== 0) return;
+/** Answers whether its fraction may end in a zero. */
+export function skipStoredNumeric(reader: ByteReader): boolean {
+  const scale = reader.varint() - specialHeads;
+  if (scale < 0) return false;
+  const zigzag = reader.varint();
+  if (zigzag !== 0) return scale > 0 && smallNumber(zigzag) % 10 === 0;
   reader.skip(1);
   reader.skip(reader.varint());
+  return scale > 0;
 }
 
 const precisionMax = 1000;
@@ -209,7 +214,7 @@ const modifier: TypeModifier<Numeric> = {
   },
 };
 
-export function numericHashKey(datum: Numeric): string {
+function numericHashKey(datum: Numeric): string {
   return formatNumeric(trimScale(datum));
 }
 
