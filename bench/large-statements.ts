@@ -163,7 +163,16 @@ export const largeStatements: readonly LargeStatement[] = [
     () => `SELECT jsonb_array_length(body), body -> -1, jsonb_set(body, '{0,at}', '7') #> '{0}' FROM kept_documents;
       SELECT count(*) FROM kept_documents, jsonb_array_elements(body)`,
   ),
-  text("the same in COPY TO", () => "COPY kept_documents TO STDOUT"),
+  text(
+    "a join on the same",
+    () => "SELECT count(*) FROM kept_documents a JOIN kept_documents b USING (body)",
+  ),
+  text(
+    "an array of 100,000 rows, as JSON and as text",
+    () => `SELECT length(array_to_json(array_agg(r))::text), length(array_agg(r)::text)
+      FROM (SELECT g, 'row ' || g, now() FROM generate_series(1, 100000) g) r`,
+  ),
+  text("a stored jsonb in COPY TO", () => "COPY kept_documents TO STDOUT"),
   {
     name: "COPY of 200 rows of 100 kB",
     run: (client) =>

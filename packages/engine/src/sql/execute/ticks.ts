@@ -1,5 +1,5 @@
 import type { Call, Expression } from "#sql/bind/expression.ts";
-import { Jsonb, SqlArray, type Datum, type Row } from "#sql/types/datum.ts";
+import { Jsonb, SqlArray, SqlRecord, type Datum, type Row } from "#sql/types/datum.ts";
 import { Numeric } from "#sql/types/numeric.ts";
 
 /*
@@ -60,7 +60,12 @@ function ticksOfObject(value: Datum): number {
   // The most common first. Its digits cannot be counted for less than a sum costs.
   if (value instanceof Numeric) return 1;
   if (value instanceof Uint8Array) return value.length >> 2;
-  if (value instanceof SqlArray) return 4 * value.items.length;
+  if (value instanceof SqlRecord) return 1 + ticksOfRow(value.fields);
+  if (value instanceof SqlArray) {
+    const { items } = value;
+    // A longer one is looked at more closely anyway.
+    return 4 * items.length + (items.length < lookTicksMin ? ticksOfRow(items) : 0);
+  }
   // Only a walk through all of a document would tell its size.
   return value instanceof Jsonb ? callTicks : 1;
 }

@@ -228,7 +228,7 @@ export function parseArray(
 
 const arrayItemNeedsQuotes = /[ \t-\r{},"\\]/;
 
-function quoteArrayItem(text: string): string {
+export function quoteArrayItem(text: string): string {
   const readsAsNull = text.length === 4 && text.toLowerCase() === "null";
   if (text !== "" && !readsAsNull && !arrayItemNeedsQuotes.test(text)) return text;
   return `"${escaped(text, '\\"')}"`;
@@ -259,12 +259,16 @@ export function formatArray(array: SqlArray, formatElement: (datum: Datum) => st
     }
     return `{${parts.join(",")}}`;
   };
-  const body = level(0);
-  if (dimensions.every((dimension) => dimension.lowerBound === 1)) return body;
+  return boundsText(array) + level(0);
+}
+
+/** What stands before the items of an array that does not begin at 1. */
+export function boundsText({ dimensions }: SqlArray): string {
+  if (dimensions.every((dimension) => dimension.lowerBound === 1)) return "";
   const bounds = dimensions.map(
     ({ length, lowerBound }) => `[${lowerBound}:${lowerBound + length - 1}]`,
   );
-  return `${bounds.join("")}=${body}`;
+  return `${bounds.join("")}=`;
 }
 
 /** int2vector and oidvector: numbers with spaces between. */
@@ -279,6 +283,10 @@ export function parseVector(
 
 const recordFieldNeedsQuotes = /[ \t-\r(),"\\]/;
 
+export function quoteRecordField(text: string): string {
+  return text !== "" && !recordFieldNeedsQuotes.test(text) ? text : `"${escaped(text, '""')}"`;
+}
+
 /** `(1,"a b",)`: an empty place is NULL. */
 export function formatRecord(
   record: SqlRecord,
@@ -286,9 +294,7 @@ export function formatRecord(
 ): string {
   const parts = record.fields.map((field, index) => {
     if (field === null) return "";
-    const text = formatField(record.fieldTypeOids[index] ?? 0, field);
-    if (text !== "" && !recordFieldNeedsQuotes.test(text)) return text;
-    return `"${escaped(text, '""')}"`;
+    return quoteRecordField(formatField(record.fieldTypeOids[index] ?? 0, field));
   });
   return `(${parts.join(",")})`;
 }

@@ -2,6 +2,7 @@ import { oids } from "./builtin-types.ts";
 import { evaluateOnThread } from "./call-job.ts";
 import { Jsonb, SqlArray, type Datum, type Row } from "./datum.ts";
 import type { EvalContext, ScalarFunction, SetReturningFunction } from "./function.ts";
+import { partsOf } from "./nested-steps.ts";
 import { ifQuick } from "./patience.ts";
 import type { Steps } from "./steps.ts";
 import { isLargeDocument } from "./stored-jsonb.ts";
@@ -16,8 +17,11 @@ export interface CallSizes {
   readonly quickMax: number;
   /** A call on so much is not tried in one go. In between, it is tried with patience. */
   readonly longMin: number;
-  /** Arrays and documents count, too. Most functions take less time for one than it takes to pack it. */
-  readonly countsParts: boolean;
+  /**
+   * Whether arrays and documents count, too, or also all that lies in them and in rows. Most functions take less time for one than
+   * it takes to pack it.
+   */
+  readonly countsParts: "none" | "outer" | "all";
 }
 
 const names = (list: string): ReadonlySet<string> => new Set(list.split(/\s+/));
@@ -48,17 +52,19 @@ const seeking =
 /** No function has a lower `quickMax`, unless it gives rows. */
 export const quickSizeMin = 1_024;
 
-const ordinary: CallSizes = { quickMax: 16_384, longMin: longValueMin, countsParts: false };
+const ordinary: CallSizes = { quickMax: 16_384, longMin: longValueMin, countsParts: "none" };
 const ofSearch: CallSizes = { ...ordinary, longMin: 8 * longValueMin };
 const ofMatch: CallSizes = { ...ofSearch, quickMax: quickSizeMin };
 /** Only a walk through a document tells its size, so none passes for quick. */
-const ofParts: CallSizes = { ...ordinary, quickMax: quickSizeMin, countsParts: true };
+const ofParts: CallSizes = { ...ordinary, quickMax: quickSizeMin, countsParts: "outer" };
+const ofConversion: CallSizes = { ...ofParts, countsParts: "all" };
 /** The domain of a field can make a long value of a short one. */
 const ofRows: CallSizes = { ...ordinary, quickMax: 0 };
 
 /** Undefined: its calls are always made in one go. */
 export function callSizesOf(fn: ScalarFunction | SetReturningFunction): CallSizes | undefined {
   const { name, argTypes } = fn;
+  if (convertsContainers(fn)) return ofConversion;
   if (copying.has(name) || fn.volatility === "volatile" || fn.readsCatalog === true)
     return undefined;
   if (readsRows(fn)) return ofRows;
@@ -83,6 +89,14 @@ export function documentsDecodedBy(
   if (seeking.has(name) || callSizesOf(fn) !== undefined) return "none";
   const isSearched = name === "<@" ? place === 1 : (name === "@>" || name === "?") && place === 0;
   return isSearched ? "allButObjects" : "all";
+}
+
+/** Whether it has steps for an array, a row or a document among its arguments; see nested-steps.ts. */
+function convertsContainers(fn: ScalarFunction | SetReturningFunction): boolean {
+  if (fn.kind !== "scalar" || fn.steps === undefined) return false;
+  return fn.argTypes.some(
+    (oid) => oid === oids.anyarray || findType(oid)?.text.mayBeLarge === true,
+  );
 }
 
 /** A cast from a text to a composite type. */
@@ -116,7 +130,7 @@ export function isShort(value: Datum): boolean {
   return typeof value !== "object" || value === null;
 }
 
-/** To write a document with fewer parts takes some milliseconds. */
+/** To write a document or an array with fewer parts takes some milliseconds. */
 const documentPartsMax = 16_384;
 /** An item of an array counts as so many characters. */
 const itemSize = 4;
@@ -126,7 +140,9 @@ export function shareOf(args: Row, { longMin, countsParts }: CallSizes): number 
   let size = 0;
   for (const value of args) {
     if (typeof value === "string" || value instanceof Uint8Array) size += value.length;
-    else if (!countsParts) continue;
+    else if (countsParts === "none") continue;
+    else if (countsParts === "all")
+      size += (partsOf(value, documentPartsMax) * longMin) / documentPartsMax;
     else if (value instanceof SqlArray) size += itemSize * value.items.length;
     else if (value instanceof Jsonb && isLargeDocument(value, documentPartsMax)) return 1;
   }

@@ -202,14 +202,16 @@ function castVolatility(sourceOid: number, targetOid: number): "immutable" | "st
   return usesZone && source !== target ? "stable" : "immutable";
 }
 
-/** Documents are read and written in steps here as they are on their way from and to a client. */
+/** Documents are read, and large values are written, in steps here as they are on their way from and to a client. */
 function castSteps(sourceOid: number, targetOid: number): ScalarFunction["steps"] {
-  if (sourceOid === oids.text && (targetOid === oids.json || targetOid === oids.jsonb)) {
+  const isFromText = sourceOid === oids.text || sourceOid === oids.json;
+  if (isFromText && (targetOid === oids.json || targetOid === oids.jsonb)) {
     return ([text], context) => parseTextInSteps(targetOid, String(text), context);
   }
-  if (sourceOid !== oids.jsonb || targetOid !== oids.text) return undefined;
+  const isToText = targetOid === oids.text || (targetOid === oids.json && sourceOid === oids.jsonb);
+  if (!isToText || getType(sourceOid).text.mayBeLarge !== true) return undefined;
   return function* ([datum = null], context) {
-    const steps = largeTextSteps(datum, String);
+    const steps = largeTextSteps(sourceOid, datum, context);
     return steps === undefined ? formatText(sourceOid, datum, context) : yield* steps;
   };
 }

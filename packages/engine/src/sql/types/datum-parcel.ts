@@ -2,7 +2,8 @@ import { ByteReader } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
 import { Jsonb, SqlArray, type Datum, type Row } from "./datum.ts";
 import { parseJsonInSteps } from "./json-text.ts";
-import { largeTextSteps } from "./large-text.ts";
+import { documentTextSteps } from "./large-text.ts";
+import { isLargeContainer } from "./nested-steps.ts";
 import { readSpilledRow, writeSpilledRow } from "./spilled-datum.ts";
 import { stepLength, type Steps } from "./steps.ts";
 import { eachPiece } from "./text-steps.ts";
@@ -56,8 +57,9 @@ export function* pack(datum: Datum): Steps<Parcel> {
     }
     return { kind: "array", elementTypeOid, dimensions, length: items.length, runs };
   }
-  const text = datum instanceof Jsonb ? largeTextSteps(datum, String) : undefined;
-  if (text !== undefined) return { kind: "document", text: yield* text };
+  if (datum instanceof Jsonb && isLargeContainer(datum)) {
+    return { kind: "document", text: yield* documentTextSteps(datum) };
+  }
   return { kind: "other", run: runOf([[datum]]) };
 }
 

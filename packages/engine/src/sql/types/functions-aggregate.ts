@@ -382,11 +382,15 @@ function newNestedArrayAggregate(): Accumulator {
     () => {
       const [first] = arrays;
       if (first === undefined) return null;
-      return new SqlArray(
-        first.elementTypeOid,
-        arrays.flatMap((array) => array.items),
-        [{ length: arrays.length, lowerBound: 1 }, ...first.dimensions],
-      );
+      const items: Datum[] = [];
+      items.length = arrays.length * first.items.length;
+      // `flatMap` takes many times as long.
+      let next = 0;
+      for (const array of arrays) for (const item of array.items) items[next++] = item;
+      return new SqlArray(first.elementTypeOid, items, [
+        { length: arrays.length, lowerBound: 1 },
+        ...first.dimensions,
+      ]);
     },
   );
 }

@@ -20,6 +20,7 @@ import {
 } from "./define.ts";
 import type { ArgType } from "./define.ts";
 import type { EvalContext, ScalarFunction } from "./function.ts";
+import { buildingInSteps, convertingInSteps } from "./json-conversion-steps.ts";
 import { jsonKeyOf, jsonTextOf, toJsonValue } from "./json-conversion.ts";
 import {
   concatenateJson,
@@ -310,6 +311,9 @@ const builders: readonly ScalarFunction[] = [
       `[${values.map((value, index) => jsonTextOf(call.argTypes[index] ?? 0, value, context)).join(", ")}]`,
     stable,
   ),
+];
+
+const converters: readonly ScalarFunction[] = [
   nullablePolymorphic(
     "to_jsonb",
     [anyelement],
@@ -360,6 +364,9 @@ const builders: readonly ScalarFunction[] = [
     () => (array, context) => jsonTextOf(oids.anyarray, array, context),
     stable,
   ),
+];
+
+const objectsOfArrays: readonly ScalarFunction[] = [
   scalar("json_object", [textArray], json, (array) => formatMembers(objectEntries(array))),
   scalar("json_object", [textArray, textArray], json, (keys, values) =>
     formatMembers(zipEntries(keys, values)),
@@ -523,6 +530,8 @@ export const jsonFunctions: readonly ScalarFunction[] = [
   ...namedOperators,
   ...binary.functions,
   ...textual.functions,
-  ...builders,
+  ...builders.map(buildingInSteps),
+  ...converters.map(convertingInSteps),
+  ...objectsOfArrays,
   ...changes,
 ];

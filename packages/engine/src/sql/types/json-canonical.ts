@@ -1,7 +1,8 @@
 import { assert } from "#base/assert.ts";
-import { ByteReader } from "#base/byte-reader.ts";
+import { ByteReader, MalformedBytes } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
 import { readStoredNumeric, skipStoredNumeric, storeNumeric } from "./builtin/numeric.ts";
+import { specialHeads } from "./builtin/short-numeric.ts";
 import type { JsonValue } from "./datum.ts";
 import { isKeyBehind, jsonTags, readJson, storeJson } from "./json-bytes.ts";
 import { compareNumeric, trimScale } from "./numeric.ts";
@@ -12,68 +13,92 @@ import { compareNumeric, trimScale } from "./numeric.ts";
  * times the memory of the bytes.
  */
 
-/** Of a stored document; the reader's own bytes if they are canonical, as most are. */
-export function canonicalBytes(reader: ByteReader): Uint8Array {
-  const { source } = reader;
-  const trimmer = new Trimmer(reader);
-  if (trimmer.pass()) return trimmer.finish();
-  return canonicalBytesOf(readJson(new ByteReader(source)));
+export interface Canonical {
+  readonly bytes: Uint8Array;
+  /** As `skipJson` counts them. Whoever keeps a key asks for that next. */
+  readonly partCount: number;
 }
 
-export function canonicalBytesOf(value: JsonValue): Uint8Array {
+/** Of a stored document; the same bytes if they are canonical, as most are. */
+export function canonicalOfStored(stored: Uint8Array): Canonical {
+  return trimmed(stored) ?? canonicalOf(readJson(new ByteReader(stored)));
+}
+
+export function canonicalOf(value: JsonValue): Canonical {
   const writer = new ByteWriter();
   storeJson(writer, value);
-  const trimmer = new Trimmer(new ByteReader(writer.view()));
-  assert(trimmer.pass(), "the keys of a decoded document are out of order");
-  return trimmer.finish();
+  const canonical = trimmed(writer.view());
+  assert(canonical !== undefined, "the keys of a decoded document are out of order");
+  return canonical;
 }
 
-/** Passes over a stored document, and copies it from the first number on that has to be trimmed. */
-class Trimmer {
-  readonly #reader: ByteReader;
-  #writer: ByteWriter | undefined;
-  #copied = 0;
-
-  constructor(reader: ByteReader) {
-    this.#reader = reader;
-  }
-
-  /** False if keys are out of order, as format 1 may have them. */
-  pass(): boolean {
-    const reader = this.#reader;
-    const tag = reader.u8();
-    if (tag === jsonTags.string) reader.skip(reader.varint());
-    else if (tag === jsonTags.number) this.#number();
-    if (tag !== jsonTags.array && tag !== jsonTags.object) return true;
-    let keyStart = 0;
-    let keyBytes = 0;
-    for (let left = reader.varint(); left > 0; left--) {
-      if (tag === jsonTags.object) {
-        const start = reader.offset;
-        reader.skip(reader.varint());
-        const bytes = reader.offset - start;
-        if (!isKeyBehind(reader.source, start, bytes, keyStart, keyBytes)) return false;
-        keyStart = start;
-        keyBytes = bytes;
-      }
-      if (!this.pass()) return false;
+/**
+ * Copies the document from the first number on that has to be trimmed. Undefined if keys are out of order, as format 1 may have
+ * them. What is common takes no call: a large document is often the first, and meets code that is not compiled yet.
+ */
+function trimmed(source: Uint8Array): Canonical | undefined {
+  const reader = new ByteReader(source);
+  let writer: ByteWriter | undefined;
+  let copied = 0;
+  let partCount = 0;
+  /** Three numbers for each container around the present one. */
+  const outer: number[] = [];
+  let left = 1;
+  /** Where the last key lies, together with its length; -1 in an array. */
+  let keyStart = -1;
+  let keyBytes = 0;
+  for (let at = 0; left > 0 || outer.length > 0;) {
+    if (left-- === 0) {
+      keyBytes = outer.pop() ?? 0;
+      keyStart = outer.pop() ?? 0;
+      left = outer.pop() ?? 0;
+      continue;
     }
-    return true;
+    if (keyStart >= 0) {
+      const start = at;
+      const length = source[at] ?? 0x80;
+      at = length < 0x80 ? at + 1 + length : stringEnd(reader, at);
+      const bytes = at - start;
+      if (bytes <= keyBytes && !isKeyBehind(source, start, bytes, keyStart, keyBytes))
+        return undefined;
+      keyStart = start;
+      keyBytes = bytes;
+    }
+    const tag = source[at++] ?? 0xff;
+    const first = source[at] ?? 0x80;
+    if (tag === jsonTags.string) {
+      at = first < 0x80 ? at + 1 + first : stringEnd(reader, at);
+    } else if (tag === jsonTags.number && first === specialHeads && source[at + 1] !== 0) {
+      // An integer of one varint.
+      for (at++; (source[at++] ?? 0) >= 0x80;);
+    } else if (tag === jsonTags.number) {
+      if (skipStoredNumeric(movedTo(reader, at))) {
+        (writer ??= new ByteWriter(source.length)).rawPart(source, copied, at);
+        storeNumeric(writer, trimScale(readStoredNumeric(new ByteReader(source, at))));
+        copied = reader.offset;
+      }
+      at = reader.offset;
+    } else if (tag === jsonTags.array || tag === jsonTags.object) {
+      outer.push(left, keyStart, keyBytes);
+      left = first < 0x80 ? first : movedTo(reader, at).varint();
+      at = first < 0x80 ? at + 1 : reader.offset;
+      partCount += left;
+      keyStart = tag === jsonTags.object ? 0 : -1;
+      keyBytes = 0;
+    } else if (tag > jsonTags.object) {
+      throw new MalformedBytes(`jsonb tag ${tag}`);
+    }
   }
+  return { bytes: writer?.rawPart(source, copied, source.length).view() ?? source, partCount };
+}
 
-  finish(): Uint8Array {
-    const { source } = this.#reader;
-    return this.#writer?.rawPart(source, this.#copied, source.length).view() ?? source;
-  }
+function movedTo(reader: ByteReader, at: number): ByteReader {
+  reader.skip(at - reader.offset);
+  return reader;
+}
 
-  #number(): void {
-    const { source, offset } = this.#reader;
-    if (!skipStoredNumeric(this.#reader)) return;
-    const writer = (this.#writer ??= new ByteWriter(source.length));
-    writer.rawPart(source, this.#copied, offset);
-    storeNumeric(writer, trimScale(readStoredNumeric(new ByteReader(source, offset))));
-    this.#copied = this.#reader.offset;
-  }
+function stringEnd(reader: ByteReader, at: number): number {
+  return movedTo(reader, at).varint() + reader.offset;
 }
 
 /** By tags: null < string < number < false < true < array < object. */

@@ -26,7 +26,7 @@ function nested<T>(array: SqlArray, leaf: (item: Datum) => T, join: (parts: T[])
 }
 
 /** Field names of a record, f1, f2 … when it has none. */
-function fieldName(names: readonly string[] | undefined, index: number): string {
+export function fieldName(names: readonly string[] | undefined, index: number): string {
   return names?.[index] ?? `f${index + 1}`;
 }
 
@@ -60,7 +60,10 @@ export function toJsonValue(typeOid: number, datum: Datum, context: InputContext
 const headsByNames = new WeakMap<readonly string[], readonly string[]>();
 
 /** What stands before the value of each field. */
-function memberHeads(names: readonly string[] | undefined, count: number): readonly string[] {
+export function memberHeads(
+  names: readonly string[] | undefined,
+  count: number,
+): readonly string[] {
   const known = names && headsByNames.get(names);
   if (known?.length === count) return known;
   const heads = Array.from(

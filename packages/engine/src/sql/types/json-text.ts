@@ -475,7 +475,7 @@ export function isLarge(value: JsonValue, partsMax = stepLength): boolean {
 }
 
 /** Stops counting soon after it is clear that there are many. */
-function countParts(value: JsonValue, before: number, partsMax: number): number {
+export function countParts(value: JsonValue, before: number, partsMax: number): number {
   const isArray = isJsonArray(value);
   if (!isArray && !isJsonObject(value)) return before;
   let count = before + (isArray ? value.length : value.size);

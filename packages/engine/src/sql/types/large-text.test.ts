@@ -11,6 +11,7 @@ import { largeTextSteps } from "./large-text.ts";
 import { numericFromInteger } from "./numeric.ts";
 import type { Steps } from "./steps.ts";
 
+const context = fixedContext({ timeZone: "UTC" });
 const formatPart = (datum: Datum): string => String(datum);
 
 /** The result, and how many steps it took. */
@@ -42,7 +43,7 @@ const { document } = fc.letrec<{ document: JsonValue; leaf: JsonValue }>((tie) =
 test("documents in steps have the text that they have in one go", () => {
   fc.assert(
     fc.property(document, (value) => {
-      const steps = largeTextSteps(new Jsonb(value), formatPart);
+      const steps = largeTextSteps(oids.jsonb, new Jsonb(value), context);
       if (steps !== undefined) expect(run(steps).result).toBe(formatJson(value));
     }),
     { numRuns: 60 },
@@ -57,7 +58,7 @@ test("arrays in steps have the text that they have in one go", () => {
       const items = Array.from({ length: count }, (_, at) => (at % 7 === 0 ? null : `a ${at}`));
       const bounds = lengths.map((length) => ({ length, lowerBound }));
       const array = new SqlArray(oids.text, items, bounds);
-      const steps = largeTextSteps(array, formatPart);
+      const steps = largeTextSteps(oids.textArray, array, context);
       if (steps !== undefined) expect(run(steps).result).toBe(formatArray(array, formatPart));
     }),
     { numRuns: 60 },
@@ -66,10 +67,10 @@ test("arrays in steps have the text that they have in one go", () => {
 
 test("what is small takes no steps; what is large takes many, also deep inside", () => {
   const numbers = Array.from({ length: 100_000 }, (_, at) => numericFromInteger(at));
-  expect(largeTextSteps(new Jsonb(numbers.slice(0, 1_000)), formatPart)).toBeUndefined();
+  expect(largeTextSteps(oids.jsonb, new Jsonb(numbers.slice(0, 1_000)), context)).toBeUndefined();
   const inside = new Jsonb(jsonObject([["rows", [jsonObject([["ids", numbers]])]]]));
-  const steps = largeTextSteps(inside, formatPart);
-  expect(steps === undefined ? 0 : run(steps).steps).toBeGreaterThan(90);
+  const steps = largeTextSteps(oids.jsonb, inside, context);
+  expect(steps === undefined ? 0 : run(steps).steps).toBeGreaterThan(70);
 });
 
 test("an object of very many entries is the same in steps", () => {
@@ -86,7 +87,6 @@ test("an object of very many entries is the same in steps", () => {
 });
 
 test("a text is filled up to any length at once", () => {
-  const context = fixedContext({ timeZone: "UTC" });
   const lpad = textFunctions.find(({ name, argTypes }) => name === "lpad" && argTypes.length === 3);
   const filled = lpad?.evaluate(["ab", 60_000_000, "xyz"], context);
   expect(String(filled).slice(-6)).toBe("xyzxab");

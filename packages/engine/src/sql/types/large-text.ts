@@ -1,65 +1,80 @@
-import { formatArray } from "./array-text.ts";
-import { Jsonb, SqlArray } from "./datum.ts";
-import type { Datum, JsonValue } from "./datum.ts";
+import { boundsText, escaped, quoteArrayItem, quoteRecordField } from "./array-text.ts";
+import { oids } from "./builtin-types.ts";
+import { checkJoinedLength } from "./characters.ts";
+import type { Datum, Jsonb, JsonValue } from "./datum.ts";
+import type { InputContext } from "./format-settings.ts";
 import { formatJson, isJsonArray, isJsonObject, isLarge, quoteJsonString } from "./json-text.ts";
-import { stepLength, type Steps } from "./steps.ts";
-import { isLargeDocument, StoredJsonb } from "./stored-jsonb.ts";
+import { chained, convertInSteps, isLargeContainer, type Conversion } from "./nested-steps.ts";
+import type { Steps } from "./steps.ts";
+import { valueInSteps } from "./stored-jsonb.ts";
+import { eachPiece } from "./text-steps.ts";
+import { getType, isTrueArrayType } from "./type.ts";
 
-/** The texts of values with very many parts, which take seconds to make. */
+/* The texts of values with very many parts, which take seconds to make. */
 
 /** The same text as the type's formatter gives, in steps; undefined when one step is enough. */
 export function largeTextSteps(
+  typeOid: number,
   datum: Datum,
-  formatElement: (datum: Datum) => string,
+  context: InputContext,
 ): Steps<string> | undefined {
-  if (datum instanceof Jsonb) {
-    return isLargeDocument(datum, stepLength) ? documentSteps(datum) : undefined;
-  }
-  if (datum instanceof SqlArray && datum.items.length > stepLength) {
-    return arraySteps(datum, formatElement);
-  }
-  return undefined;
+  return isLargeContainer(datum) ? convertInSteps(typeOid, datum, asText(context)) : undefined;
 }
 
-function* documentSteps(document: Jsonb): Steps<string> {
-  const value = document instanceof StoredJsonb ? yield* document.valueInSteps() : document.value;
-  return yield* jsonSteps(value);
+function asText(context: InputContext): Conversion<string> {
+  return {
+    context,
+    inOneGo(typeOid, place) {
+      const format = getType(typeOid).text.formatter(context);
+      if (place === "top") return format;
+      if (place === "item")
+        return (item) => (item === null ? "NULL" : quoteArrayItem(format(item)));
+      return (field) => (field === null ? "" : quoteRecordField(format(field)));
+    },
+    elementOid(typeOid, array) {
+      if (typeOid === oids.recordArray) return array.elementTypeOid;
+      // The type says how items are written: an oid[] may stand for a regclass[].
+      return isTrueArrayType(typeOid) ? getType(typeOid).elementOid : undefined;
+    },
+    document: documentTextSteps,
+    join: (items) => items.join(","),
+    list: (items, whole) => `${whole ? boundsText(whole) : ""}{${chained(items, ",")}}`,
+    record: (_, fields) => `(${chained(fields, ",")})`,
+    *embed(text, place) {
+      if (!text.includes(",")) return (place === "item" ? quoteArrayItem : quoteRecordField)(text);
+      let quoted = "";
+      yield* eachPiece(text, (piece) => {
+        quoted += escaped(String(piece), place === "item" ? '\\"' : '""');
+        checkJoinedLength(quoted.length);
+      });
+      return `"${quoted}"`;
+    },
+  };
 }
+
+export function* documentTextSteps(document: Jsonb): Steps<string> {
+  return yield* jsonSteps(yield* valueInSteps(document));
+}
+
+/** Characters of a document that are written in one step. */
+const stepCharacters = 16_384;
 
 function* jsonSteps(value: JsonValue): Steps<string> {
   const isArray = isJsonArray(value);
   if ((!isArray && !isJsonObject(value)) || !isLarge(value)) return formatJson(value);
-  let whole = "";
+  const steps: string[] = [];
   let step: string[] = [];
-  const endStep = (): void => {
-    whole += `${whole === "" ? "" : ", "}${step.join(", ")}`;
-    step = [];
-  };
+  let length = 0;
   for (const [key, item] of value.entries()) {
     const text = isLarge(item) ? yield* jsonSteps(item) : formatJson(item);
     step.push(typeof key === "string" ? `${quoteJsonString(key)}: ${text}` : text);
-    if (step.length < stepLength) continue;
-    endStep();
+    length += text.length + 8;
+    if (length < stepCharacters) continue;
+    steps.push(text.length < stepCharacters ? step.join(", ") : chained(step, ", "));
+    step = [];
+    length = 0;
     yield;
   }
-  if (step.length > 0) endStep();
+  const whole = chained([...steps, ...step], ", ");
   return isArray ? `[${whole}]` : `{${whole}}`;
-}
-
-function* arraySteps(array: SqlArray, formatElement: (datum: Datum) => string): Steps<string> {
-  const { elementTypeOid, items, dimensions } = array;
-  const [outer, ...inner] = dimensions;
-  const isPlain = dimensions.every(({ lowerBound }) => lowerBound === 1);
-  if (outer === undefined || !isPlain) return formatArray(array, formatElement);
-  const width = items.length / outer.length;
-  const length = Math.max(1, Math.floor(stepLength / width));
-  let whole = "{";
-  for (let at = 0; at < items.length; at += length * width) {
-    const part = items.slice(at, at + length * width);
-    const bounds = [{ length: part.length / width, lowerBound: 1 }, ...inner];
-    const text = formatArray(new SqlArray(elementTypeOid, part, bounds), formatElement);
-    whole += `${at === 0 ? "" : ","}${text.slice(1, -1)}`;
-    yield;
-  }
-  return `${whole}}`;
 }

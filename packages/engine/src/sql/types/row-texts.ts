@@ -1,40 +1,38 @@
 import type { Datum, Row } from "./datum.ts";
 import type { InputContext } from "./format-settings.ts";
 import { largeTextSteps } from "./large-text.ts";
+import { isLargeContainer } from "./nested-steps.ts";
 import type { Steps } from "./steps.ts";
-import { getType, type SqlType } from "./type.ts";
+import type { SqlType } from "./type.ts";
 
 /** The texts of those values of a result's next row that take long. They are made in steps, so that writing the row need not pause. */
 export class RowTexts {
-  /** Columns whose values may have very many parts, and how one of those is written. */
-  readonly #large: readonly {
-    readonly index: number;
-    readonly formatPart: (part: Datum) => string;
-  }[];
+  /** Columns whose values may have very many parts. */
+  readonly #large: readonly { readonly index: number; readonly typeOid: number }[];
+  readonly #context: InputContext;
   /** By their columns: one datum may stand in two, and have another text in each. */
   readonly #texts = new Map<number, { readonly datum: Datum; readonly text: string }>();
 
   /** Undefined stands for a column that needs no text. */
   constructor(types: readonly (SqlType | undefined)[], context: InputContext) {
-    this.#large = types.flatMap((type, index) => {
-      if (type?.text.mayBeLarge !== true) return [];
-      const part = type.elementOid === 0 ? type : getType(type.elementOid);
-      return [{ index, formatPart: part.text.formatter(context) }];
-    });
+    this.#large = types.flatMap((type, index) =>
+      type?.text.mayBeLarge === true ? [{ index, typeOid: type.oid }] : [],
+    );
+    this.#context = context;
   }
 
   /** Undefined: the row has no such values. */
   prepare(row: Row): Steps<void> | undefined {
-    for (const { index, formatPart } of this.#large) {
-      if (largeTextSteps(row[index] ?? null, formatPart) !== undefined) return this.#prepare(row);
+    for (const { index } of this.#large) {
+      if (isLargeContainer(row[index] ?? null)) return this.#prepare(row);
     }
     return undefined;
   }
 
   *#prepare(row: Row): Steps<void> {
-    for (const { index, formatPart } of this.#large) {
+    for (const { index, typeOid } of this.#large) {
       const datum = row[index] ?? null;
-      const steps = largeTextSteps(datum, formatPart);
+      const steps = largeTextSteps(typeOid, datum, this.#context);
       if (steps !== undefined) this.#texts.set(index, { datum, text: yield* steps });
     }
   }

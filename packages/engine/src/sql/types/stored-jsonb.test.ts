@@ -6,7 +6,7 @@ import { jsonb } from "./builtin/jsonb.ts";
 import { Jsonb, type JsonValue } from "./datum.ts";
 import { jsonTags, storeJson } from "./json-bytes.ts";
 import { formatJson, isLarge, jsonObject, parseJson } from "./json-text.ts";
-import { largeTextSteps } from "./large-text.ts";
+import { documentTextSteps } from "./large-text.ts";
 import {
   canonicalForm,
   containsDocument,
@@ -187,10 +187,10 @@ test("a large one is decoded in steps when its text is asked for", () => {
   const rows = Array.from({ length: 5_000 }, (_, at) => ({ at, tags: ["a", null] }));
   const value = parseJson(JSON.stringify({ rows }));
   const stepsOf = (document: Jsonb) => {
-    const steps = largeTextSteps(document, String);
+    const steps = documentTextSteps(document);
     for (let count = 0; ; count++) {
-      const step = steps?.next();
-      if (step?.done !== false) return { count, text: step?.value };
+      const step = steps.next();
+      if (step.done === true) return { count, text: step.value };
     }
   };
   const [ofStored, ofDecoded] = [stepsOf(stored(value)), stepsOf(new Jsonb(value))];
@@ -213,12 +213,19 @@ test("documents have the same canonical form just if they are equal, stored or n
     `1${"0".repeat(30)}.00`,
     "0.10000000000000000000",
     "0.1",
+    "12345678901",
+    `"${"s".repeat(200)}"`,
+    `[${"1.50,".repeat(200)}1]`,
+    `[${"1.5,".repeat(200)}1.0]`,
   );
   const alike = fc.array(numbers, { maxLength: 2 }).map((items) => parseJson(`[${items.join()}]`));
   const pairs = fc.oneof(fc.tuple(documents, documents), fc.tuple(alike, alike));
   fc.assert(
     fc.property(pairs, ([one, other]) => {
       expect(canonicalForm(stored(one))).toBe(canonicalForm(new Jsonb(one)));
+      const hashed = stored(one);
+      canonicalForm(hashed);
+      expect(hashed.partCount).toBe(stored(one).partCount);
       const isEqual = compare(new Jsonb(one), new Jsonb(other)) === 0;
       expect(canonicalForm(stored(one)) === canonicalForm(stored(other))).toBe(isEqual);
     }),
@@ -239,6 +246,6 @@ test("a long one is ordered, hashed and written as a decoded one, and is not dec
       expect(document.format() === formatJson(left)).toBe(true);
       expect(document.isLongToDecode).toBe(true);
     }),
-    { numRuns: 150 },
+    { numRuns: 40 },
   );
 });

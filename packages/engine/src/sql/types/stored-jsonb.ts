@@ -10,7 +10,7 @@ import {
   skipJson,
   storedKey,
 } from "./json-bytes.ts";
-import { canonicalBytes, canonicalBytesOf, compareCanonical } from "./json-canonical.ts";
+import { canonicalOf, canonicalOfStored, compareCanonical } from "./json-canonical.ts";
 import {
   atPath,
   containsJson,
@@ -20,8 +20,8 @@ import {
   jsonTypeName,
   memberOf,
 } from "./json-operations.ts";
-import { formatJson, isJsonArray, isJsonObject, isLarge } from "./json-text.ts";
-import type { Steps } from "./steps.ts";
+import { countParts, formatJson, isJsonArray, isJsonObject, isLarge } from "./json-text.ts";
+import { stepLength, type Steps } from "./steps.ts";
 import { formatStoredJson, formattedBytesMax } from "./stored-json-text.ts";
 
 /** To decode a document takes about as long as so many searches in its bytes. */
@@ -79,9 +79,10 @@ export class StoredJsonb extends Jsonb {
   /** See json-canonical.ts; a character for each byte. */
   get canonical(): string {
     if (this.#canonical !== undefined) return this.#canonical;
-    const reader = this.#reader();
-    const bytes = canonicalBytes(reader);
-    return (this.#canonical = bytes === reader.source ? this.bytes : latin1Of(bytes));
+    const { source } = this.#reader();
+    const { bytes, partCount } = canonicalOfStored(source);
+    this.#partCount = partCount;
+    return (this.#canonical = bytes === source ? this.bytes : latin1Of(bytes));
   }
 
   hasMorePartsThan(partsMax: number): boolean {
@@ -172,7 +173,7 @@ export function canonicalForm(document: Jsonb): string {
   if (document instanceof StoredJsonb) return document.canonical;
   let form = canonicalForms.get(document);
   if (form === undefined) {
-    form = latin1Of(canonicalBytesOf(document.value));
+    form = latin1Of(canonicalOf(document.value).bytes);
     if (form.length > lent.length) canonicalForms.set(document, form);
   }
   return form;
@@ -262,6 +263,17 @@ export function isSearchable(document: Jsonb): document is StoredJsonb & { isSea
 
 export function isLongToDecode(value: Datum): value is StoredJsonb & { isLongToDecode: true } {
   return value instanceof StoredJsonb && value.isLongToDecode;
+}
+
+export function* valueInSteps(document: Jsonb): Steps<JsonValue> {
+  return document instanceof StoredJsonb ? yield* document.valueInSteps() : document.value;
+}
+
+/** Above `partsMax` just if it has more; otherwise a guess. */
+export function partsOfDocument(document: Jsonb, partsMax: number): number {
+  if (!(document instanceof StoredJsonb)) return countParts(document.value, 0, partsMax);
+  if (document.hasMorePartsThan(partsMax)) return partsMax + 1;
+  return Math.min(partsMax, stepLength, document.bytes.length / 8);
 }
 
 /** As `isLarge`, without decoding it. */

@@ -44,12 +44,24 @@ export function arrayOrder(element: TypeOrder<Datum>): TypeOrder<SqlArray> {
   };
 }
 
+/** A hash table asks for the key of a value again each time that it finds it, so that of a longer array is kept. */
+const keptKeyItemsMin = 256;
+
 export function arrayHash(element: TypeHash<Datum>): TypeHash<SqlArray> {
   const hashAt = (): TypeHash<Datum> => element;
+  const keptKeys = new WeakMap<SqlArray, string>();
   return {
-    key: ({ dimensions, items }) => {
-      const bounds = dimensions.map((one) => `${one.lowerBound}+${one.length}`);
-      return `${bounds.join(",")}|${listKey(items, hashAt)}`;
+    key: (array) => {
+      const { dimensions, items } = array;
+      const isKept = items.length >= keptKeyItemsMin;
+      const known = isKept ? keptKeys.get(array) : undefined;
+      if (known !== undefined) return known;
+      const writer = new ByteWriter(64 + 9 * items.length).varint(dimensions.length);
+      for (const { length, lowerBound } of dimensions)
+        writer.varint(length).signedVarint(lowerBound);
+      const key = listKey(items, hashAt, writer);
+      if (isKept) keptKeys.set(array, key);
+      return key;
     },
   };
 }

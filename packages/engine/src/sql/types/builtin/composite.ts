@@ -39,6 +39,7 @@ export function compositeType(oid: number, arrayOid: number, types: TypeDirector
       parse: (text, context) => parseRecord(oid, text, context, types),
       formatter: recordFormatter(types),
       dependsOn: "labels",
+      mayBeLarge: true,
       // A field may be one of a time.
       isTimeDependent: (text) => /now|today|tomorrow|yesterday/i.test(text),
     },

@@ -1,8 +1,12 @@
+import { ByteReader } from "#base/byte-reader.ts";
+import { ByteWriter } from "#base/byte-writer.ts";
+import { numberOf } from "#base/int64.ts";
 import type { BinaryReader } from "#sql/types/binary-reader.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
 import type { SqlType, TypeHash, TypeOrder } from "#sql/types/sql-type.ts";
 import { readBinary, writeBinary } from "#sql/types/type-parts.ts";
+import { isSmall } from "./bigint-forms.ts";
 import { int32Bytes } from "./number-forms.ts";
 
 /* What arrays and records share: lists of values that may be null. */
@@ -27,21 +31,30 @@ export function compareLists(
   return left.length - right.length;
 }
 
-/** Each part carries its length, so that no two lists share a key. */
+const partTags = { null: 0, string: 1, number: 2, bigint: 3, boolean: 4, nan: 5 } as const;
+
+/** Adds the items to a key, which has a character for each byte. Each says its kind and has an end, so no two lists share a key. */
 export function listKey(
   items: readonly Datum[],
   hashAt: (index: number) => TypeHash<Datum>,
+  writer = new ByteWriter(),
 ): string {
-  let key = "";
-  for (const [index, item] of items.entries()) {
-    if (item === null) {
-      key += "n;";
-      continue;
-    }
-    const part = String(hashAt(index).key(item));
-    key += `${part.length}:${part};`;
+  for (let index = 0; index < items.length; index++) {
+    const item = items[index] ?? null;
+    const part = item === null ? null : hashAt(index).key(item);
+    if (part === null) writer.u8(partTags.null);
+    else if (typeof part === "string") writer.u8(partTags.string).string(part);
+    else if (typeof part === "boolean") writer.u8(partTags.boolean).boolean(part);
+    else if (typeof part === "bigint") writeBigintPart(writer, part);
+    else if (Number.isNaN(part)) writer.u8(partTags.nan);
+    else writer.u8(partTags.number).f64(part === 0 ? 0 : part);
   }
-  return key;
+  return new ByteReader(writer.view()).latin1(writer.length);
+}
+
+function writeBigintPart(writer: ByteWriter, part: bigint): void {
+  if (isSmall(part)) writer.u8(partTags.number).f64(numberOf(part));
+  else writer.u8(partTags.bigint).string(part.toString());
 }
 
 export function readField(type: SqlType, reader: BinaryReader, context: InputContext): Datum {

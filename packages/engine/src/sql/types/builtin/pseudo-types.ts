@@ -120,6 +120,7 @@ export function recordArray({ order, hash }: SqlType, types: TypeDirectory): Sql
   return {
     ...type,
     elementOid: oids.record,
+    text: { ...type.text, mayBeLarge: true },
     ioPrefix: "array_",
     order: order && arrayOrder(order),
     hash: hash && arrayHash(hash),

@@ -180,6 +180,7 @@ export function recordType(types: TypeDirectory): SqlType {
       },
       formatter: recordFormatter(types),
       dependsOn: "catalog",
+      mayBeLarge: true,
     },
     binary: {
       read: (reader, context) => readRecord(reader, context, types),
