@@ -172,6 +172,12 @@ export const largeStatements: readonly LargeStatement[] = [
     () => `SELECT length(array_to_json(array_agg(r))::text), length(array_agg(r)::text)
       FROM (SELECT g, 'row ' || g, now() FROM generate_series(1, 100000) g) r`,
   ),
+  text(
+    "aggregates of aggregates of 60,000 rows, as JSON",
+    () => `SELECT length(jsonb_agg(k)::text) FROM (
+      SELECT g % 2, json_agg(r) AS texts, jsonb_agg(r) AS documents
+      FROM (SELECT g, 'row ' || g AS name FROM generate_series(1, 60000) g) r GROUP BY 1) k`,
+  ),
   text("a stored jsonb in COPY TO", () => "COPY kept_documents TO STDOUT"),
   {
     name: "COPY of 200 rows of 100 kB",

@@ -356,12 +356,12 @@ test.each([
   `md5(translate(${long()}::citext, 'A', 'x'))`,
   `md5(to_json(${long()})::text)`,
   `md5(jsonb_strip_nulls(${document}::jsonb)::text)`,
-  `md5(array_to_string(array_fill(date '2020-01-02' + id, '{70000}'), ','))`,
+  `md5(array_fill(date '2020-01-02' + id, '{70000}')::text[]::text)`,
   `md5(('{' || repeat('1.0,', 70000) || id || '}')::numeric[]::text)`,
   `(array_fill(id / 3.0, '{70000}')::numeric(9, 2)[])[70000]`,
   `(array_fill(v::varchar, '{70000}')::varchar(1)[])[70000]`,
   // The catalog is not there, so the thread gives this one back.
-  `md5(array_to_string(array_fill('glad'::mood, ARRAY[70000 + id]), ','))`,
+  `md5(array_fill('glad'::mood, ARRAY[70000 + id])::text[]::text)`,
   `${long()}::int`,
   `repeat(v, 700000) ~ '('`,
   // These texts are not long, but their patterns take many steps.

@@ -2,7 +2,7 @@ import { oids } from "./builtin-types.ts";
 import { evaluateOnThread } from "./call-job.ts";
 import { Jsonb, SqlArray, type Datum, type Row } from "./datum.ts";
 import type { EvalContext, ScalarFunction, SetReturningFunction } from "./function.ts";
-import { partsOf } from "./nested-steps.ts";
+import { oneGoPartsMax, partsOf } from "./nested-steps.ts";
 import { ifQuick } from "./patience.ts";
 import type { Steps } from "./steps.ts";
 import { isLargeDocument } from "./stored-jsonb.ts";
@@ -40,8 +40,7 @@ const searching =
 const matching = /^(!?~\*?|regexp_\w+|substring)$/;
 
 /** These do more for each item of an array, or each part of a document, than it takes to pack it. */
-const writingParts =
-  names(`array_to_string array_to_json to_json to_jsonb jsonb_pretty jsonb_strip_nulls hstore_to_json
+const writingParts = names(`to_json to_jsonb jsonb_pretty jsonb_strip_nulls hstore_to_json
   hstore_to_json_loose hstore_to_jsonb_loose`);
 
 /** These find their way in the bytes of a stored document, or do not look at it. */
@@ -94,8 +93,10 @@ export function documentsDecodedBy(
 /** Whether it has steps for an array, a row or a document among its arguments; see nested-steps.ts. */
 function convertsContainers(fn: ScalarFunction | SetReturningFunction): boolean {
   if (fn.kind !== "scalar" || fn.steps === undefined) return false;
+  const isLarge = (oid: number): boolean =>
+    oid === oids.anyarray || findType(oid)?.text.mayBeLarge === true;
   return fn.argTypes.some(
-    (oid) => oid === oids.anyarray || findType(oid)?.text.mayBeLarge === true,
+    (oid) => isLarge(oid) || (oid === oids.json && fn.returnType === oids.jsonb),
   );
 }
 
@@ -130,8 +131,6 @@ export function isShort(value: Datum): boolean {
   return typeof value !== "object" || value === null;
 }
 
-/** To write a document or an array with fewer parts takes some milliseconds. */
-const documentPartsMax = 16_384;
 /** An item of an array counts as so many characters. */
 const itemSize = 4;
 
@@ -142,9 +141,9 @@ export function shareOf(args: Row, { longMin, countsParts }: CallSizes): number 
     if (typeof value === "string" || value instanceof Uint8Array) size += value.length;
     else if (countsParts === "none") continue;
     else if (countsParts === "all")
-      size += (partsOf(value, documentPartsMax) * longMin) / documentPartsMax;
+      size += (partsOf(value, oneGoPartsMax) * longMin) / oneGoPartsMax;
     else if (value instanceof SqlArray) size += itemSize * value.items.length;
-    else if (value instanceof Jsonb && isLargeDocument(value, documentPartsMax)) return 1;
+    else if (value instanceof Jsonb && isLargeDocument(value, oneGoPartsMax)) return 1;
   }
   return size / longMin;
 }

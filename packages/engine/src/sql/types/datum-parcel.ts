@@ -3,7 +3,7 @@ import { ByteWriter } from "#base/byte-writer.ts";
 import { Jsonb, SqlArray, type Datum, type Row } from "./datum.ts";
 import { parseJsonInSteps } from "./json-text.ts";
 import { documentTextSteps } from "./large-text.ts";
-import { isLargeContainer } from "./nested-steps.ts";
+import { isLargeDocument } from "./stored-jsonb.ts";
 import { readSpilledRow, writeSpilledRow } from "./spilled-datum.ts";
 import { stepLength, type Steps } from "./steps.ts";
 import { eachPiece } from "./text-steps.ts";
@@ -57,7 +57,7 @@ export function* pack(datum: Datum): Steps<Parcel> {
     }
     return { kind: "array", elementTypeOid, dimensions, length: items.length, runs };
   }
-  if (datum instanceof Jsonb && isLargeContainer(datum)) {
+  if (datum instanceof Jsonb && isLargeDocument(datum, stepLength)) {
     return { kind: "document", text: yield* documentTextSteps(datum) };
   }
   return { kind: "other", run: runOf([[datum]]) };

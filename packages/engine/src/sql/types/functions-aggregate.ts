@@ -1,16 +1,14 @@
 import { SqlError } from "#base/errors.ts";
 import { arrayOf } from "./array-text.ts";
-import { oids } from "./builtin-types.ts";
 import { comparatorFor } from "./compare.ts";
-import { Interval, Jsonb, SqlArray } from "./datum.ts";
-import type { Datum, JsonValue } from "./datum.ts";
+import { Interval, SqlArray } from "./datum.ts";
+import type { Datum } from "./datum.ts";
 import {
   accumulator,
   aggregate,
   any,
   anyarray,
   anyenum,
-  anyelement,
   anynonarray,
   bool,
   bytea,
@@ -20,8 +18,6 @@ import {
   int4,
   int8,
   interval,
-  json,
-  jsonb,
   numeric,
   polymorphicAggregate,
   text,
@@ -30,15 +26,12 @@ import {
 import type { ArgType } from "./define.ts";
 import type { Accumulator, AggregateFunction } from "./function.ts";
 import { addIntervals, divideInterval } from "./interval-arithmetic.ts";
-import { formatJson, jsonObject, jsonObjectSteps } from "./json-text.ts";
-import { jsonTextOf, toJsonValue } from "./json-conversion.ts";
 import { checkInt8, toFloat4 } from "./number-conversion.ts";
 import type { Numeric } from "./numeric.ts";
 import { coefficientAt, finiteNumeric, numericFromBigint } from "./numeric.ts";
 import { addNumeric, divideNumeric } from "./numeric-arithmetic.ts";
-import { stepLength, type Steps } from "./steps.ts";
-import { builtinTypes, isArrayType } from "./type.ts";
-import { isComposite } from "./user-type.ts";
+import { builtinTypes } from "./type.ts";
+import { jsonAggregates } from "./functions-json-aggregate.ts";
 import { statisticsAggregates } from "./functions-statistics.ts";
 
 const countAggregates: readonly AggregateFunction[] = [
@@ -413,110 +406,6 @@ const collections: readonly AggregateFunction[] = [
     anyarray,
     () => newNestedArrayAggregate,
     collecting,
-  ),
-];
-
-/** Joins texts a step at a time, so that the end of very many has little left to do. */
-class JoinedTexts {
-  readonly #separator: string;
-  #joined: string | undefined;
-  #latest: string[] = [];
-
-  constructor(separator: string) {
-    this.#separator = separator;
-  }
-
-  add(text: string): void {
-    if (this.#latest.length === stepLength) {
-      this.#joined = this.text;
-      this.#latest = [];
-    }
-    this.#latest.push(text);
-  }
-
-  get text(): string {
-    const latest = this.#latest.join(this.#separator);
-    return this.#joined === undefined ? latest : this.#joined + this.#separator + latest;
-  }
-}
-
-function newJsonArray(typeOid: number, isBinary: boolean): () => Accumulator {
-  return () => {
-    const values: JsonValue[] = [];
-    // json_agg puts arrays and rows on lines of their own.
-    const isStructured = typeOid === oids.record || isComposite(typeOid) || isArrayType(typeOid);
-    const texts = new JoinedTexts(",");
-    let count = 0;
-    return {
-      add: (args, context) => {
-        const value = args[0] ?? null;
-        const space = count++ === 0 ? "" : isStructured && value !== null ? " \n " : " ";
-        if (isBinary) values.push(toJsonValue(typeOid, value, context));
-        else texts.add(space + jsonTextOf(typeOid, value, context));
-      },
-      result: () => {
-        if (count === 0) return null;
-        if (isBinary) return new Jsonb(values.slice());
-        return `[${texts.text}]`;
-      },
-    };
-  };
-}
-
-function* objectSteps(entries: readonly [string, JsonValue][]): Steps<Datum> {
-  return new Jsonb(yield* jsonObjectSteps(entries));
-}
-
-function newJsonObject(valueOid: number, keyOid: number, isBinary: boolean): () => Accumulator {
-  return () => {
-    const entries: [string, JsonValue][] = [];
-    const texts = new JoinedTexts(", ");
-    let count = 0;
-    return {
-      add: (args, context) => {
-        const [key = null, value = null] = args;
-        if (key === null) {
-          throw new SqlError("invalid_parameter_value", "field name must not be null");
-        }
-        const keyValue = toJsonValue(keyOid, key, context);
-        const keyText = typeof keyValue === "string" ? keyValue : formatJson(keyValue);
-        count++;
-        if (isBinary) entries.push([keyText, toJsonValue(valueOid, value, context)]);
-        else texts.add(`${formatJson(keyText)} : ${jsonTextOf(valueOid, value, context)}`);
-      },
-      result: () => {
-        if (count === 0) return null;
-        return isBinary ? new Jsonb(jsonObject(entries)) : `{ ${texts.text} }`;
-      },
-      resultSteps: () => (entries.length > stepLength ? objectSteps(entries) : undefined),
-    };
-  };
-}
-
-const jsonAggregates: readonly AggregateFunction[] = [
-  polymorphicAggregate(
-    "jsonb_agg",
-    [anyelement],
-    jsonb,
-    (call) => newJsonArray(call.argTypes[0] ?? 0, true),
-    collecting,
-  ),
-  polymorphicAggregate(
-    "json_agg",
-    [anyelement],
-    json,
-    (call) => newJsonArray(call.argTypes[0] ?? 0, false),
-    collecting,
-  ),
-  ...(["jsonb_object_agg", "json_object_agg"] as const).map((name) =>
-    polymorphicAggregate(
-      name,
-      [any, any],
-      name === "jsonb_object_agg" ? jsonb : json,
-      (call) =>
-        newJsonObject(call.argTypes[1] ?? 0, call.argTypes[0] ?? 0, name === "jsonb_object_agg"),
-      collecting,
-    ),
   ),
 ];
 

@@ -54,6 +54,7 @@ import {
   isSearchable,
   itemOfDocument,
   lengthOfDocument,
+  StoredJsonb,
   memberOfDocument,
   typeOfDocument,
 } from "./stored-jsonb.ts";
@@ -114,6 +115,7 @@ const textualForm: JsonForm<string> = {
 
 function textIn<T extends Datum>(form: JsonForm<T>, part: T | undefined): string | null {
   if (part === undefined) return null;
+  if (part instanceof StoredJsonb && (part.isArray || part.isSearchable)) return part.format();
   const value = form.read(part);
   if (value === null) return null;
   if (typeof value === "string") return value;

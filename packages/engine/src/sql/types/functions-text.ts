@@ -12,7 +12,7 @@ import {
   translateCharacters,
   trimCharacters,
 } from "./characters.ts";
-import type { Datum, SqlArray } from "./datum.ts";
+import { SqlArray, type Datum } from "./datum.ts";
 import {
   anyarray,
   anyelement,
@@ -32,6 +32,9 @@ import {
   textArray,
   variadicAny,
 } from "./define.ts";
+import { writingInSteps } from "./large-text.ts";
+import { chained, partsOf } from "./nested-steps.ts";
+import { stepLength, type Steps } from "./steps.ts";
 import { findPart } from "./find-part.ts";
 import type { EvalContext, ScalarFunction } from "./function.ts";
 import { formatMessage } from "./format-function.ts";
@@ -428,6 +431,29 @@ function arrayToString(
   return parts.join(delimiter);
 }
 
+function* arrayToStringSteps(
+  [array, delimiter, nullText = null]: readonly Datum[],
+  context: EvalContext,
+): Steps<Datum> {
+  if (!(array instanceof SqlArray) || typeof delimiter !== "string") return null;
+  const shownNull = typeof nullText === "string" ? nullText : null;
+  const texts: string[] = [];
+  let length = 0;
+  for (let at = 0; at < array.items.length; yield) {
+    const items: Datum[] = [];
+    for (let parts = 0; parts < stepLength && at < array.items.length; at++) {
+      const item = array.items[at] ?? null;
+      if (item !== null || shownNull !== null) items.push(item);
+      parts += 1 + partsOf(item, stepLength);
+    }
+    if (items.length === 0) continue;
+    const text = arrayToString(arrayOf(array.elementTypeOid, items), delimiter, shownNull, context);
+    checkJoinedLength((length += text.length));
+    texts.push(text);
+  }
+  return chained(texts, delimiter);
+}
+
 const lists: readonly ScalarFunction[] = [
   nullableScalar("string_to_array", [text, text], textArray, (source, delimiter) =>
     stringToArray(source, delimiter, null),
@@ -463,11 +489,11 @@ export const textFunctions: readonly ScalarFunction[] = [
   ...pieces,
   ...cases,
   ...paddings,
-  ...concatenations,
+  ...concatenations.map((fn) => writingInSteps(fn, () => fn.name === "format")),
   plainFormat,
   ...counting,
   ...quoting,
-  ...lists,
+  ...lists.map((fn) => (fn.name === "array_to_string" ? { ...fn, steps: arrayToStringSteps } : fn)),
   ...conversions,
 ];
 

@@ -1,12 +1,12 @@
 import { oids } from "./builtin-types.ts";
-import { Jsonb, type Datum, type JsonValue } from "./datum.ts";
+import { Jsonb, type JsonValue } from "./datum.ts";
 import type { InputContext } from "./format-settings.ts";
 import type { ScalarFunction } from "./function.ts";
 import { fieldName, jsonTextOf, memberHeads, toJsonValue } from "./json-conversion.ts";
-import { jsonObject } from "./json-text.ts";
+import { jsonObject, parseJsonInSteps } from "./json-text.ts";
 import { documentTextSteps } from "./large-text.ts";
-import { chained, convertInSteps, isLargeContainer } from "./nested-steps.ts";
-import type { Container, Conversion } from "./nested-steps.ts";
+import { chained, convertingArguments, convertInSteps, isLargeValue } from "./nested-steps.ts";
+import type { Conversion, LargeValue } from "./nested-steps.ts";
 import type { Steps } from "./steps.ts";
 import { valueInSteps } from "./stored-jsonb.ts";
 
@@ -35,56 +35,52 @@ function asJsonValue(context: InputContext): Conversion<JsonValue> {
     context,
     inOneGo: (typeOid) => (datum) => toJsonValue(typeOid, datum, context),
     elementOid: (_, array) => array.elementTypeOid,
-    document: valueInSteps,
+    document: (document) =>
+      typeof document === "string" ? parseJsonInSteps(document) : valueInSteps(document),
     list: (items) => items,
     record: ({ fieldNames }, fields) =>
       jsonObject(fields.map((field, at) => [fieldName(fieldNames, at), field])),
   };
 }
 
-/** As a value of `json` or `jsonb`. */
-function* documentSteps(
-  documentOid: number,
+export function jsonTextSteps(
   typeOid: number,
-  datum: Container,
+  value: LargeValue,
   context: InputContext,
-): Steps<Datum> {
-  if (documentOid === oids.json) return yield* convertInSteps(typeOid, datum, asJsonText(context));
-  return new Jsonb(yield* convertInSteps(typeOid, datum, asJsonValue(context)));
+): Steps<string> {
+  return convertInSteps(typeOid, value, asJsonText(context));
+}
+
+export function jsonValueSteps(
+  typeOid: number,
+  value: LargeValue,
+  context: InputContext,
+): Steps<JsonValue> {
+  return convertInSteps(typeOid, value, asJsonValue(context));
+}
+
+function* jsonbSteps(typeOid: number, value: LargeValue, context: InputContext): Steps<Jsonb> {
+  return new Jsonb(yield* jsonValueSteps(typeOid, value, context));
 }
 
 /** For to_json and its like, whose result is their first argument as a document, unless the second asks for line feeds. */
 export function convertingInSteps(fn: ScalarFunction): ScalarFunction {
-  const { specialise, argTypes, returnType } = fn;
+  const { specialise } = fn;
+  const [typeOid = 0] = fn.argTypes;
+  const convert = fn.returnType === oids.json ? jsonTextSteps : jsonbSteps;
   return {
     ...fn,
     specialise: specialise && ((call) => convertingInSteps(specialise(call))),
     *steps([value = null, isPretty], context) {
-      if (isPretty === true || !isLargeContainer(value)) return undefined;
-      return yield* documentSteps(returnType, argTypes[0] ?? 0, value, context);
+      if (isPretty === true || !isLargeValue(typeOid, value)) return undefined;
+      return yield* convert(typeOid, value, context);
     },
   };
 }
 
-/** For json_build_object and its like, which take an argument that is a document as it is. */
+/** For json_build_object and its like. */
 export function buildingInSteps(fn: ScalarFunction): ScalarFunction {
-  const { specialise, returnType } = fn;
-  if (specialise === undefined) return fn;
-  return {
-    ...fn,
-    specialise: (call) => ({
-      ...specialise(call),
-      *steps(args, context) {
-        // A thread would quote long strings for a json; a jsonb takes them as they are.
-        if (returnType === oids.json && !args.some(isLargeContainer)) return undefined;
-        const [values, argTypes] = [[...args], [...call.argTypes]];
-        for (const [at, value] of args.entries()) {
-          if (!isLargeContainer(value)) continue;
-          values[at] = yield* documentSteps(returnType, argTypes[at] ?? 0, value, context);
-          argTypes[at] = returnType;
-        }
-        return specialise({ ...call, argTypes }).evaluate(values, context);
-      },
-    }),
-  };
+  return fn.returnType === oids.json
+    ? convertingArguments(fn, jsonTextSteps, (typeOid) => typeOid !== oids.json)
+    : convertingArguments(fn, jsonbSteps, () => false);
 }

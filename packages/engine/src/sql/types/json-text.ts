@@ -38,7 +38,7 @@ export function inKeyOrder(map: ReadonlyMap<string, JsonValue>): JsonObject {
 
 /** The same for very many entries. */
 export function* jsonObjectSteps(
-  entries: readonly (readonly [string, JsonValue])[],
+  entries: Iterable<readonly [string, JsonValue]>,
 ): Steps<JsonObject> {
   const keyed: { readonly key: string; readonly length: number; readonly item: JsonValue }[] = [];
   for (const [key, item] of entries) {

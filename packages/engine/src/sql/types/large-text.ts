@@ -3,8 +3,15 @@ import { oids } from "./builtin-types.ts";
 import { checkJoinedLength } from "./characters.ts";
 import type { Datum, Jsonb, JsonValue } from "./datum.ts";
 import type { InputContext } from "./format-settings.ts";
+import type { ScalarFunction } from "./function.ts";
 import { formatJson, isJsonArray, isJsonObject, isLarge, quoteJsonString } from "./json-text.ts";
-import { chained, convertInSteps, isLargeContainer, type Conversion } from "./nested-steps.ts";
+import {
+  chained,
+  convertingArguments,
+  convertInSteps,
+  isLargeValue,
+  type Conversion,
+} from "./nested-steps.ts";
 import type { Steps } from "./steps.ts";
 import { valueInSteps } from "./stored-jsonb.ts";
 import { eachPiece } from "./text-steps.ts";
@@ -18,7 +25,19 @@ export function largeTextSteps(
   datum: Datum,
   context: InputContext,
 ): Steps<string> | undefined {
-  return isLargeContainer(datum) ? convertInSteps(typeOid, datum, asText(context)) : undefined;
+  return isLargeValue(typeOid, datum) ? convertInSteps(typeOid, datum, asText(context)) : undefined;
+}
+
+/** For a function that takes the text of each argument. */
+export function writingInSteps(
+  fn: ScalarFunction,
+  quotes: (typeOid: number) => boolean,
+): ScalarFunction {
+  return convertingArguments(
+    fn,
+    (typeOid, value, context) => convertInSteps(typeOid, value, asText(context)),
+    quotes,
+  );
 }
 
 function asText(context: InputContext): Conversion<string> {
@@ -52,8 +71,8 @@ function asText(context: InputContext): Conversion<string> {
   };
 }
 
-export function* documentTextSteps(document: Jsonb): Steps<string> {
-  return yield* jsonSteps(yield* valueInSteps(document));
+export function* documentTextSteps(document: Jsonb | string): Steps<string> {
+  return typeof document === "string" ? document : yield* jsonSteps(yield* valueInSteps(document));
 }
 
 /** Characters of a document that are written in one step. */

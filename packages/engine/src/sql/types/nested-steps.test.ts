@@ -7,7 +7,9 @@ import { callSizesOf, evaluateLong, shareOf } from "./call-size.ts";
 import { hashKeyFor } from "./compare.ts";
 import { Jsonb, SqlArray, SqlRecord, type Datum } from "./datum.ts";
 import type { ScalarFunction } from "./function.ts";
+import { jsonAggregates } from "./functions-json-aggregate.ts";
 import { jsonFunctions } from "./functions-json.ts";
+import { textFunctions } from "./functions-text.ts";
 import { formatJson } from "./json-text.ts";
 import { largeTextSteps } from "./large-text.ts";
 import { allSteps } from "./steps.ts";
@@ -49,13 +51,19 @@ const documents = fc.tuple(lengths, texts).map(([length, text]): Typed => ({
   oid: oids.jsonb,
   datum: new Jsonb(Array.from({ length }, () => text)),
 }));
+const jsonTexts = documents.map(({ datum }): Typed => ({
+  oid: oids.json,
+  datum: ` ${textOf(datum)}`.padEnd(40_000),
+}));
 const shapes = fc
   .tuple(lengths, fc.nat(2))
   .map(([length, kind]) => [[length], [2, length], [length, 2]][kind] ?? []);
 const flatArrays = fc
   .tuple(fc.oneof(scalars, fc.array(scalars, { maxLength: 2 }).map(recordOf)), shapes, fc.nat(1))
   .map(([item, shape, lowerBound]) => arrayWith(item, shape, lowerBound));
-const records = fc.array(fc.oneof(scalars, documents, flatArrays), { maxLength: 3 }).map(recordOf);
+const records = fc
+  .array(fc.oneof(scalars, documents, jsonTexts, flatArrays), { maxLength: 3 })
+  .map(recordOf);
 const outerArrays = fc.oneof(records, documents).map((item) => arrayWith(item, [3]));
 const values = fc.oneof(
   flatArrays,
@@ -65,7 +73,7 @@ const values = fc.oneof(
 );
 
 function called(name: string, argTypes: readonly number[]): ScalarFunction {
-  const open = jsonFunctions.findLast((fn) => fn.name === name);
+  const open = [...jsonFunctions, ...textFunctions].findLast((fn) => fn.name === name);
   if (open?.kind !== "scalar") throw new Error(`no function ${name}`);
   return open.specialise?.({ argTypes, returnType: open.returnType }) ?? open;
 }
@@ -86,12 +94,12 @@ test("values within values have the text in steps that they have in one go", () 
   expect(largeCount).toBeGreaterThan(10);
 });
 
-test.each(["to_json", "to_jsonb", "json_build_array", "jsonb_build_object"])(
+test.each(["to_json", "to_jsonb", "json_build_array", "jsonb_build_object", "concat_ws"])(
   "%s gives in steps what it gives in one go",
   (name) => {
     fc.assert(
       fc.property(values, (value) => {
-        const args = name.includes("build") ? [{ oid: oids.text, datum: "k" }, value] : [value];
+        const args = !name.startsWith("to_") ? [{ oid: oids.text, datum: "k" }, value] : [value];
         const fn = called(
           name,
           args.map(({ oid }) => oid),
@@ -102,6 +110,61 @@ test.each(["to_json", "to_jsonb", "json_build_array", "jsonb_build_object"])(
       }),
       { numRuns: 60 },
     );
+  },
+);
+
+test("array_to_string gives in steps what it gives in one go, also across many nulls", () => {
+  const sparse = arrayOf(
+    oids.text,
+    Array.from({ length: 5_000 }, (_, at) => (at % 2_400 === 2_000 ? "" : null)),
+  );
+  const fn = called("array_to_string", []);
+  fc.assert(
+    fc.property(
+      fc.oneof(flatArrays, outerArrays),
+      fc.constantFrom(null, "", "*"),
+      ({ datum }, nullText) => {
+        for (const args of [
+          [datum, ";", nullText],
+          [sparse, ";", nullText],
+          [datum, null, nullText],
+        ]) {
+          expect(allSteps(evaluateLong(fn, args, context)) === fn.evaluate(args, context)).toBe(
+            true,
+          );
+        }
+      },
+    ),
+    { numRuns: 30 },
+  );
+});
+
+test.each(jsonAggregates.map((open) => [open.name, open] as const))(
+  "%s converts large values in steps at its end, and keeps their places",
+  (name, open) => {
+    const large = arrayWith({ oid: oids.int4, datum: 1 }, [20_000]);
+    const given = [
+      arrayOf(oids.int4, [2]),
+      large.datum,
+      null,
+      large.datum,
+      large.datum,
+      arrayOf(oids.int4, [3]),
+    ];
+    const hasKeys = name.includes("object");
+    const argTypes = hasKeys ? [oids.int4, large.oid] : [large.oid];
+    const accumulator = open
+      .specialise?.({ argTypes, returnType: open.returnType })
+      .newAccumulator();
+    for (const [at, value] of given.entries()) {
+      accumulator?.add(hasKeys ? [at, value] : [value], context);
+      // As a window asks for it.
+      if (at === 1) accumulator?.result(context);
+    }
+    expect([...(accumulator?.resultSteps?.() ?? [])].length).toBeGreaterThan(30);
+    const items = given.map((value) => (value instanceof SqlArray ? value.items : null));
+    const result: unknown = JSON.parse(String(textOf(accumulator?.result(context) ?? null)));
+    expect(result).toEqual(hasKeys ? Object.fromEntries(items.entries()) : items);
   },
 );
 

@@ -2,14 +2,19 @@ import { oids } from "./builtin-types.ts";
 import { checkJoinedLength } from "./characters.ts";
 import { Jsonb, SqlArray, SqlRecord, type Datum } from "./datum.ts";
 import type { InputContext } from "./format-settings.ts";
+import type { ScalarFunction } from "./function.ts";
 import { completeRecord } from "./record-fields.ts";
 import { stepLength, type Steps } from "./steps.ts";
 import { partsOfDocument } from "./stored-jsonb.ts";
+import { longValueMin } from "./text-steps.ts";
 
 /* Arrays, rows and documents lie in one another, and any of them may be large. This is the one walk that converts them in steps. */
 
-/** To copy so many characters takes about as long as to convert a short value. */
-const partLength = 256;
+/** To parse so many characters of a `json` takes about as long as to convert a short value. */
+const partLength = 32;
+
+/** To convert a value with no more parts takes up to some 30 ms. */
+export const oneGoPartsMax = 16_384;
 
 /** Of items, fields and members at all depths; a long string counts as several. Above `partsMax` it stops. */
 export function partsOf(datum: Datum, partsMax: number): number {
@@ -25,15 +30,21 @@ export function partsOf(datum: Datum, partsMax: number): number {
   return parts;
 }
 
-export type Container = SqlArray | SqlRecord | Jsonb;
+/** A string is the text of a `json`. */
+export type LargeValue = SqlArray | SqlRecord | Jsonb | string;
 
-function isContainer(datum: Datum): datum is Container {
+function isDivisible(typeOid: number, datum: Datum): datum is LargeValue {
+  if (typeof datum !== "object") return typeOid === oids.json;
   return datum instanceof SqlArray || datum instanceof SqlRecord || datum instanceof Jsonb;
 }
 
-/** Whether one step is too little for it. */
-export function isLargeContainer(datum: Datum): datum is Container {
-  return isContainer(datum) && partsOf(datum, stepLength) > stepLength;
+/** By default: whether one step is too little for it. */
+export function isLargeValue(
+  typeOid: number,
+  datum: Datum,
+  partsMax = stepLength,
+): datum is LargeValue {
+  return isDivisible(typeOid, datum) && partsOf(datum, partsMax) > partsMax;
 }
 
 /** Where a value stands. */
@@ -46,7 +57,8 @@ export interface Conversion<Result> {
   inOneGo(typeOid: number, place: Place): (datum: Datum) => Result;
   /** Undefined: such an array is converted in one go. */
   elementOid(typeOid: number, array: SqlArray): number | undefined;
-  document(document: Jsonb): Steps<Result>;
+  /** Of a `jsonb`, or the text of a `json`. */
+  document(document: Jsonb | string): Steps<Result>;
   /** Only where results are texts: makes one of neighbouring items. */
   readonly join?: (items: readonly Result[]) => Result;
   /** One dimension of an array; `whole` is given for the outermost. */
@@ -59,7 +71,7 @@ export interface Conversion<Result> {
 /** The same as `conversion.inOneGo` gives at the top. */
 export function convertInSteps<Result>(
   typeOid: number,
-  datum: Container,
+  datum: LargeValue,
   conversion: Conversion<Result>,
 ): Steps<Result> {
   return new Walk(conversion).large(typeOid, datum, "top");
@@ -74,10 +86,10 @@ class Walk<Result> {
     this.#conversion = conversion;
   }
 
-  *large(typeOid: number, datum: Container, place: Place): Steps<Result> {
+  *large(typeOid: number, datum: LargeValue, place: Place): Steps<Result> {
     const conversion = this.#conversion;
     let result: Result;
-    if (datum instanceof Jsonb) {
+    if (datum instanceof Jsonb || typeof datum === "string") {
       result = yield* conversion.document(datum);
     } else if (datum instanceof SqlRecord) {
       result = yield* this.#record(completeRecord(datum, conversion.context));
@@ -95,7 +107,7 @@ class Walk<Result> {
     let length = 0;
     for (const [at, field] of record.fields.entries()) {
       const typeOid = record.fieldTypeOids[at] ?? oids.text;
-      const result = this.#isLarge(field)
+      const result = this.#isLarge(typeOid, field)
         ? yield* this.large(typeOid, field, "field")
         : this.#conversion.inOneGo(typeOid, "field")(field);
       fields.push(result);
@@ -119,7 +131,8 @@ class Walk<Result> {
       const item = array.items[place] ?? null;
       let result: Result;
       if (inner.length > 0) result = yield* this.#dimension(array, elementOid, depth + 1, place);
-      else if (this.#isLarge(item)) result = yield* this.large(elementOid, item, "item");
+      else if (this.#isLarge(elementOid, item))
+        result = yield* this.large(elementOid, item, "item");
       else result = convert(item);
       results.push(result);
       length = this.#lengthWith(result, length);
@@ -136,10 +149,10 @@ class Walk<Result> {
   }
 
   /** Counts it, too. */
-  #isLarge(datum: Datum): datum is Container {
+  #isLarge(typeOid: number, datum: Datum): datum is LargeValue {
     const parts = partsOf(datum, stepLength);
     this.#parts += 1 + parts;
-    return parts > stepLength && isContainer(datum);
+    return parts > stepLength && isDivisible(typeOid, datum);
   }
 
   /** An array may have one long value a million times, so its text is refused as it grows. */
@@ -162,4 +175,38 @@ export function chained(texts: readonly string[], separator: string): string {
   for (const [at, text] of texts.entries()) whole += at === 0 ? text : separator + text;
   checkJoinedLength(whole.length);
   return whole;
+}
+
+/**
+ * Gives steps to a function of arguments of any types, which would do the same with a large one after `convert` has made a value of
+ * the function's own type of it. Long strings of the types that it `quotes` leave the call to a thread.
+ */
+export function convertingArguments(
+  fn: ScalarFunction,
+  convert: (typeOid: number, value: LargeValue, context: InputContext) => Steps<Datum>,
+  quotes: (typeOid: number) => boolean,
+): ScalarFunction {
+  const { specialise, returnType } = fn;
+  if (specialise === undefined) return fn;
+  return {
+    ...fn,
+    specialise: (call) => ({
+      ...specialise(call),
+      *steps(args, context) {
+        const [values, argTypes] = [[...args], [...call.argTypes]];
+        let quotedLength = 0;
+        for (const [at, value] of args.entries()) {
+          if (typeof value === "string" && quotes(argTypes[at] ?? 0)) quotedLength += value.length;
+        }
+        if (quotedLength >= longValueMin) return undefined;
+        for (const [at, value] of args.entries()) {
+          const typeOid = argTypes[at] ?? 0;
+          if (!isLargeValue(typeOid, value)) continue;
+          values[at] = yield* convert(typeOid, value, context);
+          argTypes[at] = returnType;
+        }
+        return specialise({ ...call, argTypes }).evaluate(values, context);
+      },
+    }),
+  };
 }

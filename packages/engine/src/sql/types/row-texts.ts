@@ -1,7 +1,7 @@
 import type { Datum, Row } from "./datum.ts";
 import type { InputContext } from "./format-settings.ts";
 import { largeTextSteps } from "./large-text.ts";
-import { isLargeContainer } from "./nested-steps.ts";
+import { isLargeValue } from "./nested-steps.ts";
 import type { Steps } from "./steps.ts";
 import type { SqlType } from "./type.ts";
 
@@ -23,8 +23,8 @@ export class RowTexts {
 
   /** Undefined: the row has no such values. */
   prepare(row: Row): Steps<void> | undefined {
-    for (const { index } of this.#large) {
-      if (isLargeContainer(row[index] ?? null)) return this.#prepare(row);
+    for (const { index, typeOid } of this.#large) {
+      if (isLargeValue(typeOid, row[index] ?? null)) return this.#prepare(row);
     }
     return undefined;
   }

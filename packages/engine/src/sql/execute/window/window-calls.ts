@@ -169,7 +169,8 @@ export class CallRun {
         running.result = undefined;
       }
       if (running.result === undefined) {
-        running.result = running.accumulator.result(context);
+        const steps = running.accumulator.resultSteps?.();
+        running.result = steps === undefined ? running.accumulator.result(context) : yield* steps;
         // Aggregates that collect values need memory that grows with the square of the number of rows.
         if (fn.keepsArguments) {
           memory.grow(datumBytes(running.result));
