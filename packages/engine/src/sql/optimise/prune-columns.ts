@@ -9,7 +9,7 @@ import {
   mapPlanExpressions,
   pushesLeftRow,
 } from "#sql/bind/plan-walk.ts";
-import type { JoinPlan, OutputColumn, QueryPlan } from "#sql/bind/query-plan.ts";
+import type { JoinPlan, OutputColumn, QueryPlan, WindowPlan } from "#sql/bind/query-plan.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
 import { visitSlots } from "./expression-facts.ts";
 import { keepsLeftRows } from "./idle-joins.ts";
@@ -173,11 +173,16 @@ function pruneThrough(
   };
 }
 
-function pruneWindow(
-  plan: QueryPlan & { readonly kind: "window" },
-  needed: ReadonlySet<number>,
-): Pruned {
-  const width = plan.input.columns.length;
+function pruneWindow(whole: WindowPlan, needed: ReadonlySet<number>): Pruned {
+  const width = whole.input.columns.length;
+  let hasEffects = false;
+  mapOwnExpressions(whole, (expression) => {
+    hasEffects ||= isVolatile(expression);
+    return expression;
+  });
+  const isKept = (_: unknown, index: number): boolean => hasEffects || needed.has(width + index);
+  const plan = { ...whole, calls: whole.calls.filter(isKept) };
+  if (plan.calls.length === 0) return prune(plan.input, needed);
   const used = new Set([...needed].filter((slot) => slot < width));
   mapOwnExpressions(plan, (expression) => {
     addSlots(used, expression);
@@ -187,16 +192,11 @@ function pruneWindow(
   const moved = mapOwnExpressions(plan, (expression) => move(expression, input.places));
   assert(moved.kind === "window", "a walk keeps the kind of a node");
   const places = new Map(input.places);
-  const newWidth = input.plan.columns.length;
-  plan.calls.forEach((_, index) => places.set(width + index, newWidth + index));
-  return {
-    plan: {
-      ...moved,
-      input: input.plan,
-      columns: [...input.plan.columns, ...plan.columns.slice(width)],
-    },
-    places,
-  };
+  const columns = [...input.plan.columns];
+  whole.columns.slice(width).forEach((column, index) => {
+    if (isKept(column, index)) places.set(width + index, columns.push(column) - 1);
+  });
+  return { plan: { ...moved, input: input.plan, columns }, places };
 }
 
 function pruneAggregate(
