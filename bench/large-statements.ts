@@ -178,6 +178,11 @@ export const largeStatements: readonly LargeStatement[] = [
       SELECT g % 2, json_agg(r) AS texts, jsonb_agg(r) AS documents
       FROM (SELECT g, 'row ' || g AS name FROM generate_series(1, 60000) g) r GROUP BY 1) k`,
   ),
+  text(
+    "unnest of 1,000,000 numbers, and the items of a stored jsonb as texts",
+    () => `SELECT count(*) FROM unnest(array_fill(1, '{1000000}'));
+      SELECT count(*) FROM kept_documents, jsonb_array_elements_text(body)`,
+  ),
   text("a stored jsonb in COPY TO", () => "COPY kept_documents TO STDOUT"),
   {
     name: "COPY of 200 rows of 100 kB",

@@ -2,7 +2,7 @@ import { SqlError } from "#base/errors.ts";
 import { splitText } from "./array-text.ts";
 import { oids } from "./builtin-types.ts";
 import { SqlArray, timestampInfinity } from "./datum.ts";
-import type { Datum, Interval } from "./datum.ts";
+import type { Datum, Interval, Row } from "./datum.ts";
 import {
   anyarray,
   anyelement,
@@ -24,6 +24,7 @@ import { addToTimestamp, addToTimestamptz } from "./datetime-arithmetic.ts";
 import { intervalSpan } from "./interval-arithmetic.ts";
 import { binaryForm, textualForm, type JsonForm } from "./json-form.ts";
 import { isJsonArray, isJsonObject } from "./json-text.ts";
+import { lazyMap } from "./lazy-map.ts";
 import { numericOne, compareNumeric, numericSign } from "./numeric.ts";
 import type { Numeric } from "./numeric.ts";
 import { addNumeric } from "./numeric-arithmetic.ts";
@@ -128,7 +129,7 @@ const arrays: readonly SetReturningFunction[] = [
     "unnest",
     [anyarray],
     anyelement,
-    () => (array) => array.items.map((item) => [item]),
+    () => (array) => lazyMap(array.items, (item) => [item]),
   ),
   setReturning("generate_subscripts", [anyarray, int4], int4, (array, dimension) =>
     subscripts(array, dimension, false),
@@ -151,7 +152,10 @@ function jsonSets<T extends Datum>(form: JsonForm<T>): SetReturningFunction[] {
   };
   // The two types complain in words of their own.
   const isBinary = prefix === "jsonb";
-  const items = (document: T, functionName: string): readonly T[] => {
+  // A part of a `json` may be an error, which PostgreSQL raises before it gives any row.
+  const rowsOf = <Part>(parts: Iterable<Part>, make: (part: Part) => Row): Iterable<Row> =>
+    isBinary ? lazyMap(parts, make) : [...parts].map(make);
+  const items = (document: T, functionName: string): Iterable<T> => {
     const value = form.read(document);
     if (isJsonArray(value)) return form.items(document);
     const isObject = isJsonObject(value);
@@ -159,7 +163,7 @@ function jsonSets<T extends Datum>(form: JsonForm<T>): SetReturningFunction[] {
     const what = isObject ? "an object" : "a scalar";
     throw new SqlError("invalid_parameter_value", `cannot extract elements from ${what}`);
   };
-  const members = (document: T, functionName: string): readonly (readonly [string, T])[] => {
+  const members = (document: T, functionName: string): Iterable<readonly [string, T]> => {
     const value = form.read(document);
     if (isJsonObject(value)) return form.members(document);
     if (isBinary) throw cannotCall(functionName, "a non-object");
@@ -178,7 +182,7 @@ function jsonSets<T extends Datum>(form: JsonForm<T>): SetReturningFunction[] {
       elements,
       [type],
       type,
-      (document) => items(document, elements).map((item) => [item]),
+      (document) => rowsOf(items(document, elements), (item) => [item]),
       {
         columns: [{ name: "value", typeOid: type.oid }],
       },
@@ -187,7 +191,7 @@ function jsonSets<T extends Datum>(form: JsonForm<T>): SetReturningFunction[] {
       `${elements}_text`,
       [type],
       text,
-      (document) => items(document, `${elements}_text`).map((item) => [asText(item)]),
+      (document) => rowsOf(items(document, `${elements}_text`), (item) => [asText(item)]),
       { columns: [{ name: "value", typeOid: oids.text }] },
     ),
     setReturning(each, [type], record, (document) => members(document, each), {
@@ -197,12 +201,12 @@ function jsonSets<T extends Datum>(form: JsonForm<T>): SetReturningFunction[] {
       `${each}_text`,
       [type],
       record,
-      (document) => members(document, `${each}_text`).map(([key, item]) => [key, asText(item)]),
+      (document) => rowsOf(members(document, `${each}_text`), ([key, item]) => [key, asText(item)]),
       { columns: pair(oids.text) },
     ),
     setReturning(keys, [type], text, (document) => {
       const value = form.read(document);
-      if (isJsonObject(value)) return form.members(document).map(([key]) => [key]);
+      if (isJsonObject(value)) return rowsOf(form.members(document), ([key]) => [key]);
       throw cannotCall(keys, isJsonArray(value) ? "an array" : "a scalar");
     }),
   ];

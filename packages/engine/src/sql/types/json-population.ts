@@ -91,7 +91,7 @@ function readArray<T extends Datum>(form: JsonForm<T>, document: T, target: Targ
   const read = (part: T, place: readonly number[]): void => {
     const level = place.length;
     if (!isJsonArray(form.read(part))) throw expectedArray(target.key, place);
-    const parts = form.items(part);
+    const parts = [...form.items(part)];
     for (const [index, item] of parts.entries()) {
       if (depth === Infinity && !isJsonArray(form.read(item))) depth = level + 1;
       if (level + 1 < depth) read(item, [...place, index]);

@@ -245,7 +245,8 @@ export function documentAtPath(document: Jsonb, steps: readonly string[]): Jsonb
 
 /** document @> wanted */
 export function containsDocument(document: Jsonb, wanted: JsonValue): boolean {
-  if (!isSearchable(document) || !isJsonObject(wanted)) return containsJson(document.value, wanted);
+  if (!isSearchable(document)) return containsJson(document.value, wanted);
+  if (!isJsonObject(wanted)) return false;
   for (const [key, item] of wanted) {
     const member = memberOfDocument(document, key);
     if (member === undefined) return false;
