@@ -2,8 +2,8 @@ import { oids } from "./builtin-types.ts";
 import { Jsonb, type JsonValue } from "./datum.ts";
 import type { InputContext } from "./format-settings.ts";
 import type { ScalarFunction } from "./function.ts";
-import { fieldName, jsonTextOf, memberHeads, toJsonValue } from "./json-conversion.ts";
-import { jsonObject, parseJsonInSteps } from "./json-text.ts";
+import { jsonTextOf, memberHeads, objectOfFields, toJsonValue } from "./json-conversion.ts";
+import { parseJsonInSteps } from "./json-text.ts";
 import { documentTextSteps } from "./large-text.ts";
 import { chained, convertingArguments, convertInSteps, isLargeValue } from "./nested-steps.ts";
 import type { Conversion, LargeValue } from "./nested-steps.ts";
@@ -38,8 +38,7 @@ function asJsonValue(context: InputContext): Conversion<JsonValue> {
     document: (document) =>
       typeof document === "string" ? parseJsonInSteps(document) : valueInSteps(document),
     list: (items) => items,
-    record: ({ fieldNames }, fields) =>
-      jsonObject(fields.map((field, at) => [fieldName(fieldNames, at), field])),
+    record: ({ fieldNames }, fields) => objectOfFields(fieldNames, fields),
   };
 }
 

@@ -1,9 +1,9 @@
 import { SqlError } from "#base/errors.ts";
 import { oids } from "./builtin-types.ts";
 import { Jsonb, SqlArray, SqlRecord } from "./datum.ts";
-import type { Datum, JsonValue } from "./datum.ts";
+import type { Datum, JsonObject, JsonValue } from "./datum.ts";
 import type { InputContext } from "./format-settings.ts";
-import { jsonObject, parseJson, quoteJsonString } from "./json-text.ts";
+import { compareJsonKeys, inKeyOrder, parseJson, quoteJsonString } from "./json-text.ts";
 import { completeRecord } from "./record-fields.ts";
 import { formatDocument } from "./stored-jsonb.ts";
 import { getType } from "./type.ts";
@@ -25,14 +25,44 @@ function nested<T>(array: SqlArray, leaf: (item: Datum) => T, join: (parts: T[])
   return level(0);
 }
 
+function isPlainText(typeOid: number, datum: Datum): datum is string {
+  return typeof datum === "string" && (typeOid === oids.text || typeOid === oids.varchar);
+}
+
 /** Field names of a record, f1, f2 … when it has none. */
-export function fieldName(names: readonly string[] | undefined, index: number): string {
+function fieldName(names: readonly string[] | undefined, index: number): string {
   return names?.[index] ?? `f${index + 1}`;
+}
+
+/** The rows of one column share their list of names, and so the order of their keys. */
+const placesByNames = new WeakMap<
+  readonly string[],
+  { readonly count: number; readonly places: readonly (readonly [string, number])[] }
+>();
+
+export function objectOfFields(
+  names: readonly string[] | undefined,
+  values: readonly JsonValue[],
+): JsonObject {
+  let known = names && placesByNames.get(names);
+  if (known?.count !== values.length) {
+    // Of equal names the last counts.
+    const places = new Map(values.map((_, at) => [fieldName(names, at), at]));
+    known = {
+      count: values.length,
+      places: [...places].sort(([one], [other]) => compareJsonKeys(one, other)),
+    };
+    if (names !== undefined) placesByNames.set(names, known);
+  }
+  const object = new Map<string, JsonValue>();
+  for (const [key, at] of known.places) object.set(key, values[at] ?? null);
+  return inKeyOrder(object);
 }
 
 export function toJsonValue(typeOid: number, datum: Datum, context: InputContext): JsonValue {
   if (datum === null) return null;
   if (typeof datum === "boolean") return datum;
+  if (isPlainText(typeOid, datum)) return datum;
   if (datum instanceof Jsonb) return datum.value;
   if (typeOid === oids.json) return parseJson(String(datum));
   if (datum instanceof SqlArray) {
@@ -45,12 +75,10 @@ export function toJsonValue(typeOid: number, datum: Datum, context: InputContext
   }
   if (datum instanceof SqlRecord) {
     const { fields, fieldNames, fieldTypeOids } = completeRecord(datum, context);
-    return jsonObject(
-      fields.map((field, index) => [
-        fieldName(fieldNames, index),
-        toJsonValue(fieldTypeOids[index] ?? oids.text, field, context),
-      ]),
+    const values = fields.map((field, index) =>
+      toJsonValue(fieldTypeOids[index] ?? oids.text, field, context),
     );
+    return objectOfFields(fieldNames, values);
   }
   const type = getType(typeOid);
   return type.json?.toJson(datum, context) ?? type.text.formatter(context)(datum);
@@ -78,6 +106,8 @@ export function memberHeads(
 export function jsonTextOf(typeOid: number, datum: Datum, context: InputContext): string {
   if (datum === null) return "null";
   if (typeof datum === "boolean") return datum ? "true" : "false";
+  if (isPlainText(typeOid, datum)) return quoteJsonString(datum);
+  if (typeOid === oids.int4 || typeOid === oids.int8) return String(datum);
   if (datum instanceof Jsonb) return formatDocument(datum);
   if (typeOid === oids.json) return String(datum);
   if (datum instanceof SqlArray) {

@@ -6,7 +6,8 @@ export function lazyMap<Item, Result>(
   items: Iterable<Item>,
   make: (item: Item) => Result,
 ): Iterable<Result> {
-  if (Array.isArray(items) && items.length <= eagerItemsMax) return items.map((item: Item) => make(item));
+  if (Array.isArray(items) && items.length <= eagerItemsMax)
+    return items.map((item: Item) => make(item));
   return new Mapped(items[Symbol.iterator](), make);
 }
 
