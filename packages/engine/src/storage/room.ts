@@ -1,5 +1,5 @@
 import { isSqlError } from "#base/errors.ts";
-import type { Clock, Runtime } from "#runtime/ports.ts";
+import type { Clock, Disk, Runtime } from "#runtime/ports.ts";
 import type { OrderedStore } from "./ordered-store.ts";
 
 /** How long until a disk that was full is tried again. */
@@ -44,10 +44,11 @@ export async function whenThereIsRoom<Result>(
 
 /**
  * For a long task that begins anew after each failure: it rests several times as long as it worked, so that others get their
- * turn. The log says once what waits.
+ * turn, or until somebody makes room. The log says once what waits.
  */
 export function repeatUntilItFits<Result>(
   { clock, log }: Pick<Runtime, "clock" | "log">,
+  disk: Pick<Disk, "space">,
   what: string,
   task: () => Promise<Result>,
 ): Promise<Result> {
@@ -60,10 +61,23 @@ export function repeatUntilItFits<Result>(
       if (!isDiskFull(error)) throw error;
       if (!hasFailed) log.error(`${what} waits for room on the disk`, { error });
       hasFailed = true;
-      await clock.sleep(restFactor * (clock.monotonicMs() - startedAtMs));
+      await rest(clock, disk, restFactor * (clock.monotonicMs() - startedAtMs));
       throw error;
     }
   });
+}
+
+/** Less than this comes and goes on a full disk without anybody's doing. */
+const madeRoomBytesMin = 1024 * 1024;
+
+async function rest(clock: Clock, disk: Pick<Disk, "space">, restMs: number): Promise<void> {
+  if (restMs <= retryMs) return clock.sleep(restMs);
+  const endMs = clock.monotonicMs() + restMs;
+  const { freeBytes } = await disk.space();
+  while (clock.monotonicMs() < endMs) {
+    await clock.sleep(retryMs);
+    if ((await disk.space()).freeBytes > 2 * freeBytes + madeRoomBytesMin) return;
+  }
 }
 
 /** The store for a node's own few records: their writes wait while the disk is full. */

@@ -6,7 +6,7 @@ import { laterTimestamp, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { RangeId, Span } from "#base/ids.ts";
 import { KeyWriter } from "#base/key-encoding.ts";
 import { wholeSpan } from "#base/keys.ts";
-import type { Runtime } from "#runtime/ports.ts";
+import type { Disk, Runtime } from "#runtime/ports.ts";
 import { putFlushedTimestamp, readFlushedTimestamp } from "./flushed-timestamp.ts";
 import type { OrderedBatch, OrderedReader } from "./ordered-store.ts";
 import type { PackedStore } from "./packed-store.ts";
@@ -60,13 +60,16 @@ export function putInstallation(batch: OrderedBatch, installation: Installation)
 /** Carries through the installations that a crash cut short, and drops the chunks of snapshots that never became whole. */
 export async function finishInstallations(
   runtime: Pick<Runtime, "clock" | "log">,
+  disk: Disk,
   backend: PackedStore,
 ): Promise<void> {
   for (const installation of readInstallations(backend)) {
     runtime.log.info("carrying through the installation of a snapshot", {
       rangeId: installation.rangeId,
     });
-    await repeatUntilItFits(runtime, "a snapshot", () => runInstallation(backend, installation));
+    await repeatUntilItFits(runtime, disk, "a snapshot", () =>
+      runInstallation(backend, installation),
+    );
   }
   await dropStagedChunks(backend);
 }

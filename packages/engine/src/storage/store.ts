@@ -99,6 +99,7 @@ export interface RangeStatistics {
  */
 export class Store {
   readonly #runtime: Runtime;
+  readonly #disk: Disk;
   readonly #backend: PackedStore;
   readonly #schedule: FlushSchedule;
   /** How full the disk is, and what that means for writes. */
@@ -133,6 +134,7 @@ export class Store {
 
   private constructor(runtime: Runtime, disk: Disk, backend: PackedStore, options: StoreOptions) {
     this.#runtime = runtime;
+    this.#disk = disk;
     this.#backend = backend;
     this.queue = new BackendQueue(runtime.clock, backend);
     this.stagingQueue = new BackendQueue(runtime.clock, backend);
@@ -189,7 +191,7 @@ export class Store {
   ): Promise<Store> {
     const backend = new PackedStore(tables, Math.ceil((options.runWritesMin ?? runWritesMin) / 8));
     backend.packIn(options.packedTables ?? "none");
-    await finishInstallations(runtime, backend);
+    await finishInstallations(runtime, disk, backend);
     const store = new Store(runtime, disk, backend, options);
     await store.#intents.load(wholeSpan);
     await store.reserve.refill();
@@ -469,7 +471,7 @@ export class Store {
 
   /** Repeats the task while the disk is too full for it. Rejects if the store is closed before it fits. */
   patiently(what: string, task: () => Promise<void>): Promise<void> {
-    return repeatUntilItFits(this.#runtime, what, () => {
+    return repeatUntilItFits(this.#runtime, this.#disk, what, () => {
       if (this.#isClosing) throw new SqlError("admin_shutdown", "the store was closed");
       return task();
     });
