@@ -60,7 +60,8 @@ function ticksOfObject(value: Datum): number {
   // The most common first. Its digits cannot be counted for less than a sum costs.
   if (value instanceof Numeric) return 1;
   if (value instanceof Uint8Array) return value.length >> 2;
-  if (value instanceof SqlRecord) return 1 + ticksOfRow(value.fields);
+  // The text of a row doubles the quotes of those inside.
+  if (value instanceof SqlRecord) return Math.min(1 + 2 * ticksOfRow(value.fields), 2 ** 24);
   if (value instanceof SqlArray) {
     const { items } = value;
     // A longer one is looked at more closely anyway.

@@ -185,6 +185,14 @@ test("an array of many rows is long, and needs no thread, wherever it lies", () 
   }
 });
 
+test("rows in rows are written in steps, although they have few parts", () => {
+  let row: Typed = { oid: oids.int4, datum: 1 };
+  for (let depth = 0; depth < 22; depth++) row = recordOf([row]);
+  expect([...(largeTextSteps(row.oid, row.datum, context) ?? [])].length).toBeGreaterThan(50);
+  const steps = largeTextSteps(row.oid, row.datum, context);
+  expect((steps && allSteps(steps)) === formatText(row.oid, row.datum, context)).toBe(true);
+});
+
 test("the text of an array that has a long value very often gets 54000", () => {
   const { oid, datum } = arrayWith({ oid: oids.text, datum: "x".repeat(2 ** 26) }, [1_000]);
   expect(() => allSteps(evaluateLong(called("to_json", [oid]), [datum], context))).toThrow(

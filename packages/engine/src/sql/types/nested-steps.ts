@@ -16,7 +16,10 @@ const partLength = 32;
 /** To convert a value with no more parts takes up to some 30 ms. */
 export const oneGoPartsMax = 16_384;
 
-/** Of items, fields and members at all depths; a long string counts as several. Above `partsMax` it stops. */
+/**
+ * Of items, fields and members at all depths; a long string counts as several. What lies in an array or a row counts twice, since
+ * the text of each doubles the quotes inside. Above `partsMax` it stops.
+ */
 export function partsOf(datum: Datum, partsMax: number): number {
   if (typeof datum === "string" || datum instanceof Uint8Array) return datum.length / partLength;
   if (typeof datum !== "object" || datum === null) return 0;
@@ -25,7 +28,7 @@ export function partsOf(datum: Datum, partsMax: number): number {
   const inner = datum instanceof SqlArray ? datum.items : datum.fields;
   let parts = inner.length;
   for (let at = 0; at < inner.length && parts <= partsMax; at++) {
-    parts += partsOf(inner[at] ?? null, partsMax - parts);
+    parts += 2 * partsOf(inner[at] ?? null, Math.floor((partsMax - parts) / 2));
   }
   return parts;
 }
