@@ -193,6 +193,13 @@ test("rows in rows are written in steps, although they have few parts", () => {
   expect((steps && allSteps(steps)) === formatText(row.oid, row.datum, context)).toBe(true);
 });
 
+test("rows that lie 1,500 deep in one another become JSON", () => {
+  let row: Typed = { oid: oids.int4, datum: 1 };
+  for (let depth = 0; depth < 1_500; depth++) row = recordOf([row]);
+  const text = allSteps(evaluateLong(called("to_json", [row.oid]), [row.datum], context));
+  expect(text).toBe(`${'{"f1":'.repeat(1_500)}1${"}".repeat(1_500)}`);
+});
+
 test("the text of an array that has a long value very often gets 54000", () => {
   const { oid, datum } = arrayWith({ oid: oids.text, datum: "x".repeat(2 ** 26) }, [1_000]);
   expect(() => allSteps(evaluateLong(called("to_json", [oid]), [datum], context))).toThrow(

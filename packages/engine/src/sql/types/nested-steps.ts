@@ -80,10 +80,15 @@ export function convertInSteps<Result>(
   return new Walk(conversion).large(typeOid, datum, "top");
 }
 
+/** Steps take more of the stack than plain calls. A text that `embed` quotes is too long well before this depth. */
+const depthMax = 64;
+
 class Walk<Result> {
   readonly #conversion: Conversion<Result>;
   /** Those that were converted in this step. */
   #parts = 0;
+  /** Rows around the present value. */
+  #depth = 0;
 
   constructor(conversion: Conversion<Result>) {
     this.#conversion = conversion;
@@ -91,14 +96,18 @@ class Walk<Result> {
 
   *large(typeOid: number, datum: LargeValue, place: Place): Steps<Result> {
     const conversion = this.#conversion;
+    const inOneGo = (): Result => conversion.inOneGo(typeOid, place)(datum);
+    if (this.#depth >= depthMax && conversion.embed === undefined) return inOneGo();
     let result: Result;
     if (datum instanceof Jsonb || typeof datum === "string") {
       result = yield* conversion.document(datum);
     } else if (datum instanceof SqlRecord) {
+      this.#depth++;
       result = yield* this.#record(completeRecord(datum, conversion.context));
+      this.#depth--;
     } else {
       const elementOid = conversion.elementOid(typeOid, datum);
-      if (elementOid === undefined) return conversion.inOneGo(typeOid, place)(datum);
+      if (elementOid === undefined) return inOneGo();
       result = yield* this.#dimension(datum, elementOid, 0, 0);
     }
     if (place === "top" || conversion.embed === undefined) return result;
