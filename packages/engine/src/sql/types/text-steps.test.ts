@@ -9,7 +9,10 @@ import { allSteps } from "./steps.ts";
 import { stepPieceLength } from "./text-steps.ts";
 
 const context = {} as EvalContext;
-const stepped = [...textFunctions, ...byteFunctions].filter(({ steps }) => steps !== undefined);
+/** Those on arrays are in nested-steps.test.ts. */
+const stepped = [...textFunctions, ...byteFunctions].filter(
+  ({ steps, argTypes }) => steps !== undefined && argTypes[0] !== oids.anyarray,
+);
 const texts = (maxLength: number) =>
   fc.string({ unit: fc.constantFrom("a", "a", "B", " ", "Σ", "ß", "'", "😀", "𐐀"), maxLength });
 
