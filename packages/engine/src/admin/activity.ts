@@ -93,7 +93,7 @@ const askTimeoutMs = 2_000;
 /** What each node tells operators of its sessions, locks and statements, and how those are ended there. */
 export class Activity implements SessionOperations {
   readonly #sources: ActivitySources;
-  readonly sessions: NodeQuestion<{ readonly locksMax: number }, NodeActivity>;
+  readonly sessions: NodeQuestion<{ readonly locksMax: number }, Promise<NodeActivity>>;
   readonly statements: NodeQuestion<{ readonly executionId: string }, StatementReport>;
   readonly ingests: NodeQuestion<null, readonly RunningIngest[]>;
 
@@ -140,15 +140,18 @@ export class Activity implements SessionOperations {
     about: NodeQuestion<Question, Answer>,
     node: NodeId,
     question: Question,
-  ): Promise<Answer> {
+  ): Promise<Awaited<Answer>> {
     return node === this.#sources.nodeId
-      ? about.local(question)
+      ? await about.local(question)
       : about.of(node, question, askTimeoutMs);
   }
 }
 
-function activityOf({ nodeId, sql, locks }: ActivitySources, locksMax: number): NodeActivity {
-  const seen = locks.locksHere(locksMax);
+async function activityOf(
+  { nodeId, sql, locks }: ActivitySources,
+  locksMax: number,
+): Promise<NodeActivity> {
+  const seen = await locks.locksHere(locksMax);
   return {
     nodeId,
     sessions: [...(sql()?.sessions() ?? [])].map(({ processId, ...session }) => ({

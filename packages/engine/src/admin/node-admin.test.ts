@@ -127,7 +127,7 @@ function start(
       nodeId: 1,
       calls,
       sql: () => undefined,
-      locks: { locksHere: () => ({ locks: [], total: 0 }), waitsHere: () => [] },
+      locks: { locksHere: () => Promise.resolve({ locks: [], total: 0 }), waitsHere: () => [] },
       served: new RemoteRequestLog(runtime, { logMinDurationStatementMs: -1 }),
     }),
     metrics: runtime.metrics,

@@ -380,10 +380,11 @@ export class NodeAdmin implements AdminApi {
   async #askAll<Question, Answer>(
     about: NodeQuestion<Question, Answer>,
     question: Question,
-  ): Promise<{ readonly answers: readonly Answer[]; readonly provenance: Provenance }> {
+  ): Promise<{ readonly answers: readonly Awaited<Answer>[]; readonly provenance: Provenance }> {
     const { clock } = this.#options;
     const { topology } = await this.#reader.snapshot();
-    const { answers, silent } = await this.#gather(topology, about.local(question), (node) =>
+    const own = await about.local(question);
+    const { answers, silent } = await this.#gather(topology, own, (node) =>
       about.of(node, question, askTimeoutMs),
     );
     const { answeredBy } = topology;

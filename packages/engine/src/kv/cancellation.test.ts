@@ -45,13 +45,14 @@ test("nor does it wait for a lock any more, or keep a place for it", async () =>
     .catch((error: unknown) => error);
   await time.runFor(300);
   const { calls, stores } = cluster.node(1).running;
-  const places = () => stores.rowLocks(10).locks.filter(({ isGranted }) => !isGranted);
+  const places = async () =>
+    (await stores.rowLocks(10)).locks.filter(({ isGranted }) => !isGranted);
   expect(calls.runningCount).toBe(1);
-  expect(places()).toHaveLength(1);
+  expect(await places()).toHaveLength(1);
   giveUp.abort(new Error("given up"));
   await time.runFor(5);
   expect(calls.runningCount).toBe(0);
-  expect(places()).toEqual([]);
+  expect(await places()).toEqual([]);
   expect(await time.run(waiting)).toMatchObject({ message: "given up" });
   holder.rollback();
 });

@@ -44,9 +44,9 @@ export class ClusterLocks {
 
   constructor(options: ClusterLocksOptions) {
     this.#options = options;
-    options.calls.handle(locksMethod, (_from, payload) => {
+    options.calls.handle(locksMethod, async (_from, payload) => {
       const locksMax = Math.min(new ByteReader(payload).varint(), locksShownMax);
-      return Promise.resolve(encodeLocks(this.#here(locksMax)));
+      return encodeLocks(await this.#here(locksMax));
     });
   }
 
@@ -57,7 +57,7 @@ export class ClusterLocks {
   /** Lists the nodes that do not answer within a second. */
   async read(locksMax = locksShownMax): Promise<SeenLocks> {
     const { nodeId: self, nodes } = this.#options;
-    const answers: NodeLocks[] = [this.#here(locksMax)];
+    const answers: NodeLocks[] = [await this.#here(locksMax)];
     const silentNodes: NodeId[] = [];
     const ask = async (node: NodeId): Promise<void> => {
       const answer = await this.#ask(node, locksMax);
@@ -76,9 +76,9 @@ export class ClusterLocks {
     };
   }
 
-  #here(locksMax: number): NodeLocks {
+  async #here(locksMax: number): Promise<NodeLocks> {
     const { locks } = this.#options;
-    return { ...locks.locksHere(locksMax), waits: locks.waitsHere() };
+    return { ...(await locks.locksHere(locksMax)), waits: locks.waitsHere() };
   }
 
   async #ask(node: NodeId, locksMax: number): Promise<NodeLocks | undefined> {

@@ -6,7 +6,7 @@ import { catalogSpan } from "#base/keys.ts";
 import type { PagedWrites } from "#range/paged-writes.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
 import type { IntentsResponse } from "#range/range-responses.ts";
-import { containsKey, containsSpan } from "#range/range-descriptor.ts";
+import { containsKey, containsSpan, holdsAll } from "#range/range-descriptor.ts";
 import { labelOfWriter } from "#range/writer-labels.ts";
 import { commitAcrossRanges } from "./commit-across-ranges.ts";
 import { commitAtAnchor } from "./commit-at-anchor.ts";
@@ -274,6 +274,6 @@ function liesWithin(
     containsSpan(span, checked) || (besides !== undefined && containsSpan(besides, checked));
   for (const { key } of writes) if (!containsKey(span, key)) return false;
   for (const read of readSpans) if (!holds(read)) return false;
-  for (const { spans } of expected) for (const seen of spans) if (!holds(seen)) return false;
+  for (const each of expected) if (!holdsAll(each, holds)) return false;
   return true;
 }

@@ -20,7 +20,9 @@ export interface LockReader {
    * Locks held and waited for in the ranges that this node serves, whoever owns them. Keys with waiting
    * transactions come first; then the order is that of ranges and keys. At most `locksMax`.
    */
-  locksHere(locksMax: number): { readonly locks: readonly LockRecord[]; readonly total: number };
+  locksHere(
+    locksMax: number,
+  ): Promise<{ readonly locks: readonly LockRecord[]; readonly total: number }>;
   /** What the transactions of this node's sessions wait for, on any node. */
   waitsHere(): readonly LockWait[];
 }

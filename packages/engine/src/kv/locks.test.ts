@@ -82,7 +82,8 @@ describe("a locked key", () => {
     expect((await time.run(lock(first, "ba"))).values).toEqual(["1", "1"]);
     const waiting = lock(second, "a");
     expect(await isDoneWithin(cluster, waiting, 2_000)).toBe(false);
-    const locks = [1, 2, 3].flatMap((node) => cluster.kv(node).locks.locksHere(10).locks);
+    const lists = [1, 2, 3].map((node) => cluster.kv(node).locks.locksHere(10));
+    const locks = (await Promise.all(lists)).flatMap((list) => list.locks);
     const seen = locks.map((each) => {
       return `${each.key.subarray(2).toString()} ${each.owner.nodeId} ${each.isGranted}`;
     });

@@ -52,7 +52,7 @@ test("a rollback to a savepoint releases locks in a half that has gone to anothe
   await time.run(lock(holder, "e", "wait"));
   await time.run(node.splits.splitAt(key("c")));
   await time.runFor(500);
-  const rangeId = stores.rowLocks(1).locks[0]?.rangeId ?? 0;
+  const rangeId = (await stores.rowLocks(1)).locks[0]?.rangeId ?? 0;
   expect(stores.replica(rangeId)?.transferLease(2)).toBe(true);
   expect(await time.runUntil(() => cluster.leaseholder(rangeId) === 2, 5_000)).toBe(true);
   expect(await skipped(cluster, "e")).toEqual([0]);

@@ -428,7 +428,15 @@ function expectationsOfKeys(
     const key = keyOf(name);
     if (!isWritten(key)) seen.push({ span: { start: key, end: keyAfter(key) }, since });
   }
-  return expectationsOf(seen, onlyRemovals);
+  return expectationsOf(seen, onlyRemovals).map(withBounds);
+}
+
+/** The spans are single keys, so the last one ends last. */
+function withBounds(expectation: Expectation): Expectation {
+  const { since, spans, onlyRemovals } = expectation;
+  const [first] = spans;
+  if (first === undefined || spans.length === 1) return expectation;
+  return { since, spans, onlyRemovals, bounds: { start: first.start, end: spans.at(-1)?.end } };
 }
 
 /** A range keeps its start, but earlier locks may lie in a half that it has lost since. */

@@ -1,4 +1,5 @@
 import { compareBytes } from "#base/bytes.ts";
+import type { Clock } from "#runtime/ports.ts";
 import type { LockRecord } from "./lock-owner.ts";
 import type { LockTable } from "./lock-table.ts";
 import { containsKey, type RangeDescriptor } from "./range-descriptor.ts";
@@ -7,17 +8,19 @@ import { containsKey, type RangeDescriptor } from "./range-descriptor.ts";
  * Locks in the ranges that a node serves. Keys with waiting transactions come first; then they are in key
  * order. Leaves out locks of ranges that this node served before or will serve later.
  */
-export function lockRecords(
+export async function lockRecords(
   locks: LockTable,
   served: readonly RangeDescriptor[],
   locksMax: number,
-): { readonly locks: readonly LockRecord[]; readonly total: number } {
+  clock: Pick<Clock, "yield">,
+): Promise<{ readonly locks: readonly LockRecord[]; readonly total: number }> {
   if (locks.count === 0) return { locks: [], total: 0 };
   const ranges = [...served].sort((a, b) => compareBytes(a.span.start, b.span.start));
-  const { records, total } = locks.records(
-    ranges.map(({ span }) => span),
-    locksMax,
-  );
+  const spans = ranges.map(({ span }) => span);
+  const steps = locks.records(spans, locksMax);
+  let step = steps.next();
+  for (; step.done !== true; step = steps.next()) await clock.yield();
+  const { records, total } = step.value;
   const placed = records
     .slice(0, locksMax)
     .map((record) => ({ rangeId: rangeOf(ranges, record.key)?.rangeId ?? 0, ...record }));

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { wholeSpan } from "#base/keys.ts";
 import type { LockOwner, LockStrength } from "./lock-owner.ts";
-import { LockTable } from "./lock-table.ts";
+import { LockTable, type ListedLocks } from "./lock-table.ts";
 import type { LockPlace } from "./locked-key.ts";
 
 const key = (name: string) => Buffer.from(name);
@@ -19,6 +19,13 @@ const place = (
   savepoints = 0,
 ): LockPlace => ({ key: key(name), owner: owner(number), strength, savepoints });
 const processes = (owners: readonly LockOwner[]) => owners.map(({ processId }) => processId);
+
+function listing(table: LockTable, spans = [wholeSpan], keysMax = Infinity): ListedLocks {
+  const steps = table.records(spans, keysMax);
+  let step = steps.next();
+  while (step.done !== true) step = steps.next();
+  return step.value;
+}
 
 /**
  * What PostgreSQL's documentation says in table 13.3, row by row: X where two modes conflict. The locks on a table
@@ -57,15 +64,53 @@ describe("a lock table", () => {
       for (const waiter of queue) table.wait(waiter, 0, () => undefined);
       table.passOn(tag, key("k"), 0, newcomer);
       expect(processes(table.blockersOf(place(4, "l", "update")))).toEqual([1]);
-      return table
-        .records([wholeSpan])
-        .records.find((each) => each.isGranted && String(each.key) === "k")?.owner.processId;
+      return listing(table).records.find((each) => each.isGranted && String(each.key) === "k")
+        ?.owner.processId;
     };
     expect(holderAfter([taker, other])).toBe(2);
     expect(holderAfter([other, taker])).toBe(1);
     expect(holderAfter([other], taker)).toBe(1);
     expect(holderAfter([])).toBe(1);
     expect(holderAfter([], taker)).toBeUndefined();
+  });
+
+  test("lets a transaction with nearly all keys go, and keeps what others hold or wait for", () => {
+    const table = new LockTable();
+    const log: string[] = [];
+    for (let at = 0; at < 2_000; at++) table.acquire(place(1, `k${at}`, "share"), 0);
+    table.acquire(place(1, "table", "table"), 0);
+    table.acquire(place(2, "k5", "share"), 0);
+    table.acquire(place(2, "other", "update"), 0);
+    table.wait(place(1, "other", "update"), 0, (outcome) => log.push(`1 other ${outcome}`));
+    table.wait(place(3, "k7", "update"), 0, (outcome) => log.push(`3 k7 ${outcome}`));
+    table.wait(place(4, "k5", "update"), 0, (outcome) => log.push(`4 k5 ${outcome}`));
+    table.release(owner(1).transactionId, 0);
+    expect(log.sort()).toEqual(["1 other gone", "3 k7 granted"]);
+    expect(table.hasTableLocks).toBe(false);
+    const { records } = listing(table);
+    expect(
+      records.map((each) => `${String(each.key)} ${each.owner.processId} ${each.isGranted}`),
+    ).toEqual(["k5 2 true", "k5 4 false", "k7 3 true", "other 2 true"]);
+    for (const number of [2, 3, 4]) table.release(owner(number).transactionId, 0);
+    expect([log.at(-1), table.count]).toEqual(["4 k5 granted", 0]);
+  });
+
+  test("lists many keys in steps, and comes to an end while others lock and release", () => {
+    const table = new LockTable();
+    for (let at = 0; at < 30_000; at++) table.acquire(place(1, `k${at}`, "update"), 0);
+    table.acquire(place(2, "a", "update"), 0);
+    const steps = table.records([wholeSpan], 3);
+    let stepCount = 0;
+    let step = steps.next();
+    for (; step.done !== true; step = steps.next()) {
+      table.release(owner(1).transactionId, 0, { start: key("k0"), end: key("k1") });
+      table.acquire(place(1, "k0", "update"), 0);
+      for (let at = 0; at < 10_000; at++)
+        table.acquire(place(3, `l${stepCount} ${at}`, "share"), 0);
+      stepCount++;
+    }
+    expect(stepCount).toBe(3);
+    expect(step.value.records.map((each) => String(each.key))).toEqual(["a", "k0", "k1"]);
   });
 
   test("lists the first keys, those that are waited for before all others, and counts the rest", () => {
@@ -78,7 +123,7 @@ describe("a lock table", () => {
       { start: key("k200"), end: key("unwanted") },
     ];
     const listed = (keysMax: number) => {
-      const { records, total } = table.records(wanted, keysMax);
+      const { records, total } = listing(table, wanted, keysMax);
       return `${records.map((each) => String(each.key)).join()} of ${total}`;
     };
     expect(listed(5)).toBe("k250,k250,k290,k290,k100,k101,k102 of 202");
@@ -190,9 +235,7 @@ describe("a lock table", () => {
     table.wait(place(3, "c", "update"), 0, () => undefined);
     table.release(together.owner.transactionId, 0, { start: key("d"), end: key("e") });
     const listed = () =>
-      table
-        .records([wholeSpan])
-        .records.map((each) => `${each.key} ${each.owner.processId} ${each.strength}`);
+      listing(table).records.map((each) => `${each.key} ${each.owner.processId} ${each.strength}`);
     const staying = ["b 1 share", "b 2 share", "e 1 share"];
     const awaited = ["c 1 share", "c 3 update"];
     expect(listed()).toEqual([...awaited, "a 1 update", ...staying, "f 1 share", "g 1 keyShare"]);
@@ -311,7 +354,7 @@ test("grants what a naive twin grants, in the same order, and everybody in the e
       }
       for (let transaction = 1; transaction <= 5; transaction++) end(transaction);
       expect(table.count).toBe(0);
-      expect(table.records([wholeSpan])).toEqual({ records: [], total: 0 });
+      expect(listing(table)).toEqual({ records: [], total: 0 });
     }),
     { numRuns: 200 },
   );

@@ -2,9 +2,9 @@ import { assert } from "#base/assert.ts";
 import { compareBytes, keyOf, keyString } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { keyMin, tableIdOf } from "#base/keys.ts";
-import { lowerBound } from "#base/ordered-map.ts";
 import { findWrite, type KeyWrite, type OrderedWrites } from "#storage/write-batch.ts";
 import { ExpiringMap } from "./expiring-map.ts";
+import { firstNames, listedKeys, withinAny } from "./listed-keys.ts";
 import { isTableLock } from "./lock-owner.ts";
 import type { LockOwner, LockRecord } from "./lock-owner.ts";
 import {
@@ -31,6 +31,13 @@ const waitedKeysMax = 1_024;
 const blockersMax = 16;
 /** Most blocked keys of a commit that are listed. */
 const keysNamedMax = 64;
+/** Fewer keys of a transaction are released one by one in any case. */
+const manyKeys = 1_024;
+
+export interface ListedLocks {
+  readonly records: readonly Omit<LockRecord, "rangeId">[];
+  readonly total: number;
+}
 
 /**
  * The row locks in the ranges that one node serves.
@@ -49,7 +56,7 @@ const keysNamedMax = 64;
  */
 export class LockTable {
   /** By the key's bytes as a latin1 string. */
-  readonly #keys = new Map<string, LockedKey>();
+  #keys = new Map<string, LockedKey>();
   /** By the name of their transaction. None is empty. */
   readonly #owned = new Map<string, OwnedKeys>();
   /** Names of keys with a table lock, or with transactions that waited for one. */
@@ -264,12 +271,34 @@ export class LockTable {
     const names = this.#owned.get(by)?.names;
     if (names === undefined) return;
     this.#owned.delete(by);
-    for (const name of names) {
+    // To remove a key takes about as long as to add one, so a transaction that has most of them leaves a new map behind.
+    const hasMost = names.size >= manyKeys && names.size >= 4 * this.#countOwned();
+    for (const name of hasMost ? this.#keepOthers(names) : names) {
       const entry = this.#keys.get(name);
       if (entry === undefined) continue;
       if (entry.holders.length === 1 && entry.queue.length === 0) this.#remove(name);
       else this.#giveUp(name, entry, { by, savepoints: 0 }, nowMs);
     }
+  }
+
+  #countOwned(): number {
+    let count = 0;
+    for (const { names } of this.#owned.values()) count += names.size;
+    return count;
+  }
+
+  /** Drops the keys that have no owner any more. Returns those of `names` that stay, since others hold them too or wait for them. */
+  #keepOthers(names: ReadonlySet<string>): readonly string[] {
+    const kept = new Map<string, LockedKey>();
+    for (const owned of this.#owned.values()) {
+      for (const name of owned.names) {
+        const entry = this.#keys.get(name);
+        if (entry !== undefined) kept.set(name, entry);
+      }
+    }
+    this.#keys = kept;
+    for (const name of this.#tableKeys) if (!kept.has(name)) this.#tableKeys.delete(name);
+    return [...kept.keys()].filter((name) => names.has(name));
   }
 
   /**
@@ -308,15 +337,15 @@ export class LockTable {
 
   /**
    * The holders and waiters of up to `countMax` keys, and the number of those of all keys in the spans, which are in key order. Keys with
-   * waiting transactions come first; then they are in key order.
+   * waiting transactions come first; then they are in key order. It takes a step for some thousands of keys.
    */
-  records(
+  *records(
     spans: readonly Span[],
     countMax = Infinity,
-  ): { readonly records: readonly Omit<LockRecord, "rangeId">[]; readonly total: number } {
-    const { entries, total } = this.#firstEntries(spans, countMax);
+  ): Generator<undefined, ListedLocks, undefined> {
+    const { names, total } = yield* firstNames(this.#keys, spans, countMax);
     const records: Omit<LockRecord, "rangeId">[] = [];
-    for (const { key, holders, queue } of entries) {
+    for (const { key, holders, queue } of listedKeys(this.#keys, names)) {
       for (const holder of holders) {
         const { owner, sinceMs } = holder;
         const strength = strengthOf(holder);
@@ -334,41 +363,14 @@ export class LockTable {
     spans: readonly Span[],
     countMax = Infinity,
   ): readonly (LockPlace & { readonly sinceMs: number })[] {
-    return this.#firstEntries(spans, countMax).entries.flatMap(({ key, holders }) =>
+    const steps = firstNames(this.#keys, spans, countMax);
+    let step = steps.next();
+    while (step.done !== true) step = steps.next();
+    return listedKeys(this.#keys, step.value.names).flatMap(({ key, holders }) =>
       holders.flatMap(({ owner, sinceMs, grants }) =>
         grants.map((grant) => ({ key, owner, sinceMs, ...grant })),
       ),
     );
-  }
-
-  /** There may be a million keys, so it sorts only those that may be among the first. */
-  #firstEntries(
-    spans: readonly Span[],
-    countMax: number,
-  ): {
-    readonly entries: readonly (LockedKey & { readonly key: Uint8Array })[];
-    readonly total: number;
-  } {
-    const isWanted = withinAny(spans);
-    const awaited: string[] = [];
-    const others: string[] = [];
-    let lastOther: string | undefined;
-    let total = 0;
-    this.#keys.forEach(({ holders, queue }, name) => {
-      if (!isWanted(name)) return;
-      total += holders.length + queue.length;
-      if (queue.length > 0) awaited.push(name);
-      else if (lastOther === undefined || name < lastOther) others.push(name);
-      if (others.length <= 2 * countMax) return;
-      others.sort().length = countMax;
-      lastOther = others.at(-1) ?? "";
-    });
-    const names = awaited.sort().concat(others.sort()).slice(0, countMax);
-    const entries = names.flatMap((name) => {
-      const entry = this.#keys.get(name);
-      return entry === undefined ? [] : { ...entry, key: keyOf(name) };
-    });
-    return { entries, total };
   }
 
   /** The grants and places that a transaction has got at one key after so many savepoints. */
@@ -461,16 +463,4 @@ export class LockTable {
     names?.delete(name);
     if (names?.size === 0) this.#owned.delete(by);
   }
-}
-
-/** Tells by a key's name whether it lies in one of the spans, which are in key order. */
-function withinAny(spans: readonly Span[]): (name: string) => boolean {
-  const starts = spans.map(({ start }) => keyString(start));
-  const ends = spans.map(({ end }) => end && keyString(end));
-  return (name) => {
-    const above = lowerBound(starts, name);
-    const at = starts[above] === name ? above : above - 1;
-    const end = ends[at];
-    return at >= 0 && (end === undefined || name < end);
-  };
 }

@@ -390,7 +390,7 @@ export class NodeReplicas {
     for (const { isLeaseholder, descriptor } of this.#replicas.values()) {
       if (isLeaseholder && descriptor !== undefined) served.push(descriptor);
     }
-    return lockRecords(this.#memory.locks, served, locksMax);
+    return lockRecords(this.#memory.locks, served, locksMax, this.#options.runtime.clock);
   }
 
   replica(rangeId: RangeId): Replica | undefined {

@@ -47,6 +47,14 @@ export function containsSpan(outer: Span, inner: Span): boolean {
   return inner.end !== undefined && compareBytes(inner.end, outer.end) <= 0;
 }
 
+/** `holds` must be true of the parts of any span of which it is true. */
+export function holdsAll(
+  { spans, bounds }: { readonly spans: readonly Span[]; readonly bounds?: Span },
+  holds: (span: Span) => boolean,
+): boolean {
+  return (bounds !== undefined && holds(bounds)) || spans.every(holds);
+}
+
 /** The part of the span that lies within the bounds. */
 export function clip(span: Span, bounds: Span): Span {
   const start = compareBytes(span.start, bounds.start) < 0 ? bounds.start : span.start;

@@ -169,6 +169,8 @@ export interface Expectation {
   readonly spans: readonly Span[];
   /** Each span is one key, and only its removal is a change. */
   readonly onlyRemovals: boolean;
+  /** A span around all of them, which spares a look at each. It is not sent to other nodes. */
+  readonly bounds?: Span;
 }
 
 /** A whole transaction in one range: validated, written in one log entry, answered when applied. */

@@ -5,6 +5,7 @@ import type { Span } from "#base/ids.ts";
 import type { Cancellation } from "#runtime/calls.ts";
 import type { WriteBatch } from "#storage/write-batch.ts";
 import type { CommitRequest, CommitWrite, Decision, Expectation } from "./range-requests.ts";
+import { holdsAll } from "./range-descriptor.ts";
 import type { RangeResponse } from "./range-responses.ts";
 import {
   encodeBatchCommand,
@@ -254,7 +255,7 @@ export function refuseWriter(
     writes.every(({ key }) => range.holdsKey(key)) &&
     (readSpans === undefined || readSpans.every((span) => range.holdsSpan(span))) &&
     (expected === undefined ||
-      expected.every(({ spans }) => spans.every((span) => range.holdsSpan(span))));
+      expected.every((each) => holdsAll(each, (span) => range.holdsSpan(span))));
   if (!isInside) {
     const spans = [...(readSpans ?? []), ...(expected ?? []).flatMap((each) => each.spans)];
     return range.mismatch([...spanOfKeys(writes.map(({ key }) => key)), ...spans]);

@@ -3,7 +3,7 @@ import type { Calls } from "./calls.ts";
 
 /**
  * Something that each node can be asked about itself, for operators. Question and answer cross as JSON: there
- * are few of them, and they must hold nothing that JSON cannot.
+ * are few of them, and they must hold nothing that JSON cannot. An answer that takes time is a promise.
  */
 export class NodeQuestion<Question, Answer> {
   readonly #calls: Calls;
@@ -15,7 +15,7 @@ export class NodeQuestion<Question, Answer> {
     this.#method = method;
     this.#answer = answer;
     calls.handle(method, (_from, payload) =>
-      Promise.resolve(payload).then((bytes) => encode(answer(decode(bytes)))),
+      Promise.resolve(payload).then(async (bytes) => encode(await answer(decode(bytes)))),
     );
   }
 
@@ -25,9 +25,9 @@ export class NodeQuestion<Question, Answer> {
   }
 
   /** Asks another node. Rejects if it does not answer in time. */
-  async of(node: NodeId, question: Question, timeoutMs: number): Promise<Answer> {
+  async of(node: NodeId, question: Question, timeoutMs: number): Promise<Awaited<Answer>> {
     const answer = await this.#calls.call(node, this.#method, encode(question), { timeoutMs });
-    return decode(answer);
+    return decode<Awaited<Answer>>(answer);
   }
 }
 
