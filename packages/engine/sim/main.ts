@@ -1,5 +1,6 @@
 import { setMaxListeners } from "node:events";
 import { readFileSync } from "node:fs";
+import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { runSimulation, type SimRunResult } from "#testing/sim-run.ts";
 import { SeedProcess } from "./seed-process.ts";
@@ -24,7 +25,7 @@ Options:
   --seed SEED    run this one seed and print its trace
   --nodes 3|5    nodes in a cluster (default: 3, every fourth seed 5)
   --seconds S    simulated seconds of faults in each run (default 20)
-  --jobs N       how many seeds run side by side (default 1)
+  --jobs N       how many seeds run side by side (default 1; at most one for each processor)
   --locks        row locks and all isolation levels in each run (default: in every second)
   --help         this text
 `;
@@ -58,7 +59,7 @@ function readOptions() {
     past: values.past === undefined ? Infinity : wholeNumber("past", values.past),
     nodes,
     seconds: wholeNumber("seconds", values.seconds),
-    jobs: wholeNumber("jobs", values.jobs),
+    jobs: Math.min(wholeNumber("jobs", values.jobs), availableParallelism()),
   };
 }
 

@@ -1,3 +1,5 @@
+import { allSteps, type Steps } from "#sql/types/steps.ts";
+
 /** What PostgreSQL's lexer takes as one piece whatever stands in it, found without scanning the text. */
 export interface Literal {
   /** `string`: quoted or dollar-quoted; `name`: in double quotes. */
@@ -19,6 +21,7 @@ const underscore = 0x5f;
 const mark = /['"$]|--|\/\*/g;
 const lineEnd = /[\n\r]/g;
 const commentMark = /\/\*|\*\//g;
+const commentMarksPerStep = 16_384;
 
 /** The literal, quoted name or comment that begins here, if one does: `at` lies in none. */
 export function literalAt(text: string, at: number): Literal | undefined {
@@ -42,7 +45,7 @@ export function literalAt(text: string, at: number): Literal | undefined {
     }
     case slash:
       if (text.charCodeAt(at + 1) !== star) return undefined;
-      return { kind: "comment", end: commentEnd(text, at) };
+      return { kind: "comment", end: allSteps(commentEnd(text, at)) ?? text.length };
     default:
       return undefined;
   }
@@ -174,13 +177,15 @@ function dollarQuotedEnd(text: string, start: number): number | undefined {
   return close < 0 ? text.length : close + tag.length;
 }
 
-/** Comments of this kind stand within one another. */
-function commentEnd(text: string, start: number): number {
-  let depth = 0;
-  commentMark.lastIndex = start;
-  for (let found = commentMark.exec(text); found !== null; found = commentMark.exec(text)) {
+/** Comments of this kind stand within one another. Undefined if it is not closed. */
+export function* commentEnd(text: string, start: number): Steps<number | undefined> {
+  for (let at = start, depth = 0, count = 1; ; count++) {
+    commentMark.lastIndex = at;
+    const found = commentMark.exec(text);
+    if (found === null) return undefined;
+    at = commentMark.lastIndex;
     depth += found[0] === "/*" ? 1 : -1;
-    if (depth === 0) return commentMark.lastIndex;
+    if (depth === 0) return at;
+    if (count % commentMarksPerStep === 0) yield;
   }
-  return text.length;
 }

@@ -1,5 +1,5 @@
 import type { Steps } from "#sql/types/steps.ts";
-import { literalAt } from "./literals.ts";
+import { commentEnd, literalAt } from "./literals.ts";
 import type { Cut } from "./source-text.ts";
 
 /** A text whose lexemes follow each other closely, and where the blanks and comments between them were. */
@@ -19,7 +19,6 @@ const blanksHere = new RegExp(`${blank}{1,${stepLength}}`, "y");
 const manyBlanksHere = new RegExp(manyBlanks, "y");
 /** Where a literal may begin, or a gap that may be long. */
 const mark = new RegExp(`['"$]|--|/\\*|(?<!${blank})${manyBlanks}`, "g");
-const commentMark = /\/\*|\*\//g;
 
 /**
  * Puts a short gap in the place of each long run of blanks and comments. All later passes over the text go from one lexeme to
@@ -101,18 +100,5 @@ function* readGap(text: string, start: number): Steps<Gap> {
     if (at < stepEnd) continue;
     yield;
     stepEnd = at + stepLength;
-  }
-}
-
-/** Undefined if it is not closed. */
-function* commentEnd(text: string, start: number): Steps<number | undefined> {
-  for (let at = start, depth = 0, count = 1; ; count++) {
-    commentMark.lastIndex = at;
-    const found = commentMark.exec(text);
-    if (found === null) return undefined;
-    at = commentMark.lastIndex;
-    depth += found[0] === "/*" ? 1 : -1;
-    if (depth === 0) return at;
-    if (count % (stepLength / 2) === 0) yield;
   }
 }

@@ -11,51 +11,25 @@ import { allSteps, stepLength, type Steps } from "./steps.ts";
 import { isArrayType } from "./type.ts";
 import { isComposite } from "./user-type.ts";
 
-/** An aggregate cannot pause while it takes a row, so a large value keeps its place, and is converted by `finish`. */
-class LargeValues<Result> {
-  readonly #typeOid: number;
-  readonly #inSteps: (typeOid: number, value: LargeValue, context: EvalContext) => Steps<Result>;
-  #waiting: (() => Steps<void>)[] | undefined;
-
-  constructor(
-    typeOid: number,
-    inSteps: (typeOid: number, value: LargeValue, context: EvalContext) => Steps<Result>,
-  ) {
-    this.#typeOid = typeOid;
-    this.#inSteps = inSteps;
-  }
-
-  get isFinished(): boolean {
-    return this.#waiting === undefined;
-  }
-
-  putOff(value: LargeValue, context: EvalContext, put: (result: Result) => void): void {
-    (this.#waiting ??= []).push(() => this.#convert(value, context, put));
-  }
-
-  *finish(): Steps<void> {
-    for (const convert of this.#waiting ?? []) yield* convert();
-    this.#waiting = undefined;
-  }
-
-  *#convert(value: LargeValue, context: EvalContext, put: (result: Result) => void): Steps<void> {
-    put(yield* this.#inSteps(this.#typeOid, value, context));
-  }
-}
+/** So many characters are joined in one go. */
+const joinedLengthMax = 1_048_576;
 
 /** Joins texts a step at a time, so that the end of very many has little left to do. */
 class JoinedTexts {
   readonly #separator: string;
   readonly #joined: string[] = [];
   #latest: string[] = [];
+  #latestLength = 0;
 
   constructor(separator: string) {
     this.#separator = separator;
   }
 
   add(text: string): void {
-    if (this.#latest.length === stepLength) this.#joinLatest();
+    const isFull = this.#latest.length === stepLength || this.#latestLength > joinedLengthMax;
+    if (isFull) this.#joinLatest();
     this.#latest.push(text);
+    this.#latestLength += text.length;
   }
 
   /** Keeps the next place for a text that begins with `head`, and whose rest comes later. */
@@ -74,6 +48,7 @@ class JoinedTexts {
   #joinLatest(): void {
     if (this.#latest.length > 0) this.#joined.push(this.#latest.join(this.#separator));
     this.#latest = [];
+    this.#latestLength = 0;
   }
 }
 
@@ -83,97 +58,131 @@ function keyText(typeOid: number, key: Datum, context: EvalContext): string {
   return typeof value === "string" ? value : formatJson(value);
 }
 
-/** json_agg, or json_object_agg if there is a key before the value. */
-class JsonCollection implements Accumulator {
+/**
+ * Collects values, each behind a key if the aggregate has two arguments. An aggregate cannot pause while it takes a row, so a large
+ * value keeps its place, and is converted at the end.
+ */
+abstract class Collection implements Accumulator {
+  protected readonly valueOid: number;
+  protected count = 0;
   readonly #keyOid: number | undefined;
-  readonly #valueOid: number;
-  /** json_agg puts arrays and rows on lines of their own. */
-  readonly #isStructured: boolean;
-  readonly #texts: JoinedTexts;
-  readonly #large: LargeValues<string>;
-  #isEmpty = true;
+  /** They have not begun. */
+  #conversions: Steps<void>[] = [];
 
   constructor({ argTypes }: CallTypes) {
-    const valueOid = (this.#valueOid = argTypes.at(-1) ?? 0);
+    this.valueOid = argTypes.at(-1) ?? 0;
     this.#keyOid = argTypes.length > 1 ? argTypes[0] : undefined;
-    this.#isStructured = valueOid === oids.record || isComposite(valueOid) || isArrayType(valueOid);
-    this.#texts = new JoinedTexts(this.#keyOid === undefined ? "," : ", ");
-    this.#large = new LargeValues(valueOid, jsonTextSteps);
+  }
+
+  protected get hasKeys(): boolean {
+    return this.#keyOid !== undefined;
   }
 
   add(args: readonly Datum[], context: EvalContext): void {
-    const value = args[this.#keyOid === undefined ? 0 : 1] ?? null;
-    let head: string;
-    if (this.#keyOid !== undefined)
-      head = `${formatJson(keyText(this.#keyOid, args[0] ?? null, context))} : `;
-    else head = this.#isEmpty ? "" : this.#isStructured && value !== null ? " \n " : " ";
-    this.#isEmpty = false;
-    if (isLargeValue(this.#valueOid, value, oneGoPartsMax)) {
-      this.#large.putOff(value, context, this.#texts.reserve(head));
-    } else {
-      this.#texts.add(head + jsonTextOf(this.#valueOid, value, context));
-    }
+    const keyOid = this.#keyOid;
+    const key = keyOid === undefined ? undefined : keyText(keyOid, args[0] ?? null, context);
+    const value = args[keyOid === undefined ? 0 : 1] ?? null;
+    if (isLargeValue(this.valueOid, value, oneGoPartsMax))
+      this.#conversions.push(this.reserve(key, value, context));
+    else this.take(key, value, context);
+    this.count++;
   }
 
   result(): Datum {
-    if (this.#isEmpty) return null;
-    if (!this.#large.isFinished) allSteps(this.#large.finish());
-    return this.#keyOid === undefined ? `[${this.#texts.text}]` : `{ ${this.#texts.text} }`;
+    const steps = this.resultSteps();
+    return steps === undefined ? this.#whole() : allSteps(steps);
   }
 
   resultSteps(): Steps<Datum> | undefined {
-    return this.#large.isFinished ? undefined : this.#steps();
+    return this.#conversions.length === 0 ? this.wholeSteps() : this.#convertFirst();
   }
 
-  *#steps(): Steps<Datum> {
-    yield* this.#large.finish();
-    return this.result();
+  *#convertFirst(): Steps<Datum> {
+    for (const conversion of this.#conversions) yield* conversion;
+    this.#conversions = [];
+    const steps = this.wholeSteps();
+    return steps === undefined ? this.#whole() : yield* steps;
+  }
+
+  #whole(): Datum {
+    return this.count === 0 ? null : this.whole();
+  }
+
+  protected abstract take(key: string | undefined, value: Datum, context: EvalContext): void;
+
+  /** Keeps the next place. Returns the steps that fill it. */
+  protected abstract reserve(
+    key: string | undefined,
+    value: LargeValue,
+    context: EvalContext,
+  ): Steps<void>;
+
+  protected abstract whole(): Datum;
+
+  /** Undefined where `whole` is quick. */
+  protected wholeSteps(): Steps<Datum> | undefined {
+    return undefined;
   }
 }
 
-/** jsonb_agg, or jsonb_object_agg. */
-class JsonbCollection implements Accumulator {
-  readonly #keyOid: number | undefined;
-  readonly #valueOid: number;
+function* putting<Made>(steps: () => Steps<Made>, put: (made: Made) => void): Steps<void> {
+  put(yield* steps());
+}
+
+/** json_agg and json_object_agg. */
+class JsonCollection extends Collection {
+  readonly #texts = new JoinedTexts(this.hasKeys ? ", " : ",");
+  /** json_agg puts arrays and rows on lines of their own. */
+  readonly #isStructured =
+    this.valueOid === oids.record || isComposite(this.valueOid) || isArrayType(this.valueOid);
+
+  protected take(key: string | undefined, value: Datum, context: EvalContext): void {
+    this.#texts.add(this.#head(key, value) + jsonTextOf(this.valueOid, value, context));
+  }
+
+  protected reserve(key: string | undefined, value: LargeValue, context: EvalContext): Steps<void> {
+    const put = this.#texts.reserve(this.#head(key, value));
+    return putting(() => jsonTextSteps(this.valueOid, value, context), put);
+  }
+
+  protected whole(): Datum {
+    return this.hasKeys ? `{ ${this.#texts.text} }` : `[${this.#texts.text}]`;
+  }
+
+  #head(key: string | undefined, value: Datum): string {
+    if (key !== undefined) return `${formatJson(key)} : `;
+    if (this.count === 0) return "";
+    return this.#isStructured && value !== null ? " \n " : " ";
+  }
+}
+
+/** jsonb_agg and jsonb_object_agg. */
+class JsonbCollection extends Collection {
   readonly #values: JsonValue[] = [];
   readonly #keys: string[] = [];
-  readonly #large: LargeValues<JsonValue>;
 
-  constructor({ argTypes }: CallTypes) {
-    this.#valueOid = argTypes.at(-1) ?? 0;
-    this.#keyOid = argTypes.length > 1 ? argTypes[0] : undefined;
-    this.#large = new LargeValues(this.#valueOid, jsonValueSteps);
+  protected take(key: string | undefined, value: Datum, context: EvalContext): void {
+    if (key !== undefined) this.#keys.push(key);
+    this.#values.push(toJsonValue(this.valueOid, value, context));
   }
 
-  add(args: readonly Datum[], context: EvalContext): void {
-    const value = args[this.#keyOid === undefined ? 0 : 1] ?? null;
-    if (this.#keyOid !== undefined)
-      this.#keys.push(keyText(this.#keyOid, args[0] ?? null, context));
-    if (isLargeValue(this.#valueOid, value, oneGoPartsMax)) {
-      const place = this.#values.push(null) - 1;
-      this.#large.putOff(value, context, (made) => void (this.#values[place] = made));
-    } else {
-      this.#values.push(toJsonValue(this.#valueOid, value, context));
-    }
+  protected reserve(key: string | undefined, value: LargeValue, context: EvalContext): Steps<void> {
+    if (key !== undefined) this.#keys.push(key);
+    const place = this.#values.push(null) - 1;
+    const put = (made: JsonValue) => void (this.#values[place] = made);
+    return putting(() => jsonValueSteps(this.valueOid, value, context), put);
   }
 
-  result(): Datum {
-    if (this.#values.length === 0) return null;
-    if (!this.#large.isFinished) allSteps(this.#large.finish());
-    return new Jsonb(
-      this.#keyOid === undefined ? this.#values.slice() : jsonObject(this.#entries()),
-    );
+  protected whole(): Datum {
+    return new Jsonb(this.hasKeys ? jsonObject(this.#entries()) : this.#values.slice());
   }
 
-  resultSteps(): Steps<Datum> | undefined {
-    return this.#large.isFinished && this.#keys.length <= stepLength ? undefined : this.#steps();
+  protected override wholeSteps(): Steps<Datum> | undefined {
+    return this.#keys.length > stepLength ? this.#objectSteps() : undefined;
   }
 
-  *#steps(): Steps<Datum> {
-    yield* this.#large.finish();
-    return this.#keyOid === undefined
-      ? this.result()
-      : new Jsonb(yield* jsonObjectSteps(this.#entries()));
+  *#objectSteps(): Steps<Datum> {
+    return new Jsonb(yield* jsonObjectSteps(this.#entries()));
   }
 
   *#entries(): Generator<[string, JsonValue]> {

@@ -349,19 +349,20 @@ const concatenations: readonly ScalarFunction[] = [
     },
     { volatility: "stable" },
   ),
-  variadicAny(
-    "format",
-    [text],
-    text,
-    (call) => (pattern, values, context) =>
-      pattern === null
-        ? null
-        : formatMessage(pattern, values, (index, value) =>
-            formatText(call.argTypes[index + 1] ?? 0, value, context),
-          ),
-    { volatility: "stable" },
-  ),
 ];
+
+const formatWithValues = variadicAny(
+  "format",
+  [text],
+  text,
+  (call) => (pattern, values, context) =>
+    pattern === null
+      ? null
+      : formatMessage(pattern, values, (index, value) =>
+          formatText(call.argTypes[index + 1] ?? 0, value, context),
+        ),
+  { volatility: "stable" },
+);
 
 const plainFormat = scalar("format", [text], text, (pattern) =>
   formatMessage(pattern, [], () => ""),
@@ -459,6 +460,9 @@ const lists: readonly ScalarFunction[] = [
     stringToArray(source, delimiter, null),
   ),
   nullableScalar("string_to_array", [text, text, text], textArray, stringToArray),
+];
+
+const arrayJoins: readonly ScalarFunction[] = [
   scalar(
     "array_to_string",
     [anyarray, text],
@@ -489,11 +493,13 @@ export const textFunctions: readonly ScalarFunction[] = [
   ...pieces,
   ...cases,
   ...paddings,
-  ...concatenations.map((fn) => writingInSteps(fn, () => fn.name === "format")),
+  ...concatenations.map((fn) => writingInSteps(fn, () => false)),
+  writingInSteps(formatWithValues, () => true),
   plainFormat,
   ...counting,
   ...quoting,
-  ...lists.map((fn) => (fn.name === "array_to_string" ? { ...fn, steps: arrayToStringSteps } : fn)),
+  ...lists,
+  ...arrayJoins.map((fn) => ({ ...fn, steps: arrayToStringSteps })),
   ...conversions,
 ];
 

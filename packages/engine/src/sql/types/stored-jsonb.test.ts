@@ -233,6 +233,11 @@ test("documents have the same canonical form just if they are equal, stored or n
   );
 });
 
+test("a stored document with an unknown tag has no canonical form", () => {
+  const bytes = Uint8Array.of(jsonTags.array, 1, jsonTags.object + 1);
+  expect(() => canonicalForm(ofBytes(bytes))).toThrow(MalformedBytes);
+});
+
 test("a long one is ordered, hashed and written as a decoded one, and is not decoded for it", () => {
   const filler = Array.from({ length: 3_000 }, () => "x".repeat(90));
   fc.assert(

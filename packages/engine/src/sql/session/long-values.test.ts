@@ -1,0 +1,45 @@
+import { beforeAll, expect, test } from "vitest";
+import { SimClock } from "#runtime/sim/sim-clock.ts";
+import { simRuntime } from "#runtime/sim/sim-runtime.ts";
+import { MemoryKv } from "#testing/memory-kv.ts";
+import { SqlClient, runText } from "#testing/sql-client.ts";
+import type { Session } from "./protocol.ts";
+
+/** Each look at it ends a slice. */
+class HastyClock extends SimClock {
+  turns = 0;
+  #looks = 0;
+
+  override monotonicMs(): number {
+    return 5 * this.#looks++;
+  }
+
+  override yield(): Promise<void> {
+    this.turns++;
+    return Promise.resolve();
+  }
+}
+
+const clock = new HastyClock();
+let session: Session;
+
+/** How often others had their turn. */
+async function turnsOf(text: string): Promise<number> {
+  clock.turns = 0;
+  expect((await runText(session, text)).error).toBeUndefined();
+  return clock.turns;
+}
+
+beforeAll(async () => {
+  session = await (await SqlClient.open(new MemoryKv(), simRuntime(1, { clock }), 1)).connect();
+  await turnsOf(`CREATE TABLE t AS
+    SELECT array_agg(g) AS items, jsonb_agg(g) AS document FROM generate_series(1, 50000) g`);
+});
+
+test.each([
+  ["SELECT count(*) FROM t, unnest(items)", "SELECT cardinality(items) FROM t"],
+  ["COPY t (items) TO STDOUT", "SELECT cardinality(items) FROM t"],
+  ["COPY t (document) TO STDOUT", "SELECT jsonb_typeof(document) FROM t"],
+])("others have their turn within the one value of %s", async (text, readOnly) => {
+  expect((await turnsOf(text)) - (await turnsOf(readOnly))).toBeGreaterThan(20);
+});
