@@ -139,7 +139,7 @@ export class AutoAnalyze {
       if (table !== undefined && !table.schemaName.startsWith("pg_temp")) {
         const summary = await statistics.summaryOf(tableId);
         if (summary !== undefined && !this.#isDue(table, summary, changedRows)) return;
-        await this.#analyze(table, transaction, summary !== undefined);
+        if (!(await this.#analyze(table, transaction, summary))) return;
       }
       this.changes.collected(tableId, this.changes.settledOf(tableId));
       this.#wanted.delete(tableId);
@@ -167,11 +167,12 @@ export class AutoAnalyze {
     return isNeeded && this.#engine().runtime.clock.wallMs() >= due.atMs;
   }
 
+  /** False if it has come too late: it rests beside clients, so an ANALYZE that began after it may have seen newer rows. */
   async #analyze(
     table: TableDescriptor,
     transaction: KvTransaction,
-    hasStatistics: boolean,
-  ): Promise<void> {
+    known: TableSummary | undefined,
+  ): Promise<boolean> {
     const { runtime, knobs, admission, statistics, memory: nodeMemory } = this.#engine();
     const { clock, random } = runtime;
     const startMs = clock.monotonicMs();
@@ -194,12 +195,16 @@ export class AutoAnalyze {
       columns: undefined,
     }).finally(() => share.close());
     // A table without rows is about to be filled, or of no concern.
-    if (analysis.rowCount === 0 && !hasStatistics) return;
+    if (analysis.rowCount === 0 && known === undefined) return true;
     const tookMs = clock.monotonicMs() - startMs - restedMs;
-    await statistics.store(table, { ...analysis, by: "automatic", tookMs }, this.#signal);
+    const collected = { ...analysis, by: "automatic", tookMs } as const;
+    const isOvertaken = (stored: TableSummary): boolean =>
+      known === undefined || collectedAtMs(stored) !== collectedAtMs(known);
+    if (!(await statistics.store(table, collected, this.#signal, isOvertaken))) return false;
     await statistics.tellOthers(table.id);
     const { rowCount: rows } = analysis;
     runtime.log.debug("collected statistics", { table: table.name, rows, tookMs });
+    return true;
   }
 }
 

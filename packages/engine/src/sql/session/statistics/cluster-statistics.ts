@@ -1,7 +1,7 @@
 import { isSqlError } from "#base/errors.ts";
 import type { NodeId } from "#base/ids.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
-import { tableKey } from "#catalog/record.ts";
+import { decodeTable, tableKey } from "#catalog/record.ts";
 import {
   collectedAtMs,
   indexStatisticsId,
@@ -122,16 +122,29 @@ export class ClusterStatistics implements StatisticsView {
     return new Map([...stored, ...[...own].map(([id, { summary }]) => [id, summary] as const)]);
   }
 
-  /** `tellOthers` afterwards. Nothing is stored for a table that has been dropped. */
-  async store(table: TableDescriptor, collected: Collected, signal: AbortSignal): Promise<void> {
+  /**
+   * `tellOthers` afterwards. Nothing is stored for a table that has been dropped or has got all its rows anew, or if `isOvertaken` is
+   * true of what is stored now. Resolves to false then.
+   */
+  async store(
+    table: TableDescriptor,
+    collected: Collected,
+    signal: AbortSignal,
+    isOvertaken?: (stored: TableSummary) => boolean,
+  ): Promise<boolean> {
     const { runtime, kv } = this.#options;
-    const write = async (transaction: KvTransaction): Promise<void> => {
-      if ((await transaction.get(tableKey(table.id))) === undefined) return;
+    const write = async (transaction: KvTransaction): Promise<boolean> => {
+      const record = await transaction.get(tableKey(table.id));
+      if (record === undefined) return false;
+      if (decodeTable(record).primaryIndex.id !== table.primaryIndex.id) return false;
       const before = await readStatistics(transaction, table.id);
+      if (before !== undefined && isOvertaken?.(before.summary) === true) return false;
       putStatistics(transaction, this.#merge(table, before, collected));
+      return true;
     };
-    await retryTransaction(runtime, kv, write, { label, signal });
+    const { result } = await retryTransaction(runtime, kv, write, { label, signal });
     this.#forget(table.id);
+    return result;
   }
 
   /** When it resolves, all nodes that answer plan with what has been stored. It does not fail. */

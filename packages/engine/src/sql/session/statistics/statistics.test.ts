@@ -43,10 +43,17 @@ async function openCluster(seed: number, knobs: Partial<KnobValues> = {}) {
 
 class CountingKv extends MemoryKv {
   readonly labels: unknown[] = [];
+  /** Scans of the analysis in the background wait for it. */
+  gate: Promise<void> | undefined;
 
   override begin(options: BeginOptions = {}): KvTransaction {
     this.labels.push(options.label);
-    return super.begin(options);
+    const transaction = super.begin(options);
+    const { gate } = this;
+    if (gate === undefined || options.label !== "ANALYZE") return transaction;
+    const scan = transaction.scan.bind(transaction);
+    transaction.scan = (...args) => gate.then(() => scan(...args));
+    return transaction;
   }
 
   /** Transactions that have had to do with statistics, since this was last asked. */
@@ -203,6 +210,23 @@ test("statistics follow their table through changes of the schema, and go with i
   await run("DROP TABLE t");
   await time.runFor(1_000);
   expect(await stored()).toEqual([]);
+});
+
+test.each([
+  [`${rows(301, 900)}; COMMIT; ANALYZE t`, "900", "1 0"],
+  [`TRUNCATE t; ${rows(1, 70)}; COMMIT; ANALYZE t`, "70", "1 0"],
+  [`TRUNCATE t; ${rows(1, 70)}`, "70", "0 1"],
+])("a slow analysis in the background is dropped after %s", async (text, rowCount, counts) => {
+  const { time, kv, run } = await openNode();
+  let open = (): void => {};
+  kv.gate = new Promise((resolve) => (open = resolve));
+  await run(`${table}; ${rows(1, 300)}`);
+  await time.runFor(12_000);
+  expect(kv.labels).toContain("ANALYZE");
+  await run(text);
+  open();
+  await time.runFor(12_000);
+  expect([await run(counted), await run(collections)]).toEqual([rowCount, counts]);
 });
 
 test("columns of all types are analysed, shown and planned by", async () => {
