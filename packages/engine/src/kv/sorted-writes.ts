@@ -141,7 +141,7 @@ export class SortedWrites {
 }
 
 /** The place of the first write at or above the key. Writes are in key order. */
-export function lowerBound(writes: readonly CommitWrite[], key: Uint8Array): number {
+export function lowerBound(writes: readonly Pick<CommitWrite, "key">[], key: Uint8Array): number {
   let low = 0;
   let high = writes.length;
   const last = writes[high - 1];

@@ -37,6 +37,7 @@ import { compileJoin } from "./join/compile-join.ts";
 import { LongValuesOperator } from "./long-values-operator.ts";
 import { InsertOperator } from "./insert-operator.ts";
 import { LockRowsOperator } from "./lock-rows-operator.ts";
+import { onlyComputes, RecursiveOperator } from "./recursive-operator.ts";
 import { MeasuredOperator } from "./measure.ts";
 import { compileModify } from "./modify-operator.ts";
 import { RowMaker } from "./operator.ts";
@@ -63,7 +64,7 @@ import { VirtualScanOperator } from "./virtual-scan-operator.ts";
 import { waitingFunctions } from "./waiting-functions.ts";
 import { goesInWaves } from "./waves.ts";
 import { compileWindow } from "./window/compile-window.ts";
-import { CteScanOperator, RecursiveOperator, WithOperator } from "./with-operators.ts";
+import { CteScanOperator, WithOperator } from "./with-operators.ts";
 
 /** Makes a plan into operators, once per plan; the result may be run any number of times. */
 export function compilePlan(plan: QueryPlan, parts?: CompiledParts): Operator {
@@ -376,6 +377,7 @@ export class PlanCompiler implements ExpressionCompiler {
             start: this.operator(plan.start),
             step: this.operator(plan.step),
             wide: plan.wide && { rowsMin: plan.wide.rowsMin, step: this.operator(plan.wide.step) },
+            mayGather: plan.wide === undefined && onlyComputes(plan.step, plan.cteId),
           },
           plan.distinct ? new RowKey(typesOf(plan)) : undefined,
         );

@@ -1,13 +1,8 @@
 import { assert } from "#base/assert.ts";
-import { SqlError } from "#base/errors.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { Frame } from "./frame.ts";
-import { KeptBytes } from "./kept-bytes.ts";
-import { rowBytes } from "./memory-account.ts";
-import { batchesOf } from "./operator.ts";
-import type { Batch, Operator } from "./operator.ts";
-import type { RowKey } from "./row-table.ts";
-import { SeenRows } from "./set-operators.ts";
+import { batchesOf, batchRowsMax } from "./operator.ts";
+import type { Batch, Operator, ShortRun } from "./operator.ts";
 import { KeptBatches } from "./spill/kept-batches.ts";
 
 /** The rows of a WITH query while its statement runs. They are read as far as needed, and kept. */
@@ -58,15 +53,15 @@ export class CteRows {
 }
 
 /** The rows of the last round of a recursive query. Each round has its own, by which subqueries know to run again. */
-class WorkingRows {
-  readonly #rows: readonly Row[];
+export class WorkingRows {
+  readonly rows: readonly Row[];
 
   constructor(rows: readonly Row[]) {
-    this.#rows = rows;
+    this.rows = rows;
   }
 
   async *read(): AsyncGenerator<Batch> {
-    yield* batchesOf(this.#rows);
+    yield* batchesOf(this.rows);
   }
 }
 
@@ -117,71 +112,18 @@ export class CteScanOperator implements Operator {
   }
 
   run(frame: Frame): AsyncIterable<Batch> {
+    return this.#find(frame).read();
+  }
+
+  runShort(frame: Frame): ShortRun {
+    const named = this.#find(frame);
+    const isShort = named instanceof WorkingRows && named.rows.length <= batchRowsMax;
+    return isShort ? named.rows : named.read();
+  }
+
+  #find(frame: Frame): NamedRows {
     const rows = frame.findNamedRows(this.#id);
     assert(rows !== undefined, `WITH query ${this.#name} is not open`);
-    return rows.read();
-  }
-}
-
-/** Most rounds, against recursions that never end without giving rows either. */
-const roundsMax = 1_000_000;
-
-/** As in RecursivePlan. */
-interface RecursionParts {
-  readonly start: Operator;
-  readonly step: Operator;
-  readonly wide: { readonly rowsMin: number; readonly step: Operator } | undefined;
-}
-
-export class RecursiveOperator implements Operator {
-  readonly #cteId: number;
-  readonly #parts: RecursionParts;
-  /** Undefined for UNION ALL. */
-  readonly #key: RowKey | undefined;
-
-  constructor(cteId: number, parts: RecursionParts, key: RowKey | undefined) {
-    this.#cteId = cteId;
-    this.#parts = parts;
-    this.#key = key;
-  }
-
-  async *run(frame: Frame): AsyncGenerator<Batch> {
-    const seen = this.#key === undefined ? undefined : new SeenRows(this.#key, frame);
-    const { start, step, wide } = this.#parts;
-    const memory = new KeptBytes(frame.run);
-    let source = start;
-    let roundFrame = frame;
-    try {
-      for (let round = 0; round < roundsMax; round++) {
-        const next: Row[] = [];
-        const workingBytes = memory.bytes;
-        for await (const batch of source.run(roundFrame)) {
-          const fresh = seen === undefined ? batch : await seen.take(batch);
-          if (fresh.length === 0) continue;
-          for (const row of fresh) {
-            memory.grow(rowBytes(row));
-            next.push(row);
-          }
-          yield fresh;
-          const pause = frame.run.pacer.pace();
-          if (pause !== undefined) await pause;
-        }
-        memory.shrink(workingBytes);
-        if (next.length === 0) return;
-        // Only the recursive step sees the working rows under the query's name. All other readers see all rows,
-        // even while the recursion continues.
-        roundFrame = frame.withNamedRows(this.#cteId, new WorkingRows(next));
-        source = wide !== undefined && next.length >= wide.rowsMin ? wide.step : step;
-        const pause = frame.run.pacer.pace();
-        if (pause !== undefined) await pause;
-      }
-    } finally {
-      memory.release();
-      seen?.release();
-    }
-    throw new SqlError(
-      "program_limit_exceeded",
-      `recursive query took more than ${roundsMax} rounds`,
-    );
+    return rows;
   }
 }

@@ -51,6 +51,35 @@ test("foreign keys are refused until the cluster's upgrade is finalised", async 
   expect(await run("ALTER TABLE p ADD FOREIGN KEY (id) REFERENCES p")).toContain(refusal);
 });
 
+test.each([
+  ["REPEATABLE READ", 10, "40001"],
+  ["SERIALIZABLE", 10, "40001"],
+  ["REPEATABLE READ", 11, "COMMIT"],
+  ["SERIALIZABLE", 11, "COMMIT"],
+])(
+  "even parents are searched for together, under %s; after an unseen child of %i: %s",
+  async (level, parent, outcome) => {
+    const cluster = new SimCluster(6);
+    await cluster.bootstrap(1);
+    const client = await SqlClient.onNode(cluster, 1);
+    const [one, other] = [await client.connect(), await client.connect()];
+    const run = async (session: typeof one, text: string) =>
+      showResult(await cluster.time.run(runText(session, text)));
+    await run(
+      one,
+      `CREATE TABLE p (id int PRIMARY KEY); CREATE TABLE c (p int REFERENCES p); CREATE INDEX ON c (p);
+       INSERT INTO p SELECT generate_series(1, 128)`,
+    );
+    await run(one, `BEGIN ISOLATION LEVEL ${level}; SELECT FROM p WHERE id = 1`);
+    await run(other, `INSERT INTO c VALUES (${parent})`);
+    const scan = vi.spyOn(StatementRun.prototype, "scan");
+    const told = await run(one, "DELETE FROM p WHERE id % 2 = 0; COMMIT");
+    expect(scan.mock.calls.length).toBeLessThan(10);
+    scan.mockRestore();
+    expect(told).toContain(outcome);
+  },
+);
+
 const levels = ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"];
 
 test.each(levels)(

@@ -1,7 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { indexSpan } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
-import type { KeyValue } from "#kv/api.ts";
+import type { KeyValue, ScanChunk } from "#kv/api.ts";
 import { batchBytesMax } from "#sql/execute/batch-bytes.ts";
 import { decodeFound, type FetchedRows } from "#sql/execute/row-fetcher.ts";
 import type { Datum } from "#sql/types/datum.ts";
@@ -11,6 +11,7 @@ import { tableCodec } from "#sql/execute/row-codec.ts";
 import { KeptBatches } from "#sql/execute/spill/kept-batches.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { rowTicks } from "#sql/execute/ticks.ts";
+import { CloseSpans } from "./close-spans.ts";
 import type { ParentEvent } from "./key-changes.ts";
 import type { Reference } from "./reference.ts";
 
@@ -67,8 +68,15 @@ export async function* referringRows(
   const memory = new KeptBytes(run);
   let found: ReferringRow[] = [];
   let hasYielded = false;
+  const closeSpans = new CloseSpans(run);
   for (const places of placesOf(run, reference, [...byKey.values()])) {
-    for (let chunk of await Promise.all(places.map((place) => searchChunk(search, place)))) {
+    const entries = isWhole ? undefined : await closeSpans.read(places.map(({ span }) => span));
+    const searches = places.flatMap((place, at) => {
+      const rows = entries?.[at];
+      if (rows === undefined) return searchChunk(search, place);
+      return rows.length === 0 ? [] : readChunk(search, place, { rows, rest: undefined });
+    });
+    for (let chunk of await Promise.all(searches)) {
       const { span } = chunk.place;
       for (;;) {
         for (const one of chunk.rows) {
@@ -86,7 +94,7 @@ export async function* referringRows(
         await run.pacer.pace();
         chunk = await searchChunk(search, { span: rest, event: place.event });
       }
-      if (!isWhole) run.transaction.watch(span, undoable);
+      if (!isWhole && entries === undefined) run.transaction.watch(span, undoable);
     }
     if (onlyOne && (hasYielded || found.length > 0)) break;
     const pause = run.pacer.pace();
@@ -172,12 +180,16 @@ interface FoundChunk {
   readonly rest: Span | undefined;
 }
 
-async function searchChunk(
-  { run, reference, byKey, rowsMax }: Search,
+async function searchChunk(search: Search, place: Place): Promise<FoundChunk> {
+  return readChunk(search, place, await search.run.scan(place.span, { rowsMax: search.rowsMax }));
+}
+
+async function readChunk(
+  { run, reference, byKey }: Search,
   place: Place,
+  chunk: ScanChunk,
 ): Promise<FoundChunk> {
   const { span, event } = place;
-  const chunk = await run.scan(span, { rowsMax });
   const rows: ReferringRow[] = [];
   const found = await readRows(run, reference, chunk.rows);
   for (const row of found) {

@@ -1,9 +1,12 @@
 import { keyString } from "#base/bytes.ts";
+import type { Span } from "#base/ids.ts";
 import { prefixSpan } from "#base/keys.ts";
+import type { KeyValue } from "#kv/api.ts";
 import { uniqueViolation } from "#sql/execute/constraint-errors.ts";
 import { eachPaced } from "#sql/execute/each-paced.ts";
 import { indexPlace } from "#sql/execute/index-place.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
+import { CloseSpans } from "./close-spans.ts";
 import type { UniqueEvent } from "./key-changes.ts";
 
 /*
@@ -29,6 +32,7 @@ export async function requireDistinct(
     if (key !== undefined) byName.set(`${index.oid} ${keyString(key)}`, { event, key });
   });
   const wanted = [...byName.values()];
+  const closeSpans = new CloseSpans(run);
   for (let from = 0; from < wanted.length; from += keysAtOnce) {
     if (from > 0) await run.pacer.pace();
     const some = wanted.slice(from, from + keysAtOnce);
@@ -44,17 +48,20 @@ export async function requireDistinct(
       // What others have committed while they had the locks.
       run.transaction.beginStatement();
     }
-    const counts = await Promise.all(
-      some.map(async ({ key }) => {
-        const span = prefixSpan(key);
-        const { rows } = await run.scan(span, { rowsMax: 2 });
-        run.transaction.watch(span, { isUndoable: true });
-        return rows.length;
-      }),
-    );
-    const second = some.find((_, at) => (counts[at] ?? 0) > 1);
+    const spans = some.map(({ key }) => prefixSpan(key));
+    const isOneIndex = some.every(({ event }) => event.index === first?.event.index);
+    const entries =
+      (isOneIndex ? await closeSpans.read(spans) : undefined) ??
+      (await Promise.all(spans.map((span) => firstEntries(run, span))));
+    const second = some.find((_, at) => (entries[at]?.length ?? 0) > 1);
     if (second === undefined) continue;
     const { table, index, row } = second.event;
     throw uniqueViolation(table, index, row, run);
   }
+}
+
+async function firstEntries(run: StatementRun, span: Span): Promise<readonly KeyValue[]> {
+  const { rows } = await run.scan(span, { rowsMax: 2 });
+  run.transaction.watch(span, { isUndoable: true });
+  return rows;
 }

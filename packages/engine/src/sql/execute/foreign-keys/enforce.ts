@@ -1,8 +1,10 @@
 import { isSqlError, type SqlError } from "#base/errors.ts";
 import type { ForeignKeyDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
+import { eachPaced } from "#sql/execute/each-paced.ts";
 import { tableCodec } from "#sql/execute/row-codec.ts";
 import { rowsByKey } from "#sql/execute/rows-by-key.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
+import type { NamedKey } from "#sql/execute/statement-writes.ts";
 import { rowTicks } from "#sql/execute/ticks.ts";
 import { stepLength } from "#sql/types/steps.ts";
 import { deleteReferring, updateReferring } from "./child-actions.ts";
@@ -192,7 +194,11 @@ interface Violation {
 
 /** Reports the first violation, as if the events had been looked at one by one. */
 async function enforceWave(run: StatementRun, events: readonly ReferenceEvent[]): Promise<void> {
-  const violation = await firstViolation(run, await groupsToEnforce(run, events));
+  const isLarge = events.length > stepLength;
+  if (isLarge) await run.pacer.pace();
+  const groups = await groupsToEnforce(run, events);
+  if (isLarge) await run.pacer.pace();
+  const violation = await firstViolation(run, groups);
   if (violation !== undefined) throw violation.error;
 }
 
@@ -303,8 +309,12 @@ async function findOrphan(
   reference: Reference,
   events: readonly ChildEvent[],
 ): Promise<ChildEvent | undefined> {
-  const keys = events.flatMap(({ parentKey }) => parentKey ?? []);
+  const keys: NamedKey[] = [];
+  await eachPaced(events, run.pacer, ({ parentKey }) => {
+    if (parentKey !== undefined) keys.push(parentKey);
+  });
   const missing = await findMissing(run, reference, keys);
+  if (missing.size === 0 && keys.length === events.length) return undefined;
   let referred: ReadonlySet<string> | undefined;
   for (const event of events) {
     const { parentKey } = event;

@@ -26,10 +26,14 @@ export type PlacedEvent = readonly [place: number, event: ReferenceEvent];
 export function groupsOf(events: Iterable<PlacedEvent>, isOrdered: boolean): readonly Group[] {
   const groups: Group[] = [];
   const byName = new Map<string, Group>();
+  let last: ReferenceEvent | undefined;
+  let name = "";
   for (const [place, event] of events) {
     const { reference, kind } = event;
-    const isDelete = kind === "parent" && event.after === undefined;
-    const name = `${reference.key.oid} ${kind} ${isDelete}`;
+    const isAlike = last?.reference === reference && last.kind === kind;
+    if (last === undefined || !isAlike || isDelete(last) !== isDelete(event))
+      name = `${reference.key.oid} ${kind} ${isDelete(event)}`;
+    last = event;
     let group = isOrdered ? groups.at(-1) : byName.get(name);
     if (group?.name !== name) {
       group = { name, reference, events: new Map() };
@@ -39,6 +43,10 @@ export function groupsOf(events: Iterable<PlacedEvent>, isOrdered: boolean): rea
     group.events.set(event, place);
   }
   return groups;
+}
+
+function isDelete(event: ReferenceEvent): boolean {
+  return event.kind === "parent" && event.after === undefined;
 }
 
 export function acts(event: ReferenceEvent): boolean {
@@ -90,7 +98,7 @@ export function independentParts(
  * them that passes before these actions passes at any time.
  */
 export function areHarmlessDeletes(events: readonly ReferenceEvent[]): boolean {
-  if (!events.every((event) => event.kind === "parent" && event.after === undefined)) return false;
+  if (!events.every(isDelete)) return false;
   return [...new Set(events.map(({ reference }) => reference))].every((reference) => {
     const { onDelete } = reference.key;
     return onDelete === "setNull" ? takesNullFreely(reference) : onDelete !== "setDefault";

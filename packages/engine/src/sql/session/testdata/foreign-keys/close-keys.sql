@@ -1,0 +1,34 @@
+-- The keys of a large statement are searched for together where few other entries lie between them.
+CREATE TABLE parent (id int PRIMARY KEY);
+CREATE TABLE follows (id int PRIMARY KEY, parent int REFERENCES parent ON DELETE CASCADE ON UPDATE CASCADE);
+CREATE INDEX ON follows (parent DESC);
+CREATE TABLE lines (parent int REFERENCES parent ON DELETE CASCADE ON UPDATE CASCADE, n int, PRIMARY KEY (parent, n));
+CREATE TABLE holds (id int PRIMARY KEY, parent int REFERENCES parent);
+CREATE INDEX ON holds (parent);
+INSERT INTO parent SELECT generate_series(1, 600);
+INSERT INTO follows SELECT g, 1 + g % 500 FROM generate_series(1, 700) g WHERE g % 7 > 0;
+INSERT INTO follows SELECT 1000 + g, 130 FROM generate_series(1, 300) g;
+INSERT INTO lines SELECT p, n FROM generate_series(1, 600, 3) p, generate_series(1, 2) n;
+INSERT INTO holds VALUES (1, 41), (2, 599);
+DELETE FROM parent WHERE id <= 100;
+DELETE FROM parent WHERE id <= 200 AND id % 2 = 0;
+SELECT count(*), sum(id), sum(parent) FROM follows;
+SELECT count(*), sum(parent) FROM lines;
+UPDATE parent SET id = -id WHERE id BETWEEN 201 AND 400 AND id % 5 > 0;
+SELECT count(*), sum(id), sum(parent) FROM follows;
+SELECT count(*), sum(parent) FROM lines;
+BEGIN;
+INSERT INTO follows SELECT 2000 + g, 500 + g FROM generate_series(1, 50) g;
+DELETE FROM holds WHERE id = 2;
+DELETE FROM parent WHERE id > 520 OR id % 30 = 1;
+SELECT count(*), sum(id), sum(parent) FROM follows;
+COMMIT;
+
+CREATE TABLE ranked (id int PRIMARY KEY, place int UNIQUE DEFERRABLE, other int UNIQUE DEFERRABLE);
+INSERT INTO ranked SELECT g, 2 * g, NULL FROM generate_series(1, 300) g;
+UPDATE ranked SET place = place + 2;
+INSERT INTO ranked SELECT 1000 + g, CASE g WHEN 77 THEN 154 ELSE 2 * g + 1 END FROM generate_series(1, 200) g;
+INSERT INTO ranked SELECT 1000 + g, 1000 + least(g, 199) FROM generate_series(1, 200) g;
+UPDATE ranked SET place = 1000 - place, other = id;
+UPDATE ranked SET other = 2 WHERE id = 300;
+SELECT count(*), sum(place), sum(other) FROM ranked;
