@@ -317,6 +317,11 @@ export const largeStatements: readonly LargeStatement[] = [
     () => `BEGIN ISOLATION LEVEL READ COMMITTED; SELECT count(*) FROM (SELECT FROM locked FOR UPDATE) l;
       SELECT count(*) FROM pg_locks; INSERT INTO filled (id) VALUES (1); COMMIT`,
   ),
+  text(
+    "90,000 rows that each refer to another parent",
+    () => `CREATE TABLE referring (parent int REFERENCES locked); INSERT INTO referring SELECT id FROM locked;
+      COMMIT; UPDATE referring SET parent = 90001 - parent; COMMIT; DROP TABLE referring`,
+  ),
   text("5,000 statements in one text", () => list(5_000, (at) => `SELECT ${at}`, ";")),
 ];
 

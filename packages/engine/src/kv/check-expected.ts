@@ -1,6 +1,7 @@
 import { compareBytes } from "#base/bytes.ts";
 import { isBefore } from "#base/hlc.ts";
 import type { Expectation } from "#range/range-requests.ts";
+import type { Clock } from "#runtime/ports.ts";
 import type { Conflict } from "./commit-plan.ts";
 import { sortedSpans } from "./span-set.ts";
 
@@ -20,9 +21,12 @@ type Check = (expected: Expectation) => Promise<Conflict | undefined>;
 export async function checkInBatches(
   expected: readonly Expectation[],
   check: Check,
+  clock: Pick<Clock, "yield">,
 ): Promise<Conflict | undefined> {
   const batches = batchesOf(expected);
   for (let at = 0; at < batches.length; at += batchesUnderWayMax) {
+    // A range of this node answers without a turn of the event loop.
+    if (at > 0) await clock.yield();
     const some = batches.slice(at, at + batchesUnderWayMax);
     const change = await firstChange(some.map((batch) => checkBatch(batch, check)));
     if (change !== undefined) return change;

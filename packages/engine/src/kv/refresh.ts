@@ -117,7 +117,7 @@ export async function refreshBasis(
     isGuarded ? undefined : refresh(guard.spans, guard.until),
     ...(expected.length <= fewExpectationsMax
       ? expected.map(check)
-      : [checkInBatches(expected, check)]),
+      : [checkInBatches(expected, check, node.runtime.clock)]),
   ]);
   return changes.find((change) => change !== undefined);
 }

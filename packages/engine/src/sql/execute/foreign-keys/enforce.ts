@@ -234,9 +234,8 @@ async function groupsOfPart(
   );
 }
 
-function firstPlace({ events }: Group): number {
-  const [place = 0] = events.values();
-  return place;
+function firstPlace({ places }: Group): number {
+  return places[0] ?? 0;
 }
 
 async function firstViolation(
@@ -256,16 +255,16 @@ async function firstViolation(
 
 async function enforceGroup(
   run: StatementRun,
-  { reference, events }: Group,
+  { reference, events, places }: Group,
 ): Promise<Violation | undefined> {
   const children: ChildEvent[] = [];
   const parents: ParentEvent[] = [];
-  for (const event of events.keys()) {
+  for (const event of events) {
     if (event.kind === "child") children.push(event);
     else parents.push(event);
   }
   const at = (event: ReferenceEvent, error: SqlError): Violation => {
-    return { place: events.get(event) ?? 0, error };
+    return { place: places[events.indexOf(event)] ?? 0, error };
   };
   if (children.length > 0) {
     const event = await findOrphan(run, reference, children);

@@ -15,8 +15,9 @@ export interface Group {
   /** Says what they have in common. */
   readonly name: string;
   readonly reference: Reference;
-  /** With their places among all events. */
-  readonly events: Map<ReferenceEvent, number>;
+  readonly events: ReferenceEvent[];
+  /** Of each of them, among all events. */
+  readonly places: number[];
 }
 
 /** An event with its place among all of its wave. */
@@ -36,11 +37,12 @@ export function groupsOf(events: Iterable<PlacedEvent>, isOrdered: boolean): rea
     last = event;
     let group = isOrdered ? groups.at(-1) : byName.get(name);
     if (group?.name !== name) {
-      group = { name, reference, events: new Map() };
+      group = { name, reference, events: [], places: [] };
       groups.push(group);
       byName.set(name, group);
     }
-    group.events.set(event, place);
+    group.events.push(event);
+    group.places.push(place);
   }
   return groups;
 }
@@ -55,8 +57,8 @@ export function acts(event: ReferenceEvent): boolean {
 
 /** Whether an action of one constraint changes rows that another one looks at. */
 export function hasDependentEvents(events: readonly ReferenceEvent[]): boolean {
+  if (events.every(({ reference }) => reference === events[0]?.reference)) return false;
   const references = [...new Set(events.map(({ reference }) => reference))];
-  if (references.length < 2) return false;
   const changed = changedTables(events);
   const looksAt = (id: number) =>
     references.filter(({ child, parent }) => [child.id, parent.id].includes(id));
