@@ -20,6 +20,8 @@ export const changedShare = 0.1;
 /** Between two analyses of a table there is at least this time, and so many times as much as the first one took. */
 const pauseMsMin = 30_000;
 const pauseFactor = 50;
+/** The same once the table has got all its rows anew. */
+const renewedPauseFactor = 5;
 /** A slow disk or a busy node may have made one take long, which is no reason to do without the next for days. */
 const pauseMsMax = 6 * 3_600_000;
 
@@ -158,7 +160,9 @@ export class AutoAnalyze {
     const isUseful = isOfRows(summary, table);
     const due = {
       changedRows: changedRowsMin + (isUseful ? summary.rowCount * changedShare : 0),
-      atMs: collectedAtMs(summary) + pauseAfter(summary.tookMs),
+      atMs:
+        collectedAtMs(summary) +
+        pauseAfter(summary.tookMs, isUseful ? pauseFactor : renewedPauseFactor),
     };
     this.#due.set(table.id, due);
     // Somebody has collected them at about the time when they were wanted, or since.
@@ -208,6 +212,6 @@ export class AutoAnalyze {
   }
 }
 
-function pauseAfter(tookMs: number): number {
-  return Math.min(pauseMsMax, Math.max(pauseMsMin, tookMs * pauseFactor));
+function pauseAfter(tookMs: number, factor = pauseFactor): number {
+  return Math.min(pauseMsMax, Math.max(pauseMsMin, tookMs * factor));
 }

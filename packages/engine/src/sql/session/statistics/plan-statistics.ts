@@ -9,6 +9,12 @@ import type { StatisticsEntry } from "./statistics-cache.ts";
 const loadsMax = 16;
 
 /**
+ * A table that had so many rows before a rewrite or a TRUNCATE is planned by what was known of those, until it is analysed again.
+ * That may take long on a busy node, and the table has them still, or is mostly filled with their like.
+ */
+const inheritedRowsMin = 2_000;
+
+/**
  * The statistics that one plan is made by. It takes down which tables the optimiser asks for: only these are read, and
  * only these can outdate the plan. A statement that goes by a whole key asks for none.
  */
@@ -31,7 +37,11 @@ export class PlanStatistics implements StatisticsSource {
     }
     const own = this.#transaction && this.#cluster.uncommittedOf(this.#transaction, table.id);
     const statistics = own ?? this.#entryOf(table)?.statistics;
-    return statistics !== undefined && isOfRows(statistics.summary, table) ? statistics : undefined;
+    if (statistics === undefined) return undefined;
+    const { summary } = statistics;
+    return isOfRows(summary, table) || summary.rowCount >= inheritedRowsMin
+      ? statistics
+      : undefined;
   }
 
   /** The optimiser has asked for statistics that this node has yet to read. */

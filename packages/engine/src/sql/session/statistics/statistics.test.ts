@@ -229,6 +229,22 @@ test.each([
   expect([await run(counted), await run(collections)]).toEqual([rowCount, counts]);
 });
 
+test("a large table is planned by its former statistics until its new rows are analysed", async () => {
+  const { time, run } = await openNode();
+  const estimate = async (where: string) =>
+    /rows=(\d+)/.exec(await run(`EXPLAIN SELECT * FROM t WHERE ${where}`))?.[1];
+  await run(`${table}; ${rows(1, 3_000)}`);
+  await run("ANALYZE t");
+  await run("ALTER TABLE t ALTER note TYPE bytea USING note::bytea");
+  expect([await run(counted), await estimate("kind = 0")]).toEqual(["-1", "2970"]);
+  // What was known of the texts says nothing of the bytes.
+  expect(await estimate("note = 'n1'")).not.toBe("1000");
+  await run("TRUNCATE t; INSERT INTO t SELECT g, 0 FROM generate_series(1, 20) g");
+  expect(await estimate("kind = 0")).toBe("2970");
+  await time.runFor(45_000);
+  expect(await estimate("kind = 0")).toBe("20");
+});
+
 test("columns of all types are analysed, shown and planned by", async () => {
   const { run } = await openNode();
   await run("CREATE TYPE pair AS (a int, b json); CREATE TYPE mood AS ENUM ('sad', 'glad')");
