@@ -7,9 +7,9 @@ const stepNodes = 256;
 /**
  * Divides a large expression, so that a pass over it can go in steps: it works on the parts in this order and remembers each
  * result. What is left of any part, and of the whole, is then about `stepNodes` nodes or one long list of finished parts.
- * A small expression has none.
+ * A small expression has none. With `withWhole`, a large one is the last of its own parts.
  */
-export function partsOf(expression: Expression): readonly Expression[] {
+export function partsOf(expression: Expression, withWhole = false): readonly Expression[] {
   const parts: Expression[] = [];
   const nodesLeft = (node: Expression): number => {
     const children = childrenOf(node);
@@ -19,6 +19,7 @@ export function partsOf(expression: Expression): readonly Expression[] {
     for (const child of children) if (childrenOf(child).length > 0) parts.push(child);
     return Math.min(stepNodes, children.length + 1);
   };
-  nodesLeft(expression);
+  const isLarge = nodesLeft(expression) >= stepNodes || parts.length > 0;
+  if (withWhole && isLarge) parts.push(expression);
   return parts;
 }

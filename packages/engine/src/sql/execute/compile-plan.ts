@@ -105,7 +105,8 @@ function* compileInner(plan: QueryPlan, parts: CompiledParts): Steps<void> {
     ahead.push(...(next.kind === "with" ? [next.body] : inputsOf(next)));
   }
   for (const expression of expressions) {
-    const large = partsOf(expression);
+    // An operator may compile it in several ways, and a long CASE or list is much work even when its parts are done.
+    const large = partsOf(expression, true);
     if (large.length > 0) yield;
     someExpression(expression, noteSubquery);
     for (const part of large) {
@@ -231,7 +232,7 @@ export class PlanCompiler implements ExpressionCompiler {
     const outer = this.#whole;
     const whole = new WholeExpression(expression);
     this.#whole = whole;
-    const plain = compileExpression(expression, this);
+    const plain = this.compiled?.get(expression) ?? compileExpression(expression, this);
     this.#whole = outer;
     const checked = mayDouble(expression) ? withCheckedParts(plain) : plain;
     const suspends = this.#suspensionCount > before;
