@@ -302,6 +302,8 @@ export interface ScanOptions extends ReadOptions {
   /** Soft bound on the bytes of one answer; at least one row is returned. Default 1 MiB. */
   readonly bytesMax?: number;
   readonly reverse?: boolean;
+  /** The scan ends after one request, even if that has met only deleted rows. */
+  readonly mayBeEmpty?: boolean;
   /**
    * It goes on with a scan that will read much more. If the range is led elsewhere, a replica on this node may answer,
    * once it has caught up.

@@ -295,6 +295,7 @@ export class TransactionSnapshot {
   }
 
   scan(span: Span, options: ScanOptions = {}): Promise<ScanChunk> {
+    if (options.mayBeEmpty === true && !isEmptySpan(span)) return this.#scanChunk(span, options, 0);
     const pacing = { clock: this.#node.runtime.clock, options: this.#options };
     return firstChunkWithRows(span, pacing, (left, count) => this.#scanChunk(left, options, count));
   }

@@ -80,6 +80,25 @@ test.each([
   },
 );
 
+test("parents in no order do not each pass the children that their block has deleted", async () => {
+  const cluster = new SimCluster(6);
+  await cluster.bootstrap(1);
+  const session = await (await SqlClient.onNode(cluster, 1)).connect();
+  const run = async (text: string) => showResult(await cluster.time.run(runText(session, text)));
+  await run(`CREATE TABLE p (id int PRIMARY KEY, k int UNIQUE); CREATE TABLE c (k int REFERENCES p (k));
+    CREATE INDEX ON c (k); INSERT INTO p SELECT g, g * 401 % 1009 FROM generate_series(1, 1000) g;
+    INSERT INTO c SELECT k FROM p`);
+  const scan = vi.spyOn(StatementRun.prototype, "scan");
+  await run("BEGIN; DELETE FROM c");
+  scan.mockClear();
+  expect(await run("DELETE FROM p WHERE id <= 320")).toBe("DELETE 320");
+  const wide = scan.mock.calls.findIndex(([, { mayBeEmpty }]) => mayBeEmpty === true);
+  const chunk = scan.mock.settledResults[wide];
+  expect(chunk?.value).toMatchObject({ rows: [], rest: expect.anything() as unknown });
+  expect(scan.mock.calls.filter(([, { mayBeEmpty }]) => mayBeEmpty === true)).toHaveLength(1);
+  scan.mockRestore();
+});
+
 const levels = ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"];
 
 test.each(levels)(

@@ -68,7 +68,7 @@ export async function* referringRows(
   const memory = new KeptBytes(run);
   let found: ReferringRow[] = [];
   let hasYielded = false;
-  const closeSpans = new CloseSpans(run);
+  const closeSpans = new CloseSpans(run, byKey.size);
   for (const places of placesOf(run, reference, [...byKey.values()])) {
     const entries = isWhole ? undefined : await closeSpans.read(places.map(({ span }) => span));
     const searches = places.flatMap((place, at) => {

@@ -4,22 +4,28 @@ import type { KeyValue } from "#kv/api.ts";
 import { lowerBound } from "#kv/sorted-writes.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 
-/** Fewer spans are searched one by one. */
+/** Fewer spans are searched one by one: of a whole statement, and of one call. */
+const allSpansMin = 64;
 const spansMin = 16;
 /** To pass so many rows takes about as long as one more search. */
 const rowsPerSpanMax = 8;
 
 /**
  * Searches many spans of one index with a single scan, where they lie close together, as the keys of a load or of a purge mostly do.
- * After each try that meets too many rows, it leaves out twice as many tries as before.
+ *
+ * - After each try that meets too many rows, it leaves out twice as many tries as before.
+ * - No key is passed twice. Deleted rows do not count as met, and keys in no order would pass all of them with each try.
  */
 export class CloseSpans {
   readonly #run: Pick<StatementRun, "scan" | "transaction">;
-  #skips = 0;
+  #skips: number;
+  /** Around all scans so far. */
+  #passed: Span | undefined;
   #nextSkips = 1;
 
-  constructor(run: Pick<StatementRun, "scan" | "transaction">) {
+  constructor(run: Pick<StatementRun, "scan" | "transaction">, spanCount: number) {
     this.#run = run;
+    this.#skips = spanCount < allSpansMin ? Infinity : 0;
   }
 
   /**
@@ -30,8 +36,12 @@ export class CloseSpans {
     if (spans.length < spansMin || this.#skips-- > 0) return undefined;
     const cover = coverOf(spans);
     if (cover === undefined) return undefined;
-    const rowsMax = spans.length * rowsPerSpanMax;
-    const { rows, rest } = await this.#run.scan(cover, { rowsMax, isUnchecked: true });
+    const passed = this.#passed;
+    if (passed !== undefined && !endsBefore(cover, passed) && !endsBefore(passed, cover))
+      return undefined;
+    this.#passed = coverOf([cover, passed ?? cover]);
+    const options = { rowsMax: spans.length * rowsPerSpanMax, isUnchecked: true, mayBeEmpty: true };
+    const { rows, rest } = await this.#run.scan(cover, options);
     if (rest !== undefined) {
       this.#skips = this.#nextSkips;
       this.#nextSkips *= 2;
@@ -53,4 +63,8 @@ function coverOf(spans: readonly Span[]): Span | undefined {
     if (compareBytes(span.end, end) > 0) end = span.end;
   }
   return start && { start, end };
+}
+
+function endsBefore({ end }: Span, { start }: Span): boolean {
+  return end !== undefined && compareBytes(end, start) <= 0;
 }

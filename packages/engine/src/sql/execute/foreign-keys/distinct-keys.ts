@@ -32,7 +32,7 @@ export async function requireDistinct(
     if (key !== undefined) byName.set(`${index.oid} ${keyString(key)}`, { event, key });
   });
   const wanted = [...byName.values()];
-  const closeSpans = new CloseSpans(run);
+  const closeSpans = new CloseSpans(run, wanted.length);
   for (let from = 0; from < wanted.length; from += keysAtOnce) {
     if (from > 0) await run.pacer.pace();
     const some = wanted.slice(from, from + keysAtOnce);
