@@ -239,7 +239,7 @@ describe("a transaction whose writes are on disk", () => {
     expect(await query(sums, other)).toBe(after);
   });
 
-  test.each(sampled(["its node dies", "it is cancelled"]))(
+  test.each(["its node dies", "it is cancelled"])(
     "leaves nothing if %s in its commit",
     async (fate) => {
       const { cluster, query, send, time, session, other, store, isClean, untilLaying } =
@@ -438,7 +438,7 @@ describe("foreign keys of more rows than memory holds", () => {
     expect(await isClean()).toBe(true);
   });
 
-  test.each(sampled(["serializable", "read committed"], 1))(
+  test.each(["serializable", "read committed"])(
     "let no orphan in beside a large DELETE: %s",
     async (level) => {
       const { query, send, time, other } = await open(11, { rowLocksMax: 2_000 }, 1);
@@ -453,7 +453,7 @@ describe("foreign keys of more rows than memory holds", () => {
 });
 
 describe("beyond the limit of row locks", () => {
-  test.each(sampled([1, 3], 1))(
+  test.each([1, 3])(
     "a large statement locks its table, waits for who has a row, and loses no update: %i nodes",
     async (nodes) => {
       const { cluster, query, send, time, other } = await open(7, { rowLocksMax: 1_000 }, nodes);
@@ -475,7 +475,7 @@ describe("beyond the limit of row locks", () => {
     },
   );
 
-  test.each(sampled([500, 5_000]))(
+  test.each([500, 5_000])(
     "it sees a row that was changed while it waited for an earlier one: row %i",
     async (id) => {
       const { query, send, time, other } = await open(9, { rowLocksMax: 1_000 }, 1);
