@@ -33,3 +33,11 @@ export function isCheckedForChanges(
 ): boolean {
   return !mustBeAbsent && (since ?? readTimestamp) !== undefined;
 }
+
+/** Only for spans that are single keys, of which the last one ends last. */
+export function withBounds(expectation: Expectation): Expectation {
+  const { since, spans, onlyRemovals } = expectation;
+  const [first] = spans;
+  if (first === undefined || spans.length === 1) return expectation;
+  return { since, spans, onlyRemovals, bounds: { start: first.start, end: spans.at(-1)?.end } };
+}

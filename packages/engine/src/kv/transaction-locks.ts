@@ -17,7 +17,7 @@ import { isTableLock } from "#range/lock-owner.ts";
 import { containsKey, containsSpan } from "#range/range-descriptor.ts";
 import type { BeginOptions, LockOptions } from "./api.ts";
 import type { TransactionNode } from "./commit-plan.ts";
-import { expectationsOf, isCheckedForChanges, type Seen } from "./expectations.ts";
+import { expectationsOf, isCheckedForChanges, withBounds, type Seen } from "./expectations.ts";
 import { GrantedLocks, type Grant } from "./granted-locks.ts";
 import type { LockingTransaction } from "./lock-waits.ts";
 import { spanCovering, isMoved, overRanges, partsOfSpans } from "./over-ranges.ts";
@@ -429,14 +429,6 @@ function expectationsOfKeys(
     if (!isWritten(key)) seen.push({ span: { start: key, end: keyAfter(key) }, since });
   }
   return expectationsOf(seen, onlyRemovals).map(withBounds);
-}
-
-/** The spans are single keys, so the last one ends last. */
-function withBounds(expectation: Expectation): Expectation {
-  const { since, spans, onlyRemovals } = expectation;
-  const [first] = spans;
-  if (first === undefined || spans.length === 1) return expectation;
-  return { since, spans, onlyRemovals, bounds: { start: first.start, end: spans.at(-1)?.end } };
 }
 
 /** A range keeps its start, but earlier locks may lie in a half that it has lost since. */
