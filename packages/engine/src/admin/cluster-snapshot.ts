@@ -1,3 +1,4 @@
+import { containsKey } from "#base/spans.ts";
 import type { PlacementRules } from "#cluster/zone-config.ts";
 import { compareBytes } from "#base/bytes.ts";
 import type { NodeId, RangeId, Span } from "#base/ids.ts";
@@ -6,7 +7,6 @@ import type { MoveStatus, ReplicaOperations } from "#cluster/range-operations.ts
 import type { KnobOperations } from "#cluster/live-knobs.ts";
 import type { MergeStatus, SplitHealth, SplitOperations } from "#cluster/split-operations.ts";
 import type { JobView } from "#jobs/job-view.ts";
-import { containsKey } from "#range/range-descriptor.ts";
 import type { SessionOperations } from "./activity.ts";
 import type { BreakerService } from "./breaker-service.ts";
 import type { KeyNames } from "./key-names.ts";

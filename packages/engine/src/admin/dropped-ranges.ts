@@ -1,8 +1,8 @@
 import type { RangeId, Span } from "#base/ids.ts";
 import { compareBytes } from "#base/bytes.ts";
 import type { KnobValues } from "#base/knobs.ts";
+import { containsKey, containsSpan } from "#base/spans.ts";
 import type { SplitOperations } from "#cluster/split-operations.ts";
-import { containsKey, containsSpan } from "#range/range-descriptor.ts";
 import type { Clock, Log } from "#runtime/ports.ts";
 import type { NodeAdmin } from "./node-admin.ts";
 import { rangeSpan } from "./range-span.ts";

@@ -1,7 +1,7 @@
 import { compareBytes } from "#base/bytes.ts";
 import type { RangeId } from "#base/ids.ts";
-import { spansOverlap } from "#range/range-descriptor.ts";
 import type { Heatmap, HeatmapQuery, HeatmapRow, LoadMeasure } from "@holo-fusion/admin-api/load";
+import { spansOverlap } from "#base/spans.ts";
 import { bucketCount, bucketMs, measures, type HistoryPart } from "./range-history.ts";
 import { rangeSpan } from "./range-span.ts";
 import type { RangeSummary, Topology } from "@holo-fusion/admin-api/topology";

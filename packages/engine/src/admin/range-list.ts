@@ -1,6 +1,6 @@
-import { containsKey, spansOverlap } from "#range/range-descriptor.ts";
 import { compareBytes } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
+import { containsKey, spansOverlap } from "#base/spans.ts";
 import type { KeyNames } from "./key-names.ts";
 import type { RangeOrder, RangePage, RangeQuery } from "@holo-fusion/admin-api/range";
 import { loadOf, rankOf } from "./range-problems.ts";

@@ -1,5 +1,5 @@
-import { containsKey } from "#range/range-descriptor.ts";
 import type { NodeId, RangeId } from "#base/ids.ts";
+import { containsKey } from "#base/spans.ts";
 import type { PlacementEvent } from "#cluster/range-operations.ts";
 import type { MergeEvent, SplitHealth } from "#cluster/split-operations.ts";
 import { explainRange } from "./explain-range.ts";

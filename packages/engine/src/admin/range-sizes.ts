@@ -1,5 +1,5 @@
 import type { Span } from "#base/ids.ts";
-import { clip, containsSpan, spansOverlap } from "#range/range-descriptor.ts";
+import { clip, containsSpan, spansOverlap } from "#base/spans.ts";
 import type { RangeSizes } from "#sql/execute/relation-size.ts";
 
 /** Sizes as the ranges report them; for a part of a range nobody knows. */

@@ -2,11 +2,12 @@ import type { Span } from "#base/ids.ts";
 import { compareBytes, equalBytes } from "#base/bytes.ts";
 import { keyMin, tableSpan } from "#base/keys.ts";
 import type { KnobValues } from "#base/knobs.ts";
+import { spansOverlap } from "#base/spans.ts";
 import type { NodeRecord } from "#cluster/node-record.ts";
 import type { ClusterSettings } from "#cluster/settings.ts";
 import type { SplitOperations, SplitReason, SplitResult } from "#cluster/split-operations.ts";
 import { meetsConstraints, rulesFor, zoneSetting } from "#cluster/zone-config.ts";
-import { spansOverlap, type RangeDescriptor } from "#range/range-descriptor.ts";
+import type { RangeDescriptor } from "#range/range-descriptor.ts";
 import type { Clock, Log } from "#runtime/ports.ts";
 import type {
   RangePort,

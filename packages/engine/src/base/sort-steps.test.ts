@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { sortedAtOnce } from "#testing/sorted-at-once.ts";
 import { sortSteps, sortStepsByNumber } from "./sort-steps.ts";
+import { allSteps } from "./steps.ts";
 
 test("the order is that of Array.prototype.sort, equal items included, and others get their turns", () => {
   const items = fc.array(fc.nat(20), { minLength: 0, maxLength: 5_000, size: "max" });
@@ -27,7 +27,7 @@ test("so is that of items with numbers that say only a part of it", () => {
       const entries = keys.map((key, place) => ({ key, place }));
       const compare = (a: { key: number }, b: { key: number }): number => a.key - b.key;
       const numberOf = ({ key }: { key: number }) => (key > 15 ? Infinity : Math.trunc(key / 4));
-      const sorted = sortedAtOnce(sortStepsByNumber(entries, numberOf, compare));
+      const sorted = allSteps(sortStepsByNumber(entries, numberOf, compare));
       expect(sorted).toEqual(entries.toSorted(compare));
     }),
     { numRuns: 30 },

@@ -1,10 +1,10 @@
 import { compareBytes, keyAfter } from "#base/bytes.ts";
 import type { RangeId } from "#base/ids.ts";
 import { rangeDescriptorKey, rangeDescriptorSpan, rangeDescriptorSpanAbove } from "#base/keys.ts";
+import { spansOverlap } from "#base/spans.ts";
 import {
   decodeRangeDescriptor,
   encodeRangeDescriptor,
-  spansOverlap,
   type RangeDescriptor,
 } from "#range/range-descriptor.ts";
 import type { Replica } from "#range/replica.ts";

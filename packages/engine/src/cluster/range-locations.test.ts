@@ -1,7 +1,8 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { compareBytes } from "#base/bytes.ts";
-import { spansOverlap, type RangeDescriptor } from "#range/range-descriptor.ts";
+import { spansOverlap } from "#base/spans.ts";
+import type { RangeDescriptor } from "#range/range-descriptor.ts";
 import { answersQuery, RangeLocations, type RangeLocation } from "./range-locations.ts";
 
 const at = (place: number) => (place === 0 ? new Uint8Array(0) : Uint8Array.of(place));

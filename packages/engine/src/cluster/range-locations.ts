@@ -1,7 +1,8 @@
 import { compareBytes, keyString } from "#base/bytes.ts";
 import type { NodeId, RangeId } from "#base/ids.ts";
 import { OrderedMap } from "#base/ordered-map.ts";
-import { containsKey, spansOverlap, type RangeDescriptor } from "#range/range-descriptor.ts";
+import { containsKey, spansOverlap } from "#base/spans.ts";
+import type { RangeDescriptor } from "#range/range-descriptor.ts";
 
 /** Where a range is, as far as this node knows. */
 export interface RangeLocation {

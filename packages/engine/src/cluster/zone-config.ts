@@ -1,7 +1,7 @@
 import { compareBytes } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { tableSpan } from "#base/keys.ts";
-import { spansOverlap } from "#range/range-descriptor.ts";
+import { spansOverlap } from "#base/spans.ts";
 import type { ClusterSetting, ClusterSettings } from "./settings.ts";
 
 /** Allows replicas only on nodes whose locality has this tier (`required`), or only on nodes without it. */

@@ -1,6 +1,6 @@
 import type { Span } from "#base/ids.ts";
+import { containsKey } from "#base/spans.ts";
 import type { PendingCommit } from "#range/pending-commit.ts";
-import { containsKey } from "#range/range-descriptor.ts";
 import type { BeginOptions } from "./api.ts";
 import { lostDependency } from "./commit-errors.ts";
 import type { Router } from "./router.ts";

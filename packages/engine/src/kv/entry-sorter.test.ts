@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { compareBytes, hex } from "#base/bytes.ts";
+import { allSteps } from "#base/steps.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
-import { sortedAtOnce } from "#testing/sorted-at-once.ts";
 import type { FilledEntry } from "./api.ts";
 import { EntrySorter } from "./entry-sorter.ts";
 
@@ -15,7 +15,7 @@ test("entries come in the order of their keys, as they were", () => {
       const entries = items.map((item) => ({ ...item, key: Buffer.concat([start, item.key]) }));
       const sorter = new EntrySorter();
       for (const each of entries) sorter.add(each);
-      const sorted = [...sorter.inOrder(sortedAtOnce(sorter.sort()))];
+      const sorted = [...sorter.inOrder(allSteps(sorter.sort()))];
       const text = ({ key, value, isUnique }: FilledEntry) =>
         `${hex(key)} ${hex(value)} ${isUnique}`;
       const expected = entries.toSorted((one, other) => compareBytes(one.key, other.key));
@@ -47,7 +47,7 @@ test.each<[string, (random: SimRandom, number: number) => readonly number[]]>([
   }));
   const sorter = new EntrySorter();
   for (const each of entries) sorter.add(each);
-  const sorted = [...sorter.inOrder(sortedAtOnce(sorter.sort()))];
+  const sorted = [...sorter.inOrder(allSteps(sorter.sort()))];
   const expected = entries.toSorted((one, other) => compareBytes(one.key, other.key));
   expect(sorted.map(({ value }) => hex(value)).join()).toBe(
     expected.map(({ value }) => hex(value)).join(),
@@ -65,7 +65,7 @@ test("entries of any length lie behind each other", () => {
     const key = Uint8Array.of(1, 0, lengths.length - at);
     sorter.add({ key, value: Buffer.alloc(length, at), isUnique: at % 2 === 0 });
   }
-  const found = [...sorter.inOrder(sortedAtOnce(sorter.sort()))];
+  const found = [...sorter.inOrder(allSteps(sorter.sort()))];
   expect(found.map(({ value }) => value.length)).toEqual(lengths.toReversed());
   expect(found.map(({ value }) => value.at(-1))).toEqual([7, 6, 5, 4, 3, 2, 1, 0]);
   expect(found.map(({ isUnique }) => isUnique)).toEqual(lengths.map((_, at) => at % 2 === 1));

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { keyAfter } from "#base/bytes.ts";
 import { zeroTimestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
-import { containsSpan, holdsAll } from "#range/range-descriptor.ts";
+import { containsSpan, holdsAll } from "#base/spans.ts";
 import { expectationsOf, withBounds } from "./expectations.ts";
 
 const byte = fc.integer({ min: 0, max: 12 });

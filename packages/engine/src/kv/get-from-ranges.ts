@@ -1,6 +1,6 @@
 import { assert, InvariantViolation } from "#base/assert.ts";
+import { containsKey } from "#base/spans.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
-import { containsKey } from "#range/range-descriptor.ts";
 import type { Clock } from "#runtime/ports.ts";
 import type { ReadOptions } from "./api.ts";
 import { isMoved, overRanges, partsOfKeys } from "./over-ranges.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { containsKey } from "#range/range-descriptor.ts";
+import { containsKey } from "#base/spans.ts";
 import { calmLink } from "#runtime/sim/sim-network.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";

@@ -1,7 +1,7 @@
 import { equalBytes, isKeyAfter } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { RangeId, Span } from "#base/ids.ts";
-import { containsKey, containsSpan } from "#range/range-descriptor.ts";
+import { containsKey, containsSpan } from "#base/spans.ts";
 import type { CommitWrite, Expectation, TransactionId } from "#range/range-requests.ts";
 import type { CommitPlan, Conflict } from "./commit-plan.ts";
 import type { RangePart } from "./over-ranges.ts";

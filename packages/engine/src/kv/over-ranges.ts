@@ -1,9 +1,9 @@
 import { assert } from "#base/assert.ts";
 import { compareBytes, keyAfter } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
+import { clip, containsKey } from "#base/spans.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
 import type { EncodedWrites } from "#range/encoded-writes.ts";
-import { clip, containsKey } from "#range/range-descriptor.ts";
 import type { SpanPart } from "./api.ts";
 import type { Moved, Router } from "./router.ts";
 

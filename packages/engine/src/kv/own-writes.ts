@@ -1,6 +1,6 @@
 import { equalBytes, keyAfter } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
-import { containsKey } from "#range/range-descriptor.ts";
+import { containsKey } from "#base/spans.ts";
 import { coveredSpan, overlay } from "#range/row-overlay.ts";
 import type { ReadOptions, RowExtractor, ScanChunk, ScanOptions } from "./api.ts";
 import { shortenedBytes } from "./get-from-ranges.ts";

@@ -1,8 +1,8 @@
 import { addMs, isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
+import { containsKey } from "#base/spans.ts";
 import { promiseMsMax } from "#range/range-requests.ts";
 import { clockOffsetMsMax, type HlcClock } from "#range/hlc-clock.ts";
-import { containsKey } from "#range/range-descriptor.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import type { QuietSpan } from "./api.ts";
 import type { Router } from "./router.ts";

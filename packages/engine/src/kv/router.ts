@@ -2,6 +2,7 @@ import { SqlError } from "#base/errors.ts";
 import { isBefore, showTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { NodeId, RangeId } from "#base/ids.ts";
 import { onAbort } from "#base/quick-signal.ts";
+import { containsKey } from "#base/spans.ts";
 import type { RangeDirectory } from "#cluster/range-directory.ts";
 import type { RangeLocation, RangeQuery } from "#cluster/range-locations.ts";
 import type {
@@ -13,7 +14,7 @@ import type {
   UnlockRequest,
 } from "#range/range-requests.ts";
 import type { RangeOutage, RangeRefusal, RangeResponse } from "#range/range-responses.ts";
-import { containsKey, type RangeDescriptor } from "#range/range-descriptor.ts";
+import type { RangeDescriptor } from "#range/range-descriptor.ts";
 import type { Cancel, Runtime } from "#runtime/ports.ts";
 import type { StatementTrace } from "./api.ts";
 import { isFailure, type Dispatcher } from "./dispatcher.ts";

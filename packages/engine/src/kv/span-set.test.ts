@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { indexPrefix, tableSpan } from "#base/keys.ts";
-import { containsKey, spansOverlap } from "#range/range-descriptor.ts";
+import { containsKey, spansOverlap } from "#base/spans.ts";
 import { SpanSet } from "./span-set.ts";
 
 const span = fc

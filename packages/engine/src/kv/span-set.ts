@@ -2,7 +2,7 @@ import { compareBytes, equalBytes, keyAfter } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { haveSameIndex, tableIdOf } from "#base/keys.ts";
 import { sortedBy } from "#base/sorted-by.ts";
-import { containsSpan } from "#range/range-descriptor.ts";
+import { containsSpan } from "#base/spans.ts";
 
 /**
  * The spans that a transaction has read or written. Beyond a limit, neighbouring spans are merged. This makes

@@ -4,6 +4,7 @@ import { isSqlError, SqlError } from "#base/errors.ts";
 import { isBefore, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { RangeId, Span } from "#base/ids.ts";
 import { tableIdOf, tableSpan } from "#base/keys.ts";
+import { containsKey, containsSpan } from "#base/spans.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
 import {
   lockKeysMax,
@@ -14,7 +15,6 @@ import {
 } from "#range/range-requests.ts";
 import type { BlockedResponse, IntentsResponse, LockedResponse } from "#range/range-responses.ts";
 import { isTableLock } from "#range/lock-owner.ts";
-import { containsKey, containsSpan } from "#range/range-descriptor.ts";
 import type { BeginOptions, LockOptions } from "./api.ts";
 import type { TransactionNode } from "./commit-plan.ts";
 import { expectationsOf, isCheckedForChanges, withBounds, type Seen } from "./expectations.ts";

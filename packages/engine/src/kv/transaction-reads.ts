@@ -3,7 +3,7 @@ import { keyAfter, keyString } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
-import { containsKey, containsSpan, spansOverlap } from "#range/range-descriptor.ts";
+import { containsKey, containsSpan, spansOverlap } from "#base/spans.ts";
 import type { BeginOptions, ReadOptions } from "./api.ts";
 import type { CommitBasis } from "./commit-plan.ts";
 import { expectationsOf, type Seen } from "./expectations.ts";

@@ -3,6 +3,7 @@ import { keyAfter } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { layoutKeeper } from "#base/layout-keeper.ts";
+import { clip, containsSpan } from "#base/spans.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
 import type {
   GetRequest,
@@ -12,7 +13,6 @@ import type {
 } from "#range/range-requests.ts";
 import { rowCountOf, type LockedResponse, type SnapshotAnswer } from "#range/range-responses.ts";
 import type { HlcClock } from "#range/hlc-clock.ts";
-import { clip, containsSpan } from "#range/range-descriptor.ts";
 import { coveredSpan } from "#range/row-overlay.ts";
 import type {
   BeginOptions,

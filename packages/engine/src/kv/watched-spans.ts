@@ -1,8 +1,8 @@
 import { keyString } from "#base/bytes.ts";
 import { isBefore, laterTimestamp, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
+import { containsSpan } from "#base/spans.ts";
 import type { Expectation } from "#range/range-requests.ts";
-import { containsSpan } from "#range/range-descriptor.ts";
 import type { QuietSpan } from "./api.ts";
 import type { CommitGuard } from "./commit-plan.ts";
 import { expectationsOf, type Seen } from "./expectations.ts";

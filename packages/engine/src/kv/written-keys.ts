@@ -1,6 +1,6 @@
 import { assert } from "#base/assert.ts";
 import type { Span } from "#base/ids.ts";
-import { clip } from "#range/range-descriptor.ts";
+import { clip } from "#base/spans.ts";
 import type { TransactionId, TransactionMeta } from "#range/range-requests.ts";
 import type { WrittenKeysOptions, WrittenPart } from "./api.ts";
 import type { TransactionNode } from "./commit-plan.ts";

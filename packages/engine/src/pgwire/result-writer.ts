@@ -1,9 +1,9 @@
 import { assert } from "#base/assert.ts";
+import type { Steps } from "#base/steps.ts";
 import type { OutputColumn } from "#sql/bind/query-plan.ts";
 import type { CopyPieces, Notice, ResultSink } from "#sql/session/protocol.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import {
   copyDataType,
   dataRowType,

@@ -1,11 +1,11 @@
 import { assert } from "#base/assert.ts";
 import { numberOf } from "#base/int64.ts";
+import type { Steps } from "#base/steps.ts";
 import type { OutputColumn } from "#sql/bind/query-plan.ts";
 import { timestampInfinity } from "#sql/types/datum.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
 import { RowTexts } from "#sql/types/row-texts.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { writeBinary } from "#sql/types/type-parts.ts";
 import type { SqlType } from "#sql/types/type.ts";
 import { dataRowType } from "./backend-messages.ts";

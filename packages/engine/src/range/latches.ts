@@ -2,9 +2,9 @@ import { assert } from "#base/assert.ts";
 import { compareBytes } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
+import { containsKey, spansOverlap } from "#base/spans.ts";
 import type { PagedWrites } from "./paged-writes.ts";
 import type { PendingCommit } from "./pending-commit.ts";
-import { containsKey, spansOverlap } from "./range-descriptor.ts";
 import { hasKey, spanMeetsKeys } from "./sorted-keys.ts";
 
 const none: readonly never[] = [];

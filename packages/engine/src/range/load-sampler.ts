@@ -1,6 +1,6 @@
 import { compareBytes, equalBytes } from "#base/bytes.ts";
 import { catalogSpan } from "#base/keys.ts";
-import { containsKey } from "./range-descriptor.ts";
+import { containsKey } from "#base/spans.ts";
 import type { RangeRequest } from "./range-requests.ts";
 
 /** One in so many requests is sampled. */

@@ -1,8 +1,9 @@
 import { compareBytes } from "#base/bytes.ts";
+import { containsKey } from "#base/spans.ts";
 import type { Clock } from "#runtime/ports.ts";
 import type { LockRecord } from "./lock-owner.ts";
 import type { LockTable } from "./lock-table.ts";
-import { containsKey, type RangeDescriptor } from "./range-descriptor.ts";
+import type { RangeDescriptor } from "./range-descriptor.ts";
 
 /**
  * Locks in the ranges that a node serves. Keys with waiting transactions come first; then they are in key

@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { wholeSpan } from "#base/keys.ts";
+import { allSteps } from "#base/steps.ts";
 import type { LockOwner, LockStrength } from "./lock-owner.ts";
 import { LockTable, type ListedLocks } from "./lock-table.ts";
 import type { LockPlace } from "./locked-key.ts";
@@ -21,10 +22,7 @@ const place = (
 const processes = (owners: readonly LockOwner[]) => owners.map(({ processId }) => processId);
 
 function listing(table: LockTable, spans = [wholeSpan], keysMax = Infinity): ListedLocks {
-  const steps = table.records(spans, keysMax);
-  let step = steps.next();
-  while (step.done !== true) step = steps.next();
-  return step.value;
+  return allSteps(table.records(spans, keysMax));
 }
 
 /**

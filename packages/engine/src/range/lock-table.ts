@@ -2,6 +2,8 @@ import { assert } from "#base/assert.ts";
 import { compareBytes, keyOf, keyString } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { keyMin, tableIdOf } from "#base/keys.ts";
+import { containsKey } from "#base/spans.ts";
+import { allSteps } from "#base/steps.ts";
 import { findWrite, type KeyWrite, type OrderedWrites } from "#storage/write-batch.ts";
 import { ExpiringMap } from "./expiring-map.ts";
 import { firstNames, listedKeys, withinAny } from "./listed-keys.ts";
@@ -20,7 +22,6 @@ import {
 } from "./locked-key.ts";
 import type { LockedKey, LockPlace, WaitEnded, Waiter } from "./locked-key.ts";
 import { OwnedKeys } from "./owned-keys.ts";
-import { containsKey } from "./range-descriptor.ts";
 import { tagName } from "./transaction-id.ts";
 
 /** Most keys with locks, in all ranges of a node. Beyond this, locks are granted but not recorded. */
@@ -363,10 +364,8 @@ export class LockTable {
     spans: readonly Span[],
     countMax = Infinity,
   ): readonly (LockPlace & { readonly sinceMs: number })[] {
-    const steps = firstNames(this.#keys, spans, countMax);
-    let step = steps.next();
-    while (step.done !== true) step = steps.next();
-    return listedKeys(this.#keys, step.value.names).flatMap(({ key, holders }) =>
+    const { names } = allSteps(firstNames(this.#keys, spans, countMax));
+    return listedKeys(this.#keys, names).flatMap(({ key, holders }) =>
       holders.flatMap(({ owner, sinceMs, grants }) =>
         grants.map((grant) => ({ key, owner, sinceMs, ...grant })),
       ),

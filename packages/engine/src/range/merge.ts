@@ -3,9 +3,9 @@ import { equalBytes } from "#base/bytes.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { RangeId } from "#base/ids.ts";
+import { containsKey } from "#base/spans.ts";
 import type { CommandPlace } from "./command.ts";
 import {
-  containsKey,
   readRangeDescriptor,
   writeRangeDescriptor,
   type RangeDescriptor,

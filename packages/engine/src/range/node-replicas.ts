@@ -1,5 +1,6 @@
 import type { NodeId, RangeId, ReplicaId, Span } from "#base/ids.ts";
 import type { KnobValues } from "#base/knobs.ts";
+import { spansOverlap } from "#base/spans.ts";
 import type { Message } from "#raft/message.ts";
 import { Calls, type Cancellation } from "#runtime/calls.ts";
 import type { Cancel, Network, Runtime } from "#runtime/ports.ts";
@@ -27,7 +28,7 @@ import { LogTruncation, type LogLimits } from "./log-truncation.ts";
 import { FollowerChoices } from "./quick-follower.ts";
 import { Quiescence } from "./quiescence.ts";
 import { RaftTransport } from "./raft-transport.ts";
-import { spansOverlap, type RangeDescriptor } from "./range-descriptor.ts";
+import type { RangeDescriptor } from "./range-descriptor.ts";
 import { observeRanges } from "./range-metrics.ts";
 import { StatisticsRecount } from "./statistics-recount.ts";
 import { isRemoved } from "./replica-state.ts";

@@ -2,10 +2,10 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { compareBytes, equalBytes } from "#base/bytes.ts";
 import { tableIdOf } from "#base/keys.ts";
+import { containsKey } from "#base/spans.ts";
 import { EncodedWrites } from "./encoded-writes.ts";
 import { Latches, type LatchSpans } from "./latches.ts";
 import { PagedWrites } from "./paged-writes.ts";
-import { containsKey } from "./range-descriptor.ts";
 
 /** Of three tables with twenty keys each. */
 const keyOf = (number: number) => Buffer.of(2, 0x80 + Math.floor(number / 20), number % 20);

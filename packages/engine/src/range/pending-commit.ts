@@ -1,7 +1,7 @@
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { RangeId, Span } from "#base/ids.ts";
+import { containsKey } from "#base/spans.ts";
 import { findWrite, type WriteBatch } from "#storage/write-batch.ts";
-import { containsKey } from "./range-descriptor.ts";
 import type { CommitRequest } from "./range-requests.ts";
 
 /** The leader that has put a command into a range's log. */

@@ -2,11 +2,11 @@ import { compareBytes } from "#base/bytes.ts";
 import { addMs, isBefore, laterTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { catalogSpan } from "#base/keys.ts";
+import { containsKey, containsSpan } from "#base/spans.ts";
 import type { Cancellation } from "#runtime/calls.ts";
 import { promiseMsMax, type PromiseRequest, type WithholdRequest } from "./range-requests.ts";
 import type { RangeResponse } from "./range-responses.ts";
 import { intentsInSpans } from "./intent-checks.ts";
-import { containsKey, containsSpan } from "./range-descriptor.ts";
 import type { ServedRange } from "./served-range.ts";
 
 interface GivenPromise {

@@ -1,6 +1,7 @@
 import { compareTimestamps, isBefore, laterTimestamp, type Timestamp } from "#base/hlc.ts";
 import { keyAfter } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
+import { containsKey } from "#base/spans.ts";
 import { isAmong, type Intent, type TransactionId } from "#storage/intent.ts";
 import type { Store } from "#storage/store.ts";
 import type { WriteRun } from "#storage/write-run.ts";
@@ -8,7 +9,6 @@ import type { GetRequest, ScanRequest, SnapshotRead } from "./range-requests.ts"
 import { intentsMax, type FoundRow, type RangeResponse } from "./range-responses.ts";
 import { answerBytesMax, evaluateGet, evaluateScan } from "./evaluate.ts";
 import { answer, type KnownOutcomes } from "./intent-checks.ts";
-import { containsKey } from "./range-descriptor.ts";
 import { coveredSpan, overlay } from "./row-overlay.ts";
 
 /**

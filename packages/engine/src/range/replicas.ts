@@ -2,6 +2,7 @@ import { assert } from "#base/assert.ts";
 import { compareBytes } from "#base/bytes.ts";
 import type { NodeId, RangeId, ReplicaId, Span } from "#base/ids.ts";
 import { keyMin, rangeDescriptorKey, rangeIdKey } from "#base/keys.ts";
+import { spansOverlap } from "#base/spans.ts";
 import { configurationOf } from "#raft/configuration.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import { whenThereIsRoom } from "#storage/room.ts";
@@ -11,12 +12,7 @@ import { transactionTagBytes, type KeyWrite } from "#storage/write-batch.ts";
 import type { Applied } from "./applier.ts";
 import type { HlcClock } from "./hlc-clock.ts";
 import { encodeNextRangeId } from "./next-range-id.ts";
-import {
-  encodeRangeDescriptor,
-  replicaOn,
-  spansOverlap,
-  type RangeDescriptor,
-} from "./range-descriptor.ts";
+import { encodeRangeDescriptor, replicaOn, type RangeDescriptor } from "./range-descriptor.ts";
 import { carryOutRemoval, markRemoval, type Removal } from "./replica-removal.ts";
 import type { Replica } from "./replica.ts";
 import {

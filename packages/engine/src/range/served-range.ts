@@ -1,3 +1,4 @@
+import { containsKey, containsSpan } from "#base/spans.ts";
 import type { LeasePosition } from "./closed-timestamp-frames.ts";
 import { compareBytes, keyAfter } from "#base/bytes.ts";
 import { addMs, isBefore, type Timestamp } from "#base/hlc.ts";
@@ -22,7 +23,7 @@ import { LockTable } from "./lock-table.ts";
 import type { Proposals } from "./proposals.ts";
 import type { PagedWrites } from "./paged-writes.ts";
 import { propose } from "./propose.ts";
-import { containsKey, containsSpan, type RangeDescriptor } from "./range-descriptor.ts";
+import type { RangeDescriptor } from "./range-descriptor.ts";
 import { RecentCommits } from "./recent-commits.ts";
 import type { StoreLiveness } from "./store-liveness.ts";
 import { ExpiringMap } from "./expiring-map.ts";

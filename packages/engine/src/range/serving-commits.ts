@@ -2,10 +2,10 @@ import type { Eventual } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
+import { holdsAll } from "#base/spans.ts";
 import type { Cancellation } from "#runtime/calls.ts";
 import type { WriteBatch } from "#storage/write-batch.ts";
 import type { CommitRequest, CommitWrite, Decision, Expectation } from "./range-requests.ts";
-import { holdsAll } from "./range-descriptor.ts";
 import type { RangeResponse } from "./range-responses.ts";
 import {
   encodeBatchCommand,

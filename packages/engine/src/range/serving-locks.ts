@@ -3,6 +3,7 @@ import { keyAfter } from "#base/bytes.ts";
 import { isBefore, laterTimestamp, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { tableIdOf, tableSpan } from "#base/keys.ts";
+import { clip } from "#base/spans.ts";
 import { onAbandoned, type Cancellation } from "#runtime/calls.ts";
 import type { Version } from "#storage/store-reader.ts";
 import { lockPlaceMs, type LockRequest, type UnlockRequest } from "./range-requests.ts";
@@ -12,7 +13,6 @@ import { clockOffsetMsMax } from "./hlc-clock.ts";
 import { intentsInSpans, intentsOnKeys } from "./intent-checks.ts";
 import { isTableLock, type LockOwner } from "./lock-owner.ts";
 import type { LockPlace } from "./locked-key.ts";
-import { clip } from "./range-descriptor.ts";
 import { spanOfKeys, type ServedRange } from "./served-range.ts";
 import { coordinatorOf } from "./transaction-id.ts";
 

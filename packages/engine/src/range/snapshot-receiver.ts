@@ -1,16 +1,12 @@
 import { SqlError } from "#base/errors.ts";
 import type { NodeId, RangeId, Span } from "#base/ids.ts";
+import { containsKey, containsSpan, spansOverlap } from "#base/spans.ts";
 import type { Calls } from "#runtime/calls.ts";
 import type { Cancel, Runtime } from "#runtime/ports.ts";
 import { SnapshotWriter } from "#storage/snapshot.ts";
 import type { RangeStateWrite, Store } from "#storage/store.ts";
 import { findHeir } from "./merge.ts";
-import {
-  containsKey,
-  containsSpan,
-  spansOverlap,
-  type RangeDescriptor,
-} from "./range-descriptor.ts";
+import type { RangeDescriptor } from "./range-descriptor.ts";
 import type { Replica } from "./replica.ts";
 import { replicaStateFrom, snapshotPositionWrite } from "./replica-state.ts";
 import {

@@ -4,9 +4,9 @@ import { compareBytes } from "#base/bytes.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { RangeId } from "#base/ids.ts";
 import { firstSplitKey, keyBytesMax } from "#base/keys.ts";
+import { containsKey } from "#base/spans.ts";
 import type { RangeStateWrite } from "#storage/store.ts";
 import {
-  containsKey,
   readRangeDescriptor,
   writeRangeDescriptor,
   type RangeDescriptor,

@@ -1,7 +1,7 @@
 import { compareBytes } from "#base/bytes.ts";
 import type { RangeId } from "#base/ids.ts";
+import { containsKey, spansOverlap } from "#base/spans.ts";
 import type { RangeDescriptor } from "#range/range-descriptor.ts";
-import { containsKey, spansOverlap } from "#range/range-descriptor.ts";
 import { checkReplicas } from "./kv-checker.ts";
 import type { KeyName, ReplicaRecord, VersionHistory, VersionRecord } from "./kv-history.ts";
 import type { SimCluster } from "./sim-cluster.ts";

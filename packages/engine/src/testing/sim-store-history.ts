@@ -1,7 +1,7 @@
 import { compareTimestamps } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { tablePrefix, tableSpan } from "#base/keys.ts";
-import { containsKey } from "#range/range-descriptor.ts";
+import { containsKey } from "#base/spans.ts";
 import { readChunk } from "#storage/snapshot-chunk.ts";
 import { openSnapshot } from "#storage/snapshot.ts";
 import type { Store } from "#storage/store.ts";

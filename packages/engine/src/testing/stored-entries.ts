@@ -1,10 +1,10 @@
 import { hex } from "#base/bytes.ts";
+import { allSteps } from "#base/steps.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { KeyValue } from "#kv/api.ts";
 import { IndexEntries, type IndexEntry } from "#sql/execute/index-entries.ts";
 import { unpaced } from "#sql/execute/index-values.ts";
 import { tableCodec } from "#sql/execute/row-codec.ts";
-import { allSteps } from "#sql/types/steps.ts";
 
 /** What the table's indexes have for these rows. */
 export function entriesOf(table: TableDescriptor, rows: readonly KeyValue[]): IndexEntry[] {

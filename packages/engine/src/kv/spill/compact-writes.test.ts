@@ -2,11 +2,11 @@ import { expect, test } from "vitest";
 import { hex } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
 import { indexPrefix, wholeSpan } from "#base/keys.ts";
+import { allSteps } from "#base/steps.ts";
 import { WriteBuffer } from "#kv/write-buffer.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { sampled } from "#testing/sampled.ts";
-import { sortedAtOnce } from "#testing/sorted-at-once.ts";
 import { CompactWrites } from "./compact-writes.ts";
 import { MergedWrites, type WriteLayer } from "./write-layer.ts";
 
@@ -46,7 +46,7 @@ test.each(sampled([1, 2, 3, 4, 5, 6]))("has what a buffer of objects has: seed %
     });
     if (found?.value !== expected?.value || !found !== !expected) expect(found).toEqual(expected);
   }
-  sortedAtOnce(compact.sort());
+  allSteps(compact.sort());
   expect(walked(compact, wholeSpan, false)).toBe(walked(plain, wholeSpan, false));
   const inBytes: CommitWrite[] = [];
   for (const walk = new MergedWrites([compact], wholeSpan); !walk.isDone;) {

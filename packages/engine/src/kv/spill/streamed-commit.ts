@@ -1,6 +1,7 @@
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { keyMin, tablesSpan, wholeSpan } from "#base/keys.ts";
+import { containsKey } from "#base/spans.ts";
 import type { GiveWay } from "#kv/api.ts";
 import { commitWrittenAhead } from "#kv/commit-across-ranges.ts";
 import { commitBytesMax, tooLarge } from "#kv/commit-errors.ts";
@@ -14,7 +15,6 @@ import { WriteAhead, type WriteAheadOptions } from "#kv/write-ahead.ts";
 import { encodedWriteBytesMax } from "#kv/writes-codec.ts";
 import type { LockStrength } from "#range/lock-owner.ts";
 import { PagedWrites, type WritesSince } from "#range/paged-writes.ts";
-import { containsKey } from "#range/range-descriptor.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
 import { withNewAttempt } from "#range/transaction-id.ts";
 import type { EncodedPage, WritePage } from "./encoded-page.ts";

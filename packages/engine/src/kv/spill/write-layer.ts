@@ -1,6 +1,6 @@
 import { compareBytes } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
-import { clip, spansOverlap } from "#range/range-descriptor.ts";
+import { clip, spansOverlap } from "#base/spans.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
 import { PageBuilder, type EncodedPage, type WritePage } from "./encoded-page.ts";
 

@@ -1,9 +1,9 @@
 import { SqlError, notSupported } from "#base/errors.ts";
+import { oneByOne, type Steps } from "#base/steps.ts";
 import { changeColumn, generatedFrom } from "#catalog/changed-table.ts";
 import type { ColumnDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { AlterTableCmd } from "#sql/parse/ast.ts";
 import { oids } from "#sql/types/builtin-types.ts";
-import { oneByOne, type Steps } from "#sql/types/steps.ts";
 import { formatType } from "#sql/types/type.ts";
 import { clauses } from "./bind-context.ts";
 import { indexesWithTypes, requireClasses } from "./changed-indexes.ts";

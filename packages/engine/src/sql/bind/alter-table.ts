@@ -1,11 +1,11 @@
 import { SqlError, notSupported } from "#base/errors.ts";
+import { oneByOne, type Steps } from "#base/steps.ts";
 import { isPrimaryKey, hasHiddenKey, indexesOf } from "#catalog/descriptor.ts";
 import type { ColumnDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import { constraintsOf } from "#catalog/table-constraints.ts";
 import type { AlterTableCmd, AlterTableStmt } from "#sql/parse/ast.ts";
 import type { KeyClause } from "#sql/parse/key-clause.ts";
 import type { ParsedStatement } from "#sql/parse/parser.ts";
-import { oneByOne, type Steps } from "#sql/types/steps.ts";
 import { refuseItself } from "./composite-type.ts";
 import { bindAlterConstraint, bindValidate } from "./alter-foreign-key.ts";
 import { bindAlterIndex } from "./alter-index.ts";

@@ -1,10 +1,10 @@
 import { isSqlError, SqlError } from "#base/errors.ts";
 import { findKnob } from "#base/find-knob.ts";
+import { allSteps, type Steps } from "#base/steps.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { Node } from "#sql/parse/ast.ts";
 import { isLongText, type ParsedStatement } from "#sql/parse/parser.ts";
 import { oids } from "#sql/types/builtin-types.ts";
-import { allSteps, type Steps } from "#sql/types/steps.ts";
 import { formatType, hasLabels, isCatalogName } from "#sql/types/type.ts";
 import type { BindCatalog } from "./bind-catalog.ts";
 import { binders } from "./binders.ts";

@@ -1,4 +1,5 @@
 import { SqlError, notSupported } from "#base/errors.ts";
+import type { Steps } from "#base/steps.ts";
 import { idOfExpression } from "#catalog/descriptor.ts";
 import type { IndexColumnOrder, IndexExpression, TableDescriptor } from "#catalog/descriptor.ts";
 import type { IndexElem, IndexStmt, Node, RangeVar } from "#sql/parse/ast.ts";
@@ -14,7 +15,6 @@ import { checkStorageParameters } from "./storage-parameters.ts";
 import { checkKeyType, columnsMax } from "./table-definition.ts";
 import { requireTablespace } from "./storage-clause.ts";
 import { typeRef } from "./type-ref.ts";
-import type { Steps } from "#sql/types/steps.ts";
 
 /** CREATE [UNIQUE] INDEX over columns and expressions. */
 export function bindCreateIndex(environment: Environment, node: IndexStmt): CreateIndexStatement {

@@ -1,7 +1,7 @@
 import { SqlError, notSupported } from "#base/errors.ts";
+import { oneByOne, type Steps } from "#base/steps.ts";
 import type { Constraint, CreateStmt, Node } from "#sql/parse/ast.ts";
 import type { ParsedStatement } from "#sql/parse/parser.ts";
-import { oneByOne, type Steps } from "#sql/types/steps.ts";
 import type { ConstraintNames } from "./constraint-name.ts";
 import type { Environment } from "./environment.ts";
 import type { ReferringTable } from "./foreign-key.ts";

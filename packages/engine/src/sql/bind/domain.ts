@@ -1,4 +1,5 @@
 import { SqlError, notSupported } from "#base/errors.ts";
+import type { Steps } from "#base/steps.ts";
 import { noDefaultSql, type DomainCheck, type DomainDescriptor } from "#catalog/user-type.ts";
 import type {
   AlterDomainStmt,
@@ -18,7 +19,6 @@ import { bindDefault } from "./table-definition.ts";
 import { bindTypeName } from "./type-name.ts";
 import { declaredType, typeRef } from "./type-ref.ts";
 import { domainDefault } from "./stored-expression.ts";
-import type { Steps } from "#sql/types/steps.ts";
 
 /** CREATE DOMAIN … AS type [DEFAULT …] [NOT NULL] [CHECK (…)] …. */
 export function bindCreateDomain(

@@ -1,10 +1,9 @@
 import { layoutKeeper } from "#base/layout-keeper.ts";
+import { allSteps, type Steps } from "#base/steps.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { Node, SelectStmt } from "#sql/parse/ast.ts";
 import type { SourceText } from "#sql/parse/source-text.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
-import { allSteps } from "#sql/types/steps.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import type { BindCatalog } from "./bind-catalog.ts";
 import type { CteFrame } from "./cte-frame.ts";
 import type { CursorQuery } from "./cursor-keys.ts";

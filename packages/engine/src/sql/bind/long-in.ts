@@ -1,8 +1,8 @@
+import type { Steps } from "#base/steps.ts";
 import type { LongList } from "#sql/parse/long-list.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { getType } from "#sql/types/type.ts";
 import { coerceArgument } from "./coerce.ts";
 import { commonScalarType } from "./in-type.ts";

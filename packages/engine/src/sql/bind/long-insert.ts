@@ -1,8 +1,8 @@
+import type { Steps } from "#base/steps.ts";
 import type { ColumnDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { LongList } from "#sql/parse/long-list.ts";
 import { ChunkedList } from "#sql/types/chunked-list.ts";
 import type { Datum } from "#sql/types/datum.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { assignTo } from "./assign-to.ts";
 import { bindAssigned, isNeverGiven } from "./assignment.ts";
 import type { Expression } from "./expression.ts";

@@ -1,7 +1,7 @@
+import type { Steps } from "#base/steps.ts";
 import type { LongList } from "#sql/parse/long-list.ts";
 import { ChunkedList } from "#sql/types/chunked-list.ts";
 import type { Datum } from "#sql/types/datum.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { unify } from "./bind-conditional.ts";
 import type { BindContext } from "./bind-context.ts";
 import { resolveUnknown } from "./coerce.ts";

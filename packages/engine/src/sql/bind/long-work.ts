@@ -1,4 +1,4 @@
-import type { Errand, Steps } from "#sql/types/steps.ts";
+import type { Errand, Steps } from "#base/steps.ts";
 import { KeptExpressions } from "./kept-expressions.ts";
 import { KeptViews } from "./views/kept-views.ts";
 

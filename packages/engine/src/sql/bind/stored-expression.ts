@@ -1,11 +1,11 @@
 import { InvariantViolation } from "#base/assert.ts";
+import { allSteps, type Steps } from "#base/steps.ts";
 import type { CheckDescriptor, ColumnDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import { shownDefault } from "#catalog/user-type.ts";
 import type { Node } from "#sql/parse/ast.ts";
 import { isLongText, noLimits, parseInSteps, parseStatements } from "#sql/parse/parser.ts";
 import type { ParsedStatement } from "#sql/parse/parser.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
-import { allSteps, type Steps } from "#sql/types/steps.ts";
 import { assignTo } from "./assign-to.ts";
 import { bindCondition, bindExpression } from "./expression-binding.ts";
 import { deparse, storedStyle } from "./deparse.ts";

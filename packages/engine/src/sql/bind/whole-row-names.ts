@@ -1,5 +1,5 @@
+import type { Steps } from "#base/steps.ts";
 import type { ColumnRef, Node } from "#sql/parse/ast.ts";
-import type { Steps } from "#sql/types/steps.ts";
 
 /** Parts of the tree that are looked at in one go. */
 const stepParts = 8_192;

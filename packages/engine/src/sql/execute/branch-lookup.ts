@@ -1,9 +1,9 @@
+import type { Steps } from "#base/steps.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { childrenOf, sameExpression } from "#sql/bind/expression-walk.ts";
 import { isInteger } from "#sql/types/builtin-types.ts";
 import type { HashKey } from "#sql/types/compare.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { hashedListMin, oncePerRun } from "./compile-membership.ts";
 import type { Evaluator, Frame } from "./frame.ts";
 

@@ -1,10 +1,10 @@
 import { assert } from "#base/assert.ts";
+import type { Steps } from "#base/steps.ts";
 import type { ArrayComparison } from "#sql/bind/expression.ts";
 import { evaluateIfQuick, evaluateLong, shareOf, type CallSizes } from "#sql/types/call-size.ts";
 import { SqlArray, type Datum, type Row } from "#sql/types/datum.ts";
 import type { EvalContext, ScalarFunction } from "#sql/types/function.ts";
 import { spendPatience } from "#sql/types/patience.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { binaryOperator } from "./compile-call.ts";
 import type { ArrayLookup } from "./compile-membership.ts";
 import type { Evaluator } from "./frame.ts";

@@ -1,9 +1,9 @@
+import { allSteps } from "#base/steps.ts";
 import type { ArrayComparison, Expression, InList } from "#sql/bind/expression.ts";
 import { isInteger, oids } from "#sql/types/builtin-types.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { ItemSet, itemSetSteps, keptItemsMin, knownItemSet } from "#sql/types/item-set.ts";
-import { allSteps } from "#sql/types/steps.ts";
 import type { ExpressionCompiler } from "./compile-expression.ts";
 import { suspend } from "./frame.ts";
 import type { Evaluator, Frame } from "./frame.ts";

@@ -1,6 +1,7 @@
 import { assert, unreachable } from "#base/assert.ts";
 import { isSqlError } from "#base/errors.ts";
 import { once } from "#base/once.ts";
+import type { Steps } from "#base/steps.ts";
 import { partsOf } from "#sql/bind/expression-parts.ts";
 import type { Expression, SortKey, Subquery } from "#sql/bind/expression.ts";
 import {
@@ -21,7 +22,6 @@ import type {
   WithPlan,
 } from "#sql/bind/query-plan.ts";
 import type { SetReturningFunction } from "#sql/types/function.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { AggregateOperator } from "./aggregate/aggregate-operator.ts";
 import { liftSubqueries } from "./aggregate/lift-subqueries.ts";
 import { columnAggregate, onlyCounts } from "./columns/column-aggregate-operator.ts";

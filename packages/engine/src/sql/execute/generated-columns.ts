@@ -1,8 +1,8 @@
+import type { Steps } from "#base/steps.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import { generationOf } from "#sql/bind/generated-column.ts";
 import { indexContext } from "#sql/bind/index-binding.ts";
 import type { Datum } from "#sql/types/datum.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { compileExpression } from "./compile-expression.ts";
 import { evaluateInSteps, Frame, type Evaluator } from "./frame.ts";
 import { neverWaits } from "./index-values.ts";

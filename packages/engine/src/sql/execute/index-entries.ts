@@ -1,6 +1,6 @@
 import { keyString } from "#base/bytes.ts";
+import type { Steps } from "#base/steps.ts";
 import type { Row } from "#sql/types/datum.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import type { Evaluation } from "./frame.ts";
 import type { IndexValues } from "./index-values.ts";
 import { inSteps } from "./pacer.ts";

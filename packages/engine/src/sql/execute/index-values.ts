@@ -1,9 +1,9 @@
 import { SqlError } from "#base/errors.ts";
+import type { Steps } from "#base/steps.ts";
 import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import { isComputed } from "#sql/bind/bound-indexes.ts";
 import { expressionsOf, indexContext } from "#sql/bind/index-binding.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { compileExpression } from "./compile-expression.ts";
 import { Frame } from "./frame.ts";
 import type { Evaluation, Evaluator } from "./frame.ts";

@@ -1,4 +1,5 @@
 import type { Eventual } from "#base/and-then.ts";
+import type { Steps } from "#base/steps.ts";
 import { rowsOnThread } from "#sql/types/call-job.ts";
 import {
   callSizesOf,
@@ -12,7 +13,6 @@ import type { Datum, Row } from "#sql/types/datum.ts";
 import { withDomainsInSteps } from "#sql/types/domain-parts.ts";
 import type { ScalarFunction, SetReturningFunction } from "#sql/types/function.ts";
 import { ifQuick } from "#sql/types/patience.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { isLongToDecode } from "#sql/types/stored-jsonb.ts";
 import { evaluateAll, finishCall } from "./compile-call.ts";
 import { detachedResult } from "./detached-part.ts";

@@ -1,7 +1,7 @@
 import type { Eventual } from "#base/and-then.ts";
+import type { Errand, Steps } from "#base/steps.ts";
 import type { GiveWay } from "#kv/api.ts";
 import type { Clock, LoopShare, Runtime } from "#runtime/ports.ts";
-import type { Errand, Steps } from "#sql/types/steps.ts";
 import { batchRowsMax } from "./operator.ts";
 import { lookTicksMax, lookTicksMin, ticksOfSize } from "./ticks.ts";
 

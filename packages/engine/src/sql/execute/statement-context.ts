@@ -1,11 +1,11 @@
 import { assert } from "#base/assert.ts";
 import { layoutKeeper } from "#base/layout-keeper.ts";
+import type { Steps } from "#base/steps.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { Runtime } from "#runtime/ports.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { CatalogLookup, FormatSettings } from "#sql/types/format-settings.ts";
 import type { EvalContext, KeyedTable, SessionFacts } from "#sql/types/function.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import type { StatisticsView } from "./analyze/statistics-view.ts";
 import type { LockView } from "./lock-view.ts";
 import type { RangeSizes } from "./relation-size.ts";

@@ -1,11 +1,11 @@
 import { MalformedBytes, type ByteReader } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
 import { bigintOf, numberOf } from "#base/int64.ts";
+import { stepLength, type Steps } from "#base/steps.ts";
 import { Jsonb, SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { isLarge } from "#sql/types/json-text.ts";
 import type { ColumnLayout } from "#sql/types/sql-type.ts";
-import { stepLength, type Steps } from "#sql/types/steps.ts";
 import { StoredJsonb } from "#sql/types/stored-jsonb.ts";
 import { getType } from "#sql/types/type.ts";
 import { readValue, valueCodecFor } from "#sql/types/value-codec.ts";

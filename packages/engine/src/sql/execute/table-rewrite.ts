@@ -1,11 +1,11 @@
 import { andThen, type Eventual } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
+import type { Steps } from "#base/steps.ts";
 import { indexesOf } from "#catalog/descriptor.ts";
 import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import { hasOpenParts } from "#catalog/successor.ts";
 import type { Row } from "#sql/types/datum.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { termsPerStep } from "./index-entries.ts";
 import { rowBytes } from "./memory-account.ts";
 import { inSteps } from "./pacer.ts";

@@ -1,11 +1,11 @@
 import { andThen, type Eventual } from "#base/and-then.ts";
 import { equalBytes, keyString } from "#base/bytes.ts";
+import type { Steps } from "#base/steps.ts";
 import { readsColumn } from "#catalog/descriptor.ts";
 import type { ColumnDescriptor, IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { TableCheck } from "#sql/bind/query-plan.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import {
   checkViolation,
   notNullViolation,

@@ -1,9 +1,9 @@
+import type { Steps } from "#base/steps.ts";
 import type { And, Expression } from "#sql/bind/expression.ts";
 import { mapInputs, mapOwnExpressions } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import { boolType } from "#sql/bind/type-ref.ts";
 import { isVolatile } from "#sql/bind/volatility.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { conjunctsOf } from "./conjuncts.ts";
 import { failsOften, hasSubquery, visitSlots } from "./expression-facts.ts";
 

@@ -1,8 +1,8 @@
+import { allSteps, type Steps } from "#base/steps.ts";
 import { coversColumns, tieBreakerIds } from "#catalog/covered-columns.ts";
 import { indexesOf, type IndexDescriptor } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { ScanPlan } from "#sql/bind/query-plan.ts";
-import { allSteps, type Steps } from "#sql/types/steps.ts";
 import { allOf, conjunctsOf } from "./conjuncts.ts";
 import { comparisonsOf } from "./implied-bounds.ts";
 import { hasAllRows, hasFewRows } from "./index-conditions.ts";

@@ -1,6 +1,6 @@
+import type { Steps } from "#base/steps.ts";
 import { inputsOf, mapInputs } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan, ScanPlan } from "#sql/bind/query-plan.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import {
   chooseIndex,
   hasLongChoice,

@@ -1,9 +1,9 @@
 import { SqlError } from "#base/errors.ts";
+import type { Steps } from "#base/steps.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { callSizesFor, evaluateIfQuick, evaluateLong, shareOf } from "#sql/types/call-size.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { EvalContext, ScalarFunction } from "#sql/types/function.ts";
-import type { Steps } from "#sql/types/steps.ts";
 
 /** Thrown to leave the folding of an expression until others have had their turn, and a long call is made. */
 class Interruption {

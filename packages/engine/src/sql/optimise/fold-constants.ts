@@ -1,4 +1,5 @@
 import { SqlError } from "#base/errors.ts";
+import type { Steps } from "#base/steps.ts";
 import { withOperandInPlace } from "#sql/bind/case-operand.ts";
 import { partsOf } from "#sql/bind/expression-parts.ts";
 import type {
@@ -15,7 +16,6 @@ import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import { comparatorFor } from "#sql/types/compare.ts";
 import { SqlArray, SqlRecord } from "#sql/types/datum.ts";
 import type { EvalContext, ScalarFunction } from "#sql/types/function.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { isArrayType } from "#sql/types/type.ts";
 import { ConstantCalls } from "./constant-calls.ts";
 import { asAlternatives, asList, negation } from "./plain-conditions.ts";

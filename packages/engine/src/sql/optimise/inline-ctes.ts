@@ -1,3 +1,4 @@
+import { allSteps, type Steps } from "#base/steps.ts";
 import { eachCteRead } from "#sql/bind/cte-reads.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { mapChildren, mapSubquery } from "#sql/bind/expression-walk.ts";
@@ -5,7 +6,6 @@ import { hasOuterColumns } from "#sql/bind/outer-columns.ts";
 import { changesData, mapInputs, mapOwnExpressions, pushesLeftRow } from "#sql/bind/plan-walk.ts";
 import type { QueryPlan, WithPlan } from "#sql/bind/query-plan.ts";
 import { isVolatilePlan } from "#sql/bind/volatility.ts";
-import { allSteps, type Steps } from "#sql/types/steps.ts";
 import { shiftOuterPlan } from "./shift-outer.ts";
 
 /** Of a query that is NOT MATERIALIZED. Where each reads the one before twice, the copies double with each of them. */

@@ -1,6 +1,6 @@
+import type { Steps } from "#base/steps.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { KeyConstraint } from "#sql/bind/query-plan.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { alternativesOf, conjunctsOf } from "./conjuncts.ts";
 import { hasSubquery, onlySlot } from "./expression-facts.ts";
 import { comparisonsOf, pagingAlternativesMax } from "./implied-bounds.ts";

@@ -1,7 +1,7 @@
+import type { Steps } from "#base/steps.ts";
 import type { Subquery } from "#sql/bind/expression.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import type { EvalContext } from "#sql/types/function.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { boundsFromJoins } from "./bounds-from-joins.ts";
 import { bundleConditions } from "./bundle-conditions.ts";
 import { choosePaths, type PathOptions } from "./choose-paths.ts";

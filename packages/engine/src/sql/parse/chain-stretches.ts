@@ -1,4 +1,4 @@
-import type { Steps } from "#sql/types/steps.ts";
+import type { Steps } from "#base/steps.ts";
 import { LexemeReader } from "./lexeme-reader.ts";
 
 /** Lists whose terms stand between commas: the items of `IN (…)` and `ARRAY[…]`, and what follows these three words. */

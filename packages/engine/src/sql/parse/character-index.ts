@@ -1,4 +1,4 @@
-import { allSteps, type Steps } from "#sql/types/steps.ts";
+import { allSteps, type Steps } from "#base/steps.ts";
 
 const beyondAscii = /[\u0080-\uffff]/;
 /** UTF-16 units between two places that are known. */

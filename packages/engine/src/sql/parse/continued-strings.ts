@@ -1,4 +1,4 @@
-import type { Steps } from "#sql/types/steps.ts";
+import type { Steps } from "#base/steps.ts";
 import { LexemeReader } from "./lexeme-reader.ts";
 import { escapeStringEnd, isEscapePrefix } from "./literals.ts";
 

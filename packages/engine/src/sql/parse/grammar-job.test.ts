@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from "vitest";
-import { allSteps, type Steps } from "#sql/types/steps.ts";
+import { allSteps, type Steps } from "#base/steps.ts";
 import { loadParser, parseInSteps } from "./parser.ts";
 
 beforeAll(loadParser);

@@ -1,7 +1,7 @@
 import type { ParseResult, ScanResult } from "libpg-query";
 import { errorOf, isSqlError, plainError, type PlainError } from "#base/errors.ts";
+import { onThread, type Steps } from "#base/steps.ts";
 import type { ThreadJob } from "#base/thread-job.ts";
-import { onThread, type Steps } from "#sql/types/steps.ts";
 import {
   requireParser,
   scanTokens,

@@ -2,7 +2,7 @@ import instantiate from "libpg-query/wasm/libpg-query.js";
 import type { PgQueryInstance } from "libpg-query/wasm/libpg-query.js";
 import type { ParseResult, ScanResult } from "libpg-query";
 import { SqlError } from "#base/errors.ts";
-import { allSteps, type Steps } from "#sql/types/steps.ts";
+import { allSteps, type Steps } from "#base/steps.ts";
 import { requireShortOperatorRuns } from "./operator-runs.ts";
 
 /** What the grammar says of a text that it does not take. */

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { allSteps } from "#sql/types/steps.ts";
+import { allSteps } from "#base/steps.ts";
 import { cutJson, joinJson } from "./json-pieces.ts";
 
 test("pieces of any length give the value of the whole, with its fields in order", () => {

@@ -1,4 +1,4 @@
-import type { Steps } from "#sql/types/steps.ts";
+import type { Steps } from "#base/steps.ts";
 
 /*
  * The grammar's answer for a large text is up to hundreds of megabytes of JSON, and to read that takes as long as to make it. So it

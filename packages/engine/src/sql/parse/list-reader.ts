@@ -1,5 +1,5 @@
+import { allSteps, type Steps } from "#base/steps.ts";
 import { ChunkedList } from "#sql/types/chunked-list.ts";
-import { allSteps, type Steps } from "#sql/types/steps.ts";
 import type { Node, TypeName } from "./ast.ts";
 import { CharacterIndex } from "./character-index.ts";
 import { treeOfAnyText } from "./grammar-job.ts";

@@ -1,4 +1,4 @@
-import { allSteps, type Steps } from "#sql/types/steps.ts";
+import { allSteps, type Steps } from "#base/steps.ts";
 
 /** What PostgreSQL's lexer takes as one piece whatever stands in it, found without scanning the text. */
 export interface Literal {

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { beforeAll, expect, test } from "vitest";
-import { allSteps } from "#sql/types/steps.ts";
+import { allSteps } from "#base/steps.ts";
 import { parseTree, scanTokens } from "./grammar.ts";
 import { withoutLongGaps } from "./long-gaps.ts";
 import { loadParser } from "./parser.ts";

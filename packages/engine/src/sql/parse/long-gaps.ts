@@ -1,4 +1,4 @@
-import type { Steps } from "#sql/types/steps.ts";
+import type { Steps } from "#base/steps.ts";
 import { commentEnd, literalAt } from "./literals.ts";
 import type { Cut } from "./source-text.ts";
 

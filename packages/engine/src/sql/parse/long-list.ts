@@ -1,5 +1,5 @@
+import { stepLength, type Steps } from "#base/steps.ts";
 import type { ChunkedList } from "#sql/types/chunked-list.ts";
-import { stepLength, type Steps } from "#sql/types/steps.ts";
 import type { Node } from "./ast.ts";
 import { originalLocations } from "./source-text.ts";
 

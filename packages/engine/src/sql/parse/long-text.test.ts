@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { beforeAll, expect, test } from "vitest";
 import { isSqlError } from "#base/errors.ts";
-import { allSteps } from "#sql/types/steps.ts";
+import { allSteps } from "#base/steps.ts";
 import type { Node } from "./ast.ts";
 import { parseTree } from "./grammar.ts";
 import { loadParser, parseInSteps, parseStatements, type ParsedStatement } from "./parser.ts";

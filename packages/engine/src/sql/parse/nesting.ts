@@ -1,5 +1,5 @@
 import { SqlError } from "#base/errors.ts";
-import type { Steps } from "#sql/types/steps.ts";
+import type { Steps } from "#base/steps.ts";
 import { tooDeep } from "./grammar.ts";
 import { LexemeReader } from "./lexeme-reader.ts";
 

@@ -1,7 +1,7 @@
 import type { Node, ParseResult } from "libpg-query";
 import { SqlError } from "#base/errors.ts";
 import type { SqlCondition } from "#base/errors.ts";
-import { allSteps, type Steps } from "#sql/types/steps.ts";
+import { allSteps, type Steps } from "#base/steps.ts";
 import { withoutCommentsInStrings } from "./continued-strings.ts";
 import { loadGrammar, tooDeep } from "./grammar.ts";
 import { SourceText } from "./source-text.ts";

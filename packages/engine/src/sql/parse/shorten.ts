@@ -1,4 +1,4 @@
-import type { Steps } from "#sql/types/steps.ts";
+import type { Steps } from "#base/steps.ts";
 import { CharacterIndex } from "./character-index.ts";
 import { LexemeReader } from "./lexeme-reader.ts";
 import { readList } from "./list-reader.ts";

@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { loadModule, scanSync } from "libpg-query";
 import { beforeAll, expect, test } from "vitest";
+import { allSteps } from "#base/steps.ts";
 import { loadParser } from "./parser.ts";
-import { allSteps } from "#sql/types/steps.ts";
 import { tokensBeyondGrammar } from "./tokens.ts";
 
 // The oracle is an instance of its own, which may take longer to load than ours.

@@ -1,4 +1,4 @@
-import { stepLength, type Steps } from "#sql/types/steps.ts";
+import { stepLength, type Steps } from "#base/steps.ts";
 import { tokensOfAnyText } from "./grammar-job.ts";
 import { literalEndAround } from "./literals.ts";
 

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { beforeAll, expect, test, vi } from "vitest";
-import { allSteps } from "#sql/types/steps.ts";
+import { allSteps } from "#base/steps.ts";
 import { sampledCount } from "#testing/sampled.ts";
 import { findStretches } from "./chain-stretches.ts";
 import { loadGrammar, parseTree } from "./grammar.ts";

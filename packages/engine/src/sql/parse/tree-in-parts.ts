@@ -1,5 +1,5 @@
 import type { Node, ParseResult, SelectStmt } from "libpg-query";
-import type { Steps } from "#sql/types/steps.ts";
+import type { Steps } from "#base/steps.ts";
 import { treeOfAnyText } from "./grammar-job.ts";
 import { parseTree, treeSteps, type GrammarResult } from "./grammar.ts";
 import { findStretches, type Link, type Stretch } from "./chain-stretches.ts";

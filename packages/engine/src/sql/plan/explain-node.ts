@@ -1,3 +1,4 @@
+import type { Steps } from "#base/steps.ts";
 import { coversColumns } from "#catalog/covered-columns.ts";
 import { indexesOf } from "#catalog/descriptor.ts";
 import type { IndexDescriptor } from "#catalog/descriptor.ts";
@@ -12,7 +13,6 @@ import type { JoinPlan, KeyBound, QueryPlan, ScanPlan, TermSearch } from "#sql/b
 import type { ExplainOptions } from "#sql/bind/statement.ts";
 import { windowOrder } from "#sql/bind/window-reach.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
-import type { Steps } from "#sql/types/steps.ts";
 
 /**
  * One line of EXPLAIN with what hangs below it. Projections and filters are shown at the node

@@ -1,7 +1,7 @@
+import type { Steps } from "#base/steps.ts";
 import type { ExplainOptions } from "#sql/bind/statement.ts";
 import type { QueryPlan } from "#sql/bind/query-plan.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { nameTypesInSql } from "#sql/types/type-names.ts";
 import { explainDocument } from "./explain-document.ts";
 import { documentFormats } from "./explain-formats.ts";

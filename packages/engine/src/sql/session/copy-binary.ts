@@ -1,4 +1,5 @@
 import { SqlError } from "#base/errors.ts";
+import type { Steps } from "#base/steps.ts";
 import type { CopyFromStatement } from "#sql/bind/statement.ts";
 import { inUtf8, parseBinary } from "#sql/types/binary-format.ts";
 import type { ClientEncoding } from "#sql/types/client-encoding.ts";
@@ -6,7 +7,6 @@ import type { Datum, Row } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
 import { fitted } from "#sql/types/typmod.ts";
 import { longInputMin, parseBinaryInSteps } from "#sql/types/long-input.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { placeCopyError, type CopyErrorSubject } from "./copy-error.ts";
 import { LongRow, type CopyInput } from "./copy-input.ts";
 import { malformed } from "./copy-lines.ts";

@@ -1,5 +1,5 @@
+import type { Steps } from "#base/steps.ts";
 import type { CopyFormat } from "#sql/bind/copy-format.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { decodeText } from "#sql/types/utf8.ts";
 import { malformed } from "./copy-lines.ts";
 

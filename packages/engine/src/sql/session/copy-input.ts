@@ -1,9 +1,9 @@
+import type { Steps } from "#base/steps.ts";
 import type { CopyFromStatement } from "#sql/bind/statement.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
 import { fitted } from "#sql/types/typmod.ts";
 import { longInputMin, mayBeLongInput, parseTextInSteps } from "#sql/types/long-input.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { textParser } from "#sql/types/text-format.ts";
 import { placeCopyError, shortened, type CopyErrorSubject } from "./copy-error.ts";
 import { fieldsOf, type CopyFields } from "./copy-fields.ts";

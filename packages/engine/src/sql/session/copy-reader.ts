@@ -1,6 +1,6 @@
+import { allSteps } from "#base/steps.ts";
 import type { CopyFormat } from "#sql/bind/copy-format.ts";
 import { clientEncoding, utf8Pieces, type TextPieces } from "#sql/types/client-encoding.ts";
-import { allSteps } from "#sql/types/steps.ts";
 import { fieldsOf, type CopyFields } from "./copy-fields.ts";
 import { CopyLines } from "./copy-lines.ts";
 import type { PlainLines } from "./copy-plain-lines.ts";

@@ -1,9 +1,9 @@
+import type { Steps } from "#base/steps.ts";
 import type { CopyFormat } from "#sql/bind/copy-format.ts";
 import type { OutputColumn } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
 import { RowTexts } from "#sql/types/row-texts.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { textFormatter } from "#sql/types/text-format.ts";
 import { eachPiece, longValueMin } from "#sql/types/text-steps.ts";
 import type { CopyFields } from "./copy-fields.ts";

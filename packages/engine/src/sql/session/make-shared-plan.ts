@@ -1,11 +1,11 @@
 import { isSqlError, SqlError } from "#base/errors.ts";
+import { allSteps, type Steps } from "#base/steps.ts";
 import { bindInSteps } from "#sql/bind/bind-statement.ts";
 import { RowEstimator } from "#sql/optimise/estimate-rows.ts";
 import { openRanges } from "#sql/optimise/open-ranges.ts";
 import { freeLiterals } from "#sql/parse/free-literals.ts";
 import type { ParsedStatement } from "#sql/parse/parser.ts";
 import type { TextLiterals } from "#sql/parse/text-literals.ts";
-import { allSteps, type Steps } from "#sql/types/steps.ts";
 import { parameterCalls } from "./parameter-calls.ts";
 import { PlannedQuery } from "./planned-query.ts";
 import { isSamePlan, readsAlike, withValues } from "./same-plan.ts";

@@ -1,11 +1,11 @@
 import { isSqlError, SqlError } from "#base/errors.ts";
+import type { Steps } from "#base/steps.ts";
 import { inSteps } from "#sql/execute/pacer.ts";
 import { inUtf8, parseBinary } from "#sql/types/binary-format.ts";
 import type { ClientEncoding } from "#sql/types/client-encoding.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
 import { mayBeLongInput, parseBinaryInSteps, parseTextInSteps } from "#sql/types/long-input.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { parseText } from "#sql/types/text-format.ts";
 import { hasLabels, isCatalogName } from "#sql/types/type.ts";
 import { decodeText } from "#sql/types/utf8.ts";

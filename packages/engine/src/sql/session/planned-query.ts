@@ -1,6 +1,7 @@
 import type { Eventual } from "#base/and-then.ts";
 import { isSqlError } from "#base/errors.ts";
 import { layoutKeeper } from "#base/layout-keeper.ts";
+import { allSteps, type Steps } from "#base/steps.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { someExpression } from "#sql/bind/expression-walk.ts";
@@ -34,8 +35,6 @@ import {
 import { visitNodes } from "#sql/plan/visit-nodes.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
-import { allSteps } from "#sql/types/steps.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import {
   variantByIndexes,
   variantBySwitches,

@@ -1,9 +1,9 @@
 import type { SqlError } from "#base/errors.ts";
+import type { Steps } from "#base/steps.ts";
 import type { OutputColumn } from "#sql/bind/query-plan.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { ClientEncoding } from "#sql/types/client-encoding.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import type { Notification } from "./notifications/notification.ts";
 
 /**

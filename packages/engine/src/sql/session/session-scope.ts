@@ -1,3 +1,4 @@
+import type { Steps } from "#base/steps.ts";
 import type { CatalogSource } from "#catalog/catalog-source.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { BindCatalog } from "#sql/bind/bind-catalog.ts";
@@ -8,7 +9,6 @@ import { domainStepsOf, requireDomainOf } from "#sql/execute/user-types/domain-r
 import type { Datum } from "#sql/types/datum.ts";
 import type { CatalogLookup, InputContext } from "#sql/types/format-settings.ts";
 import type { SessionFacts } from "#sql/types/function.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { CatalogNames } from "./catalog-names.ts";
 import { setSetting, showSetting } from "./run-setting-statement.ts";
 import { SeededRandom } from "./seeded-random.ts";

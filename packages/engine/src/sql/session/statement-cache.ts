@@ -1,7 +1,7 @@
 import { SqlError } from "#base/errors.ts";
+import type { Steps } from "#base/steps.ts";
 import { isLongText, parseInSteps, parseStatements } from "#sql/parse/parser.ts";
 import type { ParsedStatement } from "#sql/parse/parser.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { LruCache } from "./lru-cache.ts";
 import type { PlannedQuery } from "./planned-query.ts";
 

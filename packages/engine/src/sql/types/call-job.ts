@@ -1,4 +1,5 @@
 import { errorOf, isSqlError, plainError, SqlError, type PlainError } from "#base/errors.ts";
+import { allSteps, onThread, stepLength, type Steps } from "#base/steps.ts";
 import type { ThreadJob } from "#base/thread-job.ts";
 import {
   buffersIn,
@@ -16,7 +17,6 @@ import type { FormatSettings } from "./format-settings.ts";
 import { addressOf, functionAt, type FunctionAddress } from "./function-address.ts";
 import type { EvalContext, ScalarFunction, SetReturningFunction } from "./function.ts";
 import { SessionlessContext, type ShownSettings } from "./sessionless-context.ts";
-import { allSteps, onThread, stepLength, type Steps } from "./steps.ts";
 
 /* A call of a function on another thread. Where that cannot be done, the caller makes the call itself. */
 

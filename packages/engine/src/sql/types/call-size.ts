@@ -1,10 +1,10 @@
+import type { Steps } from "#base/steps.ts";
 import { oids } from "./builtin-types.ts";
 import { evaluateOnThread } from "./call-job.ts";
 import { Jsonb, SqlArray, type Datum, type Row } from "./datum.ts";
 import type { EvalContext, ScalarFunction, SetReturningFunction } from "./function.ts";
 import { oneGoPartsMax, partsOf } from "./nested-steps.ts";
 import { ifQuick } from "./patience.ts";
-import type { Steps } from "./steps.ts";
 import { isLargeDocument } from "./stored-jsonb.ts";
 import { longValueMin } from "./text-steps.ts";
 import { findType, hasFields } from "./type.ts";

@@ -1,11 +1,11 @@
 import { ByteReader } from "#base/byte-reader.ts";
 import { ByteWriter } from "#base/byte-writer.ts";
+import { stepLength, type Steps } from "#base/steps.ts";
 import { Jsonb, SqlArray, type Datum, type Row } from "./datum.ts";
 import { parseJsonInSteps } from "./json-text.ts";
 import { documentTextSteps } from "./large-text.ts";
 import { isLargeDocument } from "./stored-jsonb.ts";
 import { readSpilledRow, writeSpilledRow } from "./spilled-datum.ts";
-import { stepLength, type Steps } from "./steps.ts";
 import { eachPiece } from "./text-steps.ts";
 
 /** A value as plain data, for another thread. One of many parts is packed and unpacked in steps. */

@@ -1,7 +1,7 @@
+import type { Steps } from "#base/steps.ts";
 import type { Datum } from "./datum.ts";
 import type { InputContext } from "./format-settings.ts";
 import { losePatience } from "./patience.ts";
-import type { Steps } from "./steps.ts";
 
 /*
  * A row is read in one recursion, which cannot wait for the long calls in the rules of its fields' domains. So whoever can wait

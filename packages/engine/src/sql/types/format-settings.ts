@@ -1,6 +1,6 @@
+import type { Steps } from "#base/steps.ts";
 import type { Datum } from "./datum.ts";
 import type { NamedFunction } from "./io-functions.ts";
-import type { Steps } from "./steps.ts";
 
 /** The session settings that input and output of values depend on. */
 export interface FormatSettings {

@@ -1,6 +1,6 @@
+import type { Steps } from "#base/steps.ts";
 import type { Datum, Row } from "./datum.ts";
 import type { InputContext } from "./format-settings.ts";
-import type { Steps } from "./steps.ts";
 
 /** A table under one of the primary keys that it has had. */
 export interface KeyedTable {

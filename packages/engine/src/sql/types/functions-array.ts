@@ -1,4 +1,5 @@
 import { SqlError } from "#base/errors.ts";
+import { allSteps } from "#base/steps.ts";
 import { arrayOf, checkArraySize, checkDimensions } from "./array-text.ts";
 import { comparatorFor, hashKeyFor, isOrderable, type HashKey } from "./compare.ts";
 import { SqlArray } from "./datum.ts";
@@ -18,7 +19,6 @@ import {
 } from "./define.ts";
 import type { CallTypes, ScalarFunction } from "./function.ts";
 import { itemSetSteps, keptItemsMin, knownItemSet } from "./item-set.ts";
-import { allSteps } from "./steps.ts";
 import { getType } from "./type.ts";
 import { checkParts } from "./value-parts.ts";
 

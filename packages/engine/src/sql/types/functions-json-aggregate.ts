@@ -1,4 +1,5 @@
 import { SqlError } from "#base/errors.ts";
+import { allSteps, stepLength, type Steps } from "#base/steps.ts";
 import { oids } from "./builtin-types.ts";
 import { Jsonb, type Datum, type JsonValue } from "./datum.ts";
 import { any, anyelement, json, jsonb, polymorphicAggregate } from "./define.ts";
@@ -7,7 +8,6 @@ import { jsonTextSteps, jsonValueSteps } from "./json-conversion-steps.ts";
 import { jsonTextOf, toJsonValue } from "./json-conversion.ts";
 import { formatJson, jsonObject, jsonObjectSteps } from "./json-text.ts";
 import { chained, isLargeValue, oneGoPartsMax, type LargeValue } from "./nested-steps.ts";
-import { allSteps, stepLength, type Steps } from "./steps.ts";
 import { isArrayType } from "./type.ts";
 import { isComposite } from "./user-type.ts";
 

@@ -1,4 +1,5 @@
 import { SqlError } from "#base/errors.ts";
+import { stepLength, type Steps } from "#base/steps.ts";
 import { arrayOf, splitText } from "./array-text.ts";
 import { inetType } from "./builtin/inet.ts";
 import { oids } from "./builtin-types.ts";
@@ -34,7 +35,6 @@ import {
 } from "./define.ts";
 import { writingInSteps } from "./large-text.ts";
 import { chained, partsOf } from "./nested-steps.ts";
-import { stepLength, type Steps } from "./steps.ts";
 import { findPart } from "./find-part.ts";
 import type { EvalContext, ScalarFunction } from "./function.ts";
 import { formatMessage } from "./format-function.ts";

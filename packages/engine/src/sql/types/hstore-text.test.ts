@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import { allSteps } from "#base/steps.ts";
 import { parsePairs } from "./hstore-text.ts";
-import { allSteps } from "./steps.ts";
 
 test.each(["a", "a=", "a=>", "=>1", '"a=>1', 'a=>"1', "a=>1 b=>2", "a=>\\"])(
   "%s is no hstore",

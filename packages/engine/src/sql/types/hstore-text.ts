@@ -1,6 +1,6 @@
 import { SqlError } from "#base/errors.ts";
+import { stepLength, type Steps } from "#base/steps.ts";
 import { escaped } from "./array-text.ts";
-import { stepLength, type Steps } from "./steps.ts";
 
 export type Pair = readonly [key: string, value: string | null];
 

@@ -1,10 +1,10 @@
 import { errorOf, isSqlError, plainError, type PlainError } from "#base/errors.ts";
+import { allSteps, onThread, type Steps } from "#base/steps.ts";
 import type { ThreadJob } from "#base/thread-job.ts";
 import { buffersIn, longListOf, pack, packArgument, unpack, type Parcel } from "./datum-parcel.ts";
 import type { Datum } from "./datum.ts";
 import type { FormatSettings } from "./format-settings.ts";
 import { SessionlessContext } from "./sessionless-context.ts";
-import { allSteps, onThread, type Steps } from "./steps.ts";
 import { parseText } from "./text-format.ts";
 
 /* A type's input function on another thread, for a long text that it cannot read in steps. */

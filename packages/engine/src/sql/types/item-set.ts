@@ -1,6 +1,6 @@
+import { allSteps, stepLength, type Steps } from "#base/steps.ts";
 import { hashKeyFor, type HashKey } from "./compare.ts";
 import type { Datum, SqlArray } from "./datum.ts";
-import { allSteps, stepLength, type Steps } from "./steps.ts";
 
 /** One set of a million grows in strides of tens of milliseconds, and ends at sixteen millions. */
 const partsOfLong = 256;

@@ -1,10 +1,10 @@
 import { MalformedBytes, type ByteReader } from "#base/byte-reader.ts";
 import type { ByteWriter } from "#base/byte-writer.ts";
+import { stepLength, type Steps } from "#base/steps.ts";
 import { readStoredNumeric, skipStoredNumeric, storeNumeric } from "./builtin/numeric.ts";
 import type { JsonValue } from "./datum.ts";
 import { inKeyOrder, isJsonArray, isJsonObject, isLarge, jsonObject } from "./json-text.ts";
 import { Numeric } from "./numeric.ts";
-import { stepLength, type Steps } from "./steps.ts";
 
 /*
  * A document as it is stored: a tag, and then

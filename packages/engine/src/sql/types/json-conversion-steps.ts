@@ -1,3 +1,4 @@
+import type { Steps } from "#base/steps.ts";
 import { oids } from "./builtin-types.ts";
 import { Jsonb, type JsonValue } from "./datum.ts";
 import type { InputContext } from "./format-settings.ts";
@@ -7,7 +8,6 @@ import { parseJsonInSteps } from "./json-text.ts";
 import { documentTextSteps } from "./large-text.ts";
 import { chained, convertingArguments, convertInSteps, isLargeValue } from "./nested-steps.ts";
 import type { Conversion, LargeValue } from "./nested-steps.ts";
-import type { Steps } from "./steps.ts";
 import { valueInSteps } from "./stored-jsonb.ts";
 
 /* What json-conversion.ts does, in steps, for large arrays, rows and documents. */

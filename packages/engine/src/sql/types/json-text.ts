@@ -1,10 +1,10 @@
 import { SqlError } from "#base/errors.ts";
 import { sortSteps } from "#base/sort-steps.ts";
 import { sortedBy } from "#base/sorted-by.ts";
+import { stepLength, type Steps } from "#base/steps.ts";
 import { checkJoinedLength } from "./characters.ts";
 import type { JsonObject, JsonValue } from "./datum.ts";
 import { Numeric, formatNumeric, numericZero, parseNumeric } from "./numeric.ts";
-import { stepLength, type Steps } from "./steps.ts";
 import { compareText, utf8Length } from "./text-order.ts";
 
 /** Order of keys in a jsonb object: by length in bytes, then bytewise. */

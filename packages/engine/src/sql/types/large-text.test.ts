@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import type { Steps } from "#base/steps.ts";
 import { oids } from "./builtin-types.ts";
 import { Jsonb, SqlArray } from "./datum.ts";
 import type { Datum, JsonValue } from "./datum.ts";
@@ -9,7 +10,6 @@ import { textFunctions } from "./functions-text.ts";
 import { formatJson, jsonObject, jsonObjectSteps } from "./json-text.ts";
 import { largeTextSteps } from "./large-text.ts";
 import { numericFromInteger } from "./numeric.ts";
-import type { Steps } from "./steps.ts";
 
 const context = fixedContext({ timeZone: "UTC" });
 const formatPart = (datum: Datum): string => String(datum);

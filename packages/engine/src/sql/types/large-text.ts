@@ -1,3 +1,4 @@
+import type { Steps } from "#base/steps.ts";
 import { boundsText, escaped, quoteArrayItem, quoteRecordField } from "./array-text.ts";
 import { oids } from "./builtin-types.ts";
 import { checkJoinedLength } from "./characters.ts";
@@ -12,7 +13,6 @@ import {
   isLargeValue,
   type Conversion,
 } from "./nested-steps.ts";
-import type { Steps } from "./steps.ts";
 import { valueInSteps } from "./stored-jsonb.ts";
 import { eachPiece } from "./text-steps.ts";
 import { getType, isTrueArrayType } from "./type.ts";

@@ -1,12 +1,12 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { isSqlError } from "#base/errors.ts";
+import { allSteps } from "#base/steps.ts";
 import { oids } from "./builtin-types.ts";
 import type { Datum } from "./datum.ts";
 import { defaultFormatSettings, emptyCatalogLookup } from "./format-settings.ts";
 import { inputJob } from "./input-job.ts";
 import { longInputMin, parseBinaryInSteps, parseTextInSteps } from "./long-input.ts";
-import { allSteps } from "./steps.ts";
 import { parseText } from "./text-format.ts";
 import { readBinary, writeBinary } from "./type-parts.ts";
 import { getType } from "./type.ts";

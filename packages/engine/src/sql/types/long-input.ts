@@ -1,9 +1,9 @@
+import type { Steps } from "#base/steps.ts";
 import { oids } from "./builtin-types.ts";
 import type { Datum } from "./datum.ts";
 import { withDomainsInEach, withDomainsInSteps } from "./domain-parts.ts";
 import type { InputContext } from "./format-settings.ts";
 import { parseOnThread } from "./input-job.ts";
-import type { Steps } from "./steps.ts";
 import { parseText } from "./text-format.ts";
 import { longValueMin } from "./text-steps.ts";
 import { readBinary, readBinaryInSteps } from "./type-parts.ts";

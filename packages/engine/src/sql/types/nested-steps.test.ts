@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { allSteps } from "#base/steps.ts";
 import { fixedContext } from "#testing/postgres-oracle.ts";
 import { arrayOf } from "./array-text.ts";
 import { oids } from "./builtin-types.ts";
@@ -12,7 +13,6 @@ import { jsonFunctions } from "./functions-json.ts";
 import { textFunctions } from "./functions-text.ts";
 import { formatJson } from "./json-text.ts";
 import { largeTextSteps } from "./large-text.ts";
-import { allSteps } from "./steps.ts";
 import { formatText } from "./text-format.ts";
 import { getType } from "./type.ts";
 

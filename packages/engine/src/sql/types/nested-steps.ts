@@ -1,10 +1,10 @@
+import { stepLength, type Steps } from "#base/steps.ts";
 import { oids } from "./builtin-types.ts";
 import { checkJoinedLength } from "./characters.ts";
 import { Jsonb, SqlArray, SqlRecord, type Datum } from "./datum.ts";
 import type { InputContext } from "./format-settings.ts";
 import type { ScalarFunction } from "./function.ts";
 import { completeRecord } from "./record-fields.ts";
-import { stepLength, type Steps } from "./steps.ts";
 import { partsOfDocument } from "./stored-jsonb.ts";
 import { longValueMin } from "./text-steps.ts";
 

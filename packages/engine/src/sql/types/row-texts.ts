@@ -1,8 +1,8 @@
+import type { Steps } from "#base/steps.ts";
 import type { Datum, Row } from "./datum.ts";
 import type { InputContext } from "./format-settings.ts";
 import { largeTextSteps } from "./large-text.ts";
 import { isLargeValue } from "./nested-steps.ts";
-import type { Steps } from "./steps.ts";
 import type { SqlType } from "./type.ts";
 
 /** The texts of those values of a result's next row that take long. They are made in steps, so that writing the row need not pause. */

@@ -1,12 +1,12 @@
 import type { ByteReader } from "#base/byte-reader.ts";
 import type { ByteWriter } from "#base/byte-writer.ts";
 import type { KeyReader, KeyWriter } from "#base/key-encoding.ts";
+import type { Steps } from "#base/steps.ts";
 import type { BinaryReader } from "./binary-reader.ts";
 import type { CastRow } from "./cast-table.ts";
 import type { Datum, JsonValue, SqlArray } from "./datum.ts";
 import type { CatalogLookup, InputContext } from "./format-settings.ts";
 import type { ScalarFunction, SqlFunction } from "./function.ts";
-import type { Steps } from "./steps.ts";
 
 /**
  * Everything the engine knows of a data type: a row of pg_type, and what can be done with its values. Each type has

@@ -1,5 +1,6 @@
 import { ByteReader } from "#base/byte-reader.ts";
 import type { ByteWriter } from "#base/byte-writer.ts";
+import { stepLength, type Steps } from "#base/steps.ts";
 import { Jsonb, type Datum, type JsonValue } from "./datum.ts";
 import {
   jsonTags,
@@ -21,7 +22,6 @@ import {
   memberOf,
 } from "./json-operations.ts";
 import { countParts, formatJson, isJsonArray, isJsonObject, isLarge } from "./json-text.ts";
-import { stepLength, type Steps } from "./steps.ts";
 import { formatStoredJson, formattedBytesMax } from "./stored-json-text.ts";
 
 /** To decode a document takes about as long as so many searches in its bytes. */

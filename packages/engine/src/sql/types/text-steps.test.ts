@@ -1,11 +1,11 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { allSteps } from "#base/steps.ts";
 import type { Datum } from "./datum.ts";
 import type { EvalContext } from "./function.ts";
 import { oids } from "./builtin-types.ts";
 import { byteFunctions } from "./functions-bytes.ts";
 import { textFunctions } from "./functions-text.ts";
-import { allSteps } from "./steps.ts";
 import { stepPieceLength } from "./text-steps.ts";
 
 const context = {} as EvalContext;

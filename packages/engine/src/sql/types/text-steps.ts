@@ -1,7 +1,7 @@
+import type { Steps } from "#base/steps.ts";
 import { checkTextLength } from "./characters.ts";
 import type { Datum } from "./datum.ts";
 import type { ScalarFunction } from "./function.ts";
-import type { Steps } from "./steps.ts";
 
 /* Calls on long texts, a piece at a time. */
 

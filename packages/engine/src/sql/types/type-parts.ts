@@ -1,9 +1,9 @@
 import { SqlError, notSupported } from "#base/errors.ts";
+import type { Steps } from "#base/steps.ts";
 import { BinaryReader } from "./binary-reader.ts";
 import type { Datum } from "./datum.ts";
 import type { InputContext } from "./format-settings.ts";
 import type { SqlType, TypeHash, TypeOrder, ValueCodec } from "./sql-type.ts";
-import type { Steps } from "./steps.ts";
 
 /* Parts that a type may lack, or the error that says so. */
 

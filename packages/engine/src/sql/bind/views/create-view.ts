@@ -1,4 +1,5 @@
 import { SqlError, notSupported } from "#base/errors.ts";
+import type { Steps } from "#base/steps.ts";
 import { firstUserOid } from "#catalog/builtin-objects.ts";
 import { namesOf } from "#catalog/relations.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
@@ -6,7 +7,6 @@ import type { RelationUse, StoredQuery, ViewColumn, ViewDescriptor } from "#cata
 import type { Node, RangeVar, SelectStmt, ViewStmt } from "#sql/parse/ast.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { quoteIdentifier } from "#sql/types/object-names.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { formatType } from "#sql/types/type.ts";
 import { intoOf } from "#sql/bind/create-table-as.ts";
 import { nameParts } from "#sql/bind/environment.ts";

@@ -1,10 +1,10 @@
 import { InvariantViolation } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
+import type { Steps } from "#base/steps.ts";
 import type { StoredQuery, ViewDescriptor } from "#catalog/view.ts";
 import type { RangeVar, SelectStmt } from "#sql/parse/ast.ts";
 import { isLongText, noLimits, parseInSteps, parseStatements } from "#sql/parse/parser.ts";
 import type { ParsedStatement } from "#sql/parse/parser.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import type { Environment } from "#sql/bind/environment.ts";
 import { nameInQuery, relationItem } from "#sql/bind/from-item.ts";
 import type { FromItem, FromLevel } from "#sql/bind/from-item.ts";

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
+import { allSteps } from "#base/steps.ts";
 import type { ColumnDescriptor } from "#catalog/descriptor.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import type { Datum } from "#sql/types/datum.ts";
-import { allSteps } from "#sql/types/steps.ts";
 import { describeColumn } from "./describe-column.ts";
 import { RowSample } from "./row-sample.ts";
 

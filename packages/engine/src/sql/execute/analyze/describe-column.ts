@@ -1,10 +1,10 @@
 import { ByteWriter } from "#base/byte-writer.ts";
 import { sortSteps, sortStepsByNumber } from "#base/sort-steps.ts";
+import { stepLength, type Steps } from "#base/steps.ts";
 import type { ColumnStatistics } from "#catalog/statistics.ts";
 import { comparatorFor, isOrderable } from "#sql/types/compare.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import { orderNumbersFor } from "#sql/types/order-numbers.ts";
-import { stepLength, type Steps } from "#sql/types/steps.ts";
 import { getType, type SqlType } from "#sql/types/type.ts";
 import { isComposite } from "#sql/types/user-type.ts";
 import { LongValue, type RowSample } from "./row-sample.ts";

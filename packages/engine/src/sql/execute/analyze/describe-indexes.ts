@@ -1,4 +1,5 @@
 import { isSqlError } from "#base/errors.ts";
+import { stepLength, type Steps } from "#base/steps.ts";
 import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import { indexStatisticsId, type ColumnStatistics } from "#catalog/statistics.ts";
 import { unpaced } from "#sql/execute/index-values.ts";
@@ -6,7 +7,6 @@ import { tableCodec, type IndexCodec } from "#sql/execute/row-codec.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { TermClass } from "#sql/types/index-terms.ts";
-import { stepLength, type Steps } from "#sql/types/steps.ts";
 import { describeColumn, type Detail } from "./describe-column.ts";
 import { keptValue, type RowSample, type SampledRow } from "./row-sample.ts";
 

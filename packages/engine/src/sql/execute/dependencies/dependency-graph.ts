@@ -1,6 +1,6 @@
+import type { Steps } from "#base/steps.ts";
 import { descriptorOf, oidOf, type StoredRelation } from "#catalog/relations.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { dependenciesOf, goesWith, needing } from "./dependency.ts";
 import type { Definition, Dependency } from "./dependency.ts";
 import { columnObject, extensionObject, relationObject, typeObject } from "./schema-object.ts";

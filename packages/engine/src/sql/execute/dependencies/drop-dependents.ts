@@ -1,3 +1,4 @@
+import { allSteps } from "#base/steps.ts";
 import { changeColumn } from "#catalog/changed-table.ts";
 import type { IndexDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { SequenceDescriptor } from "#catalog/sequence.ts";
@@ -6,7 +7,6 @@ import { DependencyGraph } from "./dependency-graph.ts";
 import type { DropCatalog, DropOptions } from "./drop-options.ts";
 import { DropPlan } from "./drop-plan.ts";
 import { relationObject, type SchemaObject } from "./schema-object.ts";
-import { allSteps } from "#sql/types/steps.ts";
 
 /* Drops that touch no rows, so that jobs can make them, too. */
 

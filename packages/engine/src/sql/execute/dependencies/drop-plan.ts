@@ -1,4 +1,5 @@
 import { SqlError } from "#base/errors.ts";
+import type { Steps } from "#base/steps.ts";
 import { createdExtensions } from "#catalog/extension.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import { needsKey, withoutKey } from "#sql/bind/views/needs-key.ts";
@@ -6,7 +7,6 @@ import { bindCatalogOf } from "#sql/execute/bind-catalog-of.ts";
 import { statementContext } from "#sql/execute/statement-context.ts";
 import { queryOf, queryOwners } from "#sql/execute/views/query-owners.ts";
 import type { EvalContext } from "#sql/types/function.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { DependencyGraph } from "./dependency-graph.ts";
 import { needing, type Dependency } from "./dependency.ts";
 import type { DropOptions } from "./drop-options.ts";

@@ -1,5 +1,6 @@
 import { compareBytes } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
+import { spansOverlap } from "#base/spans.ts";
 import type { KeyValue } from "#kv/api.ts";
 import { lowerBound } from "#kv/sorted-writes.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
@@ -37,8 +38,7 @@ export class CloseSpans {
     const cover = coverOf(spans);
     if (cover === undefined) return undefined;
     const passed = this.#passed;
-    if (passed !== undefined && !endsBefore(cover, passed) && !endsBefore(passed, cover))
-      return undefined;
+    if (passed !== undefined && spansOverlap(cover, passed)) return undefined;
     this.#passed = coverOf([cover, passed ?? cover]);
     const options = { rowsMax: spans.length * rowsPerSpanMax, isUnchecked: true, mayBeEmpty: true };
     const { rows, rest } = await this.#run.scan(cover, options);
@@ -63,8 +63,4 @@ function coverOf(spans: readonly Span[]): Span | undefined {
     if (compareBytes(span.end, end) > 0) end = span.end;
   }
   return start && { start, end };
-}
-
-function endsBefore({ end }: Span, { start }: Span): boolean {
-  return end !== undefined && compareBytes(end, start) <= 0;
 }

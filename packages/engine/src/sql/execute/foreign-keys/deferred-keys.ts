@@ -1,7 +1,7 @@
+import { stepLength, type Steps } from "#base/steps.ts";
 import type { ForeignKeyDescriptor } from "#catalog/descriptor.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { EvalContext } from "#sql/types/function.ts";
-import { stepLength, type Steps } from "#sql/types/steps.ts";
 import type { KeyEvent, UniqueEvent } from "./key-changes.ts";
 import { Reference } from "./reference.ts";
 

@@ -1,4 +1,5 @@
 import { isSqlError, type SqlError } from "#base/errors.ts";
+import { stepLength } from "#base/steps.ts";
 import type { ForeignKeyDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import { eachPaced } from "#sql/execute/each-paced.ts";
 import { tableCodec } from "#sql/execute/row-codec.ts";
@@ -6,7 +7,6 @@ import { rowsByKey } from "#sql/execute/rows-by-key.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { NamedKey } from "#sql/execute/statement-writes.ts";
 import { rowTicks } from "#sql/execute/ticks.ts";
-import { stepLength } from "#sql/types/steps.ts";
 import { deleteReferring, updateReferring } from "./child-actions.ts";
 import { allReferringRows, findStillReferred, referringRows } from "./child-search.ts";
 import { requireDistinct } from "./distinct-keys.ts";

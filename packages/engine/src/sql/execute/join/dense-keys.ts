@@ -1,8 +1,8 @@
+import type { Steps } from "#base/steps.ts";
 import { exactMax } from "#sql/execute/columns/column.ts";
 import type { ScaledNumbers } from "#sql/execute/columns/compute/scaled-numbers.ts";
 import type { Selection } from "#sql/execute/columns/selection.ts";
 import type { Datum } from "#sql/types/datum.ts";
-import type { Steps } from "#sql/types/steps.ts";
 
 const keysPerStep = 8_192;
 

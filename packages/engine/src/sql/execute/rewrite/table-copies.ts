@@ -2,6 +2,7 @@ import type { Eventual } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
 import { equalBytes, keyString } from "#base/bytes.ts";
 import { isSqlError, type SqlError } from "#base/errors.ts";
+import { allSteps, type Steps } from "#base/steps.ts";
 import type { ColumnDescriptor, TableDescriptor, TableSuccessor } from "#catalog/descriptor.ts";
 import {
   carrierId,
@@ -14,7 +15,6 @@ import {
 import type { Expression } from "#sql/bind/expression.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
-import { allSteps, type Steps } from "#sql/types/steps.ts";
 import { compileExpression } from "#sql/execute/compile-expression.ts";
 import {
   checkViolation,

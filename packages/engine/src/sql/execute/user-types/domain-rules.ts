@@ -1,5 +1,6 @@
 import { assert } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
+import type { Steps } from "#base/steps.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { DomainCheck, DomainDescriptor } from "#catalog/user-type.ts";
 import { bindStoredCheck, hasRows } from "#sql/bind/domain-check.ts";
@@ -11,7 +12,6 @@ import { inSteps } from "#sql/execute/pacer.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { SqlArray, type Datum, type Row } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { userTypeOf, userTypeOid } from "#sql/types/user-type.ts";
 import { callTicks, rowTicks, ticksOf, ticksOfSize } from "#sql/execute/ticks.ts";
 

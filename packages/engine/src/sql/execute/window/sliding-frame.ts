@@ -1,4 +1,5 @@
 import { assert } from "#base/assert.ts";
+import { stepLength, type Steps } from "#base/steps.ts";
 import { areLong } from "#sql/execute/ticks.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type {
@@ -7,7 +8,6 @@ import type {
   AggregateFunction,
   EvalContext,
 } from "#sql/types/function.ts";
-import { stepLength, type Steps } from "#sql/types/steps.ts";
 
 /**
  * An aggregate over a frame whose start moves on, in a time that does not depend on the frame's width. The frame is cut in two

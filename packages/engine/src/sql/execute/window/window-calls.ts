@@ -1,3 +1,4 @@
+import { stepLength, type Steps } from "#base/steps.ts";
 import type { FrameBound, WindowCall } from "#sql/bind/expression.ts";
 import { reachOf, type FrameOffsets, type Reach } from "#sql/bind/window-reach.ts";
 import type { Frame } from "#sql/execute/frame.ts";
@@ -9,7 +10,6 @@ import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { areLong } from "#sql/execute/ticks.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import type { Accumulator, AggregateFunction } from "#sql/types/function.ts";
-import { stepLength, type Steps } from "#sql/types/steps.ts";
 import type { HeldPartition } from "./held-partition.ts";
 import { SlidingFrame } from "./sliding-frame.ts";
 import { checkOffset, frameOf, isExcluded, isValueRange, rowInFrame } from "./window-frame.ts";

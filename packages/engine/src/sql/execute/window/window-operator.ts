@@ -1,3 +1,4 @@
+import type { Errand } from "#base/steps.ts";
 import type { Reach } from "#sql/bind/window-reach.ts";
 import type { Frame } from "#sql/execute/frame.ts";
 import { KeptBytes } from "#sql/execute/kept-bytes.ts";
@@ -6,7 +7,6 @@ import { batchRowsMax, type Batch, type Operator } from "#sql/execute/operator.t
 import type { SlotKey, SlotOrder } from "#sql/execute/row-order.ts";
 import { longRowBytes } from "#sql/execute/ticks.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
-import type { Errand } from "#sql/types/steps.ts";
 import { HeldPartition } from "./held-partition.ts";
 import { CallRun, type CompiledWindowCall } from "./window-calls.ts";
 

@@ -1,9 +1,8 @@
+import { stepLength, type Steps } from "#base/steps.ts";
 import type { Expression, FrameBound } from "#sql/bind/expression.ts";
 import type { SlotKey } from "#sql/execute/row-order.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { EvalContext } from "#sql/types/function.ts";
-import { stepLength } from "#sql/types/steps.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { valueRangesOf } from "#sql/types/value-range.ts";
 
 export interface EdgeSearch {

@@ -1,5 +1,6 @@
 import { ByteWriter } from "#base/byte-writer.ts";
 import { SqlError } from "#base/errors.ts";
+import { allSteps, stepLength, type Steps } from "#base/steps.ts";
 import { checkDimensions, formatArray, parseArray } from "#sql/types/array-text.ts";
 import type { BinaryReader } from "#sql/types/binary-reader.ts";
 import { SqlArray } from "#sql/types/datum.ts";
@@ -16,7 +17,6 @@ import type {
   TypeOrder,
   ValueCodec,
 } from "#sql/types/sql-type.ts";
-import { allSteps, stepLength, type Steps } from "#sql/types/steps.ts";
 import { writeBinary } from "#sql/types/type-parts.ts";
 import { compareLists, listKey, readField } from "./list-forms.ts";
 import { plainArray } from "./plain-array.ts";

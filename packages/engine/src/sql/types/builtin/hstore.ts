@@ -1,4 +1,5 @@
 import { SqlError } from "#base/errors.ts";
+import { allSteps } from "#base/steps.ts";
 import type { BinaryReader } from "#sql/types/binary-reader.ts";
 import { cast } from "#sql/types/cast-table.ts";
 import { Jsonb } from "#sql/types/datum.ts";
@@ -7,7 +8,6 @@ import { json, jsonb, textArray, type ArgType } from "#sql/types/define.ts";
 import { formatPairs, parsePairs, type Pair } from "#sql/types/hstore-text.ts";
 import { formatJson, jsonObject, jsonObjectSteps } from "#sql/types/json-text.ts";
 import { defineType } from "#sql/types/sql-type.ts";
-import { allSteps } from "#sql/types/steps.ts";
 import { decodeText } from "#sql/types/utf8.ts";
 import { jsonb as jsonbType } from "./jsonb.ts";
 

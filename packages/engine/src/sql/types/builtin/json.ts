@@ -1,7 +1,7 @@
+import type { Steps } from "#base/steps.ts";
 import { oids } from "#sql/types/builtin-types.ts";
 import { checkJson, checkJsonInSteps } from "#sql/types/json-text.ts";
 import { defineType } from "#sql/types/sql-type.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { decodeText } from "#sql/types/utf8.ts";
 import { textBinary, textCodec } from "./string-forms.ts";
 

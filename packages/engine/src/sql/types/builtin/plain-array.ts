@@ -1,11 +1,10 @@
+import { stepLength, type Steps } from "#base/steps.ts";
 import { blank } from "#sql/types/array-text.ts";
 import { ChunkedList } from "#sql/types/chunked-list.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
 import type { InputContext } from "#sql/types/format-settings.ts";
 import type { SqlType } from "#sql/types/sql-type.ts";
-import { stepLength } from "#sql/types/steps.ts";
-import type { Steps } from "#sql/types/steps.ts";
 import { longValueMin } from "#sql/types/text-steps.ts";
 
 const quoted = /"((?:[^"\\]|\\.)*)"[ \t-\r]*(?=[,}])/sy;

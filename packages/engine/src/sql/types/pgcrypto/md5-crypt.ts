@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import type { Steps } from "#sql/types/steps.ts";
+import type { Steps } from "#base/steps.ts";
 
 const magic = "$1$";
 const rounds = 1_000;

@@ -1,4 +1,4 @@
-import type { ThreadJob } from "#base/thread-job.ts";
+import type { ThreadJob } from "./thread-job.ts";
 
 /** Work that takes long, divided so that whoever does it can let others have their turn after each step. */
 export type Steps<Result> = Generator<Errand | undefined, Result, undefined>;
