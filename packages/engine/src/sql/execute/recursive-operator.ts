@@ -1,3 +1,4 @@
+import { andThen, type Eventual } from "#base/and-then.ts";
 import { isSqlError, SqlError } from "#base/errors.ts";
 import { someExpression } from "#sql/bind/expression-walk.ts";
 import type { Expression } from "#sql/bind/expression.ts";
@@ -6,7 +7,7 @@ import type { Row } from "#sql/types/datum.ts";
 import type { Frame } from "./frame.ts";
 import { KeptBytes } from "./kept-bytes.ts";
 import { rowBytes } from "./memory-account.ts";
-import { batchRowsMax, type Batch, type Operator } from "./operator.ts";
+import { batchRowsMax, type Batch, type Operator, type ShortRun } from "./operator.ts";
 import type { RowKey } from "./row-table.ts";
 import { SeenRows } from "./set-operators.ts";
 import { isAtHand, shortRun } from "./short-run.ts";
@@ -57,72 +58,120 @@ export class RecursiveOperator implements Operator {
   }
 
   async *run(frame: Frame): AsyncGenerator<Batch> {
-    const seen = this.#key === undefined ? undefined : new SeenRows(this.#key, frame);
-    const { start, step, wide, mayGather } = this.#parts;
-    const { pacer } = frame.run;
-    const memory = new KeptBytes(frame.run);
-    let source = start;
-    let roundFrame = frame;
-    let next: Row[] = [];
-    let gathered: Row[] = [];
-    let gatheredBytes = 0;
-    const keep = (rows: Batch): void => {
-      for (const row of rows) {
-        const bytes = rowBytes(row);
-        memory.grow(bytes);
-        gatheredBytes += bytes;
-        next.push(row);
-      }
-    };
-    const handOn = (): Batch => {
-      const rows = gathered;
-      [gathered, gatheredBytes] = [[], 0];
-      return rows;
-    };
+    const rounds = new Rounds(this.#cteId, this.#parts, this.#key, frame);
     try {
-      for (let round = 0; round < roundsMax; round++) {
-        const workingBytes = memory.bytes;
-        const run = round === 0 ? source.run(roundFrame) : shortRun(source, roundFrame);
+      let run: ShortRun | undefined = this.#parts.start.run(frame);
+      while (run !== undefined) {
         if (isAtHand(run)) {
-          const fresh = seen === undefined ? run : await seen.take(run);
-          if (gathered.length + fresh.length > batchRowsMax && gathered.length > 0) yield handOn();
-          keep(fresh);
-          for (const row of fresh) gathered.push(row);
-          const waits = mayGather && round >= singleRounds && gatheredBytes < gatheredBytesMax;
-          if (gathered.length > 0 && !waits) yield handOn();
+          const { rows, following } = await rounds.gather(run);
+          if (rows.length > 0) yield rows;
+          run = following();
         } else {
           for await (const batch of run) {
-            if (gathered.length > 0) yield handOn();
-            const fresh = seen === undefined ? batch : await seen.take(batch);
-            keep(fresh);
+            const fresh = await rounds.take(batch);
             if (fresh.length > 0) yield fresh;
-            const pause = pacer.pace();
-            if (pause !== undefined) await pause;
+            await frame.run.pacer.pace();
           }
+          run = rounds.next();
         }
-        memory.shrink(workingBytes);
-        if (next.length === 0) {
-          if (gathered.length > 0) yield handOn();
-          return;
-        }
-        // Only the recursive step sees the working rows under the query's name. All other readers see all rows,
-        // even while the recursion continues.
-        roundFrame = frame.withNamedRows(this.#cteId, new WorkingRows(next));
-        source = wide !== undefined && next.length >= wide.rowsMin ? wide.step : step;
-        next = [];
-        const pause = pacer.pace();
-        if (pause !== undefined) await pause;
       }
+    } finally {
+      rounds.release();
+    }
+  }
+}
+
+/** The rows of one or more rounds. */
+interface Gathered {
+  readonly rows: Batch;
+  /** Begins the round after those, or throws the error that it has met. Undefined: the recursion has ended. */
+  readonly following: () => ShortRun | undefined;
+}
+
+/** One run of a recursion. It keeps the rows of the last round, and those that the current one has given so far. */
+class Rounds {
+  readonly #cteId: number;
+  readonly #parts: RecursionParts;
+  readonly #frame: Frame;
+  readonly #seen: SeenRows | undefined;
+  readonly #memory: KeptBytes;
+  #count = 1;
+  #rows: Row[] = [];
+  #lastRoundBytes = 0;
+
+  constructor(cteId: number, parts: RecursionParts, key: RowKey | undefined, frame: Frame) {
+    this.#cteId = cteId;
+    this.#parts = parts;
+    this.#frame = frame;
+    this.#seen = key && new SeenRows(key, frame);
+    this.#memory = new KeptBytes(frame.run);
+  }
+
+  /** Adds rows to the current round, and answers those that count: all, but for the duplicates of a UNION. */
+  take(batch: Batch): Eventual<Batch> {
+    return andThen(this.#seen?.take(batch) ?? batch, (fresh) => {
+      for (const row of fresh) {
+        this.#memory.grow(rowBytes(row));
+        this.#rows.push(row);
+      }
+      return fresh;
+    });
+  }
+
+  /** Ends the current round, and begins another unless it has given no rows. */
+  next(): ShortRun | undefined {
+    const rows = this.#rows;
+    this.#rows = [];
+    this.#memory.shrink(this.#lastRoundBytes);
+    this.#lastRoundBytes = this.#memory.bytes;
+    if (rows.length === 0) return undefined;
+    if (this.#count++ === roundsMax) {
       throw new SqlError(
         "program_limit_exceeded",
         `recursive query took more than ${roundsMax} rounds`,
       );
+    }
+    const { step, wide } = this.#parts;
+    // Only the recursive step sees the working rows under the query's name. All other readers see all rows,
+    // even while the recursion continues.
+    return shortRun(
+      wide !== undefined && rows.length >= wide.rowsMin ? wide.step : step,
+      this.#frame.withNamedRows(this.#cteId, new WorkingRows(rows)),
+    );
+  }
+
+  /** Takes all rows of the current round, and those of further rounds where that is allowed and they fit into the batch. */
+  async gather(first: Batch): Promise<Gathered> {
+    const mayGoOn = this.#parts.mayGather && this.#count > singleRounds;
+    const rows: Row[] = [];
+    let bytes = 0;
+    try {
+      for (let run: ShortRun | undefined = first; ; run = this.next()) {
+        if (run === undefined || !isAtHand(run) || !fitTogether(rows, run)) {
+          return { rows, following: () => run };
+        }
+        const taken = this.take(run);
+        for (const row of taken instanceof Promise ? await taken : taken) rows.push(row);
+        bytes += this.#memory.bytes - this.#lastRoundBytes;
+        const pause = this.#frame.run.pacer.pace();
+        if (pause !== undefined) await pause;
+        if (!mayGoOn || bytes >= gatheredBytesMax) return { rows, following: () => this.next() };
+      }
     } catch (error) {
-      if (gathered.length > 0 && isSqlError(error)) yield handOn();
-      throw error;
-    } finally {
-      memory.release();
-      seen?.release();
+      if (!isSqlError(error)) throw error;
+      const following = (): never => {
+        throw error;
+      };
+      return { rows, following };
     }
   }
+
+  release(): void {
+    this.#memory.release();
+    this.#seen?.release();
+  }
+}
+
+function fitTogether(gathered: Batch, round: Batch): boolean {
+  return gathered.length === 0 || gathered.length + round.length <= batchRowsMax;
 }
