@@ -1,3 +1,4 @@
+import { assert } from "./assert.ts";
 import { compareBytes } from "./bytes.ts";
 import type { Span } from "./ids.ts";
 
@@ -15,12 +16,39 @@ export function containsSpan(outer: Span, inner: Span): boolean {
   return inner.end !== undefined && compareBytes(inner.end, outer.end) <= 0;
 }
 
-/** `holds` must be true of the parts of any span of which it is true. */
-export function holdsAll(
-  { spans, bounds }: { readonly spans: readonly Span[]; readonly bounds?: Span },
-  holds: (span: Span) => boolean,
+/** Whether keys that are in order lie in a span, by the first and the last of them. */
+export function holdsEnds(
+  items: readonly { readonly key: Uint8Array }[],
+  holds: (key: Uint8Array) => boolean,
 ): boolean {
-  return (bounds !== undefined && holds(bounds)) || spans.every(holds);
+  const first = items[0];
+  const last = items[items.length - 1];
+  if (first === undefined || last === undefined) return true;
+  return holds(first.key) && (last === first || holds(last.key));
+}
+
+export interface SpanList {
+  /** In the order of their starts. */
+  readonly spans: readonly Span[];
+  /** None of them overlaps another, so a span around any stretch of them is known by its first and its last. */
+  readonly areApart?: boolean;
+}
+
+/** Up to so many spans are looked at one by one. */
+const fewSpansMax = 8;
+
+/** `holds` must be true of the parts of any span of which it is true. A long list then takes few looks where its spans are apart. */
+export function holdsAll({ spans, areApart }: SpanList, holds: (span: Span) => boolean): boolean {
+  if (areApart !== true || spans.length <= fewSpansMax) return spans.every(holds);
+  const holdsBetween = (from: number, to: number): boolean => {
+    const [first, last] = [spans[from], spans[to - 1]];
+    assert(first !== undefined && last !== undefined, "a stretch without spans");
+    if (to - from === 1) return holds(first);
+    if (holds({ start: first.start, end: last.end })) return true;
+    const middle = (from + to) >>> 1;
+    return holdsBetween(from, middle) && holdsBetween(middle, to);
+  };
+  return holdsBetween(0, spans.length);
 }
 
 /** The part of the span that lies within the bounds. */

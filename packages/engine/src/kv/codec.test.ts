@@ -120,9 +120,14 @@ const request: fc.Arbitrary<RangeRequest> = fc.oneof(
     startTimestamp: timestamp,
     readTimestamp: optional(timestamp),
     readSpans: spans,
-    expected: fc.array(fc.record({ since: timestamp, spans, onlyRemovals: fc.boolean() }), {
-      maxLength: 3,
-    }),
+    expected: fc.array(
+      fc
+        .record({ since: timestamp, spans, onlyRemovals: fc.boolean() })
+        .map((each) => ({ ...each, areApart: each.onlyRemovals })),
+      {
+        maxLength: 3,
+      },
+    ),
     writes,
     deadline: timestamp,
     isRepeated: fc.boolean(),

@@ -3,7 +3,7 @@ import { compareBytes, keyAfter } from "#base/bytes.ts";
 import { isBefore } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { catalogSpan } from "#base/keys.ts";
-import { containsKey, containsSpan, holdsAll } from "#base/spans.ts";
+import { containsKey, containsSpan, holdsAll, holdsEnds } from "#base/spans.ts";
 import type { PagedWrites } from "#range/paged-writes.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
 import type { IntentsResponse } from "#range/range-responses.ts";
@@ -272,8 +272,8 @@ function liesWithin(
 ): boolean {
   const holds = (checked: Span): boolean =>
     containsSpan(span, checked) || (besides !== undefined && containsSpan(besides, checked));
-  for (const { key } of writes) if (!containsKey(span, key)) return false;
-  for (const read of readSpans) if (!holds(read)) return false;
+  if (!holdsEnds(writes, (key) => containsKey(span, key))) return false;
+  if (!holdsAll({ spans: readSpans, areApart: true }, holds)) return false;
   for (const each of expected) if (!holdsAll(each, holds)) return false;
   return true;
 }

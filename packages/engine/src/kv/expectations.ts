@@ -9,19 +9,27 @@ export interface Seen {
   readonly since: Timestamp;
 }
 
-/** The conditions that a commit must check: one for each time, with its spans in order. */
-export function expectationsOf(seen: readonly Seen[], onlyRemovals = false): Expectation[] {
+/**
+ * The conditions that a commit must check: one for each time, with its spans in order. Watched spans may overlap. The others are
+ * distinct keys, which are locked against any change or only kept from removal.
+ */
+export function expectationsOf(
+  seen: readonly Seen[],
+  kind: "watched" | "locked" | "kept" = "watched",
+): Expectation[] {
+  const onlyRemovals = kind === "kept";
+  const areApart = kind !== "watched";
   const [only] = seen;
   if (only === undefined) return [];
-  if (seen.length === 1) return [{ since: only.since, spans: [only.span], onlyRemovals }];
-  const expectations: { since: Timestamp; spans: Span[]; onlyRemovals: boolean }[] = [];
+  if (seen.length === 1) return [{ since: only.since, spans: [only.span], onlyRemovals, areApart }];
+  const expectations: (Expectation & { readonly spans: Span[] })[] = [];
   const sorted = [...seen].sort(
     (a, b) => compareTimestamps(a.since, b.since) || compareBytes(a.span.start, b.span.start),
   );
   for (const { span, since } of sorted) {
     const last = expectations.at(-1);
     if (last !== undefined && !isBefore(last.since, since)) last.spans.push(span);
-    else expectations.push({ since, spans: [span], onlyRemovals });
+    else expectations.push({ since, spans: [span], onlyRemovals, areApart });
   }
   return expectations;
 }
@@ -32,12 +40,4 @@ export function isCheckedForChanges(
   readTimestamp: Timestamp | undefined,
 ): boolean {
   return !mustBeAbsent && (since ?? readTimestamp) !== undefined;
-}
-
-/** Only for spans that are single keys, of which the last one ends last. */
-export function withBounds(expectation: Expectation): Expectation {
-  const { since, spans, onlyRemovals } = expectation;
-  const [first] = spans;
-  if (first === undefined || spans.length === 1) return expectation;
-  return { since, spans, onlyRemovals, bounds: { start: first.start, end: spans.at(-1)?.end } };
 }

@@ -390,7 +390,8 @@ function readExpected(reader: ByteReader): readonly Expectation[] {
   for (let count = reader.varint(); count > 0; count--) {
     const since = reader.timestamp();
     const onlyRemovals = reader.boolean();
-    expected.push({ since, onlyRemovals, spans: readSpans(reader) });
+    // Whether other spans are apart is not sent.
+    expected.push({ since, spans: readSpans(reader), onlyRemovals, areApart: onlyRemovals });
   }
   return expected;
 }

@@ -17,7 +17,7 @@ import type { BlockedResponse, IntentsResponse, LockedResponse } from "#range/ra
 import { isTableLock } from "#range/lock-owner.ts";
 import type { BeginOptions, LockOptions } from "./api.ts";
 import type { TransactionNode } from "./commit-plan.ts";
-import { expectationsOf, isCheckedForChanges, withBounds, type Seen } from "./expectations.ts";
+import { expectationsOf, isCheckedForChanges, type Seen } from "./expectations.ts";
 import { GrantedLocks, type Grant } from "./granted-locks.ts";
 import type { LockingTransaction } from "./lock-waits.ts";
 import { spanCovering, isMoved, overRanges, partsOfSpans } from "./over-ranges.ts";
@@ -428,7 +428,7 @@ function expectationsOfKeys(
     const key = keyOf(name);
     if (!isWritten(key)) seen.push({ span: { start: key, end: keyAfter(key) }, since });
   }
-  return expectationsOf(seen, onlyRemovals).map(withBounds);
+  return expectationsOf(seen, onlyRemovals ? "kept" : "locked");
 }
 
 /** A range keeps its start, but earlier locks may lie in a half that it has lost since. */

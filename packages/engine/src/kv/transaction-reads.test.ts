@@ -130,8 +130,8 @@ describe("what a transaction watches", () => {
     reads.watch(span("k", "m"), at(20));
     expect(reads.watchedForCommit(written, at(20))).toEqual({
       expected: [
-        { since: at(10), spans: [span("a", "b")], onlyRemovals: false },
-        { since: at(10), spans: [span("k", "m")], onlyRemovals: false },
+        { since: at(10), spans: [span("a", "b")], onlyRemovals: false, areApart: false },
+        { since: at(10), spans: [span("k", "m")], onlyRemovals: false, areApart: false },
       ],
       guard: undefined,
     });

@@ -17,7 +17,7 @@ function claim(
   return {
     writeKeys: isSpan ? [] : [...writes].map(key),
     writeSpans: isSpan ? [span(writes)] : [],
-    readSpans: reads.map(span),
+    reads: [{ spans: reads.map(span) }],
     stopsReaders: false,
     keepsBounds: false,
   };
@@ -177,9 +177,9 @@ function conflicts(
     ...points(spans.writeKeys),
     ...spans.writeSpans,
   ];
+  const readsOf = ({ reads }: Required<Pick<LatchSpans, "reads">>) =>
+    reads.flatMap(({ spans }) => spans);
   return (
-    meet(writesOf(a), writesOf(b)) ||
-    meet(writesOf(a), b.readSpans) ||
-    meet(writesOf(b), a.readSpans)
+    meet(writesOf(a), writesOf(b)) || meet(writesOf(a), readsOf(b)) || meet(writesOf(b), readsOf(a))
   );
 }

@@ -2,7 +2,7 @@ import { assert } from "#base/assert.ts";
 import { compareBytes } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
-import { containsKey, spansOverlap } from "#base/spans.ts";
+import { containsKey, holdsAll, spansOverlap, type SpanList } from "#base/spans.ts";
 import type { PagedWrites } from "./paged-writes.ts";
 import type { PendingCommit } from "./pending-commit.ts";
 import { hasKey, spanMeetsKeys } from "./sorted-keys.ts";
@@ -28,7 +28,7 @@ export interface LatchSpans {
   readonly paged?: PagedWrites | undefined;
   /** Latched as if every key in them were written. */
   readonly writeSpans?: readonly Span[];
-  readonly readSpans?: readonly Span[];
+  readonly reads?: readonly SpanList[];
   /** Once the request is evaluated, it blocks all readers of what it writes, whatever their timestamp. */
   readonly stopsReaders?: boolean;
   /** It conflicts with those that stop readers, whatever their keys: they are the ones that take keys away from the range. */
@@ -50,7 +50,7 @@ export class Latch {
   readonly keepsBounds: boolean;
   /** Set once a small commit is proposed. */
   pending: PendingCommit | undefined;
-  #readSpans: readonly Span[];
+  #reads: readonly SpanList[];
   #timestamp: Timestamp | undefined;
   /** Latches that wait for this one. Those that wait for its reads only wait until they are released. */
   readonly #waiters: Latch[] = [];
@@ -64,7 +64,7 @@ export class Latch {
     writeKeys = none,
     paged,
     writeSpans = none,
-    readSpans = none,
+    reads = none,
     stopsReaders = false,
     keepsBounds = false,
   }: LatchSpans) {
@@ -73,11 +73,11 @@ export class Latch {
     this.writeKeys = writeKeys;
     this.paged = paged;
     this.writeSpans = writeSpans;
-    this.#readSpans = readSpans;
+    this.#reads = reads;
   }
 
-  get readSpans(): readonly Span[] {
-    return this.#readSpans;
+  get reads(): readonly SpanList[] {
+    return this.#reads;
   }
 
   /** The timestamp of the request's writes; undefined before it is evaluated. */
@@ -120,7 +120,7 @@ export class Latch {
   evaluatedAt(timestamp: Timestamp): void {
     assert(this.isGranted && !this.#isReleased, "evaluation needs a granted latch");
     this.#timestamp = timestamp;
-    this.#readSpans = none;
+    this.#reads = none;
     const waiters = this.#readWaiters;
     this.#readWaiters = [];
     for (const waiter of waiters) waiter.#unblock();
@@ -178,11 +178,11 @@ export class Latches {
     for (const earlier of this.#latches) {
       if (latch.keepsBounds || earlier.keepsBounds) {
         if (latch.stopsReaders || earlier.stopsReaders) latch.blockOn(earlier, "writes");
-      } else if (writesMeet(latch, earlier) || readsMeetWrites(latch.readSpans, earlier)) {
+      } else if (writesMeet(latch, earlier) || readsMeetWrites(latch, earlier)) {
         const { pending } = earlier;
         if (pending !== undefined && spans.buildsOn?.(pending) === true) continue;
         latch.blockOn(earlier, "writes");
-      } else if (readsMeetWrites(earlier.readSpans, latch)) {
+      } else if (readsMeetWrites(earlier, latch)) {
         latch.blockOn(earlier, "reads");
       }
     }
@@ -268,7 +268,7 @@ function writesMeet(a: Latch, b: Latch): boolean {
   if (keysMeet(a.writeKeys, b.writeKeys)) return true;
   if (a.paged !== undefined && b.paged !== undefined && a.paged.meets(b.paged)) return true;
   if (pagedMeetKeys(a.paged, b.writeKeys) || pagedMeetKeys(b.paged, a.writeKeys)) return true;
-  return readsMeetWrites(a.writeSpans, b) || readsMeetWrites(b.writeSpans, a);
+  return spansMeetWrites(a.writeSpans, b) || spansMeetWrites(b.writeSpans, a);
 }
 
 function pagedMeetKeys(paged: PagedWrites | undefined, keys: readonly Uint8Array[]): boolean {
@@ -277,7 +277,15 @@ function pagedMeetKeys(paged: PagedWrites | undefined, keys: readonly Uint8Array
   return false;
 }
 
-function readsMeetWrites(spans: readonly Span[], writer: Latch): boolean {
+/** A large commit may have read 100,000 keys, and every write that comes meanwhile is compared with them. */
+function readsMeetWrites({ reads }: Latch, writer: Latch): boolean {
+  for (const list of reads) {
+    if (!holdsAll(list, (span) => !spanMeetsWrites(span, writer))) return true;
+  }
+  return false;
+}
+
+function spansMeetWrites(spans: readonly Span[], writer: Latch): boolean {
   for (const span of spans) if (spanMeetsWrites(span, writer)) return true;
   return false;
 }

@@ -71,7 +71,7 @@ test("a latch on pages is in the way of just those that one on their keys is", (
   const anyClaim = fc.oneof(
     anyWrites.map(({ list, paged }) => [{ writeKeys: list.map(({ key }) => key) }, { paged }]),
     anySpan.map((span) => [{ writeSpans: [span] }]),
-    anySpan.map((span) => [{ readSpans: [span] }]),
+    anySpan.map((span) => [{ reads: [{ spans: [span] }] }]),
   );
   const goTogether = (earlier: LatchSpans, later: LatchSpans) => {
     const latches = new Latches();

@@ -1,5 +1,6 @@
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
+import type { SpanList } from "#base/spans.ts";
 import type { RowExtractor } from "#storage/block-columns.ts";
 import type { TransactionId, TransactionMeta } from "#storage/intent.ts";
 import { transactionTagBytes, type KeyWrite, type TransactionTag } from "#storage/write-batch.ts";
@@ -163,14 +164,10 @@ export interface CommitWrite extends KeyWrite {
  * A condition of a commit, besides the reads at its readTimestamp: nothing in the spans has changed after
  * `since`.
  */
-export interface Expectation {
+export interface Expectation extends SpanList {
   readonly since: Timestamp;
-  /** Sorted, without overlaps. */
-  readonly spans: readonly Span[];
   /** Each span is one key, and only its removal is a change. */
   readonly onlyRemovals: boolean;
-  /** A span around all of them, which spares a look at each. It is not sent to other nodes. */
-  readonly bounds?: Span;
 }
 
 /** A whole transaction in one range: validated, written in one log entry, answered when applied. */
@@ -182,7 +179,7 @@ export interface CommitRequest {
   readonly startTimestamp: Timestamp;
   /** Undefined for a transaction that read nothing. */
   readonly readTimestamp: Timestamp | undefined;
-  /** Everything that was read at readTimestamp. */
+  /** Everything that was read at readTimestamp. Sorted, without overlaps. */
   readonly readSpans: readonly Span[];
   readonly expected: readonly Expectation[];
   /** In key order; a key occurs once; not empty. */

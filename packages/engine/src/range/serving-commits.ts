@@ -2,7 +2,7 @@ import type { Eventual } from "#base/and-then.ts";
 import { assert } from "#base/assert.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
-import { holdsAll } from "#base/spans.ts";
+import { holdsAll, holdsEnds } from "#base/spans.ts";
 import type { Cancellation } from "#runtime/calls.ts";
 import type { WriteBatch } from "#storage/write-batch.ts";
 import type { CommitRequest, CommitWrite, Decision, Expectation } from "./range-requests.ts";
@@ -63,7 +63,7 @@ export class ServingCommits {
           paged,
           // Also check keys that the transaction had locked: a new leaseholder does not know the locks, and
           // others may have written.
-          readSpans: expected.length === 0 ? readSpans : withExpected(readSpans, expected),
+          reads: [{ spans: readSpans, areApart: true }, ...expected],
           buildsOn:
             mayPass && !isLargeCommit(request) ? (earlier) => earlier.isSeenBy(request) : undefined,
         },
@@ -225,13 +225,6 @@ function encodeCommit(
   return writeTransactionCommand({ kind: "decide", ...place, record, writes: batch.writes });
 }
 
-/** A loop, because `flatMap` takes microseconds even for one span. */
-function withExpected(reads: readonly Span[], expected: readonly Expectation[]): readonly Span[] {
-  const all = reads.slice();
-  for (const { spans } of expected) for (const span of spans) all.push(span);
-  return all;
-}
-
 /** Returns undefined if the leaseholder may evaluate the request now. */
 export function refuseWriter(
   range: ServedRange,
@@ -251,11 +244,11 @@ export function refuseWriter(
   if (isBefore(deadline, hlc.present)) return { kind: "busy", reason: "deadline" };
   const refusal = range.refusal(hlc.now());
   if (refusal !== undefined) return refusal;
+  const holds = (span: Span): boolean => range.holdsSpan(span);
   const isInside =
-    writes.every(({ key }) => range.holdsKey(key)) &&
-    (readSpans === undefined || readSpans.every((span) => range.holdsSpan(span))) &&
-    (expected === undefined ||
-      expected.every((each) => holdsAll(each, (span) => range.holdsSpan(span))));
+    holdsEnds(writes, (key) => range.holdsKey(key)) &&
+    (readSpans === undefined || holdsAll({ spans: readSpans, areApart: true }, holds)) &&
+    (expected === undefined || expected.every((each) => holdsAll(each, holds)));
   if (!isInside) {
     const spans = [...(readSpans ?? []), ...(expected ?? []).flatMap((each) => each.spans)];
     return range.mismatch([...spanOfKeys(writes.map(({ key }) => key)), ...spans]);

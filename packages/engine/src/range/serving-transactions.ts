@@ -197,7 +197,7 @@ export class ServingTransactions {
     // and writers of the anchor's row go on.
     const beside = keyAfter(anchorKey);
     const start = range.holdsKey(beside) ? beside : anchorKey;
-    const keys = { readSpans: [{ start, end: keyAfter(start) }] };
+    const keys = { reads: [{ spans: [{ start, end: keyAfter(start) }] }] };
     return underLatch(range, { keys, refuse }, async () => {
       if (findRecord(range.node.store, range.replica.rangeId, transactionId) === undefined) {
         return { kind: "forgotten" };

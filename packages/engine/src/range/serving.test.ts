@@ -455,6 +455,16 @@ test("a commit waits for writes under way of what it had locked with an earlier 
   expect(answers.map(({ kind }) => kind)).toEqual(["committed", "conflict"]);
 });
 
+test("a commit waits for such a write among many keys", async () => {
+  const range = await RangeTransactions.start(43);
+  const spans = [..."bcdefghijklm"].map((name) => ({ start: key(name), end: key(`${name}\0`) }));
+  const locked = { spans, since: range.now(), onlyRemovals: false, areApart: true };
+  const other = range.begin(range.commit({ h: "1" }));
+  const commit = range.begin(range.commit({ a: "1" }, { expected: [locked] }));
+  const answers = await range.cluster.time.run(Promise.all([other.answer, commit.answer]));
+  expect(answers.map(({ kind }) => kind)).toEqual(["committed", "conflict"]);
+});
+
 test("a bulk insert ends in time when it was renewed while its end waited", async () => {
   const range = await RangeTransactions.start(31);
   const transaction = range.transaction(5_000);

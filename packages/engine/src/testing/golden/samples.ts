@@ -464,7 +464,7 @@ const messages: readonly Sample[] = [
       startTimestamp: timestamp,
       readTimestamp: timestamp,
       readSpans: [span],
-      expected: [{ since: timestamp, spans: [span], onlyRemovals: true }],
+      expected: [{ since: timestamp, spans: [span], onlyRemovals: true, areApart: true }],
       writes: [{ key, value, mustBeAbsent: true, since: timestamp }],
       deadline: later,
       isRepeated: false,
