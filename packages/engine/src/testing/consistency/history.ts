@@ -35,6 +35,7 @@ export type Anomaly =
   | `${CycleClass}-realtime`
   | "G1a"
   | "G1b"
+  | "broken constraint"
   | "dirty update"
   | "duplicate"
   | "incompatible order"
@@ -46,7 +47,6 @@ export type Anomaly =
   | "not linearizable"
   | "not monotonic"
   | "not sequential"
-  | "orphan"
   | "phantom"
   | "schema"
   | "stale read"

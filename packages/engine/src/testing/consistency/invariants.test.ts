@@ -5,7 +5,7 @@ import {
   checkBank,
   checkLongFork,
   checkMonotonic,
-  checkReferences,
+  checkConstraints,
   checkSequential,
   checkSet,
   checkWriteSkew,
@@ -70,17 +70,17 @@ describe("bank", () => {
 describe("references", () => {
   const level = "SERIALIZABLE";
 
-  test("a committed read with orphans is a finding", () => {
+  test("a committed read with violations is a finding", () => {
     const reads = [
-      { ...frame(), level, orphans: [] },
-      { ...frame(), level, orphans: ["child 1 of 2"] },
+      { ...frame(), level, violations: [] },
+      { ...frame(), level, violations: ["child 1 of 2"] },
     ];
-    expect(names(checkReferences(reads))).toEqual(["orphan"]);
+    expect(names(checkConstraints(reads))).toEqual(["broken constraint"]);
   });
 
   test("an aborted read says nothing", () => {
-    const read = { ...frame({ outcome: "aborted" }), level, orphans: ["child 1 of 2"] };
-    expect(checkReferences([read])).toEqual([]);
+    const read = { ...frame({ outcome: "aborted" }), level, violations: ["child 1 of 2"] };
+    expect(checkConstraints([read])).toEqual([]);
   });
 });
 

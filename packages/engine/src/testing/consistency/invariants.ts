@@ -39,21 +39,21 @@ export function checkBank(
   return findings;
 }
 
-/** The rows that refer to one that is not there, as one statement saw them. */
-export interface OrphanRead extends TransactionFrame {
+/** The rows that break a foreign or unique key, as one statement saw them. */
+export interface ConstraintRead extends TransactionFrame {
   readonly level: string;
-  readonly orphans: readonly string[];
+  readonly violations: readonly string[];
 }
 
-/** At every isolation level, no statement sees an orphan. */
-export function checkReferences(reads: readonly OrphanRead[]): readonly Finding[] {
+/** At every isolation level, no statement sees a constraint broken. */
+export function checkConstraints(reads: readonly ConstraintRead[]): readonly Finding[] {
   return reads.flatMap((read) =>
-    read.outcome !== "committed" || read.orphans.length === 0
+    read.outcome !== "committed" || read.violations.length === 0
       ? []
       : [
           {
-            anomaly: "orphan",
-            detail: `${describeFrame(read)} saw at ${read.level}: ${read.orphans.join(", ")}`,
+            anomaly: "broken constraint",
+            detail: `${describeFrame(read)} saw at ${read.level}: ${read.violations.join(", ")}`,
           },
         ],
   );

@@ -1,14 +1,16 @@
+import { ConstraintWorkload } from "#testing/nemesis/constraint-workload.ts";
 import type { Workload } from "#testing/nemesis/workload.ts";
 import { Bank } from "./bank.ts";
 import { ListAppend } from "./list-append.ts";
 import { LongFork } from "./long-fork.ts";
 import { Monotonic } from "./monotonic.ts";
 import { ReadWrite } from "./read-write.ts";
-import { References } from "./references.ts";
+import { references } from "./references.ts";
 import { Register } from "./register.ts";
 import { SchemaChanges } from "./schema-changes.ts";
 import { Sequential } from "./sequential.ts";
 import { Sets } from "./sets.ts";
+import { stretches } from "./stretches.ts";
 import { WriteSkew } from "./write-skew.ts";
 
 const makers = {
@@ -21,7 +23,8 @@ const makers = {
   "write-skew": () => new WriteSkew(),
   monotonic: () => new Monotonic(),
   sequential: () => new Sequential(),
-  references: () => new References(),
+  references: () => new ConstraintWorkload(references),
+  stretches: () => new ConstraintWorkload(stretches),
   ddl: () => new SchemaChanges(),
 } as const satisfies Readonly<Record<string, () => Workload>>;
 
