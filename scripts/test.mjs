@@ -10,7 +10,7 @@ const usage = `Usage: npm test [-- STEP ...]
 Runs these steps, or those named: check unit build compat simulation process nemesis browser.
   --thorough    as before a release: also the step "package", more cases, seeds and faults, and every state of a page in both themes
   --seeds N     new simulated runs in the step "simulation" (default 5, thorough 100)
-  --minutes N   how long the step "nemesis" hurts real nodes (default 0.5, thorough 3)
+  --minutes N   how long the step "nemesis" hurts real nodes, and a third as long under large statements (default 0.5, thorough 3)
   --help        this text
 `;
 
@@ -71,14 +71,17 @@ async function vitest(tally, step, projects, { env = {}, isNice = false } = {}) 
   }
 }
 
-function nemesis(tally) {
+async function nemesis(tally) {
   if (process.platform !== "linux") {
     console.log("Nemesis skipped: it needs Linux, where a proxy can tell who calls.");
     tally.skipped++;
-    return undefined;
+    return;
   }
-  const words = ["packages/engine/nemesis/main.ts", "--minutes", minutes, "--quiet"];
-  return counted(tally, run(tool("tsx"), words));
+  const hurt = (...options) =>
+    counted(tally, run(tool("tsx"), ["packages/engine/nemesis/main.ts", "--quiet", ...options]));
+  await hurt("--minutes", minutes);
+  const large = ["--workload", "stretches,ledger", "--faults", "split,merge,lease"];
+  await hurt("--minutes", String(Math.max(0.05, Number(minutes) / 3)), ...large);
 }
 
 /** A sample of other projects' suites, which are not part of this repository. */

@@ -4,7 +4,13 @@ import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { allFaultKinds, faultKinds, type FaultKind } from "#testing/nemesis/faults.ts";
 import { runNemesis, type NemesisResult } from "#testing/nemesis/nemesis-run.ts";
-import { allWorkloadNames, type WorkloadName } from "#testing/nemesis/workloads/workloads.ts";
+import {
+  allWorkloadNames,
+  largeWorkloadNames,
+  type WorkloadName,
+} from "#testing/nemesis/workloads/workloads.ts";
+
+const usualWorkloadNames = allWorkloadNames.filter((name) => !largeWorkloadNames.includes(name));
 
 const help = `Usage: npm run nemesis -- [options]
 
@@ -13,7 +19,8 @@ what the clients saw against what a serialisable database may show. Linux only; 
 
 Options:
   --minutes N         how long there are faults (default 1)
-  --workload A,B      some of ${allWorkloadNames.join(", ")} (default all)
+  --workload A,B      some of ${usualWorkloadNames.join(", ")} (default all of these),
+                      or of those with large statements: ${largeWorkloadNames.join(", ")}
   --faults A,B        some of the list below, or none (default all)
   --every-fault       go on, for up to 5 minutes more, until each of them has taken place
   --seed N            draws of clients and faults (default: from the clock)
@@ -39,7 +46,7 @@ function readOptions() {
   const { values } = parseArgs({
     options: {
       minutes: { type: "string", default: "1" },
-      workload: { type: "string", default: allWorkloadNames.join(",") },
+      workload: { type: "string", default: usualWorkloadNames.join(",") },
       faults: { type: "string", default: allFaultKinds.join(",") },
       "every-fault": { type: "boolean", default: false },
       seed: { type: "string" },

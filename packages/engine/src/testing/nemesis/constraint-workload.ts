@@ -6,7 +6,7 @@ import { required, runAll, type SplitPoint, type Workload } from "./workload.ts"
 
 const isolationLevels = ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"];
 
-/** Tables with constraints, and what clients do to them. */
+/** Tables with constraints, declared or only kept by all writers, and what clients do to them. */
 export interface ConstrainedTables extends Pick<Workload, "name" | "clients" | "splits"> {
   readonly setUp: readonly string[];
   /** Queries for what breaks a constraint. Each gives a text for each such row. */
@@ -14,7 +14,7 @@ export interface ConstrainedTables extends Pick<Workload, "name" | "clients" | "
   /** The share of steps that look for those. A later change may remove them again. */
   readonly readShare: number;
   /** One or more statements that belong together. */
-  readonly nextChange: (random: SimRandom) => string;
+  readonly nextChange: (random: SimRandom, isInBlock: boolean) => string;
 }
 
 /** Clients change the tables at all isolation levels, and none may ever see a constraint broken. */
@@ -44,13 +44,13 @@ export class ConstraintWorkload implements Workload {
     } else if (random.chance(0.5)) {
       await session.statement(async (sql) => {
         await sql.run(`SET default_transaction_isolation = '${level}'`);
-        return sql.run(nextChange(random));
+        return sql.run(nextChange(random, false));
       });
     } else {
       await session.transaction(async (sql) => {
         await sql.run(`SET TRANSACTION ISOLATION LEVEL ${level}`);
         for (let count = 1 + random.integer(3); count > 0; count--)
-          await sql.run(nextChange(random));
+          await sql.run(nextChange(random, true));
       });
     }
   }
@@ -86,4 +86,11 @@ export class ConstraintWorkload implements Workload {
 export function orphansOf(child: string, parent: string): string {
   return `SELECT '${child} ' || c.id || ' without its parent ' || c.parent FROM ${child} c
     WHERE c.parent IS NOT NULL AND NOT EXISTS (SELECT FROM ${parent} p WHERE p.id = c.parent)`;
+}
+
+/** The limit makes the first sum go by an index on the column, if there is one. The second goes by the rows. */
+export function strayEntriesOf(table: string, column: string): string {
+  const sum = `SELECT sum(id::numeric * (${column} + 1)) FROM`;
+  return `SELECT '${table} with other rows than its index on ${column}'
+    WHERE (${sum} (SELECT id, ${column} FROM ${table} ORDER BY ${column} LIMIT 1000000) entries) IS DISTINCT FROM (${sum} ${table})`;
 }

@@ -52,13 +52,14 @@ const recoveryMsMax = 40_000;
 const patienceMsMax = 180_000;
 const smallDiskBytes = 640 * 2 ** 20;
 
-/** Few rows are a full range here: a run is to see splits by size, by load and from the start. */
+/** Few rows are a full range here: a run is to see splits by size, by load and from the start, and schema jobs. */
 function smallRanges(random: SimRandom): Readonly<Record<string, string>> {
   return {
     HOLO_FUSION_HOLOSTORE_INITIAL_RANGES: String(random.pick([1, 3, 6])),
     HOLO_FUSION_HOLOSTORE_RANGE_SPLIT_BYTES: String(random.pick([0, 16, 48]) * 1_024),
     HOLO_FUSION_HOLOSTORE_RANGE_SPLIT_REQUESTS_PER_SECOND: String(random.pick([0, 20, 60])),
     HOLO_FUSION_HOLOSTORE_MAX_SHARDS: "40",
+    HOLO_FUSION_SCHEMA_CHANGE_JOB_ROWS: "2000",
   };
 }
 

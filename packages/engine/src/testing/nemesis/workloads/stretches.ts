@@ -1,5 +1,9 @@
 import type { SimRandom } from "#runtime/sim/sim-random.ts";
-import { orphansOf, type ConstrainedTables } from "#testing/nemesis/constraint-workload.ts";
+import {
+  orphansOf,
+  strayEntriesOf,
+  type ConstrainedTables,
+} from "#testing/nemesis/constraint-workload.ts";
 
 const keyCount = 2_600;
 
@@ -16,11 +20,6 @@ const children = [
 ] as const;
 
 const duplicates = `SELECT 'place ' || place || ' more than once' FROM places GROUP BY place HAVING count(*) > 1`;
-
-/** The first count goes by the index, and the second by the rows. */
-const strayEntries = (table: string, column: string): string =>
-  `SELECT '${table} with other rows than its index' WHERE (SELECT count(*) FROM ${table} WHERE ${column} >= 0)
-    <> (SELECT count(*) FROM ${table} WHERE ${column} + 0 * id >= 0)`;
 
 /** Stretches of parents, children and unique values come and go, while other clients write single rows among them. */
 export const stretches: ConstrainedTables = {
@@ -42,8 +41,8 @@ export const stretches: ConstrainedTables = {
   violations: [
     ...children.map(({ name }) => orphansOf(name, "owners")),
     duplicates,
-    strayEntries("owned", "parent"),
-    strayEntries("places", "place"),
+    strayEntriesOf("owned", "parent"),
+    strayEntriesOf("places", "place"),
   ],
   readShare: 0.15,
   nextChange: (random) => (random.chance(0.4) ? changeOfStretch(random) : changeOfRow(random)),

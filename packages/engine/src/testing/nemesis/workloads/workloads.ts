@@ -1,6 +1,7 @@
 import { ConstraintWorkload } from "#testing/nemesis/constraint-workload.ts";
 import type { Workload } from "#testing/nemesis/workload.ts";
 import { Bank } from "./bank.ts";
+import { ledger } from "./ledger.ts";
 import { ListAppend } from "./list-append.ts";
 import { LongFork } from "./long-fork.ts";
 import { Monotonic } from "./monotonic.ts";
@@ -25,12 +26,16 @@ const makers = {
   sequential: () => new Sequential(),
   references: () => new ConstraintWorkload(references),
   stretches: () => new ConstraintWorkload(stretches),
+  ledger: () => new ConstraintWorkload(ledger),
   ddl: () => new SchemaChanges(),
 } as const satisfies Readonly<Record<string, () => Workload>>;
 
 export type WorkloadName = keyof typeof makers;
 
 export const allWorkloadNames = Object.keys(makers) as readonly WorkloadName[];
+
+/** Their tables would take most of the ranges and of the processors from the others, so they run only if they are named. */
+export const largeWorkloadNames: readonly WorkloadName[] = ["stretches", "ledger"];
 
 export function makeWorkloads(names: readonly WorkloadName[]): readonly Workload[] {
   return names.map((name) => makers[name]());
