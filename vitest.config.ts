@@ -26,7 +26,7 @@ const installing = "packages/engine/src/testing/process/installed-package.test.t
 const simulated = [
   "packages/engine/src/sql/session/schema-jobs/!(*.pg).test.ts",
   "packages/engine/src/sql/session/{bulk-insert,large-transactions,staged-indexes,pending-commits-random,*-under-writes}.test.ts",
-  "packages/engine/src/kv/{write-ahead,locks,merges,garbage}.test.ts",
+  "packages/engine/src/kv/{write-ahead,locks,lock-waits,merges,garbage}.test.ts",
   "packages/engine/src/cluster/{placement/placement,range-service,knob-effects}.test.ts",
   "packages/engine/src/testing/sim-run.test.ts",
 ];

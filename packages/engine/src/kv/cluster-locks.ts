@@ -12,6 +12,7 @@ import {
   writeStrength,
 } from "#range/lock-owner.ts";
 import { CallFailed, type Calls } from "#runtime/calls.ts";
+import type { Clock } from "#runtime/ports.ts";
 import type { LockReader, LockRecord, LockWait } from "./lock-reader.ts";
 
 /** Row locks on all nodes that answered. */
@@ -26,6 +27,7 @@ export interface SeenLocks {
 
 export interface ClusterLocksOptions {
   readonly calls: Calls;
+  readonly clock: Clock;
   readonly locks: LockReader;
   readonly nodeId: NodeId;
   /** All nodes that may serve ranges or clients. */
@@ -34,6 +36,7 @@ export interface ClusterLocksOptions {
 
 const locksMethod = "locks.list";
 const askTimeoutMs = 1_000;
+const waitsPauseMs = 250;
 export const locksShownMax = 10_000;
 
 type NodeLocks = Omit<SeenLocks, "silentNodes">;
@@ -41,6 +44,8 @@ type NodeLocks = Omit<SeenLocks, "silentNodes">;
 /** Collects row locks and waits from the whole cluster on request. */
 export class ClusterLocks {
   readonly #options: ClusterLocksOptions;
+  #nextWaits: Promise<readonly LockWait[]> | undefined;
+  #waitsReadAtMs = -Infinity;
 
   constructor(options: ClusterLocksOptions) {
     this.#options = options;
@@ -52,6 +57,20 @@ export class ClusterLocks {
 
   waitsHere(): readonly LockWait[] {
     return this.#options.locks.waitsHere();
+  }
+
+  /**
+   * The waits of all nodes that answer, as they are after this call. Hundreds of sessions may ask each second, so those that do
+   * within a short time get one answer.
+   */
+  readWaits(): Promise<readonly LockWait[]> {
+    const { clock } = this.#options;
+    const pauseMs = Math.max(0, this.#waitsReadAtMs + waitsPauseMs - clock.monotonicMs());
+    return (this.#nextWaits ??= clock.sleep(pauseMs).then(async () => {
+      this.#nextWaits = undefined;
+      this.#waitsReadAtMs = clock.monotonicMs();
+      return (await this.read(0)).waits;
+    }));
   }
 
   /** Lists the nodes that do not answer within a second. */

@@ -20,6 +20,8 @@ export interface LockingTransaction {
   readonly firstTimestamp: Timestamp;
   /** What it waits for now. */
   wait: PresentWait | undefined;
+  /** When it last gave up locks and went on, by the monotonic clock. */
+  releasedAtMs: number;
 }
 
 export interface PresentWait extends Omit<LockWait, "waiter"> {
@@ -42,8 +44,10 @@ type Standing =
 
 const waitsMethod = "locks.waits";
 const askTimeoutMs = 500;
-/** Most transactions in one search. Those in a larger cycle find it when they search themselves. */
-const transactionsMax = 512;
+/** Most transactions in one search. A larger cycle is not found. */
+const transactionsMax = 16_384;
+/** A waiting transaction learns more than twice in this time who is in its way. */
+const blockersStaleMs = 1_000;
 /** How often a leaseholder asks whether the holders of its locks are over, and from which age of a lock on. */
 const sweepMs = 5_000;
 
@@ -55,7 +59,9 @@ const sweepMs = 5_000;
  * detection", 1983, except that the searching node collects the answers.) If a cycle leads back to it, the
  * search checks the cycle a second time. If every transaction in it is still in the same wait, all of them
  * waited at the moment between the two checks, and none can ever continue. Then the youngest gives up. It
- * finds the cycle by itself, because all of them keep searching.
+ * finds the cycle by itself, because all of them keep searching. So a search only goes on through older ones.
+ *
+ * Others may still name a transaction as their blocker after it has rolled back to a savepoint. For that long it counts as running.
  */
 export class LockWaits {
   readonly #runtime: Runtime;
@@ -141,9 +147,11 @@ export class LockWaits {
         const standing = standings[at];
         if (distance === 0 && standing?.kind === "over") ended.push(visit.owner.transactionId);
         if (standing?.kind !== "waiting") continue;
+        if (!isOlder({ owner: visit.owner, firstTimestamp: standing.firstTimestamp }, transaction))
+          continue;
         visit.standing = standing;
         if (standing.blockers.some(({ transactionId }) => hex(transactionId) === self)) {
-          if (ended.length === 0) await this.#giveUpIfYoungest(transaction, pathTo(visit));
+          if (ended.length === 0) await this.#giveUpIfStuck(transaction, pathTo(visit));
           return ended;
         }
         next.push(...visitAll(standing.blockers, visit, seen));
@@ -173,22 +181,15 @@ export class LockWaits {
   }
 
   /** `path` leads from the transaction that this one waits for to the one that waits for it. */
-  async #giveUpIfYoungest(transaction: LockingTransaction, path: readonly Visit[]): Promise<void> {
-    const { owner, firstTimestamp, wait } = transaction;
-    const isYoungest = path.every(({ owner: other, standing }) => {
-      if (standing === undefined) return false;
-      const order = compareTimestamps(standing.firstTimestamp, firstTimestamp);
-      return (
-        order < 0 || (order === 0 && compareBytes(other.transactionId, owner.transactionId) < 0)
-      );
-    });
-    if (!isYoungest) return;
+  async #giveUpIfStuck(transaction: LockingTransaction, path: readonly Visit[]): Promise<void> {
+    const { owner, wait } = transaction;
     const again = await this.#ask(path.map((visit) => visit.owner));
     const isSame = path.every(({ standing }, at) => {
       const now = again[at];
       return now?.kind === "waiting" && now.waitNumber === standing?.waitNumber;
     });
     if (!isSame || transaction.wait?.number !== wait?.number) return;
+    if (this.#hasJustReleased(transaction)) return;
     this.#deadlocks++;
     throw deadlock([owner, ...path.map((visit) => visit.owner)]);
   }
@@ -229,9 +230,22 @@ export class LockWaits {
     const transaction = this.#transactions.get(tagName(id));
     if (transaction === undefined) return { kind: "over" };
     const { wait, firstTimestamp } = transaction;
-    if (wait === undefined) return { kind: "running" };
+    if (wait === undefined || this.#hasJustReleased(transaction)) return { kind: "running" };
     return { kind: "waiting", waitNumber: wait.number, firstTimestamp, blockers: wait.blockers };
   }
+
+  #hasJustReleased({ releasedAtMs }: LockingTransaction): boolean {
+    return this.#runtime.clock.monotonicMs() - releasedAtMs < blockersStaleMs;
+  }
+}
+
+type Aged = Pick<LockingTransaction, "owner" | "firstTimestamp">;
+
+function isOlder(one: Aged, other: Aged): boolean {
+  const order =
+    compareTimestamps(one.firstTimestamp, other.firstTimestamp) ||
+    compareBytes(one.owner.transactionId, other.owner.transactionId);
+  return order < 0;
 }
 
 /** A transaction that the search has reached. */

@@ -2,53 +2,22 @@ import { describe, expect, test } from "vitest";
 import { containsKey } from "#base/spans.ts";
 import { calmLink } from "#runtime/sim/sim-network.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
+import {
+  forUpdate,
+  isDoneWithin,
+  key,
+  lock,
+  put,
+  readCommitted,
+  text,
+  threeRanges,
+} from "#testing/locking-clients.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import type { BeginOptions, KvTransaction, LockOptions } from "./api.ts";
 import type { DistributedKv } from "./distributed-kv.ts";
 
-const key = (name: string) => Buffer.concat([Uint8Array.of(2, 0x80), Buffer.from(name)]);
-const text = (bytes: Uint8Array | undefined) =>
-  bytes === undefined ? undefined : Buffer.from(bytes).toString();
-
-/** Three nodes, and ranges that begin at h and at p. Node 1 holds their leases. */
-async function threeRanges(seed: number): Promise<SimCluster> {
-  const cluster = new SimCluster(seed);
-  await cluster.bootstrap(3);
-  const { splits } = cluster.node(1).running.cluster;
-  for (const start of ["h", "p"]) {
-    expect((await cluster.time.run(splits.splitAt(key(start)))).kind).toBe("done");
-  }
-  return cluster;
-}
-
-async function put(kv: DistributedKv, entries: Record<string, string>): Promise<void> {
-  const transaction = kv.begin();
-  for (const [name, value] of Object.entries(entries)) {
-    transaction.put(key(name), Buffer.from(value));
-  }
-  expect(await transaction.commit()).toMatchObject({ kind: "committed" });
-}
-
-const forUpdate: LockOptions = { strength: "update", conflict: "wait", timeoutMs: 0 };
-const readCommitted = { isolation: "readCommitted" } as const;
 const repeatableRead = { isolation: "repeatableRead" } as const;
 const serializationFailure = { condition: "serialization_failure" };
-
-async function lock(transaction: KvTransaction, names: string, options: Partial<LockOptions> = {}) {
-  const locked = await transaction.lock([...names].map(key), { ...forUpdate, ...options });
-  return { ...locked, values: locked.values.map(text) };
-}
-
-/** Whether the promise is settled after so many simulated milliseconds. */
-async function isDoneWithin({ time }: SimCluster, promise: Promise<unknown>, ms: number) {
-  let isDone = false;
-  const note = () => {
-    isDone = true;
-  };
-  promise.then(note, note);
-  await time.runFor(ms);
-  return isDone;
-}
 
 describe("a locked key", () => {
   test("is there at once where the lease is, unless somebody is in the way or the snapshot must move", async () => {
@@ -562,85 +531,5 @@ describe("repeatable read", () => {
     late.put(key("a"), Buffer.from("lost"));
     await expect(time.run(late.commit())).rejects.toMatchObject(serializationFailure);
     await expect(time.run(lock(later, "a"))).rejects.toMatchObject(serializationFailure);
-  });
-});
-
-describe("a circle of waits", () => {
-  test("ends with 40P01 for the youngest, across nodes and ranges, within about a second", async () => {
-    const cluster = await threeRanges(61);
-    const { time } = cluster;
-    const names = ["a", "k", "x"];
-    const members: KvTransaction[] = [];
-    for (const [at, name] of names.entries()) {
-      const processId = 10 * (at + 1);
-      const member = cluster.kv(at + 1).begin({ ...readCommitted, processId });
-      await time.run(lock(member, name));
-      await time.runFor(10);
-      members.push(member);
-    }
-    const startMs = time.nowMs;
-    const waits = members.map((each, at) => lock(each, names[(at + 1) % 3] ?? ""));
-    await expect(time.run(waits.at(-1) ?? Promise.reject(new Error()))).rejects.toMatchObject({
-      condition: "deadlock_detected",
-      fields: {
-        detail: expect.stringMatching(
-          /^Process 30 on node 3 waits for ShareLock on transaction [0-9a-f]{32}; blocked by process 10 on node 1\.\nProcess 10 on node 1 waits .*; blocked by process 20 on node 2\.\nProcess 20 on node 2 waits .*; blocked by process 30 on node 3\.$/,
-        ) as string,
-      },
-    });
-    expect(time.nowMs - startMs).toBeLessThan(1_200);
-    members[2]?.rollback();
-    expect(await isDoneWithin(cluster, Promise.all(waits.slice(1, 2)), 1_000)).toBe(true);
-    members[1]?.rollback();
-    expect(await isDoneWithin(cluster, Promise.all(waits.slice(0, 1)), 1_000)).toBe(true);
-  });
-
-  test("is never seen where all lock in one order, and never stands where they do not", async () => {
-    const cluster = await threeRanges(63);
-    const random = new SimRandom(63);
-    /** How many of these transactions were ended, each with some keys for longer than others look on. */
-    const run = async (isOrdered: boolean) => {
-      let ended = 0;
-      const client = async (node: number) => {
-        for (let left = 6; left > 0; left--) {
-          const names = [..."abkxyz"].filter(() => random.chance(0.5));
-          if (!isOrdered && random.chance(0.5)) names.reverse();
-          const transaction = cluster.kv(node).begin(readCommitted);
-          try {
-            for (const name of names) {
-              await lock(transaction, name);
-              await cluster.node(node).running.runtime.clock.sleep(random.integer(150));
-            }
-          } catch (error) {
-            expect(error).toMatchObject({ condition: "deadlock_detected" });
-            ended++;
-          }
-          transaction.rollback();
-        }
-      };
-      const clients = [1, 2, 3, 1, 2, 3].map(client);
-      expect(await isDoneWithin(cluster, Promise.all(clients), 60_000)).toBe(true);
-      await Promise.all(clients);
-      return ended;
-    };
-    expect(await run(true)).toBe(0);
-    expect(await run(false)).toBeGreaterThan(0);
-  });
-
-  test("counts commits that wait for locks", async () => {
-    const cluster = await threeRanges(62);
-    const { time } = cluster;
-    const older = cluster.kv(1).begin();
-    await time.run(lock(older, "a"));
-    await time.runFor(10);
-    const younger = cluster.kv(2).begin();
-    await time.run(lock(younger, "k"));
-    older.put(key("k"), Buffer.from("1"));
-    younger.put(key("a"), Buffer.from("2"));
-    const committed = older.commit();
-    await expect(time.run(younger.commit())).rejects.toMatchObject({
-      condition: "deadlock_detected",
-    });
-    await time.run(committed);
   });
 });

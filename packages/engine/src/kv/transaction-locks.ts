@@ -90,7 +90,7 @@ export class TransactionLocks {
     options: Pick<BeginOptions, "signal">,
   ) {
     this.#node = node;
-    this.#transaction = { owner, firstTimestamp, wait: undefined };
+    this.#transaction = { owner, firstTimestamp, wait: undefined, releasedAtMs: -Infinity };
     this.#searchTime = searchTime;
     this.#options = options;
     node.lockWaits.add(this.#transaction);
@@ -254,6 +254,7 @@ export class TransactionLocks {
     if (this.#savepointsAsked < savepoints) return;
     this.#savepointsAsked = savepoints - 1;
     this.#granted = undefined;
+    this.#transaction.releasedAtMs = this.#node.runtime.clock.monotonicMs();
     const before = this.#releasing;
     this.#releasing = this.#unlock(this.#askedSpans(), savepoints).then(() => before);
   }

@@ -170,7 +170,12 @@ async function open(context: StartContext, signal: AbortSignal): Promise<Node> {
     }),
     statementLengthMax: values.pgMessageBytesMax,
     protectPast: (asOf, owner, stopped) => cluster.protections.protectIfOld(asOf, owner, stopped),
-    locks: new ClusterLocks({ ...peers, locks: kv.locks, nodeId: values.nodeId }),
+    locks: new ClusterLocks({
+      ...peers,
+      clock: runtime.clock,
+      locks: kv.locks,
+      nodeId: values.nodeId,
+    }),
     peers,
     versions: () => ({
       version: values.metadataVersion,

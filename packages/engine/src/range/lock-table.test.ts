@@ -143,7 +143,7 @@ describe("a lock table", () => {
     table.wait(second, 0, (outcome) => log.push(`2 ${outcome}`));
     table.pause(second);
     table.wait(third, 0, (outcome) => log.push(`3 ${outcome}`));
-    expect(processes(table.blockersOf(third))).toEqual([1, 2]);
+    expect(processes(table.blockersOf(third))).toEqual([1]);
     table.release(owner(1).transactionId, 0);
     expect(log).toEqual([]);
     expect(table.acquire(third, 0)).toBe(false);
@@ -162,7 +162,7 @@ describe("a lock table", () => {
     const leaveEarly = table.pause(second);
     table.wait(second, 0, () => log.push("2"));
     leaveEarly(0);
-    expect(processes(table.blockersOf(place(3, "k", "update")))).toEqual([1, 2]);
+    expect(listing(table).records.map((each) => each.owner.processId)).toEqual([1, 2, 3]);
     table.pause(second)(0);
     table.release(owner(1).transactionId, 0);
     expect(log).toEqual(["3 granted"]);
@@ -355,5 +355,35 @@ test("grants what a naive twin grants, in the same order, and everybody in the e
       expect(listing(table)).toEqual({ records: [], total: 0 });
     }),
     { numRuns: 200 },
+  );
+});
+
+test("names blockers that lead to the same holders as the whole queue does, and never back", () => {
+  const requests = fc.array(fc.constantFrom(...allStrengths), { maxLength: 12 });
+  fc.assert(
+    fc.property(requests, (wanted) => {
+      const table = new LockTable();
+      const places = wanted.map((strength, at) => place(at, "k", strength));
+      const held = places.filter((each) => {
+        const isGranted = table.acquire(each, 0);
+        if (!isGranted) table.wait(each, 0, () => undefined);
+        return isGranted;
+      });
+      const named = (one: LockPlace) =>
+        processes(table.blockersOf(one)).flatMap((id) => places[id] ?? []);
+      const all = (one: LockPlace) =>
+        places.filter(
+          (other, at) =>
+            (held.includes(other) || at < places.indexOf(one)) &&
+            conflict(one.strength, other.strength),
+        );
+      const holdersBy = (blockers: typeof all, one: LockPlace): readonly LockPlace[] =>
+        held.includes(one) ? [one] : blockers(one).flatMap((each) => holdersBy(blockers, each));
+      for (const waiter of places.filter((each) => !held.includes(each))) {
+        expect(all(waiter)).toEqual(expect.arrayContaining(named(waiter)));
+        expect(new Set(holdersBy(named, waiter))).toEqual(new Set(holdersBy(all, waiter)));
+      }
+    }),
+    { numRuns: 500 },
   );
 });

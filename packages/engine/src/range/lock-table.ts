@@ -28,7 +28,7 @@ import { tagName } from "./transaction-id.ts";
 const keysMax = 1_000_000;
 /** Most keys whose waits are counted, in each of two generations. */
 const waitedKeysMax = 1_024;
-/** Most blocking transactions that are listed. */
+/** Most holders that are listed as blockers. */
 const blockersMax = 16;
 /** Most blocked keys of a commit that are listed. */
 const keysNamedMax = 64;
@@ -112,14 +112,11 @@ export class LockTable {
       if (this.#keys.size < this.#keysMax) this.#grantFree(name, place, nowMs);
       return true;
     }
-    if (findBlockers(entry, place, 1).length > 0) return false;
+    const by = tagName(place.owner.transactionId);
+    if (isBlocked(entry, by, place.strength, findPlace(entry, by, place.strength))) return false;
     // Nothing changes for the only holder if it asks for what it has.
     const own = entry.isShared ? entry.holders[0] : undefined;
-    if (
-      own?.by === tagName(place.owner.transactionId) &&
-      !isWeaker(strengthOf(own), place.strength)
-    )
-      return true;
+    if (own?.by === by && !isWeaker(strengthOf(own), place.strength)) return true;
     this.#grant(name, this.#toChange(name, entry), place, nowMs);
     return true;
   }
@@ -164,13 +161,11 @@ export class LockTable {
     };
   }
 
-  /**
-   * The transactions that block this place: first the holders, then earlier ones in the queue; at most
-   * blockersMax.
-   */
-  blockersOf(place: LockPlace): readonly LockOwner[] {
-    const entry = this.#keys.get(keyString(place.key));
-    return entry === undefined ? [] : findBlockers(entry, place, blockersMax);
+  /** The holders that this place waits for, and then those in the queue through whom it waits for other holders. */
+  blockersOf({ key, owner, strength }: LockPlace): readonly LockOwner[] {
+    const entry = this.#keys.get(keyString(key));
+    if (entry === undefined) return [];
+    return findBlockers(entry, tagName(owner.transactionId), strength, blockersMax);
   }
 
   /**
@@ -439,7 +434,7 @@ export class LockTable {
   #letGo(name: string, entry: LockedKey, nowMs: number): void {
     for (const waiter of [...entry.queue]) {
       const { go } = waiter;
-      if (go === undefined || findBlockers(entry, waiter, 1).length > 0) continue;
+      if (go === undefined || isBlocked(entry, waiter.by, waiter.strength, waiter)) continue;
       this.#grant(name, entry, waiter, nowMs);
       go("granted");
     }

@@ -110,37 +110,15 @@ export function isOwned({ holders, queue }: LockedKey, by: string): boolean {
   return holders.some((each) => each.by === by) || queue.some((each) => each.by === by);
 }
 
-/** The transactions that a lock would have to wait for: holders of the key, and earlier ones in the queue. */
-export function findBlockers(
-  entry: LockedKey,
-  place: Omit<LockPlace, "key">,
-  max: number,
-): readonly LockOwner[] {
-  const { holders, queue } = entry;
-  const by = tagName(place.owner.transactionId);
-  const blockers: LockOwner[] = [];
-  let isHeld = false;
-  for (const holder of holders) {
-    if (holder.by === by) isHeld = true;
-    else if (excludes(strengthOf(holder), place.strength)) blockers.push(holder.owner);
-    if (blockers.length >= max) return blockers;
-  }
-  if (isHeld) return blockers;
-  const own = queue.findIndex((each) => each.by === by && each.strength === place.strength);
-  // Start with those directly before it: through them one finds the others.
-  for (let at = (own < 0 ? queue.length : own) - 1; at >= 0 && blockers.length < max; at--) {
-    const waiter = queue[at];
-    if (waiter === undefined || waiter.by === by) continue;
-    if (excludes(waiter.strength, place.strength)) blockers.push(waiter.owner);
-  }
-  return blockers;
-}
-
-/** Like findBlockers, for a write, which has no place in the queue. */
+/**
+ * Whether a holder of the key or an earlier one in the queue is in the way. `place`: in the queue; one that has none, as a
+ * write, comes last.
+ */
 export function isBlocked(
   { holders, queue }: LockedKey,
   by: string,
   strength: LockStrength,
+  place?: Waiter,
 ): boolean {
   let isHeld = false;
   for (const holder of holders) {
@@ -148,7 +126,44 @@ export function isBlocked(
     else if (excludes(strengthOf(holder), strength)) return true;
   }
   if (isHeld) return false;
-  return queue.some((waiter) => waiter.by !== by && excludes(waiter.strength, strength));
+  for (const waiter of queue) {
+    if (waiter === place) break;
+    if (waiter.by !== by && excludes(waiter.strength, strength)) return true;
+  }
+  return false;
+}
+
+/**
+ * Those through whom a lock waits for holders of the key: the holders that exclude it, and for each strength the first one before it
+ * in the queue, if that excludes it and waits for further holders.
+ *
+ * The rest of the queue waits for the same holders, so no deadlock depends on it. To name it would make every search as long as
+ * the queue, and two that are queued anew in the other order would seem to wait for each other.
+ */
+export function findBlockers(
+  entry: LockedKey,
+  by: string,
+  strength: LockStrength,
+  holdersMax: number,
+): readonly LockOwner[] {
+  const blockers: LockOwner[] = [];
+  const tolerated = new Set<LockStrength>();
+  let isHeld = false;
+  for (const holder of entry.holders) {
+    if (holder.by === by) isHeld = true;
+    else if (!excludes(strengthOf(holder), strength)) tolerated.add(strengthOf(holder));
+    else if (blockers.push(holder.owner) === holdersMax) return blockers;
+  }
+  if (isHeld || tolerated.size === 0) return blockers;
+  const place = findPlace(entry, by, strength);
+  const leading = new Set(
+    excluded[strength].filter((other) => excluded[other].some((held) => tolerated.has(held))),
+  );
+  for (const waiter of entry.queue) {
+    if (waiter === place || leading.size === 0) break;
+    if (waiter.by !== by && leading.delete(waiter.strength)) blockers.push(waiter.owner);
+  }
+  return blockers;
 }
 
 export function findPlace(

@@ -101,7 +101,7 @@ export interface BlockedResponse {
   readonly kind: "blocked";
   /** Not empty; there may be more. */
   readonly keys: readonly Uint8Array[];
-  /** The transactions that block the first key. May be empty if they have just ended. */
+  /** Those that block the first key, as `LockTable.blockersOf` names them. May be empty if they have just ended. */
   readonly blockers: readonly LockOwner[];
 }
 

@@ -132,6 +132,7 @@ export class MemoryLocks {
         waits: this.view.waitsHere(),
         silentNodes: [],
       }),
+    readWaits: () => Promise.resolve(this.view.waitsHere()),
     waitsHere: () =>
       this.#waits.map(({ owner, key, strength }, at) => ({
         waiter: shownOwner(owner),

@@ -423,6 +423,7 @@ export class SimCluster {
     cluster.start(kv.systemRecords);
     const locks = new ClusterLocks({
       calls,
+      clock: runtime.clock,
       locks: kv.locks,
       nodeId,
       nodes: () => cluster.view.nodes().map(({ record }) => record.nodeId),

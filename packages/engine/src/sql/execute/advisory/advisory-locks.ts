@@ -198,7 +198,7 @@ export class AdvisoryLocks {
   #watch(wait: QuickSignal): Cancel {
     const { clock, locks, processId } = this.#options;
     const look = async (): Promise<void> => {
-      const { waits } = await locks.read().catch(() => ({ waits: [] }));
+      const waits = await locks.readWaits().catch(() => []);
       if (this.#waitSignal !== wait) return;
       if (closesDeadlock(waits, processId)) {
         wait.abort(new SqlError("deadlock_detected", "deadlock detected"));
