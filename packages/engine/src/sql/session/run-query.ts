@@ -103,7 +103,7 @@ export function newRun(
 /**
  * Starts a query. If the catalog has changed, `replan` plans the query again under the transaction's own
  * catalog. Under READ COMMITTED, the query runs again with a new snapshot if it meets rows that have changed
- * since it began. One that has used up its ReadAllowance runs again by another plan. Nothing has been sent by then.
+ * since it began; so may a transaction's first query at other levels. One that has used up its ReadAllowance runs again by another plan. Nothing has been sent by then.
  * Without `replan`, a change of the query's tables is 40001.
  */
 export async function startQuery(
@@ -152,7 +152,7 @@ export async function startQuery(
       await execution.close();
       transaction.notifications?.rollbackTo(notificationMark);
       const isUnseen =
-        transaction.isReadCommitted || (isFirst && takesFirstJob(transaction, planned));
+        transaction.isReadCommitted || (isFirst && mayTakeNewSnapshot(state, planned));
       const mayRestart = isUnseen && execution.run.bulk?.isStreaming !== true;
       if (error instanceof AllowanceSpent) [givenUp, planned] = [planned, error.fallback];
       else if (givenUp !== undefined && planned.readsAll && mayBeAvoided(error)) planned = givenUp;
@@ -196,12 +196,16 @@ function mayBeAvoided(error: unknown): boolean {
 }
 
 /**
- * Where a queue lies in several ranges, the work of other workers is uncertain to a snapshot, and keeps it from moving. A worker
- * that has seen nothing yet can take a new one.
+ * A transaction that has shown nothing of its snapshot can take another, and keep its locks. Without those, of many that wait for the
+ * same rows each would find them changed in its turn, and queue again. And where a queue lies in several ranges, the work of other workers
+ * is uncertain to a snapshot, and keeps it from moving. A REPEATABLE READ block gets 40001, as it does in PostgreSQL.
  */
-function takesFirstJob(transaction: SqlTransaction, query: PlannedQuery): boolean {
-  const { isolation, hasWritten, kv } = transaction;
-  return isolation === "serializable" && !hasWritten && !kv.isFinished && query.skipsLocked;
+function mayTakeNewSnapshot(state: SessionState, query: PlannedQuery): boolean {
+  const { isolation, isBlock, hasWritten, kv, locksWrites } = state.requireTransaction();
+  if (hasWritten || kv.isFinished || (isBlock && isolation !== "serializable")) return false;
+  if (query.skipsLocked) return isolation === "serializable";
+  const takesLocks = query.lockingPhrase !== undefined || (locksWrites && !query.isReadOnly);
+  return takesLocks && state.engine.retries.repeatsStatements;
 }
 
 function requireSameTables({ tables }: PlannedQuery, snapshot: CatalogSnapshot): void {
