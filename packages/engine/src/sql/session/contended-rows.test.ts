@@ -1,5 +1,6 @@
 import { expect, test, vi } from "vitest";
 import { assert } from "#base/assert.ts";
+import type { KnobValues } from "#base/knobs.ts";
 import { calmLink } from "#runtime/sim/sim-network.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import { runText, SqlClient } from "#testing/sql-client.ts";
@@ -8,11 +9,11 @@ import { runText, SqlClient } from "#testing/sql-client.ts";
 type Client = (text: string) => Promise<string | undefined>;
 
 /** The clients take turns at three nodes. */
-async function open(seed: number, count: number) {
+async function open(seed: number, count: number, knobs: Partial<KnobValues> = {}) {
   const cluster = new SimCluster(seed);
   await cluster.bootstrap(3);
   const servers: SqlClient[] = [];
-  for (const nodeId of [1, 2, 3]) servers.push(await SqlClient.onNode(cluster, nodeId));
+  for (const nodeId of [1, 2, 3]) servers.push(await SqlClient.onNode(cluster, nodeId, knobs));
   const clients: Client[] = [];
   while (clients.length < count) {
     const session = await servers[clients.length % 3]?.connect();
@@ -88,6 +89,20 @@ test("what the first statement reads in its new snapshot is checked at the commi
   await time.run(first("UPDATE t SET n = 6 WHERE id = 9"));
   expect(await time.run(second("COMMIT"))).toBe("40001");
 });
+
+test.each(["READ COMMITTED", "SERIALIZABLE"])(
+  "the rows of a statement that starts again count once towards the limit of a %s block",
+  async (level) => {
+    const { time, first, second } = await open(5, 2, { transactionRowsMax: 1_600 });
+    await time.run(first("INSERT INTO t SELECT g, g, 0 FROM generate_series(10, 1500) g"));
+    await time.run(first("BEGIN; UPDATE t SET n = 1 WHERE id = 1500"));
+    const answer = second(`BEGIN ISOLATION LEVEL ${level}; UPDATE t SET n = n + 1; SELECT sum(n) FROM t`);
+    await time.runFor(1_000);
+    await time.run(first("COMMIT"));
+    expect(await time.run(answer)).toBe("1501");
+    expect(await time.run(second("UPDATE t SET n = 0 WHERE id <= 101"))).toBe("54000");
+  },
+);
 
 test("sessions that wait for an advisory lock share their looks at the cluster's waits", async () => {
   const { cluster, time, clients, first } = await open(4, 31);

@@ -119,7 +119,8 @@ export async function startQuery(
   let givenUp: PlannedQuery | undefined;
   const effects = markEffects(state);
   const notificationMark = state.requireTransaction().notifications?.mark() ?? 0;
-  const isFirst = state.requireTransaction().hasRun !== "queries";
+  const { stagedRows, hasRun } = state.requireTransaction();
+  const isFirst = hasRun !== "queries";
   // The transaction has the catalog of the query by now, whatever changes while this waits.
   const planning = query.forValues(parameters, state);
   let planned = planning instanceof Promise ? await planning : planning;
@@ -163,6 +164,7 @@ export async function startQuery(
       } else if (error instanceof StaleCatalog) await catalog.reload();
       else throw error;
       options.measures?.clear();
+      transaction.stagedRows = stagedRows;
       rewindEffects(state, effects);
       // A new snapshot begins with the node's newest catalog, and no read would tell that the plan is older.
       if (catalog.snapshot === plannedWith) continue;
