@@ -136,6 +136,7 @@ export interface LockOptions {
   /**
    * With `keyShare`: it matters only that the keys exist, not what they hold. The answer goes by the newest values, whatever
    * the snapshot, and may leave out their bytes. The commit minds nothing but a removal, so others may go on changing the rest of the row.
+   * With another strength the snapshot stays as well, and the commit minds any change since the lock.
    */
   readonly onlyExistence?: boolean;
   /** Where the transaction has one snapshot, and its earlier reads keep that from moving: it stays, instead of 40001. */

@@ -99,43 +99,62 @@ class TargetRows {
     };
   }
 
+  /**
+   * After a row that makes the statement start again, it only locks the rest. Beside busy writers the next run would otherwise get one
+   * batch further, and so would each after it.
+   */
   async *#run(frame: Frame, change: Change, spooled?: SpooledChange): AsyncGenerator<Batch> {
     const { run } = frame;
-    const { table, codec } = this.#writer;
+    const { table } = this.#writer;
     let spoolWriter: SpoolWriter | undefined;
+    let conflict: { readonly error: unknown } | undefined;
     for await (const batch of this.#source.run(frame)) {
-      const spilling = run.makeRoom();
-      if (spilling !== undefined) await spilling;
-      if (spooled !== undefined && SpoolWriter.serves(table, run) && spooled.isPossible(run)) {
-        if (this.#locks(run))
-          await run.lock(
-            batch.map((row) => codec.primaryKey(row)),
-            this.#lock,
-          );
-        await spooled.change(batch, (spoolWriter ??= new SpoolWriter(this.#writer)), frame);
-        await run.pacer.pace();
-        continue;
+      try {
+        if (conflict === undefined) {
+          const spilling = run.makeRoom();
+          if (spilling !== undefined) await spilling;
+          if (spooled !== undefined && SpoolWriter.serves(table, run) && spooled.isPossible(run)) {
+            if (this.#locks(run)) await run.lock(this.#keysOf(batch), this.#lock);
+            await spooled.change(batch, (spoolWriter ??= new SpoolWriter(this.#writer)), frame);
+          } else yield* this.#changeEach(batch, frame, change);
+        }
+      } catch (error) {
+        if (!this.#locks(run) || !run.startsAgainAfter(error)) throw error;
+        conflict = { error };
       }
-      const seen = this.#mayRepeat ? new Set<string>() : undefined;
-      const found: Found[] = [];
-      for (const source of batch) {
-        const finding = this.#found(source, run);
-        const one = finding instanceof Promise ? await finding : finding;
-        // A row that a join finds twice is changed once: by the first match.
-        const { primary } = one.encoded;
-        if (seen !== undefined && (seen.has(primary.name) || run.writes.has(primary))) continue;
-        seen?.add(primary.name);
-        found.push(one);
-      }
-      for (let left = await this.#locked(found, run); left.length > 0;) {
-        const { count, rows } = await change.apply(left, frame);
-        if (change.returning !== undefined) yield* change.returning.makeParts(rows, frame);
-        left = left.slice(count);
-        if (left.length > 0) await run.makeRoom();
+      if (conflict !== undefined) {
+        if (run.hasManyLocks) break;
+        await run.lock(this.#keysOf(batch), { onlyExistence: true, ...this.#lock });
       }
       const pause = run.pacer.pace();
       if (pause !== undefined) await pause;
     }
+    if (conflict !== undefined) throw conflict.error;
+  }
+
+  async *#changeEach(batch: Batch, frame: Frame, change: Change): AsyncGenerator<Batch> {
+    const { run } = frame;
+    const seen = this.#mayRepeat ? new Set<string>() : undefined;
+    const found: Found[] = [];
+    for (const source of batch) {
+      const finding = this.#found(source, run);
+      const one = finding instanceof Promise ? await finding : finding;
+      // A row that a join finds twice is changed once: by the first match.
+      const { primary } = one.encoded;
+      if (seen !== undefined && (seen.has(primary.name) || run.writes.has(primary))) continue;
+      seen?.add(primary.name);
+      found.push(one);
+    }
+    for (let left = await this.#locked(found, run); left.length > 0;) {
+      const { count, rows } = await change.apply(left, frame);
+      if (change.returning !== undefined) yield* change.returning.makeParts(rows, frame);
+      left = left.slice(count);
+      if (left.length > 0) await run.makeRoom();
+    }
+  }
+
+  #keysOf(batch: Batch): readonly Uint8Array[] {
+    return batch.map((row) => this.#writer.codec.primaryKey(row));
   }
 
   #changeSingle(source: Row | undefined, frame: Frame, change: Change): Eventual<readonly Row[]> {

@@ -17,6 +17,7 @@ import type {
   ShortScanOptions,
   TableLockStrength,
 } from "#kv/api.ts";
+import { isConflict } from "#kv/commit-errors.ts";
 import type { TableLockMode } from "#sql/bind/statement.ts";
 import type { Clock } from "#runtime/ports.ts";
 import type { ModifyPlan, QueryPlan } from "#sql/bind/query-plan.ts";
@@ -244,6 +245,8 @@ export class StatementRun {
   /** See Waves. */
   searchesUnderWay = 0;
   readWatcher: ReadWatcher | undefined;
+  /** After a conflict it is run again in the same transaction, which keeps its locks. */
+  mayStartAgain = false;
   #keyChanges: KeyChanges | undefined;
   #watchedSpans = 0;
   #lockedTables: Set<number> | undefined;
@@ -481,6 +484,10 @@ export class StatementRun {
     const locked = only && this.transaction.lockNow(only, request);
     if (locked === undefined) return this.#lockWaiting(keys, request);
     return this.verifyCatalog(only)?.then(() => locked) ?? locked;
+  }
+
+  startsAgainAfter(error: unknown): boolean {
+    return this.mayStartAgain && isConflict(error) && !this.transaction.isFinished;
   }
 
   /** Many rows without locks would hardly stay as they are until the commit, so their table is locked instead. */

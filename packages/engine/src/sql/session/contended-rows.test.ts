@@ -96,11 +96,36 @@ test.each(["READ COMMITTED", "SERIALIZABLE"])(
     const { time, first, second } = await open(5, 2, { transactionRowsMax: 1_600 });
     await time.run(first("INSERT INTO t SELECT g, g, 0 FROM generate_series(10, 1500) g"));
     await time.run(first("BEGIN; UPDATE t SET n = 1 WHERE id = 1500"));
-    const answer = second(`BEGIN ISOLATION LEVEL ${level}; UPDATE t SET n = n + 1; SELECT sum(n) FROM t`);
+    const answer = second(
+      `BEGIN ISOLATION LEVEL ${level}; UPDATE t SET n = n + 1; SELECT sum(n) FROM t`,
+    );
     await time.runFor(1_000);
     await time.run(first("COMMIT"));
     expect(await time.run(answer)).toBe("1501");
     expect(await time.run(second("UPDATE t SET n = 0 WHERE id <= 101"))).toBe("54000");
+  },
+);
+
+test.each(["READ COMMITTED", "SERIALIZABLE"])(
+  "a large UPDATE under %s starts again once, however many of its batches have changed",
+  async (level) => {
+    const { time, clients, first, second } = await open(6, 5);
+    await time.run(first("INSERT INTO t SELECT g, g, 0 FROM generate_series(10, 4000) g"));
+    const holders = [first, ...clients.slice(2)];
+    for (const [at, holder] of holders.entries()) {
+      await time.run(holder(`BEGIN; UPDATE t SET n = 1 WHERE id = ${1 + at * 1_200}`));
+    }
+    const answer = second(
+      `BEGIN ISOLATION LEVEL ${level}; UPDATE t SET n = n + 1; COMMIT; SELECT sum(n) FROM t`,
+    );
+    for (const holder of holders) {
+      await time.runFor(1_000);
+      await time.run(holder("COMMIT"));
+    }
+    expect(await time.run(answer)).toBe("4004");
+    const scans = "SELECT seq_scan FROM pg_stat_user_tables WHERE relname = 't'";
+    // One of them is the sum's.
+    expect(await time.run(second(scans))).toBe("3");
   },
 );
 

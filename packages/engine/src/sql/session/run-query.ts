@@ -139,6 +139,7 @@ export async function startQuery(
     const execution = new QueryExecution(planned, newRun(state, parameters, options));
     const allowance = givenUp === undefined ? allowanceOf(planned, parameters, state) : undefined;
     execution.run.readWatcher = allowance;
+    execution.run.mayStartAgain = mayStartAgain(state, planned, isFirst);
     const startMs = engine.runtime.clock.monotonicMs();
     try {
       // READ COMMITTED instead continues with the rows that it has locked.
@@ -152,8 +153,7 @@ export async function startQuery(
     } catch (error) {
       await execution.close();
       transaction.notifications?.rollbackTo(notificationMark);
-      const isUnseen =
-        transaction.isReadCommitted || (isFirst && mayTakeNewSnapshot(state, planned));
+      const isUnseen = mayStartAgain(state, planned, isFirst);
       const mayRestart = isUnseen && execution.run.bulk?.isStreaming !== true;
       if (error instanceof AllowanceSpent) [givenUp, planned] = [planned, error.fallback];
       else if (givenUp !== undefined && planned.readsAll && mayBeAvoided(error)) planned = givenUp;
@@ -198,13 +198,21 @@ function mayBeAvoided(error: unknown): boolean {
 }
 
 /**
- * A transaction that has shown nothing of its snapshot can take another, and keep its locks. Without those, of many that wait for the
+ * Under READ COMMITTED, and in a transaction that has shown nothing of its snapshot, a statement can take another and keep its locks. Without those, of many that wait for the
  * same rows each would find them changed in its turn, and queue again. And where a queue lies in several ranges, the work of other workers
  * is uncertain to a snapshot, and keeps it from moving. A REPEATABLE READ block gets 40001, as it does in PostgreSQL.
  */
-function mayTakeNewSnapshot(state: SessionState, query: PlannedQuery): boolean {
-  const { isolation, isBlock, hasWritten, kv, locksWrites } = state.requireTransaction();
-  if (hasWritten || kv.isFinished || (isBlock && isolation !== "serializable")) return false;
+function mayStartAgain(state: SessionState, query: PlannedQuery, isFirst: boolean): boolean {
+  const transaction = state.requireTransaction();
+  if (transaction.isReadCommitted) return true;
+  const { isolation, isBlock, kv, locksWrites } = transaction;
+  if (
+    !isFirst ||
+    transaction.hasWritten ||
+    kv.isFinished ||
+    (isBlock && isolation !== "serializable")
+  )
+    return false;
   if (query.skipsLocked) return isolation === "serializable";
   const takesLocks = query.lockingPhrase !== undefined || (locksWrites && !query.isReadOnly);
   return takesLocks && state.engine.retries.repeatsStatements;
