@@ -209,6 +209,12 @@ const clusterFeatures: readonly ClusterFeature[] = [
     sentence:
       "A node with a replica of a shard asks its leaseholder about once per query, and reads the rest itself.",
   },
+  {
+    clusterVersion: 17,
+    name: "Job queues with many workers",
+    sentence:
+      "SKIP LOCKED passes the rows that others hold together, not with a round trip for each.",
+  },
 ];
 
 /** What comes with raising a cluster from one version to another. */

@@ -481,6 +481,11 @@ export interface KvTransaction {
   settle(): Promise<void> | undefined;
   /** Whether some transaction has locked the key, as far as this node knows without asking. */
   isContended(key: Uint8Array): boolean;
+  /**
+   * The places of keys that others hold against this strength, among up to 1,000. It locks nothing, and may leave out any of them, as
+   * it does all before cluster version 17.
+   */
+  findHeld(keys: readonly Uint8Array[], strength: LockStrength): Promise<ReadonlySet<number>>;
 
   /**
    * Locks one key and reads its newest value, whatever the snapshot, which stays. A first write of the key after this conflicts

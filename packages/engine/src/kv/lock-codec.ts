@@ -7,7 +7,8 @@ import { readReaderIds, writeReaderIds } from "./transaction-codec.ts";
 
 /** Requests for row locks, and their answers, in bytes. */
 
-const conflicts = ["wait", "fail", "skip"] as const;
+/** `look` is sent since cluster version 17. */
+const conflicts = ["wait", "fail", "skip", "look"] as const;
 
 export function writeLockRequest(writer: ByteWriter, request: LockRequest): void {
   writeOwner(writer, request.owner);

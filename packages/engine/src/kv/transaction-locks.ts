@@ -6,6 +6,7 @@ import type { RangeId, Span } from "#base/ids.ts";
 import { tableIdOf, tableSpan } from "#base/keys.ts";
 import { containsKey, containsSpan } from "#base/spans.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
+import type { LockOwner } from "#range/lock-owner.ts";
 import {
   lockKeysMax,
   type CommitWrite,
@@ -94,6 +95,10 @@ export class TransactionLocks {
     this.#searchTime = searchTime;
     this.#options = options;
     node.lockWaits.add(this.#transaction);
+  }
+
+  get owner(): LockOwner {
+    return this.#transaction.owner;
   }
 
   /** About how many keys it holds. */

@@ -18,6 +18,7 @@ import type {
   KvTransaction,
   LockedKeys,
   LockOptions,
+  LockStrength,
   NewestValue,
   ReadOptions,
   ScanChunk,
@@ -33,6 +34,7 @@ import { commitBasis, isCheckedAsWrite, type Seen } from "./commit-basis.ts";
 import { tookTooLong } from "./commit-errors.ts";
 import { CommitDependencies } from "./commit-dependencies.ts";
 import type { TransactionNode } from "./commit-plan.ts";
+import { findHeldKeys } from "./held-keys.ts";
 import { LockingReads } from "./locking-reads.ts";
 import { firstOf, partsOfSpans } from "./over-ranges.ts";
 import { OwnValues } from "./own-writes.ts";
@@ -281,6 +283,12 @@ export class Transaction implements KvTransaction {
 
   isContended(key: Uint8Array): boolean {
     return this.#node.locks.has(key);
+  }
+
+  findHeld(keys: readonly Uint8Array[], strength: LockStrength): Promise<ReadonlySet<number>> {
+    this.#expectWritable("lock rows");
+    const { owner } = this.#lockTable();
+    return findHeldKeys(this.#node, keys, { owner, strength, signal: this.#options.signal });
   }
 
   async lockNewest(key: Uint8Array, timeoutMs: number): Promise<NewestValue> {

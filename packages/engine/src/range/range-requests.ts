@@ -383,8 +383,11 @@ export interface LockRequest {
   readonly strength: LockStrength;
   /** How many savepoints the transaction has set so far. */
   readonly savepoints: number;
-  /** `fail` answers `blocked` at once, for intents as well as for locks. */
-  readonly conflict: "wait" | "fail" | "skip";
+  /**
+   * `fail` answers `blocked` at once, for intents as well as for locks. `look` locks and reads nothing: its answer only has the
+   * keys that others hold, as skipped ones.
+   */
+  readonly conflict: "wait" | "fail" | "skip" | "look";
   readonly waitMs: number;
   /**
    * Transactions that were in the way and are over according to their own nodes. Their locks are released.

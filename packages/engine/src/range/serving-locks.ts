@@ -41,6 +41,7 @@ export class ServingLocks {
     for (const id of request.ended) this.#range.unlock(id);
     const early = this.#refuse(request);
     if (early !== undefined) return early;
+    if (conflict === "look") return this.#look(request);
     if (conflict !== "wait") {
       // Do not lock keys that may be skipped. Whether they may be depends on the transaction's anchor.
       const intents = this.#intentsInTheWay(request, noPlaces);
@@ -84,6 +85,22 @@ export class ServingLocks {
       nowMs = clock.wallMs();
     }
     return this.#read(request, skipped, signal);
+  }
+
+  #look({ keys, owner, strength, savepoints }: LockRequest): RangeResponse {
+    const { locks, node } = this.#range;
+    const isHeld = (key: Uint8Array): boolean =>
+      locks
+        .blockersOf({ key, owner, strength, savepoints })
+        .some((each) => !this.#isOrphaned(each));
+    return {
+      kind: "locked",
+      values: [],
+      timestamp: node.hlc.now(),
+      isCertain: false,
+      writtenAt: zeroTimestamp,
+      skipped: keys.flatMap((key, at) => (isHeld(key) ? at : [])),
+    };
   }
 
   /** The key at which to wait for the table. Commits wait there anyway. */

@@ -193,6 +193,11 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
     return undefined;
   }
 
+  /** Each key is tried by itself here. */
+  findHeld(): Promise<ReadonlySet<number>> {
+    return Promise.resolve(new Set());
+  }
+
   isContended(): boolean {
     return false;
   }

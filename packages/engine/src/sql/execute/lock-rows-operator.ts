@@ -24,7 +24,14 @@ interface CompiledLock {
   readonly key: RowMaker;
 }
 
-/** Locks the stored rows behind each row that comes through; SKIP LOCKED leaves out those it cannot have. */
+/** After so many tries in which rows were skipped, it asks which of the next ones others hold. */
+const skipsBeforeLook = 2;
+const lookedRowsMax = 256;
+
+/**
+ * Locks the stored rows behind each row that comes through; SKIP LOCKED leaves out those it cannot have. Under a LIMIT it tries
+ * only as many as are still wanted, so each job of another worker would take a round trip without a look ahead.
+ */
 export class LockRowsOperator implements Operator {
   readonly #input: Operator;
   readonly #locks: readonly CompiledLock[];
@@ -55,11 +62,20 @@ export class LockRowsOperator implements Operator {
     let left = await this.#count(frame);
     if (left <= 0) return;
     const rowsMax = this.#wanted?.withTies === true ? 1 : batchRowsMax;
+    let skips = 0;
     for await (const batch of this.#input.run(frame)) {
-      for (let at = 0; at < batch.length;) {
-        const rows = batch.slice(at, at + Math.min(left, rowsMax));
+      for (let [ahead, at] = [batch, 0]; at < ahead.length;) {
+        const count = Math.min(left, rowsMax);
+        if (skips >= skipsBeforeLook && count < Math.min(ahead.length - at, lookedRowsMax)) {
+          const free = await this.#notHeld(ahead.slice(at, at + lookedRowsMax), frame);
+          [ahead, at] = [free.concat(ahead.slice(at + lookedRowsMax)), 0];
+          if (free.length > 0) skips = 0;
+          continue;
+        }
+        const rows = ahead.slice(at, at + count);
         at += rows.length;
         const locked = await this.#lock(rows, frame);
+        if (locked.length < rows.length) skips++;
         if (locked.length === 0) continue;
         yield locked;
         left -= locked.length;
@@ -94,6 +110,21 @@ export class LockRowsOperator implements Operator {
       if (kept.length === 0) break;
     }
     return kept;
+  }
+
+  async #notHeld(rows: readonly Row[], frame: Frame): Promise<readonly Row[]> {
+    const { transaction, pacer } = frame.run;
+    let free = rows;
+    for (const { lock, codec, key } of this.#locks) {
+      if (lock.conflict !== "skip" || free.length === 0) continue;
+      const keys = free.map((row) => this.#key(codec, key.makeSync(row, frame)));
+      const held = await pacer.place.releaseWhile(
+        "lock",
+        transaction.findHeld(keys, lock.strength),
+      );
+      free = free.filter((_, at) => !held.has(at));
+    }
+    return free;
   }
 
   #key({ primary }: TableCodec, values: Row): Uint8Array {

@@ -1,5 +1,6 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { assert } from "#base/assert.ts";
+import { clusterVersionNewest, ownVersions } from "#base/cluster-version.ts";
 import { indexSpan } from "#base/keys.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import { splitTableId } from "#testing/split-table.ts";
@@ -7,8 +8,11 @@ import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
 
 const jobCount = 120;
 
-async function open(seed: number, backlog = jobCount) {
-  const cluster = new SimCluster(seed, { knobs: { rebalanceEnabled: false } });
+async function open(seed: number, backlog = jobCount, clusterVersion = clusterVersionNewest) {
+  const cluster = new SimCluster(seed, {
+    knobs: { rebalanceEnabled: false },
+    servedBy: () => ({ ...ownVersions, max: clusterVersion }),
+  });
   await cluster.bootstrap(3);
   const servers = await Promise.all([1, 2, 3].map((node) => SqlClient.onNode(cluster, node)));
   const connect = async (nodeId: number) => {
@@ -28,7 +32,7 @@ async function open(seed: number, backlog = jobCount) {
       .running.cluster.splits.splitAt(indexSpan(splitTableId, 2).start);
     expect((await cluster.time.run(splitting)).kind).toBe("done");
   };
-  return { time: cluster.time, connect, first, splitOffIndex };
+  return { cluster, time: cluster.time, connect, first, splitOffIndex };
 }
 
 const next = (count: number) =>
@@ -84,3 +88,24 @@ test("the next job is found without reading those that wait behind it", async ()
   const plan = await time.run(first(`EXPLAIN (ANALYZE, TIMING OFF, COSTS OFF) ${next(1)}`));
   expect(plan).toMatch(/Index Scan using jobs_due_idx on jobs +\(actual rows=1 /);
 });
+
+test.each([
+  [17, "few requests", 15],
+  [16, "a request for each", 80],
+])(
+  "at cluster version %i a worker passes 60 jobs of others with %s, and takes the next ones",
+  async (version, _, callsMax) => {
+    const { cluster, time, connect } = await open(130, jobCount, version);
+    const [holder, worker, third] = [await connect(3), await connect(2), await connect(1)];
+    await time.run(holder("BEGIN; SELECT FROM jobs WHERE id > 59 AND id <> 90 FOR UPDATE"));
+    const calls = vi.spyOn(cluster.node(2).running.calls, "call");
+    const taken = await time.run(
+      worker(`BEGIN; SELECT string_agg(id::text, ' ') FROM (${next(2)}) j`),
+    );
+    expect(taken).toContain("90 59");
+    expect(calls.mock.calls.length).toBeLessThan(callsMax);
+    expect(calls.mock.calls.length).toBeGreaterThan(callsMax / 4);
+    // To look at a job is not to lock it.
+    expect(await time.run(third(next(1)))).toContain("58");
+  },
+);

@@ -1,0 +1,33 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import { hex } from "#base/bytes.ts";
+import { joined } from "#base/pieces.ts";
+import { decodeRequest, encodeRequest } from "#kv/request-codec.ts";
+
+const file = new URL("looks-v17.json", import.meta.url);
+const bytesOf = (digits: string) => Buffer.from(digits, "hex");
+
+const asked = {
+  clock: { wallMs: 1_750_000_002_000, logical: 3 },
+  rangeId: 12,
+  request: {
+    kind: "lock",
+    owner: { transactionId: Buffer.alloc(16, 7), nodeId: 2, processId: 2_000_005, label: "worker" },
+    keys: [bytesOf("020101a0"), bytesOf("020101a1")],
+    strength: "update",
+    savepoints: 0,
+    conflict: "look",
+    waitMs: 0,
+    ended: [],
+  },
+} as const;
+
+test("a look at the locks of some keys is read, and still written so", () => {
+  const written = { request: hex(joined(encodeRequest(asked))) };
+  if (process.env["REWRITE"] === "1") {
+    writeFileSync(file, `${JSON.stringify(written, undefined, 2)}\n`);
+  }
+  const golden = JSON.parse(readFileSync(file, "utf8")) as typeof written;
+  expect(written).toEqual(golden);
+  expect(decodeRequest(bytesOf(golden.request))).toEqual(asked);
+});
