@@ -9,6 +9,10 @@ export function containsKey(span: Span, key: Uint8Array): boolean {
   );
 }
 
+export function isEmptySpan({ start, end }: Span): boolean {
+  return end !== undefined && compareBytes(start, end) >= 0;
+}
+
 /** Whether `inner` lies within `outer`. */
 export function containsSpan(outer: Span, inner: Span): boolean {
   if (compareBytes(outer.start, inner.start) > 0) return false;
@@ -44,7 +48,8 @@ export function holdsAll({ spans, areApart }: SpanList, holds: (span: Span) => b
     const [first, last] = [spans[from], spans[to - 1]];
     assert(first !== undefined && last !== undefined, "a stretch without spans");
     if (to - from === 1) return holds(first);
-    if (holds({ start: first.start, end: last.end })) return true;
+    // An empty span may end before the others do.
+    if (!isEmptySpan(last) && holds({ start: first.start, end: last.end })) return true;
     const middle = (from + to) >>> 1;
     return holdsBetween(from, middle) && holdsBetween(middle, to);
   };

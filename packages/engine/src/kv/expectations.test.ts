@@ -65,3 +65,9 @@ test("a watched span counts in full, also where those that start later end soone
   const spans = [spanOf(0, 50), ...Array.from({ length: 20 }, (_, at) => spanOf(at + 1, 1))];
   expect(ask(spans, "watched", (span) => containsSpan(spanOf(0, 40), span)).answer).toBe(false);
 });
+
+test("an empty span at the end of a list hides none of the others", () => {
+  const spans = [...Array.from({ length: 20 }, (_, at) => spanOf(2 * at, 1)), spanOf(50, -45)];
+  const spares = (span: Span): boolean => !containsKey(span, Uint8Array.of(30));
+  expect(holdsAll({ spans, areApart: true }, spares)).toBe(false);
+});

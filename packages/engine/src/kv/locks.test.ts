@@ -1,7 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { containsKey } from "#base/spans.ts";
 import { calmLink } from "#runtime/sim/sim-network.ts";
-import { SimRandom } from "#runtime/sim/sim-random.ts";
 import {
   forUpdate,
   isDoneWithin,
@@ -12,8 +11,7 @@ import {
   text,
   threeRanges,
 } from "#testing/locking-clients.ts";
-import { SimCluster } from "#testing/sim-cluster.ts";
-import type { BeginOptions, KvTransaction, LockOptions } from "./api.ts";
+import type { BeginOptions } from "./api.ts";
 import type { DistributedKv } from "./distributed-kv.ts";
 
 const repeatableRead = { isolation: "repeatableRead" } as const;

@@ -1,7 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { compareBytes, keyAfter } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
-import { clip, containsKey } from "#base/spans.ts";
+import { clip, containsKey, isEmptySpan } from "#base/spans.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
 import type { EncodedWrites } from "#range/encoded-writes.ts";
 import type { SpanPart } from "./api.ts";
@@ -129,10 +129,6 @@ export function firstOf<Item>(items: readonly Item[]): Item {
 
 export function isMoved(answer: object): answer is Moved {
   return "kind" in answer && answer.kind === "moved";
-}
-
-export function isEmptySpan({ start, end }: Span): boolean {
-  return end !== undefined && compareBytes(start, end) >= 0;
 }
 
 /** The smallest span that contains these keys, which must be in order. */

@@ -1,8 +1,8 @@
 import type { Span } from "#base/ids.ts";
+import { isEmptySpan } from "#base/spans.ts";
 import { rowCountOf } from "#range/range-responses.ts";
 import type { Clock } from "#runtime/ports.ts";
 import type { BeginOptions, ScanChunk } from "./api.ts";
-import { isEmptySpan } from "./over-ranges.ts";
 
 /** Reads on through the rest of the span while chunks have no rows. `read` is told how many such it has given. */
 export async function firstChunkWithRows(

@@ -3,7 +3,7 @@ import { keyAfter } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { layoutKeeper } from "#base/layout-keeper.ts";
-import { clip, containsSpan } from "#base/spans.ts";
+import { clip, containsSpan, isEmptySpan } from "#base/spans.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
 import type {
   GetRequest,
@@ -29,7 +29,7 @@ import type { CommitBasis, TransactionNode } from "./commit-plan.ts";
 import { DistinctKeys } from "./distinct-keys.ts";
 import { getFromRanges, getFromRangesNow, locationOfAll } from "./get-from-ranges.ts";
 import { IgnoredTransactions } from "./ignored-transactions.ts";
-import { firstOf, isEmptySpan, isMoved, partsInOrder } from "./over-ranges.ts";
+import { firstOf, isMoved, partsInOrder } from "./over-ranges.ts";
 import { columnsBeforeOwnWrites, rowsAmongOwnWrites, withOwnWrites } from "./own-writes.ts";
 import { firstChunkWithRows, joinRest, withOwnRest } from "./scan-rest.ts";
 import type { Moved, RangeAnswer, Router } from "./router.ts";

@@ -109,18 +109,18 @@ class TargetRows {
     let spoolWriter: SpoolWriter | undefined;
     let conflict: { readonly error: unknown } | undefined;
     for await (const batch of this.#source.run(frame)) {
-      try {
-        if (conflict === undefined) {
+      if (conflict === undefined) {
+        try {
           const spilling = run.makeRoom();
           if (spilling !== undefined) await spilling;
           if (spooled !== undefined && SpoolWriter.serves(table, run) && spooled.isPossible(run)) {
             if (this.#locks(run)) await run.lock(this.#keysOf(batch), this.#lock);
             await spooled.change(batch, (spoolWriter ??= new SpoolWriter(this.#writer)), frame);
           } else yield* this.#changeEach(batch, frame, change);
+        } catch (error) {
+          if (!this.#locks(run) || !run.startsAgainAfter(error)) throw error;
+          conflict = { error };
         }
-      } catch (error) {
-        if (!this.#locks(run) || !run.startsAgainAfter(error)) throw error;
-        conflict = { error };
       }
       if (conflict !== undefined) {
         if (run.hasManyLocks) break;

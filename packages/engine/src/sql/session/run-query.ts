@@ -103,7 +103,8 @@ export function newRun(
 /**
  * Starts a query. If the catalog has changed, `replan` plans the query again under the transaction's own
  * catalog. Under READ COMMITTED, the query runs again with a new snapshot if it meets rows that have changed
- * since it began; so may a transaction's first query at other levels. One that has used up its ReadAllowance runs again by another plan. Nothing has been sent by then.
+ * since it began; so may a transaction's first query at other levels. One that has used up its ReadAllowance runs
+ * again by another plan. Nothing has been sent by then.
  * Without `replan`, a change of the query's tables is 40001.
  */
 export async function startQuery(
@@ -139,7 +140,7 @@ export async function startQuery(
     const execution = new QueryExecution(planned, newRun(state, parameters, options));
     const allowance = givenUp === undefined ? allowanceOf(planned, parameters, state) : undefined;
     execution.run.readWatcher = allowance;
-    execution.run.mayStartAgain = mayStartAgain(state, planned, isFirst);
+    execution.run.mayStartAgain = mayStartAgain(transaction, planned, isFirst, engine);
     const startMs = engine.runtime.clock.monotonicMs();
     try {
       // READ COMMITTED instead continues with the rows that it has locked.
@@ -153,7 +154,7 @@ export async function startQuery(
     } catch (error) {
       await execution.close();
       transaction.notifications?.rollbackTo(notificationMark);
-      const isUnseen = mayStartAgain(state, planned, isFirst);
+      const isUnseen = mayStartAgain(transaction, planned, isFirst, engine);
       const mayRestart = isUnseen && execution.run.bulk?.isStreaming !== true;
       if (error instanceof AllowanceSpent) [givenUp, planned] = [planned, error.fallback];
       else if (givenUp !== undefined && planned.readsAll && mayBeAvoided(error)) planned = givenUp;
@@ -198,24 +199,25 @@ function mayBeAvoided(error: unknown): boolean {
 }
 
 /**
- * Under READ COMMITTED, and in a transaction that has shown nothing of its snapshot, a statement can take another and keep its locks. Without those, of many that wait for the
- * same rows each would find them changed in its turn, and queue again. And where a queue lies in several ranges, the work of other workers
- * is uncertain to a snapshot, and keeps it from moving. A REPEATABLE READ block gets 40001, as it does in PostgreSQL.
+ * Whether a statement can take another snapshot and keep its locks: under READ COMMITTED, and where the transaction has shown nothing
+ * of its snapshot. A REPEATABLE READ block gets 40001, as it does in PostgreSQL.
+ *
+ * Of many that wait for the same rows, each would otherwise find them changed in its turn, and queue again. And where a queue of jobs
+ * lies in several ranges, the work of other workers is uncertain to a snapshot, and keeps it from moving.
  */
-function mayStartAgain(state: SessionState, query: PlannedQuery, isFirst: boolean): boolean {
-  const transaction = state.requireTransaction();
+function mayStartAgain(
+  transaction: SqlTransaction,
+  query: PlannedQuery,
+  isFirst: boolean,
+  { retries }: SessionState["engine"],
+): boolean {
   if (transaction.isReadCommitted) return true;
-  const { isolation, isBlock, kv, locksWrites } = transaction;
-  if (
-    !isFirst ||
-    transaction.hasWritten ||
-    kv.isFinished ||
-    (isBlock && isolation !== "serializable")
-  )
-    return false;
-  if (query.skipsLocked) return isolation === "serializable";
-  const takesLocks = query.lockingPhrase !== undefined || (locksWrites && !query.isReadOnly);
-  return takesLocks && state.engine.retries.repeatsStatements;
+  if (!isFirst || transaction.hasWritten || transaction.kv.isFinished) return false;
+  const isSerializable = transaction.isolation === "serializable";
+  if (query.skipsLocked) return isSerializable;
+  const takesLocks =
+    query.lockingPhrase !== undefined || (transaction.locksWrites && !query.isReadOnly);
+  return takesLocks && (isSerializable || !transaction.isBlock) && retries.repeatsStatements;
 }
 
 function requireSameTables({ tables }: PlannedQuery, snapshot: CatalogSnapshot): void {
