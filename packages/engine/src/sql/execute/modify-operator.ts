@@ -10,6 +10,7 @@ import type { Batch, Operator, RowMaker } from "./operator.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { changedColumnIds, hasKeyAmong, hasReferenceAmong, showsNothing } from "./row-change.ts";
 import { SpoolWriter } from "./spool-writer.ts";
+import { startsAgainAfter } from "./stale-rows.ts";
 import { storedBytes, TableWriter } from "./table-writer.ts";
 import type { EncodedRow } from "./table-writer.ts";
 import type { LockRequest, StatementRun } from "./statement-run.ts";
@@ -118,7 +119,7 @@ class TargetRows {
             await spooled.change(batch, (spoolWriter ??= new SpoolWriter(this.#writer)), frame);
           } else yield* this.#changeEach(batch, frame, change);
         } catch (error) {
-          if (!this.#locks(run) || !run.startsAgainAfter(error)) throw error;
+          if (!this.#locks(run) || !startsAgainAfter(error, run)) throw error;
           conflict = { error };
         }
       }

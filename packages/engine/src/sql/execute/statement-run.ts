@@ -17,7 +17,6 @@ import type {
   ShortScanOptions,
   TableLockStrength,
 } from "#kv/api.ts";
-import { isConflict } from "#kv/commit-errors.ts";
 import type { TableLockMode } from "#sql/bind/statement.ts";
 import type { Clock } from "#runtime/ports.ts";
 import type { ModifyPlan, QueryPlan } from "#sql/bind/query-plan.ts";
@@ -35,6 +34,7 @@ import type { MemoryAccount } from "./memory-account.ts";
 import type { Company, Pacer } from "./pacer.ts";
 import type { PassProgress } from "./pass-progress.ts";
 import type { RowIds } from "./row-ids.ts";
+import { StaleRows } from "./stale-rows.ts";
 import { statementContext, type ServerFacts } from "./statement-context.ts";
 import type { RowLimits, StagedRows } from "./row-limits.ts";
 import type { SessionSequences } from "./sequences/session-sequences.ts";
@@ -159,17 +159,6 @@ export interface LockRequest extends Pick<
   readonly table: TableDescriptor;
   /** The keys are locked only because the statement writes them. */
   readonly isImplicit?: boolean;
-}
-
-/**
- * Under READ COMMITTED a row that the statement has locked was changed after its snapshot. Nothing was
- * returned or written: it can be run again with a new snapshot, and the locks stay. Where it cannot, this is
- * the error for the client.
- */
-export class StaleRows extends SqlError {
-  constructor() {
-    super("serialization_failure", "could not serialize access due to concurrent update");
-  }
 }
 
 /** SHARE UPDATE EXCLUSIVE is a lock that those who write to the table do not look for. */
@@ -484,10 +473,6 @@ export class StatementRun {
     const locked = only && this.transaction.lockNow(only, request);
     if (locked === undefined) return this.#lockWaiting(keys, request);
     return this.verifyCatalog(only)?.then(() => locked) ?? locked;
-  }
-
-  startsAgainAfter(error: unknown): boolean {
-    return this.mayStartAgain && isConflict(error) && !this.transaction.isFinished;
   }
 
   /** Many rows without locks would hardly stay as they are until the commit, so their table is locked instead. */

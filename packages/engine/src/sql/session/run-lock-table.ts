@@ -1,6 +1,6 @@
 import { isSqlError, SqlError } from "#base/errors.ts";
 import type { LockTableStatement } from "#sql/bind/statement.ts";
-import { StaleRows } from "#sql/execute/statement-run.ts";
+import { StaleRows } from "#sql/execute/stale-rows.ts";
 import type { Invocation } from "./invocation.ts";
 import { newRun } from "./run-query.ts";
 import type { SessionState } from "./session-state.ts";

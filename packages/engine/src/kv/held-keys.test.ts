@@ -1,0 +1,39 @@
+import { expect, test } from "vitest";
+import { key, lock, readCommitted, threeRanges } from "#testing/locking-clients.ts";
+
+test("a look finds the keys that others hold against it, in any order and across a split that is news, and locks none", async () => {
+  const cluster = await threeRanges(71);
+  const { time } = cluster;
+  const other = cluster.kv(3).begin(readCommitted);
+  await time.run(lock(other, "bx"));
+  await time.run(lock(other, "e", { strength: "keyShare" }));
+  const own = cluster.kv(2).begin(readCommitted);
+  await time.run(lock(own, "k"));
+  const { splits } = cluster.node(1).running.cluster;
+  expect((await time.run(splits.splitAt(key("c")))).kind).toBe("done");
+  const names = [..."xkeab"];
+  const heldAgainst = async (strength: "update" | "share") => {
+    const held = await time.run(own.findHeld(names.map(key), strength));
+    return names.filter((_, at) => held.has(at)).join("");
+  };
+  expect(await heldAgainst("update")).toBe("xeb");
+  expect(await heldAgainst("share")).toBe("xb");
+  await time.run(lock(other, "a", { conflict: "fail" }));
+});
+
+test("a look does not count the locks of a node that is gone", async () => {
+  const cluster = await threeRanges(72);
+  const { time } = cluster;
+  await time.run(lock(cluster.kv(3).begin(readCommitted), "a"));
+  const look = () =>
+    time.run(
+      cluster
+        .kv(2)
+        .begin(readCommitted)
+        .findHeld([key("a")], "update"),
+    );
+  expect([...(await look())]).toEqual([0]);
+  cluster.crash(3);
+  await time.runFor(20_000);
+  expect([...(await look())]).toEqual([]);
+});
