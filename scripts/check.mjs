@@ -1,19 +1,9 @@
 // Format, lint, types, dead code, generated code: everything that can be said without running it.
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { checkDocs } from "../tools/lint/doc-paths.mjs";
 import { bold, green, installPackages, red, root, run, seconds, tool } from "./lib/run.mjs";
-
-/** Each folder with a program of its own to check, as package.json lists them. */
-const workspaces = JSON.parse(readFileSync(join(root, "package.json"), "utf8"))
-  .workspaces.flatMap((pattern) =>
-    pattern.endsWith("/*")
-      ? readdirSync(join(root, pattern.slice(0, -2))).map((name) => pattern.slice(0, -1) + name)
-      : [pattern],
-  )
-  .filter((workspace) => existsSync(join(root, workspace, "tsconfig.json")))
-  .toSorted();
 
 /** Generates into a scratch folder and compares, so that a check never changes the tree. */
 async function generatedCodeIsCurrent(workspace) {
@@ -35,14 +25,21 @@ async function generatedCodeIsCurrent(workspace) {
   }
 }
 
-async function typesFit(workspace) {
-  if (workspace === "apps/console") {
-    // Next writes the types of the routes, into a folder that is not committed.
-    const written = await run(tool("next"), ["typegen", workspace], { quiet: true });
-    if (written !== 0) return written;
-  }
-  return run(tool("tsc"), ["--noEmit", "-p", workspace], { quiet: true });
+/** The linter builds each folder's program anyway, so it reports the compiler's errors too. */
+async function lintAndTypesFit() {
+  // Next writes the types of the routes, into a folder that is not committed.
+  const written = await run(tool("next"), ["typegen", "apps/console"], { quiet: true });
+  if (written !== 0) return written;
+  const lint = (...words) =>
+    run(tool("oxlint"), ["--type-aware", "--type-check", "--quiet", ...words], { quiet: true });
+  const ofSource = await lint("--max-warnings", "0", ".");
+  // This file compiles only if each page exports what Next expects of it.
+  const validator = "apps/console/.next/types/validator.ts";
+  return ofSource || lint("--config", "tools/lint/no-rules.json", "--no-ignore", validator);
 }
+
+/** The linter leaves out the generated code of this folder. */
+const typesFit = (workspace) => run(tool("tsc"), ["--noEmit", "-p", workspace], { quiet: true });
 
 function docsNameWhatExists() {
   const problems = checkDocs(root);
@@ -52,13 +49,10 @@ function docsNameWhatExists() {
 
 const steps = [
   ["format", () => run(tool("oxfmt"), ["--check"], { quiet: true })],
-  [
-    "lint",
-    () =>
-      run(tool("oxlint"), ["--type-aware", "--max-warnings", "0", "--quiet", "."], { quiet: true }),
-  ],
-  ...workspaces.map((workspace) => [`types ${workspace}`, () => typesFit(workspace)]),
+  ["lint and types", lintAndTypesFit],
   ["dead code", () => run(tool("knip"), ["--no-progress"], { quiet: true })],
+  ["types of the nodes' messages", () => typesFit("packages/proto")],
+  ["types of the admin API", () => typesFit("packages/admin-api")],
   ["generated code of nodes", () => generatedCodeIsCurrent("packages/proto")],
   ["generated code for operators", () => generatedCodeIsCurrent("packages/admin-api")],
   ["paths in docs", docsNameWhatExists],

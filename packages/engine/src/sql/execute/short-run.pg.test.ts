@@ -2,6 +2,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
 import { PostgresComparison } from "#testing/postgres-comparison.ts";
 import { oracleUrl } from "#testing/postgres-oracle.ts";
+import { sampledCount } from "#testing/sampled.ts";
 
 /** A parent has as many children as its id says, around what one short read takes. The others make the index worth a search. */
 const tables = [
@@ -61,7 +62,9 @@ test.skipIf(oracleUrl === undefined)(
   async () => {
     const comparison = await PostgresComparison.open(oracleUrl ?? "");
     onTestFinished(() => comparison.close());
-    const queries = Array.from({ length: 300 }, (_, seed) => randomQuery(new SimRandom(seed)));
+    const queries = Array.from({ length: sampledCount(450) }, (_, seed) =>
+      randomQuery(new SimRandom(seed)),
+    );
     const ownWrites = [
       "BEGIN",
       "DELETE FROM child WHERE parent = 65 AND rank < 9",

@@ -3,12 +3,13 @@ import { expect, test } from "vitest";
 import { keyLayouts, withKeyLayout } from "#testing/hash-keys.ts";
 import { oracleUrl } from "#testing/postgres-oracle.ts";
 import { RandomReferences } from "#testing/random-references.ts";
+import { sampled } from "#testing/sampled.ts";
 import { difference, holoFusion, postgres } from "#testing/told-to-clients.ts";
 
 const folder = new URL("./testdata/foreign-keys/", import.meta.url);
 const cases = fs
   .readdirSync(folder)
-  .flatMap((file) => keyLayouts.map((layout) => [file, layout] as const));
+  .flatMap((file, at) => sampled(keyLayouts, at).map((layout) => [file, layout] as const));
 
 test.skipIf(oracleUrl === undefined).for(cases)(
   "%s: clients are told the same as by PostgreSQL, keys %s",
@@ -67,7 +68,7 @@ test.skipIf(oracleUrl === undefined)(
 );
 
 const randomRuns = [
-  ...[1, 2, 3, 4, 5, 6].map((seed) => ({ seed, movesRows: false })),
+  ...sampled([1, 2, 3, 4, 5, 6]).map((seed) => ({ seed, movesRows: false })),
   ...[26, 34, 63].map((seed) => ({ seed, movesRows: true })),
 ];
 

@@ -2,6 +2,7 @@ import { expect, test, vi } from "vitest";
 import { assert } from "#base/assert.ts";
 import { clusterVersionNewest, ownVersions } from "#base/cluster-version.ts";
 import { indexSpan } from "#base/keys.ts";
+import { sampled } from "#testing/sampled.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import { splitTableId } from "#testing/split-table.ts";
 import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
@@ -38,12 +39,14 @@ async function open(seed: number, backlog = jobCount, clusterVersion = clusterVe
 const next = (count: number) =>
   `SELECT id FROM jobs WHERE state = 'new' ORDER BY due LIMIT ${count} FOR UPDATE SKIP LOCKED`;
 
-test.each([
-  ["serializable", 1, "one range"],
-  ["serializable", 3, "one range"],
-  ["serializable", 1, "two ranges"],
-  ["read committed", 3, "two ranges"],
-])(
+test.each(
+  sampled([
+    ["serializable", 1, "one range"],
+    ["serializable", 3, "one range"],
+    ["read committed", 3, "two ranges"],
+    ["serializable", 1, "two ranges"],
+  ]),
+)(
   "workers on all nodes do each job once, without an error: %s, %i at a time, %s",
   async (level, count, ranges) => {
     const { time, connect, first, splitOffIndex } = await open(110 + count, 0);

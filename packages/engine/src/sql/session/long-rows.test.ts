@@ -4,6 +4,7 @@ import { simRuntime } from "#runtime/sim/sim-runtime.ts";
 import { RowMaker } from "#sql/execute/operator.ts";
 import { KeptBatches } from "#sql/execute/spill/kept-batches.ts";
 import { MemoryKv } from "#testing/memory-kv.ts";
+import { sampled } from "#testing/sampled.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import { openSimSpill } from "#testing/sim-spill.ts";
 import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
@@ -36,13 +37,15 @@ async function open() {
 const long = "repeat('x', 150000)";
 const ids = "SELECT generate_series(1, 300)";
 
-test.each([
-  `UPDATE t SET body = ${long}`,
-  `UPDATE t SET body = ${long}, id = -id RETURNING id`,
-  `INSERT INTO t (id) ${ids} ON CONFLICT (id) DO UPDATE SET body = ${long} RETURNING id`,
-  `TRUNCATE t; ALTER TABLE t ALTER body SET DEFAULT ${long}; INSERT INTO t (id, n) SELECT g, g FROM generate_series(300, 1, -1) g`,
-  `ALTER TABLE t ALTER body TYPE text USING ${long} || left(id::text, 0)`,
-])("a statement may make more of one batch than its memory holds: %s", async (text) => {
+test.each(
+  sampled([
+    `UPDATE t SET body = ${long}`,
+    `UPDATE t SET body = ${long}, id = -id RETURNING id`,
+    `INSERT INTO t (id) ${ids} ON CONFLICT (id) DO UPDATE SET body = ${long} RETURNING id`,
+    `TRUNCATE t; ALTER TABLE t ALTER body SET DEFAULT ${long}; INSERT INTO t (id, n) SELECT g, g FROM generate_series(300, 1, -1) g`,
+    `ALTER TABLE t ALTER body TYPE text USING ${long} || left(id::text, 0)`,
+  ]),
+)("a statement may make more of one batch than its memory holds: %s", async (text) => {
   const query = await open();
   await query(text);
   expect(await query("SELECT count(*), sum(n), sum(length(body)) FROM t")).toEqual([

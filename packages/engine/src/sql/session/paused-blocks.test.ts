@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { sampled } from "#testing/sampled.ts";
 import { openSplitTable } from "#testing/split-table.ts";
 
 /** A session whose node holds a promise on the catalog whenever a block begins. */
@@ -24,8 +25,8 @@ async function open(nodeId: number, level: string) {
   return { time, run, send, runHere, begin };
 }
 
-const cases = ["SERIALIZABLE", "REPEATABLE READ", "READ COMMITTED"].flatMap((level) =>
-  [1, 2].map((nodeId) => ({ level, nodeId })),
+const cases = ["SERIALIZABLE", "REPEATABLE READ", "READ COMMITTED"].flatMap((level, at) =>
+  sampled([1, 2], at + 1).map((nodeId) => ({ level, nodeId })),
 );
 
 describe.for(cases)("a $level block on node $nodeId", ({ level, nodeId }) => {

@@ -3,9 +3,10 @@ import { oracleUrl } from "#testing/postgres-oracle.ts";
 import { clusterSubject } from "#testing/random-sql/cluster-subject.ts";
 import { compareProgram } from "#testing/random-sql/random-comparison.ts";
 import { compareSessions } from "#testing/random-sql/session-comparison.ts";
+import { sampled } from "#testing/sampled.ts";
 
 /** `npm run random-sql -- compare` runs more. */
-test.skipIf(oracleUrl === undefined).for([1, 2, 3])(
+test.skipIf(oracleUrl === undefined).for(sampled([1, 2, 3]))(
   "a random schema and statements of seed %i give what PostgreSQL gives",
   { timeout: 60_000 },
   async (seed) => {
