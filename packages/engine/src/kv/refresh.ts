@@ -1,12 +1,13 @@
 import { assert } from "#base/assert.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
+import { containsSpan } from "#base/spans.ts";
 import type { Expectation, TransactionId, TransactionMeta } from "#range/range-requests.ts";
 import { labelOfWriter } from "#range/writer-labels.ts";
 import { checkInBatches, fewExpectationsMax } from "./check-expected.ts";
 import type { CommitBasis, Conflict, TransactionNode } from "./commit-plan.ts";
-import { isMoved, overRanges, partsOfSpans, type RangePart } from "./over-ranges.ts";
-import type { Moved } from "./router.ts";
+import { firstOf, isMoved, overRanges, partsOfSpans, type RangePart } from "./over-ranges.ts";
+import type { Moved, Router } from "./router.ts";
 import type { Waiter } from "./wait-policy.ts";
 
 export interface RefreshOptions {
@@ -91,10 +92,20 @@ export async function refreshSpans(
   };
   const answers = await overRanges(
     spans,
-    (items) => partsOfSpans(node.router, items, signal),
+    async (items) =>
+      (onlyRemovals ? wholeInOneRange(node.router, items) : undefined) ??
+      partsOfSpans(node.router, items, signal),
     refreshPart,
   );
   return answers.find((answer) => answer.kind === "conflict");
+}
+
+/** For single keys in order. There may be 100,000, and others wait for the commit's intents meanwhile. */
+function wholeInOneRange(router: Router, keys: readonly Span[]): [RangePart<Span>] | undefined {
+  const location = router.find(firstOf(keys).start);
+  const last = keys.at(-1);
+  if (location === undefined || last === undefined) return undefined;
+  return containsSpan(location.descriptor.span, last) ? [{ location, items: keys }] : undefined;
 }
 
 type Answer = Conflict | typeof unchanged;

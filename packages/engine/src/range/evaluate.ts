@@ -22,6 +22,7 @@ import {
   type Unchanged,
 } from "./intent-checks.ts";
 import { listWrites, type PagedWrites, type WritesSince } from "./paged-writes.ts";
+import { suspectSpans } from "./suspect-spans.ts";
 
 /** Keys that are read in one slice, which takes a few milliseconds at most. */
 const keysPerSlice = 1_000;
@@ -253,10 +254,11 @@ export function isLargeCommit(request: CommitRequest): boolean {
 function checkReads(
   store: Store,
   { readTimestamp }: CommitRequest,
-  spans: readonly Span[],
+  read: readonly Span[],
   outcomes: KnownOutcomes,
 ): Verdict | undefined {
   if (readTimestamp === undefined) return undefined;
+  const spans = suspectSpans(store, { spans: read }, readTimestamp);
   const change = findChange(store, spans, readTimestamp);
   if (change !== undefined) return { kind: "conflict", after: "read", ...change };
   return checkIntents(store, { spans, after: readTimestamp, onlyRemovals: false }, outcomes);
@@ -279,7 +281,9 @@ function checkExpected(
   expected: readonly Expectation[],
   outcomes: KnownOutcomes,
 ): Verdict | undefined {
-  for (const { since, spans, onlyRemovals } of expected) {
+  for (const expectation of expected) {
+    const { since, onlyRemovals } = expectation;
+    const spans = suspectSpans(store, expectation, since);
     const find = onlyRemovals ? findRemoval : findChange;
     const change = find(store, spans, since);
     if (change !== undefined) return { kind: "conflict", after: "read", ...change };

@@ -93,6 +93,40 @@ describe("a lock table", () => {
     expect([log.at(-1), table.count]).toEqual(["4 k5 granted", 0]);
   });
 
+  test.each([
+    ["", "2800"],
+    ["0100", "9"],
+    ["1000", "1500"],
+  ])("lets many keys go range by range, first from %j to %j", (from, to) => {
+    const table = new LockTable();
+    const granted: string[] = [];
+    const names = Array.from({ length: 3_000 }, (_, at) => `${(at * 7) % 3_000}`.padStart(4, "0"));
+    for (const name of names) table.acquire(place(1, name, "share"), 0);
+    const awaited = ["0050", "1200", "2900"];
+    for (const name of awaited) table.wait(place(2, name, "update"), 0, () => granted.push(name));
+    table.acquire(place(3, "1300", "share"), 0);
+    table.acquire(place(3, "1300 alone", "update"), 0);
+    const keysOf = (number: number) =>
+      listing(table)
+        .records.filter((each) => each.owner.processId === number && each.isGranted)
+        .map((each) => String(each.key))
+        .sort();
+    let left = names.toSorted();
+    for (const [start, end] of [
+      [from, to],
+      [to, "9"],
+      ["", from],
+    ] as const) {
+      table.release(owner(1).transactionId, 0, { start: key(start), end: key(end) });
+      left = left.filter((name) => name < start || name >= end);
+      expect(keysOf(1)).toEqual(left);
+      expect(granted.toSorted()).toEqual(awaited.filter((name) => !left.includes(name)));
+      expect(keysOf(3)).toEqual(["1300", "1300 alone"]);
+    }
+    for (const number of [2, 3]) table.release(owner(number).transactionId, 0);
+    expect([table.count, table.mayBlock(owner(4).transactionId)]).toEqual([0, false]);
+  });
+
   test("lists many keys in steps, and comes to an end while others lock and release", () => {
     const table = new LockTable();
     for (let at = 0; at < 30_000; at++) table.acquire(place(1, `k${at}`, "update"), 0);

@@ -1,7 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { compareBytes, keyOf, keyString } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
-import { keyMin, tableIdOf } from "#base/keys.ts";
+import { keyMin, tableIdOf, wholeSpan } from "#base/keys.ts";
 import { containsKey } from "#base/spans.ts";
 import { allSteps } from "#base/steps.ts";
 import { findWrite, type KeyWrite, type OrderedWrites } from "#storage/write-batch.ts";
@@ -250,31 +250,38 @@ export class LockTable {
     assert(within === undefined || savepoints === 0, "a rollback concerns all ranges");
     if (this.#owned.size === 0) return;
     const by = tagName(transactionId);
-    if (within === undefined && savepoints === 0) {
-      this.#releaseAll(by, nowMs);
-      return;
-    }
     const owned = this.#owned.get(by);
-    const names = within === undefined ? owned?.takeSince(savepoints) : owned?.within(within);
-    for (const name of names ?? []) {
-      const entry = this.#keys.get(name);
-      if (entry !== undefined) this.#giveUp(name, entry, { by, savepoints }, nowMs);
+    if (owned === undefined) return;
+    if (within !== undefined) {
+      const names = owned.takeWithin(within);
+      if (owned.names.size === 0) this.#owned.delete(by);
+      const isMost = this.#isMost(names.length);
+      this.#releaseDisowned(by, isMost ? this.#keepOthers(by, within) : names, nowMs);
+    } else if (savepoints === 0) {
+      this.#owned.delete(by);
+      const isMost = this.#isMost(owned.names.size);
+      this.#releaseDisowned(by, isMost ? this.#keepOthers(by, wholeSpan) : owned.names, nowMs);
+    } else {
+      for (const name of owned.takeSince(savepoints)) {
+        const entry = this.#keys.get(name);
+        if (entry !== undefined) this.#giveUp(name, entry, { by, savepoints }, nowMs);
+      }
     }
   }
 
   /** The keys that others wait for or hold, too, are given up one by one. All others just go. */
-  #releaseAll(by: string, nowMs: number): void {
-    const names = this.#owned.get(by)?.names;
-    if (names === undefined) return;
-    this.#owned.delete(by);
-    // To remove a key takes about as long as to add one, so a transaction that has most of them leaves a new map behind.
-    const hasMost = names.size >= manyKeys && names.size >= 4 * this.#countOwned();
-    for (const name of hasMost ? this.#keepOthers(names) : names) {
+  #releaseDisowned(by: string, names: Iterable<string>, nowMs: number): void {
+    for (const name of names) {
       const entry = this.#keys.get(name);
       if (entry === undefined) continue;
       if (entry.holders.length === 1 && entry.queue.length === 0) this.#remove(name);
       else this.#giveUp(name, entry, { by, savepoints: 0 }, nowMs);
     }
+  }
+
+  /** To remove a key takes about as long as to add one, so a transaction that gives up most of them leaves a new map behind. */
+  #isMost(keyCount: number): boolean {
+    return keyCount >= manyKeys && keyCount >= 4 * this.#countOwned();
   }
 
   #countOwned(): number {
@@ -283,8 +290,8 @@ export class LockTable {
     return count;
   }
 
-  /** Drops the keys that have no owner any more. Returns those of `names` that stay, since others hold them too or wait for them. */
-  #keepOthers(names: ReadonlySet<string>): readonly string[] {
+  /** Drops the keys that have no owner any more. Returns the transaction's keys in the span that stay, since others hold them too or wait for them. */
+  #keepOthers(by: string, span: Span): readonly string[] {
     const kept = new Map<string, LockedKey>();
     for (const owned of this.#owned.values()) {
       for (const name of owned.names) {
@@ -294,7 +301,8 @@ export class LockTable {
     }
     this.#keys = kept;
     for (const name of this.#tableKeys) if (!kept.has(name)) this.#tableKeys.delete(name);
-    return [...kept.keys()].filter((name) => names.has(name));
+    const isWithin = withinAny([span]);
+    return [...kept].flatMap(([name, entry]) => (isWithin(name) && isOwned(entry, by) ? name : []));
   }
 
   /**

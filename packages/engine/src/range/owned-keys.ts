@@ -18,8 +18,8 @@ interface LateKey {
  * what came after one is found without a look at the rest.
  */
 export class OwnedKeys {
-  /** In the order in which they came. */
-  readonly names = new Set<string>();
+  /** In the order in which they came, until the transaction has ended. */
+  names = new Set<string>();
   /** A key is in it for each of its grants and places after the first savepoint, and may stay when those are gone. */
   readonly #late: LateKey[] = [];
   /** All of `names` in key order, and those that have left since. */
@@ -33,15 +33,27 @@ export class OwnedKeys {
     this.#late.push({ name, savepoints, savepointsMax });
   }
 
-  /** Those in the span. A commit asks once for each of its ranges, which may be thousands. */
-  within(span: Span): readonly string[] {
+  /** Takes out those in the span. A commit asks once for each of its ranges, which may be thousands. */
+  takeWithin(span: Span): readonly string[] {
     const [start, end] = [keyString(span.start), span.end && keyString(span.end)];
     if (this.names.size <= unsortedMax) {
-      return [...this.names].filter((name) => name >= start && (end === undefined || name < end));
+      const few = [...this.names].filter(
+        (name) => name >= start && (end === undefined || name < end),
+      );
+      for (const name of few) this.names.delete(name);
+      return few;
     }
     const sorted = (this.#sorted ??= [...this.names].sort());
+    const from = lowerBound(sorted, start);
     const to = end === undefined ? sorted.length : lowerBound(sorted, end);
-    return sorted.slice(lowerBound(sorted, start), to).filter((name) => this.names.has(name));
+    const hasLostNone = sorted.length === this.names.size;
+    if (!hasLostNone || 2 * (to - from) < sorted.length) {
+      return sorted.slice(from, to).filter((name) => this.names.delete(name));
+    }
+    // A new set of the rest is quicker than to remove most.
+    this.#sorted = sorted.slice(0, from).concat(sorted.slice(to));
+    this.names = new Set(this.#sorted);
+    return sorted.slice(from, to);
   }
 
   /** The keys that may have something to give up after so many savepoints. The caller gives that up. */

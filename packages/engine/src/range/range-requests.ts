@@ -141,7 +141,7 @@ export interface RefreshRequest {
   readonly label: string;
   /** Transactions that can only commit above `to`. */
   readonly later?: readonly TransactionId[];
-  /** Each span is one key, and only its removal is a change. */
+  /** Each span is one key, they are in order, and only its removal is a change. */
   readonly onlyRemovals: boolean;
 }
 

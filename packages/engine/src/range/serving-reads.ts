@@ -2,6 +2,7 @@ import type { Eventual } from "#base/and-then.ts";
 import { isSqlError } from "#base/errors.ts";
 import { addMs, isBefore, laterTimestamp, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
+import { holdsAll, type SpanList } from "#base/spans.ts";
 import type { Cancellation } from "#runtime/calls.ts";
 import type { ClosedPlace } from "./closed-place.ts";
 import type { LeasePosition } from "./closed-timestamp-frames.ts";
@@ -22,6 +23,7 @@ import { RecentWrites } from "./recent-writes.ts";
 import { ServingBlocks } from "./serving-blocks.ts";
 import { spanOfKeys, type ServedRange } from "./served-range.ts";
 import { hasKey, spanMeetsKeys } from "./sorted-keys.ts";
+import { suspectSpans } from "./suspect-spans.ts";
 
 /** Large loads leave intents of one transaction each. */
 const toldMax = 8;
@@ -179,11 +181,11 @@ export class ServingReads {
   refresh(request: RefreshRequest, signal: Cancellation | undefined): Eventual<RangeResponse> {
     const range = this.#range;
     const { hlc, store } = range.node;
-    const { spans, from, to, transactionId, label, later = [], onlyRemovals } = request;
+    const { from, to, transactionId, label, later = [], onlyRemovals } = request;
     if (!hlc.receive(to)) return { kind: "busy", reason: "clock" };
     const refusal = this.#refusalOfRefresh(request);
     if (refusal !== undefined) return refusal;
-    for (const span of spans) {
+    for (const span of request.spans) {
       const writer = range.latches.findWriterInSpan(span, to);
       if (writer === undefined) continue;
       return writer
@@ -197,6 +199,8 @@ export class ServingReads {
     const tooOld = range.tooOld(from);
     if (tooOld !== undefined) return tooOld;
     const reader = { id: transactionId, label };
+    const passedOver = transactionId === undefined ? later : [transactionId, ...later];
+    const spans = suspectSpans(store, spanListOf(request), from, passedOver);
     const seen = onlyRemovals
       ? undefined
       : spans.map((span) => store.changes.findNewerLately(span, from));
@@ -205,7 +209,6 @@ export class ServingReads {
       : seen?.find((each) => each?.change !== undefined)?.change;
     if (change !== undefined) return range.conflict(change, "read", reader);
     if (store.intentCount > 0) {
-      const passedOver = transactionId === undefined ? later : [transactionId, ...later];
       const unchanged = { spans, after: from, upTo: to, passedOver, onlyRemovals };
       const ahead = changeByIntents(store, unchanged, range.finished);
       if (ahead?.kind === "change") return range.conflict(ahead, "read", reader);
@@ -230,11 +233,13 @@ export class ServingReads {
     return range.replica.raft.term === term ? { kind: "refreshed" } : range.notLeaseholder();
   }
 
-  #refusalOfRefresh({ spans, to }: RefreshRequest): RangeResponse | undefined {
+  #refusalOfRefresh(request: RefreshRequest): RangeResponse | undefined {
+    const { spans, to } = request;
     const range = this.#range;
     const refusal = range.refusal(laterTimestamp(range.node.hlc.now(), to));
     if (refusal !== undefined) return refusal;
-    return spans.every((span) => range.holdsSpan(span)) ? undefined : range.mismatch(spans);
+    const isHeld = holdsAll(spanListOf(request), (span) => range.holdsSpan(span));
+    return isHeld ? undefined : range.mismatch(spans);
   }
 
   /** An answer from what is closed, whoever holds the lease; undefined when that is not enough. */
@@ -325,4 +330,8 @@ function readsAny(request: GetRequest | ScanRequest, keys: readonly Uint8Array[]
   if (keys.length === 0) return false;
   if (request.kind === "scan") return spanMeetsKeys(request.span, keys);
   return request.keys.some((key) => hasKey(keys, key));
+}
+
+function spanListOf({ spans, onlyRemovals }: RefreshRequest): SpanList {
+  return { spans, areApart: onlyRemovals };
 }

@@ -81,6 +81,26 @@ export class Changes {
     return change === undefined ? undefined : { change };
   }
 
+  /** True only if the span has no version above the timestamp. It gives up where memory cannot tell, or not by so many versions. */
+  isQuiet(span: Span, timestamp: Timestamp, looksMax: number): boolean {
+    if (this.#isLongPast(span, timestamp)) return false;
+    const start = keyString(span.start);
+    const end = span.end === undefined ? undefined : keyString(span.end);
+    const { layers, flushed } = this.#options;
+    let looks = 0;
+    const endsLook = ({ batch }: Pick<OverlayVersion, "batch">): boolean =>
+      isBefore(timestamp, batch.timestamp) || ++looks > looksMax;
+    for (const layer of [...layers(), ...flushed.newestFirst]) {
+      if (!isBefore(timestamp, layer.maxTimestamp)) continue;
+      for (const cursor = layer.singles(start); cursor.next();) {
+        if (end !== undefined && cursor.key >= end) break;
+        if (endsLook(cursor.value)) return false;
+      }
+      for (const run of layer.runsWithin(start, end)) if (endsLook(run)) return false;
+    }
+    return true;
+  }
+
   /**
    * Looks at all of the span's keys that are flushed, in slices that let other work run. Sees what was flushed when
    * it began, and perhaps what came later.

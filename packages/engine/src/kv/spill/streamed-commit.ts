@@ -30,7 +30,7 @@ const pagesPerChunkMax = 128;
 
 /** Beside longer writes on average, their objects do not matter. */
 const pagedWriteBytesMax = 4_096;
-/** So many writes to several ranges are streamed even if they would fit into one request. Fewer would gain less than they lose by giving way. */
+/** So many writes to several ranges, or beside a schema change, are streamed even if they would fit into one request. Fewer would gain less than they lose by giving way. */
 const streamedWritesMin = 16_384;
 
 const systemSpan: Span = { start: keyMin, end: tablesSpan.start };
@@ -67,7 +67,10 @@ export async function commitStreamed(
   const mayBePaged =
     isFew || (writes.count <= pagedWritesMax(transaction) && writes.totalBytes <= commitBytesMax);
   const place = mayBePaged ? await placeOfPlain(node, transaction) : undefined;
-  if (place === "severalRanges") isFew &&= writes.count < streamedWritesMin;
+  // Every statement of the cluster waits for all of a plain commit that changes the catalog.
+  if (place === "severalRanges" || writes.hasWithin(systemSpan)) {
+    isFew &&= writes.count < streamedWritesMin;
+  }
   // For another node they are copied in one go.
   const mayTravel = isFew && writes.totalBytes <= encodedWriteBytesMax * writes.count;
   const isPaged = place === "here" || (place === "otherNode" && mayTravel);

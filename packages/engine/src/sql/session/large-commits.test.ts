@@ -1,0 +1,56 @@
+import { afterEach, expect, test, vi } from "vitest";
+import { catalogSpan, wholeSpan } from "#base/keys.ts";
+import { containsKey } from "#base/spans.ts";
+import { IntentWriter } from "#kv/intent-writer.ts";
+import { LockTable } from "#range/lock-table.ts";
+import { SimCluster } from "#testing/sim-cluster.ts";
+import { openSimSpill } from "#testing/sim-spill.ts";
+import { openSplitTable } from "#testing/split-table.ts";
+import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
+
+afterEach(() => void vi.restoreAllMocks());
+
+test("a schema change with many rows writes the catalog last, also where one range has both", async () => {
+  const cluster = new SimCluster(1);
+  await cluster.bootstrap(1);
+  const { time } = cluster;
+  const { space } = await time.run(openSimSpill(time));
+  const session = await (await SqlClient.onNode(cluster, 1, {}, space)).connect();
+  const query = async (text: string) => showResult(await time.run(runText(session, text)));
+  await query(`CREATE TABLE t (id int PRIMARY KEY);
+    BEGIN; ALTER TABLE t ADD v int; INSERT INTO t SELECT g, 1 FROM generate_series(1, 17000) g`);
+  const lay = vi.spyOn(IntentWriter.prototype, "lay");
+  expect(await query("COMMIT")).toBe("COMMIT");
+  const last = lay.mock.calls.at(-1)?.[0].groups[0];
+  expect(containsKey(catalogSpan, last?.at(0)?.key ?? Buffer.of())).toBe(true);
+  expect(last?.length).toBeLessThan(10);
+  expect(await query("SELECT sum(v) FROM t")).toContain("17000");
+});
+
+test("a commit with many parents whose locks were lost finds any one that is gone", async () => {
+  const acquire = vi.spyOn(LockTable.prototype, "acquire");
+  const { time, run, connect } = await openSplitTable({
+    seed: 1,
+    statements: [
+      "CREATE TABLE p (id int PRIMARY KEY)",
+      "INSERT INTO p SELECT generate_series(1, 1200)",
+      "CREATE TABLE c (p int REFERENCES p)",
+    ],
+  });
+  const other = await connect(2);
+  // The second range begins with 601.
+  for (const [last, gone] of [
+    [600, 1],
+    [600, 600],
+    [1200, 601],
+    [1200, 1200],
+    [1200, 0],
+  ]) {
+    await run("BEGIN ISOLATION LEVEL READ COMMITTED");
+    expect(await run(`INSERT INTO c SELECT generate_series(1, ${last})`)).toBe(`INSERT 0 ${last}`);
+    for (const table of new Set(acquire.mock.contexts as LockTable[])) table.forget(wholeSpan);
+    expect(await time.run(other(`DELETE FROM p WHERE id = ${gone}`))).not.toContain("ERROR");
+    expect(await run("COMMIT"), `${gone}`).toContain(gone === 0 ? "COMMIT" : "40001");
+    await run(`INSERT INTO p VALUES (${gone})`);
+  }
+});
