@@ -158,6 +158,8 @@ export function probeKey(nodeId: number): Uint8Array {
 
 export const catalogSpan: Span = systemSpan(catalogByte);
 
+export const statisticsSpan: Span = systemSpan(statisticsByte);
+
 /** The descriptors of all ranges. */
 export const rangeDescriptorSpan: Span = systemSpan(metaByte);
 

@@ -138,3 +138,12 @@ function replaced<Item extends { readonly id: number }>(
   const others = items.filter((item) => item.id !== id);
   return after === undefined ? others : [...others, after];
 }
+
+/** Whether the change is one of this schema, or of an object that lies in it before and after. */
+export function staysIn({ kind, before, after }: ObjectChange, schemaName: string): boolean {
+  if (kind === "database") return false;
+  const sides = [before, after].filter((side) => side !== undefined);
+  const nameOf = (side: (typeof sides)[number]) =>
+    "schemaName" in side ? side.schemaName : side.name;
+  return sides.length > 0 && sides.every((side) => nameOf(side) === schemaName);
+}

@@ -363,6 +363,11 @@ export class CatalogSnapshot {
     return undefined;
   }
 
+  /** Whether it lies in the schema of some session, and so is dropped when that ends. */
+  isTemporary({ schemaName }: { readonly schemaName: string }): boolean {
+    return this.findSchema(schemaName)?.temporaryOn !== undefined;
+  }
+
   /** The schema for an unqualified CREATE: the first one in the path that exists, and is there for more than a session. */
   creationSchema(searchPath: readonly string[]): SchemaDescriptor | undefined {
     for (const name of searchPath) {

@@ -24,6 +24,7 @@ import {
   keyOfChange,
   netChanges,
   withChanges,
+  staysIn,
   type ObjectChange,
 } from "./object-change.ts";
 import {
@@ -225,6 +226,16 @@ export class TransactionCatalog {
   /** Whether the transaction has written or locked rows of the table, or relies on some that it has read. */
   hasWatched({ id }: TableDescriptor): boolean {
     return this.#watched?.has(id) === true;
+  }
+
+  /** The ids of the schema's objects that it has changed or written to. Undefined if it has changed an object elsewhere. */
+  touchedOnlyIn(schemaName: string): readonly number[] | undefined {
+    const changes = [...(this.#changes ?? []), ...(this.#changesElsewhere ?? [])];
+    if (!changes.every((change) => staysIn(change, schemaName))) return undefined;
+    const written = [...(this.#watched?.keys() ?? [])].filter(
+      (id) => this.#snapshot.findTableById(id)?.schemaName === schemaName,
+    );
+    return [...written, ...changes.map(({ id }) => id)];
   }
 
   /** The table without the transaction's own changes. */

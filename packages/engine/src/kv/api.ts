@@ -523,6 +523,11 @@ export interface KvTransaction {
   forgetReads(): void;
   /** Nobody has seen what was read so far, so nothing has to check it. The snapshot stays. Without effect once there are writes. */
   discardReads(): void;
+  /**
+   * Only the caller's later transactions rely on what is written in these spans. If this one writes nowhere else, it takes its place in
+   * the serial order at its snapshot, as one that only reads, and its commit checks no reads. Call it last before the commit.
+   */
+  keepPrivate(spans: readonly Span[]): void;
 
   /** The caller reads the untracked keys again before it relies on them; see `BeginOptions.outdatedAt`. */
   forgetOutdated(): void;

@@ -1,6 +1,6 @@
 import { compareBytes, equalBytes, keyAfter } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
-import { haveSameIndex, tableIdOf } from "#base/keys.ts";
+import { haveSameIndex, keyMin, tableIdOf } from "#base/keys.ts";
 import { sortedBy } from "#base/sorted-by.ts";
 import { containsSpan } from "#base/spans.ts";
 
@@ -127,4 +127,12 @@ export function sortedSpans(spans: readonly Span[]): Span[] {
     }
   }
   return result;
+}
+
+/** All keys that are in none of these spans, which are in order and apart. */
+export function spansBetween(spans: readonly Span[]): readonly Span[] {
+  const starts = [keyMin, ...spans.map(({ end }) => end)];
+  return starts.flatMap((start, at) =>
+    start === undefined ? [] : [{ start, end: spans[at]?.start }],
+  );
 }

@@ -37,8 +37,8 @@ export class TransactionReads {
   readonly #checked = new SpanSet();
   /** Only checked when the snapshot moves. */
   readonly #unchecked = new SpanSet();
-  /** Some of the checked spans are only watched and were never read. */
-  #watchesUnread = false;
+  /** Those of the checked spans that are watched, and may never have been read. */
+  #unread: SpanSet | undefined;
   /**
    * Watched spans among the tracked keys, by their bounds, if the commit does not check all reads. They stay
    * when a statement forgets its reads.
@@ -97,7 +97,7 @@ export class TransactionReads {
   watch(span: Span, since: Timestamp, isUndoable = false): void {
     this.#requireCurrent(span);
     if (this.watched.add(span, since)) return;
-    this.#watchesUnread = true;
+    (this.#unread ??= new SpanSet()).add(span);
     this.#checked.add(span);
     if (this.#isSerializable) return;
     const { start, end } = span;
@@ -123,6 +123,13 @@ export class TransactionReads {
     this.#copied?.read.clear();
   }
 
+  /** The commit is to check no reads. Watched spans stay. */
+  uncheck(): void {
+    for (const span of this.#checked.condensed()) this.#unchecked.add(span);
+    this.#checked.clear();
+    for (const span of this.#unread?.condensed() ?? []) this.#checked.add(span);
+  }
+
   /**
    * The next statement has a snapshot of its own. What was watched until now must stay as it is in the
    * present one.
@@ -135,7 +142,7 @@ export class TransactionReads {
 
   /** Whether all of the spans were read. Also false if that can no longer be told. */
   holds(spans: readonly Span[]): boolean {
-    if (this.#watchesUnread) return false;
+    if (this.#unread !== undefined) return false;
     return this.#checked.holds(spans) || this.#unchecked.holds(spans);
   }
 
@@ -190,7 +197,7 @@ export class TransactionReads {
   /** What a serializable commit checks. `firstWritten` is the first key that it writes. */
   forCommit(firstWritten: Uint8Array, snapshot: Timestamp | undefined): CommitBasis {
     assert(
-      snapshot !== undefined || this.#watchesUnread || this.#checked.isEmpty,
+      snapshot !== undefined || this.#unread !== undefined || this.#checked.isEmpty,
       "something was read without a snapshot",
     );
     const reads = this.#checked.condensed();

@@ -164,6 +164,10 @@ export class TransactionSnapshot {
     this.#reads.forget();
   }
 
+  uncheckReads(): void {
+    this.#reads.uncheck();
+  }
+
   copyFrom(spans: readonly Span[] | undefined): void {
     this.#reads.copyFrom(spans);
   }

@@ -5,6 +5,7 @@ import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { tableSpan } from "#base/keys.ts";
 import { layoutKeeper } from "#base/layout-keeper.ts";
+import { spansOverlap } from "#base/spans.ts";
 import type { EncodedWrites } from "#range/encoded-writes.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
 import { newTransactionId } from "#range/transaction-id.ts";
@@ -40,6 +41,7 @@ import { firstOf, partsOfSpans } from "./over-ranges.ts";
 import { OwnValues } from "./own-writes.ts";
 import { refreshBasis } from "./refresh.ts";
 import { SearchTime } from "./search-time.ts";
+import { sortedSpans, spansBetween } from "./span-set.ts";
 import { Spool } from "./spill/spool.ts";
 import { WriteStack } from "./spill/write-stack.ts";
 import { TransactionCommit } from "./transaction-commit.ts";
@@ -346,6 +348,14 @@ export class Transaction implements KvTransaction {
 
   discardReads(): void {
     if (this.writeCount === 0) this.#snapshot.discardReads();
+  }
+
+  keepPrivate(spans: readonly Span[]): void {
+    if (this.#isolation !== "serializable") return;
+    const laid = this.#ahead?.intents.writtenSpans ?? [];
+    const isWritten = (span: Span): boolean =>
+      this.#buffer.hasWithin(span) || laid.some((one) => spansOverlap(one, span));
+    if (!spansBetween(sortedSpans(spans)).some(isWritten)) this.#snapshot.uncheckReads();
   }
 
   copyFrom(spans: readonly Span[] | undefined): void {

@@ -27,7 +27,7 @@ test("gives just the keys that came after a savepoint, in whatever order the req
   );
 });
 
-test("of many keys, gives just those in a span, while keys come and go", () => {
+test("of many keys, takes out just those in a span, while keys come and go", () => {
   const key = fc.uint8Array({ minLength: 1, maxLength: 2 });
   const step = fc.tuple(fc.constantFrom("add", "remove", "ask"), key, fc.option(key));
   fc.assert(
@@ -41,7 +41,9 @@ test("of many keys, gives just those in a span, while keys come and go", () => {
         else {
           const isWithin = (name: string) => name >= from && (!end || name < keyString(end));
           const expected = [...owned.names].filter(isWithin).sort();
-          expect(owned.within({ start, end: end ?? undefined })).toEqual(expected);
+          const others = [...owned.names].filter((name) => !isWithin(name)).sort();
+          expect(owned.takeWithin({ start, end: end ?? undefined }).toSorted()).toEqual(expected);
+          expect([...owned.names].sort()).toEqual(others);
         }
       }
     }),

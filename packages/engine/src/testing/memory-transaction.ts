@@ -3,6 +3,7 @@ import { hex, keyAfter } from "#base/bytes.ts";
 import { SqlError } from "#base/errors.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
+import { containsKey } from "#base/spans.ts";
 import type {
   BeginOptions,
   CommitOutcome,
@@ -332,6 +333,12 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
 
   discardReads(): void {
     if (this.writeCount === 0) this.#clearReads();
+  }
+
+  keepPrivate(spans: readonly Span[]): void {
+    const written = [...this.#log.map(({ key }) => key), ...this.#ahead.keys()];
+    const isPrivate = (key: string) => spans.some((span) => containsKey(span, keyBytes(key)));
+    if (written.every(isPrivate)) this.#clearReads();
   }
 
   #clearReads(): void {

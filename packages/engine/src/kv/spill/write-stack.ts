@@ -2,9 +2,9 @@ import { assert } from "#base/assert.ts";
 import { SqlError } from "#base/errors.ts";
 import { maxTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
-import { keyMin, wholeSpan } from "#base/keys.ts";
+import { wholeSpan } from "#base/keys.ts";
 import { containsKey, containsSpan } from "#base/spans.ts";
-import { sortedSpans } from "#kv/span-set.ts";
+import { sortedSpans, spansBetween } from "#kv/span-set.ts";
 import { WriteBuffer } from "#kv/write-buffer.ts";
 import type { CommitWrite } from "#range/range-requests.ts";
 import { isWantOfRoom, type SpillSpace } from "#runtime/spill-space.ts";
@@ -280,14 +280,6 @@ export class WriteStack {
 
 function isOnDisk(layer: Layer): layer is SpilledWrites {
   return layer instanceof SpilledWrites;
-}
-
-/** All keys that are in none of these spans, which are in order and apart. */
-function spansBetween(spans: readonly Span[]): readonly Span[] {
-  const starts = [keyMin, ...spans.map(({ end }) => end)];
-  return starts.flatMap((start, at) =>
-    start === undefined ? [] : [{ start, end: spans[at]?.start }],
-  );
 }
 
 function isEmptyIn(layer: Layer, span: Span): boolean {

@@ -12,6 +12,7 @@ import { bindExpression } from "./expression-binding.ts";
 import { coerce } from "./coerce.ts";
 import { bindCreateTableAs, intoOf } from "./create-table-as.ts";
 import { Environment } from "./environment.ts";
+import { refuseForeignTemporaries } from "./foreign-temporaries.ts";
 import { LongWork, nodesAtOnce } from "./long-work.ts";
 import type { Expression } from "./expression.ts";
 import type { OutputColumn } from "./query-plan.ts";
@@ -83,6 +84,7 @@ function bindWith(environment: Environment, statement: ParsedStatement): BoundSt
   // Views have no parameters, so this attempt decides all their types again, and goes the way of the last one.
   if (environment.longWork.views !== undefined) environment.parameters.restart();
   const bound = bindNode(environment, statement);
+  refuseForeignTemporaries(environment, bound);
   if (readsRows(bound)) requirePopulated(environment.tables);
   const columns = rowShape(bound);
   return {

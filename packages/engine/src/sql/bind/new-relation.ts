@@ -4,6 +4,7 @@ import type { SchemaDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import type { OnCommitAction, RangeVar } from "#sql/parse/ast.ts";
 import { freeName, type NameParts } from "./constraint-name.ts";
 import type { Environment } from "./environment.ts";
+import { isOfOtherSession } from "./foreign-temporaries.ts";
 import { refuseTakenType } from "./named-type.ts";
 
 export interface NewRelation {
@@ -35,6 +36,13 @@ export function schemaFor(
   const position = environment.position(location);
   const { temporarySchema } = environment.catalog;
   const isOwn = schemaname === "pg_temp" || schemaname === temporarySchema;
+  if (schemaname !== undefined && isOfOtherSession(environment, schemaname)) {
+    throw new SqlError(
+      "invalid_table_definition",
+      "cannot create relations in temporary schemas of other sessions",
+      { position },
+    );
+  }
   if (relpersistence !== "t" && (schemaname === undefined || !isOwn)) {
     return creationSchema(environment, schemaname, position);
   }
@@ -116,7 +124,7 @@ export function creationSchema(
 
 /** Whether all that is in the schema is dropped when a session ends. */
 export function isTemporary({ catalog }: Environment, schemaName: string): boolean {
-  return catalog.snapshot.findSchema(schemaName)?.temporaryOn !== undefined;
+  return catalog.snapshot.isTemporary({ schemaName });
 }
 
 /** The schema that SET SCHEMA names, for something that is in the schema `from`. */

@@ -540,8 +540,8 @@ export class StatementRun {
     table: TableDescriptor,
     { mayWait = true, mode = "exclusive", mayStay = false }: TableLockOptions = {},
   ): Promise<void> {
-    // The lock would move the snapshot, which a changed row that was read before makes a conflict.
-    if (this.catalog.isNew(table)) return;
+    // Nobody else writes there. The lock would move the snapshot, which a changed row that was read before makes a conflict.
+    if (this.catalog.isNew(table) || this.catalog.snapshot.isTemporary(table)) return;
     // It checks all that was read before, too, and a statement may lock thousands of tables.
     await this.pacer.pace();
     if (mode !== "shareUpdateExclusive") this.company.mayKeepOthersWaiting = true;

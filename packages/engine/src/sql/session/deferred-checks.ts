@@ -47,6 +47,9 @@ async function finishAndCommit(
   if (state.temporaries.isUsed) await emptyTemporaries(state);
   const changesSchema = state.transaction?.catalog.isChanged === true;
   if (changesSchema) await finishSchemaChange(state);
+  if (state.temporaries.isUsed && state.transaction !== undefined) {
+    state.temporaries.keepPrivate(state.transaction);
+  }
   const notifications = state.transaction?.notifications;
   const committing = state.commit();
   if (changesSchema) state.engine.schemaCommits.add(committing);

@@ -381,7 +381,7 @@ export function requireWritable(transaction: SqlTransaction, query: PlannedQuery
 }
 
 function changesTemporary({ catalog }: SqlTransaction, { onlyChanged }: PlannedQuery): boolean {
-  return catalog.snapshot.findSchema(onlyChanged?.schemaName ?? "")?.temporaryOn !== undefined;
+  return onlyChanged !== undefined && catalog.snapshot.isTemporary(onlyChanged);
 }
 
 export function readOnlyError(command: string): SqlError {

@@ -20,7 +20,11 @@ export function pollForQuery(
 ): Promise<void> | undefined {
   const transaction = state.requireTransaction();
   const onlyReads = query.isReadOnly && query.lockingPhrase === undefined;
-  if (sharesSnapshot(transaction)) return pollAtStart(transaction, onlyReads);
+  if (sharesSnapshot(transaction)) {
+    const changed = transaction.hasRun === "queries" || onlyReads ? undefined : query.onlyChanged;
+    const isPrivate = changed !== undefined && transaction.catalog.snapshot.isTemporary(changed);
+    return pollAtStart(transaction, onlyReads || isPrivate);
+  }
   const readsOthers = query.tables.length > 1;
   // A bulk insert cannot begin again once it has written ahead.
   const isWanted =
@@ -57,10 +61,13 @@ function mayGiveSeveral(plan: QueryPlan): boolean {
 /** Call it before the statement takes a lock or reads. A second call does nothing. */
 export function pollForSchemaChange(
   transaction: SqlTransaction,
-  { kind }: Statement,
+  statement: Statement,
 ): Promise<void> | undefined {
+  const { kind } = statement;
   const fills = kind === "createTableAs" || kind === "refreshView";
-  if (sharesSnapshot(transaction)) return pollAtStart(transaction, fills);
+  if (sharesSnapshot(transaction)) {
+    return pollAtStart(transaction, fills || changesTemporary(transaction, statement));
+  }
   return fills ? transaction.kv.endUncertainty() : undefined;
 }
 
@@ -89,11 +96,21 @@ export async function withSteadySnapshot<Result>(
   }
 }
 
+function changesTemporary(
+  { catalog: { snapshot } }: SqlTransaction,
+  statement: Statement,
+): boolean {
+  if (statement.kind === "createTable")
+    return snapshot.isTemporary({ schemaName: statement.schema });
+  const isEmptied = statement.kind === "truncate" || statement.kind === "dropTable";
+  return isEmptied && statement.tables.every((table) => snapshot.isTemporary(table));
+}
+
 function sharesSnapshot({ isInBlock, isReadCommitted }: SqlTransaction): boolean {
   return isInBlock && !isReadCommitted;
 }
 
-/** A serializable block that writes fails anyway if what it has read changes. */
+/** A serializable block that writes other than temporary tables fails anyway if what it has read changes. */
 function pollAtStart(
   { hasRun, isolation, kv }: SqlTransaction,
   mayOutlastChanges: boolean,

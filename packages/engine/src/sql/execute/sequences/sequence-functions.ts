@@ -48,13 +48,8 @@ function sequenceOf(oid: number, { catalog }: StatementRun): SequenceDescriptor 
 }
 
 /** A read-only transaction may write temporary tables, and so number their rows. */
-function requireWritable(
-  run: StatementRun,
-  { schemaName }: SequenceDescriptor,
-  name: string,
-): void {
-  if (!run.isReadOnly || run.catalog.snapshot.findSchema(schemaName)?.temporaryOn !== undefined)
-    return;
+function requireWritable(run: StatementRun, sequence: SequenceDescriptor, name: string): void {
+  if (!run.isReadOnly || run.catalog.snapshot.isTemporary(sequence)) return;
   throw new SqlError(
     "read_only_sql_transaction",
     `cannot execute ${name}() in a read-only transaction`,

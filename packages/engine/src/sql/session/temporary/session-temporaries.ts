@@ -1,11 +1,12 @@
 import { SqlError } from "#base/errors.ts";
-import { tableSpan } from "#base/keys.ts";
+import { catalogSpan, statisticsSpan, tableSpan } from "#base/keys.ts";
 import type { Span } from "#base/ids.ts";
 import { roleName } from "#catalog/builtin-objects.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { StoredRelation } from "#catalog/relations.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import type { TransactionCatalog } from "#catalog/transaction-catalog.ts";
+import type { KvTransaction } from "#kv/api.ts";
 import { intoOf } from "#sql/bind/create-table-as.ts";
 import type { Node, RangeVar } from "#sql/parse/ast.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
@@ -105,6 +106,14 @@ export class SessionTemporaries {
         ({ rest } = chunk);
       }
     }
+  }
+
+  /** A report that only fills temporary tables has no conflict with those who change what it has read. Call it last before the commit. */
+  keepPrivate({ catalog, kv }: { catalog: TransactionCatalog; kv: KvTransaction }): void {
+    const ids = catalog.touchedOnlyIn(this.name) ?? [];
+    if (ids.length === 0) return;
+    // Statistics only choose among plans.
+    kv.keepPrivate([catalogSpan, statisticsSpan, ...ids.map((id) => tableSpan(id))]);
   }
 
   /** The session's tables that a commit changes. There is seldom one, and each commit asks. */
