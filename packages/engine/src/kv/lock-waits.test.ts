@@ -1,6 +1,14 @@
 import { describe, expect, test, vi } from "vitest";
+import { advisoryLockKey } from "#base/keys.ts";
 import { SimRandom } from "#runtime/sim/sim-random.ts";
-import { isDoneWithin, key, lock, readCommitted, threeRanges } from "#testing/locking-clients.ts";
+import {
+  forUpdate,
+  isDoneWithin,
+  key,
+  lock,
+  readCommitted,
+  threeRanges,
+} from "#testing/locking-clients.ts";
 import type { SimCluster } from "#testing/sim-cluster.ts";
 import type { KvTransaction } from "./api.ts";
 
@@ -66,7 +74,7 @@ describe("a circle of waits", () => {
     expect(await run(false)).toBeGreaterThan(0);
   });
 
-  test("is found where one of it only stands behind another in a queue", async () => {
+  test("is found where one of it only stands behind another in the queue for an advisory lock", async () => {
     const cluster = await threeRanges(68);
     const { time } = cluster;
     const behind = cluster.kv(1).begin(readCommitted);
@@ -75,10 +83,11 @@ describe("a circle of waits", () => {
     const writer = cluster.kv(2).begin(readCommitted);
     await time.runFor(10);
     const sharer = cluster.kv(3).begin(readCommitted);
-    await time.run(lock(sharer, "a", { strength: "share" }));
-    const written = lock(writer, "a");
+    const advisory = [advisoryLockKey({ classId: 0, objectId: 1, isPair: false })];
+    await time.run(sharer.lock(advisory, { ...forUpdate, strength: "share" }));
+    const written = writer.lock(advisory, forUpdate);
     await time.runFor(50);
-    const shared = lock(behind, "a", { strength: "share" });
+    const shared = behind.lock(advisory, { ...forUpdate, strength: "share" });
     await expect(time.run(lock(sharer, "k"))).rejects.toMatchObject({
       condition: "deadlock_detected",
     });

@@ -34,6 +34,8 @@ const blockersMax = 16;
 const keysNamedMax = 64;
 /** Fewer keys of a transaction are released one by one in any case. */
 const manyKeys = 1_024;
+/** Who waits for a holder that has had a row for so long keeps nobody else waiting. */
+const longHoldMs = 500;
 
 export interface ListedLocks {
   readonly records: readonly Omit<LockRecord, "rangeId">[];
@@ -46,6 +48,8 @@ export interface ListedLocks {
  * - No two transactions hold the same key in conflicting strengths.
  * - A transaction that waits for a key gets it before all later ones that conflict with it. A holder that
  *   wants a stronger lock goes first, because the others wait for it anyway.
+ * - At a row, that order ends where a holder stays long. Otherwise one DELETE behind an import would stop all who insert children of
+ *   that row, and close cycles that PostgreSQL does not have, which lets them pass at once.
  * - A request may leave its place in the queue temporarily. The place is kept, and conflicting transactions
  *   wait behind it.
  * - A table lock is one key in each of the table's ranges. Transactions that write to the table or lock a row
@@ -113,7 +117,9 @@ export class LockTable {
       return true;
     }
     const by = tagName(place.owner.transactionId);
-    if (isBlocked(entry, by, place.strength, findPlace(entry, by, place.strength))) return false;
+    const waiter = findPlace(entry, by, place.strength);
+    const passesUpToMs = isRow(place.key) ? nowMs - longHoldMs : -Infinity;
+    if (isBlocked(entry, by, place.strength, waiter, passesUpToMs)) return false;
     // Nothing changes for the only holder if it asks for what it has.
     const own = entry.isShared ? entry.holders[0] : undefined;
     if (own?.by === by && !isWeaker(strengthOf(own), place.strength)) return true;
@@ -165,7 +171,8 @@ export class LockTable {
   blockersOf({ key, owner, strength }: LockPlace): readonly LockOwner[] {
     const entry = this.#keys.get(keyString(key));
     if (entry === undefined) return [];
-    return findBlockers(entry, tagName(owner.transactionId), strength, blockersMax);
+    const options = { holdersMax: blockersMax, mayPass: isRow(key) };
+    return findBlockers(entry, tagName(owner.transactionId), strength, options);
   }
 
   /**
@@ -465,4 +472,9 @@ export class LockTable {
     names?.delete(name);
     if (names?.size === 0) this.#owned.delete(by);
   }
+}
+
+/** Advisory locks keep their order, as in PostgreSQL. */
+function isRow(key: Uint8Array): boolean {
+  return tableIdOf(key) !== undefined;
 }

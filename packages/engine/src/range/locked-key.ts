@@ -1,5 +1,5 @@
 import { assert } from "#base/assert.ts";
-import type { LockOwner, LockStrength } from "./lock-owner.ts";
+import { isTableLock, type LockOwner, type LockStrength } from "./lock-owner.ts";
 import { tagName } from "./transaction-id.ts";
 
 /** A place in the queue for a key. */
@@ -112,13 +112,14 @@ export function isOwned({ holders, queue }: LockedKey, by: string): boolean {
 
 /**
  * Whether a holder of the key or an earlier one in the queue is in the way. `place`: in the queue; one that has none, as a
- * write, comes last.
+ * write, comes last. Those in the queue do not count whom a holder excludes that has had the key since `passesUpToMs`.
  */
 export function isBlocked(
   { holders, queue }: LockedKey,
   by: string,
   strength: LockStrength,
   place?: Waiter,
+  passesUpToMs = -Infinity,
 ): boolean {
   let isHeld = false;
   for (const holder of holders) {
@@ -128,9 +129,17 @@ export function isBlocked(
   if (isHeld) return false;
   for (const waiter of queue) {
     if (waiter === place) break;
-    if (waiter.by !== by && excludes(waiter.strength, strength)) return true;
+    if (waiter.by === by || !excludes(waiter.strength, strength)) continue;
+    if (!isStuck(waiter, holders, passesUpToMs)) return true;
   }
   return false;
+}
+
+/** Nobody passes one that waits for a table: it is there to keep new writers out. */
+function isStuck({ by, strength }: Waiter, holders: readonly Holder[], upToMs: number): boolean {
+  const keepsOut = (holder: Holder): boolean =>
+    holder.sinceMs <= upToMs && holder.by !== by && excludes(strengthOf(holder), strength);
+  return !isTableLock(strength) && holders.some(keepsOut);
 }
 
 /**
@@ -138,13 +147,14 @@ export function isBlocked(
  * in the queue, if that excludes it and waits for further holders.
  *
  * The rest of the queue waits for the same holders, so no deadlock depends on it. To name it would make every search as long as
- * the queue, and two that are queued anew in the other order would seem to wait for each other.
+ * the queue, and two that are queued anew in the other order would seem to wait for each other. Nor does one depend on those
+ * that the lock will pass, if `mayPass`.
  */
 export function findBlockers(
   entry: LockedKey,
   by: string,
   strength: LockStrength,
-  holdersMax: number,
+  { holdersMax, mayPass }: { readonly holdersMax: number; readonly mayPass: boolean },
 ): readonly LockOwner[] {
   const blockers: LockOwner[] = [];
   const tolerated = new Set<LockStrength>();
@@ -157,7 +167,9 @@ export function findBlockers(
   if (isHeld || tolerated.size === 0) return blockers;
   const place = findPlace(entry, by, strength);
   const leading = new Set(
-    excluded[strength].filter((other) => excluded[other].some((held) => tolerated.has(held))),
+    excluded[strength]
+      .filter((other) => !mayPass || isTableLock(other))
+      .filter((other) => excluded[other].some((held) => tolerated.has(held))),
   );
   for (const waiter of entry.queue) {
     if (waiter === place || leading.size === 0) break;
