@@ -215,6 +215,12 @@ const clusterFeatures: readonly ClusterFeature[] = [
     sentence:
       "SKIP LOCKED passes the rows that others hold together, not with a round trip for each.",
   },
+  {
+    clusterVersion: 18,
+    name: "Job queues with workers on all nodes",
+    sentence:
+      "A shard's leaseholder picks the jobs for SKIP LOCKED, so workers on other nodes get their turn.",
+  },
 ];
 
 /** What comes with raising a cluster from one version to another. */

@@ -172,6 +172,10 @@ export interface TableLockOptions extends Pick<LockOptions, "timeoutMs" | "maySt
   readonly strength?: TableLockStrength;
 }
 
+export interface LookOptions extends Pick<LockOptions, "strength" | "skipsChanged"> {
+  readonly count: number;
+}
+
 export interface LockedKeys {
   /** In the order of the keys, as the transaction sees them from now on; undefined for missing keys. */
   readonly values: readonly (Uint8Array | undefined)[];
@@ -482,10 +486,10 @@ export interface KvTransaction {
   /** Whether some transaction has locked the key, as far as this node knows without asking. */
   isContended(key: Uint8Array): boolean;
   /**
-   * The places of keys that others hold against this strength, among up to 1,000. It locks nothing, and may leave out any of them, as
-   * it does all before cluster version 17.
+   * The places of keys that a lock with these options would skip, among up to 1,000. It may leave out any of them, as it does all
+   * before cluster version 17. Where it can, it locks the first `count` of the others; call `lock` for those all the same.
    */
-  findHeld(keys: readonly Uint8Array[], strength: LockStrength): Promise<ReadonlySet<number>>;
+  findHeld(keys: readonly Uint8Array[], options: LookOptions): Promise<ReadonlySet<number>>;
 
   /**
    * Locks one key and reads its newest value, whatever the snapshot, which stays. A first write of the key after this conflicts

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { key, lock, readCommitted, threeRanges } from "#testing/locking-clients.ts";
+import { key, lock, put, readCommitted, threeRanges } from "#testing/locking-clients.ts";
 
 test("a look finds the keys that others hold against it, in any order and across a split that is news, and locks none", async () => {
   const cluster = await threeRanges(71);
@@ -13,7 +13,7 @@ test("a look finds the keys that others hold against it, in any order and across
   expect((await time.run(splits.splitAt(key("c")))).kind).toBe("done");
   const names = [..."xkeab"];
   const heldAgainst = async (strength: "update" | "share") => {
-    const held = await time.run(own.findHeld(names.map(key), strength));
+    const held = await time.run(own.findHeld(names.map(key), { strength, count: 1 }));
     return names.filter((_, at) => held.has(at)).join("");
   };
   expect(await heldAgainst("update")).toBe("xeb");
@@ -30,10 +30,38 @@ test("a look does not count the locks of a node that is gone", async () => {
       cluster
         .kv(2)
         .begin(readCommitted)
-        .findHeld([key("a")], "update"),
+        .findHeld([key("a")], { strength: "update", count: 0 }),
     );
   expect([...(await look())]).toEqual([0]);
   cluster.crash(3);
   await time.runFor(20_000);
   expect([...(await look())]).toEqual([]);
+});
+
+test("a look in one range locks the first free keys in its own order, until its transaction ends or rolls back", async () => {
+  const cluster = await threeRanges(73);
+  const { time } = cluster;
+  const names = [..."gfedcba"];
+  await time.run(put(cluster.kv(1), Object.fromEntries(names.map((name) => [name, "new"]))));
+  await time.run(lock(cluster.kv(3).begin(readCommitted), "g"));
+  const own = cluster.kv(2).begin(readCommitted);
+  await time.run(own.get(key("a")));
+  await time.run(put(cluster.kv(1), { e: "done" }));
+  const pick = async (skipsChanged: boolean) => {
+    const options = { strength: "update", count: 2, skipsChanged } as const;
+    const held = await time.run(own.findHeld(names.map(key), options));
+    return names.filter((_, at) => held.has(at)).join("");
+  };
+  const locked = async () => {
+    await time.runFor(100);
+    const looker = cluster.kv(1).begin(readCommitted);
+    const held = await time.run(looker.findHeld(names.map(key), { strength: "update", count: 0 }));
+    return names.filter((_, at) => held.has(at)).join("");
+  };
+  const savepoint = own.savepoint();
+  expect([await pick(true), await locked()]).toEqual(["ge", "gfd"]);
+  own.rollbackTo(savepoint);
+  expect([await pick(false), await locked()]).toEqual(["g", "gfe"]);
+  own.rollback();
+  expect(await locked()).toBe("g");
 });

@@ -1,20 +1,26 @@
 import { MalformedBytes, type ByteReader } from "#base/byte-reader.ts";
 import type { ByteWriter } from "#base/byte-writer.ts";
-import type { LockRequest } from "#range/range-requests.ts";
+import type { LockPick, LockRequest } from "#range/range-requests.ts";
 import type { LockedResponse } from "#range/range-responses.ts";
 import { readOwner, readStrength, writeOwner, writeStrength } from "#range/lock-owner.ts";
 import { readReaderIds, writeReaderIds } from "./transaction-codec.ts";
 
 /** Requests for row locks, and their answers, in bytes. */
 
-/** `look` is sent since cluster version 17. */
-const conflicts = ["wait", "fail", "skip", "look"] as const;
+/** `look` is sent since cluster version 17. `pick` stands for a look with one, since version 18. */
+const conflicts = ["wait", "fail", "skip", "look", "pick"] as const;
 
 export function writeLockRequest(writer: ByteWriter, request: LockRequest): void {
   writeOwner(writer, request.owner);
   writeStrength(writer, request.strength);
   writer.varint(request.savepoints);
-  writer.u8(conflicts.indexOf(request.conflict)).varint(request.waitMs);
+  const { pick } = request;
+  writer.u8(conflicts.indexOf(pick === undefined ? request.conflict : "pick"));
+  if (pick !== undefined) {
+    writer.varint(pick.count).boolean(pick.unchangedSince !== undefined);
+    if (pick.unchangedSince !== undefined) writer.timestamp(pick.unchangedSince);
+  }
+  writer.varint(request.waitMs);
   writeReaderIds(writer, request.ended, request.mayShorten);
   writeKeys(writer, request.keys);
 }
@@ -25,6 +31,7 @@ export function readLockRequest(reader: ByteReader): LockRequest {
   const savepoints = reader.varint();
   const conflict = conflicts[reader.u8()];
   if (conflict === undefined) throw new MalformedBytes("what to do about a lock");
+  const pick = conflict === "pick" ? readPick(reader) : undefined;
   const waitMs = reader.varint();
   const { ids: ended, shortening } = readReaderIds(reader);
   const keys = readKeys(reader);
@@ -33,12 +40,18 @@ export function readLockRequest(reader: ByteReader): LockRequest {
     owner,
     strength,
     savepoints,
-    conflict,
+    conflict: conflict === "pick" ? "look" : conflict,
+    pick,
     waitMs,
     ended,
     keys,
     ...shortening,
   };
+}
+
+function readPick(reader: ByteReader): LockPick {
+  const count = reader.varint();
+  return { count, unchangedSince: reader.boolean() ? reader.timestamp() : undefined };
 }
 
 export function writeLocked(writer: ByteWriter, response: LockedResponse): void {

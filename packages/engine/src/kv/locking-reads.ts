@@ -2,7 +2,7 @@ import { assert } from "#base/assert.ts";
 import { compareBytes } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { HlcClock } from "#range/hlc-clock.ts";
-import type { Isolation, LockedKeys, LockOptions } from "./api.ts";
+import type { Isolation, LockedKeys, LockOptions, LookOptions } from "./api.ts";
 import type { CommitDependencies } from "./commit-dependencies.ts";
 import type { WriteStack } from "./spill/write-stack.ts";
 import type { LockedPart, TransactionLocks } from "./transaction-locks.ts";
@@ -43,6 +43,20 @@ export class LockingReads {
       : this.#lock(keys, options);
   }
 
+  findHeld(keys: readonly Uint8Array[], options: LookOptions): Promise<ReadonlySet<number>> {
+    const { locks, snapshot } = this.#parts;
+    const unchangedSince = this.#skipsChanged(options) ? snapshot.timestamp : undefined;
+    return locks.findHeld(keys, {
+      strength: options.strength,
+      count: options.count,
+      unchangedSince,
+    });
+  }
+
+  #skipsChanged({ skipsChanged }: Pick<LockOptions, "skipsChanged">): boolean {
+    return skipsChanged === true && this.#parts.isolation !== "repeatableRead";
+  }
+
   async #lockInPassing(keys: readonly Uint8Array[], options: LockOptions): Promise<LockedKeys> {
     const { locks } = this.#parts;
     const mark = locks.savepoint();
@@ -53,7 +67,7 @@ export class LockingReads {
   }
 
   async #lock(keys: readonly Uint8Array[], options: LockOptions): Promise<LockedKeys> {
-    const { isolation, locks, snapshot, buffer, dependencies } = this.#parts;
+    const { locks, snapshot, buffer, dependencies } = this.#parts;
     const knownAt = options.isWithoutValues === true ? snapshot.timestamp : undefined;
     const allowance = new ValueAllowance(
       options.isWithoutValues === true ? { onlyExistence: true } : options,
@@ -61,7 +75,7 @@ export class LockingReads {
     const values = keys.map((key) => allowance.keep(buffer.find(key)?.value));
     const hasOwn = values.some((value) => value !== undefined);
     if (hasOwn && !dependencies.isSettled) await dependencies.settle();
-    const skipsChanged = options.skipsChanged === true && isolation !== "repeatableRead";
+    const skipsChanged = this.#skipsChanged(options);
     const skipped = new Set<number>();
     let left = [...keys.keys()].sort((a, b) => compareBytes(keyAt(keys, a), keyAt(keys, b)));
     let keysMax = Infinity;

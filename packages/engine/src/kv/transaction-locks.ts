@@ -20,6 +20,7 @@ import type { BeginOptions, LockOptions } from "./api.ts";
 import type { TransactionNode } from "./commit-plan.ts";
 import { expectationsOf, isCheckedForChanges, type Seen } from "./expectations.ts";
 import { GrantedLocks, type Grant } from "./granted-locks.ts";
+import { findHeldKeys, type WantedLock } from "./held-keys.ts";
 import type { LockingTransaction } from "./lock-waits.ts";
 import { spanCovering, isMoved, overRanges, partsOfSpans } from "./over-ranges.ts";
 import type { SearchTime } from "./search-time.ts";
@@ -95,10 +96,6 @@ export class TransactionLocks {
     this.#searchTime = searchTime;
     this.#options = options;
     node.lockWaits.add(this.#transaction);
-  }
-
-  get owner(): LockOwner {
-    return this.#transaction.owner;
   }
 
   /** About how many keys it holds. */
@@ -202,6 +199,21 @@ export class TransactionLocks {
     } finally {
       this.#transaction.wait = undefined;
     }
+  }
+
+  /** See `KvTransaction.findHeld`. */
+  async findHeld(
+    keys: readonly Uint8Array[],
+    wanted: Pick<WantedLock, "strength" | "count" | "unchangedSince">,
+  ): Promise<ReadonlySet<number>> {
+    if (this.#releasing !== undefined) await this.#releasing;
+    return findHeldKeys(this.#node, keys, {
+      owner: this.#transaction.owner,
+      savepoints: this.#savepoints,
+      signal: this.#options.signal,
+      locking: ({ location, items }) => this.#note(location, items),
+      ...wanted,
+    });
   }
 
   /** Waits for as long as it takes. */

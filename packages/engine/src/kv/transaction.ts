@@ -19,6 +19,7 @@ import type {
   KvTransaction,
   LockedKeys,
   LockOptions,
+  LookOptions,
   LockStrength,
   NewestValue,
   ReadOptions,
@@ -35,7 +36,6 @@ import { commitBasis, isCheckedAsWrite, type Seen } from "./commit-basis.ts";
 import { tookTooLong } from "./commit-errors.ts";
 import { CommitDependencies } from "./commit-dependencies.ts";
 import type { TransactionNode } from "./commit-plan.ts";
-import { findHeldKeys } from "./held-keys.ts";
 import { LockingReads } from "./locking-reads.ts";
 import { firstOf, partsOfSpans } from "./over-ranges.ts";
 import { OwnValues } from "./own-writes.ts";
@@ -287,10 +287,9 @@ export class Transaction implements KvTransaction {
     return this.#node.locks.has(key);
   }
 
-  findHeld(keys: readonly Uint8Array[], strength: LockStrength): Promise<ReadonlySet<number>> {
+  findHeld(keys: readonly Uint8Array[], options: LookOptions): Promise<ReadonlySet<number>> {
     this.#expectWritable("lock rows");
-    const { owner } = this.#lockTable();
-    return findHeldKeys(this.#node, keys, { owner, strength, signal: this.#options.signal });
+    return this.#lockingReads().findHeld(keys, options);
   }
 
   async lockNewest(key: Uint8Array, timeoutMs: number): Promise<NewestValue> {

@@ -378,7 +378,7 @@ export interface WithholdRequest {
 export interface LockRequest {
   readonly kind: "lock";
   readonly owner: LockOwner;
-  /** In key order; at most lockKeysMax. */
+  /** In key order, unless there is a `pick`; at most lockKeysMax. */
   readonly keys: readonly Uint8Array[];
   readonly strength: LockStrength;
   /** How many savepoints the transaction has set so far. */
@@ -388,6 +388,8 @@ export interface LockRequest {
    * keys that others hold, as skipped ones.
    */
   readonly conflict: "wait" | "fail" | "skip" | "look";
+  /** Only with `look`, and since cluster version 18. */
+  readonly pick?: LockPick | undefined;
   readonly waitMs: number;
   /**
    * Transactions that were in the way and are over according to their own nodes. Their locks are released.
@@ -404,6 +406,17 @@ export interface LockRequest {
   readonly isUnderTableLock?: boolean | undefined;
   /** The owner has read the keys at this time, so values that are no newer may be left out. Nor does this travel. */
   readonly knownAt?: Timestamp | undefined;
+}
+
+/**
+ * Makes a look lock the first free keys, in the order of the request. Between a look and a lock, workers that are nearer to the
+ * leaseholder would take them each time.
+ */
+export interface LockPick {
+  /** The look ends when it has locked so many. With 0 it locks none, and goes through all keys. */
+  readonly count: number;
+  /** Keys that were written after this time, or are being written, are skipped too. */
+  readonly unchangedSince: Timestamp | undefined;
 }
 
 /** How long a request keeps its place in the queue after it was told to ask again. */

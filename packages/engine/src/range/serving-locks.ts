@@ -87,20 +87,41 @@ export class ServingLocks {
     return this.#read(request, skipped, signal);
   }
 
-  #look({ keys, owner, strength, savepoints }: LockRequest): RangeResponse {
+  #look(request: LockRequest): RangeResponse {
+    const { keys, owner, strength, savepoints, pick } = request;
     const { locks, node } = this.#range;
-    const isHeld = (key: Uint8Array): boolean =>
-      locks
-        .blockersOf({ key, owner, strength, savepoints })
-        .some((each) => !this.#isOrphaned(each));
+    const { count = 0, unchangedSince } = pick ?? {};
+    const isHeld = (place: LockPlace): boolean =>
+      count > 0
+        ? !this.#acquire(place)
+        : locks.blockersOf(place).some((each) => !this.#isOrphaned(each));
+    const skipped: number[] = [];
+    for (const [at, key] of keys.entries()) {
+      const isChanged = unchangedSince !== undefined && this.#isChanged(key, unchangedSince);
+      if (isChanged || isHeld({ key, owner, strength, savepoints })) skipped.push(at);
+      else if (at + 1 - skipped.length === count) break;
+    }
     return {
       kind: "locked",
       values: [],
       timestamp: node.hlc.now(),
       isCertain: false,
       writtenAt: zeroTimestamp,
-      skipped: keys.flatMap((key, at) => (isHeld(key) ? at : [])),
+      skipped,
     };
+  }
+
+  /** Whether the key has a version after the timestamp, or is likely to get one. */
+  #isChanged(key: Uint8Array, since: Timestamp): boolean {
+    const { node, latches, finished } = this.#range;
+    if (node.store.changes.hasNewer(key, since)) return true;
+    if (latches.findWriterOfKeys([key], node.hlc.now()) !== undefined) return true;
+    const intent = node.store.intentCount === 0 ? undefined : node.store.intentAt(key);
+    if (intent === undefined) return false;
+    const outcome = finished.outcomeOf(intent.transaction.id);
+    // The rows of a load are intents for a long time after its commit.
+    if (outcome === undefined) return isBefore(since, intent.timestamp);
+    return outcome.kind === "committed" && isBefore(since, outcome.timestamp);
   }
 
   /** The key at which to wait for the table. Commits wait there anyway. */

@@ -24,18 +24,19 @@ interface CompiledLock {
   readonly key: RowMaker;
 }
 
-/** After so many tries in which rows were skipped, it asks which of the next ones others hold. */
-const skipsBeforeLook = 2;
 const lookedRowsMax = 256;
 
 /**
  * Locks the stored rows behind each row that comes through; SKIP LOCKED leaves out those it cannot have. Under a LIMIT it tries
- * only as many as are still wanted, so each job of another worker would take a round trip without a look ahead.
+ * only as many as are still wanted. Each job that another worker holds or has finished would take a round trip then, and a
+ * worker far from the leaseholder would never reach the head of its queue. So once it has skipped one, it looks ahead.
  */
 export class LockRowsOperator implements Operator {
   readonly #input: Operator;
   readonly #locks: readonly CompiledLock[];
   readonly #wanted: WantedRows | undefined;
+  /** A look may lock rows, since nothing else can keep them out of the result. */
+  readonly #picks: boolean;
   readonly #writer = new KeyWriter();
 
   constructor(
@@ -46,6 +47,7 @@ export class LockRowsOperator implements Operator {
   ) {
     this.#input = input;
     this.#wanted = wanted;
+    this.#picks = plan.locks.length === 1 && plan.locks[0]?.conflict === "skip";
     this.#locks = plan.locks.map((lock) => ({
       // The rows were read at the snapshot. Another worker of a queue may have finished with one since.
       lock: {
@@ -62,20 +64,22 @@ export class LockRowsOperator implements Operator {
     let left = await this.#count(frame);
     if (left <= 0) return;
     const rowsMax = this.#wanted?.withTies === true ? 1 : batchRowsMax;
-    let skips = 0;
+    let hasSkipped = false;
     for await (const batch of this.#input.run(frame)) {
       for (let [ahead, at] = [batch, 0]; at < ahead.length;) {
-        const count = Math.min(left, rowsMax);
-        if (skips >= skipsBeforeLook && count < Math.min(ahead.length - at, lookedRowsMax)) {
-          const free = await this.#notHeld(ahead.slice(at, at + lookedRowsMax), frame);
-          [ahead, at] = [free.concat(ahead.slice(at + lookedRowsMax)), 0];
-          if (free.length > 0) skips = 0;
-          continue;
+        let count = Math.min(left, rowsMax);
+        // Of several rows, one that has changed would make it try them one by one.
+        if (hasSkipped || (count > 1 && this.#picks)) {
+          const to = at + lookedRowsMax;
+          const free = await this.#notHeld(ahead.slice(at, to), count, frame);
+          [ahead, at] = [free.concat(ahead.slice(to)), 0];
+          if (free.length === 0) continue;
+          count = Math.min(count, free.length);
         }
         const rows = ahead.slice(at, at + count);
         at += rows.length;
         const locked = await this.#lock(rows, frame);
-        if (locked.length < rows.length) skips++;
+        hasSkipped = locked.length < rows.length;
         if (locked.length === 0) continue;
         yield locked;
         left -= locked.length;
@@ -112,16 +116,15 @@ export class LockRowsOperator implements Operator {
     return kept;
   }
 
-  async #notHeld(rows: readonly Row[], frame: Frame): Promise<readonly Row[]> {
+  async #notHeld(rows: readonly Row[], wantedCount: number, frame: Frame): Promise<readonly Row[]> {
     const { transaction, pacer } = frame.run;
     let free = rows;
     for (const { lock, codec, key } of this.#locks) {
       if (lock.conflict !== "skip" || free.length === 0) continue;
       const keys = free.map((row) => this.#key(codec, key.makeSync(row, frame)));
-      const held = await pacer.place.releaseWhile(
-        "lock",
-        transaction.findHeld(keys, lock.strength),
-      );
+      const { strength, skipsChanged = false } = lock;
+      const options = { strength, skipsChanged, count: this.#picks ? wantedCount : 0 };
+      const held = await pacer.place.releaseWhile("lock", transaction.findHeld(keys, options));
       free = free.filter((_, at) => !held.has(at));
     }
     return free;

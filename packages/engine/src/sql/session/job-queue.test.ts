@@ -93,6 +93,7 @@ test("the next job is found without reading those that wait behind it", async ()
 });
 
 test.each([
+  [18, "few requests", 12],
   [17, "few requests", 15],
   [16, "a request for each", 80],
 ])(
@@ -110,5 +111,26 @@ test.each([
     expect(calls.mock.calls.length).toBeGreaterThan(callsMax / 4);
     // To look at a job is not to lock it.
     expect(await time.run(third(next(1)))).toContain("58");
+  },
+);
+
+test.each(["read committed", "serializable"])(
+  "a worker far from the leaseholder gets its batches beside those who are near: %s",
+  async (level) => {
+    const { time, connect } = await open(140, 3_000);
+    const take = `DELETE FROM jobs WHERE id IN (
+      SELECT id FROM jobs ORDER BY id LIMIT 10 FOR UPDATE SKIP LOCKED)`;
+    const sessions = [await connect(1), await connect(1), await connect(2)];
+    const batches = sessions.map(() => 0);
+    let total = 0;
+    const working = sessions.map(async (send, at) => {
+      await send(`SET default_transaction_isolation = '${level}'`);
+      while (total++ < 150) {
+        expect(await send(take)).toBe("DELETE 10");
+        batches[at] = (batches[at] ?? 0) + 1;
+      }
+    });
+    await time.run(Promise.all(working));
+    expect(batches[2]).toBeGreaterThan(10);
   },
 );

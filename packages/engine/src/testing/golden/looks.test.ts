@@ -4,10 +4,9 @@ import { hex } from "#base/bytes.ts";
 import { joined } from "#base/pieces.ts";
 import { decodeRequest, encodeRequest } from "#kv/request-codec.ts";
 
-const file = new URL("looks-v17.json", import.meta.url);
 const bytesOf = (digits: string) => Buffer.from(digits, "hex");
 
-const asked = {
+const look = {
   clock: { wallMs: 1_750_000_002_000, logical: 3 },
   rangeId: 12,
   request: {
@@ -22,7 +21,17 @@ const asked = {
   },
 } as const;
 
-test("a look at the locks of some keys is read, and still written so", () => {
+const pick = { count: 10, unchangedSince: { wallMs: 1_750_000_001_000, logical: 1 } };
+const picking = {
+  ...look,
+  request: { ...look.request, keys: look.request.keys.toReversed(), pick },
+};
+
+test.each([
+  ["looks-v17.json", look],
+  ["picks-v18.json", picking],
+])("the look at locks in %s is read, and still written so", (name, asked) => {
+  const file = new URL(name, import.meta.url);
   const written = { request: hex(joined(encodeRequest(asked))) };
   if (process.env["REWRITE"] === "1") {
     writeFileSync(file, `${JSON.stringify(written, undefined, 2)}\n`);
