@@ -6,7 +6,6 @@ import type { RangeId, Span } from "#base/ids.ts";
 import { tableIdOf, tableSpan } from "#base/keys.ts";
 import { containsKey, containsSpan } from "#base/spans.ts";
 import type { RangeLocation } from "#cluster/range-locations.ts";
-import type { LockOwner } from "#range/lock-owner.ts";
 import {
   lockKeysMax,
   type CommitWrite,

@@ -20,7 +20,6 @@ import type {
   LockedKeys,
   LockOptions,
   LookOptions,
-  LockStrength,
   NewestValue,
   ReadOptions,
   ScanChunk,

@@ -2,7 +2,6 @@ import { afterEach, expect, test, vi } from "vitest";
 import { catalogSpan, wholeSpan } from "#base/keys.ts";
 import { containsKey } from "#base/spans.ts";
 import { IntentWriter } from "#kv/intent-writer.ts";
-import { LockTable } from "#range/lock-table.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import { openSimSpill } from "#testing/sim-spill.ts";
 import { openSplitTable } from "#testing/split-table.ts";
@@ -28,8 +27,7 @@ test("a schema change with many rows writes the catalog last, also where one ran
 });
 
 test("a commit with many parents whose locks were lost finds any one that is gone", async () => {
-  const acquire = vi.spyOn(LockTable.prototype, "acquire");
-  const { time, run, connect } = await openSplitTable({
+  const { cluster, time, run, connect } = await openSplitTable({
     seed: 1,
     statements: [
       "CREATE TABLE p (id int PRIMARY KEY)",
@@ -48,7 +46,7 @@ test("a commit with many parents whose locks were lost finds any one that is gon
   ]) {
     await run("BEGIN ISOLATION LEVEL READ COMMITTED");
     expect(await run(`INSERT INTO c SELECT generate_series(1, ${last})`)).toBe(`INSERT 0 ${last}`);
-    for (const table of new Set(acquire.mock.contexts as LockTable[])) table.forget(wholeSpan);
+    for (const { running } of cluster.upNodes) running.stores.locks.forget(wholeSpan);
     expect(await time.run(other(`DELETE FROM p WHERE id = ${gone}`))).not.toContain("ERROR");
     expect(await run("COMMIT"), `${gone}`).toContain(gone === 0 ? "COMMIT" : "40001");
     await run(`INSERT INTO p VALUES (${gone})`);

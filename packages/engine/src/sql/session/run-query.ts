@@ -1,5 +1,6 @@
 import { isSqlError, SqlError } from "#base/errors.ts";
 import { tablePrefix } from "#base/keys.ts";
+import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { CatalogSnapshot } from "#catalog/snapshot.ts";
 import { StaleCatalog } from "#catalog/transaction-catalog.ts";
 import { isConflict } from "#kv/commit-errors.ts";
@@ -105,7 +106,7 @@ export function newRun(
  * catalog. Under READ COMMITTED, the query runs again with a new snapshot if it meets rows that have changed
  * since it began; so may a transaction's first query at other levels. One that has used up its ReadAllowance runs
  * again by another plan. Nothing has been sent by then.
- * Without `replan`, a change of the query's tables is 40001.
+ * Without `replan`, a change of the query's tables is `OutdatedPlan`.
  */
 export async function startQuery(
   state: SessionState,
@@ -220,16 +221,18 @@ function mayStartAgain(
   return takesLocks && (isSerializable || !transaction.isBlock) && retries.repeatsStatements;
 }
 
+/** A table of a query has changed before the query has shown or written anything. Its statement may be bound again. */
+export class OutdatedPlan extends SqlError {
+  constructor(table: TableDescriptor) {
+    super("serialization_failure", "could not serialize access due to concurrent update", {
+      detail: `The definition of table "${table.name}" changed while the statement ran.`,
+    });
+  }
+}
+
 function requireSameTables({ tables }: PlannedQuery, snapshot: CatalogSnapshot): void {
   const changed = tables.find(({ id, version }) => snapshot.findTableById(id)?.version !== version);
-  if (changed === undefined) return;
-  throw new SqlError(
-    "serialization_failure",
-    "could not serialize access due to concurrent update",
-    {
-      detail: `The definition of table "${changed.name}" changed while the statement ran.`,
-    },
-  );
+  if (changed !== undefined) throw new OutdatedPlan(changed);
 }
 
 function newBulkInsert(state: SessionState): BulkInsert {

@@ -11,11 +11,13 @@ import type {
 import type {
   BoundStatement,
   ExplainExecuteStatement,
+  Statement,
   MaintainStatement,
 } from "#sql/bind/statement.ts";
 import { compileScalar } from "#sql/execute/compile-plan.ts";
 import { Frame } from "#sql/execute/frame.ts";
 import { evaluateOne } from "#sql/execute/operator.ts";
+import type { ParsedStatement } from "#sql/parse/parser.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { runCopyFrom, runCopyTo } from "./run-copy.ts";
 import { runSetConstraints } from "./deferred-checks.ts";
@@ -30,7 +32,7 @@ import { currentQuery, prepareStatement, queryOf } from "./prepare.ts";
 import { runLockTable } from "./run-lock-table.ts";
 import { unknownCursor } from "./current-row.ts";
 import { runDeclare, runFetch } from "./run-portal.ts";
-import { newRun, runQuery } from "./run-query.ts";
+import { newRun, OutdatedPlan, runQuery } from "./run-query.ts";
 import { runConfigureZone, runShowRanges, runShowZone, runSplitAt } from "./run-range-statement.ts";
 import { runControlJob, runShowJobs } from "./run-job-statement.ts";
 import { runSetKnob, runShowKnobs } from "./run-knob-statement.ts";
@@ -56,8 +58,33 @@ import { withSteadySnapshot } from "./steady-snapshot.ts";
 import { SilentSink } from "./temporary/silent-sink.ts";
 import { lockUnlocked, needsLocksFor } from "./unlocked-tables.ts";
 
-/** Runs a statement that is no query. Returns its command tag. */
-export async function runUtility(
+/** These run one query, which cannot be planned again by itself. */
+const kindsAroundQuery: ReadonlySet<Statement["kind"]> = new Set([
+  "copyTo",
+  "declareCursor",
+  "explain",
+]);
+const bindingsMax = 64;
+
+/** Runs a statement that is no query, and was bound from `parsed`. Returns its command tag. */
+export function runParsedUtility(
+  state: SessionState,
+  parsed: ParsedStatement,
+  bound: BoundStatement,
+  invocation: Invocation,
+  bindings = 1,
+): Promise<string> {
+  const running = runUtility(state, bound, invocation);
+  if (!kindsAroundQuery.has(bound.statement.kind) || bindings === bindingsMax) return running;
+  return running.catch(async (error: unknown) => {
+    if (!(error instanceof OutdatedPlan)) throw error;
+    const again = await planStatement(state, parsed, bound.parameterTypeOids);
+    assert(again.kind === "utility", "a statement became a query");
+    return runParsedUtility(state, parsed, again.bound, invocation, bindings + 1);
+  });
+}
+
+async function runUtility(
   state: SessionState,
   bound: BoundStatement,
   invocation: Invocation,
@@ -289,7 +316,7 @@ async function runExplainExecute(
   const whole = { ...parsed, text: state.statementText, node: withQuery(parsed.node) };
   const planned = await planStatement(state, whole, parameterTypeOids);
   assert(planned.kind === "utility", "EXPLAIN is no query");
-  return runUtility(state, planned.bound, { ...invocation, parameters });
+  return runParsedUtility(state, whole, planned.bound, { ...invocation, parameters });
 }
 
 /** Finds the statement that EXECUTE names, and evaluates its arguments. */
@@ -340,7 +367,7 @@ async function planAndRun(
   if (planned.kind === "query") {
     return runQuery(state, planned.query, invocation, () => queryOf(state, prepared));
   }
-  return runUtility(state, planned.bound, invocation);
+  return runParsedUtility(state, parsed, planned.bound, invocation);
 }
 
 function runDeallocate(state: SessionState, statement: DeallocateStatement): string {

@@ -36,7 +36,12 @@ import type {
 import { continuePortal, executeCursor, runFirstRows, startPortal } from "./run-portal.ts";
 import { runPointNow, runQuery } from "./run-query.ts";
 import { runShared } from "./run-shared.ts";
-import { duplicatePrepared, runPrepared, runUtility, unknownPrepared } from "./run-utility.ts";
+import {
+  duplicatePrepared,
+  runParsedUtility,
+  runPrepared,
+  unknownPrepared,
+} from "./run-utility.ts";
 import { planToRun } from "./schema-targets.ts";
 import { SessionState } from "./session-state.ts";
 import type { FoundText, SharedStatement } from "./shared-plans.ts";
@@ -212,7 +217,9 @@ export class SqlSession implements Session {
     if (parameterTypeOids.length > 0) {
       throw new SqlError("undefined_parameter", "there is no parameter $1");
     }
-    if (planned.kind === "utility") return runUtility(state, planned.bound, invocation);
+    if (planned.kind === "utility") {
+      return runParsedUtility(state, parsed, planned.bound, invocation);
+    }
     if (found !== undefined) state.engine.sharedPlans.learn(state, parsed, found.literals);
     return runQuery(state, planned.query, invocation, async () => {
       const again = await planStatement(state, parsed, noParameters);

@@ -28,10 +28,11 @@ test("a statement that begins anew after a wait writes the entries of an index t
 });
 
 test.each([
-  "EXPLAIN ANALYZE UPDATE t SET n = n + 10",
-  "COPY (UPDATE t SET n = n + 10 RETURNING id) TO STDOUT",
-])("%s, which cannot be planned anew, fails instead", async (text) => {
-  expect(await runAcrossIndex(text)).toEqual([expect.stringContaining("40001"), "ROLLBACK"]);
+  ["EXPLAIN ANALYZE UPDATE t SET n = n + 10", "Update on t"],
+  ["COPY (UPDATE t SET n = n + 10 RETURNING id) TO STDOUT", "COPY 2"],
+  ["DECLARE c CURSOR FOR SELECT n FROM t FOR UPDATE; FETCH ALL c", "1\n3\n"],
+])("so does %s, which is bound again", async (text, answer) => {
+  expect(await runAcrossIndex(text)).toEqual([expect.stringContaining(answer), "COMMIT"]);
 });
 
 test.each(["COMMIT", "SET CONSTRAINTS ALL IMMEDIATE; COMMIT"])(
