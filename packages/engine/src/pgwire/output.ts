@@ -4,6 +4,8 @@ import { MessageWriter } from "./message-writer.ts";
 
 /** Results leave in pieces of about this size while a statement is still running. */
 const flushBytes = 32 * 1024;
+/** The first piece of a call that holds its rows back. */
+const heldBackBytes = 1024 * 1024;
 
 /**
  * What a connection has to say: messages gather in `writer` and leave together.
@@ -23,6 +25,7 @@ export class Output {
   /** Pending bytes from before the running call; undefined when none runs. */
   #callMark: number | undefined;
   #hasCallFlushed = false;
+  #pieceBytes = flushBytes;
   /** Pending bytes from before the answer to the latest Bind; undefined when it has left. */
   #bindMark: number | undefined;
 
@@ -53,6 +56,12 @@ export class Output {
   endCall(): void {
     this.#bindMark = undefined;
     this.#callMark = undefined;
+    this.#pieceBytes = flushBytes;
+  }
+
+  /** The running call may well have to be retried, so more of its rows wait for its end. */
+  holdBack(): void {
+    if (!this.#hasCallFlushed) this.#pieceBytes = heldBackBytes;
   }
 
   /** What Bind says follows. */
@@ -76,6 +85,7 @@ export class Output {
       if (this.#callMark !== undefined) {
         this.#callMark = 0;
         this.#hasCallFlushed = true;
+        this.#pieceBytes = flushBytes;
       }
       this.#bindMark = undefined;
       this.#send(this.writer.take());
@@ -84,7 +94,7 @@ export class Output {
   }
 
   flushWhenFull(): boolean {
-    return this.writer.pendingBytes < flushBytes ? !this.#isBehind : this.flush();
+    return this.writer.pendingBytes < this.#pieceBytes ? !this.#isBehind : this.flush();
   }
 
   /** At the end of this turn sends what is complete by then, so that a pipeline shares one write. */

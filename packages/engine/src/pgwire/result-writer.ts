@@ -61,6 +61,10 @@ export class ResultWriter implements ResultSink {
     return this.#output.hasCallFlushed;
   }
 
+  holdBack(): void {
+    this.#output.holdBack();
+  }
+
   restart(): void {
     assert(!this.hasFlushed, "rows that have left cannot be taken back");
     this.#output.restartCall();

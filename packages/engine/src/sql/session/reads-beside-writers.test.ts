@@ -64,3 +64,23 @@ test("copies and sums of a table that keeps changing are made, each of one snaps
   }
   await writers.stop();
 });
+
+test("ANALYZE in a block gets no 40001 from writers of its table", async () => {
+  const { time, connect, keepWriting } = await openSplitTable({
+    seed: 5,
+    statements: [
+      "CREATE TABLE t (id int PRIMARY KEY, v int)",
+      "INSERT INTO t SELECT g, 0 FROM generate_series(1, 3000) g",
+    ],
+  });
+  const send = await connect(2);
+  const writers = keepWriting([1, 1, 3], 1, (number, session) => {
+    const id = 1 + ((3 * number + session) % 900);
+    return `UPDATE t SET v = v + 1 WHERE id IN (${id}, ${1_500 - id}, ${3_001 - id})`;
+  });
+  for (let round = 0; round < 3; round++) {
+    await time.runFor(20);
+    expect(await time.run(send("BEGIN; ANALYZE t; COMMIT"))).not.toContain("ERROR");
+  }
+  await writers.stop();
+});

@@ -274,6 +274,8 @@ export async function runQuery(
     isAlone: invocation.isAlone,
     delivery: "whole",
   };
+  const isRepeatable = state.firstAttempt !== undefined;
+  if (isRepeatable && !query.isReadOnly && query.columns !== undefined) sink.holdBack?.();
   const execution = await startQuery(state, query, parameters, replan, options);
   try {
     const { columns } = execution.planned;

@@ -20,6 +20,8 @@ export async function runAnalyze(
   };
   if (!statistics.isEnabled) return tell("no statistics are kept until the upgrade is finalised");
   if (transaction.asOf !== undefined) return tell("no statistics are kept of the past");
+  // A snapshot that has to move fails at the first row that has changed since it was counted.
+  await transaction.kv.endUncertainty();
   transaction.hasRun = "queries";
   const memory = new MemoryAccount(knobs, transaction.memory);
   const target = Number(state.settings.value("default_statistics_target"));
