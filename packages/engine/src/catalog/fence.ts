@@ -1,8 +1,9 @@
+import { assert } from "#base/assert.ts";
+import { keyAfter } from "#base/bytes.ts";
 import type { Span } from "#base/ids.ts";
-import { prefixSpan } from "#base/keys.ts";
 import type { ColumnDescriptor, TableDescriptor } from "./descriptor.ts";
 import type { ObjectChange } from "./object-change.ts";
-import { fenceKey, tableKey } from "./record.ts";
+import { fenceKey } from "./record.ts";
 
 /*
  * A transaction that has written rows by one version of a table may commit under a later one, unless a fence says otherwise
@@ -11,10 +12,19 @@ import { fenceKey, tableKey } from "./record.ts";
  *
  * Such a writer has only changed rows that nobody has written since a snapshot with its version. So it overwrites no value of a
  * new column, and leaves no entry of a new index behind.
+ *
+ * A new foreign key concerns only those writers of its parent who take keys away. They have a fence of their own, behind those of
+ * all versions. Earlier releases watch it with the others.
  */
 
-/** Whose rows may be wrong under a changed table: those of `all` writers, of those by an `earlier` version than the one before, or of `none`. */
-type OutdatedWriters = "all" | "earlier" | "none";
+/**
+ * Whose rows may be wrong under a changed table: those of `all` writers, of those by an `earlier` version than the one before, of
+ * the `removers` of keys, or of `none`.
+ */
+type OutdatedWriters = "all" | "earlier" | "removers" | "none";
+
+/** Above any version that a table gets. */
+const removersVersion = 2 ** 48;
 
 /**
  * One of a transaction's own changes. A table's has its verdict from the time when it is made: a commit cannot pause, and may follow
@@ -29,10 +39,17 @@ const spans = new WeakMap<TableDescriptor, Span>();
 export function fencesOf(table: TableDescriptor): Span {
   let span = spans.get(table);
   if (span === undefined) {
-    span = { start: fenceKey(table.id, table.version), end: prefixSpan(tableKey(table.id)).end };
+    span = { start: fenceKey(table.id, table.version), end: fenceKey(table.id, removersVersion) };
     spans.set(table, span);
   }
   return span;
+}
+
+/** What has to stay unchanged besides, for who may have deleted a row or changed a unique key. */
+export function removersFenceOf(table: TableDescriptor): Span {
+  const start = fencesOf(table).end;
+  assert(start !== undefined, "the fences of a table have an end");
+  return { start, end: keyAfter(start) };
 }
 
 /** The keys that a transaction with these changes, in their order, has to remove. Rows of others would miss a backfill. */
@@ -43,15 +60,20 @@ export function fencesFor(
   /** Undefined for a new table. */
   const committed = new Map<number, number | undefined>();
   const fenced = new Map<number, number>();
+  const referred = new Set<number>();
   for (const { kind, id, before, outdates = "all" } of changes) {
     if (kind !== "table") continue;
     if (!committed.has(id)) committed.set(id, before?.version);
     const version = committed.get(id);
     if (version === undefined || fenced.get(id) === version) continue;
     const writers = backfilled?.has(id) === true ? "all" : outdates;
-    if (writers !== "none") fenced.set(id, writers === "all" ? version : version - 1);
+    if (writers === "removers") referred.add(id);
+    else if (writers !== "none") fenced.set(id, writers === "all" ? version : version - 1);
   }
-  return [...fenced].map(([id, version]) => fenceKey(id, version));
+  return [
+    ...[...fenced].map(([id, version]) => fenceKey(id, version)),
+    ...[...referred].map((id) => fenceKey(id, removersVersion)),
+  ];
 }
 
 /** A transaction may change a wide table once for each of its columns. Only what differs is worth comparing then. */

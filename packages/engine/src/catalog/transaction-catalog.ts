@@ -16,7 +16,7 @@ import {
   type DatabaseDescriptor,
 } from "./database.ts";
 import type { SchemaDescriptor, TableDescriptor } from "./descriptor.ts";
-import { fencesFor, fencesOf, outdatedWriters, type OwnChange } from "./fence.ts";
+import { fencesFor, fencesOf, outdatedWriters, removersFenceOf, type OwnChange } from "./fence.ts";
 import { findInterference } from "./interference.ts";
 import { writeJournal } from "./journal.ts";
 import {
@@ -86,6 +86,8 @@ export class TransactionCatalog {
   #promise: QuietSpan | undefined;
   /** By table, under which snapshot it was last watched. */
   #watched: Map<number, number> | undefined;
+  /** The same for `watchReferrers`. */
+  #removedFrom: Map<number, number> | undefined;
   #snapshotCount = 0;
   /** Some may have been rolled back to a savepoint. */
   #garbage: GarbageRecord[] | undefined;
@@ -223,6 +225,13 @@ export class TransactionCatalog {
     for (const span of settledCopies(table)) this.#transaction.overrule(span);
   }
 
+  /** Besides `watch`, for who may have deleted rows of the table or changed their unique keys: a new foreign key fails it, too. */
+  watchReferrers(table: TableDescriptor): void {
+    if (!this.watchesFences || this.#removedFrom?.get(table.id) === this.#snapshotCount) return;
+    (this.#removedFrom ??= new Map()).set(table.id, this.#snapshotCount);
+    this.#transaction.watch(removersFenceOf(table));
+  }
+
   /** Whether the transaction has written or locked rows of the table, or relies on some that it has read. */
   hasWatched({ id }: TableDescriptor): boolean {
     return this.#watched?.has(id) === true;
@@ -332,6 +341,13 @@ export class TransactionCatalog {
     const outdates = before && !this.isNew(table) ? outdatedWriters(before, after) : undefined;
     this.#change({ kind: "table", id: table.id, before, after, outdates });
     return after;
+  }
+
+  /** Gives the table a new version, because another one refers to it from now on. */
+  renewParent(before: TableDescriptor): void {
+    requireNoSuccessor(before, before);
+    const after = { ...before, version: before.version + 1 };
+    this.#change({ kind: "table", id: before.id, before, after, outdates: "removers" });
   }
 
   /** Its rows stay behind, named by a garbage record: ids are never used again. */

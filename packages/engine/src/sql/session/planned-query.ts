@@ -3,6 +3,7 @@ import { isSqlError } from "#base/errors.ts";
 import { layoutKeeper } from "#base/layout-keeper.ts";
 import { allSteps, type Steps } from "#base/steps.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
+import type { TransactionCatalog } from "#catalog/transaction-catalog.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { someExpression } from "#sql/bind/expression-walk.ts";
 import { parametersOf } from "#sql/bind/parameter-values.ts";
@@ -125,6 +126,7 @@ export class PlannedQuery {
   #operator: Operator | undefined;
   #insertsMany: boolean | undefined;
   #leavesRowsFree: boolean | undefined;
+  #removesFrom: readonly TableDescriptor[] | undefined;
 
   /** `plan` is the query's, optimised. */
   private constructor(
@@ -311,6 +313,12 @@ export class PlannedQuery {
       this.lockingPhrase === undefined && (this.isReadOnly || onlyInserts(this)));
   }
 
+  /** Makes the transaction's commit fail if one of its tables gets a version that outdates what it has done there. */
+  watchTables(catalog: TransactionCatalog): void {
+    for (const table of this.tables) catalog.watch(table);
+    for (const table of (this.#removesFrom ??= removesFrom(this))) catalog.watchReferrers(table);
+  }
+
   /** Looks at no rows: PostgreSQL computes it when it is bound, and says then what is wrong. */
   get isConstant(): boolean {
     let { plan } = this;
@@ -383,6 +391,20 @@ function onlyInserts({ plan, modify, lockingPhrase }: PlannedQuery): boolean {
   if (modify.onConflict !== undefined || modify.returning !== undefined) return false;
   if (refersToItself(modify.table)) return false;
   return countOf(plan, "modify") === 1;
+}
+
+/** The tables in which it may take away a key that others can refer to. */
+function removesFrom(query: PlannedQuery): readonly TableDescriptor[] {
+  const { modify, onlyChanged: table } = query;
+  if (query.isReadOnly) return [];
+  if (modify === undefined || table === undefined) return query.tables;
+  if (modify.kind === "delete") return [table];
+  const change = modify.kind === "update" ? modify : modify.onConflict?.action;
+  if (change?.kind !== "update") return [];
+  const changed = new Set(change.assignments.map(({ columnId }) => columnId));
+  for (const { id, generated } of table.columns) if (generated !== undefined) changed.add(id);
+  const keys = [table.primaryIndex, ...table.secondaryIndexes.filter(({ unique }) => unique)];
+  return keys.some(({ columnIds }) => columnIds.some((id) => changed.has(id))) ? [table] : [];
 }
 
 /** Plan nodes of a kind, those in subqueries too. */

@@ -74,9 +74,7 @@ export class QueryExecution {
         if (isRunToEnd) for (const row of this.#held) run.memory.grow(rowBytes(row));
       }
       // Checks of keys may take a new snapshot, and the tables must be as they were in this one.
-      if (run.keyChanges?.isEmpty === false) {
-        for (const table of planned.tables) run.catalog.watch(table);
-      }
+      if (run.keyChanges?.isEmpty === false) planned.watchTables(run.catalog);
       const finishing = isRunToEnd ? finishWrites(run) : undefined;
       if (finishing !== undefined) await finishing;
     } catch (error) {

@@ -180,7 +180,7 @@ export async function startQuery(
     const isHeld = !planned.isReadOnly || planned.lockingPhrase !== undefined;
     if (isHeld) transaction.isHolding = true;
     if (isHeld || (transaction.isInBlock && !transaction.isReadCommitted)) {
-      for (const table of planned.tables) catalog.watch(table);
+      planned.watchTables(catalog);
     }
     return execution;
   }

@@ -88,6 +88,7 @@ test.each([
     "4 | 1 | 7",
   ],
   ["COMMENT ON TABLE t IS 'new'", "COMMENT", "4 | 1"],
+  ["CREATE TABLE child (id int REFERENCES t)", "CREATE TABLE", "4 | 1"],
   ["CREATE INDEX ON t (n)", "CREATE INDEX", "4 | 1"],
   ["CREATE UNIQUE INDEX ON t (n)", "23505", "4 | 1"],
   ["ALTER TABLE t ADD CHECK (id < 4)", "23514", "4 | 1"],
@@ -101,7 +102,6 @@ test.each([
   ["ALTER TABLE t ADD m int; UPDATE t SET m = n", {}],
   ["ALTER TABLE t ALTER n SET DEFAULT 1", {}],
   ["ALTER TABLE t RENAME TO old", {}],
-  ["CREATE TABLE child (id int REFERENCES t)", {}],
   ["CREATE INDEX ON t (n)", { pauseMs: 11_000 }],
   ["ALTER TABLE t ADD m int", { clusterVersion: 9 }],
 ])("it gets 40001 across %s %o", async (change, options) => {
@@ -138,3 +138,46 @@ test("an action of a foreign key wipes no column that was added and filled while
   await time.run(deleting);
   expect(await run("SELECT m FROM child")).toBe("m\n7\nSELECT 1");
 });
+
+test.each(["READ COMMITTED", "SERIALIZABLE"])(
+  "under %s, a new foreign key fails just those open blocks that may have taken a key from its parent",
+  async (level) => {
+    const { time, run, connect } = await openSplitTable({
+      seed: 7,
+      statements: [
+        "CREATE TABLE t (id int PRIMARY KEY, n int, u int UNIQUE)",
+        "INSERT INTO t VALUES (1, 1, 1), (2, 2, 2)",
+        "CREATE TABLE doubled (n int, twice int GENERATED ALWAYS AS (2 * n) STORED UNIQUE)",
+        "INSERT INTO doubled VALUES (1)",
+        "CREATE TABLE owner (id int PRIMARY KEY)",
+        "CREATE TABLE owned (id int PRIMARY KEY REFERENCES owner ON DELETE CASCADE)",
+        "INSERT INTO owner VALUES (1); INSERT INTO owned VALUES (1)",
+      ],
+    });
+    const writer = await connect(2);
+    const upsert = "INSERT INTO t VALUES (1) ON CONFLICT (id) DO UPDATE SET";
+    for (const [at, [text, end, parent = "t (u)"]] of (
+      [
+        ["UPDATE t SET n = 5", "COMMIT"],
+        [`${upsert} n = 6`, "COMMIT"],
+        ["SELECT FROM t FOR UPDATE; INSERT INTO t VALUES (3)", "COMMIT"],
+        ["DELETE FROM doubled WHERE n < (SELECT min(n) - 9 FROM t)", "COMMIT"],
+        ["DELETE FROM t WHERE id = 3", "40001"],
+        ["UPDATE t SET n = 7; UPDATE t SET u = 9 WHERE id = 2; UPDATE t SET n = 8", "40001"],
+        ["UPDATE t SET id = 9 WHERE id = 2", "40001", "t"],
+        [`${upsert} u = 9`, "40001"],
+        ["WITH gone AS (DELETE FROM t) INSERT INTO owner VALUES (2)", "40001"],
+        ["WITH gone AS (DELETE FROM t RETURNING id) TABLE gone", "40001"],
+        ["UPDATE doubled SET n = 2", "40001", "doubled (twice)"],
+        ["DELETE FROM owner", "40001", "owned"],
+      ] as const
+    ).entries()) {
+      const written = await time.run(writer(`BEGIN ISOLATION LEVEL ${level}; ${text}`));
+      expect(written).not.toContain("ERROR");
+      expect(await run(`CREATE TABLE child${at} (k int REFERENCES ${parent})`)).toBe(
+        "CREATE TABLE",
+      );
+      expect(await time.run(writer("COMMIT")), text).toContain(end);
+    }
+  },
+);

@@ -36,7 +36,7 @@ export function renewParents(
 ): void {
   for (const { parentId } of keys) {
     const parent = catalog.snapshot.findTableById(parentId);
-    if (parent !== undefined && parent.id !== child.id) catalog.putTable(parent);
+    if (parent !== undefined && parent.id !== child.id) catalog.renewParent(parent);
   }
 }
 
