@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { batchNames, batchRates } from "./batch-works.ts";
 import { copyMs, fillFacts, newTableName, scansMs, searchMs } from "./bulk-works.ts";
+import { crowdLines, measureCrowds } from "./crowd-works.ts";
 import { timed } from "./observe.ts";
 import {
   inSession,
@@ -177,6 +178,7 @@ export const works: readonly Work[] = [
     prepare: seedContended,
     measure: load("counter"),
   },
+  { name: "crowds", lines: crowdLines, beside: "sync", measure: measureCrowds },
   {
     name: "relations",
     lines: relationNames.map((name) => ({ name, unit: "ms" })),
