@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { SimCluster } from "#testing/sim-cluster.ts";
-import type { Isolation, LockOptions } from "./api.ts";
+import type { Isolation } from "./api.ts";
+import type { LockOptions } from "./lock-options.ts";
 
 const key = (name: string) => Buffer.concat([Uint8Array.of(2, 0x80), Buffer.from(name)]);
 const forUpdate: LockOptions = { strength: "update", conflict: "wait", timeoutMs: 0 };

@@ -5,7 +5,7 @@ import { isTableLock, type LockStrength } from "#range/lock-owner.ts";
 import type { LockRequest } from "#range/range-requests.ts";
 import type { LockedResponse } from "#range/range-responses.ts";
 import type { Clock } from "#runtime/ports.ts";
-import type { LockOptions } from "./api.ts";
+import type { LockOptions } from "./lock-options.ts";
 
 /** A failover takes longer than this. So a transaction that has paused asks again, and gets back a lock that was lost. */
 const lifeMs = 1_000;

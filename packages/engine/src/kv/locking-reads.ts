@@ -2,10 +2,12 @@ import { assert } from "#base/assert.ts";
 import { compareBytes } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { HlcClock } from "#range/hlc-clock.ts";
-import type { Isolation, LockedKeys, LockOptions, LookOptions } from "./api.ts";
+import type { Isolation } from "./api.ts";
 import type { CommitDependencies } from "./commit-dependencies.ts";
+import type { LockedKeys, LockOptions, LookOptions } from "./lock-options.ts";
+import { areInKeyOrder, lockAllAtOnce } from "./ordered-locks.ts";
 import type { WriteStack } from "./spill/write-stack.ts";
-import type { LockedPart, TransactionLocks } from "./transaction-locks.ts";
+import type { LockAttempt, LockedPart, TransactionLocks } from "./transaction-locks.ts";
 import type { TransactionSnapshot } from "./transaction-snapshot.ts";
 import { ValueAllowance } from "./value-allowance.ts";
 
@@ -38,9 +40,11 @@ export class LockingReads {
   }
 
   lock(keys: readonly Uint8Array[], options: LockOptions): Promise<LockedKeys> {
-    return options.isPassing === true
-      ? this.#lockInPassing(keys, options)
-      : this.#lock(keys, options);
+    if (options.isPassing === true) return this.#lockInPassing(keys, options);
+    if (options.isOrdered !== true || options.conflict !== "wait" || areInKeyOrder(keys)) {
+      return this.#lock(keys, options);
+    }
+    return lockAllAtOnce(this.#parts.locks, keys, options, (each) => this.#lock(keys, each));
   }
 
   findHeld(keys: readonly Uint8Array[], options: LookOptions): Promise<ReadonlySet<number>> {
@@ -66,7 +70,7 @@ export class LockingReads {
     return locked;
   }
 
-  async #lock(keys: readonly Uint8Array[], options: LockOptions): Promise<LockedKeys> {
+  async #lock(keys: readonly Uint8Array[], options: LockAttempt): Promise<LockedKeys> {
     const { locks, snapshot, buffer, dependencies } = this.#parts;
     const knownAt = options.isWithoutValues === true ? snapshot.timestamp : undefined;
     const allowance = new ValueAllowance(

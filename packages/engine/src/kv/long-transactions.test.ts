@@ -2,7 +2,8 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import type { SqlError } from "#base/errors.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import { openSimSpill } from "#testing/sim-spill.ts";
-import type { KvTransaction, LockOptions } from "./api.ts";
+import type { KvTransaction } from "./api.ts";
+import type { LockOptions } from "./lock-options.ts";
 import { TransactionLocks } from "./transaction-locks.ts";
 
 const key = (name: string) => Buffer.concat([Uint8Array.of(2, 0x80), Buffer.from(name)]);

@@ -15,11 +15,12 @@ import {
 } from "#range/range-requests.ts";
 import type { BlockedResponse, IntentsResponse, LockedResponse } from "#range/range-responses.ts";
 import { isTableLock } from "#range/lock-owner.ts";
-import type { BeginOptions, LockOptions } from "./api.ts";
+import type { BeginOptions } from "./api.ts";
 import type { TransactionNode } from "./commit-plan.ts";
 import { expectationsOf, isCheckedForChanges, type Seen } from "./expectations.ts";
 import { GrantedLocks, type Grant } from "./granted-locks.ts";
 import { findHeldKeys, type WantedLock } from "./held-keys.ts";
+import type { LockOptions } from "./lock-options.ts";
 import type { LockingTransaction } from "./lock-waits.ts";
 import { spanCovering, isMoved, overRanges, partsOfSpans } from "./over-ranges.ts";
 import type { SearchTime } from "./search-time.ts";
@@ -34,6 +35,21 @@ const waitMs = 400;
 
 /** The expectations of so many keys are made in a few milliseconds. */
 const sliceKeys = 1_000;
+
+export interface LockAttempt extends LockOptions {
+  /** With `wait`: `WouldWait` instead of a wait for a lock. Keys before that one stay locked. */
+  readonly isTentative?: boolean;
+}
+
+export class WouldWait extends Error {
+  override readonly name = "WouldWait";
+  readonly key: Uint8Array;
+
+  constructor(key: Uint8Array) {
+    super("another transaction holds the key");
+    this.key = key;
+  }
+}
 
 /** The result for the first keys, which are in one range. */
 export interface LockedPart {
@@ -136,7 +152,7 @@ export class TransactionLocks {
   /** Locks the first of the keys, which must be in order. Errors as for KvTransaction.lock. `knownAt`: as in LockRequest. */
   async lockSome(
     keys: readonly Uint8Array[],
-    options: LockOptions,
+    options: LockAttempt,
     knownAt?: Timestamp,
   ): Promise<LockedPart> {
     const { router } = this.#node;
@@ -166,7 +182,7 @@ export class TransactionLocks {
           strength,
           savepoints: this.#savepoints,
           conflict,
-          waitMs: conflict === "wait" ? patience.nextWaitMs() : 0,
+          waitMs: conflict === "wait" && options.isTentative !== true ? patience.nextWaitMs() : 0,
           ended,
           mayShorten: wanted.length > 1,
           takesPending: keys.length === 1 && options.takesPending,
@@ -185,6 +201,7 @@ export class TransactionLocks {
             if (answer.values.length < wanted.length) await this.#node.runtime.clock.yield();
             return partOf(location, all, wanted, answer);
           case "blocked":
+            if (options.isTentative === true) throw new WouldWait(keyAt(answer.keys, 0));
             ended = await this.#look(answer, options, patience);
             break;
           case "intents":
@@ -215,9 +232,8 @@ export class TransactionLocks {
     });
   }
 
-  /** Waits for as long as it takes. */
-  async lockAll(keys: readonly Uint8Array[], strength: LockOptions["strength"]): Promise<void> {
-    const options = { strength, conflict: "wait", timeoutMs: 0 } as const;
+  /** Locks all of the keys, which must be in order, and makes nothing of their values. */
+  async acquire(keys: readonly Uint8Array[], options: LockOptions): Promise<void> {
     for (let left = keys; left.length > 0;) {
       left = left.slice((await this.lockSome(left, options)).values.length);
     }

@@ -17,10 +17,6 @@ import type {
   Isolation,
   KvSavepoint,
   KvTransaction,
-  LockedKeys,
-  LockOptions,
-  LookOptions,
-  NewestValue,
   ReadOptions,
   ScanChunk,
   ScanOptions,
@@ -29,12 +25,18 @@ import type {
   QuietSpan,
   WriteSpool,
   WrittenAhead,
-  TableLockOptions,
 } from "./api.ts";
 import { commitBasis, isCheckedAsWrite, type Seen } from "./commit-basis.ts";
 import { tookTooLong } from "./commit-errors.ts";
 import { CommitDependencies } from "./commit-dependencies.ts";
 import type { TransactionNode } from "./commit-plan.ts";
+import type {
+  LockedKeys,
+  LockOptions,
+  LookOptions,
+  NewestValue,
+  TableLockOptions,
+} from "./lock-options.ts";
 import { LockingReads } from "./locking-reads.ts";
 import { firstOf, partsOfSpans } from "./over-ranges.ts";
 import { OwnValues } from "./own-writes.ts";
@@ -467,7 +469,8 @@ export class Transaction implements KvTransaction {
       buffer: this.#buffer,
       ahead: this.#ahead,
       dependencies: this.#unsettled,
-      lock: (keys, strength) => this.#lockTable().lockAll(keys, strength),
+      lock: (keys, strength) =>
+        this.#lockTable().acquire(keys, { strength, conflict: "wait", timeoutMs: 0 }),
     });
   }
 

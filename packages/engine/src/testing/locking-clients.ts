@@ -1,6 +1,7 @@
 import { expect } from "vitest";
-import type { KvTransaction, LockOptions } from "#kv/api.ts";
+import type { KvTransaction } from "#kv/api.ts";
 import type { DistributedKv } from "#kv/distributed-kv.ts";
+import type { LockOptions } from "#kv/lock-options.ts";
 import { SimCluster } from "./sim-cluster.ts";
 
 export const key = (name: string) => Buffer.concat([Uint8Array.of(2, 0x80), Buffer.from(name)]);

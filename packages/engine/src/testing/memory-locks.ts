@@ -1,5 +1,6 @@
 import { SqlError } from "#base/errors.ts";
-import type { LockOptions, LockStrength } from "#kv/api.ts";
+import type { LockStrength } from "#kv/api.ts";
+import type { LockOptions } from "#kv/lock-options.ts";
 import type { LockRecord } from "#kv/lock-reader.ts";
 import type { LockView } from "#sql/execute/lock-view.ts";
 import type { Clock } from "#runtime/ports.ts";

@@ -12,15 +12,13 @@ import type {
   Isolation,
   KvSavepoint,
   KvTransaction,
-  LockedKeys,
-  LockOptions,
-  NewestValue,
   ReadOptions,
   ScanChunk,
   ScanOptions,
   SpanPart,
   WrittenAhead,
 } from "#kv/api.ts";
+import type { LockedKeys, LockOptions, NewestValue } from "#kv/lock-options.ts";
 import { ValueAllowance } from "#kv/value-allowance.ts";
 import type { LockOwner, MemoryLocks } from "./memory-locks.ts";
 import { visible, visibleRows, type Version } from "./memory-versions.ts";

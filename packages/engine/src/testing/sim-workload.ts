@@ -1,7 +1,8 @@
 import { isSqlError } from "#base/errors.ts";
 import { addMs, showTimestamp } from "#base/hlc.ts";
 import { wholeSpan } from "#base/keys.ts";
-import type { KvTransaction, LockedKeys, LockOptions, ScanChunk } from "#kv/api.ts";
+import type { KvTransaction, ScanChunk } from "#kv/api.ts";
+import type { LockedKeys, LockOptions } from "#kv/lock-options.ts";
 import type { SimRandom } from "#runtime/sim/sim-random.ts";
 import type { KeyName, OutcomeRecord, TransactionRecord, Value } from "./kv-history.ts";
 import type { SimCluster, SimNode } from "./sim-cluster.ts";

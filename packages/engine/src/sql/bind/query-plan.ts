@@ -257,6 +257,8 @@ export interface LockRowsPlan extends Node {
 /** The strengths are PostgreSQL's, from the weakest to the strongest. */
 export interface RowLock {
   readonly table: TableDescriptor;
+  /** The query has ORDER BY, as those have that avoid deadlocks by an order. */
+  readonly isOrdered?: boolean;
   /** The table's primary key, over the input's row. */
   readonly key: readonly Expression[];
   readonly strength: "keyShare" | "share" | "noKeyUpdate" | "update";

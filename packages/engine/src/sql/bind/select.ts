@@ -140,6 +140,7 @@ export function bindSelect(
   if (locks.length > 0) {
     const placed = locks.map((lock) => ({
       ...lock,
+      isOrdered: orderBy.length > 0,
       key: lock.key.map((column) => targetSlot(targets, column)),
     }));
     plan = { kind: "lockRows", input: plan, locks: placed, columns: plan.columns };

@@ -3,19 +3,17 @@ import { SqlError, isSqlError } from "#base/errors.ts";
 import type { NodeId, Span } from "#base/ids.ts";
 import { layoutKeeper } from "#base/layout-keeper.ts";
 import { versionKey } from "#catalog/record.ts";
+import type { LockOptions, LockedKeys, TableLockStrength } from "#kv/lock-options.ts";
 import type { RangeSizes } from "./relation-size.ts";
 import type { TransactionCatalog } from "#catalog/transaction-catalog.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
 import type { VirtualTableDescriptor } from "#catalog/virtual-table.ts";
 import type {
   KvTransaction,
-  LockOptions,
-  LockedKeys,
   ReadOptions,
   ScanChunk,
   ScanOptions,
   ShortScanOptions,
-  TableLockStrength,
 } from "#kv/api.ts";
 import type { TableLockMode } from "#sql/bind/statement.ts";
 import type { Clock } from "#runtime/ports.ts";
@@ -153,6 +151,7 @@ export interface LockRequest extends Pick<
   | "onlyExistence"
   | "takesPending"
   | "skipsChanged"
+  | "isOrdered"
   | "isWithoutValues"
   | "mayWithhold"
 > {
@@ -499,6 +498,7 @@ export class StatementRun {
       onlyExistence,
       takesPending,
       skipsChanged,
+      isOrdered: request.isOrdered === true,
       isWithoutValues: request.isWithoutValues === true,
       mayWithhold: request.mayWithhold === true,
       isPassing,

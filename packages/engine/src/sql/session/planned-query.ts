@@ -316,7 +316,8 @@ export class PlannedQuery {
   /** Makes the transaction's commit fail if one of its tables gets a version that outdates what it has done there. */
   watchTables(catalog: TransactionCatalog): void {
     for (const table of this.tables) catalog.watch(table);
-    for (const table of (this.#removesFrom ??= removesFrom(this))) catalog.watchReferrers(table);
+    this.#removesFrom ??= removesFrom(this);
+    for (const table of this.#removesFrom) catalog.watchReferrers(table);
   }
 
   /** Looks at no rows: PostgreSQL computes it when it is bound, and says then what is wrong. */

@@ -1,0 +1,75 @@
+import type { Timestamp } from "#base/hlc.ts";
+import type { LockStrength } from "#range/lock-owner.ts";
+
+/** In what strength a transaction locks a whole table. */
+export type TableLockStrength = Extract<LockStrength, "table" | "tableShare" | "noKeyUpdate">;
+
+export interface LockOptions {
+  readonly strength: LockStrength;
+  /** What to do about a key that another transaction holds: wait for it, fail with 55P03, or leave it out. */
+  readonly conflict: "wait" | "fail" | "skip";
+  /** How long to wait for any one key before 55P03; 0: as long as it takes. */
+  readonly timeoutMs: number;
+  /**
+   * With `keyShare`: it matters only that the keys exist, not what they hold. The answer goes by the newest values, whatever
+   * the snapshot, and may leave out their bytes. The commit minds nothing but a removal, so others may go on changing the rest of the row.
+   * With another strength the snapshot stays as well, and the commit minds any change since the lock.
+   */
+  readonly onlyExistence?: boolean;
+  /** Where the transaction has one snapshot, and its earlier reads keep that from moving: it stays, instead of 40001. */
+  readonly mayStay?: boolean;
+  /** With `wait`: others may lock the keys in the order in which they are given, and not in key order. */
+  readonly isOrdered?: boolean;
+  /** The keys do not count as read. */
+  readonly isUnread?: boolean;
+  /**
+   * For one key: its value may come from a commit that is still in its round of consensus, and this transaction then commits only
+   * if that one does. The caller makes nothing of the value but the key's next one, unless it has called `settle`. Whether there
+   * is a value does not depend on that commit.
+   */
+  readonly takesPending?: boolean;
+  /**
+   * With `skip`: keys that were written after the snapshot are skipped too, as they would have been a moment earlier. Under
+   * `repeatableRead` they are 40001 all the same, as in PostgreSQL.
+   */
+  readonly skipsChanged?: boolean;
+  /**
+   * The keys are waited for and read, and then released again, for a transaction with too many locks. If another one changes them
+   * before this one commits, that is 40001.
+   */
+  readonly isPassing?: boolean;
+  /** With `isPassing`: the transaction has locked the table of the keys, so it only waits for those who were there before. */
+  readonly isUnderTableLock?: boolean;
+  /** The caller has read the keys at the snapshot, and does not look at the values of the answer. */
+  readonly isWithoutValues?: boolean;
+  /** As in ReadOptions. */
+  readonly mayWithhold?: boolean;
+}
+
+export interface TableLockOptions extends Pick<LockOptions, "timeoutMs" | "mayStay"> {
+  /** Default `table`. */
+  readonly strength?: TableLockStrength;
+}
+
+export interface LookOptions extends Pick<LockOptions, "strength" | "skipsChanged"> {
+  readonly count: number;
+}
+
+export interface LockedKeys {
+  /** In the order of the keys, as the transaction sees them from now on; undefined for missing keys. */
+  readonly values: readonly (Uint8Array | undefined)[];
+  /** Positions of the keys that were skipped. */
+  readonly skipped: ReadonlySet<number>;
+  /**
+   * Under `readCommitted`: a key was written after the statement's snapshot, so what the statement has read
+   * is out of date. Undo the statement, call `beginStatement`, and run it again; the locks stay, and a key does
+   * not make it stale again unless its lock is lost.
+   */
+  readonly isStale: boolean;
+}
+
+export interface NewestValue {
+  readonly value: Uint8Array | undefined;
+  /** A time at which the key had it. */
+  readonly timestamp: Timestamp;
+}
