@@ -9,9 +9,9 @@ import { batchBytesMax } from "./batch-bytes.ts";
 import type { PlanCompiler } from "./compile-plan.ts";
 import type { Frame } from "./frame.ts";
 import type { IndexEntry } from "./index-entries.ts";
-import { KeyView } from "./key-view.ts";
+import { KeyView, type KeyLockStrength } from "./key-view.ts";
 import { evaluateOne, type Compiled, type RowMaker } from "./operator.ts";
-import { showsNothing } from "./row-change.ts";
+import { changedColumnIds, hasKeyAmong, showsNothing } from "./row-change.ts";
 import { tableCodec, type IndexCodec } from "./row-codec.ts";
 import { statementContext } from "./statement-context.ts";
 import type { StatementRun } from "./statement-run.ts";
@@ -35,9 +35,9 @@ export class ProposedRows {
   /** The first one that has not been dealt with. */
   next = 0;
 
-  constructor(rows: readonly EncodedRow[], run: StatementRun) {
+  constructor(rows: readonly EncodedRow[], view: KeyView) {
     this.rows = rows;
-    this.view = new KeyView(run);
+    this.view = view;
   }
 
   get isDone(): boolean {
@@ -53,6 +53,8 @@ interface CompiledUpdate {
   readonly uniqueIndexes: readonly IndexCodec[];
   /** See LockOptions. */
   readonly takesPending: boolean;
+  /** As in PostgreSQL, it goes by the columns that are assigned, whatever their values. */
+  readonly strength: KeyLockStrength;
 }
 
 /** Stores new rows whose unique keys are looked for first, and does what ON CONFLICT says where one is taken. */
@@ -72,6 +74,10 @@ export class CheckedInsert {
     this.#update = compileUpdate(plan, compiler);
     this.checksViewsLast =
       plan.onConflict !== undefined && plan.checks.some(({ isOfView }) => isOfView === true);
+  }
+
+  propose(rows: readonly EncodedRow[], run: StatementRun): ProposedRows {
+    return new ProposedRows(rows, new KeyView(run, this.#update?.strength));
   }
 
   /**
@@ -260,6 +266,7 @@ export class CheckedInsert {
 function compileUpdate(plan: InsertPlan, compiler: PlanCompiler): CompiledUpdate | undefined {
   const action = plan.onConflict?.action;
   if (action?.kind !== "update") return undefined;
+  const change = { ...plan, assignments: action.assignments };
   return {
     slots: action.assignments.map((assignment) =>
       plan.table.columns.findIndex((column) => column.id === assignment.columnId),
@@ -270,8 +277,8 @@ function compileUpdate(plan: InsertPlan, compiler: PlanCompiler): CompiledUpdate
       ({ index }) =>
         index.unique && action.assignments.some(({ columnId }) => readsColumn(index, columnId)),
     ),
-    takesPending:
-      action.where === undefined && showsNothing({ ...plan, assignments: action.assignments }),
+    takesPending: action.where === undefined && showsNothing(change),
+    strength: hasKeyAmong(plan.table, changedColumnIds(change)) ? "update" : "noKeyUpdate",
   };
 }
 

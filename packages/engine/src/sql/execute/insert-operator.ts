@@ -5,7 +5,12 @@ import type { InsertPlan } from "#sql/bind/query-plan.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { batchBytesMax, leastBytes } from "./batch-bytes.ts";
 import type { BulkInsert } from "./bulk-insert.ts";
-import { CheckedInsert, lockedRowsMax, ProposedRows, type RowPlace } from "./checked-insert.ts";
+import {
+  CheckedInsert,
+  lockedRowsMax,
+  type ProposedRows,
+  type RowPlace,
+} from "./checked-insert.ts";
 import type { Frame } from "./frame.ts";
 import { evaluateOne } from "./operator.ts";
 import type { Batch, Compiled, Operator, RowMaker, RunSingle } from "./operator.ts";
@@ -290,7 +295,7 @@ export class InsertOperator implements Operator {
         place.number++;
       }
     }
-    const proposed = isBlind || isNew ? undefined : new ProposedRows(encoded, frame.run);
+    const proposed = isBlind || isNew ? undefined : this.#checkedInsert.propose(encoded, frame.run);
     const rows =
       proposed === undefined
         ? encoded.map((one) => this.#checkedInsert.returned(one.row, 0))

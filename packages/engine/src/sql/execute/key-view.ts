@@ -7,6 +7,8 @@ import type { NamedKey } from "./statement-writes.ts";
 
 type Values = readonly (Uint8Array | undefined)[];
 
+export type KeyLockStrength = "update" | "noKeyUpdate";
+
 const checked: ReadOptions = { mayWithhold: true };
 const unchecked: ReadOptions = { mayWithhold: true, isUnchecked: true };
 
@@ -16,6 +18,7 @@ const unchecked: ReadOptions = { mayWithhold: true, isUnchecked: true };
  */
 export class KeyView {
   readonly #run: StatementRun;
+  readonly #strength: KeyLockStrength;
   #read: Map<string, Uint8Array> | undefined;
   /** Keys that `loadAhead` found free. Other loads forget such keys, because most are never asked for again. */
   #free: Set<string> | undefined;
@@ -24,8 +27,10 @@ export class KeyView {
   /** Those of them that were read again last. */
   #readAgain: ReadonlyMap<string, Uint8Array | undefined> | undefined;
 
-  constructor(run: StatementRun) {
+  /** With `noKeyUpdate`, others may go on referring to the keys that it locks. */
+  constructor(run: StatementRun, strength: KeyLockStrength = "update") {
     this.#run = run;
+    this.#strength = strength;
   }
 
   /**
@@ -81,7 +86,7 @@ export class KeyView {
 
   #lock(keys: readonly NamedKey[], table: TableDescriptor, takesPending: boolean): Eventual<void> {
     const request = {
-      strength: "update",
+      strength: this.#strength,
       conflict: "wait",
       table,
       takesPending,

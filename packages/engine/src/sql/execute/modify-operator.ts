@@ -199,12 +199,17 @@ class RowUpdate {
   readonly #slots: readonly number[];
   readonly #values: RowMaker;
   readonly #goesInWaves: boolean;
+  /** Its locks let others refer to the rows, but it may change their keys. */
+  readonly #mayNeedStrongerLocks: boolean;
 
   constructor(plan: UpdatePlan, compiler: PlanCompiler) {
     this.#plan = plan;
     const changed = changedColumnIds(plan);
     this.#writer = new TableWriter(plan.table, plan.checks, compiler.expression, changed);
-    const strength = hasKeyAmong(plan.table, changed) ? "update" : "noKeyUpdate";
+    // ORMs save a row by assigning all of its columns, and most keep their values. Who assigns only keys means to change them.
+    const isOfKeys = changed.every((id) => hasKeyAmong(plan.table, [id]));
+    this.#mayNeedStrongerLocks = !isOfKeys && hasKeyAmong(plan.table, changed);
+    const strength = isOfKeys ? "update" : "noKeyUpdate";
     const targets = new TargetRows(plan, compiler, this.#writer, strength);
     const spooled: SpooledChange = {
       isPossible: () => this.#writer.changesValuesOnly && !hasReferenceAmong(plan.table, changed),
@@ -228,6 +233,7 @@ class RowUpdate {
     const { table } = this.#plan;
     let changes: { before: EncodedRow; after: EncodedRow; source: Row }[] = [];
     const uniqueKeys: NamedKey[] = [];
+    const rekeyed: Uint8Array[] = [];
     const ahead = this.#goesInWaves
       ? this.#valuesInWaves(
           found.map(({ source }) => source),
@@ -243,10 +249,16 @@ class RowUpdate {
       const encoding = this.#writer.encode(row, run, encoded);
       const after = encoding instanceof Promise ? await encoding : encoding;
       changes.push({ before: encoded, after, source });
-      uniqueKeys.push(...this.#writer.changedUniqueKeys(encoded, after));
+      const changedKeys = this.#writer.changedUniqueKeys(encoded, after);
+      uniqueKeys.push(...changedKeys);
+      if (changedKeys.length > 0) rekeyed.push(encoded.primary.key);
       if ((bytes += storedBytes(after)) >= batchBytesMax) break;
     }
     const count = changes.length;
+    if (this.#mayNeedStrongerLocks && run.locksWrites && rekeyed.length > 0) {
+      const lock = { strength: "update", conflict: "wait", table, isImplicit: true } as const;
+      await run.lock(rekeyed, { isWithoutValues: true, ...lock });
+    }
     const view = new KeyView(run);
     if (uniqueKeys.length > 0) await view.load(uniqueKeys, table);
     // Only now: a subquery among the values may have run another part of the statement.

@@ -7,7 +7,10 @@ import { indexesToKeep } from "./table-writer.ts";
 export type RowChange = Pick<UpdatePlan, "table" | "assignments" | "checks" | "returning">;
 
 /** Those that are assigned to, and those that are generated from them. */
-export function changedColumnIds({ table, assignments }: RowChange): readonly number[] {
+export function changedColumnIds({
+  table,
+  assignments,
+}: Pick<RowChange, "table" | "assignments">): readonly number[] {
   const assigned = new Set(assignments.map(({ columnId }) => columnId));
   const following = table.columns.filter(({ generated }) =>
     generated?.columnIds.some((id) => assigned.has(id)),

@@ -17,6 +17,7 @@ import type { Operator } from "#sql/execute/operator.ts";
 import { inStepsIfLong, type Pacer } from "#sql/execute/pacer.ts";
 import { compilePointStatement } from "#sql/execute/point-program.ts";
 import type { PointProgram } from "#sql/execute/point-program.ts";
+import { changedColumnIds } from "#sql/execute/row-change.ts";
 import { isByWholeKeys } from "#sql/optimise/estimate-keys.ts";
 import { RowEstimator } from "#sql/optimise/estimate-rows.ts";
 import { fullCost } from "#sql/optimise/full-cost.ts";
@@ -402,8 +403,8 @@ function removesFrom(query: PlannedQuery): readonly TableDescriptor[] {
   if (modify.kind === "delete") return [table];
   const change = modify.kind === "update" ? modify : modify.onConflict?.action;
   if (change?.kind !== "update") return [];
-  const changed = new Set(change.assignments.map(({ columnId }) => columnId));
-  for (const { id, generated } of table.columns) if (generated !== undefined) changed.add(id);
+  const changed = new Set(changedColumnIds({ table, assignments: change.assignments }));
+  // An index that is still being built may be referred to before the commit.
   const keys = [table.primaryIndex, ...table.secondaryIndexes.filter(({ unique }) => unique)];
   return keys.some(({ columnIds }) => columnIds.some((id) => changed.has(id))) ? [table] : [];
 }
