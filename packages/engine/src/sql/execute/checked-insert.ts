@@ -77,7 +77,7 @@ export class CheckedInsert {
   }
 
   propose(rows: readonly EncodedRow[], run: StatementRun): ProposedRows {
-    return new ProposedRows(rows, new KeyView(run, this.#update?.strength));
+    return new ProposedRows(rows, new KeyView(run, this.#update?.strength ?? "noKeyUpdate"));
   }
 
   /**
