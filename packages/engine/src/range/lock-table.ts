@@ -259,7 +259,7 @@ export class LockTable {
     const by = tagName(transactionId);
     const owned = this.#owned.get(by);
     if (owned === undefined) return;
-    if (within !== undefined) {
+    if (within !== undefined && !owned.areAllWithin(within)) {
       const names = owned.takeWithin(within);
       if (owned.names.size === 0) this.#owned.delete(by);
       const isMost = this.#isMost(names.length);

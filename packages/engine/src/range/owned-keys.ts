@@ -33,6 +33,15 @@ export class OwnedKeys {
     this.#late.push({ name, savepoints, savepointsMax });
   }
 
+  /** May be false although they are. It spares the first of a commit's ranges a sort, where that has them all. */
+  areAllWithin(span: Span): boolean {
+    if (this.#sorted !== undefined) return false;
+    const [start, end] = [keyString(span.start), span.end && keyString(span.end)];
+    for (const name of this.names)
+      if (name < start || (end !== undefined && name >= end)) return false;
+    return true;
+  }
+
   /** Takes out those in the span. A commit asks once for each of its ranges, which may be thousands. */
   takeWithin(span: Span): readonly string[] {
     const [start, end] = [keyString(span.start), span.end && keyString(span.end)];

@@ -185,7 +185,8 @@ export class ServingReads {
     if (!hlc.receive(to)) return { kind: "busy", reason: "clock" };
     const refusal = this.#refusalOfRefresh(request);
     if (refusal !== undefined) return refusal;
-    for (const span of request.spans) {
+    const isFree = (span: Span) => range.latches.findWriterInSpan(span, to) === undefined;
+    for (const span of holdsAll(spanListOf(request), isFree) ? [] : request.spans) {
       const writer = range.latches.findWriterInSpan(span, to);
       if (writer === undefined) continue;
       return writer
