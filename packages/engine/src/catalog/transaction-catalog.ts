@@ -23,8 +23,8 @@ import {
   changesBetween,
   keyOfChange,
   netChanges,
-  withChanges,
   staysIn,
+  withChanges,
   type ObjectChange,
 } from "./object-change.ts";
 import {

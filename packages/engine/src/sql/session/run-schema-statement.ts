@@ -61,6 +61,8 @@ export function admitSchemaStatement(
   if (holdsRows(statement) || (fillsTable(statement) && isolation === "serializable")) {
     for (const table of tables) catalog.watch(table);
   }
+  // A WITH query of it may delete rows.
+  if (holdsRows(statement)) for (const table of tables) catalog.watchReferrers(table);
 }
 
 function fillsTable({ kind }: Statement): boolean {

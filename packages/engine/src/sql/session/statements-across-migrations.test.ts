@@ -168,6 +168,10 @@ test.each(["READ COMMITTED", "SERIALIZABLE"])(
         [`${upsert} u = 9`, "40001"],
         ["WITH gone AS (DELETE FROM t) INSERT INTO owner VALUES (2)", "40001"],
         ["WITH gone AS (DELETE FROM t RETURNING id) TABLE gone", "40001"],
+        [
+          "UPDATE t SET n = 9; CREATE TABLE moved AS WITH gone AS (DELETE FROM t RETURNING id) TABLE gone",
+          "40001",
+        ],
         ["UPDATE doubled SET n = 2", "40001", "doubled (twice)"],
         ["DELETE FROM owner", "40001", "owned"],
       ] as const
