@@ -56,6 +56,15 @@ export function holdsAll({ spans, areApart }: SpanList, holds: (span: Span) => b
   return holdsBetween(0, spans.length);
 }
 
+/** What `find` gives for the first span in which it finds something. It must find that in any span around that one, too. */
+export function findInSpans<Found>(
+  list: SpanList,
+  find: (span: Span) => Found | undefined,
+): Found | undefined {
+  let found: Found | undefined;
+  return holdsAll(list, (span) => (found = find(span)) === undefined) ? undefined : found;
+}
+
 /** The part of the span that lies within the bounds. */
 export function clip(span: Span, bounds: Span): Span {
   const start = compareBytes(span.start, bounds.start) < 0 ? bounds.start : span.start;

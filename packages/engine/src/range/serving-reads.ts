@@ -2,7 +2,7 @@ import type { Eventual } from "#base/and-then.ts";
 import { isSqlError } from "#base/errors.ts";
 import { addMs, isBefore, laterTimestamp, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
-import { holdsAll, type SpanList } from "#base/spans.ts";
+import { findInSpans, holdsAll, type SpanList } from "#base/spans.ts";
 import type { Cancellation } from "#runtime/calls.ts";
 import type { ClosedPlace } from "./closed-place.ts";
 import type { LeasePosition } from "./closed-timestamp-frames.ts";
@@ -185,10 +185,10 @@ export class ServingReads {
     if (!hlc.receive(to)) return { kind: "busy", reason: "clock" };
     const refusal = this.#refusalOfRefresh(request);
     if (refusal !== undefined) return refusal;
-    const isFree = (span: Span) => range.latches.findWriterInSpan(span, to) === undefined;
-    for (const span of holdsAll(spanListOf(request), isFree) ? [] : request.spans) {
-      const writer = range.latches.findWriterInSpan(span, to);
-      if (writer === undefined) continue;
+    const writer = findInSpans(spanListOf(request), (span) =>
+      range.latches.findWriterInSpan(span, to),
+    );
+    if (writer !== undefined) {
       return writer
         .released()
         .then(() =>

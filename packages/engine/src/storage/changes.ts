@@ -84,21 +84,9 @@ export class Changes {
   /** True only if the span has no version above the timestamp. It gives up where memory cannot tell, or not by so many versions. */
   isQuiet(span: Span, timestamp: Timestamp, looksMax: number): boolean {
     if (this.#isLongPast(span, timestamp)) return false;
-    const start = keyString(span.start);
-    const end = span.end === undefined ? undefined : keyString(span.end);
-    const { layers, flushed } = this.#options;
     let looks = 0;
-    const endsLook = ({ batch }: Pick<OverlayVersion, "batch">): boolean =>
-      isBefore(timestamp, batch.timestamp) || ++looks > looksMax;
-    for (const layer of [...layers(), ...flushed.newestFirst]) {
-      if (!isBefore(timestamp, layer.maxTimestamp)) continue;
-      for (const cursor = layer.singles(start); cursor.next();) {
-        if (end !== undefined && cursor.key >= end) break;
-        if (endsLook(cursor.value)) return false;
-      }
-      for (const run of layer.runsWithin(start, end)) if (endsLook(run)) return false;
-    }
-    return true;
+    const endsLook = (written: Timestamp) => isBefore(timestamp, written) || ++looks > looksMax;
+    return this.#findNewerInLayers(span, timestamp, endsLook) === undefined;
   }
 
   /**
@@ -147,7 +135,11 @@ export class Changes {
     return !isOfOne || isBefore(timestamp, flushed.timestampOf(tableId));
   }
 
-  #findNewerInLayers(span: Span, timestamp: Timestamp): Change | undefined {
+  #findNewerInLayers(
+    span: Span,
+    timestamp: Timestamp,
+    isSought = (written: Timestamp) => isBefore(timestamp, written),
+  ): Change | undefined {
     const start = keyString(span.start);
     const end = span.end === undefined ? undefined : keyString(span.end);
     const { layers, flushed } = this.#options;
@@ -156,12 +148,11 @@ export class Changes {
       for (const cursor = layer.singles(start); cursor.next();) {
         if (end !== undefined && cursor.key >= end) break;
         const { key, batch }: OverlayVersion = cursor.value;
-        if (isBefore(timestamp, batch.timestamp)) return { key, timestamp: batch.timestamp };
+        if (isSought(batch.timestamp)) return { key, timestamp: batch.timestamp };
       }
       // A run has one time for all its keys.
       for (const { batch, writes } of layer.runsWithin(start, end)) {
-        if (isBefore(timestamp, batch.timestamp))
-          return { key: writes.keyAt(0), timestamp: batch.timestamp };
+        if (isSought(batch.timestamp)) return { key: writes.keyAt(0), timestamp: batch.timestamp };
       }
     }
     return undefined;

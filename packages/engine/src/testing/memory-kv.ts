@@ -13,9 +13,9 @@ import type {
 } from "#kv/api.ts";
 import type { Clock } from "#runtime/ports.ts";
 import { MemoryLocks } from "./memory-locks.ts";
-import { MemoryTransaction, spanText, type SharedMemory } from "./memory-transaction.ts";
+import { MemoryTransaction, type SharedMemory } from "./memory-transaction.ts";
 import type { Version } from "./memory-versions.ts";
-import { keyText, SortedStringMap } from "./sorted-strings.ts";
+import { keyText, SortedStringMap, spanText } from "./sorted-strings.ts";
 
 /**
  * A KvClient in one process's memory, for tests of what stands above kv: snapshots, write buffers,

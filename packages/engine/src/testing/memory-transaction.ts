@@ -22,7 +22,7 @@ import type { LockedKeys, LockOptions, NewestValue } from "#kv/lock-options.ts";
 import { ValueAllowance } from "#kv/value-allowance.ts";
 import type { LockOwner, MemoryLocks } from "./memory-locks.ts";
 import { visible, visibleRows, type Version } from "./memory-versions.ts";
-import { keyBytes, keyText, SortedStringMap } from "./sorted-strings.ts";
+import { keyBytes, keyText, SortedStringMap, spanText } from "./sorted-strings.ts";
 
 /** So small that ordinary rows are withheld. */
 const smallAllowance = { totalBytes: 2_000, shortBytes: 100 };
@@ -591,11 +591,4 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
     const span = this.#untracked;
     return span !== undefined && key >= span.start && (span.end === undefined || key < span.end);
   }
-}
-
-export function spanText(span: Span): { start: string; end: string | undefined } {
-  return {
-    start: keyText(span.start),
-    end: span.end === undefined ? undefined : keyText(span.end),
-  };
 }

@@ -1,3 +1,5 @@
+import type { Span } from "#base/ids.ts";
+
 /**
  * A map in key order, as chunks of sorted arrays: small, and fast enough for tests that load a
  * hundred thousand rows.
@@ -114,4 +116,11 @@ export function keyText(key: Uint8Array): string {
 
 export function keyBytes(text: string): Uint8Array {
   return Buffer.from(text, "latin1");
+}
+
+export function spanText(span: Span): { start: string; end: string | undefined } {
+  return {
+    start: keyText(span.start),
+    end: span.end === undefined ? undefined : keyText(span.end),
+  };
 }
