@@ -221,6 +221,12 @@ const clusterFeatures: readonly ClusterFeature[] = [
     sentence:
       "A shard's leaseholder picks the jobs for SKIP LOCKED, so workers on other nodes get their turn.",
   },
+  {
+    clusterVersion: 19,
+    name: "Migrations beside open transactions",
+    sentence:
+      "A schema change gives the transactions that are writing to its table two seconds to commit, instead of failing them.",
+  },
 ];
 
 /** What comes with raising a cluster from one version to another. */

@@ -76,6 +76,20 @@ export function fencesFor(
   ];
 }
 
+/** By table, whom these changes fail among the blocks that go by its present version. */
+export function failedWriters(
+  changes: readonly OwnChange[],
+  backfilled: ReadonlySet<number> | undefined,
+): ReadonlyMap<number, "all" | "removers"> {
+  const failed = new Map<number, "all" | "removers">();
+  for (const { kind, id, outdates = "all" } of changes) {
+    if (kind !== "table" || failed.get(id) === "all") continue;
+    const writers = backfilled?.has(id) === true ? "all" : outdates;
+    if (writers === "all" || writers === "removers") failed.set(id, writers);
+  }
+  return failed;
+}
+
 /** A transaction may change a wide table once for each of its columns. Only what differs is worth comparing then. */
 function withoutSharedParts(
   before: TableDescriptor,

@@ -16,7 +16,14 @@ import {
   type DatabaseDescriptor,
 } from "./database.ts";
 import type { SchemaDescriptor, TableDescriptor } from "./descriptor.ts";
-import { fencesFor, fencesOf, outdatedWriters, removersFenceOf, type OwnChange } from "./fence.ts";
+import {
+  failedWriters,
+  fencesFor,
+  fencesOf,
+  outdatedWriters,
+  removersFenceOf,
+  type OwnChange,
+} from "./fence.ts";
 import { findInterference } from "./interference.ts";
 import { writeJournal } from "./journal.ts";
 import {
@@ -310,6 +317,7 @@ export class TransactionCatalog {
   }): Promise<void> {
     const changes = this.#allChanges();
     if (changes.length > 0) {
+      await this.#letWritersFinish(options.timeoutMs);
       const newest = await this.#transaction.lockNewest(versionKey, options.timeoutMs);
       const isLater = readVersion(newest.value) !== this.#base.version;
       if (isLater) {
@@ -320,7 +328,21 @@ export class TransactionCatalog {
     this.#write(changes);
   }
 
-  /** The same for changes that rest on the whole catalog: the commit fails if any other has come first. */
+  /** Otherwise the fences would fail each block that is under way. */
+  async #letWritersFinish(timeoutMs: number): Promise<void> {
+    const failed = [...failedWriters(this.#changes ?? [], this.#backfilled)].filter(([id]) => {
+      const table = this.#base.findTableById(id);
+      return table !== undefined && !this.#base.isTemporary(table);
+    });
+    for (const kind of ["removers", "all"]) {
+      const tableIds = failed.flatMap(([id, writers]) => (writers === kind ? id : []));
+      if (tableIds.length === 0) continue;
+      const options = { timeoutMs, changedSpan: schemaRecordsSpan, failsAll: kind === "all" };
+      await this.#transaction.letWritersFinish(tableIds, options);
+    }
+  }
+
+  /** As `publish`, for changes that rest on the whole catalog: the commit fails if any other has come first. */
   publishAlone(): void {
     assert(!this.#expectsChanges, "the snapshot may have moved past other changes");
     this.#write(this.#allChanges());

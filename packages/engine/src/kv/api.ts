@@ -5,6 +5,7 @@ import type { RowBlock, RowExtractor, WrittenPart } from "#range/range-requests.
 import type { TaskOutcome } from "#range/range-responses.ts";
 import type { SpillSpace } from "#runtime/spill-space.ts";
 import type {
+  GraceOptions,
   LockedKeys,
   LockOptions,
   LookOptions,
@@ -433,14 +434,21 @@ export interface KvTransaction {
   lockNewest(key: Uint8Array, timeoutMs: number): Promise<NewestValue>;
 
   /**
-   * Makes others wait that want to write or lock keys of the table, until this transaction ends. Existing
-   * locks of others do not matter. From then on, the transaction sees everything written to the table, unless it `mayStay`. Errors
+   * Makes others wait that want to write or lock keys of the table, until this transaction ends. It begins with
+   * `letWritersFinish`; the locks that others have after that do not matter. From then on, the transaction sees everything written to the table, unless it `mayStay`. Errors
    * as for `lock`. Several transactions may have `tableShare` of a table at once.
    * `noKeyUpdate` only makes those wait that want to lock the table, too.
    *
    * Returns false if earlier reads are out of date, see `isStale`.
    */
   lockTable(tableId: number, options: TableLockOptions): Promise<boolean>;
+
+  /**
+   * Gives the transactions that have locked rows of these tables a short time to end, and keeps new writers out until this one has
+   * ended. It only spares the former an error: it may overlook some, and does nothing for a table that another transaction has
+   * locked, or below cluster version 19. The snapshot stays.
+   */
+  letWritersFinish(tableIds: readonly number[], options: GraceOptions): Promise<void>;
 
   /**
    * Moves the snapshot to the present, so that it shows what this node has written outside of the transaction. 40001 if

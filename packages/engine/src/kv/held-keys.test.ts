@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { key, lock, put, readCommitted, threeRanges } from "#testing/locking-clients.ts";
+import { TwoServedRanges } from "#testing/two-served-ranges.ts";
 
 test("a look finds the keys that others hold against it, in any order and across a split that is news, and locks none", async () => {
   const cluster = await threeRanges(71);
@@ -64,4 +65,19 @@ test("a look in one range locks the first free keys in its own order, until its 
   expect([await pick(false), await locked()]).toEqual(["g", "gfe"]);
   own.rollback();
   expect(await locked()).toBe("g");
+});
+
+test("a pick passes the keys of a commit across ranges that is not decided yet", async () => {
+  const ranges = await TwoServedRanges.start(74);
+  const { time } = ranges.cluster;
+  const worker = ranges.cluster.kv(2).begin(readCommitted);
+  await time.run(worker.get(key("y")));
+  let committing: Promise<unknown> | undefined;
+  const decision = await ranges.holdDecision(() => {
+    committing = ranges.writing(3, { a: "1", x: "1" }).commit();
+  });
+  const options = { strength: "update", count: 1, skipsChanged: true } as const;
+  expect([...(await time.run(worker.findHeld([..."xy"].map(key), options)))]).toEqual([0]);
+  await time.run(decision.release());
+  expect(await time.run(Promise.resolve(committing))).toMatchObject({ kind: "committed" });
 });

@@ -1,25 +1,26 @@
 import { MalformedBytes, type ByteReader } from "#base/byte-reader.ts";
 import type { ByteWriter } from "#base/byte-writer.ts";
-import type { LockPick, LockRequest } from "#range/range-requests.ts";
+import type { LockGrace, LockPick, LockRequest } from "#range/range-requests.ts";
 import type { LockedResponse } from "#range/range-responses.ts";
 import { readOwner, readStrength, writeOwner, writeStrength } from "#range/lock-owner.ts";
-import { readReaderIds, writeReaderIds } from "./transaction-codec.ts";
+import { readIds, readReaderIds, writeIds, writeReaderIds } from "./transaction-codec.ts";
 
 /** Requests for row locks, and their answers, in bytes. */
 
-/** `look` is sent since cluster version 17. `pick` stands for a look with one, since version 18. */
-const conflicts = ["wait", "fail", "skip", "look", "pick"] as const;
+/** `look` is sent since cluster version 17. `pick` stands for a look with one, since version 18. `grace` is sent since version 19. */
+const conflicts = ["wait", "fail", "skip", "look", "pick", "grace"] as const;
 
 export function writeLockRequest(writer: ByteWriter, request: LockRequest): void {
   writeOwner(writer, request.owner);
   writeStrength(writer, request.strength);
   writer.varint(request.savepoints);
-  const { pick } = request;
+  const { pick, grace } = request;
   writer.u8(conflicts.indexOf(pick === undefined ? request.conflict : "pick"));
   if (pick !== undefined) {
     writer.varint(pick.count).boolean(pick.unchangedSince !== undefined);
     if (pick.unchangedSince !== undefined) writer.timestamp(pick.unchangedSince);
   }
+  if (grace !== undefined) writeIds(writer.boolean(grace.isForChange), grace.admitted);
   writer.varint(request.waitMs);
   writeReaderIds(writer, request.ended, request.mayShorten);
   writeKeys(writer, request.keys);
@@ -32,6 +33,7 @@ export function readLockRequest(reader: ByteReader): LockRequest {
   const conflict = conflicts[reader.u8()];
   if (conflict === undefined) throw new MalformedBytes("what to do about a lock");
   const pick = conflict === "pick" ? readPick(reader) : undefined;
+  const grace = conflict === "grace" ? readGrace(reader) : undefined;
   const waitMs = reader.varint();
   const { ids: ended, shortening } = readReaderIds(reader);
   const keys = readKeys(reader);
@@ -42,11 +44,16 @@ export function readLockRequest(reader: ByteReader): LockRequest {
     savepoints,
     conflict: conflict === "pick" ? "look" : conflict,
     pick,
+    grace,
     waitMs,
     ended,
     keys,
     ...shortening,
   };
+}
+
+function readGrace(reader: ByteReader): LockGrace {
+  return { isForChange: reader.boolean(), admitted: readIds(reader) };
 }
 
 function readPick(reader: ByteReader): LockPick {

@@ -1,4 +1,5 @@
 import type { Timestamp } from "#base/hlc.ts";
+import type { Span } from "#base/ids.ts";
 import type { LockStrength } from "#range/lock-owner.ts";
 
 /** In what strength a transaction locks a whole table. */
@@ -49,6 +50,15 @@ export interface LockOptions {
 export interface TableLockOptions extends Pick<LockOptions, "timeoutMs" | "mayStay"> {
   /** Default `table`. */
   readonly strength?: TableLockStrength;
+}
+
+export interface GraceOptions {
+  /** The wait ends after so long, without an error; 0: only by itself. */
+  readonly timeoutMs: number;
+  /** The transaction is about to commit a change of this span. The promises about it run out first, while all writers still go on. */
+  readonly changedSpan?: Span;
+  /** That change fails all who go by the tables as they are now, also those who check foreign keys to them. */
+  readonly failsAll?: boolean;
 }
 
 export interface LookOptions extends Pick<LockOptions, "strength" | "skipsChanged"> {

@@ -29,6 +29,8 @@ export interface PresentWait extends Omit<LockWait, "waiter"> {
   readonly number: number;
 }
 
+export type WaitGraph = ReadonlyMap<string, readonly LockOwner[]>;
+
 /** What a node reports about a transaction of one of its clients. */
 type Standing =
   | { readonly kind: "over" }
@@ -159,6 +161,23 @@ export class LockWaits {
       visits = next;
     }
     return ended;
+  }
+
+  /** Whom these transactions wait for, and so on from there, by their ids in hex. Those that do not wait are left out. */
+  async waitsBehind(owners: readonly LockOwner[]): Promise<WaitGraph> {
+    const graph = new Map<string, readonly LockOwner[]>();
+    const seen = new Map<string, Visit>();
+    let visits = visitAll(owners, undefined, seen);
+    while (visits.length > 0 && seen.size <= transactionsMax) {
+      const standings = await this.#ask(visits.map(({ owner }) => owner));
+      visits = visits.flatMap((visit, at) => {
+        const standing = standings[at];
+        if (standing?.kind !== "waiting") return [];
+        graph.set(hex(visit.owner.transactionId), standing.blockers);
+        return visitAll(standing.blockers, visit, seen);
+      });
+    }
+    return graph;
   }
 
   /**

@@ -7,7 +7,12 @@ import type { CommitDependencies } from "./commit-dependencies.ts";
 import type { LockedKeys, LockOptions, LookOptions } from "./lock-options.ts";
 import { areInKeyOrder, lockAllAtOnce } from "./ordered-locks.ts";
 import type { WriteStack } from "./spill/write-stack.ts";
-import type { LockAttempt, LockedPart, TransactionLocks } from "./transaction-locks.ts";
+import {
+  WouldWait,
+  type LockAttempt,
+  type LockedPart,
+  type TransactionLocks,
+} from "./transaction-locks.ts";
 import type { TransactionSnapshot } from "./transaction-snapshot.ts";
 import { ValueAllowance } from "./value-allowance.ts";
 
@@ -86,7 +91,8 @@ export class LockingReads {
     while (left.length > 0) {
       const wanted = left.slice(0, keysMax).map((place) => keyAt(keys, place));
       const mark = skipsChanged ? locks.savepoint() : undefined;
-      let part = await locks.lockSome(wanted, options, knownAt);
+      let part = await this.#lockPastTable(wanted, options, knownAt);
+      if (part === "stale") return { values, skipped, isStale: true };
       if (mark !== undefined && this.#isAboveSnapshot(part.seen?.writtenAt)) {
         locks.rollbackTo(mark);
         // The answer does not say which of several keys has changed.
@@ -107,6 +113,31 @@ export class LockingReads {
       left = left.slice(part.values.length);
     }
     return { values, skipped, isStale: false };
+  }
+
+  /** As in PostgreSQL, SKIP LOCKED and NOWAIT are about rows. They wait for a table, which may have changed by then. */
+  async #lockPastTable(
+    keys: readonly Uint8Array[],
+    options: LockAttempt,
+    knownAt: Timestamp | undefined,
+  ): Promise<LockedPart | "stale"> {
+    const { locks, snapshot } = this.#parts;
+    for (;;) {
+      try {
+        return await locks.lockSome(keys, options, knownAt);
+      } catch (error) {
+        if (options.conflict === "wait" || !(error instanceof WouldWait)) throw error;
+        const share = {
+          strength: "keyShare",
+          conflict: "wait",
+          timeoutMs: options.timeoutMs,
+        } as const;
+        const { location, seen } = await locks.lockSome([error.key], share);
+        assert(seen !== undefined, "a key that was waited for is skipped");
+        const mayStay = options.mayStay === true || options.onlyExistence === true;
+        if (!(await snapshot.see(location, seen, mayStay))) return "stale";
+      }
+    }
   }
 
   lockNow(key: Uint8Array, options: Omit<LockOptions, "timeoutMs">): LockedKeys | undefined {

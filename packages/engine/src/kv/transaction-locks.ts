@@ -1,5 +1,5 @@
 import { assert } from "#base/assert.ts";
-import { compareBytes, hex, keyAfter, keyOf, keyString } from "#base/bytes.ts";
+import { compareBytes, equalBytes, hex, keyAfter, keyOf, keyString } from "#base/bytes.ts";
 import { isSqlError, SqlError } from "#base/errors.ts";
 import { isBefore, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
 import type { RangeId, Span } from "#base/ids.ts";
@@ -20,18 +20,13 @@ import type { TransactionNode } from "./commit-plan.ts";
 import { expectationsOf, isCheckedForChanges, type Seen } from "./expectations.ts";
 import { GrantedLocks, type Grant } from "./granted-locks.ts";
 import { findHeldKeys, type WantedLock } from "./held-keys.ts";
-import type { LockOptions } from "./lock-options.ts";
+import type { GraceOptions, LockOptions } from "./lock-options.ts";
+import { Patience } from "./lock-patience.ts";
 import type { LockingTransaction } from "./lock-waits.ts";
 import { spanCovering, isMoved, overRanges, partsOfSpans } from "./over-ranges.ts";
 import type { SearchTime } from "./search-time.ts";
 import type { WritePage } from "./spill/encoded-page.ts";
-
-/**
- * How long a request waits for its locks, the first time and later. In between, this node looks for
- * deadlocks.
- */
-const firstWaitMs = 100;
-const waitMs = 400;
+import { letWritersFinish, type WantedGrace } from "./table-grace.ts";
 
 /** The expectations of so many keys are made in a few milliseconds. */
 const sliceKeys = 1_000;
@@ -149,7 +144,10 @@ export class TransactionLocks {
     return location && this.#granted?.find(location, key, options);
   }
 
-  /** Locks the first of the keys, which must be in order. Errors as for KvTransaction.lock. `knownAt`: as in LockRequest. */
+  /**
+   * Locks the first of the keys, which must be in order. Errors as for KvTransaction.lock, and `WouldWait` where `skip` or `fail` meets a
+   * locked table. `knownAt`: as in LockRequest.
+   */
   async lockSome(
     keys: readonly Uint8Array[],
     options: LockAttempt,
@@ -164,7 +162,7 @@ export class TransactionLocks {
     assert(first !== undefined, "no keys to lock");
     /** Keys with undecided writes of others. With SKIP LOCKED they are skipped too. */
     const undecided = new Set<string>();
-    const patience = new Patience(this.#node, options.timeoutMs);
+    const patience = new Patience(this.#node.runtime.clock, options.timeoutMs);
     let ended: readonly TransactionId[] = [];
     try {
       if (this.#releasing !== undefined) await this.#releasing;
@@ -201,7 +199,8 @@ export class TransactionLocks {
             if (answer.values.length < wanted.length) await this.#node.runtime.clock.yield();
             return partOf(location, all, wanted, answer);
           case "blocked":
-            if (options.isTentative === true) throw new WouldWait(keyAt(answer.keys, 0));
+            if (options.isTentative === true || isAtTable(answer, request))
+              throw new WouldWait(keyAt(answer.keys, 0));
             ended = await this.#look(answer, options, patience);
             break;
           case "intents":
@@ -229,6 +228,34 @@ export class TransactionLocks {
       signal: this.#options.signal,
       locking: ({ location, items }) => this.#note(location, items),
       ...wanted,
+    });
+  }
+
+  /** See `KvTransaction.letWritersFinish`. */
+  async letWritersFinish(
+    tableIds: readonly number[],
+    {
+      strength,
+      timeoutMs,
+      changedSpan,
+      failsAll = false,
+    }: GraceOptions & Pick<WantedGrace, "strength">,
+  ): Promise<void> {
+    const { router, knobs } = this.#node;
+    const { signal } = this.#options;
+    if (knobs.clusterVersion < 19) return;
+    if (changedSpan !== undefined) {
+      await router.execute(changedSpan.start, { kind: "withhold", span: changedSpan }, { signal });
+    }
+    if (this.#releasing !== undefined) await this.#releasing;
+    await letWritersFinish(this.#node, tableIds, {
+      owner: this.#transaction.owner,
+      strength,
+      savepoints: this.#savepoints,
+      isForChange: failsAll,
+      timeoutMs,
+      signal,
+      locking: ({ location, items }) => this.#note(location, items),
     });
   }
 
@@ -480,45 +507,10 @@ function spanLocked(
   return spanCovering(keys.map((key) => ({ key })));
 }
 
-/** How long to wait for a lock: in one request, and until 55P03. */
-class Patience {
-  readonly #node: TransactionNode;
-  readonly #timeoutMs: number;
-  #key: Uint8Array | undefined;
-  #sinceMs: number;
-  #requests = 0;
-
-  constructor(node: TransactionNode, timeoutMs: number) {
-    this.#node = node;
-    this.#timeoutMs = timeoutMs;
-    this.#sinceMs = this.#nowMs;
-  }
-
-  nextWaitMs(): number {
-    const wanted = this.#requests++ === 0 ? firstWaitMs : waitMs;
-    if (this.#timeoutMs === 0) return wanted;
-    return Math.max(0, Math.min(wanted, Math.ceil(this.#untilMs - this.#nowMs)));
-  }
-
-  /** Each key has its own time limit. */
-  isOver(key: Uint8Array): boolean {
-    if (this.#key !== undefined && compareBytes(this.#key, key) !== 0) this.#sinceMs = this.#nowMs;
-    this.#key = key;
-    return this.#timeoutMs > 0 && this.#nowMs >= this.#untilMs;
-  }
-
-  expectLeft(key: Uint8Array): void {
-    if (!this.isOver(key)) return;
-    throw new SqlError("lock_not_available", "canceling statement due to lock timeout");
-  }
-
-  get #untilMs(): number {
-    return this.#sinceMs + this.#timeoutMs;
-  }
-
-  get #nowMs(): number {
-    return this.#node.runtime.clock.monotonicMs();
-  }
+/** Whether a request that waits for no row has met the lock of a table. */
+function isAtTable({ keys }: BlockedResponse, request: LockRequest): boolean {
+  const met = keyAt(keys, 0);
+  return request.conflict !== "wait" && !request.keys.some((key) => equalBytes(key, met));
 }
 
 function notAvailable(): SqlError {

@@ -1,9 +1,8 @@
 import { assert, unreachable } from "#base/assert.ts";
-import { equalBytes, hex, keyAfter } from "#base/bytes.ts";
+import { equalBytes, hex } from "#base/bytes.ts";
 import { isSqlError, SqlError } from "#base/errors.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
-import { tableSpan } from "#base/keys.ts";
 import { layoutKeeper } from "#base/layout-keeper.ts";
 import { spansOverlap } from "#base/spans.ts";
 import type { EncodedWrites } from "#range/encoded-writes.ts";
@@ -31,6 +30,7 @@ import { tookTooLong } from "./commit-errors.ts";
 import { CommitDependencies } from "./commit-dependencies.ts";
 import type { TransactionNode } from "./commit-plan.ts";
 import type {
+  GraceOptions,
   LockedKeys,
   LockOptions,
   LookOptions,
@@ -38,13 +38,14 @@ import type {
   TableLockOptions,
 } from "./lock-options.ts";
 import { LockingReads } from "./locking-reads.ts";
-import { firstOf, partsOfSpans } from "./over-ranges.ts";
+import { firstOf } from "./over-ranges.ts";
 import { OwnValues } from "./own-writes.ts";
 import { refreshBasis } from "./refresh.ts";
 import { SearchTime } from "./search-time.ts";
 import { sortedSpans, spansBetween } from "./span-set.ts";
 import { Spool } from "./spill/spool.ts";
 import { WriteStack } from "./spill/write-stack.ts";
+import { tableLockKeys } from "./table-grace.ts";
 import { TransactionCommit } from "./transaction-commit.ts";
 import { TransactionLocks } from "./transaction-locks.ts";
 import { TransactionSnapshot } from "./transaction-snapshot.ts";
@@ -315,14 +316,21 @@ export class Transaction implements KvTransaction {
     tableId: number,
     { timeoutMs, strength = "table", mayStay = false }: TableLockOptions,
   ): Promise<boolean> {
-    const { router } = this.#node;
-    const parts = await partsOfSpans(router, [tableSpan(tableId)], this.#options.signal);
-    // Do not use the first key of a range: it may belong to a row that someone has locked.
-    const keys = parts.flatMap(({ items }) => items.map(({ start }) => keyAfter(start)));
+    this.#expectWritable("lock rows");
+    if (strength !== "noKeyUpdate") {
+      await this.#lockTable().letWritersFinish([tableId], { strength, timeoutMs });
+    }
+    const places = await tableLockKeys(this.#node.router, tableId, this.#options.signal);
+    const keys = places.map(({ key }) => key);
     // This one leaves the rows to others. As a read in the table, it would keep the snapshot behind the change that it waited for.
     const isUnread = strength === "noKeyUpdate";
     const options = { strength, conflict: "wait", timeoutMs, mayStay, isUnread } as const;
     return !(await this.lock(keys, options)).isStale;
+  }
+
+  letWritersFinish(tableIds: readonly number[], options: GraceOptions): Promise<void> {
+    this.#expectWritable("lock rows");
+    return this.#lockTable().letWritersFinish(tableIds, { ...options, strength: "table" });
   }
 
   async catchUp(): Promise<void> {

@@ -1,27 +1,32 @@
 import { assert } from "#base/assert.ts";
 import { compareBytes, keyOf, keyString } from "#base/bytes.ts";
+import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
 import { keyMin, tableIdOf, wholeSpan } from "#base/keys.ts";
 import { containsKey } from "#base/spans.ts";
 import { allSteps } from "#base/steps.ts";
 import { findWrite, type KeyWrite, type OrderedWrites } from "#storage/write-batch.ts";
 import { ExpiringMap } from "./expiring-map.ts";
+import type { HlcClock } from "./hlc-clock.ts";
 import { firstNames, listedKeys, withinAny } from "./listed-keys.ts";
 import { isTableLock } from "./lock-owner.ts";
 import type { LockOwner, LockRecord } from "./lock-owner.ts";
 import {
   findBlockers,
+  findHolder,
   findPlace,
   heldAlone,
   isBlocked,
   isOwned,
   isWeaker,
+  mayPassTable,
   remove,
   strengthOf,
   unshared,
 } from "./locked-key.ts";
 import type { LockedKey, LockPlace, WaitEnded, Waiter } from "./locked-key.ts";
 import { OwnedKeys } from "./owned-keys.ts";
+import { lockWithGrace, type Grace, type GracedLocks, type GraceRequest } from "./table-grace.ts";
 import { tagName } from "./transaction-id.ts";
 
 /** Most keys with locks, in all ranges of a node. Beyond this, locks are granted but not recorded. */
@@ -53,7 +58,7 @@ export interface ListedLocks {
  * - A request may leave its place in the queue temporarily. The place is kept, and conflicting transactions
  *   wait behind it.
  * - A table lock is one key in each of the table's ranges. Transactions that write to the table or lock a row
- *   wait at one of those keys for a shared lock.
+ *   wait at one of those keys for a shared lock. During its grace, those do not that were at work in the table before it.
  * - Locks only make others wait. They are lost with the node and may be lost when a lease moves; commits
  *   check for conflicts themselves. So any lock may be forgotten at any time.
  *
@@ -68,6 +73,8 @@ export class LockTable {
   readonly #tableKeys = new Set<string>();
   /** By the name of the key. */
   readonly #waits = new ExpiringMap<number>(waitedKeysMax);
+  /** By the id of the table. */
+  readonly #changes = new ExpiringMap<Timestamp>(waitedKeysMax);
   readonly #keysMax: number;
   /** That of the last key that was free. */
   #lastAlone: LockedKey | undefined;
@@ -106,6 +113,7 @@ export class LockTable {
   /** Call it periodically. */
   turn(): void {
     this.#waits.turn();
+    this.#changes.turn();
   }
 
   /** Takes the lock and returns true if nobody is in the way. Otherwise changes nothing. */
@@ -178,12 +186,15 @@ export class LockTable {
   /**
    * The key at which the transaction must wait before it writes or locks any of these keys, because another
    * one has locked their table or waits to lock it. Prefers a key inside the span. The transaction may
-   * already be waiting there.
+   * already be waiting there. The check of a foreign key only waits for a lock that stops checks.
    */
   tableKey(
     transactionId: Uint8Array,
     keys: readonly { readonly key: Uint8Array }[],
-    span?: Span,
+    {
+      span,
+      isCheck = false,
+    }: { readonly span?: Span | undefined; readonly isCheck?: boolean } = {},
   ): Uint8Array | undefined {
     if (!this.hasTableLocks) return undefined;
     const by = tagName(transactionId);
@@ -193,6 +204,7 @@ export class LockTable {
       const entry = this.#keys.get(name);
       const key = keyOf(name);
       if (entry === undefined || !tables.has(tableIdOf(key))) continue;
+      if (mayPassTable(entry, by, isCheck)) continue;
       const isWaiting = entry.queue.some((waiter) => waiter.by === by);
       if (!isWaiting && !isBlocked(entry, by, "keyShare")) continue;
       found = key;
@@ -201,12 +213,57 @@ export class LockTable {
     return found;
   }
 
+  /** See table-grace.ts. */
+  lockWithGrace(request: GraceRequest, nowMs: number): Grace {
+    const locks: GracedLocks = {
+      entries: this.#keys,
+      owned: this.#owned,
+      tableKeys: this.#tableKeys,
+      take: (place) => {
+        const name = keyString(place.key);
+        const entry = this.acquire(place, nowMs) ? this.#keys.get(name) : undefined;
+        return entry && this.#toChange(name, entry);
+      },
+      callBack: (name, waiter) => {
+        this.#leave(name, waiter, nowMs);
+        waiter.go?.("gone");
+      },
+    };
+    return lockWithGrace(locks, request, nowMs);
+  }
+
+  /** From now on the transaction's locks at these keys keep all other writers out. */
+  endGrace(transactionId: Uint8Array, keys: readonly Uint8Array[]): void {
+    for (const key of keys) {
+      const holder = findHolder(this.#keys.get(keyString(key)), tagName(transactionId));
+      if (holder?.admission !== undefined) holder.admission = undefined;
+    }
+  }
+
+  /** Call it before the release of a transaction that has ended. The node's clock has passed its commit by then. */
+  noteChanges(transactionId: Uint8Array, hlc: Pick<HlcClock, "now">): void {
+    if (!this.hasTableLocks) return;
+    const by = tagName(transactionId);
+    for (const name of this.#tableKeys) {
+      if (findHolder(this.#keys.get(name), by)?.admission?.stopsChecks !== true) continue;
+      this.#changes.set(String(tableIdOf(keyOf(name))), hlc.now());
+    }
+  }
+
+  /**
+   * When a change of the key's table has ended, if that was lately. A statement may have been planned before the change, and ask for its
+   * first row after it.
+   */
+  changedAt(key: Uint8Array): Timestamp | undefined {
+    return this.#changes.count === 0 ? undefined : this.#changes.get(String(tableIdOf(key)));
+  }
+
   /** When the transaction got its shared lock on the table; undefined if it has none. */
   tableShareMs(transactionId: Uint8Array, key: Uint8Array): number | undefined {
     if (!this.hasTableLocks) return undefined;
     const by = tagName(transactionId);
     for (const name of this.#tableKeys) {
-      const holder = this.#keys.get(name)?.holders.find((each) => each.by === by);
+      const holder = findHolder(this.#keys.get(name), by);
       if (holder === undefined || isTableLock(strengthOf(holder))) continue;
       if (tableIdOf(keyOf(name)) === tableIdOf(key)) return holder.sinceMs;
     }
@@ -328,7 +385,7 @@ export class LockTable {
     const owners: LockOwner[] = [];
     for (const [by, { names }] of this.#owned) {
       const [name = ""] = names;
-      const holder = this.#keys.get(name)?.holders.find((each) => each.by === by);
+      const holder = findHolder(this.#keys.get(name), by);
       if (holder !== undefined && holder.sinceMs <= sinceMs) owners.push(holder.owner);
     }
     return owners;
@@ -434,7 +491,7 @@ export class LockTable {
     const by = tagName(owner.transactionId);
     remove(entry.queue, (waiter) => waiter.by === by && waiter.strength === strength);
     if (isTableLock(strength)) this.#tableKeys.add(name);
-    const held = entry.holders.find((holder) => holder.by === by);
+    const held = findHolder(entry, by);
     if (held === undefined) {
       entry.holders.push({ owner, by, grants: [{ strength, savepoints }], sinceMs: nowMs });
       this.#own(by, name, savepoints);

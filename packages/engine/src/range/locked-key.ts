@@ -22,6 +22,17 @@ interface Holder {
   /** Never empty. Each grant is stronger than the one before, and was taken after more savepoints. */
   readonly grants: Pick<LockPlace, "strength" | "savepoints">[];
   readonly sinceMs: number;
+  /** Of a table lock during its grace. */
+  admission?: Admission | undefined;
+}
+
+export interface Admission {
+  /** Of the transactions that were at work in the table before. */
+  readonly names: Set<string>;
+  /** Otherwise they may only go on checking foreign keys to it: the holder may have read its rows. */
+  readonly mayWrite: boolean;
+  /** The checks of all others wait. They pass any other table lock. */
+  stopsChecks: boolean;
 }
 
 export interface Waiter extends Omit<LockPlace, "key"> {
@@ -103,6 +114,20 @@ export function strengthOf({ grants }: Holder): LockStrength {
   const last = grants.at(-1);
   assert(last !== undefined, "a holder has a lock");
   return last.strength;
+}
+
+export function findHolder(entry: LockedKey | undefined, by: string): Holder | undefined {
+  return entry?.holders.find((holder) => holder.by === by);
+}
+
+/** Whether a table lock at this key lets the transaction by, although it may exclude it. */
+export function mayPassTable({ holders }: LockedKey, by: string, isCheck: boolean): boolean {
+  const lockers = holders.filter((holder) => isTableLock(strengthOf(holder)));
+  const admits = ({ admission }: Holder): boolean => admission?.names.has(by) === true;
+  if (isCheck) return lockers.every((one) => one.admission?.stopsChecks !== true || admits(one));
+  return (
+    lockers.length > 0 && lockers.every((one) => one.admission?.mayWrite === true && admits(one))
+  );
 }
 
 /** Whether the transaction holds the key or waits for it. */

@@ -384,10 +384,15 @@ export interface LockRequest {
   /** How many savepoints the transaction has set so far. */
   readonly savepoints: number;
   /**
-   * `fail` answers `blocked` at once, for intents as well as for locks. `look` locks and reads nothing: its answer only has the
+   * `fail` answers `blocked` at once, for intents as well as for locks. So does `skip` for a locked table, with the key of that lock. `look` locks and reads nothing: its answer only has the
    * keys that others hold, as skipped ones.
+   *
+   * `grace` is for tables, since cluster version 19: see table-grace.ts. It reads nothing. The answer is `blocked`, with the
+   * writers to wait for, and with the key at which it has stopped, if there is one.
    */
-  readonly conflict: "wait" | "fail" | "skip" | "look";
+  readonly conflict: "wait" | "fail" | "skip" | "look" | "grace";
+  /** Only with `grace`. */
+  readonly grace?: LockGrace | undefined;
   /** Only with `look`, and since cluster version 18. */
   readonly pick?: LockPick | undefined;
   readonly waitMs: number;
@@ -419,8 +424,18 @@ export interface LockPick {
   readonly unchangedSince: Timestamp | undefined;
 }
 
+export interface LockGrace {
+  /** Writers that other ranges have named, and those that they wait for. They may go on here, too. */
+  readonly admitted: readonly TransactionId[];
+  /** The owner is about to commit a change of the tables that fails their writers, and those who check foreign keys to them. */
+  readonly isForChange: boolean;
+}
+
 /** How long a request keeps its place in the queue after it was told to ask again. */
 export const lockPlaceMs = 1_000;
+
+/** A table lock waits for each open writer of the table until that has been one for so long. New writers wait meanwhile. */
+export const tableGraceMs = 2_000;
 
 export const lockKeysMax = 1_000;
 

@@ -226,6 +226,7 @@ export class ServedRange {
   /** Releases the locks of a finished transaction, or those taken after so many savepoints. */
   unlock(id: Uint8Array, within?: Span, savepoints = 0): void {
     if (this.locks.count === 0) return;
+    if (savepoints === 0) this.locks.noteChanges(id, this.node.hlc);
     this.locks.release(id, this.node.runtime.clock.wallMs(), within, savepoints);
   }
 

@@ -14,6 +14,7 @@ import { intentsInSpans, intentsOnKeys } from "./intent-checks.ts";
 import { isTableLock, type LockOwner } from "./lock-owner.ts";
 import type { LockPlace } from "./locked-key.ts";
 import { spanOfKeys, type ServedRange } from "./served-range.ts";
+import type { GraceRequest } from "./table-grace.ts";
 import { coordinatorOf } from "./transaction-id.ts";
 
 const noPlaces: ReadonlySet<number> = new Set();
@@ -42,7 +43,11 @@ export class ServingLocks {
     const early = this.#refuse(request);
     if (early !== undefined) return early;
     if (conflict === "look") return this.#look(request);
+    if (request.grace !== undefined) return this.#grace({ ...request, grace: request.grace });
+    if (isTableLock(strength)) this.#range.locks.endGrace(owner.transactionId, keys);
     if (conflict !== "wait") {
+      const tableKey = this.#tableKey(request);
+      if (tableKey !== undefined) return { kind: "blocked", keys: [tableKey], blockers: [] };
       // Do not lock keys that may be skipped. Whether they may be depends on the transaction's anchor.
       const intents = this.#intentsInTheWay(request, noPlaces);
       if (intents !== undefined) return intents;
@@ -87,6 +92,12 @@ export class ServingLocks {
     return this.#read(request, skipped, signal);
   }
 
+  #grace(request: GraceRequest): RangeResponse {
+    const { locks, node } = this.#range;
+    const { awaited, stoppedAt } = locks.lockWithGrace(request, node.runtime.clock.wallMs());
+    return { kind: "blocked", keys: stoppedAt === undefined ? [] : [stoppedAt], blockers: awaited };
+  }
+
   #look(request: LockRequest): RangeResponse {
     const { keys, owner, strength, savepoints, pick } = request;
     const { locks, node } = this.#range;
@@ -124,12 +135,14 @@ export class ServingLocks {
     return outcome.kind === "committed" && isBefore(since, outcome.timestamp);
   }
 
-  /** The key at which to wait for the table. Commits wait there anyway. */
+  /** The key at which to wait for the table. Nodes below cluster version 19 only do so with `wait`, and for their commits. */
   #tableKey({ keys, owner, conflict, strength }: LockRequest): Uint8Array | undefined {
-    const { locks, replica } = this.#range;
-    if (conflict !== "wait" || isTableLock(strength) || !locks.hasTableLocks) return undefined;
+    const { locks, replica, node } = this.#range;
+    if (!locks.hasTableLocks || isTableLock(strength)) return undefined;
+    if (conflict !== "wait" && node.knobs.clusterVersion < 19) return undefined;
+    const isCheck = conflict === "skip" && strength === "keyShare";
     const rows = keys.map((key) => ({ key }));
-    return locks.tableKey(owner.transactionId, rows, replica.descriptor?.span);
+    return locks.tableKey(owner.transactionId, rows, { span: replica.descriptor?.span, isCheck });
   }
 
   /** Returns undefined when the lock is taken. */
@@ -241,7 +254,7 @@ export class ServingLocks {
     const committed =
       intents === undefined || rows !== undefined ? undefined : this.#beingResolved(keys);
     if (intents !== undefined && committed === undefined) return intents;
-    let writtenAt = rows === undefined ? this.#sharedAt(request, now) : now;
+    let writtenAt = rows === undefined ? this.#tableChangedAt(request, now) : now;
     const values: (Uint8Array | undefined)[] = [];
     const bytesMax = request.mayShorten === true ? answerBytesMax : Infinity;
     const { knownAt } = request;
@@ -291,7 +304,7 @@ export class ServingLocks {
       values: [value],
       timestamp: now,
       isCertain: !range.hasIntents,
-      writtenAt: laterTimestamp(pending.batch.timestamp, this.#sharedAt(request, now)),
+      writtenAt: laterTimestamp(pending.batch.timestamp, this.#tableChangedAt(request, now)),
       skipped: [],
       pending,
     };
@@ -315,12 +328,15 @@ export class ServingLocks {
     return isUnderWay ? { timestamp: outcome.timestamp, value: intent.value } : undefined;
   }
 
-  /** When the transaction got its shared lock on the table, if it may have waited for it; otherwise zero. */
-  #sharedAt({ keys, owner }: LockRequest, now: Timestamp): Timestamp {
+  /** When the table may have changed: when the transaction got its shared lock on it, or a change has lately ended. Otherwise zero. */
+  #tableChangedAt({ keys, owner, conflict }: LockRequest, now: Timestamp): Timestamp {
+    // SKIP LOCKED would take each row for a changed one.
+    if (conflict !== "wait") return zeroTimestamp;
     const [key] = keys;
     const { locks } = this.#range;
-    const sinceMs = key === undefined ? undefined : locks.tableShareMs(owner.transactionId, key);
-    if (sinceMs === undefined) return zeroTimestamp;
+    if (key === undefined) return zeroTimestamp;
+    const sinceMs = locks.tableShareMs(owner.transactionId, key);
+    if (sinceMs === undefined) return locks.changedAt(key) ?? zeroTimestamp;
     const latest = { wallMs: Math.ceil(sinceMs) + clockOffsetMsMax, logical: 0 };
     return isBefore(latest, now) ? latest : now;
   }

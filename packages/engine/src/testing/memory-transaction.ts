@@ -317,6 +317,8 @@ export class MemoryTransaction implements KvTransaction, LockOwner {
     return this.#async(() => true);
   }
 
+  async letWritersFinish(): Promise<void> {}
+
   nameNextWriter(): void {}
 
   beginStatement(): void {

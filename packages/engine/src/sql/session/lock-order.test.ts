@@ -14,14 +14,15 @@ test.each([1, 2])(
   async (nodeId) => {
     const { time, run, connect } = await openSplitTable({ seed: 1, statements });
     const [holder, locker] = [await connect(3), await connect(nodeId)];
-    const free = () => run("SELECT count(*) FROM (SELECT FROM t FOR UPDATE SKIP LOCKED) s");
+    // This lock passes those of the holder, and meets only the query's.
+    const free = () => run("SELECT count(*) FROM (SELECT FROM t FOR KEY SHARE SKIP LOCKED) s");
     for (const text of [update(1), update(19), `LOCK t; ${update(5)}`]) {
       await time.run(holder(`${begin}; ${text}`));
       const locking = locker(
         `${begin}; SELECT sum(v) FROM (SELECT v FROM t ORDER BY rank FOR UPDATE) s`,
       );
       await time.runFor(1_000);
-      expect(await free()).toContain("\n19\n");
+      expect(await free()).toContain("\n20\n");
       await time.run(holder("COMMIT"));
       expect(await time.run(locking)).toContain("\n1\n");
       await time.runFor(100);

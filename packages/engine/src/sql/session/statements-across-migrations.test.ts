@@ -59,8 +59,8 @@ test("a check of keys, which takes a new snapshot, hides no change of the statem
     WITH gone AS (DELETE FROM parent RETURNING id) UPDATE t SET n = 7 WHERE id IN (TABLE gone); COMMIT`);
   await time.runFor(200);
   expect(await run("CREATE INDEX ON t (n)")).toBe("CREATE INDEX");
-  // While the index's commit is cleared up, a lock would move the snapshot.
-  await time.runFor(2_000);
+  // While the leaseholder remembers the change, a lock would move the snapshot.
+  await time.runFor(31_000);
   await time.run(holder("ROLLBACK"));
   const answer = await time.run(waiting);
   await checkIndexes();
@@ -99,9 +99,9 @@ test.each([
 });
 
 test.each([
-  ["ALTER TABLE t ADD m int; UPDATE t SET m = n", {}],
-  ["ALTER TABLE t ALTER n SET DEFAULT 1", {}],
-  ["ALTER TABLE t RENAME TO old", {}],
+  ["ALTER TABLE t ADD m int; UPDATE t SET m = n", { pauseMs: 2_600 }],
+  ["ALTER TABLE t ALTER n SET DEFAULT 1", { pauseMs: 2_600 }],
+  ["ALTER TABLE t RENAME TO old", { pauseMs: 2_600 }],
   ["CREATE INDEX ON t (n)", { pauseMs: 11_000 }],
   ["ALTER TABLE t ADD m int", { clusterVersion: 9 }],
 ])("it gets 40001 across %s %o", async (change, options) => {

@@ -27,10 +27,21 @@ const picking = {
   request: { ...look.request, keys: look.request.keys.toReversed(), pick },
 };
 
+const grace = {
+  ...look,
+  request: {
+    ...look.request,
+    strength: "table",
+    conflict: "grace",
+    grace: { isForChange: true, admitted: [Buffer.alloc(16, 9)] },
+  },
+} as const;
+
 test.each([
   ["looks-v17.json", look],
   ["picks-v18.json", picking],
-])("the look at locks in %s is read, and still written so", (name, asked) => {
+  ["grace-v19.json", grace],
+])("the request for locks in %s is read, and still written so", (name, asked) => {
   const file = new URL(name, import.meta.url);
   const written = { request: hex(joined(encodeRequest(asked))) };
   if (process.env["REWRITE"] === "1") {

@@ -87,8 +87,13 @@ async function finishWithKeys(run: StatementRun, changes: KeyChanges): Promise<v
   const before = run.bulk?.isStreaming === true ? undefined : transaction.savepoint();
   try {
     await run.writes.flush(transaction, run.pacer);
-    watchTables(run, changes.known);
-    await enforceWaves(run, await changes.take(run.pacer), false);
+    const { known } = changes;
+    // Checks alone take no new snapshot. One that has waited for a change of its parent's table has the statement start again.
+    const areChecks = !changes.hasSpilled && known.every(({ kind }) => kind === "child");
+    if (!areChecks) watchTables(run, known);
+    const events = await changes.take(run.pacer);
+    await enforceWaves(run, events, false);
+    if (areChecks) watchTables(run, events);
   } catch (error) {
     if (before !== undefined && !transaction.isFinished) transaction.rollbackTo(before);
     throw error;

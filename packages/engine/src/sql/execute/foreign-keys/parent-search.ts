@@ -1,5 +1,6 @@
 import type { Eventual } from "#base/and-then.ts";
 import { tableSpan } from "#base/keys.ts";
+import { StaleRows } from "#sql/execute/stale-rows.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import type { NamedKey } from "#sql/execute/statement-writes.ts";
 import { rowTicks } from "#sql/execute/ticks.ts";
@@ -31,20 +32,30 @@ export function keepFewParents(run: StatementRun, events: readonly KeyEvent[]): 
   let elsewhere: Map<string, Uint8Array> | undefined;
   for (const event of events) {
     if (event.kind !== "child" || event.parentKey === undefined) return false;
-    catalog.watch(event.reference.child);
-    catalog.watch(event.reference.parent);
     const { key, name } = event.parentKey;
     const locked = transaction.lockNow(key, keptNow);
     if (locked === undefined) (elsewhere ??= new Map()).set(name, key);
     else if (locked.values[0] === undefined) return false;
   }
-  if (elsewhere === undefined) return true;
+  if (elsewhere === undefined) return watchKeptParents(run, events);
   if (run.hasManyLocks) return false;
   // Parents in one range share a round trip, whatever their tables.
-  const locking = transaction.lock([...elsewhere.values()], { ...keptNow, timeoutMs: 0 });
-  return run.pacer.place
-    .releaseWhile("lock", locking)
-    .then(({ values }) => !values.includes(undefined));
+  const timeoutMs = run.lockTimeoutMs;
+  const locking = transaction.lock([...elsewhere.values()], { ...keptNow, timeoutMs });
+  return run.pacer.place.releaseWhile("lock", locking).then(({ values, isStale }) => {
+    if (isStale) throw new StaleRows();
+    return !values.includes(undefined) && watchKeptParents(run, events);
+  });
+}
+
+/** After the locks: a statement that has waited for a change of a parent's table starts again, and goes by the new version. */
+function watchKeptParents({ catalog }: StatementRun, events: readonly KeyEvent[]): true {
+  for (const event of events) {
+    if (event.kind === "unique") continue;
+    catalog.watch(event.reference.child);
+    catalog.watch(event.reference.parent);
+  }
+  return true;
 }
 
 /**

@@ -104,7 +104,7 @@ export class UnlockedTables implements RowReader {
     return true;
   }
 
-  /** A change by itself takes no lock. What passes have read of the table may lie elsewhere after it. */
+  /** A change by itself waits for no lock. What passes have read of the table may lie elsewhere after it. */
   #requireCurrent({ catalog }: StatementRun): void {
     for (const { committed } of this.#tables.values()) {
       if (catalog.committedTable(committed.id)?.version === committed.version) continue;

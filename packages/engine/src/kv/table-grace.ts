@@ -1,0 +1,145 @@
+import { assert } from "#base/assert.ts";
+import { compareBytes, hex, keyAfter } from "#base/bytes.ts";
+import type { NodeId } from "#base/ids.ts";
+import { tableSpan } from "#base/keys.ts";
+import type { LockOwner } from "#range/lock-owner.ts";
+import {
+  lockKeysMax,
+  tableGraceMs,
+  type LockGrace,
+  type LockRequest,
+  type TransactionId,
+} from "#range/range-requests.ts";
+import type { TransactionNode } from "./commit-plan.ts";
+import type { WaitGraph } from "./lock-waits.ts";
+import { firstOf, isMoved, partsOfKeys, partsOfSpans, type RangePart } from "./over-ranges.ts";
+import type { Router } from "./router.ts";
+
+const pauseMsMax = 10;
+/** After so many rounds each, it finds out whom the writers wait for. */
+const roundsPerSearch = 5;
+
+export interface WantedGrace
+  extends Pick<LockRequest, "owner" | "strength" | "savepoints">, Pick<LockGrace, "isForChange"> {
+  /** It ends after so long, without an error; 0: no limit of the caller's. */
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal | undefined;
+  /** Called before some of these keys may be locked. */
+  readonly locking: (part: RangePart<Uint8Array>) => void;
+}
+
+/** Where a table is locked: once in each range. Its first key will not do, since that may belong to a row that someone has locked. */
+export async function tableLockKeys(
+  router: Router,
+  tableId: number,
+  signal: AbortSignal | undefined,
+): Promise<readonly { readonly key: Uint8Array; readonly leaseholder: NodeId | undefined }[]> {
+  const parts = await partsOfSpans(router, [tableSpan(tableId)], signal);
+  return parts.flatMap(({ location: { leaseholder }, items }) =>
+    items.map(({ start }) => ({ key: keyAfter(start), leaseholder })),
+  );
+}
+
+/**
+ * See `KvTransaction.letWritersFinish`. It asks the leaseholders in rounds, until they name nobody who can still end.
+ *
+ * - Each of them knows only the writers of its own ranges, so a round tells all whom the others have named.
+ * - A writer may wait for a row of another table, whose holder is kept out of this one. That holder is admitted, too.
+ * - Whoever is admitted and still waits for this transaction wants one of its other locks, and is not waited for. So the grace is part of no
+ *   deadlock.
+ */
+export async function letWritersFinish(
+  { router, lockWaits, runtime: { clock } }: TransactionNode,
+  tableIds: readonly number[],
+  wanted: WantedGrace,
+): Promise<void> {
+  const untilMs = clock.monotonicMs() + Math.min(tableGraceMs, wanted.timeoutMs || Infinity);
+  const keys = await oneKeyPerNode(router, tableIds, wanted.signal);
+  const admitted = new Map<string, TransactionId>();
+  const admit = (owners: readonly LockOwner[]): void => {
+    for (const owner of owners) admitted.set(nameOf(owner), owner.transactionId);
+  };
+  let stuck: ReadonlySet<string> = new Set();
+  for (let round = 1; clock.monotonicMs() < untilMs; round++) {
+    const awaited = await askRound(router, keys, [...admitted.values()], wanted);
+    if (awaited !== undefined && round % roundsPerSearch === 0) {
+      const waits = await lockWaits.waitsBehind(awaited);
+      stuck = stuckBehind(nameOf(wanted.owner), waits, admitted);
+      for (const blockers of waits.values()) admit(blockers);
+    }
+    if (awaited?.every((owner) => stuck.has(nameOf(owner))) === true) return;
+    admit(awaited ?? []);
+    await clock.sleep(Math.min(round, pauseMsMax), wanted.signal);
+  }
+}
+
+/** In key order. A node keeps writers out of all its ranges of a table that is locked in one. */
+async function oneKeyPerNode(
+  router: Router,
+  tableIds: readonly number[],
+  signal: AbortSignal | undefined,
+): Promise<readonly Uint8Array[]> {
+  const keys: Uint8Array[] = [];
+  for (const tableId of tableIds) {
+    const all = await tableLockKeys(router, tableId, signal);
+    const firsts = new Map(all.toReversed().map(({ key, leaseholder }) => [leaseholder, key]));
+    keys.push(...firsts.values());
+  }
+  return keys.sort(compareBytes);
+}
+
+/** The writers to wait for. Undefined: a range has changed. */
+async function askRound(
+  router: Router,
+  keys: readonly Uint8Array[],
+  admitted: readonly TransactionId[],
+  { owner, strength, savepoints, isForChange, signal, locking }: WantedGrace,
+): Promise<readonly LockOwner[] | undefined> {
+  const awaited: LockOwner[] = [];
+  for (let at = 0; at < keys.length; at += lockKeysMax) {
+    const some = keys.slice(at, at + lockKeysMax);
+    for (const part of await partsOfKeys(router, some, (key) => key, signal)) {
+      const { location, items } = part;
+      locking(part);
+      const request: LockRequest = {
+        kind: "lock",
+        owner,
+        keys: items,
+        strength,
+        savepoints,
+        conflict: "grace",
+        grace: { admitted, isForChange },
+        waitMs: 0,
+        ended: [],
+      };
+      const answer = await router.execute(firstOf(items), request, { signal, location });
+      if (isMoved(answer)) return undefined;
+      assert(answer.kind === "blocked", `a grace was answered with ${answer.kind}`);
+      awaited.push(...answer.blockers);
+      // All take a table's keys in their order, so two never hold a part each.
+      if (answer.keys.length > 0) return awaited;
+    }
+  }
+  return awaited;
+}
+
+/** The admitted ones that wait for `self`, and all that wait for those. */
+function stuckBehind(
+  self: string,
+  waits: WaitGraph,
+  admitted: ReadonlyMap<string, unknown>,
+): ReadonlySet<string> {
+  const waiters = new Map<string, string[]>();
+  for (const [waiter, blockers] of waits) {
+    for (const blocker of blockers.map(nameOf)) {
+      if (waiters.get(blocker)?.push(waiter) === undefined) waiters.set(blocker, [waiter]);
+    }
+  }
+  const stuck = new Set(waiters.get(self)?.filter((name) => admitted.has(name)));
+  for (const name of stuck) for (const waiter of waiters.get(name) ?? []) stuck.add(waiter);
+  return stuck;
+}
+
+function nameOf({ transactionId }: LockOwner): string {
+  return hex(transactionId);
+}
