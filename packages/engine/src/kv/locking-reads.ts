@@ -134,8 +134,7 @@ export class LockingReads {
         } as const;
         const { location, seen } = await locks.lockSome([error.key], share);
         assert(seen !== undefined, "a key that was waited for is skipped");
-        const mayStay = options.mayStay === true || options.onlyExistence === true;
-        if (!(await snapshot.see(location, seen, mayStay))) return "stale";
+        if (!(await snapshot.see(location, seen, options.mayStay))) return "stale";
       }
     }
   }

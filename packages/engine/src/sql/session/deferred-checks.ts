@@ -5,11 +5,12 @@ import { StaleCatalog } from "#catalog/transaction-catalog.ts";
 import type { CommitOutcome } from "#kv/api.ts";
 import type { SetConstraintsStatement, Statement } from "#sql/bind/statement.ts";
 import { drop } from "#sql/execute/dependencies/drop-objects.ts";
-import { underCatalog } from "#sql/execute/foreign-keys/deferred-keys.ts";
+import { hasOtherParents, underCatalog } from "#sql/execute/foreign-keys/deferred-keys.ts";
 import { requireDistinct } from "#sql/execute/foreign-keys/distinct-keys.ts";
 import { enforceDueKeys } from "#sql/execute/foreign-keys/enforce.ts";
 import { inSteps } from "#sql/execute/pacer.ts";
 import type { KeyEvent, UniqueEvent } from "#sql/execute/foreign-keys/key-changes.ts";
+import { StaleRows } from "#sql/execute/stale-rows.ts";
 import type { StatementRun } from "#sql/execute/statement-run.ts";
 import { warn } from "./notices.ts";
 import type { ResultSink } from "./protocol.ts";
@@ -17,6 +18,9 @@ import { newRun } from "./run-query.ts";
 import type { SessionState } from "./session-state.ts";
 import { requireVersionForTexts } from "./schema-version-needs.ts";
 import { lockUnlocked } from "./unlocked-tables.ts";
+
+/** Checks that have waited for a change of their parent's table are made again, so often at most. */
+const attemptsMax = 16;
 
 /**
  * Commits the open transaction, after the checks of foreign keys that it has put off, and then sends its notifications.
@@ -131,21 +135,36 @@ async function runDue(
 ): Promise<void> {
   const events = state.transaction?.deferredKeys.takeDue(isCommit) ?? [];
   if (events.length === 0) return;
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await enforceDue(state, events, mayInsertBlind);
+    } catch (error) {
+      if (!(error instanceof StaleRows) || attempt === attemptsMax) throw error;
+    }
+  }
+}
+
+async function enforceDue(
+  state: SessionState,
+  events: readonly KeyEvent[],
+  mayInsertBlind: boolean,
+): Promise<void> {
   await state.beginStatement();
   const run = newRun(state, [], { mayInsertBlind });
   try {
     await requireCatalog(run, events);
     const { isChanged, snapshot } = run.catalog;
-    const due = isChanged
-      ? await inSteps(underCatalog(events, snapshot, run.context), run.pacer)
-      : events;
+    const due =
+      isChanged || hasOtherParents(events, snapshot)
+        ? await inSteps(underCatalog(events, snapshot, run.context), run.pacer)
+        : events;
     await enforceDueKeys(run, due);
   } finally {
     run.memory.close();
   }
 }
 
-/** Another catalog does no harm: the tables of the events are watched since their rows were written. */
+/** Another catalog does no harm: the tables whose rows were written are watched since then. */
 async function requireCatalog(run: StatementRun, [first]: readonly KeyEvent[]): Promise<void> {
   const table = first?.kind === "unique" ? first.table : first?.reference.parent;
   try {

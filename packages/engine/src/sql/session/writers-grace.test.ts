@@ -78,6 +78,54 @@ test("a block that has inserted a child may insert more, also where the parent's
   expect(await time.run(committing)).toBe("COMMIT");
 });
 
+test("the first statement of a SERIALIZABLE block that inserts a child meanwhile starts again, too", async () => {
+  const { time, writer, migrator, newcomer } = await open();
+  await time.run(writer(`${begin}; UPDATE t SET n = 0 WHERE id = 1`));
+  void migrator(setDefault);
+  await time.runFor(500);
+  const coming = newcomer("BEGIN; INSERT INTO child VALUES (2); COMMIT");
+  await time.runFor(200);
+  await time.run(writer("COMMIT"));
+  expect(await time.run(coming)).toMatch(/COMMIT$/);
+});
+
+test.each([
+  ["INSERT INTO t VALUES (3)", "COMMIT"],
+  ["DELETE FROM t WHERE id = 2; INSERT INTO t VALUES (3)", "23503"],
+])("a deferred check goes by a parent that was written anew: %s", async (text, answer) => {
+  const { time, run, writer } = await open();
+  await run("CREATE TABLE late (id int REFERENCES t INITIALLY DEFERRED)");
+  await time.run(writer(`${begin}; INSERT INTO late VALUES (2), (3)`));
+  expect(await run("ALTER TABLE t ALTER n TYPE text")).toBe("ALTER TABLE");
+  await run(text);
+  expect(await time.run(writer("COMMIT"))).toContain(answer);
+});
+
+test("a deferred check that comes during the change waits for it, and is made again", async () => {
+  const { time, run, writer, migrator, newcomer, endsWithin } = await open();
+  await run("CREATE TABLE late (id int REFERENCES t INITIALLY DEFERRED)");
+  await time.run(newcomer(`${begin}; INSERT INTO late VALUES (2)`));
+  await time.run(writer(`${begin}; UPDATE t SET n = 0 WHERE id = 1`));
+  void migrator(setDefault);
+  await time.runFor(500);
+  const committing = newcomer("COMMIT");
+  expect(await endsWithin(committing, 300)).toBe(false);
+  await time.run(writer("COMMIT"));
+  expect(await time.run(committing)).toBe("COMMIT");
+});
+
+test.each([
+  "INSERT INTO late SELECT 2 FROM generate_series(1, 20)",
+  "INSERT INTO child VALUES (2)",
+])("a check that was made holds only for the parent's table of then: %s", async (text) => {
+  const { time, run, writer } = await open();
+  await run("CREATE TABLE late (id int REFERENCES t INITIALLY DEFERRED)");
+  await time.run(writer(`${begin}; ${text}; SET CONSTRAINTS ALL IMMEDIATE`));
+  expect(await run("ALTER TABLE t ALTER n TYPE text")).toBe("ALTER TABLE");
+  expect(await run("DELETE FROM t WHERE id = 2")).toBe("DELETE 1");
+  expect(await time.run(writer("COMMIT"))).toContain("40001");
+});
+
 test("a new foreign key waits for a block that has deleted a parent", async () => {
   const { time, writer, migrator } = await open();
   await time.run(writer(`${begin}; DELETE FROM t WHERE id = 1`));

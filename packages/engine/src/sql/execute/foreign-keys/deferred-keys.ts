@@ -101,8 +101,17 @@ export class DeferredKeys {
   }
 }
 
+/** Whether the parent of one of the checks has another version by now. */
+export function hasOtherParents(events: readonly KeyEvent[], snapshot: CatalogSnapshot): boolean {
+  return events.some((event) => {
+    if (event.kind !== "child") return false;
+    const { id, version } = event.reference.parent;
+    return snapshot.findTableById(id)?.version !== version;
+  });
+}
+
 /**
- * The events for a transaction that has changed the schema since. The table of an event's own rows must not change, but the key's
+ * The events under a schema that has changed since. The table of an event's own rows must not change, but the key's
  * other table may have been emptied or written anew, and the key may be gone.
  */
 export function* underCatalog(

@@ -87,13 +87,8 @@ async function finishWithKeys(run: StatementRun, changes: KeyChanges): Promise<v
   const before = run.bulk?.isStreaming === true ? undefined : transaction.savepoint();
   try {
     await run.writes.flush(transaction, run.pacer);
-    const { known } = changes;
-    // Checks alone take no new snapshot. One that has waited for a change of its parent's table has the statement start again.
-    const areChecks = !changes.hasSpilled && known.every(({ kind }) => kind === "child");
-    if (!areChecks) watchTables(run, known);
-    const events = await changes.take(run.pacer);
-    await enforceWaves(run, events, false);
-    if (areChecks) watchTables(run, events);
+    if (changes.hasSpilled) watchTables(run, changes.known);
+    await enforceWatched(run, await changes.take(run.pacer), false);
   } catch (error) {
     if (before !== undefined && !transaction.isFinished) transaction.rollbackTo(before);
     throw error;
@@ -102,19 +97,36 @@ async function finishWithKeys(run: StatementRun, changes: KeyChanges): Promise<v
 
 /** Handles events that were put off earlier. */
 export function enforceDueKeys(run: StatementRun, events: readonly KeyEvent[]): Promise<void> {
-  watchTables(run, events);
-  return enforceWaves(run, events, true);
+  return enforceWatched(run, events, true);
+}
+
+/**
+ * Checks alone take no new snapshot, so their tables are watched afterwards. One that has waited for a change of its parent's table is
+ * made again, and one that is put off goes by the parent's table as it is then. The statement itself watches the child.
+ */
+async function enforceWatched(
+  run: StatementRun,
+  events: readonly KeyEvent[],
+  isDue: boolean,
+): Promise<void> {
+  const areChecks = events.every(({ kind }) => kind === "child");
+  if (!areChecks) watchTables(run, events);
+  const putOff = await enforceWaves(run, events, isDue);
+  run.deferredKeys.putOff(putOff);
+  if (!areChecks) return;
+  const later = new Set(putOff);
+  watchTables(run, later.size === 0 ? events : events.filter((event) => !later.has(event)));
 }
 
 /**
  * Handles events until there are no new ones: the rows that an action has changed may have others that refer to them.
- * `isDue`: they are not put off again.
+ * Returns those that are to be put off. `isDue`: none is.
  */
 async function enforceWaves(
   run: StatementRun,
   first: readonly KeyEvent[],
   isDue: boolean,
-): Promise<void> {
+): Promise<readonly KeyEvent[]> {
   const putOff: KeyEvent[] = [];
   for (let wave = first; wave.length > 0;) {
     if (wave.length > stepLength) await run.pacer.pace();
@@ -129,7 +141,7 @@ async function enforceWaves(
     wave = (await run.keyChanges?.take(run.pacer)) ?? [];
     run.memory.grow(kept.length * eventBytes);
   }
-  run.deferredKeys.putOff(putOff);
+  return putOff;
 }
 
 async function enforceEvents(run: StatementRun, events: readonly KeyEvent[]): Promise<void> {
@@ -163,7 +175,7 @@ function isPutOff({ deferredKeys }: StatementRun, event: KeyEvent): boolean {
 
 /**
  * Makes the commit fail if one of the tables gets a version that outdates this one: those of the events, and those that actions may reach.
- * Before the snapshot moves, because the catalog stays as it was.
+ * Before the transaction takes another snapshot, because the catalog stays as it was.
  */
 function watchTables({ catalog }: StatementRun, events: readonly KeyEvent[]): void {
   const references = new Set<Reference>();
