@@ -4,6 +4,9 @@ import { rowCountOf } from "#range/range-responses.ts";
 import type { Clock } from "#runtime/ports.ts";
 import type { BeginOptions, ScanChunk } from "./api.ts";
 
+/** Others get their turn after an empty chunk that has taken longer: it has passed thousands of deleted rows. */
+const quickChunkMs = 2;
+
 /** Reads on through the rest of the span while chunks have no rows. `read` is told how many such it has given. */
 export async function firstChunkWithRows(
   span: Span,
@@ -11,9 +14,10 @@ export async function firstChunkWithRows(
   read: (left: Span, emptyChunks: number) => Promise<ScanChunk>,
 ): Promise<ScanChunk> {
   let left = span;
+  const startMs = clock.monotonicMs();
   for (let emptyChunks = 0; !isEmptySpan(left); emptyChunks++) {
     // A range on this node answers within the turn, and any number of deleted rows may lie ahead.
-    if (emptyChunks > 1) {
+    if (emptyChunks > 1 || (emptyChunks === 1 && clock.monotonicMs() - startMs > quickChunkMs)) {
       await clock.yield();
       options.signal?.throwIfAborted();
     }

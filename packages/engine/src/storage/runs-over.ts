@@ -37,9 +37,8 @@ export function collectOverRuns(
   }
   const overs: RunsOver[] = [];
   let collector = target;
-  for (const runs of levels) {
-    if (runs.length === 0) continue;
-    const over: RunsOver = new RunsOver(collector, runsBefore(runs, end));
+  for (const runs of fewestLevels(levels.map((level) => runsBefore(level, end)))) {
+    const over: RunsOver = new RunsOver(collector, runs);
     overs.unshift(over);
     collector = over;
   }
@@ -50,7 +49,27 @@ export function collectOverRuns(
   return early;
 }
 
-/** The same for rows. */
+/**
+ * Each key below passes all levels. Neighbours whose keys lie apart hide nothing of each other, and become one: so do all batches of
+ * a load or a removal that goes by key order.
+ */
+function fewestLevels(levels: readonly (readonly WriteRun[])[]): readonly (readonly WriteRun[])[] {
+  const fewest: (readonly WriteRun[])[] = [];
+  for (const runs of levels.filter((level) => level.length > 0)) {
+    const above = fewest.pop() ?? [];
+    if (liesBefore(runs, above)) fewest.push([...runs, ...above]);
+    else if (liesBefore(above, runs)) fewest.push([...above, ...runs]);
+    else fewest.push(above, runs);
+  }
+  return fewest;
+}
+
+function liesBefore(runs: readonly WriteRun[], others: readonly WriteRun[]): boolean {
+  const [last, first] = [runs.at(-1)?.last, others[0]?.first];
+  return last === undefined || first === undefined || last < first;
+}
+
+/** As `collectOverRuns`, for rows. */
 export function scanOverRuns(
   reader: StoreReader,
   request: ScanRequest,
