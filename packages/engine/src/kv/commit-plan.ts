@@ -72,7 +72,10 @@ export interface CommitGuard {
 }
 
 /** What must be unchanged for a commit to succeed. */
-export type CommitBasis = Pick<CommitPlan, "readTimestamp" | "readSpans" | "expected" | "guard">;
+export type CommitBasis = Pick<
+  CommitPlan,
+  "readTimestamp" | "readSpans" | "expected" | "guard" | "checkedAhead"
+>;
 
 /** Everything that a commit needs to know about its transaction. */
 export interface CommitPlan {
@@ -86,6 +89,11 @@ export interface CommitPlan {
   /** Sorted, without overlaps. */
   readonly readSpans: readonly Span[];
   readonly expected: readonly Expectation[];
+  /** Further expectations, which hold if nothing has changed in the spans `around` them. Only a commit that has written ahead takes these. */
+  readonly checkedAhead?: {
+    readonly around: Expectation;
+    readonly expected: readonly Expectation[];
+  };
   /** In key order. Empty only if everything was written ahead. */
   readonly writes: readonly CommitWrite[];
   /** As in CommitRequest. Only a commit in one range takes these. */

@@ -114,7 +114,7 @@ const unchanged = { kind: "unchanged" } as const;
 /** Validates everything that a transaction relies on, from the time when it was read up to the timestamp. */
 export async function refreshBasis(
   node: TransactionNode,
-  { readTimestamp, readSpans, expected, guard }: CommitBasis,
+  { readTimestamp, readSpans, expected, guard, checkedAhead }: CommitBasis,
   options: Pick<RefreshOptions, "to" | "holds" | "own" | "label" | "signal">,
 ): Promise<Conflict | undefined> {
   const { to, holds, own, label, signal } = options;
@@ -129,6 +129,10 @@ export async function refreshBasis(
     ...(expected.length <= fewExpectationsMax
       ? expected.map(check)
       : [checkInBatches(expected, check, node.runtime.clock)]),
+    checkedAhead &&
+      check(checkedAhead.around).then(
+        (change) => change && checkInBatches(checkedAhead.expected, check, node.runtime.clock),
+      ),
   ]);
   return changes.find((change) => change !== undefined);
 }

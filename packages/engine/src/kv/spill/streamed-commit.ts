@@ -3,6 +3,7 @@ import type { Span } from "#base/ids.ts";
 import { keyMin, tablesSpan, wholeSpan } from "#base/keys.ts";
 import { containsKey } from "#base/spans.ts";
 import type { GiveWay } from "#kv/api.ts";
+import { checkAhead } from "#kv/check-ahead.ts";
 import { commitWrittenAhead } from "#kv/commit-across-ranges.ts";
 import { commitBytesMax, tooLarge } from "#kv/commit-errors.ts";
 import type { CommitPlan, CommitResult, TransactionNode } from "#kv/commit-plan.ts";
@@ -96,7 +97,7 @@ export async function commitStreamed(
     });
     if (laid.kind === "laid") {
       const plan = { ...(await transaction.plan(last, firstKey)), id };
-      return commitWrittenAhead(node, plan, ahead).finally(() => ahead.finish());
+      return commitLast(node, plan, ahead).finally(() => ahead.finish());
     }
     ahead.abandon();
     switch (laid.kind) {
@@ -115,6 +116,22 @@ export async function commitStreamed(
         return laid;
     }
   }
+}
+
+/** The plan's writes are those of the catalog, if there are any. */
+async function commitLast(
+  node: TransactionNode,
+  plan: CommitPlan,
+  ahead: WriteAhead,
+): Promise<CommitResult> {
+  if (plan.writes.length === 0) return commitWrittenAhead(node, plan, ahead);
+  const checked = await checkAhead(node, plan, ahead.anchor).catch((error: unknown) => {
+    ahead.abandon();
+    throw error;
+  });
+  if (!("kind" in checked)) return commitWrittenAhead(node, checked, ahead);
+  ahead.abandon();
+  return checked;
 }
 
 /** Without an object for each, more writes fit into memory. Readers wait for all of a plain commit, so it is no more than twice as many. */

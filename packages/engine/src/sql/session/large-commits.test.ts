@@ -1,10 +1,12 @@
 import { afterEach, expect, test, vi } from "vitest";
-import { catalogSpan, wholeSpan } from "#base/keys.ts";
+import { catalogSpan, tableSpan, wholeSpan } from "#base/keys.ts";
 import { containsKey } from "#base/spans.ts";
 import { IntentWriter } from "#kv/intent-writer.ts";
+import { WriteAhead } from "#kv/write-ahead.ts";
+import { sampled } from "#testing/sampled.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
 import { openSimSpill } from "#testing/sim-spill.ts";
-import { openSplitTable } from "#testing/split-table.ts";
+import { openSplitTable, splitTableId } from "#testing/split-table.ts";
 import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
 
 afterEach(() => void vi.restoreAllMocks());
@@ -52,3 +54,42 @@ test("a commit with many parents whose locks were lost finds any one that is gon
     await run(`INSERT INTO p VALUES (${gone})`);
   }
 });
+
+test.each(
+  sampled([
+    ["READ COMMITTED", "early", "DELETE FROM p WHERE id = 4200", "40001"],
+    ["READ COMMITTED", "late", "DELETE FROM p WHERE id = 1", "40001"],
+    ["READ COMMITTED", "late", "UPDATE p SET v = 1 WHERE id = 7", "COMMIT"],
+    ["SERIALIZABLE", "early", "UPDATE q SET v = 1 WHERE id = 9", "40001"],
+    ["SERIALIZABLE", "late", "UPDATE q SET v = 1 WHERE id = 9", "40001"],
+    ["SERIALIZABLE", "late", "UPDATE q SET v = 1 WHERE id = 5", "COMMIT"],
+  ]),
+)(
+  "a large migration under %s checks its keys ahead, and meets %s %s: %s",
+  async (level, when, change, answer) => {
+    const { cluster, time, run, connect } = await openSplitTable({
+      seed: 1,
+      statements: [
+        "CREATE TABLE p (id int PRIMARY KEY, v int)",
+        "INSERT INTO p SELECT generate_series(1, 4200)",
+        "CREATE TABLE c (p int REFERENCES p)",
+        "CREATE TABLE q (id int PRIMARY KEY, v int)",
+        "INSERT INTO q SELECT generate_series(1, 9)",
+      ],
+    });
+    const other = await connect(2);
+    await run(`BEGIN ISOLATION LEVEL ${level}; CREATE TABLE filled (id int);
+    SELECT FROM q WHERE id IN (1, 9); INSERT INTO c SELECT generate_series(1, 4200);
+    INSERT INTO filled SELECT generate_series(1, 13000)`);
+    const interfere = async () => {
+      for (const { running } of cluster.upNodes)
+        running.stores.locks.forget(tableSpan(splitTableId));
+      expect(await other(change)).not.toContain("ERROR");
+    };
+    // The commit settles its intents once more between the two checks.
+    const settle = vi.spyOn(WriteAhead.prototype, "settle");
+    if (when === "early") await time.run(interfere());
+    else settle.mockImplementationOnce(interfere);
+    expect(await run("COMMIT")).toContain(answer);
+  },
+);
