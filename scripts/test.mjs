@@ -14,7 +14,6 @@ Runs these steps, or those named: check unit build compat simulation process nem
   --help        this text
 `;
 
-const lowest = ["-n", "19"];
 const reports = join(root, "test-results");
 const named = [];
 const words = process.argv.slice(2);
@@ -45,7 +44,7 @@ async function counted(tally, code) {
 async function vitest(tally, step, projects, { env = {}, isNice = false } = {}) {
   const report = join(reports, `${step}.json`);
   rmSync(report, { force: true });
-  const [program, ...first] = isNice ? ["nice", ...lowest, tool("vitest")] : [tool("vitest")];
+  const [program, ...first] = isNice ? ["nice", tool("vitest")] : [tool("vitest")];
   const code = await run(
     program,
     [
@@ -130,7 +129,7 @@ async function browser(tally) {
 
 /** Each counts what it finds in a tally of its own. */
 const steps = {
-  check: (tally) => counted(tally, run("nice", [...lowest, process.execPath, "scripts/check.mjs"])),
+  check: (tally) => counted(tally, run("nice", [process.execPath, "scripts/check.mjs"])),
   async unit(tally) {
     const given = process.env.HOLO_TEST_POSTGRES_URL;
     const oracle = given === undefined ? await startOracle() : undefined;
@@ -148,7 +147,7 @@ const steps = {
     if (!isThorough) words.push("--past", "5");
     await Promise.all([
       vitest(tally, "simulation", ["simulated"], { isNice: true }),
-      counted(tally, run("nice", [...lowest, "npm", ...words])),
+      counted(tally, run("nice", ["npm", ...words])),
     ]);
   },
   build: (tally) =>
@@ -161,14 +160,14 @@ const steps = {
 };
 
 /**
- * The steps of a stage follow each other. The one `beside` them has the lowest priority, and takes the processor time that they leave,
- * if need be during later stages: neither the checks nor a simulation watch real time pass.
+ * Each stage is a list of lanes that run side by side. The checks take what unit tests leave while they wait. The simulation has a time of its own, so it can take what the build and real
+ * processes leave. Browser tests watch time pass on real nodes, and get the machine to themselves.
  */
 const stages = [
-  { names: ["unit"], beside: "check" },
-  { names: ["build", "compat", "nemesis", "process"], beside: "simulation" },
-  { names: ["package"] },
-  { names: ["browser"] },
+  [["check"], ["unit"]],
+  [["simulation"], ["build", "compat", "nemesis", "process"]],
+  [["package"]],
+  [["browser"]],
 ];
 
 const totals = { passed: 0, failed: 0, skipped: 0 };
@@ -194,15 +193,16 @@ const [chromium] = await Promise.all([
 if (!isWanted("package")) delete process.env.NODE_EXTRA_CA_CERTS;
 mkdirSync(reports, { recursive: true });
 const startedAtMs = Date.now();
-const background = [];
-for (const { names, beside } of stages) {
-  const wanted = [...names, ...(beside === undefined ? [] : [beside])].filter(isWanted);
+for (const lanes of stages) {
+  const wanted = lanes.flat().filter(isWanted);
   if (wanted.length === 0) continue;
   console.log(bold(`\n── ${wanted.join(", ")}`));
-  if (wanted.includes(beside)) background.push(take(beside));
-  for (const name of names.filter(isWanted)) await take(name);
+  await Promise.all(
+    lanes.map(async (lane) => {
+      for (const name of lane.filter(isWanted)) await take(name);
+    }),
+  );
 }
-await Promise.all(background);
 console.log(`\n${dim(`in ${seconds(startedAtMs)}`)}`);
 const skipped = totals.skipped > 0 ? `, ${totals.skipped} skipped` : "";
 console.log(`${totals.passed} passed, ${totals.failed} failed${skipped}`);
