@@ -20,7 +20,7 @@ export function writeLockRequest(writer: ByteWriter, request: LockRequest): void
     writer.varint(pick.count).boolean(pick.unchangedSince !== undefined);
     if (pick.unchangedSince !== undefined) writer.timestamp(pick.unchangedSince);
   }
-  if (grace !== undefined) writeIds(writer.boolean(grace.isForChange), grace.admitted);
+  if (grace !== undefined) writeIds(writer.boolean(grace.failsAll), grace.admitted);
   writer.varint(request.waitMs);
   writeReaderIds(writer, request.ended, request.mayShorten);
   writeKeys(writer, request.keys);
@@ -53,7 +53,7 @@ export function readLockRequest(reader: ByteReader): LockRequest {
 }
 
 function readGrace(reader: ByteReader): LockGrace {
-  return { isForChange: reader.boolean(), admitted: readIds(reader) };
+  return { failsAll: reader.boolean(), admitted: readIds(reader) };
 }
 
 function readPick(reader: ByteReader): LockPick {

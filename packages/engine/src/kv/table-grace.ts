@@ -20,7 +20,7 @@ const pauseMsMax = 10;
 const roundsPerSearch = 5;
 
 export interface WantedGrace
-  extends Pick<LockRequest, "owner" | "strength" | "savepoints">, Pick<LockGrace, "isForChange"> {
+  extends Pick<LockRequest, "owner" | "strength" | "savepoints">, Pick<LockGrace, "failsAll"> {
   /** It ends after so long, without an error; 0: no limit of the caller's. */
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
@@ -93,7 +93,7 @@ async function askRound(
   router: Router,
   keys: readonly Uint8Array[],
   admitted: readonly TransactionId[],
-  { owner, strength, savepoints, isForChange, signal, locking }: WantedGrace,
+  { owner, strength, savepoints, failsAll, signal, locking }: WantedGrace,
 ): Promise<readonly LockOwner[] | undefined> {
   const awaited: LockOwner[] = [];
   for (let at = 0; at < keys.length; at += lockKeysMax) {
@@ -108,7 +108,7 @@ async function askRound(
         strength,
         savepoints,
         conflict: "grace",
-        grace: { admitted, isForChange },
+        grace: { admitted, failsAll },
         waitMs: 0,
         ended: [],
       };

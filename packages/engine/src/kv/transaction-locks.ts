@@ -252,7 +252,7 @@ export class TransactionLocks {
       owner: this.#transaction.owner,
       strength,
       savepoints: this.#savepoints,
-      isForChange: failsAll,
+      failsAll,
       timeoutMs,
       signal,
       locking: ({ location, items }) => this.#note(location, items),

@@ -384,8 +384,8 @@ export interface LockRequest {
   /** How many savepoints the transaction has set so far. */
   readonly savepoints: number;
   /**
-   * `fail` answers `blocked` at once, for intents as well as for locks. So does `skip` for a locked table, with the key of that lock. `look` locks and reads nothing: its answer only has the
-   * keys that others hold, as skipped ones.
+   * `fail` answers `blocked` at once, for intents as well as for locks. So does `skip` for a locked table, with the key of that lock.
+   * `look` locks and reads nothing: its answer only has the keys that others hold, as skipped ones.
    *
    * `grace` is for tables, since cluster version 19: see table-grace.ts. It reads nothing. The answer is `blocked`, with the
    * writers to wait for, and with the key at which it has stopped, if there is one.
@@ -428,7 +428,7 @@ export interface LockGrace {
   /** Writers that other ranges have named, and those that they wait for. They may go on here, too. */
   readonly admitted: readonly TransactionId[];
   /** The owner is about to commit a change of the tables that fails their writers, and those who check foreign keys to them. */
-  readonly isForChange: boolean;
+  readonly failsAll: boolean;
 }
 
 /** How long a request keeps its place in the queue after it was told to ask again. */

@@ -95,10 +95,10 @@ function takeKeys(
     const [holder, ...others] = entry.holders;
     // Another holder of a shared lock keeps the writers out anyway.
     if (holder === undefined || others.length > 0) continue;
-    if (isNew || grace.isForChange)
+    if (isNew || grace.failsAll)
       holder.admission ??= { names, mayWrite: isNew, stopsChecks: false };
     if (holder.admission === undefined) continue;
-    holder.admission.stopsChecks ||= grace.isForChange;
+    holder.admission.stopsChecks ||= grace.failsAll;
     admissions.push(holder.admission);
   }
   return { admissions, stoppedAt: undefined };

@@ -33,7 +33,7 @@ const grace = {
     ...look.request,
     strength: "table",
     conflict: "grace",
-    grace: { isForChange: true, admitted: [Buffer.alloc(16, 9)] },
+    grace: { failsAll: true, admitted: [Buffer.alloc(16, 9)] },
   },
 } as const;
 
