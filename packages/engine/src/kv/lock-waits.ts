@@ -5,7 +5,7 @@ import { isSqlError, SqlError } from "#base/errors.ts";
 import { compareTimestamps, type Timestamp } from "#base/hlc.ts";
 import type { NodeId } from "#base/ids.ts";
 import type { TransactionId } from "#range/range-requests.ts";
-import { readOwners, writeOwners, type LockOwner, type LockStrength } from "#range/lock-owner.ts";
+import { readOwners, writeOwners, type LockOwner } from "#range/lock-owner.ts";
 import type { LockTable } from "#range/lock-table.ts";
 import { tagName } from "#range/transaction-id.ts";
 import { CallFailed, type Calls } from "#runtime/calls.ts";
@@ -27,6 +27,8 @@ export interface LockingTransaction {
 export interface PresentWait extends Omit<LockWait, "waiter"> {
   /** Unique among the waits on this node. */
   readonly number: number;
+  /** A grace ends by itself, so it is part of no deadlock. Only operators learn of it. */
+  readonly isGrace: boolean;
 }
 
 export type WaitGraph = ReadonlyMap<string, readonly LockOwner[]>;
@@ -116,9 +118,8 @@ export class LockWaits {
   /** Records that the transaction waits, or still waits, for these. */
   waiting(
     transaction: LockingTransaction,
-    key: Uint8Array,
-    strength: LockStrength | undefined,
-    blockers: readonly LockOwner[],
+    { key, strength, blockers }: Pick<LockWait, "key" | "strength" | "blockers">,
+    isGrace = false,
   ): void {
     const { wait } = transaction;
     const isSame = wait !== undefined && equalBytes(wait.key, key);
@@ -128,6 +129,7 @@ export class LockWaits {
       strength,
       sinceMs: isSame ? wait.sinceMs : this.#runtime.clock.wallMs(),
       blockers,
+      isGrace,
     };
   }
 
@@ -249,7 +251,8 @@ export class LockWaits {
     const transaction = this.#transactions.get(tagName(id));
     if (transaction === undefined) return { kind: "over" };
     const { wait, firstTimestamp } = transaction;
-    if (wait === undefined || this.#hasJustReleased(transaction)) return { kind: "running" };
+    if (wait === undefined || wait.isGrace || this.#hasJustReleased(transaction))
+      return { kind: "running" };
     return { kind: "waiting", waitNumber: wait.number, firstTimestamp, blockers: wait.blockers };
   }
 

@@ -18,6 +18,8 @@ import type { Router } from "./router.ts";
 const pauseMsMax = 10;
 /** After so many rounds each, it finds out whom the writers wait for. */
 const roundsPerSearch = 5;
+/** As in LockWait. */
+const blockersMax = 16;
 
 export interface WantedGrace
   extends Pick<LockRequest, "owner" | "strength" | "savepoints">, Pick<LockGrace, "failsAll"> {
@@ -26,6 +28,8 @@ export interface WantedGrace
   readonly signal: AbortSignal | undefined;
   /** Called before some of these keys may be locked. */
   readonly locking: (part: RangePart<Uint8Array>) => void;
+  /** Called again and again once it has waited for more than a moment, with the first of its keys. */
+  readonly waiting: (key: Uint8Array, writers: readonly LockOwner[]) => void;
 }
 
 /** Where a table is locked: once in each range. Its first key will not do, since that may belong to a row that someone has locked. */
@@ -66,6 +70,9 @@ export async function letWritersFinish(
       const waits = await lockWaits.waitsBehind(awaited);
       stuck = stuckBehind(nameOf(wanted.owner), waits, admitted);
       for (const blockers of waits.values()) admit(blockers);
+      const open = new Map(awaited.map((owner) => [nameOf(owner), owner]));
+      for (const name of stuck) open.delete(name);
+      wanted.waiting(firstOf(keys), [...open.values()].slice(0, blockersMax));
     }
     if (awaited?.every((owner) => stuck.has(nameOf(owner))) === true) return;
     admit(awaited ?? []);

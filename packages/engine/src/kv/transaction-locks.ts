@@ -241,7 +241,7 @@ export class TransactionLocks {
       failsAll = false,
     }: GraceOptions & Pick<WantedGrace, "strength">,
   ): Promise<void> {
-    const { router, knobs } = this.#node;
+    const { router, knobs, lockWaits } = this.#node;
     const { signal } = this.#options;
     if (knobs.clusterVersion < 19) return;
     if (changedSpan !== undefined) {
@@ -256,7 +256,9 @@ export class TransactionLocks {
       timeoutMs,
       signal,
       locking: ({ location, items }) => this.#note(location, items),
-    });
+      waiting: (key, blockers) =>
+        lockWaits.waiting(this.#transaction, { key, strength, blockers }, true),
+    }).finally(() => (this.#transaction.wait = undefined));
   }
 
   /** Locks all of the keys, which must be in order, and makes nothing of their values. */
@@ -432,7 +434,7 @@ export class TransactionLocks {
     const [key] = keys;
     assert(key !== undefined, "blocked at no key");
     const { lockWaits } = this.#node;
-    lockWaits.waiting(this.#transaction, key, strength, blockers);
+    lockWaits.waiting(this.#transaction, { key, strength, blockers });
     const ended = await lockWaits.look(this.#transaction);
     if (ended.length > 0) return ended;
     if (conflict === "fail") throw notAvailable();
@@ -455,7 +457,7 @@ export class TransactionLocks {
     assert(met !== undefined, "no intents in the way");
     const { signal } = this.#options;
     if (conflict === "wait") {
-      lockWaits.waiting(this.#transaction, met.key, undefined, []);
+      lockWaits.waiting(this.#transaction, { key: met.key, strength: undefined, blockers: [] });
       const isPointless = () => patience.isOver(met.key);
       const way = await resolver.resolveIntents(
         intents,

@@ -1,4 +1,7 @@
-import { expect, test } from "vitest";
+import { afterEach, expect, test, vi } from "vitest";
+import { LockWaits } from "#kv/lock-waits.ts";
+import { StaleRows } from "#sql/execute/stale-rows.ts";
+import { StatementRun } from "#sql/execute/statement-run.ts";
 import { openSplitTable } from "#testing/split-table.ts";
 
 const begin = "BEGIN ISOLATION LEVEL READ COMMITTED";
@@ -10,6 +13,8 @@ const statements = [
   "INSERT INTO other VALUES (1, 1)",
   "CREATE TABLE child (id int REFERENCES t)",
 ];
+
+afterEach(() => void vi.restoreAllMocks());
 
 /** Node 3 serves the rows of t from 8 on, and the other tables. */
 async function open() {
@@ -114,6 +119,16 @@ test("a deferred check that comes during the change waits for it, and is made ag
   expect(await time.run(committing)).toBe("COMMIT");
 });
 
+test("a deferred check that meets change after change ends with 40001, and commits nothing", async () => {
+  const { time, run, writer } = await open();
+  await run("CREATE TABLE late (id int REFERENCES t INITIALLY DEFERRED)");
+  await time.run(writer(`${begin}; INSERT INTO late VALUES (2)`));
+  const lock = vi.spyOn(StatementRun.prototype, "lock").mockRejectedValue(new StaleRows());
+  expect(await time.run(writer("COMMIT"))).toContain("40001");
+  expect(lock).toHaveBeenCalledTimes(16);
+  expect(await time.run(writer("TABLE late"))).toContain("SELECT 0");
+});
+
 test.each([
   "INSERT INTO late SELECT 2 FROM generate_series(1, 20)",
   "INSERT INTO child VALUES (2)",
@@ -169,6 +184,18 @@ test("whom a writer waits for is let in, too", async () => {
   for (const answer of ending) expect(await time.run(answer)).toMatch(/COMMIT$/);
 });
 
+test("a writer gets no 40P01 for a row of the migration that waits for it", async () => {
+  const { time, writer, migrator } = await open();
+  await time.run(migrator(`${begin}; UPDATE other SET n = 2`));
+  await time.run(writer(`${begin}; UPDATE t SET n = 0 WHERE id = 1`));
+  const locking = migrator("LOCK TABLE t; ROLLBACK");
+  await time.runFor(100);
+  // The search does not get to name it as stuck.
+  vi.spyOn(LockWaits.prototype, "waitsBehind").mockResolvedValue(new Map());
+  expect(await time.run(writer("UPDATE other SET n = 3; COMMIT"))).toMatch(/COMMIT$/);
+  expect(await time.run(locking)).toMatch(/ROLLBACK$/);
+});
+
 test("a writer that waits for the migration is not waited for", async () => {
   const { time, writer, migrator, endsWithin } = await open();
   await time.run(migrator(`${begin}; UPDATE other SET n = 2`));
@@ -193,6 +220,28 @@ test.each([
   expect(await endsWithin(changing, mostMs - leastMs)).toBe(true);
   expect(await changing).toBe("ALTER TABLE");
   expect(await time.run(writer("COMMIT"))).toContain("40001");
+});
+
+test("a change that waits names the writer, until that has ended", async () => {
+  const { time, writer, migrator, newcomer } = await open();
+  const [writerPid, migratorPid] = await time.run(
+    Promise.all(
+      [writer, migrator].map(async (run) => /\d+/.exec(await run("SELECT pg_backend_pid()"))?.[0]),
+    ),
+  );
+  const look = () =>
+    time.run(
+      newcomer(
+        `SELECT concat_ws(' ', wait_event, pg_blocking_pids(pid)) FROM pg_stat_activity WHERE pid = ${migratorPid}`,
+      ),
+    );
+  await time.run(writer(`${begin}; UPDATE t SET n = 0 WHERE id IN (1, 9)`));
+  const locking = migrator("BEGIN; LOCK TABLE t");
+  await time.runFor(100);
+  expect(await look()).toContain(`relation {${writerPid}}`);
+  await time.run(writer("ROLLBACK"));
+  await time.run(locking);
+  expect(await look()).toContain("{}");
 });
 
 test("a second lock in SHARE mode waits for nobody, and lets no writer past the first", async () => {
