@@ -1,7 +1,9 @@
 import { afterEach, expect, test, vi } from "vitest";
+import { SqlError } from "#base/errors.ts";
 import { catalogSpan, tableSpan, wholeSpan } from "#base/keys.ts";
 import { containsKey } from "#base/spans.ts";
 import { IntentWriter } from "#kv/intent-writer.ts";
+import { Router } from "#kv/router.ts";
 import { WriteAhead } from "#kv/write-ahead.ts";
 import { sampled } from "#testing/sampled.ts";
 import { SimCluster } from "#testing/sim-cluster.ts";
@@ -93,3 +95,32 @@ test.each(
     expect(await run("COMMIT")).toContain(answer);
   },
 );
+
+test("a large migration that is cancelled while it checks its keys ahead leaves nothing behind", async () => {
+  const { cluster, time, run } = await openSplitTable({
+    seed: 1,
+    statements: [
+      "CREATE TABLE p (id int PRIMARY KEY)",
+      "INSERT INTO p SELECT generate_series(1, 4200)",
+    ],
+  });
+  await run(`BEGIN ISOLATION LEVEL READ COMMITTED; CREATE TABLE c (p int REFERENCES p);
+    INSERT INTO c SELECT 1 + g % 4200 FROM generate_series(1, 17000) g`);
+  const canceled = new SqlError("query_canceled", "canceling statement due to user request");
+  // oxlint-disable-next-line typescript/unbound-method -- It is called with its router.
+  const original = Router.prototype.execute;
+  vi.spyOn(Router.prototype, "execute").mockImplementation(function (
+    this: Router,
+    key,
+    request,
+    options,
+  ) {
+    return request.kind === "refresh"
+      ? Promise.reject(canceled)
+      : original.call(this, key, request, options);
+  });
+  expect(await run("COMMIT")).toContain("57014");
+  await time.runFor(1_000);
+  for (const { running } of cluster.upNodes) expect(running.store.intentCount).toBe(0);
+  expect(await run("DELETE FROM p WHERE id = 1; TABLE c")).toMatch(/DELETE 1.*42P01/s);
+});
