@@ -52,7 +52,7 @@ export function removersFenceOf(table: TableDescriptor): Span {
   return { start, end: keyAfter(start) };
 }
 
-/** The keys that a transaction with these changes, in their order, has to remove. Rows of others would miss a backfill. */
+/** The keys that a transaction with these changes, in their order, has to remove. */
 export function fencesFor(
   changes: readonly OwnChange[],
   backfilled: ReadonlySet<number> | undefined,
@@ -61,12 +61,13 @@ export function fencesFor(
   const committed = new Map<number, number | undefined>();
   const fenced = new Map<number, number>();
   const referred = new Set<number>();
-  for (const { kind, id, before, outdates = "all" } of changes) {
-    if (kind !== "table") continue;
+  for (const change of changes) {
+    if (change.kind !== "table") continue;
+    const { id, before } = change;
     if (!committed.has(id)) committed.set(id, before?.version);
     const version = committed.get(id);
     if (version === undefined || fenced.get(id) === version) continue;
-    const writers = backfilled?.has(id) === true ? "all" : outdates;
+    const writers = outdatedBy(change, backfilled);
     if (writers === "removers") referred.add(id);
     else if (writers !== "none") fenced.set(id, writers === "all" ? version : version - 1);
   }
@@ -82,12 +83,20 @@ export function failedWriters(
   backfilled: ReadonlySet<number> | undefined,
 ): ReadonlyMap<number, "all" | "removers"> {
   const failed = new Map<number, "all" | "removers">();
-  for (const { kind, id, outdates = "all" } of changes) {
-    if (kind !== "table" || failed.get(id) === "all") continue;
-    const writers = backfilled?.has(id) === true ? "all" : outdates;
-    if (writers === "all" || writers === "removers") failed.set(id, writers);
+  for (const change of changes) {
+    if (change.kind !== "table" || failed.get(change.id) === "all") continue;
+    const writers = outdatedBy(change, backfilled);
+    if (writers === "all" || writers === "removers") failed.set(change.id, writers);
   }
   return failed;
+}
+
+/** Rows of others would miss a backfill. */
+function outdatedBy(
+  { id, outdates = "all" }: OwnChange,
+  backfilled: ReadonlySet<number> | undefined,
+): NonNullable<OwnChange["outdates"]> {
+  return backfilled?.has(id) === true ? "all" : outdates;
 }
 
 /** A transaction may change a wide table once for each of its columns. Only what differs is worth comparing then. */

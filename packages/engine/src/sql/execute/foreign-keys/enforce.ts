@@ -1,6 +1,5 @@
 import { isSqlError, type SqlError } from "#base/errors.ts";
 import { stepLength } from "#base/steps.ts";
-import type { ForeignKeyDescriptor, TableDescriptor } from "#catalog/descriptor.ts";
 import { eachPaced } from "#sql/execute/each-paced.ts";
 import { tableCodec } from "#sql/execute/row-codec.ts";
 import { rowsByKey } from "#sql/execute/rows-by-key.ts";
@@ -33,6 +32,7 @@ import {
 import { cannotActYet, missingParent, mixedNulls, stillReferenced } from "./key-violation.ts";
 import { findMissing, keepFewParents } from "./parent-search.ts";
 import type { Reference } from "./reference.ts";
+import { watchTables } from "./watch-tables.ts";
 
 /*
  * Two transactions, one of which adds a row that refers to a key while the other removes the key, never both commit. Locks
@@ -171,37 +171,6 @@ async function holdAlready(run: StatementRun, events: readonly KeyEvent[]): Prom
 function isPutOff({ deferredKeys }: StatementRun, event: KeyEvent): boolean {
   if (event.kind === "parent" && actionOf(event) !== "noAction") return false;
   return deferredKeys.isDeferred(event);
-}
-
-/**
- * Makes the commit fail if one of the tables gets a version that outdates this one: those of the events, and those that actions may reach.
- * Before the transaction takes another snapshot, because the catalog stays as it was.
- */
-function watchTables({ catalog }: StatementRun, events: readonly KeyEvent[]): void {
-  const references = new Set<Reference>();
-  let watched: TableDescriptor | undefined;
-  for (const event of events) {
-    if (event.kind !== "unique") references.add(event.reference);
-    else if (event.table !== watched) catalog.watch((watched = event.table));
-  }
-  for (const { child, parent } of references) {
-    catalog.watch(child);
-    catalog.watch(parent);
-  }
-  const reached = new Set<TableDescriptor>();
-  for (const event of events) if (event.kind === "parent") reached.add(event.reference.child);
-  for (const table of reached) {
-    catalog.watch(table);
-    // An action writes rows of the new snapshot, which may have more columns and entries than this version knows.
-    const acts = ({ onDelete, onUpdate }: ForeignKeyDescriptor) =>
-      changesRows(onDelete) || changesRows(onUpdate);
-    if (table.foreignKeys?.some(acts) === true) catalog.expectUnchanged(table);
-    for (const { child } of catalog.snapshot.referrersOf(table.id)) reached.add(child);
-    for (const { parentId } of table.foreignKeys ?? []) {
-      const parent = catalog.snapshot.findTableById(parentId);
-      if (parent !== undefined) catalog.watch(parent);
-    }
-  }
 }
 
 interface Violation {

@@ -6,6 +6,7 @@ import type { NamedKey } from "#sql/execute/statement-writes.ts";
 import { rowTicks } from "#sql/execute/ticks.ts";
 import type { KeyEvent } from "./key-changes.ts";
 import type { Reference } from "./reference.ts";
+import { watchTables } from "./watch-tables.ts";
 
 /** Keys that are asked for in one go. More than that are only locked in a transaction that locks what it writes. */
 const keysMax = 1_000;
@@ -37,24 +38,20 @@ export function keepFewParents(run: StatementRun, events: readonly KeyEvent[]): 
     if (locked === undefined) (elsewhere ??= new Map()).set(name, key);
     else if (locked.values[0] === undefined) return false;
   }
-  if (elsewhere === undefined) return watchKeptParents(run, events);
+  if (elsewhere === undefined) return watchKept(run, events);
   if (run.hasManyLocks) return false;
   // Parents in one range share a round trip, whatever their tables.
   const timeoutMs = run.lockTimeoutMs;
   const locking = transaction.lock([...elsewhere.values()], { ...keptNow, timeoutMs });
   return run.pacer.place.releaseWhile("lock", locking).then(({ values, isStale }) => {
     if (isStale) throw new StaleRows();
-    return !values.includes(undefined) && watchKeptParents(run, events);
+    return !values.includes(undefined) && watchKept(run, events);
   });
 }
 
 /** After the locks: a statement that has waited for a change of a parent's table starts again, and goes by the new version. */
-function watchKeptParents({ catalog }: StatementRun, events: readonly KeyEvent[]): true {
-  for (const event of events) {
-    if (event.kind === "unique") continue;
-    catalog.watch(event.reference.child);
-    catalog.watch(event.reference.parent);
-  }
+function watchKept(run: StatementRun, events: readonly KeyEvent[]): true {
+  watchTables(run, events);
   return true;
 }
 
