@@ -31,9 +31,14 @@ test("what makes room is let through for longer than what takes it, and free pag
   expect(await writesWith(399, 9_000)).toBe("removals");
   expect(await writesWith(0, 100)).toBe("removals");
   const key = Buffer.from("row");
-  const full = expect.objectContaining({ condition: "disk_full" });
+  const refusal = (hint: string): unknown =>
+    expect.objectContaining({
+      condition: "disk_full",
+      fields: expect.objectContaining({ hint: expect.stringContaining(hint) }),
+    });
+  const full = refusal("not even rows can be deleted");
   reserve.ensure([{ key, value: undefined }]);
-  expect(() => reserve.ensure([{ key, value: key }])).toThrow(full);
+  expect(() => reserve.ensure([{ key, value: key }])).toThrow(refusal("DROP TABLE still work"));
   // The log knows of a full disk before the next look does.
   log.room.isShort = true;
   expect(await writesWith(9_000, 100)).toBe("removals");
@@ -42,6 +47,7 @@ test("what makes room is let through for longer than what takes it, and free pag
   expect(() => reserve.ensureLog()).toThrow(full);
   expect(await writesWith(0, 100)).toBe("system");
   expect(() => reserve.ensure([{ key, value: undefined }])).toThrow(full);
+  expect(() => reserve.ensure([{ key, value: key }])).toThrow(full);
   const schemaChange = [{ key: catalogKey(key), value: key }];
   reserve.ensure(schemaChange);
   log.room.isNearItsEnd = true;

@@ -111,7 +111,7 @@ export class DiskReserve {
 
   /** Throws 53100 when there is no room for so many bytes more. */
   ensureBytes(bytes: number): void {
-    if (this.#writesTaken(bytes) !== "all") throw this.#refusal("all");
+    if (this.#writesTaken(bytes) !== "all") throw this.#refusal();
   }
 
   /** Call it before `ensure`, which refuses a write whose claim was not met. See LogRoom. */
@@ -128,7 +128,7 @@ export class DiskReserve {
 
   /** Throws 53100 then. For work that takes no other room, and can wait. */
   ensureLog(): void {
-    if (this.isLogExhausted) throw this.#refusal("removals");
+    if (this.isLogExhausted) throw this.#refusal();
   }
 
   /** Throws 53100 when these writes are to wait until there is more room. */
@@ -136,12 +136,12 @@ export class DiskReserve {
     this.#lookIfOld();
     const taken = this.#writesTaken(0);
     if (taken === "all") return;
-    if (addsRows(writes)) throw this.#refusal("all");
+    if (addsRows(writes)) throw this.#refusal();
     // The system's own records are small, and what makes room needs them: DROP TABLE, settings, moves of replicas.
     if (taken === "removals") return;
     const isNearItsEnd = this.#options.log?.room.isNearItsEnd === true;
     if (writes.some(({ key }) => !isSystemKey(key) || (isNearItsEnd && isWrittenBySql(key)))) {
-      throw this.#refusal("removals");
+      throw this.#refusal();
     }
   }
 
@@ -185,7 +185,7 @@ export class DiskReserve {
     return isStale ? { ...this.#room, diskFreeBytes: 0 } : this.#room;
   }
 
-  #refusal(wanted: "all" | "removals"): SqlError {
+  #refusal(): SqlError {
     const { diskFreeBytes, storeFreeBytes } = this.#figures;
     const [disk, store, reserve] = [
       diskFreeBytes,
@@ -195,10 +195,9 @@ export class DiskReserve {
     const node = this.#options.nodeId === undefined ? "the node" : `node ${this.#options.nodeId}`;
     return new SqlError("disk_full", `could not write: the disk of ${node} is full`, {
       detail: `${disk} MiB are free on the disk and ${store} MiB within the store; ${reserve} MiB are kept in reserve, a quarter of them on the disk.`,
-      hint:
-        wanted === "all"
-          ? removalsHint
-          : "Make room on the disk; not even rows can be deleted before that.",
+      hint: this.isUsedUp
+        ? "Make room on the disk; not even rows can be deleted before that."
+        : removalsHint,
     });
   }
 }
