@@ -7,6 +7,8 @@ import { sortedSpans } from "./span-set.ts";
 
 /** Fewer keys are checked in a few milliseconds anyway. */
 const keysMin = 4_096;
+/** Others get their turn between the checks of some such slices. */
+const sliceSpans = 1_000;
 
 /**
  * Checks the many keys that a commit has read or locked up to the present, before it lays the intents that everybody waits for. Mostly nothing is
@@ -17,7 +19,7 @@ export async function checkAhead(
   plan: CommitPlan,
   holds: RefreshOptions["holds"],
 ): Promise<CommitPlan | Conflict> {
-  const all = [...plan.expected, ...readsByTable(plan)];
+  const all = [...plan.expected, ...slicesOfReads(plan)];
   const early = all.filter((each) => spanAround(each) !== undefined);
   if (early.reduce((count, { spans }) => count + spans.length, 0) < keysMin) return plan;
   const since = node.hlc.now();
@@ -37,19 +39,18 @@ export async function checkAhead(
   };
 }
 
-function readsByTable({ readTimestamp: since, readSpans }: CommitPlan): readonly Expectation[] {
+/** Each has spans of one table. */
+function slicesOfReads({ readTimestamp: since, readSpans }: CommitPlan): readonly Expectation[] {
   if (since === undefined) return [];
-  const byTable = new Map<number | undefined, Span[]>();
+  const slices: Span[][] = [];
+  let tableId: number | undefined;
   for (const span of readSpans) {
-    const tableId = tableIdOf(span.start);
-    if (byTable.get(tableId)?.push(span) === undefined) byTable.set(tableId, [span]);
+    const [last, next] = [slices.at(-1), tableIdOf(span.start)];
+    if (last !== undefined && next === tableId && last.length < sliceSpans) last.push(span);
+    else slices.push([span]);
+    tableId = next;
   }
-  return [...byTable.values()].map((spans) => ({
-    since,
-    spans,
-    onlyRemovals: false,
-    areApart: true,
-  }));
+  return slices.map((spans) => ({ since, spans, onlyRemovals: false, areApart: true }));
 }
 
 /** Undefined unless they begin in one table. */

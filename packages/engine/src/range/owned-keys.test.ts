@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { keyString } from "#base/bytes.ts";
+import { keyOf, keyString } from "#base/bytes.ts";
 import { OwnedKeys } from "./owned-keys.ts";
 
 test("gives just the keys that came after a savepoint, in whatever order the requests came", () => {
@@ -42,10 +42,23 @@ test("of many keys, takes out just those in a span, while keys come and go", () 
           const isWithin = (name: string) => name >= from && (!end || name < keyString(end));
           const expected = [...owned.names].filter(isWithin).sort();
           const others = [...owned.names].filter((name) => !isWithin(name)).sort();
+          if (owned.areAllWithin({ start, end: end ?? undefined })) expect(others).toEqual([]);
           expect(owned.takeWithin({ start, end: end ?? undefined }).toSorted()).toEqual(expected);
           expect([...owned.names].sort()).toEqual(others);
         }
       }
     }),
   );
+});
+
+test.each([
+  ["b", "e", true],
+  ["b", undefined, true],
+  ["c", "e", false],
+  ["b", "d", false],
+])("knows whether the keys b to d lie between %s and %s", (start, end, expected) => {
+  const owned = new OwnedKeys();
+  for (const name of "cdb") owned.add(name, 0);
+  const span = { start: keyOf(start), end: end === undefined ? undefined : keyOf(end) };
+  expect(owned.areAllWithin(span)).toBe(expected);
 });

@@ -24,9 +24,14 @@ export class OwnedKeys {
   readonly #late: LateKey[] = [];
   /** All of `names` in key order, and those that have left since. */
   #sorted: readonly string[] | undefined;
+  /** Of all that were ever added. */
+  #lowest: string | undefined;
+  #highest = "";
 
   add(name: string, savepoints: number): void {
     this.#sorted = undefined;
+    if (name > this.#highest) this.#highest = name;
+    if (this.#lowest === undefined || name < this.#lowest) this.#lowest = name;
     this.names.add(name);
     if (savepoints === 0) return;
     const savepointsMax = Math.max(savepoints, this.#late.at(-1)?.savepointsMax ?? 0);
@@ -34,12 +39,9 @@ export class OwnedKeys {
   }
 
   /** May be false although they are. It spares the first of a commit's ranges a sort, where that has them all. */
-  areAllWithin(span: Span): boolean {
-    if (this.#sorted !== undefined) return false;
-    const [start, end] = [keyString(span.start), span.end && keyString(span.end)];
-    for (const name of this.names)
-      if (name < start || (end !== undefined && name >= end)) return false;
-    return true;
+  areAllWithin({ start, end }: Span): boolean {
+    if (this.#lowest !== undefined && this.#lowest < keyString(start)) return false;
+    return end === undefined || this.#highest < keyString(end);
   }
 
   /** Takes out those in the span. A commit asks once for each of its ranges, which may be thousands. */
