@@ -1,6 +1,7 @@
 import { assert } from "#base/assert.ts";
 import { isSqlError } from "#base/errors.ts";
 import { addMs, laterTimestamp, zeroTimestamp, type Timestamp } from "#base/hlc.ts";
+import { isSystemKey } from "#base/keys.ts";
 import type { TransactionMeta, TransactionOutcome } from "#range/range-requests.ts";
 import { withNewAttempt } from "#range/transaction-id.ts";
 import {
@@ -90,6 +91,7 @@ export async function commitWrittenAhead(
     laidAt: laterTimestamp(ahead.latest, node.hlc.now()),
     transaction: () => ahead.anchor,
     last: ahead.nextPart(),
+    isLargeMigration: plan.writes.length > 0 && plan.writes.every(({ key }) => isSystemKey(key)),
   }).run();
   if (result.kind !== "blocked") return result;
   // The locks took longer than is safe while others wait for the intents.
@@ -107,6 +109,8 @@ interface Begun {
   readonly transaction: () => TransactionMeta;
   /** The transaction as the remaining intents will name it. */
   readonly last: TransactionMeta;
+  /** As in CommittedTransaction. */
+  readonly isLargeMigration?: boolean;
 }
 
 /**
@@ -239,8 +243,8 @@ class CommitAcrossRanges {
   }
 
   #clearUp(outcome: TransactionOutcome): Promise<void> | undefined {
-    const { intents, last } = this.#begun;
-    return intents.clearUp(last, outcome);
+    const { intents, last, isLargeMigration = false } = this.#begun;
+    return intents.clearUp(last, outcome, { isLargeMigration });
   }
 
   async #letFinish(older: TransactionMeta | undefined): Promise<void> {

@@ -3,6 +3,7 @@ import { hex } from "#base/bytes.ts";
 import { isSqlError } from "#base/errors.ts";
 import type { Timestamp } from "#base/hlc.ts";
 import type { Span } from "#base/ids.ts";
+import { isSystemKey } from "#base/keys.ts";
 import type { KnobValues } from "#base/knobs.ts";
 import type {
   PushRequest,
@@ -55,7 +56,12 @@ export interface CommittedTransaction {
   readonly anchorKey: Uint8Array;
   readonly outcome: TransactionOutcome;
   readonly writtenSpans: readonly Span[];
+  /** It has changed the catalog and written many rows, and has released its locks in their ranges by itself. */
+  readonly isLargeMigration?: boolean;
 }
+
+/** Each node fetches a changed catalog in several round trips, which all of its statements wait for. The clean-up of rows would slow each. */
+const catalogFetchMs = 250;
 
 /** Most transactions that are cleaned up at the same time. Small ones wait at their ranges, to share a log entry. */
 const clearingMax = 256;
@@ -185,14 +191,18 @@ export class IntentResolver {
       hasAsked = isPushing;
       const waitMs = decision === "wait" && !isPushing ? pushWaitMs : 0;
       const above = isPushing || waitMs > 0 ? pushAbove?.above : undefined;
-      const state =
-        this.#outcomeOf(name) ??
-        (await this.#push(name, transaction, { waitMs, above }, { signal }));
+      const known = this.#outcomeOf(name);
+      const state = known ?? (await this.#push(name, transaction, { waitMs, above }, { signal }));
       if (state.kind === "later") {
         pushAbove?.onPushed(transaction);
         return { kind: "cleared" };
       }
       if (state.kind !== "pending") {
+        if (known === undefined && options.goesByOutcome === true) {
+          // The request follows at once. If it is there first, it meets the intents again, and waits for the answer then.
+          this.#tellInBackground(decisive.key, transaction.id, state);
+          return { kind: "cleared" };
+        }
         const isTold =
           options.goesByOutcome === true && (await this.#tell(decisive.key, transaction.id, state));
         if (isTold) return { kind: "cleared" };
@@ -250,7 +260,11 @@ export class IntentResolver {
   announce({ id, anchorKey }: TransactionMeta, outcome: TransactionOutcome): void {
     if (this.#isClosed) return;
     this.#remember(hex(id), outcome);
-    this.#tell(anchorKey, id, outcome).catch((error: unknown) => {
+    this.#tellInBackground(anchorKey, id, outcome);
+  }
+
+  #tellInBackground(key: Uint8Array, id: TransactionId, outcome: TransactionOutcome): void {
+    this.#tell(key, id, outcome).catch((error: unknown) => {
       // The clean-up will tell.
       if (!isSqlError(error)) throw error;
     });
@@ -365,6 +379,11 @@ export class IntentResolver {
 
   async #clear(transaction: CommittedTransaction): Promise<void> {
     const { transactionId, anchorKey, outcome, writtenSpans } = transaction;
+    if (transaction.isLargeMigration === true) {
+      const ofSystem = writtenSpans.filter(({ start }) => isSystemKey(start));
+      await this.resolve(transactionId, outcome, ofSystem, this.#rest);
+      await this.#runtime.clock.sleep(catalogFetchMs);
+    }
     await this.resolve(transactionId, outcome, writtenSpans, this.#rest);
     if (outcome.kind === "aborted" || this.#isClosed) return;
     this.#records.add({ kind: "forget", transactionId, anchorKey });

@@ -122,9 +122,16 @@ export class IntentWriter {
   clearUp(
     { id, anchorKey }: TransactionMeta,
     outcome: TransactionOutcome,
+    { isLargeMigration = false } = {},
   ): Promise<void> | undefined {
     const { writtenSpans } = this;
-    return this.#node.resolver.clearUp({ transactionId: id, anchorKey, outcome, writtenSpans });
+    return this.#node.resolver.clearUp({
+      transactionId: id,
+      anchorKey,
+      outcome,
+      writtenSpans,
+      isLargeMigration,
+    });
   }
 
   async #lay(

@@ -13,7 +13,7 @@ import { runText, showResult, SqlClient } from "#testing/sql-client.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
-test("a schema change with many rows writes the catalog last, also where one range has both", async () => {
+test("a schema change with many rows writes the catalog last and clears it up first, also where one range has both", async () => {
   const cluster = new SimCluster(1);
   await cluster.bootstrap(1);
   const { time } = cluster;
@@ -27,7 +27,11 @@ test("a schema change with many rows writes the catalog last, also where one ran
   const last = lay.mock.calls.at(-1)?.[0].groups[0];
   expect(containsKey(catalogSpan, last?.at(0)?.key ?? Buffer.of())).toBe(true);
   expect(last?.length).toBeLessThan(10);
+  const { store } = cluster.node(1).running;
+  await time.runFor(100);
+  expect(store.intentCount).toBe(17_000);
   expect(await query("SELECT sum(v) FROM t")).toContain("17000");
+  expect(await time.runUntil(() => store.intentCount === 0, 10_000)).toBe(true);
 });
 
 test("a commit with many parents whose locks were lost finds any one that is gone", async () => {
