@@ -4,6 +4,7 @@ import type { LockRowsPlan, RowLock } from "#sql/bind/query-plan.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { Frame } from "./frame.ts";
 import { writeKeyColumn } from "./key-datum.ts";
+import { LockPass } from "./lock-pass.ts";
 import { batchRowsMax, evaluateOne } from "./operator.ts";
 import type { Batch, Compiled, Operator, RowMaker } from "./operator.ts";
 import { tableCodec } from "./row-codec.ts";
@@ -25,6 +26,8 @@ interface CompiledLock {
 }
 
 const lookedRowsMax = 256;
+/** Nobody tells whether all rows are wanted. So a pass that is in vain locks so many times those up to its conflict. */
+const lockedAhead = { factor: 8, rowsMin: 2_048 } as const;
 
 /**
  * Locks the stored rows behind each row that comes through; SKIP LOCKED leaves out those it cannot have. Under a LIMIT it tries
@@ -63,6 +66,10 @@ export class LockRowsOperator implements Operator {
   async *run(frame: Frame): AsyncGenerator<Batch> {
     let left = await this.#count(frame);
     if (left <= 0) return;
+    const skips = this.#locks.some(({ lock }) => lock.conflict === "skip");
+    if (!skips && this.#wanted?.withTies !== true && left > batchRowsMax) {
+      return yield* this.#lockMany(frame, left);
+    }
     const rowsMax = this.#wanted?.withTies === true ? 1 : batchRowsMax;
     let hasSkipped = false;
     for await (const batch of this.#input.run(frame)) {
@@ -86,6 +93,47 @@ export class LockRowsOperator implements Operator {
         if (left <= 0) return;
       }
     }
+  }
+
+  /** For more than a batch of rows, of which none is skipped. */
+  async *#lockMany(frame: Frame, wantedCount: number): AsyncGenerator<Batch> {
+    const pass = new LockPass(frame.run, this);
+    const [first, ...others] = this.#locks;
+    // In a subquery it may run for other values each time. A key that is only kept can change under its lock.
+    const isAlone = frame.outer === undefined && others.length === 0;
+    const only = isAlone && first?.lock.strength !== "keyShare" ? first : undefined;
+    let countMax = wantedCount;
+    for await (const batch of this.#input.run(frame)) {
+      for (let at = 0; at < batch.length;) {
+        let rows: Batch = batch.slice(at, at + Math.min(countMax - pass.rowCount, batchRowsMax));
+        at += rows.length;
+        if (only !== undefined && pass.mayLeaveOutNewRows) {
+          rows = await pass.withoutBusyNewRows(rows, this.#keysOf(only, rows, frame), only.lock);
+          if (rows.length === 0) continue;
+        }
+        pass.rowCount += rows.length;
+        if (!pass.isInVain) {
+          try {
+            await this.#lock(rows, frame);
+          } catch (error) {
+            pass.meet(error);
+            const { factor, rowsMin } = lockedAhead;
+            countMax = Math.min(countMax, Math.max(rowsMin, factor * pass.rowCount));
+          }
+        }
+        if (pass.isInVain) {
+          for (const one of this.#locks)
+            await pass.lockOnly(this.#keysOf(one, rows, frame), one.lock);
+          await frame.run.pacer.pace();
+        } else yield rows;
+        if (pass.rowCount >= countMax) return pass.breakOff();
+      }
+    }
+    if (pass.isInVain) await pass.end(this.#locks.map(({ lock }) => lock.table));
+  }
+
+  #keysOf({ codec, key }: CompiledLock, rows: Batch, frame: Frame): readonly Uint8Array[] {
+    return rows.map((row) => this.#key(codec, key.makeSync(row, frame)));
   }
 
   async #count(frame: Frame): Promise<number> {
@@ -119,9 +167,10 @@ export class LockRowsOperator implements Operator {
   async #notHeld(rows: readonly Row[], wantedCount: number, frame: Frame): Promise<readonly Row[]> {
     const { transaction, pacer } = frame.run;
     let free = rows;
-    for (const { lock, codec, key } of this.#locks) {
+    for (const one of this.#locks) {
+      const { lock } = one;
       if (lock.conflict !== "skip" || free.length === 0) continue;
-      const keys = free.map((row) => this.#key(codec, key.makeSync(row, frame)));
+      const keys = this.#keysOf(one, free, frame);
       const { strength, skipsChanged = false } = lock;
       const options = { strength, skipsChanged, count: this.#picks ? wantedCount : 0 };
       const held = await pacer.place.releaseWhile("lock", transaction.findHeld(keys, options));

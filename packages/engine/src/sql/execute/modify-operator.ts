@@ -6,11 +6,11 @@ import type { Frame } from "./frame.ts";
 import type { PlanCompiler } from "./compile-plan.ts";
 import { InsertOperator } from "./insert-operator.ts";
 import { KeyView } from "./key-view.ts";
+import { LockPass } from "./lock-pass.ts";
 import type { Batch, Operator, RowMaker } from "./operator.ts";
 import type { Datum, Row } from "#sql/types/datum.ts";
 import { changedColumnIds, hasKeyAmong, hasReferenceAmong, showsNothing } from "./row-change.ts";
 import { SpoolWriter } from "./spool-writer.ts";
-import { startsAgainAfter } from "./stale-rows.ts";
 import { storedBytes, TableWriter } from "./table-writer.ts";
 import type { EncodedRow } from "./table-writer.ts";
 import type { LockRequest, StatementRun } from "./statement-run.ts";
@@ -100,17 +100,18 @@ class TargetRows {
     };
   }
 
-  /**
-   * After a row that makes the statement start again, it only locks the rest. Beside busy writers the next run would otherwise get one
-   * batch further, and so would each after it.
-   */
   async *#run(frame: Frame, change: Change, spooled?: SpooledChange): AsyncGenerator<Batch> {
     const { run } = frame;
     const { table } = this.#writer;
+    const pass = new LockPass(run, this);
     let spoolWriter: SpoolWriter | undefined;
-    let conflict: { readonly error: unknown } | undefined;
-    for await (const batch of this.#source.run(frame)) {
-      if (conflict === undefined) {
+    for await (const found of this.#source.run(frame)) {
+      pass.rowCount += found.length;
+      const batch = pass.mayLeaveOutNewRows
+        ? await pass.withoutBusyNewRows(found, this.#keysOf(found), this.#lock)
+        : found;
+      if (batch.length === 0) continue;
+      if (!pass.isInVain) {
         try {
           const spilling = run.makeRoom();
           if (spilling !== undefined) await spilling;
@@ -119,18 +120,18 @@ class TargetRows {
             await spooled.change(batch, (spoolWriter ??= new SpoolWriter(this.#writer)), frame);
           } else yield* this.#changeEach(batch, frame, change);
         } catch (error) {
-          if (!this.#locks(run) || !startsAgainAfter(error, run)) throw error;
-          conflict = { error };
+          if (!this.#locks(run)) throw error;
+          pass.meet(error);
         }
       }
-      if (conflict !== undefined) {
-        if (run.hasManyLocks) break;
-        await run.lock(this.#keysOf(batch), { onlyExistence: true, ...this.#lock });
+      if (pass.isInVain) {
+        if (run.hasManyLocks) pass.breakOff();
+        await pass.lockOnly(this.#keysOf(batch), this.#lock);
       }
       const pause = run.pacer.pace();
       if (pause !== undefined) await pause;
     }
-    if (conflict !== undefined) throw conflict.error;
+    if (pass.isInVain) await pass.end([table]);
   }
 
   async *#changeEach(batch: Batch, frame: Frame, change: Change): AsyncGenerator<Batch> {

@@ -4,6 +4,7 @@ import type { NodeId, Span } from "#base/ids.ts";
 import { layoutKeeper } from "#base/layout-keeper.ts";
 import { versionKey } from "#catalog/record.ts";
 import type { LockOptions, LockedKeys, TableLockStrength } from "#kv/lock-options.ts";
+import type { EarlierPasses } from "./lock-pass.ts";
 import type { RangeSizes } from "./relation-size.ts";
 import type { TransactionCatalog } from "#catalog/transaction-catalog.ts";
 import type { TableDescriptor } from "#catalog/descriptor.ts";
@@ -235,6 +236,8 @@ export class StatementRun {
   readWatcher: ReadWatcher | undefined;
   /** After a conflict it is run again in the same transaction, which keeps its locks. */
   mayStartAgain = false;
+  /** By operator. Each such run hands it on to the next. */
+  earlierPasses: Map<object, EarlierPasses> | undefined;
   #keyChanges: KeyChanges | undefined;
   #watchedSpans = 0;
   #lockedTables: Set<number> | undefined;

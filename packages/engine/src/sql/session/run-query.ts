@@ -119,6 +119,7 @@ export async function startQuery(
   let options = firstOptions;
   /** The plan that was given up for a fallback. */
   let givenUp: PlannedQuery | undefined;
+  let earlierPasses: StatementRun["earlierPasses"];
   const effects = markEffects(state);
   const notificationMark = state.requireTransaction().notifications?.mark() ?? 0;
   const { stagedRows, hasRun } = state.requireTransaction();
@@ -141,6 +142,7 @@ export async function startQuery(
     const execution = new QueryExecution(planned, newRun(state, parameters, options));
     const allowance = givenUp === undefined ? allowanceOf(planned, parameters, state) : undefined;
     execution.run.readWatcher = allowance;
+    execution.run.earlierPasses = earlierPasses;
     execution.run.mayStartAgain = mayStartAgain(transaction, planned, isFirst, engine);
     const startMs = engine.runtime.clock.monotonicMs();
     try {
@@ -154,6 +156,7 @@ export async function startQuery(
       allowance?.end();
     } catch (error) {
       await execution.close();
+      ({ earlierPasses } = execution.run);
       transaction.notifications?.rollbackTo(notificationMark);
       const isUnseen = mayStartAgain(transaction, planned, isFirst, engine);
       const mayRestart = isUnseen && execution.run.bulk?.isStreaming !== true;
