@@ -63,8 +63,6 @@ export interface GraceOptions {
 
 export interface LookOptions extends Pick<LockOptions, "strength" | "skipsChanged"> {
   readonly count: number;
-  /** Only among those that the transaction has not locked against changes. None above `readCommitted`. */
-  readonly onlyUnlocked?: boolean;
 }
 
 export interface LockedKeys {

@@ -2,7 +2,6 @@ import { assert } from "#base/assert.ts";
 import { compareBytes } from "#base/bytes.ts";
 import { isBefore, type Timestamp } from "#base/hlc.ts";
 import type { HlcClock } from "#range/hlc-clock.ts";
-import { lockKeysMax } from "#range/range-requests.ts";
 import type { Isolation } from "./api.ts";
 import type { CommitDependencies } from "./commit-dependencies.ts";
 import type { LockedKeys, LockOptions, LookOptions } from "./lock-options.ts";
@@ -53,26 +52,7 @@ export class LockingReads {
     return lockAllAtOnce(this.#parts.locks, keys, options, (each) => this.#lock(keys, each));
   }
 
-  async findHeld(keys: readonly Uint8Array[], options: LookOptions): Promise<ReadonlySet<number>> {
-    if (options.onlyUnlocked !== true) return this.#findHeld(keys, options);
-    const { isolation, locks } = this.#parts;
-    if (isolation !== "readCommitted") return noPlaces;
-    const places = [...keys.keys()].filter(
-      (at) => locks.lockedSince(keyAt(keys, at)) === undefined,
-    );
-    const held = new Set<number>();
-    for (let from = 0; from < places.length; from += lockKeysMax) {
-      const some = places.slice(from, from + lockKeysMax);
-      const found = await this.#findHeld(
-        some.map((at) => keyAt(keys, at)),
-        options,
-      );
-      for (const [at, place] of some.entries()) if (found.has(at)) held.add(place);
-    }
-    return held;
-  }
-
-  #findHeld(keys: readonly Uint8Array[], options: LookOptions): Promise<ReadonlySet<number>> {
+  findHeld(keys: readonly Uint8Array[], options: LookOptions): Promise<ReadonlySet<number>> {
     const { locks, snapshot } = this.#parts;
     const unchangedSince = this.#skipsChanged(options) ? snapshot.timestamp : undefined;
     return locks.findHeld(keys, {

@@ -98,20 +98,15 @@ export class LockRowsOperator implements Operator {
   /** For more than a batch of rows, of which none is skipped. */
   async *#lockMany(frame: Frame, wantedCount: number): AsyncGenerator<Batch> {
     const pass = new LockPass(frame.run, this);
-    const [first, ...others] = this.#locks;
-    // In a subquery it may run for other values each time. A key that is only kept can change under its lock.
-    const isAlone = frame.outer === undefined && others.length === 0;
-    const only = isAlone && first?.lock.strength !== "keyShare" ? first : undefined;
+    // A pass asks only where there is one table.
+    const keysOf = (rows: Batch) => this.#locks.flatMap((one) => this.#keysOf(one, rows, frame));
     let countMax = wantedCount;
     for await (const batch of this.#input.run(frame)) {
       for (let at = 0; at < batch.length;) {
-        let rows: Batch = batch.slice(at, at + Math.min(countMax - pass.rowCount, batchRowsMax));
-        at += rows.length;
-        if (only !== undefined && pass.mayLeaveOutNewRows) {
-          rows = await pass.withoutBusyNewRows(rows, this.#keysOf(only, rows, frame), only.lock);
-          if (rows.length === 0) continue;
-        }
-        pass.rowCount += rows.length;
+        const found = batch.slice(at, at + Math.min(countMax - pass.rowCount, batchRowsMax));
+        at += found.length;
+        const rows = pass.take(found, keysOf);
+        if (rows.length === 0) continue;
         if (!pass.isInVain) {
           try {
             await this.#lock(rows, frame);

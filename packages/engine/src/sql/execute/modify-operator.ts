@@ -106,10 +106,7 @@ class TargetRows {
     const pass = new LockPass(run, this);
     let spoolWriter: SpoolWriter | undefined;
     for await (const found of this.#source.run(frame)) {
-      pass.rowCount += found.length;
-      const batch = pass.mayLeaveOutNewRows
-        ? await pass.withoutBusyNewRows(found, this.#keysOf(found), this.#lock)
-        : found;
+      const batch = pass.take(found, (rows) => this.#keysOf(rows));
       if (batch.length === 0) continue;
       if (!pass.isInVain) {
         try {

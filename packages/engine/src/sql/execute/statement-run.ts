@@ -238,6 +238,8 @@ export class StatementRun {
   mayStartAgain = false;
   /** By operator. Each such run hands it on to the next. */
   earlierPasses: Map<object, EarlierPasses> | undefined;
+  /** It is such a run under READ COMMITTED, and the statement `locksRowsByOwnValues`. */
+  mayKeepToRows = false;
   #keyChanges: KeyChanges | undefined;
   #watchedSpans = 0;
   #lockedTables: Set<number> | undefined;

@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { wholeSpan } from "#base/keys.ts";
 import { openSplitTable } from "#testing/split-table.ts";
 
 const begin = "BEGIN ISOLATION LEVEL READ COMMITTED";
@@ -41,13 +40,16 @@ test.each([
   [update, "SELECT count(*) FROM t WHERE id < 10 AND n = 1", "4"],
   [`DELETE FROM t ${slowly}`, "SELECT count(*) FROM t WHERE id < 10", "0"],
   [select, "SELECT count(*) FROM t WHERE id < 10", "4"],
-])("%s runs twice beside rows that are inserted and then updated", async (text, query, count) => {
-  const { run, inRuns, keepInserting } = await open(4);
-  const writers = await keepInserting("UPDATE t SET m = 1");
-  expect(await inRuns(2, `${begin}; ${text}; COMMIT`)).toMatch(/COMMIT$/);
-  expect(await writers.stop()).toEqual([]);
-  expect(await run(query)).toContain(`\n${count}\n`);
-});
+])(
+  "%s runs three times beside rows that are inserted and then updated",
+  async (text, query, count) => {
+    const { run, inRuns, keepInserting } = await open(4);
+    const writers = await keepInserting("UPDATE t SET m = 1");
+    expect(await inRuns(3, `${begin}; ${text}; COMMIT`)).toMatch(/COMMIT$/);
+    expect(await writers.stop()).toEqual([]);
+    expect(await run(query)).toContain(`\n${count}\n`);
+  },
+);
 
 test.each([
   [begin, update],
@@ -83,32 +85,56 @@ test("a LIMIT bounds what a run in vain locks", async () => {
   expect(await probe(1_501)).toMatch(/SELECT 1$/);
 });
 
-test.each([
-  ["has got another primary key", "UPDATE t SET id = 5 WHERE id = 4", 5, false],
-  ["has lost its lock", "UPDATE t SET m = 1 WHERE id = 2", 4, true],
-])("the second run waits for a row that %s", async (_, change, id, losesLocks) => {
-  const { cluster, time, batch, other } = await open(4);
-  const updating = batch(`${begin}; ${update}`);
+/** The first two runs of the statement are in vain. Then row 7 comes, and another transaction holds it through the third. */
+async function answerOfThirdRun(text: string, inSecondRun = "UPDATE t SET m = 1 WHERE id = 5") {
+  const { time, batch, other } = await open(4);
+  const answer = batch(text);
   await time.runFor(100);
-  await time.run(other(change));
+  await time.run(other("UPDATE t SET m = 1 WHERE id = 2; INSERT INTO t VALUES (5)"));
   await time.runFor(200);
-  if (losesLocks) for (const { running } of cluster.upNodes) running.stores.locks.forget(wholeSpan);
-  await time.run(other(`${begin}; SELECT FROM t WHERE id = ${id} FOR UPDATE`));
-  await time.runFor(500);
+  await time.run(other(`${inSecondRun}; INSERT INTO t VALUES (6), (7)`));
+  await time.run(other(`${begin}; SELECT FROM t WHERE id = 7 FOR UPDATE`));
+  await time.runFor(700);
   await time.run(other("COMMIT"));
-  expect(await time.run(updating)).toMatch(/UPDATE 4$/);
+  return time.run(answer);
+}
+
+test.each([
+  [update, /UPDATE 5$/],
+  [select, /\n5\n/],
+  [
+    `WITH gone AS (DELETE FROM t ${slowly} RETURNING id) SELECT sum(id) FROM gone`,
+    /\n15\nSELECT 1$/,
+  ],
+])("the third run of %s takes no part of a later transaction", async (text, answer) => {
+  expect(await answerOfThirdRun(`${begin}; ${text}`)).toMatch(answer);
 });
 
 test.each([
-  [begin, "UPDATE 5"],
-  ["BEGIN ISOLATION LEVEL SERIALIZABLE", "UPDATE 6"],
-])("%s: of two rows that have come since, one is held, so the answer is %s", async (level, tag) => {
+  [`BEGIN ISOLATION LEVEL SERIALIZABLE; ${update}`, /UPDATE 7$/],
+  [`${begin}; UPDATE t SET n = (SELECT count(*) FROM t) ${slowly}`, /UPDATE 7$/],
+  [`${begin}; ${update} AND id IN (2, 3, (SELECT max(id) FROM t), 1)`, /UPDATE 4$/],
+  [`${begin}; ${update} AND random() < 2`, /UPDATE 7$/],
+  [
+    `${begin}; SELECT count(*) = (SELECT count(*) FROM t) FROM (SELECT FROM t ${slowly} FOR UPDATE) locked`,
+    /\nt\nSELECT 1$/,
+  ],
+])("%s goes by one snapshot", async (text, answer) => {
+  expect(await answerOfThirdRun(text)).toMatch(answer);
+});
+
+test("no row is left out after one has got another primary key", async () => {
+  const answer = await answerOfThirdRun(`${begin}; ${update}`, "UPDATE t SET id = 8 WHERE id = 5");
+  expect(answer).toMatch(/UPDATE 7$/);
+});
+
+test("the second run takes the rows that match only now", async () => {
   const { time, batch, other } = await open(4);
-  const updating = batch(`${level}; ${update}`);
+  const updating = batch(`${begin}; ${update}`);
   await time.runFor(100);
   await time.run(other("UPDATE t SET m = 1 WHERE id = 2; INSERT INTO t VALUES (5), (6)"));
   await time.run(other(`${begin}; SELECT FROM t WHERE id = 5 FOR UPDATE`));
   await time.runFor(500);
   await time.run(other("COMMIT"));
-  expect(await time.run(updating)).toContain(tag);
+  expect(await time.run(updating)).toMatch(/UPDATE 6$/);
 });

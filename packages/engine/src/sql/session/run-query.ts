@@ -13,6 +13,7 @@ import { Pacer } from "#sql/execute/pacer.ts";
 import { StatementRun } from "#sql/execute/statement-run.ts";
 import type { NodeMeasure, RowSource } from "#sql/execute/statement-run.ts";
 import { StatementWrites } from "#sql/execute/statement-writes.ts";
+import { locksRowsByOwnValues } from "#sql/plan/own-values.ts";
 import type { Row } from "#sql/types/datum.ts";
 import type { Invocation } from "./invocation.ts";
 import { markEffects, rewindEffects } from "./lasting-effects.ts";
@@ -142,7 +143,11 @@ export async function startQuery(
     const execution = new QueryExecution(planned, newRun(state, parameters, options));
     const allowance = givenUp === undefined ? allowanceOf(planned, parameters, state) : undefined;
     execution.run.readWatcher = allowance;
-    execution.run.earlierPasses = earlierPasses;
+    if (restarts > 0) {
+      execution.run.earlierPasses = earlierPasses;
+      execution.run.mayKeepToRows =
+        transaction.isReadCommitted && locksRowsByOwnValues(planned.plan);
+    }
     execution.run.mayStartAgain = mayStartAgain(transaction, planned, isFirst, engine);
     const startMs = engine.runtime.clock.monotonicMs();
     try {
