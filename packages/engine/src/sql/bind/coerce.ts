@@ -12,7 +12,7 @@ import { parseText } from "#sql/types/text-format.ts";
 import { formatType, getType, hasLabels, isArrayType, isCatalogName } from "#sql/types/type.ts";
 import { isComposite, typeReference } from "#sql/types/user-type.ts";
 import type { Environment } from "./environment.ts";
-import type { Expression, RowConstructor, TypeRef } from "./expression.ts";
+import type { Expression, Parameter, RowConstructor, TypeRef } from "./expression.ts";
 import { attributesOf } from "./row-attributes.ts";
 import { sameDeclaredType, sameType, textType, typeRef } from "./type-ref.ts";
 import { startOf } from "./start-of.ts";
@@ -82,13 +82,13 @@ export function coerceType(
     if (expression.kind === "constant") return readLiteral(environment, expression, target);
     if (expression.kind === "parameter") {
       environment.parameters.decide(expression.index, targetOid, expression.position);
-      return { ...expression, result: typeRef(targetOid) };
+      return typedParameter(expression, targetOid);
     }
   }
   if (expression.kind === "parameter") {
     // Bound as unknown at an earlier mention, decided since.
     const decided = environment.parameters.typeOf(expression.index, expression.position);
-    if (decided === targetOid) return { ...expression, result: typeRef(targetOid) };
+    if (decided === targetOid) return typedParameter(expression, targetOid);
   }
   if (expression.kind === "row" && sourceOid === oids.record && isComposite(targetOid)) {
     return coerceRow(environment, expression, targetOid, context);
@@ -262,6 +262,11 @@ function applyModifier(
 export function resolveUnknown(environment: Environment, expression: Expression): Expression {
   if (expression.result.type.oid !== oids.unknown) return expression;
   return coerceType(environment, expression, textType, "implicit") ?? expression;
+}
+
+/** A spread would give each of a long list a hidden class of its own (docs/performance.md). */
+function typedParameter({ index, position }: Parameter, oid: number): Parameter {
+  return { kind: "parameter", index, result: typeRef(oid), position };
 }
 
 /** Where any type will do: literals are text by then, but parameters wait for another mention to decide. */

@@ -8,17 +8,18 @@ import { getType, isTrueArrayType } from "#sql/types/type.ts";
 import { evaluateAll } from "./compile-call.ts";
 import { hashedListMin, oncePerRun } from "./compile-membership.ts";
 import { detached } from "./detached-part.ts";
-import type { Evaluator } from "./frame.ts";
+import type { Evaluator, Frame } from "./frame.ts";
 
 /** ARRAY[…]: of elements, or of arrays that must all have one shape and become its rows. */
 export function compileArrayConstructor(
   expression: ArrayConstructor,
-  items: readonly Evaluator[],
+  compile: (item: Expression) => Evaluator,
 ): Evaluator {
   const elementOid = expression.result.type.elementOid;
+  const valuesOf = compileItems(expression.items, compile);
   const isNested = expression.items.some((item) => isTrueArrayType(item.result.type.oid));
   const make: Evaluator = (row, frame) => {
-    const values = evaluateAll(items, row, frame);
+    const values = valuesOf(row, frame);
     return isNested ? nestArrays(values, elementOid) : arrayOf(elementOid, values);
   };
   // `tags && ARRAY[1, 2, …]` has one array for all rows, and so one set of its items.
@@ -26,9 +27,23 @@ export function compileArrayConstructor(
     let made: Datum | undefined;
     return (row, frame) => (made ??= make(row, frame));
   }
-  if (items.length < hashedListMin || !isMadeOf(expression, ["constant", "parameter"])) return make;
+  const isLong = expression.items.length >= hashedListMin;
+  if (!isLong || !isMadeOf(expression, ["constant", "parameter"])) return make;
   const ofRun = oncePerRun(false, (frame) => make([], frame));
   return (_, frame) => ofRun(frame);
+}
+
+/** ORMs send lists of thousands of parameters. An evaluator for each would take long to make, and longer to collect. */
+function compileItems(
+  items: readonly Expression[],
+  compile: (item: Expression) => Evaluator,
+): (row: Row, frame: Frame) => Datum[] {
+  if (items.every((item) => item.kind === "parameter")) {
+    const slots = items.map(({ index }) => index - 1);
+    return (_, { run }) => slots.map((slot) => run.parameters[slot] ?? null);
+  }
+  const evaluators = items.map((item) => compile(item));
+  return (row, frame) => evaluateAll(evaluators, row, frame);
 }
 
 function isMadeOf({ items }: ArrayConstructor, kinds: readonly Expression["kind"][]): boolean {

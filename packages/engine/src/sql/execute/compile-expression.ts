@@ -158,7 +158,7 @@ export function compileExpression(
         compileOverArray(expression, compiler, compile)
       );
     case "array":
-      return compileArrayConstructor(expression, expression.items.map(compile));
+      return compileArrayConstructor(expression, compile);
     case "row": {
       const fields = expression.fields.map(compile);
       // What a literal is has not been asked for: it is text.
