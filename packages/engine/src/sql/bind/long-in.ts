@@ -101,11 +101,18 @@ function* arrayOf(
         .map((datum) => ({ kind: "constant", value: datum, result: itemType }));
     }
     if (items === undefined) values[at] = value ?? null;
-    else if (value === undefined && item !== undefined) items.push(item);
+    else if (value === undefined && item !== undefined) items.push(withoutRelabel(item));
     else items.push({ kind: "constant", value: value ?? null, result: itemType });
   }
   const result = typeRef(arrayOid);
   if (items !== undefined) return { kind: "array", items, result };
   const dimensions = [{ length: values.length, lowerBound: 1 }];
   return { kind: "constant", value: new SqlArray(itemOid, values, dimensions), result };
+}
+
+/** Drivers send strings as `varchar`. A call around each would double the work of all later passes. */
+function withoutRelabel(item: Expression): Expression {
+  const [arg] = item.kind === "call" && item.syntax === "relabel" ? item.args : [];
+  if (arg?.kind !== "parameter") return item;
+  return { kind: "parameter", index: arg.index, result: item.result, position: arg.position };
 }

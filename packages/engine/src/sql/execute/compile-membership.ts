@@ -7,6 +7,7 @@ import { ItemSet, itemSetSteps, keptItemsMin, knownItemSet } from "#sql/types/it
 import type { ExpressionCompiler } from "./compile-expression.ts";
 import { suspend } from "./frame.ts";
 import type { Evaluator, Frame } from "./frame.ts";
+import { asLongCall } from "./long-calls.ts";
 import { inSteps } from "./pacer.ts";
 import type { StatementRun } from "./statement-run.ts";
 
@@ -66,11 +67,11 @@ export function compileArraySet(
   const { left, array, quantifier } = expression;
   const isAny = quantifier === "any";
   if (!isMembership(expression) || !isFixed(array)) return undefined;
-  const isLong =
+  const isShort =
     array.kind === "constant" &&
     array.value instanceof SqlArray &&
-    array.value.items.length > itemsAtOnce;
-  if (isLong) compiler.noteSuspension();
+    array.value.items.length <= itemsAtOnce;
+  if (!isShort) compiler.noteLongCall?.();
   const argument = compile(left);
   const evaluateArray = compile(array);
   const arrayOf = oncePerRun(isConstant(array), (frame) => evaluateArray([], frame));
@@ -80,7 +81,7 @@ export function compileArraySet(
     if (!(items instanceof SqlArray)) return null;
     if (items.items.length === 0) return !isAny;
     if (value === null) return null;
-    const set = knownItemSet(items) ?? makeItemSet(items, isLong, frame);
+    const set = knownItemSet(items) ?? itemSetAsLongCall(items, frame);
     if (set.has(asItem(value, items))) return isAny;
     return set.hasNull ? null : !isAny;
   };
@@ -123,6 +124,12 @@ function asItem(value: Datum, { elementTypeOid }: SqlArray): Datum {
   if (typeof value === "number" && elementTypeOid === oids.int8) return BigInt(value);
   const isNarrow = elementTypeOid === oids.int4 || elementTypeOid === oids.int2;
   return typeof value === "bigint" && isNarrow ? Number(value) : value;
+}
+
+/** The next attempt must come with the same array. */
+function itemSetAsLongCall(array: SqlArray, frame: Frame): ItemSet {
+  const steps = itemSetSteps(array);
+  return array.items.length > itemsAtOnce ? asLongCall(steps, frame) : allSteps(steps);
 }
 
 function makeItemSet(array: SqlArray, isLong: boolean, frame: Frame): ItemSet {

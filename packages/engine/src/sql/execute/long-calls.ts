@@ -1,5 +1,5 @@
 import type { Eventual } from "#base/and-then.ts";
-import type { Steps } from "#base/steps.ts";
+import { allSteps, type Steps } from "#base/steps.ts";
 import { rowsOnThread } from "#sql/types/call-job.ts";
 import {
   callSizesOf,
@@ -172,6 +172,16 @@ export function compileDecoded(argument: Evaluator, searchesObjects: boolean): E
     );
   };
   return decoded;
+}
+
+/** For steps that leave their result where the next attempt finds it. */
+export function asLongCall<Result>(steps: Steps<Result>, frame: Frame): Result {
+  if (!frame.takesSteps) return allSteps(steps);
+  frame.keptCalls ??= new KeptCalls();
+  return suspendFor(
+    keeping(steps, () => undefined),
+    frame,
+  );
 }
 
 function* keeping<Result>(steps: Steps<Result>, keep: (result: Result) => void): Steps<void> {

@@ -169,10 +169,11 @@ function arrayElements(
   const elementOid = array.result.type.elementOid;
   const isSame =
     typeOid !== undefined && (typeOid === elementOid || isSameKey(elementOid, typeOid));
-  if (!isSame && array.kind === "array" && array.items.length > 0) {
-    // Integers of another width, as in ARRAY[1, 2] for a bigint, are converted one by one.
+  const itemCount = array.kind === "array" ? array.items.length : 0;
+  if (!isSame && array.kind === "array" && itemCount > 0 && itemCount <= pointsMax) {
+    // Integers of another width, as in ARRAY[1, 2] for a bigint, are converted one by one. Of a long array that would take long to plan.
     const values = array.items.flatMap((item) => keyValue(item, parts, columnId, "=") ?? []);
-    const areAll = values.length === array.items.length;
+    const areAll = values.length === itemCount;
     return areAll ? asArray(values, parts, columnId, condition) : undefined;
   }
   if (typeOid === undefined || !readsOnly(array, () => false) || variesWithin(array)) {

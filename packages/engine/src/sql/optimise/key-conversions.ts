@@ -3,7 +3,8 @@
  * stand in for could not either.
  */
 
-import type { Expression } from "#sql/bind/expression.ts";
+import { allSteps, stepLength, type Steps } from "#base/steps.ts";
+import type { Call, Expression } from "#sql/bind/expression.ts";
 import { typeRef } from "#sql/bind/type-ref.ts";
 import { isInteger, oids } from "#sql/types/builtin-types.ts";
 import {
@@ -42,11 +43,18 @@ export function exactBound(value: Expression, to: number, side: Side): Expressio
 
 /** Like `exactInteger`, for each element of an array. */
 export function exactIntegers(array: Expression, to: number): Expression {
-  return converted(array, getType(to).arrayOid, (datum) => {
-    if (!(datum instanceof SqlArray)) return null;
-    const items = datum.items.map((item) => integerConstant(item, to) ?? null);
-    return new SqlArray(to, items, datum.dimensions);
-  });
+  const call = converted(array, getType(to).arrayOid, (datum) => allSteps(integerSteps(datum, to)));
+  return { ...call, fn: { ...call.fn, steps: ([datum = null]) => integerSteps(datum, to) } };
+}
+
+function* integerSteps(array: Datum, to: number): Steps<Datum> {
+  if (!(array instanceof SqlArray)) return null;
+  const items = array.items.slice();
+  for (let at = 0; at < items.length; at++) {
+    if (at % stepLength === stepLength - 1) yield;
+    items[at] = integerConstant(items[at] ?? null, to) ?? null;
+  }
+  return new SqlArray(to, items, array.dimensions);
 }
 
 /** A value of an integer type as one of another; undefined when it does not fit, or is null. */
@@ -143,7 +151,7 @@ function converted(
   to: number,
   convert: (datum: Datum, context: EvalContext) => Datum,
   volatility: Volatility = "immutable",
-): Expression {
+): Call {
   const fn: ScalarFunction = {
     kind: "scalar",
     name: getType(to).name,

@@ -56,7 +56,10 @@ export function knownItems(
     return isFlat ? array.items.map((item) => knownValue(item, run)) : undefined;
   }
   const value = knownValue(array, run);
-  return value instanceof SqlArray ? value.items : undefined;
+  if (value instanceof SqlArray) return value.items;
+  // The cast of a long array is not worked out, but it keeps the length.
+  const [cast] = array.kind === "call" && array.syntax === "cast" ? array.args : [];
+  return cast && knownItems(cast, run)?.map(() => undefined);
 }
 
 /** Operators and casts, and what tells the time, as in `now() - interval '1 day'`. Other functions may take long. */
