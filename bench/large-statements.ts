@@ -60,6 +60,18 @@ export const largeStatements: readonly LargeStatement[] = [
     text: `SELECT count(*) FROM points WHERE id IN (${list(parametersMax, (at) => `$${at + 1}`)})`,
     values: Array.from({ length: parametersMax }, (_, at) => at),
   })),
+  withValues("IN of 65,535 parameters of a wider type", () => ({
+    text: `SELECT count(*) FROM points WHERE id IN (${list(parametersMax, (at) => `$${at + 1}::bigint`)})`,
+    values: Array.from({ length: parametersMax }, (_, at) => at),
+  })),
+  withValues("= ANY of 1,000,000 texts, without an index", () => ({
+    text: "SELECT count(*) FROM points WHERE body = ANY ($1)",
+    values: [`{${list(1_000_000, String)}}`],
+  })),
+  withValues("&& with 1,000,000 texts, beside a GIN index", () => ({
+    text: "SELECT count(*) FROM tagged WHERE tags && $1",
+    values: [`{${list(1_000_000, String)}}`],
+  })),
   withValues("= ANY of 1,000,000 numbers", () => ({
     text: "SELECT count(*) FROM points WHERE id = ANY ($1::int[])",
     values: [`{${list(1_000_000, String)}}`],
@@ -327,6 +339,9 @@ export const largeStatements: readonly LargeStatement[] = [
 
 export const setUp = `
 CREATE TABLE filled (id int, body text, at timestamptz);
+CREATE TABLE tagged (id int PRIMARY KEY, tags text[]);
+CREATE INDEX ON tagged USING gin (tags);
+INSERT INTO tagged SELECT g, ARRAY[g::text] FROM generate_series(1, 1000) g;
 CREATE TABLE documents (id int, body jsonb);
 CREATE TABLE kept_documents (id int PRIMARY KEY, body jsonb);
 INSERT INTO kept_documents SELECT 1, jsonb_agg(jsonb_build_object('at', g, 'name', 'row ' || g)) FROM generate_series(1, 100000) g;

@@ -29,7 +29,12 @@ import {
   counted,
   evaluateAll,
 } from "./compile-call.ts";
-import { compileArraySet, compileInSet, compileRepeatedArraySet } from "./compile-membership.ts";
+import {
+  compileArraySet,
+  compileInSet,
+  compileRepeatedArraySet,
+  compileSetOperand,
+} from "./compile-membership.ts";
 import { isWorthKeeping, keptForRun } from "./fixed-calls.ts";
 import type { Evaluator, Frame } from "./frame.ts";
 import { waitingFunctions } from "./waiting-functions.ts";
@@ -104,7 +109,7 @@ export function compileExpression(
       const { fn } = expression;
       const args = expression.args.map((arg, place) => {
         const decoded = mayBeStoredDocument(arg) ? documentsDecodedBy(fn, place) : "none";
-        const argument = compile(arg);
+        const argument = compileSetOperand(expression, place, compiler, compile(arg));
         if (decoded === "none") return argument;
         compiler.noteLongCall?.();
         return compileDecoded(argument, decoded === "allButObjects");

@@ -1,5 +1,5 @@
 import { allSteps } from "#base/steps.ts";
-import type { ArrayComparison, Expression, InList } from "#sql/bind/expression.ts";
+import type { ArrayComparison, Call, Expression, InList } from "#sql/bind/expression.ts";
 import { isInteger, oids } from "#sql/types/builtin-types.ts";
 import { SqlArray } from "#sql/types/datum.ts";
 import type { Datum } from "#sql/types/datum.ts";
@@ -67,11 +67,7 @@ export function compileArraySet(
   const { left, array, quantifier } = expression;
   const isAny = quantifier === "any";
   if (!isMembership(expression) || !isFixed(array)) return undefined;
-  const isShort =
-    array.kind === "constant" &&
-    array.value instanceof SqlArray &&
-    array.value.items.length <= itemsAtOnce;
-  if (!isShort) compiler.noteLongCall?.();
+  if (mayBeLongAndFixed(array)) compiler.noteLongCall?.();
   const argument = compile(left);
   const evaluateArray = compile(array);
   const arrayOf = oncePerRun(isConstant(array), (frame) => evaluateArray([], frame));
@@ -124,6 +120,34 @@ function asItem(value: Datum, { elementTypeOid }: SqlArray): Datum {
   if (typeof value === "number" && elementTypeOid === oids.int8) return BigInt(value);
   const isNarrow = elementTypeOid === oids.int4 || elementTypeOid === oids.int2;
   return typeof value === "bigint" && isNarrow ? Number(value) : value;
+}
+
+/** An operand of `&&`, or the outer one of `@>` or `<@`, that is the same for all rows. A long one gets its set before the call would make it in one go. */
+export function compileSetOperand(
+  { fn, args }: Call,
+  place: number,
+  compiler: ExpressionCompiler,
+  argument: Evaluator,
+): Evaluator {
+  const array = args[place];
+  const isLookedUp = fn.name === "&&" || fn.name === (place === 0 ? "@>" : "<@");
+  if (!isLookedUp || array?.result.type.category !== "A" || !mayBeLongAndFixed(array))
+    return argument;
+  compiler.noteLongCall?.();
+  const valueOf = oncePerRun(isConstant(array), (frame) => argument([], frame));
+  return (row, frame) => {
+    if (!frame.hasRun) return argument(row, frame);
+    const value = valueOf(frame);
+    const isLong = value instanceof SqlArray && value.items.length > itemsAtOnce;
+    if (isLong && knownItemSet(value) === undefined) itemSetAsLongCall(value, frame);
+    return value;
+  };
+}
+
+function mayBeLongAndFixed(array: Expression): boolean {
+  if (array.kind === "array") return array.items.length > itemsAtOnce && isFixed(array);
+  if (array.kind !== "constant") return isFixed(array);
+  return array.value instanceof SqlArray && array.value.items.length > itemsAtOnce;
 }
 
 /** The next attempt must come with the same array. */

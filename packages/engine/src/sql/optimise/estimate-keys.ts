@@ -4,7 +4,7 @@ import type { ColumnStatistics } from "#catalog/statistics.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import { sameExpression } from "#sql/bind/expression-walk.ts";
 import type { KeyBound, KeyConstraint, ScanPlan, TermSearch } from "#sql/bind/query-plan.ts";
-import { termClass } from "#sql/types/index-terms.ts";
+import { isLongArray, termClass } from "#sql/types/index-terms.ts";
 import { conjunctsOf } from "./conjuncts.ts";
 import { comparisonsOf, impliedBounds } from "./implied-bounds.ts";
 import { indexedExpressions } from "./index-conditions.ts";
@@ -181,6 +181,7 @@ function estimateTerms(
     const typeOid = keyParts(scan, index).typeOf(partId);
     if (statistics === undefined || known === undefined || typeOid === undefined) return undefined;
     if (known === null) return 0;
+    if (isLongArray(known)) return undefined;
     const terms = termClass(typeOid, index.columnOrders?.[column]?.operatorClass);
     try {
       return shareOfTerms(statistics, terms.wantedBy(operator, known, run.evalContext));

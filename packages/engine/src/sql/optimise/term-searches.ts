@@ -3,7 +3,12 @@ import type { Expression } from "#sql/bind/expression.ts";
 import type { ScanPlan, TermSearch } from "#sql/bind/query-plan.ts";
 import { variesWithin } from "#sql/bind/volatility.ts";
 import { oids } from "#sql/types/builtin-types.ts";
-import { termClass, type TermClass, type TermOperator } from "#sql/types/index-terms.ts";
+import {
+  isLongArray,
+  termClass,
+  type TermClass,
+  type TermOperator,
+} from "#sql/types/index-terms.ts";
 import { getType } from "#sql/types/type.ts";
 import { conjunctsOf } from "./conjuncts.ts";
 import { readsOnly } from "./expression-facts.ts";
@@ -68,7 +73,7 @@ function searchOf(
   if (!isAnswered(operator, terms)) return undefined;
   if (!readsOnly(value, () => false) || variesWithin(value)) return undefined;
   if (!hasSameTerms(typeOid, value.result.type.oid)) return undefined;
-  if (value.kind === "constant" && value.value !== null) {
+  if (value.kind === "constant" && value.value !== null && !isLongArray(value.value)) {
     // A condition that nearly all rows satisfy is no way to find them.
     const wanted = terms.wantedBy(operator, value.value);
     if (wanted.mode === "all" && wanted.terms.size === 0) return undefined;

@@ -72,6 +72,37 @@ const nameTerm = 0x08;
 export const noRow: WantedTerms = { mode: "any", terms: new Set() };
 const keyWriter = new KeyWriter();
 
+/** The terms of so many items are made in one go. */
+const partItemsMax = 1_024;
+/** To search for any of more takes much memory, and mostly longer than a pass over the table. */
+const searchedItemsMax = 50_000;
+
+/** Its terms take too long for one go; see `searchedParts`. */
+export function isLongArray(value: Datum): value is SqlArray {
+  return value instanceof SqlArray && value.items.length > partItemsMax;
+}
+
+/**
+ * Short arrays to search for in place of a long one. Invariant: a row that satisfies the condition has the terms that one of them wants.
+ * Undefined: all rows have to be looked at.
+ */
+export function searchedParts(
+  operator: TermOperator,
+  { elementTypeOid, items }: SqlArray,
+): readonly SqlArray[] | undefined {
+  const partAt = (at: number): SqlArray => {
+    const some = items.slice(at, at + partItemsMax).filter((item) => item !== null);
+    return new SqlArray(elementTypeOid, some, [{ length: some.length, lowerBound: 1 }]);
+  };
+  if (operator !== "&&" && operator !== "<@" && operator !== "?|") {
+    const first = partAt(0);
+    return first.items.length === 0 ? undefined : [first];
+  }
+  if (items.length > searchedItemsMax) return undefined;
+  const length = Math.ceil(items.length / partItemsMax);
+  return Array.from({ length }, (_, part) => partAt(part * partItemsMax));
+}
+
 function finishTerm(writer: KeyWriter): string {
   if (writer.length <= termBytesMax) return writer.viewString();
   const bytes = writer.view();

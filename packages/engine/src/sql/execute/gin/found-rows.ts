@@ -3,7 +3,10 @@ import type { TermSearch } from "#sql/bind/query-plan.ts";
 import type { Expression } from "#sql/bind/expression.ts";
 import type { Frame } from "#sql/execute/frame.ts";
 import { evaluateOne, type Compiled } from "#sql/execute/operator.ts";
+import type { Pacer } from "#sql/execute/pacer.ts";
 import type { IndexCodec } from "#sql/execute/row-codec.ts";
+import type { Datum } from "#sql/types/datum.ts";
+import { isLongArray, searchedParts } from "#sql/types/index-terms.ts";
 import { intersect, TermCursor, UnionCursor } from "./key-cursor.ts";
 import type { EntryCursor, ScanEntries } from "./key-cursor.ts";
 import { termPlace, type TermEntries } from "./term-entries.ts";
@@ -40,24 +43,38 @@ export class FoundRows {
     const cursors: EntryCursor[] = [];
     for (const { search, value } of this.#searches) {
       const datum = await evaluateOne(value, frame.row, frame);
-      const wanted = this.#terms.wantedBy(search, datum, frame.run.context);
-      const { mode, terms, countMin = 1, standIns } = wanted;
-      const cursorOf = (term: string): EntryCursor =>
-        new TermCursor(Buffer.concat([this.#prefix, termPlace(search.column, term)]), scan);
-      const found = Array.from(terms, (term) => {
-        const other = standIns?.get(term);
-        return other === undefined
-          ? cursorOf(term)
-          : new UnionCursor([term, other].map(cursorOf), 1);
-      });
-      if (mode === "all") cursors.push(...found);
-      else cursors.push(new UnionCursor(found, countMin));
+      const parts = isLongArray(datum) ? searchedParts(search.operator, datum) : [datum];
+      if (parts === undefined) continue;
+      const alternatives: EntryCursor[][] = [];
+      for (const part of parts) {
+        if (alternatives.length > 0) await frame.run.pacer.pace();
+        alternatives.push(this.#cursorsFor(search, part, frame, scan));
+      }
+      // Where there are several, each is one union.
+      if (parts.length > 1) cursors.push(new UnionCursor(alternatives.flat(), 1));
+      else for (const cursor of alternatives.flat()) cursors.push(cursor);
     }
-    return cursors.length === 0 ? undefined : inBatches(cursors);
+    return cursors.length === 0 ? undefined : inBatches(cursors, frame.run.pacer);
+  }
+
+  /** A row must be found by all of them. */
+  #cursorsFor(search: TermSearch, value: Datum, frame: Frame, scan: ScanEntries): EntryCursor[] {
+    const wanted = this.#terms.wantedBy(search, value, frame.run.context);
+    const { mode, terms, countMin = 1, standIns } = wanted;
+    const cursorOf = (term: string): EntryCursor =>
+      new TermCursor(Buffer.concat([this.#prefix, termPlace(search.column, term)]), scan);
+    const found = Array.from(terms, (term) => {
+      const other = standIns?.get(term);
+      return other === undefined ? cursorOf(term) : new UnionCursor([term, other].map(cursorOf), 1);
+    });
+    return mode === "all" ? found : [new UnionCursor(found, countMin)];
   }
 }
 
-async function* inBatches(cursors: readonly EntryCursor[]): AsyncGenerator<readonly Uint8Array[]> {
+async function* inBatches(
+  cursors: readonly EntryCursor[],
+  pacer: Pacer,
+): AsyncGenerator<readonly Uint8Array[]> {
   const cursor = await intersect(cursors);
   let rowsMax = rowsFirst;
   let batch: Uint8Array[] = [];
@@ -66,6 +83,8 @@ async function* inBatches(cursors: readonly EntryCursor[]): AsyncGenerator<reado
     if (found === undefined) break;
     batch.push(Buffer.from(found, "latin1"));
     from = `${found}\0`;
+    // A union looks at all its terms for each row.
+    if (batch.length % rowsFirst === 0) await pacer.pace();
     if (batch.length < rowsMax) continue;
     yield batch;
     batch = [];
